@@ -71,6 +71,8 @@ struct undo_log {
 void sort_by_completion(const struct object_calls *part, uint32_t *calls, uint32_t count);
 
 struct object_model;
+struct order;
+struct order_budget;
 struct reason;
 
 struct object_state {
@@ -124,6 +126,9 @@ struct object_model {
   /* A call that was answered as no order explains, seen without a search; NO_CALL when none is. May be
    * missing. */
   uint32_t (*find_impossible)(const struct object_calls *part);
+  /* Decides calls of a shape that needs no search (order.h). True: `order` has a linearization, or none
+   * (`calls` is NULL) and the call that is stuck. False: they are the search's to decide. May be missing. */
+  bool (*decide)(struct object_calls *part, struct order_budget *budget, struct order *order);
   /* Whether it can be of use to `call`, or to others, that `other` takes effect before it, which could do so
    * later, too. Missing: always. */
   bool (*is_of_use)(const struct call *call, const struct call *other);
