@@ -22,6 +22,7 @@ struct calls_check {
   const struct object_calls *failed; /* NULL so far */
   uint32_t stuck;                    /* in it */
   size_t proved_events;
+  bool searched;       /* any of the objects so far */
   struct text initial; /* what the objects hold at first, as JSON; absent: nothing */
 };
 
@@ -68,6 +69,7 @@ static enum order_end find_order(struct calls_check *check, struct object_calls 
 static bool check_part(struct calls_check *check, struct object_calls *part) {
   struct order order;
   const enum order_end end = find_order(check, part, &order);
+  check->searched |= !order.is_direct;
   if (end == ORDER_FOUND) {
     keep_order(check, part, &order);
     free(order.calls);
@@ -250,6 +252,8 @@ int check_calls(const struct history *history, const struct check_options *optio
     result->linearization = placements_merge(check.placements, check.placement_count, history->event_count);
     result->linearization_count = check.placement_count;
   }
+  if (!check.searched)
+    result->method = "direct";
   result->seconds = (double)(time_monotonic_ns() - start_ns) / (double)NS_PER_S;
   result->verdict = part == check.objects.part_count ? VERDICT_VALID
                     : check.failed                   ? VERDICT_INVALID

@@ -437,10 +437,10 @@ enum order_end order_find(const struct object_model *model, struct object_calls 
                           struct order_budget *budget, struct order *order) {
   struct order_search search;
   *order = (struct order){.stuck = model->find_impossible ? model->find_impossible(part) : NO_CALL};
-  if (order->stuck != NO_CALL)
-    return ORDER_NONE;
-  if (model->decide && model->decide(part, budget, order))
+  if (order->stuck != NO_CALL || (model->decide && model->decide(part, budget, order))) {
+    order->is_direct = true;
     return order->calls ? ORDER_FOUND : ORDER_NONE;
+  }
   search_make(&search, model, part);
   search.seen.most = 256;
   while (search.seen.most < SEEN_MAX &&

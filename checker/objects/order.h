@@ -32,6 +32,7 @@ struct order {
   uint32_t count;
   /* Not found: the call whose completion no configuration came past. */
   uint32_t stuck;
+  bool is_direct; /* no search was needed */
 };
 
 enum order_end order_find(const struct object_model *model, struct object_calls *part,
