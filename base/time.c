@@ -15,3 +15,7 @@ int64_t time_monotonic_ns(void) {
 int64_t time_wall_ns(void) {
   return read_clock(CLOCK_REALTIME);
 }
+
+int64_t time_processor_ns(void) {
+  return read_clock(CLOCK_PROCESS_CPUTIME_ID);
+}

@@ -15,4 +15,7 @@ int64_t time_monotonic_ns(void);
 /* CLOCK_REALTIME: nanoseconds since the epoch; may jump. */
 int64_t time_wall_ns(void);
 
+/* CLOCK_PROCESS_CPUTIME_ID: the processor time that all threads of this process have used. */
+int64_t time_processor_ns(void);
+
 #endif
