@@ -26,7 +26,8 @@ add_subdirectory(include)
 add_subdirectory(verify)
 
 # Simulated histories, and the search that others use: for `assay bench checker` and for tests.
-add_library(assay-check-bench STATIC test/simulator.c bench/classes.c bench/cases.c bench/reference.c bench/measure.c)
+add_library(assay-check-bench STATIC test/server.c test/simulator.c bench/cases.c bench/classes.c bench/measure.c bench/nested.c
+  bench/objects.c bench/reference.c bench/targets.c bench/timed.c)
 target_link_libraries(assay-check-bench PUBLIC assay-check assay-check-oracle)
 
 assay_test(checker test/checker_test.c LINK assay-check-bench TIMEOUT 300)

@@ -24,22 +24,17 @@ static struct text draw_file(struct class_source *source, uint64_t directory, ch
   return text_make(room, above + (size_t)snprintf(room + above, size - above, "/f%" PRIu64, file));
 }
 
-/* Of 1000 operations; the rest are stat. */
-static enum operation_kind draw_kind(struct random *random) {
-  static const struct {
-    enum operation_kind kind;
-    uint64_t share;
-  } mix[] = {{OPERATION_CREATE, 230}, {OPERATION_DELETE, 140},  {OPERATION_RENAME, 100},
-             {OPERATION_SET, 160},    {OPERATION_COMPLETE, 40}, {OPERATION_LIST, 50},
-             {OPERATION_EXISTS, 60},  {OPERATION_MKDIR, 20}};
+enum operation_kind work_draw_kind(struct random *random, const struct kind_share *mix) {
   uint64_t face = random_below(random, 1000);
-  for (size_t i = 0; i < ARRAY_SIZE(mix); i++) {
-    if (face < mix[i].share)
-      return mix[i].kind;
-    face -= mix[i].share;
-  }
-  return OPERATION_STAT;
+  for (; face >= mix->share; mix++)
+    face -= mix->share;
+  return mix->kind;
 }
+
+static const struct kind_share usual_mix[] = {
+    {OPERATION_CREATE, 230}, {OPERATION_DELETE, 140},  {OPERATION_RENAME, 100},
+    {OPERATION_SET, 160},    {OPERATION_COMPLETE, 40}, {OPERATION_LIST, 50},
+    {OPERATION_EXISTS, 60},  {OPERATION_MKDIR, 20},    {OPERATION_STAT, 200}};
 
 static void draw(void *context, size_t client, struct arguments *asked) {
   (void)client;
@@ -52,7 +47,7 @@ static void draw(void *context, size_t client, struct arguments *asked) {
     return;
   }
   const uint64_t directory = random_below(&source->random, shape->directories);
-  *asked = (struct arguments){.kind = draw_kind(&source->random)};
+  *asked = (struct arguments){.kind = work_draw_kind(&source->random, usual_mix)};
   asked->path = draw_file(source, directory, source->path, sizeof source->path);
   switch (asked->kind) {
   case OPERATION_LIST:

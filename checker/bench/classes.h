@@ -33,4 +33,12 @@ struct class_source {
 
 void class_source_init(struct class_source *source, const struct work_shape *shape, uint64_t seed);
 
+struct kind_share {
+  enum operation_kind kind;
+  uint64_t share; /* of 1000 operations */
+};
+
+/* The shares of `mix` add up to 1000. */
+enum operation_kind work_draw_kind(struct random *random, const struct kind_share *mix);
+
 #endif

@@ -2,7 +2,7 @@
  *
  * Clients have one operation outstanding each. An operation takes effect at the server at some moment after
  * it was asked and is answered at some moment after that; moments are drawn so that about all clients overlap
- * at any time. The server is assay-verify's specification. */
+ * at any time. The server is checker/test/server.h. */
 #ifndef ASSAY_CHECKER_TEST_SIMULATOR_H
 #define ASSAY_CHECKER_TEST_SIMULATOR_H
 
@@ -42,9 +42,12 @@ struct history_simulation {
   size_t outages;  /* times at which everything in flight ends unknown at once */
   enum defect defect;
   bool hints; /* answers carry the index of a journal entry, several mutations in one, as the master's do */
+  bool anonymous;                       /* no op ids, and answers without creators and versions */
   const struct workload_source *source; /* NULL: a mix in four directories */
+  const struct object_work *objects;    /* what the server keeps; NULL: a file system */
 };
 
+/* Of a file system. The same simulation makes the same history; the caller frees it. */
 struct history *simulate_history(const struct history_simulation *simulation);
 
 #endif

@@ -10,8 +10,10 @@
 
 struct checker_settings {
   struct checker_bench bench;
-  struct flag_list cases;
+  struct flag_list cases, files;
+  const char *suite;
   int64_t runs, seed, threads, memory; /* of `bench`, as they are given */
+  int64_t seeds;                       /* histories of each case; 0: as its suite says */
   const char *history;                 /* where to write the history of the case to, instead */
   bool json;
 };
@@ -23,23 +25,29 @@ static double ratio_of(const struct checker_figures *figures) {
   return figures->seconds > 0 ? figures->reference.seconds / figures->seconds : 0;
 }
 
-static const struct checker_target *target_of(const char *name) {
-  for (size_t i = 0; i < checker_target_count; i++)
-    if (strcmp(checker_targets[i].item, name) == 0)
-      return &checker_targets[i];
-  return NULL;
+static const char *seconds_text(double seconds, char out[COUNT_TEXT_SIZE]) {
+  return duration_text((int64_t)(seconds * 1e9), out);
 }
 
-static bool is_met(const struct checker_target *target, const struct checker_figures *figures) {
-  return figures->verdict != VERDICT_UNKNOWN &&
-         (target->seconds == 0 || figures->seconds <= target->seconds) &&
-         (target->bytes == 0 || figures->peak_bytes <= target->bytes) &&
-         (target->minimise_seconds == 0 || figures->minimise_seconds <= target->minimise_seconds) &&
-         (target->counterexample == 0 || figures->counterexample <= target->counterexample);
+static void print_target(const struct checker_target *target, bool met) {
+  char seconds[COUNT_TEXT_SIZE];
+  printf("  %s:", met ? "met" : "MISSED");
+  if (target->seconds > 0)
+    printf(" %s", seconds_text(target->seconds, seconds));
+  if (target->quick_share > 0)
+    printf(" %.0f%% within %s,", 100 * target->quick_share, seconds_text(QUICK_SECONDS, seconds));
+  if (target->slowest_seconds > 0)
+    printf(" all within %s", seconds_text(target->slowest_seconds, seconds));
+  if (target->bytes > 0)
+    printf(" %.0f MiB", (double)target->bytes / MIB);
+  if (target->minimise_seconds > 0)
+    printf(" %zu operations in %s", target->counterexample, seconds_text(target->minimise_seconds, seconds));
 }
 
-static void print_json(const char *name, const struct checker_figures *figures,
-                       const struct checker_target *target) {
+/* ---- One history a row ---- */
+
+static void print_json(const char *name, const struct checker_figures *figures) {
+  const struct checker_target *target = checker_target_find(name);
   json_t *object =
       json_pack("{s:s, s:s, s:b, s:f, s:I, s:I, s:f, s:f, s:f, s:I, s:I}", "case", name, "verdict",
                 verdict_name(figures->verdict), "wrong", figures->wrong, "ops_per_second",
@@ -47,6 +55,8 @@ static void print_json(const char *name, const struct checker_figures *figures,
                 (json_int_t)figures->operations, "unknown", (json_int_t)figures->unknown, "seconds",
                 figures->seconds, "least_seconds", figures->least, "most_seconds", figures->most,
                 "peak_bytes", (json_int_t)figures->peak_bytes, "states", (json_int_t)figures->states);
+  json_object_set_new(object, "processor_seconds", json_real(figures->processor_seconds));
+  document_set(object, "seed", figures->seed);
   if (figures->counterexample > 0) {
     json_object_set_new(object, "minimise_seconds", json_real(figures->minimise_seconds));
     document_set(object, "counterexample", figures->counterexample);
@@ -61,95 +71,191 @@ static void print_json(const char *name, const struct checker_figures *figures,
     document_set(object, "peer_states", peer->states);
   }
   if (target)
-    json_object_set_new(object, "target_met", json_boolean(is_met(target, figures)));
+    json_object_set_new(object, "target_met", json_boolean(checker_target_is_met(target, figures)));
   document_print(object);
 }
 
-static void print_target(const struct checker_target *target, const struct checker_figures *figures) {
-  char seconds[COUNT_TEXT_SIZE];
-  printf("  %s:", is_met(target, figures) ? "met" : "MISSED");
-  if (target->seconds > 0)
-    printf(" %s", duration_text((int64_t)(target->seconds * 1e9), seconds));
-  if (target->bytes > 0)
-    printf(" %.0f MiB", (double)target->bytes / MIB);
-  if (target->minimise_seconds > 0)
-    printf(" %zu operations in %s", target->counterexample,
-           duration_text((int64_t)(target->minimise_seconds * 1e9), seconds));
-}
-
 static void print_head(void) {
-  printf("%-25s %8s %-8s %9s %9s %10s | %-10s %9s %10s %8s\n", "case", "unknown", "verdict", "time",
-         "peak MiB", "states", "Lowe's", "peak MiB", "states", "ratio");
+  printf("%-31s %8s %-8s %9s %9s %9s %10s | %-10s %9s %10s %8s\n", "case", "unknown", "verdict", "time",
+         "processor", "peak MiB", "states", "Lowe's", "peak MiB", "states", "ratio");
 }
 
-static void print_row(const char *name, const struct checker_figures *figures,
-                      const struct checker_target *target) {
-  char seconds[COUNT_TEXT_SIZE];
-  printf("%-25s %8zu %-8s %9s %9.1f %10" PRIu64 " |", name, figures->unknown,
-         figures->wrong ? "WRONG" : verdict_name(figures->verdict),
-         duration_text((int64_t)(figures->seconds * 1e9), seconds), (double)figures->peak_bytes / MIB,
+static void print_row(const char *name, const struct checker_figures *figures) {
+  const struct checker_target *target = checker_target_find(name);
+  char seconds[COUNT_TEXT_SIZE], processor[COUNT_TEXT_SIZE];
+  printf("%-31s %8zu %-8s %9s %9s %9.1f %10" PRIu64 " |", name, figures->unknown,
+         figures->wrong ? "WRONG" : verdict_name(figures->verdict), seconds_text(figures->seconds, seconds),
+         seconds_text(figures->processor_seconds, processor), (double)figures->peak_bytes / MIB,
          figures->states);
   if (figures->compared) {
     const struct reference_result *peer = &figures->reference;
     const bool ended = peer->verdict != VERDICT_UNKNOWN;
-    printf(" %s%-9s %9.1f %10" PRIu64 " %s%.3gx", ended ? " " : ">",
-           duration_text((int64_t)(peer->seconds * 1e9), seconds), (double)peer->peak_bytes / MIB,
-           peer->states, ended ? "" : "> ", ratio_of(figures));
+    printf(" %s%-9s %9.1f %10" PRIu64 " %s%.3gx", ended ? " " : ">", seconds_text(peer->seconds, seconds),
+           (double)peer->peak_bytes / MIB, peer->states, ended ? "" : "> ", ratio_of(figures));
   }
   if (figures->counterexample > 0)
     printf("  counterexample of %zu in %s", figures->counterexample,
-           duration_text((int64_t)(figures->minimise_seconds * 1e9), seconds));
+           seconds_text(figures->minimise_seconds, seconds));
   if (target)
-    print_target(target, figures);
+    print_target(target, checker_target_is_met(target, figures));
   printf("\n");
   fflush(stdout);
 }
 
-static int run_case(const struct checker_settings *settings, const struct history_case *item,
-                    struct error *error) {
-  char name[HISTORY_CASE_NAME_SIZE];
-  struct checker_figures figures;
-  struct error why = {0};
-  history_case_name(item, name);
-  if (checker_bench_run(item, &settings->bench, &figures, &why) != 0)
-    return error_set(error, ERR_IO, "%s: %s", name, why.message);
-  (settings->json ? print_json : print_row)(name, &figures, target_of(name));
-  return figures.wrong ? EXIT_HARNESS : EXIT_VALID;
+/* Returns the exit code. */
+static int report(const struct checker_settings *settings, const char *name,
+                  const struct checker_figures *figures) {
+  (settings->json ? print_json : print_row)(name, figures);
+  return figures->wrong ? EXIT_HARNESS : EXIT_VALID;
 }
 
+static int run_file(const struct checker_settings *settings, const char *path, struct error *error) {
+  struct history *history;
+  struct checker_figures figures;
+  struct error why = {0};
+  if (history_read(path, &history, NULL, &why) != 0)
+    return error_set(error, ERR_IO, "%s", why.message);
+  const int status = checker_bench_history(history, &settings->bench, &figures, &why);
+  history_free(history);
+  return status != 0 ? error_set(error, ERR_IO, "%s: %s", path, why.message)
+                     : report(settings, path, &figures);
+}
+
+/* ---- Several histories a row ---- */
+
+static void print_sweep_json(const char *name, const struct checker_sweep *sweep) {
+  const struct checker_target *target = checker_target_find(name);
+  json_t *object =
+      json_pack("{s:s, s:f, s:f, s:f, s:f}", "case", name, "seconds", sweep->seconds, "processor_seconds",
+                sweep->processor_seconds, "slowest_seconds", sweep->slowest.seconds,
+                "slowest_processor_seconds", sweep->slowest.processor_seconds);
+  document_set(object, "slowest_seed", sweep->slowest.seed);
+  document_set(object, "histories", sweep->histories);
+  document_set(object, "decided", sweep->decided);
+  document_set(object, "right", sweep->right);
+  document_set(object, "within_a_second", sweep->quick);
+  document_set(object, "peak_bytes", sweep->peak_bytes);
+  if (target)
+    json_object_set_new(object, "target_met", json_boolean(checker_target_is_met_by_all(target, sweep)));
+  document_print(object);
+}
+
+static void print_sweep_head(void) {
+  printf("%-46s %5s %7s %5s %6s %9s %9s %9s %9s %5s %8s\n", "case", "seeds", "decided", "right", "in 1 s",
+         "median", "processor", "slowest", "processor", "seed", "peak MiB");
+}
+
+static void print_sweep_row(const char *name, const struct checker_sweep *sweep) {
+  const struct checker_target *target = checker_target_find(name);
+  char times[4][COUNT_TEXT_SIZE];
+  printf("%-46s %5zu %7zu %5zu %6zu %9s %9s %9s %9s %5" PRIu64 " %8.1f", name, sweep->histories,
+         sweep->decided, sweep->right, sweep->quick, seconds_text(sweep->seconds, times[0]),
+         seconds_text(sweep->processor_seconds, times[1]), seconds_text(sweep->slowest.seconds, times[2]),
+         seconds_text(sweep->slowest.processor_seconds, times[3]), sweep->slowest.seed,
+         (double)sweep->peak_bytes / MIB);
+  if (target)
+    print_target(target, checker_target_is_met_by_all(target, sweep));
+  printf("\n");
+  fflush(stdout);
+}
+
+/* What somebody may want to look into. */
+static void print_if_amiss(const char *name, const struct checker_figures *figures) {
+  if (!figures->wrong && figures->verdict != VERDICT_UNKNOWN)
+    return;
+  printf("  --case %s --seed %" PRIu64 ": %s%s\n", name, figures->seed, figures->wrong ? "WRONG: " : "",
+         verdict_name(figures->verdict));
+  fflush(stdout);
+}
+
+/* ---- The command ---- */
+
+/* `seeds` 0: one history, in all detail. */
+static int run_case(const struct checker_settings *settings, const char *text, size_t seeds,
+                    struct error *error) {
+  char name[HISTORY_CASE_NAME_SIZE];
+  struct history_case item;
+  struct checker_figures figures;
+  struct checker_sweep sweep;
+  struct error why = {0};
+  history_case_parse(text, &item, NULL);
+  history_case_name(&item, name);
+  const int status = seeds > 0
+                         ? checker_bench_sweep(&item, &settings->bench, seeds,
+                                               settings->json ? print_json : print_if_amiss, &sweep, &why)
+                         : checker_bench_run(&item, &settings->bench, &figures, &why);
+  if (status != 0)
+    return error_set(error, ERR_IO, "%s: %s", name, why.message);
+  if (seeds == 0)
+    return report(settings, name, &figures);
+  (settings->json ? print_sweep_json : print_sweep_row)(name, &sweep);
+  return sweep.right < sweep.decided ? EXIT_HARNESS : EXIT_VALID;
+}
+
+/* Of a case with a violation it takes a check to know which seed would be measured. */
 static int write_history(const struct checker_settings *settings, const struct history_case *item,
                          struct error *error) {
-  struct history *history = history_case_make(item, (uint64_t)settings->seed);
-  const int status = history_save(history, settings->history, error);
+  const struct checker_bench *bench = &settings->bench;
+  const struct checker_bench once = {
+      .runs = 1, .seed = bench->seed, .threads = bench->threads, .time_budget_ns = bench->time_budget_ns};
+  struct checker_figures figures = {.seed = bench->seed};
+  int status = item->defect == DEFECT_NONE ? 0 : checker_bench_run(item, &once, &figures, error);
+  if (status != 0)
+    return status;
+  struct history *history = history_case_make(item, figures.seed);
+  status = history_save(history, settings->history, error);
   history_free(history);
   return status;
 }
 
+/* An error is worse than any exit code. */
+static int worse(int a, int b) {
+  return a < 0 || (b >= 0 && a > b) ? a : b;
+}
+
+/* `suite` may be NULL. */
+static int run_rows(struct checker_settings *settings, const struct checker_suite *suite,
+                    struct error *error) {
+  const size_t seeds = (size_t)settings->seeds;
+  const bool sweeps = seeds > 0 || (suite && suite->targets[0].seeds > 0);
+  settings->bench.minimise = !sweeps;
+  if (sweeps)
+    settings->bench.reference_time_ns = 0;
+  if (!settings->json)
+    (sweeps ? print_sweep_head : print_head)();
+  int code = EXIT_VALID;
+  for (size_t i = 0; suite && i < suite->count && code >= 0; i++)
+    code = worse(code, run_case(settings, suite->targets[i].item, seeds ?: suite->targets[i].seeds, error));
+  for (size_t i = 0; i < settings->cases.count && code >= 0; i++)
+    code = worse(code, run_case(settings, settings->cases.items[i], seeds, error));
+  for (size_t i = 0; i < settings->files.count && code >= 0; i++)
+    code = worse(code, run_file(settings, settings->files.items[i], error));
+  return code;
+}
+
 static int run_all(void *context, struct error *error) {
   struct checker_settings *settings = context;
-  const struct flag_list *cases = &settings->cases;
-  const size_t count = cases->count > 0 ? cases->count : checker_target_count;
+  const size_t named = settings->cases.count + settings->files.count;
   struct history_case item;
   settings->bench.runs = (size_t)settings->runs;
   settings->bench.seed = (uint64_t)settings->seed;
   settings->bench.threads = (unsigned)settings->threads;
   settings->bench.reference_memory = (uint64_t)settings->memory;
-  for (size_t i = 0; i < cases->count; i++)
-    if (history_case_parse(cases->items[i], &item, error) != 0)
+  for (size_t i = 0; i < settings->cases.count; i++)
+    if (history_case_parse(settings->cases.items[i], &item, error) != 0)
       return ERR_BAD_INPUT;
-  if (settings->history && cases->count != 1)
+  if (settings->suite && named > 0)
+    return error_set(error, ERR_BAD_INPUT, "--suite names its own cases: leave out --case and --file");
+  if (settings->seeds > 0 && (settings->files.count > 0 || settings->history))
+    return error_set(error, ERR_BAD_INPUT, "--seeds makes several histories: leave out --file and --history");
+  if (settings->history && (settings->cases.count != 1 || named != 1))
     return error_set(error, ERR_BAD_INPUT, "--history writes one history: give one --case");
   if (settings->history)
     return write_history(settings, &item, error);
-  if (!settings->json)
-    print_head();
-  int exit_code = EXIT_VALID;
-  for (size_t i = 0; i < count && exit_code >= 0; i++) {
-    history_case_parse(cases->count > 0 ? cases->items[i] : checker_targets[i].item, &item, error);
-    const int one = run_case(settings, &item, error);
-    exit_code = one < 0 || one > exit_code ? one : exit_code;
-  }
-  return exit_code;
+  const struct checker_suite *suite = NULL;
+  if (named == 0 && checker_suite_find(settings->suite ?: "usual", &suite, error) != 0)
+    return ERR_BAD_INPUT;
+  return run_rows(settings, suite, error);
 }
 
 int bench_checker_command(int argc, char **argv) {
@@ -159,29 +265,37 @@ int bench_checker_command(int argc, char **argv) {
                                .threads = 1,
                                .memory = INT64_C(2) << 30};
   const struct flag flags[] = {
-      {"case", FLAG_LIST, &s.cases, "CASE",
-       "hot, wide or tenant:CLIENTSxOPERATIONS[:UNKNOWN%][:VIOLATION], as hot:16x10k:5%; may be repeated "
-       "(default: all with a target)",
+      {"case", FLAG_LIST, &s.cases, "CASE", "see above; may be repeated", 0, 0},
+      {"file", FLAG_LIST, &s.files, "HISTORY", "a history of yours; may be repeated", 0, 0},
+      {"suite", FLAG_STRING, &s.suite, "NAME",
+       "cases with targets: usual, or hard, each on many seeds (default: usual, unless a case or file is given)",
        0, 0},
+      {"seeds", FLAG_INT, &s.seeds, "N",
+       "so many histories of each case: how many are decided, right and quick; no plain search", 1, 1e6},
       {"runs", FLAG_INT, &s.runs, "N", "medians of so many (default 1)", 1, 99},
-      {"seed", FLAG_INT, &s.seed, "S", "of the histories (default 1)", 0, 1e18},
+      {"seed", FLAG_INT, &s.seed, "S", "of the first history (default 1)", 0, 1e18},
       {"threads", FLAG_INT, &s.threads, "N", "of the checker (default 1)", 1, 1000},
       {"time-budget", FLAG_DURATION, &s.bench.time_budget_ns, "TIME", "of a check (default 60s)", 1e6,
        86400e9},
       {"reference-time", FLAG_DURATION, &s.bench.reference_time_ns, "TIME",
        "what Wing's, Gong's and Lowe's search gets; 0: not run (default 10s)", 0, 86400e9},
       {"reference-memory", FLAG_SIZE, &s.memory, "SIZE", "the same (default 2G)", 1 << 20, 1e15},
-      {"history", FLAG_STRING, &s.history, "OUT", "only write the history of the case there", 0, 0},
-      {"json", FLAG_BOOL, &s.json, NULL, "one JSON object a case", 0, 0},
+      {"history", FLAG_STRING, &s.history, "OUT", "only write the history that would be measured there", 0,
+       0},
+      {"json", FLAG_BOOL, &s.json, NULL, "one JSON object a history, and one for all seeds of a case", 0, 0},
   };
-  return command_run(
-      &(struct command_frame){
-          .program = "assay bench checker",
-          .summary =
-              "Times the checker on simulated histories, beside a plain search with a memo over sets of\n"
-              "operations, which is what other checkers do. Exit codes: 0, 3 when a verdict was wrong, 64.",
-          FLAGS(flags),
-          .run = run_all,
-          .context = &s},
-      argc, argv);
+  struct bytes summary = {0};
+  bytes_append_format(
+      &summary,
+      "Times the checker on simulated histories, beside a plain search with a memo over sets of\n"
+      "operations, which is what other checkers do. Exit codes: 0, 3 when a verdict was wrong, 64.\n\n%s%c",
+      history_case_help, '\0');
+  const int code = command_run(&(struct command_frame){.program = "assay bench checker",
+                                                       .summary = (const char *)summary.data,
+                                                       FLAGS(flags),
+                                                       .run = run_all,
+                                                       .context = &s},
+                               argc, argv);
+  bytes_free(&summary);
+  return code;
 }

@@ -1,0 +1,154 @@
+#include "checker/bench/nested.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "checker/bench/classes.h"
+
+#define FILES 8
+#define SUBDIRECTORIES 2
+
+static const struct kind_share single_mix[] = {
+    {OPERATION_CREATE, 200}, {OPERATION_DELETE, 150}, {OPERATION_RENAME, 100}, {OPERATION_SET, 100},
+    {OPERATION_MKDIR, 50},   {OPERATION_STAT, 250},   {OPERATION_LIST, 100},   {OPERATION_EXISTS, 50}};
+static const struct kind_share batch_mix[] = {{OPERATION_CREATE, 332},
+                                              {OPERATION_DELETE, 167},
+                                              {OPERATION_RENAME, 167},
+                                              {OPERATION_SET, 167},
+                                              {OPERATION_MKDIR, 167}};
+
+static bool chance(struct nested_source *source, double probability) {
+  return random_chance(&source->random, probability);
+}
+
+/* Lives until the next operation is drawn. */
+__attribute__((format(printf, 2, 3))) static struct text print(struct nested_source *source,
+                                                               const char *format, ...) {
+  assert(source->text_count < ARRAY_SIZE(source->texts));
+  char *room = source->texts[source->text_count++];
+  va_list arguments;
+  va_start(arguments, format);
+  vsnprintf(room, sizeof *source->texts, format, arguments);
+  va_end(arguments);
+  return text_of(room);
+}
+
+/* A directory at the top or, when `deep`, one in it; `leaf` is appended. */
+static struct text draw_directory(struct nested_source *source, bool deep, const char *leaf) {
+  const uint64_t top = random_below(&source->random, source->work.directories);
+  if (!deep)
+    return print(source, "/d%" PRIu64 "%s", top, leaf);
+  return print(source, "/d%" PRIu64 "/s%" PRIu64 "%s", top, random_below(&source->random, SUBDIRECTORIES),
+               leaf);
+}
+
+static struct text draw_file(struct nested_source *source, double deep) {
+  const char leaf[] = {'/', 'f', (char)('0' + random_below(&source->random, FILES)), '\0'};
+  return draw_directory(source, chance(source, deep), leaf);
+}
+
+static struct text draw_likely_file(struct nested_source *source) {
+  const struct text recent = source->recent[random_below(&source->random, NESTED_RECENT)];
+  return recent.data && chance(source, 0.7) ? recent : draw_file(source, 0.1);
+}
+
+/* A subdirectory with this probability, else a file. */
+static struct text draw_inode(struct nested_source *source, double directory) {
+  return chance(source, directory) ? draw_directory(source, true, "") : draw_likely_file(source);
+}
+
+static struct text draw_listed(struct nested_source *source, double deep) {
+  return chance(source, 0.02) ? text_of("/") : draw_directory(source, chance(source, deep), "");
+}
+
+static uint64_t *version_of(struct nested_source *source, struct text path) {
+  return &source->versions[checksum(path.data, path.size) % NESTED_VERSION_SLOTS];
+}
+
+static void draw_set(struct nested_source *source, struct arguments *asked) {
+  asked->path = draw_inode(source, 0.15);
+  asked->value = print(source, "v%" PRIu64, ++source->values);
+  asked->has_if_version = source->work.conditional && chance(source, 0.5);
+  if (!asked->has_if_version)
+    return;
+  const uint64_t seen = *version_of(source, asked->path);
+  asked->if_version = seen > 0 && chance(source, 0.6) ? seen : 1 + random_below(&source->random, 9);
+}
+
+static void draw_single(struct nested_source *source, const struct kind_share *mix, struct arguments *asked) {
+  *asked = (struct arguments){.kind = work_draw_kind(&source->random, mix)};
+  switch (asked->kind) {
+  case OPERATION_CREATE:
+    asked->path = draw_file(source, 0.25);
+    asked->parents = chance(source, 0.25);
+    asked->overwrite = chance(source, 0.2);
+    break;
+  case OPERATION_DELETE:
+    asked->path = draw_inode(source, 0.2);
+    asked->recursive = chance(source, 0.3);
+    break;
+  case OPERATION_RENAME: {
+    const bool directory = chance(source, 0.2);
+    asked->path = directory ? draw_directory(source, true, "") : draw_likely_file(source);
+    asked->destination = directory ? draw_directory(source, true, "") : draw_file(source, 0.25);
+    break;
+  }
+  case OPERATION_SET:
+    draw_set(source, asked);
+    break;
+  case OPERATION_MKDIR:
+    asked->path = draw_directory(source, true, chance(source, 0.1) ? "/t" : "");
+    asked->parents = chance(source, 0.2);
+    asked->exist_ok = chance(source, 0.3);
+    break;
+  case OPERATION_STAT:
+    asked->path = chance(source, 0.25) ? draw_listed(source, 0.5) : draw_likely_file(source);
+    break;
+  case OPERATION_LIST:
+    asked->path = draw_listed(source, 0.45);
+    break;
+  default:
+    asked->path = draw_likely_file(source);
+  }
+}
+
+static void draw(void *context, size_t client, struct arguments *asked) {
+  (void)client;
+  struct nested_source *source = context;
+  const uint64_t number = source->drawn++;
+  source->text_count = 0;
+  if (number < source->work.directories) {
+    *asked = (struct arguments){.kind = OPERATION_MKDIR, .path = print(source, "/d%" PRIu64, number)};
+  } else if (source->work.batches && chance(source, 0.05)) {
+    *asked = (struct arguments){.kind = OPERATION_BATCH,
+                                .items = source->items,
+                                .item_count = (size_t)random_between(&source->random, 2, NESTED_BATCH_MAX)};
+    for (size_t i = 0; i < asked->item_count; i++)
+      draw_single(source, batch_mix, &source->items[i]);
+  } else {
+    draw_single(source, single_mix, asked);
+  }
+}
+
+static void learn(void *context, size_t client, const struct arguments *asked, enum outcome outcome,
+                  const struct answer *answer) {
+  (void)client;
+  struct nested_source *source = context;
+  const bool removes = asked->kind == OPERATION_RENAME || asked->kind == OPERATION_DELETE;
+  if (answer->code == ANSWER_NOT_FOUND || (outcome == OUTCOME_OK && removes))
+    for (size_t i = 0; i < NESTED_RECENT; i++)
+      if (text_equal(source->recent[i], asked->path))
+        source->recent[i] = (struct text){0};
+  if (outcome == OUTCOME_OK && asked->kind == OPERATION_CREATE) {
+    source->recent[source->made++ % NESTED_RECENT] = asked->path;
+    *version_of(source, asked->path) = 1;
+  } else if ((answer->seen & SEEN_VERSION) && asked->kind != OPERATION_BATCH) {
+    *version_of(source, asked->path) = answer->version;
+  }
+}
+
+void nested_source_init(struct nested_source *source, const struct nested_work *work, uint64_t seed) {
+  *source = (struct nested_source){.source = {source, draw, learn}, .work = *work};
+  random_seed(&source->random, seed);
+}

@@ -1,0 +1,286 @@
+#include "checker/bench/objects.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+static const struct {
+  const char *name, *write, *read;
+} classes[OBJECT_CLASSES] = {
+    [CLASS_REGISTER] = {"register", "write", "read"},
+    [CLASS_CAS_REGISTER] = {"cas-register", "write", "read"},
+    [CLASS_KEY_VALUE] = {"key-value", "put", "get"},
+    [CLASS_SET] = {"set", "add", "read"},
+    [CLASS_SET_FULL] = {"set-full", "add", "read"},
+    [CLASS_QUEUE] = {"queue", "enqueue", "dequeue"},
+    [CLASS_UNORDERED_QUEUE] = {"unordered-queue", "enqueue", "dequeue"},
+    [CLASS_STACK] = {"stack", "push", "pop"},
+};
+
+const char *object_class_name(enum object_class class) {
+  return classes[class].name;
+}
+
+static bool calls(const struct arguments *asked, const char *function) {
+  return text_equal(asked->function, text_of(function));
+}
+
+bool simulated_call_writes(const struct arguments *asked) {
+  for (size_t i = 0; i < OBJECT_CLASSES; i++)
+    if (calls(asked, classes[i].write))
+      return true;
+  return calls(asked, "append");
+}
+
+static uint32_t object_count(const struct object_work *work) {
+  return work->keys > 0 ? work->keys : 1;
+}
+
+/* The first number in a key or a value that ends in a zero byte; 0 when it is absent. */
+static uint32_t number_in(const char *text) {
+  return text ? (uint32_t)strtoul(text + strcspn(text, "0123456789"), NULL, 10) : 0;
+}
+
+/* ---- What clients ask ---- */
+
+static uint32_t below(struct object_source *source, uint64_t bound) {
+  return (uint32_t)random_below(&source->random, bound);
+}
+
+static uint32_t draw_value(struct object_source *source) {
+  return source->work.values > 0 ? below(source, source->work.values) : ++source->written;
+}
+
+static void ask_with(struct object_source *source, const char *function, uint32_t value,
+                     struct arguments *asked) {
+  if (source->work.class == CLASS_KEY_VALUE)
+    snprintf(source->value, sizeof source->value, "\"%c%" PRIu32 " \"", *function == 'a' ? 'x' : 'v', value);
+  else
+    snprintf(source->value, sizeof source->value, "%" PRIu32, value);
+  asked->function = text_of(function);
+  asked->value = text_of(source->value);
+}
+
+static void draw_cas(struct object_source *source, uint32_t key, struct arguments *asked) {
+  const uint32_t expected = source->work.values > 0 ? draw_value(source) : source->seen[key];
+  snprintf(source->value, sizeof source->value, "[%" PRIu32 ",%" PRIu32 "]", expected, draw_value(source));
+  asked->function = text_of("cas");
+  asked->value = text_of(source->value);
+}
+
+/* Returns the element. Where none is added twice, none is removed twice. */
+static uint32_t draw_on_set(struct object_source *source, struct arguments *asked) {
+  const uint32_t face = source->work.class == CLASS_SET ? below(source, 10) : 0;
+  const char *function = face < 4 ? "add" : face < 6 ? "remove" : "contains";
+  uint32_t element;
+  if (face < 4 || source->work.values > 0) {
+    element = draw_value(source);
+  } else {
+    const uint32_t age = below(source, 2 * source->clients + 8);
+    element = source->written + 1 - (age < source->written ? age : source->written);
+    if (face < 6 && source->removed + 2 <= source->written)
+      element = source->removed += 1 + below(source, 2) + (source->removed + age + 4 < element ? 2 : 0);
+    else
+      function = "contains";
+  }
+  ask_with(source, function, element, asked);
+  return element;
+}
+
+/* Returns the key. */
+static uint32_t draw_call(struct object_source *source, struct arguments *asked) {
+  const enum object_class class = source->work.class;
+  const uint32_t key = below(source, object_count(&source->work)), face = below(source, 30);
+  asked->function = text_of(classes[class].read);
+  if (class == CLASS_SET || class == CLASS_SET_FULL) {
+    const double reads = class == CLASS_SET ? 20 : 100; /* few, for each is as long as the history */
+    if (face < 10 && random_chance(&source->random, 3 * reads / (double)source->operations))
+      return key;
+    return draw_on_set(source, asked) % object_count(&source->work);
+  }
+  if (class == CLASS_CAS_REGISTER && face < 20 && face >= 10)
+    draw_cas(source, key, asked);
+  else if (class == CLASS_KEY_VALUE && face < 6)
+    ask_with(source, "append", draw_value(source), asked);
+  else if (face < 15)
+    ask_with(source, classes[class].write, draw_value(source), asked);
+  return key;
+}
+
+static void draw(void *context, size_t client, struct arguments *asked) {
+  (void)client;
+  struct object_source *source = context;
+  *asked = (struct arguments){.kind = OPERATION_CALL};
+  const uint32_t key = draw_call(source, asked);
+  if (source->work.keys == 0 && source->work.class != CLASS_KEY_VALUE)
+    return;
+  snprintf(source->key, sizeof source->key, "\"k%" PRIu32 "\"", key);
+  asked->key = text_of(source->key);
+}
+
+static void learn(void *context, size_t client, const struct arguments *asked, enum outcome outcome,
+                  const struct answer *answer) {
+  (void)client;
+  struct object_source *source = context;
+  if (source->work.class != CLASS_CAS_REGISTER || outcome != OUTCOME_OK)
+    return;
+  const char *value = calls(asked, "cas") ? strchr(answer->value.data, ',') : answer->value.data;
+  source->seen[number_in(asked->key.data)] = number_in(value);
+}
+
+void object_source_init(struct object_source *source, const struct object_work *work,
+                        const struct history_simulation *simulation) {
+  *source = (struct object_source){.source = {source, draw, learn},
+                                   .work = *work,
+                                   .clients = simulation->clients,
+                                   .operations = simulation->operations,
+                                   .seen = xcalloc(object_count(work), sizeof *source->seen)};
+  random_seed(&source->random, simulation->seed);
+}
+
+void object_source_free(struct object_source *source) {
+  free(source->seen);
+}
+
+/* ---- What the server answers ---- */
+
+/* A register has one item or none, a set has them sorted, a queue or a stack the oldest first. The items of a
+ * key are 2 * the number of a word, + 1 when it was appended. */
+struct simulated_object {
+  uint32_t *items;
+  size_t count, capacity;
+};
+
+struct simulated_objects {
+  struct object_work work;
+  struct random random;
+  struct simulated_object by_key[];
+};
+
+struct simulated_objects *simulated_objects_new(const struct object_work *work, uint64_t seed) {
+  struct simulated_objects *objects =
+      xcalloc(1, sizeof *objects + object_count(work) * sizeof *objects->by_key);
+  objects->work = *work;
+  random_seed(&objects->random, ~seed);
+  return objects;
+}
+
+struct simulated_objects *simulated_objects_copy(const struct simulated_objects *objects) {
+  struct simulated_objects *copy = simulated_objects_new(&objects->work, 0);
+  copy->random = objects->random;
+  for (size_t key = 0; key < object_count(&objects->work); key++) {
+    const struct simulated_object *object = &objects->by_key[key];
+    const size_t size = object->count * sizeof *object->items;
+    if (size > 0)
+      copy->by_key[key] =
+          (struct simulated_object){memcpy(xmalloc(size), object->items, size), object->count, object->count};
+  }
+  return copy;
+}
+
+void simulated_objects_free(struct simulated_objects *objects) {
+  for (size_t key = 0; key < object_count(&objects->work); key++)
+    free(objects->by_key[key].items);
+  free(objects);
+}
+
+static void insert(struct simulated_object *object, size_t at, uint32_t item) {
+  ARRAY_MAKE_ROOM(object->items, object->count, object->capacity);
+  memmove(&object->items[at + 1], &object->items[at], (object->count++ - at) * sizeof item);
+  object->items[at] = item;
+}
+
+static uint32_t take(struct simulated_object *object, size_t at) {
+  const uint32_t item = object->items[at];
+  memmove(&object->items[at], &object->items[at + 1], (--object->count - at) * sizeof item);
+  return item;
+}
+
+/* Each of these leaves in `out` what a call answers that is not its own value, or its error; false: it
+ * failed. */
+
+static bool on_register(struct simulated_object *object, const struct arguments *asked, struct bytes *out) {
+  const char *value = asked->value.data;
+  if (!value) {
+    if (object->count > 0)
+      bytes_append_format(out, "%" PRIu32, object->items[0]);
+    return true;
+  }
+  if (calls(asked, "cas")) {
+    if (object->count == 0 || object->items[0] != number_in(value)) {
+      bytes_append_format(out, "\"mismatch\"");
+      return false;
+    }
+    value = strchr(value, ',');
+  }
+  object->count = 0;
+  insert(object, 0, number_in(value));
+  return true;
+}
+
+static bool on_key(struct simulated_object *object, const struct arguments *asked, struct bytes *out) {
+  if (calls(asked, "put"))
+    object->count = 0;
+  if (asked->value.data) {
+    insert(object, object->count, 2 * number_in(asked->value.data) + calls(asked, "append"));
+    return true;
+  }
+  for (size_t i = 0; i < object->count; i++)
+    bytes_append_format(out, "%s%c%" PRIu32 " %s", i == 0 ? "\"" : "", object->items[i] % 2 ? 'x' : 'v',
+                        object->items[i] / 2, i + 1 == object->count ? "\"" : "");
+  return true;
+}
+
+static bool on_set(struct simulated_object *object, const struct arguments *asked, struct bytes *out) {
+  if (!asked->value.data) {
+    bytes_append_u8(out, '[');
+    for (size_t i = 0; i < object->count; i++)
+      bytes_append_format(out, "%s%" PRIu32, i > 0 ? "," : "", object->items[i]);
+    bytes_append_u8(out, ']');
+    return true;
+  }
+  const uint32_t element = number_in(asked->value.data);
+  const size_t at = COUNT_WHILE(i, object->count, object->items[i] < element);
+  const bool there = at < object->count && object->items[at] == element;
+  if (calls(asked, "contains"))
+    bytes_append_format(out, "%s", there ? "true" : "false");
+  else if (calls(asked, "add") && !there)
+    insert(object, at, element);
+  else if (calls(asked, "remove") && there)
+    take(object, at);
+  return true;
+}
+
+static bool on_queue(struct simulated_objects *objects, struct simulated_object *object,
+                     const struct arguments *asked, struct bytes *out) {
+  if (asked->value.data) {
+    insert(object, object->count, number_in(asked->value.data));
+    return true;
+  }
+  if (object->count == 0) {
+    bytes_append_format(out, "\"empty\"");
+    return false;
+  }
+  const size_t at = objects->work.class == CLASS_QUEUE   ? 0
+                    : objects->work.class == CLASS_STACK ? object->count - 1
+                                                         : random_below(&objects->random, object->count);
+  bytes_append_format(out, "%" PRIu32, take(object, at));
+  return true;
+}
+
+void simulated_objects_execute(struct simulated_objects *objects, const struct arguments *asked,
+                               struct history *history, struct answer *answer) {
+  const enum object_class class = objects->work.class;
+  struct simulated_object *object = &objects->by_key[number_in(asked->key.data)];
+  struct bytes out = {0};
+  const bool done = class <= CLASS_CAS_REGISTER ? on_register(object, asked, &out)
+                    : class == CLASS_KEY_VALUE  ? on_key(object, asked, &out)
+                    : class <= CLASS_SET_FULL   ? on_set(object, asked, &out)
+                                                : on_queue(objects, object, asked, &out);
+  *answer = (struct answer){.code = done ? ANSWER_OK : ANSWER_REFUSED, .value = asked->value};
+  if (out.size > 0) {
+    bytes_append_u8(&out, '\0');
+    answer->value = text_of(memcpy(history_allocate(history, out.size), out.data, out.size));
+  }
+  bytes_free(&out);
+}
