@@ -10,7 +10,7 @@
 
 #include <stdlib.h>
 
-enum { ENQUEUE = PUT_IN, DEQUEUE = TAKE_OUT, DRAIN };
+enum { ENQUEUE = PUT_IN, DEQUEUE = TAKE_OUT };
 
 static const struct function functions[] = {
     {"enqueue", EFFECT_BLIND}, {"dequeue", EFFECT_ANY}, {"drain", EFFECT_ANY}, {0}};
@@ -152,6 +152,7 @@ const struct object_model queue_model = {
     .prepare = prepare,
     .forget = forget,
     .compared = sizeof(struct queue_content),
+    .decide = decide_queue,
     .is_of_use = is_of_use,
     .apply = apply,
     .explain = explain_queue,

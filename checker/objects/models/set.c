@@ -1,10 +1,11 @@
 /* set.c: a set of values: add, remove, contains, and read, which answers all of them. At first it is empty.
  */
+#include "checker/objects/collections/collections.h"
 #include "checker/objects/explain/explain.h"
 
 #include <stdlib.h>
 
-enum { ADD, REMOVE, CONTAINS, READ };
+enum { ADD = SET_ADD, REMOVE = SET_REMOVE, CONTAINS = SET_CONTAINS, READ = SET_READ };
 
 static const struct function functions[] = {
     {"add", EFFECT_BLIND}, {"remove", EFFECT_BLIND}, {"contains", EFFECT_NONE}, {"read", EFFECT_NONE}, {0}};
@@ -49,84 +50,6 @@ static void find_watched(struct object_calls *part) {
     part->calls[i].watched =
         part->calls[i].function != ADD || key_table_find(&seen, part->calls[i].input.atom) != NONE;
   key_table_free(&seen);
-}
-
-/* ---- What cannot be ---- */
-
-#define REMOVED (NO_EVENT - 1)
-
-/* Events, by value; the tables have none of others. */
-struct knowledge {
-  struct key_table asked;   /* the first time that it is to be added: it is not there before */
-  struct key_table certain; /* it is there from then on, for nobody removes it; else REMOVED */
-  uint32_t *events;         /* those of `certain`, in their order */
-  uint32_t count;
-};
-
-static void lower(uint32_t *event, uint32_t to) {
-  *event = to < *event ? to : *event;
-}
-
-static struct knowledge know(const struct object_calls *part) {
-  struct knowledge knowledge = {.events = xmalloc((part->count + (size_t)1) * sizeof(uint32_t))};
-  struct key_table counted = {0};
-  for (uint32_t i = 0; i < part->count; i++)
-    if (part->calls[i].function == REMOVE)
-      *key_table_place(&knowledge.certain, part->calls[i].input.atom) = REMOVED;
-  for (uint32_t i = 0; i < part->count; i++) {
-    const struct call *call = &part->calls[i];
-    if (call->function != ADD)
-      continue;
-    lower(key_table_place(&knowledge.asked, call->input.atom), call->invoke);
-    if (call->complete != NO_EVENT && key_table_find(&knowledge.certain, call->input.atom) != REMOVED)
-      lower(key_table_place(&knowledge.certain, call->input.atom), call->complete);
-  }
-  for (uint32_t i = 0; i < part->count; i++) {
-    const uint32_t value = part->calls[i].input.atom, event = key_table_find(&knowledge.certain, value);
-    if (part->calls[i].function != ADD || event >= REMOVED || key_table_find(&counted, value) != NONE)
-      continue;
-    *key_table_place(&counted, value) = 0;
-    knowledge.events[knowledge.count++] = event;
-  }
-  key_table_free(&counted);
-  qsort(knowledge.events, knowledge.count, sizeof *knowledge.events, compare_uint32);
-  return knowledge;
-}
-
-static uint32_t count_before(const struct knowledge *knowledge, uint32_t event) {
-  return COUNT_WHILE(i, knowledge->count, knowledge->events[i] < event);
-}
-
-static bool is_impossible(const struct object_calls *part, const struct knowledge *knowledge,
-                          const struct call *call) {
-  const uint32_t *items = part->atoms->items + call->output.first;
-  if (call->outcome != OUTCOME_OK || call->complete == NO_EVENT)
-    return false;
-  if (call->function == CONTAINS && is_true(part->atoms, call->output.atom))
-    return key_table_find(&knowledge->asked, call->input.atom) > call->complete;
-  if (call->function == CONTAINS)
-    return key_table_find(&knowledge->certain, call->input.atom) < call->invoke;
-  uint32_t certain = 0;
-  for (uint32_t i = 0; i < call->output.count; i++) {
-    if (key_table_find(&knowledge->asked, items[i]) > call->complete)
-      return true;
-    certain += key_table_find(&knowledge->certain, items[i]) < call->invoke;
-  }
-  return call->function == READ && certain < count_before(knowledge, call->invoke);
-}
-
-/* An answer with a value that nobody had asked to add, or without one that was there for certain. */
-static uint32_t find_impossible(const struct object_calls *part) {
-  struct knowledge knowledge = know(part);
-  uint32_t found = NO_CALL;
-  for (uint32_t i = part->given; i < part->count; i++)
-    if (is_impossible(part, &knowledge, &part->calls[i]) &&
-        (found == NO_CALL || part->calls[i].complete < part->calls[found].complete))
-      found = i;
-  key_table_free(&knowledge.asked);
-  key_table_free(&knowledge.certain);
-  free(knowledge.events);
-  return found;
 }
 
 static bool is_of_use(const struct call *call, const struct call *other) {
@@ -198,7 +121,7 @@ const struct object_model set_model = {
     .find_fault = find_fault,
     .prepare = prepare,
     .compared = sizeof(struct set_content),
-    .find_impossible = find_impossible,
+    .decide = decide_set,
     .is_of_use = is_of_use,
     .apply = apply,
     .explain = explain_set,

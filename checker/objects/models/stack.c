@@ -71,6 +71,7 @@ const struct object_model stack_model = {
     .find_seen = find_taken,
     .prepare = prepare,
     .compared = sizeof(struct pile),
+    .decide = decide_stack,
     .is_of_use = is_of_use,
     .apply = apply,
     .explain = explain_queue,

@@ -3,10 +3,7 @@
 #ifndef ASSAY_CHECKER_OBJECTS_MODELS_TAKERS_H
 #define ASSAY_CHECKER_OBJECTS_MODELS_TAKERS_H
 
-#include "checker/objects/model.h"
-
-/* The places of the two in the list of a model's functions. Others may only take. */
-enum { PUT_IN, TAKE_OUT };
+#include "checker/objects/collections/collections.h"
 
 /* Sets `slot` of all calls: the item, the same for all that nobody is known to have taken out; `watched` of
  * those that put in: somebody is; and their `taker`: the events of the only one who can have, invoke NO_EVENT

@@ -10,7 +10,7 @@
 
 #include <stdlib.h>
 
-enum { ENQUEUE = PUT_IN, DEQUEUE = TAKE_OUT, DRAIN };
+enum { ENQUEUE = PUT_IN, DEQUEUE = TAKE_OUT };
 
 static const struct function functions[] = {
     {"enqueue", EFFECT_BLIND}, {"dequeue", EFFECT_ANY}, {"drain", EFFECT_ANY}, {0}};
@@ -148,6 +148,7 @@ const struct object_model unordered_queue_model = {
     .find_seen = find_taken,
     .prepare = prepare,
     .compared = sizeof(struct bag),
+    .decide = decide_unordered_queue,
     .is_of_use = is_of_use,
     .apply = apply,
     .explain = explain_queue,

@@ -1,0 +1,167 @@
+#include "checker/objects/collections/elements.h"
+
+static bool answered(const struct object_calls *part, const struct call *call, const char *json) {
+  return text_equal(part->atoms->table.texts[call->output.atom], text_of(json));
+}
+
+static enum set_act act_of(const struct object_calls *part, const struct call *call) {
+  if (call->function == SET_ADD || call->function == SET_REMOVE)
+    return call->function == SET_ADD ? ACT_ADD : ACT_REMOVE;
+  if (call->outcome != OUTCOME_OK)
+    return ACT_NOTHING;
+  return call->function == SET_READ ? ACT_READ : answered(part, call, "true") ? ACT_FIND : ACT_MISS;
+}
+
+static void blame(struct set_calls *set, uint32_t call) {
+  const struct window *windows = set->moments.windows;
+  if (call != NO_CALL && (set->impossible == NO_CALL || windows[call].last < windows[set->impossible].last))
+    set->impossible = call;
+}
+
+/* ---- Who names what ---- */
+
+static void number_elements(struct region *memory, struct set_calls *set) {
+  const struct object_calls *part = set->part;
+  struct key_table numbers = {0};
+  for (uint32_t i = 0; i < part->count; i++) {
+    const enum set_act act = set->acts[i] = act_of(part, &part->calls[i]);
+    set->starts[i + 1] =
+        set->starts[i] + (act == ACT_READ ? part->calls[i].output.count : act != ACT_NOTHING);
+    if (act == ACT_MISS && !answered(part, &part->calls[i], "false"))
+      blame(set, i);
+  }
+  set->named = region_take(memory, set->starts[part->count] * sizeof *set->named);
+  key_table_announce(&numbers, 0, part->atoms->table.count - 1, set->starts[part->count]);
+  for (uint32_t i = 0; i < part->count; i++)
+    for (uint32_t at = set->starts[i]; at < set->starts[i + 1]; at++) {
+      const struct call *call = &part->calls[i];
+      const uint32_t atom = set->acts[i] == ACT_READ
+                                ? part->atoms->items[call->output.first + at - set->starts[i]]
+                                : call->input.atom;
+      uint32_t *number = key_table_place(&numbers, atom);
+      *number = set->named[at] = *number == NONE ? set->element_count++ : *number;
+    }
+  key_table_free(&numbers);
+}
+
+static void make_room(struct region *memory, struct set_calls *set) {
+  uint32_t *room = region_take(memory, set->starts[set->part->count] * sizeof *room);
+  set->elements = region_take(memory, set->element_count * sizeof *set->elements);
+  for (uint32_t i = 0; i < set->part->count; i++)
+    for (uint32_t at = set->starts[i]; at < set->starts[i + 1]; at++) {
+      struct element *element = &set->elements[set->named[at]];
+      ++*(set->acts[i] == ACT_READ ? &element->read_count : &element->call_count);
+    }
+  for (uint32_t i = 0; i < set->element_count; i++) {
+    const struct element counted = set->elements[i];
+    set->elements[i] = (struct element){.calls = room, .reads = room + counted.call_count, .add = NO_CALL};
+    room += counted.call_count + counted.read_count;
+  }
+}
+
+static void list_calls(struct set_calls *set) {
+  for (uint32_t call = 0; call < set->part->count; call++) {
+    if (set->acts[call] == ACT_NOTHING || set->acts[call] == ACT_READ)
+      continue;
+    struct element *element = &set->elements[set->named[set->starts[call]]];
+    const uint32_t first = set->moments.windows[call].first;
+    element->calls[element->call_count++] = call;
+    if (set->acts[call] == ACT_FIND)
+      element->needed = first;
+    if (set->acts[call] == ACT_ADD && element->add == NO_CALL) {
+      element->add = call;
+      element->needed = first;
+    }
+  }
+}
+
+static void list_reads(struct set_calls *set) {
+  for (uint32_t moment = 1; moment < set->moments.end; moment++) {
+    const uint32_t read = set->moments.due[moment];
+    if (set->acts[read] != ACT_READ)
+      continue;
+    set->reads[set->read_count++] = read;
+    for (uint32_t at = set->starts[read]; at < set->starts[read + 1]; at++) {
+      struct element *element = &set->elements[set->named[at]];
+      if (element->read_count > 0 && element->reads[element->read_count - 1] == read)
+        blame(set, read); /* it shows the element twice */
+      else
+        element->reads[element->read_count++] = read;
+      element->needed = later_of(element->needed, set->moments.windows[read].first);
+    }
+  }
+}
+
+/* ---- One element by itself ---- */
+
+uint32_t element_first_removal(const struct set_calls *set, const struct element *element,
+                               const bool *is_placed) {
+  for (uint32_t i = 0; i < element->call_count; i++) {
+    const uint32_t call = element->calls[i];
+    const struct window window = set->moments.windows[call];
+    if (set->acts[call] == ACT_REMOVE && window.last >= element->needed && !(is_placed && is_placed[call]))
+      return later_of(window.first, element->needed);
+  }
+  return NO_MOMENT;
+}
+
+uint32_t element_first_missing(const struct set_calls *set, const struct element *element,
+                               struct window between, const bool *is_placed) {
+  const struct window *windows = set->moments.windows;
+  uint32_t shown = COUNT_WHILE(i, element->read_count, windows[element->reads[i]].last <= between.first);
+  for (uint32_t next = COUNT_WHILE(i, set->read_count, windows[set->reads[i]].last <= between.first);
+       next < set->read_count && windows[set->reads[next]].last < between.last; next++) {
+    const uint32_t read = set->reads[next];
+    if (shown < element->read_count && element->reads[shown] == read)
+      shown++;
+    else if (is_placed ? !is_placed[read] : windows[read].first > between.first)
+      return read;
+  }
+  return NO_CALL;
+}
+
+/* Blames who saw it before anybody asked to add it, or missed it while it was present for certain. */
+static void examine(struct set_calls *set, const struct element *element) {
+  const struct window *windows = set->moments.windows;
+  uint32_t witness = element->read_count > 0 ? element->reads[0] : NO_CALL, adds = 0, removes = 0;
+  for (uint32_t i = 0; i < element->call_count; i++) {
+    const uint32_t call = element->calls[i];
+    const enum set_act act = set->acts[call];
+    adds += act == ACT_ADD;
+    removes += act == ACT_REMOVE;
+    if ((act == ACT_ADD || act == ACT_FIND) &&
+        (witness == NO_CALL || windows[call].last < windows[witness].last))
+      witness = call;
+  }
+  set->returns |= adds > 1 && removes > 0;
+  if (witness == NO_CALL)
+    return;
+  if (adds == 0 || windows[witness].last < windows[element->add].first)
+    blame(set, witness);
+  if (adds == 0 || (adds > 1 && removes > 0))
+    return;
+  const struct window present = {windows[witness].last, element_first_removal(set, element, NULL)};
+  blame(set, element_first_missing(set, element, present, NULL));
+  for (uint32_t i = 0; i < element->call_count; i++) {
+    const uint32_t call = element->calls[i];
+    if ((set->acts[call] == ACT_MISS || set->acts[call] == ACT_REMOVE) &&
+        windows[call].first > present.first && windows[call].last < present.last)
+      blame(set, call);
+  }
+}
+
+struct set_calls set_calls_make(struct region *memory, const struct object_calls *part) {
+  struct set_calls set = {.part = part,
+                          .moments = moments_make(memory, part),
+                          .acts = region_take(memory, part->count * sizeof *set.acts),
+                          .starts = region_take(memory, (part->count + (size_t)1) * sizeof *set.starts),
+                          .reads = region_take(memory, part->count * sizeof *set.reads),
+                          .impossible = NO_CALL};
+  number_elements(memory, &set);
+  make_room(memory, &set);
+  list_calls(&set);
+  list_reads(&set);
+  for (uint32_t i = 0; i < set.element_count; i++)
+    examine(&set, &set.elements[i]);
+  return set;
+}

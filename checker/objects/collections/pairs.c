@@ -1,0 +1,134 @@
+#include "checker/objects/collections/pairs.h"
+
+#include <stdlib.h>
+
+/* Puts that wait for a take, linked by `partners`. */
+struct waiting_puts {
+  uint32_t first, last; /* `first` is NO_CALL when there is none */
+};
+
+struct paired_value {
+  uint32_t puts;
+  int32_t lacking;                   /* its takes, less the puts that are needed */
+  struct waiting_puts needed, spare; /* needed: acknowledged, or one of the first `lacking` others */
+};
+
+struct pairing {
+  struct pairs pairs;
+  struct paired_value *values;
+  uint32_t *value_of; /* by call that puts or takes one: its place in `values` */
+  bool repeats;       /* a value was put in more than once */
+};
+
+static enum part_played part_of(const struct call *call) {
+  if (call->function == PUT_IN)
+    return call->outcome == OUTCOME_FAIL ? PLAYS_NOTHING : PLAYS_LEFTOVER;
+  if (call->outcome == OUTCOME_INFO)
+    return call->function == DRAIN ? PLAYS_DRAIN : PLAYS_BLIND;
+  return call->outcome == OUTCOME_FAIL || call->output.atom == ATOM_NULL ? PLAYS_EMPTY : PLAYS_TAKE;
+}
+
+/* Every put is a leftover afterwards. */
+static void list_values(struct pairing *pairing) {
+  const struct object_calls *part = pairing->pairs.part;
+  struct key_table numbers = {0};
+  uint32_t count = 0;
+  key_table_announce(&numbers, 0, part->atoms->table.count - 1, part->count);
+  for (uint32_t i = 0; i < part->count; i++) {
+    const struct call *call = &part->calls[i];
+    const enum part_played plays = pairing->pairs.plays[i] = part_of(call);
+    if (plays != PLAYS_LEFTOVER && plays != PLAYS_TAKE)
+      continue;
+    uint32_t *number = key_table_place(&numbers, plays == PLAYS_TAKE ? call->output.atom : call->input.atom);
+    if (*number == NONE)
+      pairing->values[ *number = count++] =
+          (struct paired_value){.needed.first = NO_CALL, .spare.first = NO_CALL};
+    struct paired_value *value = &pairing->values[pairing->value_of[i] = *number];
+    value->lacking += plays == PLAYS_TAKE ? 1 : -(call->complete != NO_EVENT);
+    value->puts += plays == PLAYS_LEFTOVER;
+    pairing->repeats |= value->puts > 1;
+  }
+  key_table_free(&numbers);
+}
+
+static void wait_for_take(struct pairing *pairing, uint32_t put, bool latest_first) {
+  struct paired_value *value = &pairing->values[pairing->value_of[put]];
+  struct waiting_puts *puts = &value->needed;
+  uint32_t *next = pairing->pairs.partners;
+  if (pairing->pairs.part->calls[put].complete == NO_EVENT) {
+    pairing->pairs.plays[put] = PLAYS_NOTHING;
+    puts = value->lacking-- > 0 ? &value->needed : &value->spare;
+  }
+  next[put] = latest_first ? puts->first : NO_CALL;
+  if (latest_first || puts->first == NO_CALL)
+    puts->first = put;
+  else
+    next[puts->last] = put;
+  puts->last = put;
+}
+
+/* Each take, when it completes, gets a put that has begun. Returns the first for which none is left, so that
+ * the value came out more often than it went in; NO_CALL when all have one. */
+static uint32_t pair_up(struct pairing *pairing, bool latest_first) {
+  struct pairs *pairs = &pairing->pairs;
+  uint32_t begun = 0;
+  for (uint32_t now = 1;; now++) {
+    for (; begun < pairs->part->count && pairs->moments.windows[begun].first <= now; begun++)
+      if (pairs->plays[begun] == PLAYS_LEFTOVER)
+        wait_for_take(pairing, begun, latest_first);
+    if (now == pairs->moments.end)
+      return NO_CALL;
+    const uint32_t take = pairs->moments.due[now];
+    if (pairs->plays[take] != PLAYS_TAKE)
+      continue;
+    struct paired_value *value = &pairing->values[pairing->value_of[take]];
+    struct waiting_puts *puts = value->needed.first != NO_CALL ? &value->needed : &value->spare;
+    const uint32_t put = puts->first;
+    if (put == NO_CALL)
+      return take;
+    puts->first = pairs->partners[put];
+    pairs->plays[put] = PLAYS_PUT;
+    pairs->partners[put] = take;
+    pairs->partners[take] = put;
+  }
+}
+
+static void leave_out_repeated(struct pairing *pairing) {
+  enum part_played *plays = pairing->pairs.plays;
+  for (uint32_t i = 0; i < pairing->pairs.part->count; i++)
+    if ((plays[i] == PLAYS_PUT || plays[i] == PLAYS_LEFTOVER || plays[i] == PLAYS_TAKE) &&
+        pairing->values[pairing->value_of[i]].puts > 1)
+      plays[i] = PLAYS_NOTHING;
+}
+
+static enum order_end arrange_pairs(struct pairing *pairing, bool latest_first, pairs_arrange *arrange,
+                                    struct order_budget *budget, struct order *order) {
+  *order = (struct order){.stuck = pair_up(pairing, latest_first)};
+  if (order->stuck != NO_CALL)
+    return ORDER_NONE;
+  enum order_end end = arrange(&pairing->pairs, budget, order);
+  if (end == ORDER_FOUND || !pairing->repeats)
+    return end;
+  leave_out_repeated(pairing);
+  end = arrange(&pairing->pairs, budget, order);
+  free(order->calls);
+  order->calls = NULL;
+  return end == ORDER_NONE ? ORDER_NONE : ORDER_BUDGET;
+}
+
+bool pairs_decide(const struct object_calls *part, bool latest_first, pairs_arrange *arrange,
+                  struct order_budget *budget, struct order *order) {
+  struct region memory = {0};
+  struct pairing pairing = {
+      .pairs = {.part = part,
+                .moments = moments_make(&memory, part),
+                .plays = region_take(&memory, part->count * sizeof(enum part_played)),
+                .partners = region_take(&memory, part->count * sizeof(uint32_t))},
+      .values = region_take(&memory, part->count * sizeof *pairing.values),
+      .value_of = region_take(&memory, part->count * sizeof *pairing.value_of),
+  };
+  list_values(&pairing);
+  const enum order_end end = arrange_pairs(&pairing, latest_first, arrange, budget, order);
+  region_free(&memory);
+  return end != ORDER_BUDGET;
+}

@@ -1,0 +1,220 @@
+/* queue.c: the order of a queue's calls, built value by value in the order in which they leave.
+ *
+ * The horizon is the last moment of the most urgent enqueue that has no place yet. No choice is taken back:
+ *
+ *   1. Who finds nothing does so now, if that is not behind the horizon: all other enqueues can wait.
+ *   2. Else the value leaves that can leave first. Where first in is first out, only one whose enqueue has
+ *      begun by the horizon can be the next.
+ *   3. Leftovers are all alike, and so are blind takes. So only the leftover that sets the horizon competes,
+ *      with the blind take that began first. */
+#include <stdlib.h>
+
+#include "checker/objects/collections/pairs.h"
+#include "checker/objects/collections/trees.h"
+
+struct queue_walk {
+  const struct pairs *pairs;
+  const struct window *windows;
+  bool is_fifo;
+  struct placement *enqueues; /* each with the last moment in which it can be, the most urgent first */
+  uint32_t enqueue_count;
+  struct tournament takes, empties; /* the calls that could be next, by the first moment in which they can */
+  bool *is_placed;
+  struct placement *placements;
+  uint32_t placement_count;
+  uint32_t entered; /* no further enqueue is placed before that moment, */
+  uint32_t now;     /* and no other call before this one */
+  /* Of those without a place, the first: in `enqueues`; moment of who must have one; calls. */
+  uint32_t urgent, due, blind, drain;
+  uint32_t begun;     /* the enqueues before that call may be next */
+  uint32_t leftovers; /* so many have no place */
+  bool is_unsure;     /* a drain was ended which might have been of use later */
+};
+
+/* The calls of one drain take effect one after the other. */
+static bool follows(const struct queue_walk *walk, uint32_t call) {
+  const struct object_calls *part = walk->pairs->part;
+  return call > part->given && call < part->count &&
+         part->calls[call - 1].operation == part->calls[call].operation;
+}
+
+static bool takes_next(const struct queue_walk *walk, uint32_t call) {
+  return follows(walk, call) && walk->pairs->plays[call] == PLAYS_TAKE;
+}
+
+static int compare_urgency(const void *a, const void *b) {
+  return COMPARE(((const struct placement *)a)->event, ((const struct placement *)b)->event);
+}
+
+/* A value is enqueued before it is dequeued, and before what the same drain took out behind it. */
+static void list_enqueues(struct queue_walk *walk) {
+  const struct pairs *pairs = walk->pairs;
+  uint32_t behind = NO_MOMENT;
+  for (uint32_t call = pairs->part->count; call-- > 0;) {
+    uint32_t put = call, last = walk->windows[call].last;
+    if (pairs->plays[call] == PLAYS_TAKE) {
+      put = pairs->partners[call];
+      last = earlier_of(last, walk->windows[put].last);
+      last = behind = walk->is_fifo && takes_next(walk, call + 1) ? earlier_of(last, behind) : last;
+    } else if (pairs->plays[call] == PLAYS_LEFTOVER) {
+      walk->leftovers++;
+    } else {
+      continue;
+    }
+    walk->enqueues[walk->enqueue_count++] = (struct placement){last, put};
+  }
+  qsort(walk->enqueues, walk->enqueue_count, sizeof *walk->enqueues, compare_urgency);
+}
+
+static void place(struct queue_walk *walk, uint32_t call, uint32_t moment) {
+  walk->is_placed[call] = true;
+  walk->placements[walk->placement_count++] = (struct placement){moment, call};
+}
+
+/* The first moment in which the value can leave. */
+static uint32_t first_exit(const struct queue_walk *walk, uint32_t take) {
+  return later_of(walk->windows[take].first, walk->windows[walk->pairs->partners[take]].first);
+}
+
+/* Lets the call compete, if nothing holds it back. */
+static void offer(struct queue_walk *walk, uint32_t call) {
+  const struct pairs *pairs = walk->pairs;
+  if (follows(walk, call) && pairs->plays[call - 1] == PLAYS_TAKE && !walk->is_placed[call - 1])
+    return;
+  if (pairs->plays[call] == PLAYS_EMPTY)
+    tournament_enter(&walk->empties, call, walk->windows[call].first);
+  else if (pairs->plays[call] == PLAYS_TAKE && pairs->partners[call] < walk->begun)
+    tournament_enter(&walk->takes, call, first_exit(walk, call));
+}
+
+/* Passes over what has a place. Returns the horizon. */
+static uint32_t look_ahead(struct queue_walk *walk) {
+  const struct pairs *pairs = walk->pairs;
+  while (walk->urgent < walk->enqueue_count && walk->is_placed[walk->enqueues[walk->urgent].operation])
+    walk->urgent++;
+  for (; walk->due < pairs->moments.end; walk->due++) {
+    const uint32_t call = pairs->moments.due[walk->due];
+    if (!walk->is_placed[call] && (pairs->plays[call] == PLAYS_TAKE || pairs->plays[call] == PLAYS_EMPTY))
+      break;
+  }
+  const uint32_t horizon =
+      walk->urgent < walk->enqueue_count ? walk->enqueues[walk->urgent].event : NO_MOMENT;
+  while (walk->begun < pairs->part->count && (!walk->is_fifo || walk->windows[walk->begun].first <= horizon))
+    if (pairs->plays[walk->begun++] == PLAYS_PUT)
+      offer(walk, pairs->partners[walk->begun - 1]);
+  return horizon;
+}
+
+static void enqueue(struct queue_walk *walk, uint32_t put) {
+  const uint32_t moment = later_of(walk->entered, walk->windows[put].first);
+  place(walk, put, moment);
+  walk->entered = walk->is_fifo ? moment : walk->entered;
+}
+
+static void find_nothing(struct queue_walk *walk, uint32_t call) {
+  const struct pairs *pairs = walk->pairs;
+  walk->entered = walk->now = later_of(walk->now, walk->windows[call].first);
+  tournament_leave(&walk->empties, call);
+  place(walk, call, walk->now);
+  walk->is_unsure |= pairs->part->calls[call].function == DRAIN && walk->leftovers > 0;
+  while (follows(walk, walk->drain + 1) && walk->is_placed[walk->drain + 1])
+    walk->drain = pairs_next(pairs, walk->drain + 1, PLAYS_DRAIN);
+}
+
+static void take_known(struct queue_walk *walk, uint32_t take) {
+  tournament_leave(&walk->takes, take);
+  enqueue(walk, walk->pairs->partners[take]);
+  place(walk, take, walk->now);
+  if (follows(walk, take + 1))
+    offer(walk, take + 1);
+}
+
+/* The first moment from now on in which that call, if there is one, can take out what `put` put in. */
+static uint32_t first_chance(const struct queue_walk *walk, uint32_t call, uint32_t put) {
+  if (call == walk->pairs->part->count || walk->pairs->plays[put] != PLAYS_LEFTOVER)
+    return NO_MOMENT;
+  return later_of(walk->now, later_of(walk->windows[call].first, walk->windows[put].first));
+}
+
+/* Lets the next value leave. False when that is too late for the call that is due. */
+static bool take_next(struct queue_walk *walk) {
+  const uint32_t take = tournament_winner(&walk->takes), put = walk->enqueues[walk->urgent].operation;
+  const uint32_t known = take == NONE ? NO_MOMENT : later_of(walk->now, first_exit(walk, take)),
+                 drained = first_chance(walk, walk->drain, put), blind = first_chance(walk, walk->blind, put);
+  walk->now = earlier_of(known, earlier_of(drained, blind));
+  if (walk->now > walk->due)
+    return false;
+  if (walk->now == known) {
+    take_known(walk, take);
+    return true;
+  }
+  enqueue(walk, put);
+  walk->leftovers--;
+  if (walk->now < drained) {
+    place(walk, walk->blind, walk->now);
+    walk->blind = pairs_next(walk->pairs, walk->blind + 1, PLAYS_BLIND);
+  }
+  return true;
+}
+
+static bool walk_through(struct queue_walk *walk) {
+  const struct pairs *pairs = walk->pairs;
+  for (uint32_t call = 0; call < pairs->part->count; call++)
+    if (pairs->plays[call] == PLAYS_DRAIN)
+      place(walk, call, walk->windows[call].first);
+    else if (pairs->plays[call] == PLAYS_EMPTY)
+      offer(walk, call);
+  for (uint32_t horizon; horizon = look_ahead(walk), walk->due < pairs->moments.end;) {
+    const uint32_t empty = tournament_winner(&walk->empties);
+    if (empty != NONE && later_of(walk->now, walk->windows[empty].first) <= horizon)
+      find_nothing(walk, empty);
+    else if (!take_next(walk))
+      return false;
+  }
+  for (uint32_t i = walk->urgent; i < walk->enqueue_count; i++)
+    if (!walk->is_placed[walk->enqueues[i].operation])
+      enqueue(walk, walk->enqueues[i].operation);
+  return true;
+}
+
+static enum order_end arrange(const struct pairs *pairs, bool is_fifo, struct order *order) {
+  const uint32_t count = pairs->part->count;
+  struct region memory = {0};
+  struct queue_walk walk = {.pairs = pairs,
+                            .windows = pairs->moments.windows,
+                            .is_fifo = is_fifo,
+                            .enqueues = region_take(&memory, count * sizeof *walk.enqueues),
+                            .takes = tournament_make(&memory, count),
+                            .empties = tournament_make(&memory, count),
+                            .is_placed = region_take(&memory, count * sizeof *walk.is_placed),
+                            .placements = region_take(&memory, count * sizeof *walk.placements),
+                            .due = 1,
+                            .blind = pairs_next(pairs, 0, PLAYS_BLIND),
+                            .drain = pairs_next(pairs, 0, PLAYS_DRAIN)};
+  list_enqueues(&walk);
+  const bool found = walk_through(&walk);
+  *order = found ? order_of_placements(pairs->part, walk.placements, walk.placement_count, pairs->moments.end)
+                 : (struct order){.stuck = pairs->moments.due[walk.due]};
+  region_free(&memory);
+  return found ? ORDER_FOUND : walk.is_unsure ? ORDER_BUDGET : ORDER_NONE;
+}
+
+static enum order_end arrange_fifo(const struct pairs *pairs, struct order_budget *budget,
+                                   struct order *order) {
+  (void)budget;
+  return arrange(pairs, true, order);
+}
+
+static enum order_end arrange_unordered(const struct pairs *pairs, struct order_budget *budget,
+                                        struct order *order) {
+  (void)budget;
+  return arrange(pairs, false, order);
+}
+
+bool decide_queue(struct object_calls *part, struct order_budget *budget, struct order *order) {
+  return pairs_decide(part, false, arrange_fifo, budget, order);
+}
+
+bool decide_unordered_queue(struct object_calls *part, struct order_budget *budget, struct order *order) {
+  return pairs_decide(part, false, arrange_unordered, budget, order);
+}

@@ -1,0 +1,361 @@
+/* set.c: the order of a set's calls, moment by moment, with the set as small as it can be.
+ *
+ * An element is added only when a call is due that needs it, and removed as soon as all have seen it who do.
+ * A read that shows exactly what is there is placed at once. None of this can be wrong, and elements have to
+ * do with each other only through reads. So the one choice is whether a read that shows more than is there
+ * comes before the call that is due. No element is added that a read would have to miss in vain; that leaves
+ * no choice where nothing is removed, and few elsewhere. They are taken back in turn, with a memo. */
+#include <stdlib.h>
+
+#include "checker/objects/collections/elements.h"
+
+/* What the walk knows of an element, */
+struct element_state {
+  uint32_t adder, remover; /* the calls that changed the set; NO_CALL: none yet */
+  uint32_t added_at;       /* the adder's place in the order */
+  uint32_t unread;         /* reads without a place that show it */
+};
+
+/* and of a read. Those without a place are linked in the order of their invocations. */
+struct read_state {
+  uint32_t next, previous;
+  uint32_t present; /* how many of its elements are */
+};
+
+/* A moment in which the call that was due needed more than was there. */
+struct set_choice {
+  uint32_t now, begun, placed; /* as the walk had them */
+  uint32_t tried;              /* the last read that was placed before the call that is due; NO_CALL: none */
+};
+
+struct set_walk {
+  const struct set_calls *set;
+  const struct window *windows;
+  struct element_state *elements;
+  struct read_state *reads; /* by call; then the head of the list */
+  uint32_t size;            /* of the set */
+  uint32_t now, begun;      /* moment; how many calls have begun by then */
+  uint32_t furthest;        /* moment */
+  bool *is_placed;
+  bool *is_excused; /* a remove that was pending when its element was added: it can have come right before */
+  struct placement
+      *order; /* `event` is twice the place that a call comes right before, or 1 more for its own */
+  uint32_t placed;
+  struct hash hash; /* of the calls that are placed, of others that are excused, and of what is removed */
+  struct set_choice *choices;
+  uint32_t choice_count, choice_capacity;
+  struct hash_table failed; /* struct hash: choices that led nowhere */
+};
+
+static uint32_t size_of(const struct set_walk *walk, uint32_t read) {
+  return walk->set->starts[read + 1] - walk->set->starts[read];
+}
+
+static const uint32_t *elements_of(const struct set_walk *walk, uint32_t call) {
+  return &walk->set->named[walk->set->starts[call]];
+}
+
+static bool is_present(const struct set_walk *walk, uint32_t element) {
+  return walk->elements[element].adder != NO_CALL && walk->elements[element].remover == NO_CALL;
+}
+
+/* ---- Steps, and how they are taken back ---- */
+
+/* `more` is 1 or -1. */
+static void count_present(struct set_walk *walk, uint32_t number, int32_t more) {
+  const struct element *element = &walk->set->elements[number];
+  walk->size += (uint32_t)more;
+  for (uint32_t i = 0; i < element->read_count; i++)
+    walk->reads[element->reads[i]].present += (uint32_t)more;
+}
+
+enum set_fact { IS_PLACED, IS_EXCUSED, IS_REMOVED };
+
+/* Of a call or an element, a fact begins or ceases to hold. */
+static void toggle(struct set_walk *walk, uint32_t what, enum set_fact fact) {
+  const struct hash hash = hash_pair(what, fact);
+  walk->hash = (struct hash){walk->hash.a ^ hash.a, walk->hash.b ^ hash.b};
+}
+
+static void toggle_placed(struct set_walk *walk, uint32_t call) {
+  walk->is_placed[call] = !walk->is_placed[call];
+  toggle(walk, call, IS_PLACED);
+  if (walk->is_excused[call])
+    toggle(walk, call, IS_EXCUSED);
+}
+
+static bool is_pending(const struct set_walk *walk, uint32_t call, enum set_act act) {
+  return walk->set->acts[call] == act && call < walk->begun && !walk->is_placed[call];
+}
+
+/* Or takes that back. */
+static void excuse_removes(struct set_walk *walk, const struct element *element, bool excused) {
+  for (uint32_t i = 0; i < element->call_count; i++) {
+    const uint32_t call = element->calls[i];
+    if (excused ? is_pending(walk, call, ACT_REMOVE) && walk->windows[call].last != NO_MOMENT
+                : walk->is_excused[call]) {
+      walk->is_excused[call] = excused;
+      toggle(walk, call, IS_EXCUSED);
+    }
+  }
+}
+
+static void place(struct set_walk *walk, uint32_t call) {
+  toggle_placed(walk, call);
+  walk->order[walk->placed] = (struct placement){2 * walk->placed + 1, call};
+  walk->placed++;
+}
+
+/* Where it changes nothing. */
+static void place_idle(struct set_walk *walk, uint32_t call) {
+  place(walk, call);
+  if (walk->is_excused[call])
+    walk->order[walk->placed - 1].event = 2 * walk->elements[*elements_of(walk, call)].added_at;
+}
+
+static void take_back(struct set_walk *walk) {
+  const uint32_t call = walk->order[--walk->placed].operation, *numbers = elements_of(walk, call);
+  toggle_placed(walk, call);
+  if (walk->set->acts[call] == ACT_READ) {
+    walk->reads[walk->reads[call].previous].next = walk->reads[walk->reads[call].next].previous = call;
+    for (uint32_t i = 0; i < size_of(walk, call); i++)
+      walk->elements[numbers[i]].unread++;
+  } else if (walk->elements[*numbers].adder == call) {
+    walk->elements[*numbers].adder = NO_CALL;
+    excuse_removes(walk, &walk->set->elements[*numbers], false);
+    count_present(walk, *numbers, -1);
+  } else if (walk->elements[*numbers].remover == call) {
+    walk->elements[*numbers].remover = NO_CALL;
+    toggle(walk, *numbers, IS_REMOVED);
+    count_present(walk, *numbers, 1);
+  }
+}
+
+static void place_pending(struct set_walk *walk, const struct element *element, enum set_act act) {
+  for (uint32_t i = 0; i < element->call_count; i++)
+    if (is_pending(walk, element->calls[i], act))
+      place(walk, element->calls[i]);
+}
+
+/* False when it cannot be added now, or when a read that lacks it could not wait until it is removed. */
+static bool add(struct set_walk *walk, uint32_t number) {
+  const struct element *element = &walk->set->elements[number];
+  const struct window present = {walk->now - 1, element_first_removal(walk->set, element, walk->is_placed)};
+  if (element->add >= walk->begun || walk->elements[number].adder != NO_CALL ||
+      element_first_missing(walk->set, element, present, walk->is_placed) != NO_CALL)
+    return false;
+  place_pending(walk, element, ACT_MISS);
+  excuse_removes(walk, element, true);
+  walk->elements[number].added_at = walk->placed;
+  place(walk, element->add);
+  walk->elements[number].adder = element->add;
+  count_present(walk, number, 1);
+  return true;
+}
+
+/* If nobody is still to see it and a remove is pending. One that is not there yet comes and goes. */
+static void remove_if_done(struct set_walk *walk, uint32_t number) {
+  const struct element *element = &walk->set->elements[number];
+  struct element_state *state = &walk->elements[number];
+  if (state->unread > 0 || element->needed > walk->now || element->add == NO_CALL ||
+      state->remover != NO_CALL)
+    return;
+  uint32_t remover = NO_CALL;
+  for (uint32_t i = 0; i < element->call_count && remover == NO_CALL; i++)
+    if (is_pending(walk, element->calls[i], ACT_REMOVE))
+      remover = element->calls[i];
+  if (remover == NO_CALL || (state->adder == NO_CALL && !add(walk, number)))
+    return;
+  place_pending(walk, element, ACT_FIND);
+  place(walk, remover);
+  state->remover = remover;
+  toggle(walk, number, IS_REMOVED);
+  count_present(walk, number, -1);
+}
+
+/* After adding what it shows. False when that is not possible, or it lacks something that is there. */
+static bool place_read(struct set_walk *walk, uint32_t read) {
+  const uint32_t *numbers = elements_of(walk, read), size = size_of(walk, read);
+  const struct read_state *state = &walk->reads[read];
+  if (state->present < walk->size)
+    return false;
+  for (uint32_t i = size; i > 0 && state->present < size; i--)
+    if (!is_present(walk, numbers[i - 1]) && !add(walk, numbers[i - 1]))
+      return false;
+  place(walk, read);
+  walk->reads[state->previous].next = state->next;
+  walk->reads[state->next].previous = state->previous;
+  for (uint32_t i = 0; i < size; i++)
+    if (--walk->elements[numbers[i]].unread == 0)
+      remove_if_done(walk, numbers[i]);
+  return true;
+}
+
+/* ---- What cannot be wrong ---- */
+
+static uint32_t first_read(const struct set_walk *walk) {
+  return walk->reads[walk->set->part->count].next;
+}
+
+static void place_fitting_reads(struct set_walk *walk) {
+  for (uint32_t read = first_read(walk); read < walk->begun;) {
+    const uint32_t size = walk->size;
+    if (size_of(walk, read) == size)
+      place_read(walk, read);
+    read = walk->size == size ? walk->reads[read].next : first_read(walk);
+  }
+}
+
+static void begin_calls(struct set_walk *walk) {
+  const struct set_calls *set = walk->set;
+  const uint32_t first = walk->begun;
+  while (walk->begun < set->part->count && walk->windows[walk->begun].first <= walk->now)
+    walk->begun++;
+  for (uint32_t call = first; call < walk->begun; call++)
+    if (set->acts[call] == ACT_ADD || set->acts[call] == ACT_REMOVE || set->acts[call] == ACT_FIND)
+      remove_if_done(walk, *elements_of(walk, call));
+}
+
+/* Whether it can be placed so that it changes nothing, and that cannot be wrong. Of a remove that comes
+ * before the add it can: perhaps the element should have come and gone by now. */
+static bool is_harmless(const struct set_walk *walk, uint32_t call) {
+  const enum set_act act = walk->set->acts[call];
+  if (act == ACT_READ)
+    return false;
+  const uint32_t number = *elements_of(walk, call);
+  const struct element_state *state = &walk->elements[number];
+  if (act == ACT_REMOVE && state->remover == NO_CALL && (state->adder == NO_CALL || walk->is_excused[call]))
+    return walk->set->elements[number].add == NO_CALL || walk->set->elements[number].needed > walk->now;
+  return is_present(walk, number) == (act == ACT_ADD || act == ACT_FIND);
+}
+
+/* Goes on to the next moment in which there is something to choose. False when there is none. */
+static bool go_on(struct set_walk *walk) {
+  for (; walk->now < walk->set->moments.end; walk->now++) {
+    const uint32_t due = walk->set->moments.due[walk->now];
+    begin_calls(walk);
+    if (!walk->is_placed[due] && !is_harmless(walk, due))
+      place_fitting_reads(walk);
+    if (!walk->is_placed[due] && !is_harmless(walk, due))
+      return true;
+    if (!walk->is_placed[due])
+      place_idle(walk, due);
+  }
+  return false;
+}
+
+/* ---- Choices ---- */
+
+static bool place_due(struct set_walk *walk) {
+  const uint32_t due = walk->set->moments.due[walk->now];
+  const enum set_act act = walk->set->acts[due];
+  if (act == ACT_READ)
+    return place_read(walk, due);
+  if (act == ACT_ADD || act == ACT_FIND)
+    return add(walk, *elements_of(walk, due));
+  if (is_present(walk, *elements_of(walk, due)) && !walk->is_excused[due])
+    return false;
+  place_idle(walk, due);
+  return true;
+}
+
+static bool is_smaller(const struct set_walk *walk, uint32_t read, uint32_t than) {
+  return (COMPARE(size_of(walk, read), size_of(walk, than)) ?: COMPARE(read, than)) < 0;
+}
+
+/* Of the other pending reads that show all that is there, the smallest behind `tried`; NO_CALL. */
+static uint32_t next_read(const struct set_walk *walk, uint32_t tried) {
+  uint32_t best = NO_CALL;
+  for (uint32_t read = first_read(walk); read < walk->begun; read = walk->reads[read].next)
+    if (walk->reads[read].present == walk->size && walk->windows[read].last != walk->now &&
+        (tried == NO_CALL || is_smaller(walk, tried, read)) &&
+        (best == NO_CALL || is_smaller(walk, read, best)))
+      best = read;
+  return best;
+}
+
+static struct hash configuration(const struct set_walk *walk) {
+  return hash_with(walk->hash, walk->now);
+}
+
+/* Takes the next way from the newest choice that has one. */
+static enum order_end choose_again(struct set_walk *walk, struct order_budget *budget) {
+  while (walk->choice_count > 0) {
+    struct set_choice *choice = &walk->choices[walk->choice_count - 1];
+    while (walk->placed > choice->placed)
+      take_back(walk);
+    walk->now = choice->now;
+    walk->begun = choice->begun;
+    choice->tried = next_read(walk, choice->tried);
+    if (choice->tried != NO_CALL) {
+      if (place_read(walk, choice->tried))
+        return ORDER_FOUND;
+      continue;
+    }
+    bool is_new;
+    hashes_add(&walk->failed, sizeof(struct hash), configuration(walk), &is_new);
+    walk->choice_count--;
+    if (!budget_allows_choice(budget, 3 * walk->failed.capacity * sizeof(struct hash)))
+      return ORDER_BUDGET;
+  }
+  return ORDER_NONE;
+}
+
+static enum order_end walk_through(struct set_walk *walk, struct order_budget *budget) {
+  enum order_end end = ORDER_FOUND;
+  while (end == ORDER_FOUND && go_on(walk)) {
+    walk->furthest = later_of(walk->furthest, walk->now);
+    const bool is_new = !hashes_find(&walk->failed, sizeof(struct hash), configuration(walk));
+    if (is_new) {
+      ARRAY_MAKE_ROOM(walk->choices, walk->choice_count, walk->choice_capacity);
+      walk->choices[walk->choice_count++] =
+          (struct set_choice){walk->now, walk->begun, walk->placed, NO_CALL};
+    }
+    if (!is_new || !place_due(walk))
+      end = choose_again(walk, budget);
+  }
+  return end;
+}
+
+static struct set_walk walk_make(struct region *memory, const struct set_calls *set) {
+  const uint32_t head = set->part->count;
+  struct set_walk walk = {.set = set,
+                          .windows = set->moments.windows,
+                          .elements = region_take(memory, set->element_count * sizeof *walk.elements),
+                          .reads = region_take(memory, (head + (size_t)1) * sizeof *walk.reads),
+                          .is_placed = region_take(memory, head * sizeof *walk.is_placed),
+                          .is_excused = region_take(memory, head * sizeof *walk.is_excused),
+                          .order = region_take(memory, head * sizeof *walk.order),
+                          .now = 1};
+  for (uint32_t i = 0; i < set->element_count; i++)
+    walk.elements[i] =
+        (struct element_state){.adder = NO_CALL, .remover = NO_CALL, .unread = set->elements[i].read_count};
+  for (uint32_t call = 0, last = head; call <= head; call++)
+    if (call == head || set->acts[call] == ACT_READ) {
+      walk.reads[last].next = call;
+      walk.reads[call].previous = last;
+      last = call;
+    }
+  return walk;
+}
+
+static enum order_end arrange(struct region *memory, const struct set_calls *set, struct order_budget *budget,
+                              struct order *order) {
+  struct set_walk walk = walk_make(memory, set);
+  const enum order_end end = walk_through(&walk, budget);
+  *order = end == ORDER_FOUND ? order_of_placements(set->part, walk.order, walk.placed, 2 * walk.placed)
+                              : (struct order){.stuck = set->moments.due[walk.furthest]};
+  free(walk.choices);
+  hash_table_free(&walk.failed, sizeof(struct hash));
+  return end;
+}
+
+bool decide_set(struct object_calls *part, struct order_budget *budget, struct order *order) {
+  struct region memory = {0};
+  const struct set_calls set = set_calls_make(&memory, part);
+  *order = (struct order){.stuck = set.impossible};
+  const bool is_decided =
+      set.impossible != NO_CALL || (!set.returns && arrange(&memory, &set, budget, order) != ORDER_BUDGET);
+  region_free(&memory);
+  return is_decided;
+}

@@ -1,0 +1,290 @@
+/* stack.c: the order of a stack's calls, built from the outside in.
+ *
+ * A value is on the stack for certain from the last moment of its push to the first of its pop. Such spans
+ * that overlap make a block, and one value has to lie at the bottom of all the block:
+ *
+ *      a   ├─ push ─┤━━━━━━━━━━━━━├───── pop ──────────┤         a can be pushed when the block begins and
+ *      b                ├ push ┤━━━━━━━━━━━━━━├ pop ┤            popped when it ends; without a, what is left
+ *                   └─────────── block ───────┘                  are smaller blocks
+ *
+ * Who finds nothing is the pop of a value that was pushed before everything. A leftover whose push falls
+ * inside a block must be gone when the block ends, so the block lasts until enough blind pops have begun.
+ *
+ * Blocks compete for blind pops, and the one that could end first need not be the one that should. So there
+ * are two ways to count when a block's leftovers have used theirs: as late as its bottom could be popped,
+ * which asks no more than every order does, and when it is, which gives an order. Where only the first
+ * succeeds, the window of a pop is cut in two and both halves are tried. */
+#include <assert.h>
+#include <stdlib.h>
+
+#include "checker/objects/collections/pairs.h"
+#include "checker/objects/collections/trees.h"
+
+/* A value that was on the stack for a while; `push` is NO_CALL of who finds nothing. */
+struct span {
+  uint32_t push, pop;
+  uint32_t begin;    /* the last moment of the push */
+  struct window off; /* of the pop; begins after `begin` */
+};
+
+struct stack_spans {
+  const struct pairs *pairs;
+  struct span *spans; /* by `begin` */
+  uint32_t count;
+  uint32_t *span_of; /* by call that pushes; NONE: it has none */
+};
+
+struct block {
+  uint32_t bottom;    /* span */
+  uint32_t end;       /* moment */
+  uint32_t latest;    /* moment: of the pops of its bottom and of those below, the first that is the last */
+  uint32_t leftovers; /* that lie right on its bottom */
+};
+
+/* More blind pops were used in that moment than had begun, one of them by the block of that span, which could
+ * end later. */
+struct overdraft {
+  uint32_t moment, span;
+};
+
+/* What happens within a moment, in that order. */
+enum stack_phase { BLOCKS_END, BETWEEN_BLOCKS, BLOCKS_BEGIN, STACK_PHASES };
+
+struct stack_walk {
+  struct region memory;
+  const struct stack_spans *all;
+  const struct pairs *pairs;
+  bool counts_late;
+  struct running_sum held;     /* by moment: spans without a block that it lies inside */
+  struct running_sum owed;     /* by moment: blind pops used until then, less those that have begun */
+  struct tournament bottoms;   /* spans without a block whose push has begun; the latest pop wins */
+  struct tournament deferrers; /* spans whose block has ended and had leftovers; the latest pop wins */
+  bool *has_block;             /* by span */
+  struct block *open;          /* the outermost first */
+  uint32_t depth;
+  uint32_t begun, next_span, blind; /* the first call, span and blind pop that are still to come */
+  struct placement *placements;     /* by moment and phase */
+  uint32_t placement_count;
+  struct overdraft *overdrafts; /* by moment */
+  uint32_t overdraft_count;
+  uint32_t stuck; /* span */
+};
+
+/* ---- One walk through the moments ---- */
+
+static void place(struct stack_walk *walk, uint32_t call, uint32_t moment, enum stack_phase phase) {
+  if (call != NO_CALL)
+    walk->placements[walk->placement_count++] = (struct placement){moment * STACK_PHASES + phase, call};
+}
+
+static void end_blocks(struct stack_walk *walk, uint32_t now) {
+  const struct pairs *pairs = walk->pairs;
+  bool overdrawn = false;
+  while (walk->depth > 0 && walk->open[walk->depth - 1].end == now) {
+    const struct block *block = &walk->open[--walk->depth];
+    for (uint32_t i = 0; i < block->leftovers; i++) {
+      const bool is_left = walk->blind < pairs->part->count;
+      overdrawn |= !is_left || pairs->moments.windows[walk->blind].first > now;
+      if (is_left) {
+        place(walk, walk->blind, now, BLOCKS_END);
+        walk->blind = pairs_next(pairs, walk->blind + 1, PLAYS_BLIND);
+      }
+    }
+    place(walk, walk->all->spans[block->bottom].pop, now, BLOCKS_END);
+    if (block->leftovers > 0)
+      tournament_enter(&walk->deferrers, block->bottom, ~block->latest);
+  }
+  if (overdrawn)
+    walk->overdrafts[walk->overdraft_count++] = (struct overdraft){now, tournament_winner(&walk->deferrers)};
+}
+
+/* It is pushed as far outside as it can be: behind the blocks that end in time, onto the next. */
+static void push_leftover(struct stack_walk *walk, uint32_t push) {
+  const struct window window = walk->pairs->moments.windows[push];
+  const uint32_t below = COUNT_WHILE(i, walk->depth, walk->open[i].end > window.last);
+  place(walk, push, below < walk->depth ? walk->open[below].end : window.first, BETWEEN_BLOCKS);
+  running_sum_add(&walk->owed, window.last + 1, -1);
+  if (below == 0)
+    return;
+  struct block *block = &walk->open[below - 1];
+  block->leftovers++;
+  running_sum_add(&walk->owed, walk->counts_late ? block->latest : block->end, 1);
+}
+
+static void offer_bottom(struct stack_walk *walk, uint32_t span) {
+  tournament_enter(&walk->bottoms, span, ~walk->all->spans[span].off.last);
+}
+
+static void begin_pushes(struct stack_walk *walk, uint32_t now) {
+  const struct pairs *pairs = walk->pairs;
+  const struct window *windows = pairs->moments.windows;
+  for (; walk->begun < pairs->part->count && windows[walk->begun].first <= now; walk->begun++) {
+    const uint32_t push = walk->begun, pop = pairs->partners[push];
+    if (pairs->plays[push] == PLAYS_LEFTOVER) {
+      push_leftover(walk, push);
+    } else if (pairs->plays[push] == PLAYS_PUT && walk->all->span_of[push] != NONE) {
+      offer_bottom(walk, walk->all->span_of[push]);
+    } else if (pairs->plays[push] == PLAYS_PUT) { /* popped at once, it is in nobody's way */
+      place(walk, push, later_of(now, windows[pop].first), BETWEEN_BLOCKS);
+      place(walk, pop, later_of(now, windows[pop].first), BETWEEN_BLOCKS);
+    }
+  }
+}
+
+static void hold(struct stack_walk *walk, const struct span *span, int32_t more) {
+  running_sum_add(&walk->held, span->begin + 1, more);
+  running_sum_add(&walk->held, span->off.first, -more);
+}
+
+/* Of the spans that begin before `end`. */
+static uint32_t best_bottom(const struct stack_walk *walk, uint32_t end) {
+  const struct span *spans = walk->all->spans;
+  return tournament_winner_before(&walk->bottoms, COUNT_WHILE(i, walk->all->count, spans[i].begin < end));
+}
+
+/* The shortest that begins now. False when nothing can lie at its bottom. */
+static bool begin_block(struct stack_walk *walk, uint32_t now) {
+  uint32_t end, paid = now + 1;
+  do {
+    end = running_sum_find(&walk->held, paid);
+    paid = running_sum_find(&walk->owed, end);
+  } while (paid != end && paid != NONE);
+  const uint32_t bottom = best_bottom(walk, paid == NONE ? end : paid);
+  const struct span *span = &walk->all->spans[bottom];
+  if (span->off.last < paid) {
+    walk->stuck = bottom;
+    return false;
+  }
+  const uint32_t below = walk->depth > 0 ? walk->open[walk->depth - 1].latest : NO_MOMENT;
+  walk->open[walk->depth++] = (struct block){bottom, end, earlier_of(span->off.last, below), 0};
+  walk->has_block[bottom] = true;
+  tournament_leave(&walk->bottoms, bottom);
+  hold(walk, span, -1);
+  place(walk, span->push, now, BLOCKS_BEGIN);
+  return true;
+}
+
+static bool walk_through(struct stack_walk *walk) {
+  const struct stack_spans *all = walk->all;
+  for (uint32_t now = 0; now <= walk->pairs->moments.end; now++) {
+    end_blocks(walk, now);
+    begin_pushes(walk, now);
+    for (; walk->next_span < all->count && all->spans[walk->next_span].begin == now; walk->next_span++)
+      while (!walk->has_block[walk->next_span])
+        if (!begin_block(walk, now))
+          return false;
+  }
+  return true;
+}
+
+/* Until its push begins, a leftover counts for every block that would end after its last moment. */
+static void count_all(struct stack_walk *walk) {
+  const struct pairs *pairs = walk->pairs;
+  const uint32_t count = pairs->moments.end + 1;
+  int32_t *held = xcalloc(count, sizeof *held), *owed = xcalloc(count, sizeof *owed);
+  for (uint32_t i = 0; i < walk->all->count; i++) {
+    held[walk->all->spans[i].begin + 1]++;
+    held[walk->all->spans[i].off.first]--;
+  }
+  for (uint32_t i = 0; i < pairs->part->count; i++)
+    if (pairs->plays[i] == PLAYS_LEFTOVER)
+      owed[pairs->moments.windows[i].last + 1]++;
+    else if (pairs->plays[i] == PLAYS_BLIND)
+      owed[pairs->moments.windows[i].first]--;
+  walk->held = running_sum_make(&walk->memory, held, count);
+  walk->owed = running_sum_make(&walk->memory, owed, count);
+  free(held);
+  free(owed);
+}
+
+/* Whether every block has a bottom; `order` is set when that is an order, too. `walk->memory` is to be freed.
+ */
+static bool try_walk(struct stack_walk *walk, const struct stack_spans *all, bool counts_late,
+                     struct order *order) {
+  const struct pairs *pairs = all->pairs;
+  *walk = (struct stack_walk){
+      .all = all, .pairs = pairs, .counts_late = counts_late, .blind = pairs_next(pairs, 0, PLAYS_BLIND)};
+  walk->bottoms = tournament_make(&walk->memory, all->count);
+  walk->deferrers = tournament_make(&walk->memory, all->count);
+  walk->has_block = region_take(&walk->memory, all->count * sizeof *walk->has_block);
+  walk->open = region_take(&walk->memory, all->count * sizeof *walk->open);
+  walk->overdrafts = region_take(&walk->memory, all->count * sizeof *walk->overdrafts);
+  walk->placements = region_take(&walk->memory, pairs->part->count * sizeof *walk->placements);
+  count_all(walk);
+  for (uint32_t i = 0; i < all->count && all->spans[i].push == NO_CALL; i++)
+    offer_bottom(walk, i);
+  const bool through = walk_through(walk);
+  if (through && walk->overdraft_count == 0)
+    *order = order_of_placements(pairs->part, walk->placements, walk->placement_count,
+                                 (pairs->moments.end + 1) * STACK_PHASES);
+  return through;
+}
+
+/* ---- Between the two ways to count ---- */
+
+/* False when they differ: then `cut` is the overdraft that most likely is to blame. */
+static bool try_both(const struct stack_spans *all, struct order *order, struct overdraft *cut) {
+  struct stack_walk late, early = {0};
+  *order = (struct order){0};
+  const bool possible = try_walk(&late, all, true, order);
+  if (!possible)
+    order->stuck = all->spans[late.stuck].pop;
+  const bool is_decided = !possible || order->calls || try_walk(&early, all, false, order);
+  if (!is_decided) {
+    const uint32_t failed = all->spans[early.stuck].off.last;
+    const uint32_t before = COUNT_WHILE(i, late.overdraft_count, late.overdrafts[i].moment <= failed);
+    *cut = late.overdrafts[before > 0 ? before - 1 : 0];
+  }
+  region_free(&late.memory);
+  region_free(&early.memory);
+  return is_decided;
+}
+
+static enum order_end nest(struct stack_spans *all, struct order_budget *budget, struct order *order) {
+  struct overdraft cut;
+  if (try_both(all, order, &cut))
+    return order->calls ? ORDER_FOUND : ORDER_NONE;
+  if (!budget_allows_choice(budget, 0))
+    return ORDER_BUDGET;
+  struct window *off = &all->spans[cut.span].off;
+  const struct window whole = *off;
+  assert(whole.first <= cut.moment && cut.moment < whole.last);
+  *off = (struct window){cut.moment + 1, whole.last};
+  enum order_end end = nest(all, budget, order);
+  *off = (struct window){whole.first, cut.moment};
+  if (end == ORDER_NONE)
+    end = nest(all, budget, order);
+  *off = whole;
+  return end;
+}
+
+static void add_span(struct stack_spans *all, uint32_t push, uint32_t pop, uint32_t begin) {
+  all->spans[all->count++] = (struct span){push, pop, begin, all->pairs->moments.windows[pop]};
+}
+
+static enum order_end arrange(const struct pairs *pairs, struct order_budget *budget, struct order *order) {
+  const uint32_t count = pairs->part->count;
+  struct stack_spans all = {.pairs = pairs,
+                            .spans = xmalloc((count + (size_t)1) * sizeof *all.spans),
+                            .span_of = xmalloc((count + (size_t)1) * sizeof *all.span_of)};
+  for (uint32_t call = 0; call < count; call++) {
+    all.span_of[call] = NONE;
+    if (pairs->plays[call] == PLAYS_EMPTY)
+      add_span(&all, NO_CALL, call, 0);
+  }
+  for (uint32_t moment = 1; moment < pairs->moments.end; moment++) {
+    const uint32_t push = pairs->moments.due[moment];
+    if (pairs->plays[push] != PLAYS_PUT || pairs->moments.windows[pairs->partners[push]].first <= moment)
+      continue;
+    all.span_of[push] = all.count;
+    add_span(&all, push, pairs->partners[push], moment);
+  }
+  const enum order_end end = nest(&all, budget, order);
+  free(all.spans);
+  free(all.span_of);
+  return end;
+}
+
+bool decide_stack(struct object_calls *part, struct order_budget *budget, struct order *order) {
+  return pairs_decide(part, true, arrange, budget, order);
+}
