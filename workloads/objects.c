@@ -2,7 +2,14 @@
  * shares, and which give way to others after some hundred operations, so that each object in the history
  * stays small.
  *
- * No value is written twice: so a read tells which write it saw. */
+ * No value is written twice: so a read tells which write it saw.
+ *
+ * A counterexample must explain each value in it, and a value that a cas made needs the one before, back to a
+ * plain write. So such a chain has one cas; on the first key of a set two, so that a cas also meets what a
+ * cas has made. The last digit of a value counts the cas that lead to it, which tells a client where a chain
+ * ends even when it has only read the value:
+ *
+ *   write 170    cas [170,231]    cas [231,262]    no cas expects 262 */
 #include <stdio.h>
 #include <string.h>
 
@@ -10,8 +17,9 @@
 
 #define KEYS 4
 #define FUNCTIONS_MAX 6
+#define CHAIN_BASE 10
 
-enum takes { NOTHING, NEW_VALUE, KNOWN_VALUE, KNOWN_AND_NEW };
+enum takes { NOTHING, NEW_VALUE, CHAIN_START, KNOWN_VALUE, KNOWN_AND_NEW };
 
 struct call_function {
   const char *name;
@@ -25,8 +33,13 @@ struct object_workload {
   struct call_function functions[FUNCTIONS_MAX]; /* ends with NULL names */
 };
 
+static bool can_take(const struct working_set *set, int object, enum takes takes) {
+  const uint64_t known = set->versions[object], chain_max = object == 0 ? 2 : 1;
+  return takes < KNOWN_VALUE || (known != 0 && (takes == KNOWN_VALUE || known % CHAIN_BASE < chain_max));
+}
+
 static const struct call_function *draw_function(const struct draw *draw, const struct call_function *all,
-                                                 bool value_known) {
+                                                 int object) {
   struct weight weights[FUNCTIONS_MAX]; /* whose `kind` is a place in `all` */
   size_t count = 0;
   bool can_read = false;
@@ -34,7 +47,7 @@ static const struct call_function *draw_function(const struct draw *draw, const 
     can_read |= all[i].reads && !(draw->unsupported >> i & 1);
   for (int i = 0; all[i].name; i++)
     if (!(draw->unsupported >> i & 1) && (all[i].reads || !can_read || !generator_only_reads(draw->client)) &&
-        (value_known || all[i].takes < KNOWN_VALUE))
+        can_take(draw->set, object, all[i].takes))
       weights[count++] = (struct weight){(enum operation_kind)i, all[i].weight};
   return &all[count > 0 ? (int)draw_kind(draw->random, weights, count) : 0];
 }
@@ -48,17 +61,30 @@ static void draw_on(struct draw *draw, int object, const char *function) {
       .kind = OPERATION_CALL, .function = text_of(function), .key = text_make(text->path, (size_t)size)};
 }
 
+static uint64_t draw_argument(struct draw *draw, enum takes takes, uint64_t known) {
+  switch (takes) {
+  case KNOWN_VALUE:
+    return known;
+  case CHAIN_START:
+    return draw_number(draw) * CHAIN_BASE;
+  case KNOWN_AND_NEW:
+    return draw_number(draw) * CHAIN_BASE + known % CHAIN_BASE + 1;
+  default:
+    return draw_number(draw);
+  }
+}
+
 static void draw_call(struct draw *draw) {
   const struct object_workload *objects = CONTAINER_OF(draw->workload, struct object_workload, workload);
   const int object = (int)random_below(draw->random, KEYS);
   const uint64_t known = draw->set->versions[object];
-  const struct call_function *function = draw_function(draw, objects->functions, known != 0);
+  const struct call_function *function = draw_function(draw, objects->functions, object);
   struct arguments *arguments = draw->arguments;
   struct drawn_text *text = draw->text;
   draw_on(draw, object, function->name);
   if (function->takes == NOTHING)
     return;
-  const unsigned long long new = function->takes == KNOWN_VALUE ? known : draw_number(draw);
+  const unsigned long long new = draw_argument(draw, function->takes, known);
   const int size = function->takes == KNOWN_AND_NEW ? snprintf(text->value, sizeof text->value, "[%llu,%llu]",
                                                                (unsigned long long)known, new)
                                                     : snprintf(text->value, sizeof text->value, "%llu", new);
@@ -111,7 +137,7 @@ static const struct object_workload objects[] = {
     {OBJECTS("register", "write and read"),
      .functions = {{"write", 50, NEW_VALUE, false}, {"read", 50, NOTHING, true}}},
     {OBJECTS("cas-register", "write, read and compare-and-set"),
-     .functions = {{"write", 20, NEW_VALUE, false},
+     .functions = {{"write", 20, CHAIN_START, false},
                    {"cas", 35, KNOWN_AND_NEW, false},
                    {"read", 45, NOTHING, true}}},
     {OBJECTS("key-value", "put, get, delete and exists"), .functions = {{"put", 40, NEW_VALUE, false},

@@ -32,7 +32,7 @@ static bool changes(const struct arguments *call) {
 
 Test(objects, no_value_is_written_twice_and_keys_give_way) {
   for (size_t i = 0; i < ARRAY_SIZE(models); i++) {
-    bool seen[4 * DRAWN] = {false};
+    bool seen[40 * DRAWN] = {false};
     char first_key[100] = "", last_key[100] = "";
     for (uint64_t shard = 0; shard < 2; shard++) {
       struct generator *generator = open_generator(models[i], shard);
@@ -66,9 +66,31 @@ Test(objects, some_clients_only_read_where_there_are_reads) {
     generator_next(generator, n % CLIENTS, &call);
     cr_assert(n % 4 != 3 || !changes(&call));
     swaps += has(call.function, "cas");
-    generator_learn(generator, n % CLIENTS, &call, OUTCOME_OK, &(struct answer){.value = text_of("17")});
+    generator_learn(generator, n % CLIENTS, &call, OUTCOME_OK, &(struct answer){.value = text_of("170")});
   }
   cr_expect_gt(swaps, DRAWN / 10);
+  generator_free(generator);
+}
+
+Test(objects, a_cas_follows_a_cas_but_no_chain_has_three) {
+  static uint8_t chain[40 * DRAWN]; /* by value: how many cas lead to it */
+  size_t of_length[3] = {0};
+  struct generator *generator = open_generator("cas-register", 0);
+  for (size_t n = 0; n < DRAWN; n++) {
+    struct arguments call;
+    generator_next(generator, n % CLIENTS, &call);
+    if (has(call.function, "cas")) {
+      char *comma;
+      const unsigned long expected = strtoul(call.value.data + 1, &comma, 10),
+                          new = strtoul(comma + 1, NULL, 10);
+      cr_assert(new < ARRAY_SIZE(chain) && chain[new] == 0);
+      chain[new] = chain[expected] + 1;
+      cr_assert_lt(chain[new], ARRAY_SIZE(of_length));
+      of_length[chain[new]]++;
+    }
+    generator_learn(generator, n % CLIENTS, &call, OUTCOME_OK, &(struct answer){0});
+  }
+  cr_expect(of_length[1] > DRAWN / 20 && of_length[2] > DRAWN / 100, "%zu, %zu", of_length[1], of_length[2]);
   generator_free(generator);
 }
 
