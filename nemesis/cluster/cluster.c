@@ -415,8 +415,8 @@ const char *cluster_lacks(const struct cluster *cluster, enum capability capabil
     return cluster->old.count > 0 ? NULL
            : system->ours         ? "no old build was named (--old-master)"
                                   : "no old build was named (--old NAME=VALUE)";
-  if (capability == CAN_SNAPSHOT && !system->snapshots)
-    return "it can be done to our masters alone";
+  if (capability == CAN_SNAPSHOT && !(system->ours && system->snapshots))
+    return "it can be done to our masters alone, which tell their log indices and snapshots";
   if (capability == CAN_SNAPSHOT)
     return cluster->needs & CAPABILITY_BIT(CAN_SNAPSHOT)
                ? NULL

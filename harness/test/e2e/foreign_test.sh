@@ -18,6 +18,11 @@ describe() { # SYSTEM START LINE…
 describe still 'exec sleep 1000'
 run 2 'does not look at the clock it was given' still --time 6s --nemesis clock
 
+# Nobody knows when a node lags so far that it needs a snapshot, even if it can be told to take them.
+describe lagging 'exec sleep 1000' 'snapshots --often'
+run 2 'snapshot-lag .*tell their log indices' lagging --time 2s --nemesis snapshot-lag
+[ "$(jq '[.faults[].installed] | add' "$store"/lagging/2*/result.json)" = 0 ] || fail "a fault of snapshots counts as installed"
+
 # A system has the time to end that it says it needs, and one that does not end is no failure of the test.
 describe deaf "trap '' TERM; while :; do sleep 0.1; done" 'stop 1s'
 run 2 'no write got an ok' deaf --time 2s --nemesis none
