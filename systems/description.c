@@ -18,7 +18,7 @@ struct reading {
   struct flag keys[KEYS_MAX]; /* a key is to its file what a flag is to a command line */
   size_t key_count;
   int line[KEYS_MAX]; /* where each was told; 0: nowhere yet */
-  const char *disk, *questions, *processes;
+  const char *disk, *questions, *processes, *variables;
   struct error *error;
 };
 
@@ -39,6 +39,7 @@ static void name_keys(struct reading *reading, struct system_description *system
       {"disk", FLAG_STRING, &reading->disk, NULL, NULL, 0, 0},
       {"processes", FLAG_STRING, &reading->processes, NULL, NULL, 0, 0},
       {"questions", FLAG_STRING, &reading->questions, NULL, NULL, 0, 0},
+      {"variables", FLAG_STRING, &reading->variables, NULL, NULL, 0, 0},
   };
   memcpy(reading->keys, keys, sizeof keys);
   reading->key_count = ARRAY_SIZE(keys);
@@ -206,6 +207,21 @@ static int check_questions(const struct reading *reading, struct system_descript
              : status;
 }
 
+/* Names as a shell has them, with blanks between them. */
+static int check_variables(const struct reading *reading, struct system_description *system) {
+  for (const char *name = reading->variables; *name; name += strspn(name, " \t")) {
+    const int size = (int)strcspn(name, " \t");
+    for (int i = 0; i < size; i++)
+      if (!isalpha((unsigned char)name[i]) && name[i] != '_' && (i == 0 || !isdigit((unsigned char)name[i])))
+        return error_set(reading->error, ERR_BAD_INPUT,
+                         "%s: variables takes names alone, such as SYNC, not '%.*s'", reading->path,
+                         size > 60 ? 60 : size, name);
+    words_add(&system->variables, "%.*s", size, name);
+    name += size;
+  }
+  return 0;
+}
+
 static int check(const struct reading *reading, struct system_description *system) {
   static const char *const models[] = {"register",        "cas-register", "key-value", "set", "queue",
                                        "unordered-queue", "stack",        "lock",      "fs"};
@@ -224,8 +240,11 @@ static int check(const struct reading *reading, struct system_description *syste
     status = check_word(reading, "disk", reading->disk, disks, ARRAY_SIZE(disks));
   if (status == 0 && reading->questions)
     status = check_questions(reading, system);
+  if (status == 0 && reading->variables)
+    status = check_variables(reading, system);
   if (status == 0)
     status = check_word(reading, "processes", reading->processes, processes, ARRAY_SIZE(processes));
+  system->file_system = system->ours || strcmp(system->model, "fs") == 0;
   system->posix_names = strcmp(reading->disk, "posix") == 0;
   system->one_process = strcmp(reading->processes, "one") == 0;
   return status;
@@ -254,6 +273,7 @@ static int read_text(const char *path, char *text, struct system_description *sy
   free((void *)(uintptr_t)reading.disk);
   free((void *)(uintptr_t)reading.questions);
   free((void *)(uintptr_t)reading.processes);
+  free((void *)(uintptr_t)reading.variables);
   return status;
 }
 
@@ -277,6 +297,7 @@ void system_free(struct system_description *system) {
                          system->model, system->snapshots};
   for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
     free(texts[i]);
+  words_free(&system->variables);
   free(system);
 }
 

@@ -21,6 +21,8 @@ struct system_description {
   char *model;     /* "register" */
   int64_t clients; /* how many one process of `client` serves at most */
   char *snapshots; /* further words of a node that is to take snapshots often; NULL: nobody knows of any */
+  struct words
+      variables;   /* names of those of the environment that choose how it runs: a run keeps their values */
   int64_t nodes;   /* how many there are unless somebody says otherwise */
   int64_t room;    /* bytes that a new node sets aside on its disk */
   int64_t stop_ns; /* how long a node may take to end when it is told to */

@@ -62,6 +62,17 @@ static int check_bug(const json_t *parameters, struct error *error) {
   return bug && is_here ? bugs_check_master(bug, recorded_master(parameters), error) : 0;
 }
 
+/* The variables of the run's system become ours, and so those of each replay. One that is set already stays:
+ * so the same faults can be tried on another version or setting. */
+static void restore_variables(const json_t *parameters) {
+  const char *name;
+  const json_t *value;
+  json_object_foreach(json_object_get(parameters, "variables"), name, value) {
+    if (json_is_string(value))
+      setenv(name, json_string_value(value), 0);
+  }
+}
+
 int replayed_open(const char *store, const char *argument, const char *schedule, struct replayed *replayed,
                   struct error *error) {
   *replayed = (struct replayed){0};
@@ -70,7 +81,9 @@ int replayed_open(const char *store, const char *argument, const char *schedule,
     status = read_parts(schedule, replayed, error);
   if (status == 0)
     status = check_bug(replayed->parameters, error);
-  if (status != 0)
+  if (status == 0)
+    restore_variables(replayed->parameters);
+  else
     replayed_close(replayed);
   return status;
 }

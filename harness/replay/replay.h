@@ -15,8 +15,9 @@ struct replayed {
   char *schedule_path; /* absolute */
 };
 
-/* `schedule`: another file than the run's own, NULL: that one. ERR_BAD_INPUT when the run tells of no command
- * (an older version made it), ERR_NOT_FOUND when there is no such run. */
+/* Also puts the variables that the run has kept into our environment, but for those that are set. `schedule`:
+ * another file than the run's own, NULL: that one. ERR_BAD_INPUT when the run tells of no command (an older
+ * version made it), ERR_NOT_FOUND when there is no such run. */
 int replayed_open(const char *store, const char *argument, const char *schedule, struct replayed *replayed,
                   struct error *error);
 void replayed_close(struct replayed *replayed);

@@ -44,6 +44,15 @@ static const char *program_name(const struct settings *s) {
 char *settings_command(const struct settings *s) {
   struct words words = arguments_of(s);
   struct bytes out = {0};
+  const struct words *variables = &s->cluster.system->variables;
+  for (size_t i = 0; i < variables->count; i++) {
+    const char *value = getenv(variables->items[i]);
+    if (!value)
+      continue;
+    bytes_append_format(&out, "%s=", variables->items[i]);
+    bytes_append_shell_word(&out, value);
+    bytes_append_u8(&out, ' ');
+  }
   bytes_append_shell_word(&out, program_name(s));
   for (size_t i = 1; i < words.count; i++) {
     bytes_append_u8(&out, ' ');
@@ -91,6 +100,17 @@ static void name_member(const struct flag *flag, char name[64]) {
     *dash = '_';
 }
 
+/* {"SYNC": "no"}: those of the system's variables that are set. */
+static json_t *variables_json(const struct words *names) {
+  json_t *object = json_object();
+  for (size_t i = 0; i < names->count; i++) {
+    const char *value = getenv(names->items[i]);
+    if (value)
+      json_object_set_new(object, names->items[i], json_string(value));
+  }
+  return object;
+}
+
 json_t *settings_to_json(const struct settings *settings) {
   struct settings told = *settings;
   const struct cluster_settings *cluster = &settings->cluster;
@@ -108,6 +128,8 @@ json_t *settings_to_json(const struct settings *settings) {
   json_object_set_new(object, "journal", json_string(cluster->journal.is_shared ? "shared" : "raft"));
   if (cluster->old_master)
     json_object_set_new(object, "old_master", json_string(cluster->old_master_path));
+  if (cluster->system->variables.count > 0)
+    json_object_set_new(object, "variables", variables_json(&cluster->system->variables));
   struct words words = arguments_of(settings);
   json_object_set_new(object, "arguments", list_json((const char *const *)words.items, words.count));
   words_free(&words);
