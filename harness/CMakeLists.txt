@@ -39,7 +39,7 @@ add_library(assay-harness STATIC
   replay/recorded_schedule.c replay/rerun.c replay/replay.c replay/shrink.c
   nemesis/nemesis.c nemesis/by_hand.c nemesis/control.c nemesis/digests.c nemesis/handover.c nemesis/agent.c nemesis/vagrant.c nemesis/observer.c
   nemesis/members.c nemesis/members_record.c
-  compare/compare.c compare/gaps.c system/system.c system/try.c
+  compare/compare.c compare/gaps.c system/system.c system/try.c system/try_files.c
   cluster/cluster.c cluster/owner.c cluster/settings.c cluster/state.c cluster/status.c cluster/supervisor.c cluster/workers.c cluster/zookeeper.c
   fs/fs.c fs/batch.c fs/data.c fs/explain.c fs/ls.c fs/put.c fs/get.c fs/persist.c
   admin/admin.c admin/journal.c admin/report.c admin/backup.c admin/mount.c

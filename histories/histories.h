@@ -163,7 +163,17 @@ int history_parse(const char *name, const char *data, size_t size, struct histor
 int history_parse_batch(const char *name, const char *data, size_t size, struct history **history,
                         struct error *error);
 
+/* Reads what a file system answered to `asked`, by itself: `json` is the `value` of a completion whose
+ * outcome is ok, else its `error`; absent for null. A fail whose code is not certain becomes ANSWER_REFUSED,
+ * an info whose code is ANSWER_OTHER. One readable byte follows `json`. The texts and lists of `answer` live
+ * as long as `memory`. ERR_BAD_INPUT with the member and what is wrong with it. */
+int answer_parse(struct text json, enum outcome outcome, const struct arguments *asked,
+                 struct history *memory, struct answer *answer, struct error *error);
+
 /* ---- Writing ---- */
+
+/* Appends the arguments of a file system's operation as JSON: the `value` of its invocation. */
+void arguments_encode(struct bytes *out, const struct arguments *arguments);
 
 /* A streaming writer: every line is in the kernel's hands (one write) before the call returns. Lines carry
  * `index` dense from 0. Not thread-safe. */

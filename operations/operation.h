@@ -156,8 +156,9 @@ enum answer_code {
   ANSWER_VERSION_MISMATCH,
   ANSWER_NOT_PRIMARY, /* from here on: fail, unchecked */
   ANSWER_OVERLOADED,
-  ANSWER_REFUSED, /* the connection was refused before a byte was sent */
-  ANSWER_TIMEOUT, /* from here on: info */
+  ANSWER_REFUSED,     /* the connection was refused before a byte was sent */
+  ANSWER_UNSUPPORTED, /* a system that is not ours has no such operation */
+  ANSWER_TIMEOUT,     /* from here on: info */
   ANSWER_CONNECTION_LOST,
   ANSWER_UNAVAILABLE,
   ANSWER_OTHER, /* any code this version does not know */
@@ -169,7 +170,7 @@ static inline const char *answer_name(enum answer_code code) {
   static const char *const names[ANSWER_CODES] = {
       "ok",        "invalid",           "not-found",         "not-directory",    "is-directory", "exists",
       "not-empty", "already-completed", "block-uncommitted", "version-mismatch", "not-primary",  "overloaded",
-      "refused",   "timeout",           "connection-lost",   "unavailable",      "other",
+      "refused",   "unsupported",       "timeout",           "connection-lost",  "unavailable",  "other",
   };
   return (unsigned)code < ANSWER_CODES ? names[code] : "other";
 }

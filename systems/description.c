@@ -235,7 +235,7 @@ static int check(const struct reading *reading, struct system_description *syste
                      reading->path);
   int status = find_builtin(reading, system);
   if (status == 0)
-    status = check_word(reading, "model", system->model, models, ARRAY_SIZE(models) - !system->ours);
+    status = check_word(reading, "model", system->model, models, ARRAY_SIZE(models));
   if (status == 0)
     status = check_word(reading, "disk", reading->disk, disks, ARRAY_SIZE(disks));
   if (status == 0 && reading->questions)

@@ -31,6 +31,7 @@ struct system_description {
   bool hands_over;    /* it has its node, which is primary, hand over to another; only with tells_primary */
   bool tells_digest;  /* what its node stores, in a text that is equal on all that have caught up */
   bool ours;          /* its nodes answer all that our masters are asked, and take our masters' flags */
+  bool file_system;   /* its model is fs: it is asked the operations of a workload, and no calls */
   bool one_process;   /* `start` becomes the node alone, and starts no others that are to be hit with it */
   bool posix_names;   /* a name is durable once its directory was synced, and not with any later sync */
 };

@@ -10,6 +10,7 @@
 #include "workloads/adapter.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,12 +23,16 @@
 /* A client that cannot connect ends at once: it is not started more often than this. */
 #define AGAIN_NS (200 * NS_PER_MS)
 #define AGAIN_MOST_NS (2 * NS_PER_S) /* while it answers nothing */
+/* On a busy machine a program may need more than the time-out to start, and so would each that takes its
+ * place. Until one has answered, each is given a time-out more than the one before, up to so many. */
+#define FURTHER_TIMEOUTS_MAX 4
 #define COMPLAIN_NS (5 * NS_PER_S)
 #define NOT_FOUND 127 /* what a shell ends with when there is no such program */
 
 struct adapter_call {
   enum { IDLE, WAITING, SENT } state;
   struct bytes line;
+  const struct arguments *asked; /* of a file system; NULL: a call */
   int64_t deadline_ns;
   master_answer_callback *callback;
   void *context;
@@ -42,7 +47,9 @@ struct adapter_program {
   struct bytes asked;           /* what leaves in one write */
   int64_t started_ns, again_ns; /* after which another may take its place */
   uint64_t starts;
-  bool useless; /* it is being killed */
+  int64_t further_timeouts; /* that it is given */
+  bool answered;            /* it, or one before it */
+  bool useless;             /* it is being killed */
 };
 
 struct adapter {
@@ -67,13 +74,21 @@ static struct adapter_call *call_of(const struct adapter_program *program, size_
   return &program->adapter->calls[program->first + client * program->adapter->program_count];
 }
 
-static void end_call(struct adapter_program *program, struct adapter_call *call, enum outcome outcome,
-                     enum answer_code code, struct text value) {
-  const struct reply reply = {
-      .outcome = outcome, .answer = {.code = code, .value = value}, .node = program->node + 1};
-  program->waiting -= call->state == WAITING;
-  call->state = IDLE;
-  call->callback(call->context, &reply);
+/* `said`: the value of an ok, else the error; JSON, absent for null. ERR_BAD_INPUT: it is no answer of a file
+ * system, and the call goes on. */
+static int end_call(struct adapter_program *program, struct adapter_call *call, enum outcome outcome,
+                    enum answer_code code, struct text said, struct error *error) {
+  struct reply reply = {
+      .outcome = outcome, .answer = {.code = code, .value = said}, .node = program->node + 1};
+  struct history *memory = call->asked ? history_new() : NULL;
+  const int status = memory ? answer_parse(said, outcome, call->asked, memory, &reply.answer, error) : 0;
+  if (status == 0) {
+    program->waiting -= call->state == WAITING;
+    call->state = IDLE;
+    call->callback(call->context, &reply);
+  }
+  history_free(memory);
+  return status;
 }
 
 /* Nobody knows what became of what it was asked. */
@@ -82,7 +97,7 @@ static void give_up(struct adapter_program *program, const char *why) {
   snprintf(error, sizeof error, "\"%s\"", why);
   for (size_t i = 0; i < program->count; i++)
     if (call_of(program, i)->state == SENT && !program->adapter->closing)
-      end_call(program, call_of(program, i), OUTCOME_INFO, ANSWER_OTHER, text_of(error));
+      end_call(program, call_of(program, i), OUTCOME_INFO, ANSWER_OTHER, text_of(error), NULL);
 }
 
 static void dismiss(struct adapter_program *program, const char *why) {
@@ -118,8 +133,9 @@ static bool read_answer(const char *line, struct told *told) {
   return json_end(&json);
 }
 
-/* NULL, or what is wrong with the answer. */
-static const char *take_answer(struct adapter_program *program, const struct told *told) {
+/* NULL, or what is wrong with the answer, which may stand in `error`. */
+static const char *take_answer(struct adapter_program *program, const struct told *told,
+                               struct error *error) {
   static const struct {
     const char *name;
     enum outcome outcome;
@@ -127,7 +143,7 @@ static const char *take_answer(struct adapter_program *program, const struct tol
   } types[] = {{"ok", OUTCOME_OK, ANSWER_OK},
                {"fail", OUTCOME_FAIL, ANSWER_REFUSED},
                {"info", OUTCOME_INFO, ANSWER_OTHER},
-               {"unsupported", OUTCOME_FAIL, ANSWER_INVALID}};
+               {"unsupported", OUTCOME_FAIL, ANSWER_UNSUPPORTED}};
   size_t i = 0;
   while (i < ARRAY_SIZE(types) && !json_string_is(&told->type, types[i].name))
     i++;
@@ -141,12 +157,12 @@ static const char *take_answer(struct adapter_program *program, const struct tol
   if (!call || call->state != SENT)
     return program->count > 1 ? "\"client\" is that of an operation that has no answer yet"
                               : "there is one answer to each operation";
-  program->adapter->answered = true;
-  end_call(program, call, types[i].outcome, types[i].code,
-           types[i].code == ANSWER_INVALID  ? text_of("\"unsupported\"")
-           : types[i].outcome == OUTCOME_OK ? told->value
-                                            : told->error);
-  return NULL;
+  program->answered = program->adapter->answered = true;
+  program->further_timeouts = 0;
+  const struct text said = types[i].code == ANSWER_UNSUPPORTED ? text_of("\"unsupported\"")
+                           : types[i].outcome == OUTCOME_OK    ? told->value
+                                                               : told->error;
+  return end_call(program, call, types[i].outcome, types[i].code, said, error) == 0 ? NULL : error->message;
 }
 
 /* Whoever was written wrongly is told at once: what it answered before may be as wrong. */
@@ -174,15 +190,16 @@ static void on_line(struct child *child, const char *line) {
   if (program->useless || adapter->closing)
     return;
   struct told told;
-  const char *wrong =
-      read_answer(line, &told) ? take_answer(program, &told) : "an answer is a JSON object on one line";
+  struct error error;
+  const char *wrong = read_answer(line, &told) ? take_answer(program, &told, &error)
+                                               : "an answer is a JSON object on one line";
   if (!wrong) {
     program->again_ns = AGAIN_NS;
     note_served(program, json_string_is(&told.type, "ok"), line);
     return;
   }
   char why[600];
-  snprintf(why, sizeof why, "the client of n%zu answered %.200s, but %s", program->node + 1, shown(line),
+  snprintf(why, sizeof why, "the client of n%zu answered %.200s, but %.300s", program->node + 1, shown(line),
            wrong);
   fprintf(stderr, "%s; it was killed\n", why);
   dismiss(program, "no-answer");
@@ -249,6 +266,7 @@ static void send_waiting(struct adapter_program *program) {
     if (call->state != WAITING)
       continue;
     call->state = SENT;
+    call->deadline_ns += program->further_timeouts * program->adapter->options.timeout_ns;
     bytes_append(&program->asked, call->line.data, call->line.size);
   }
   program->waiting = 0;
@@ -262,13 +280,19 @@ static void on_prepare(uv_prepare_t *prepare) {
     send_waiting(&adapter->programs[i]);
 }
 
+static void time_out(struct adapter_program *program) {
+  if (!program->answered && program->further_timeouts < FURTHER_TIMEOUTS_MAX)
+    program->further_timeouts++;
+  dismiss(program, "timeout");
+}
+
 static void look_after(struct adapter_program *program, int64_t now_ns) {
   for (size_t i = 0; i < program->count; i++) {
     struct adapter_call *call = call_of(program, i);
     if (call->state == WAITING && now_ns >= call->deadline_ns)
-      end_call(program, call, OUTCOME_FAIL, ANSWER_REFUSED, text_of("\"no-client\""));
+      end_call(program, call, OUTCOME_FAIL, ANSWER_REFUSED, text_of("\"no-client\""), NULL);
     else if (call->state == SENT && now_ns >= call->deadline_ns)
-      dismiss(program, "timeout");
+      time_out(program);
   }
   struct error error = {0};
   if (!program->child.running && program->waiting > 0 && now_ns - program->started_ns >= program->again_ns &&
@@ -331,14 +355,32 @@ struct adapter *adapter_open_questions(uv_loop_t *loop, const struct system_desc
   return adapter;
 }
 
-/* {"f":"write","key":"k3","value":17}, and which client it is where one program may serve several. */
-static void write_line(struct bytes *line, const struct arguments *asked, size_t client, bool several) {
-  bytes_clear(line);
-  bytes_append_format(line, "{\"f\":\"%.*s\"", (int)asked->function.size, asked->function.data);
+/* "f":"write","key":"k3","value":17 */
+static void write_call(struct bytes *line, const struct arguments *asked) {
+  bytes_append_format(line, "\"f\":\"%.*s\"", (int)asked->function.size, asked->function.data);
   if (asked->key.data)
     bytes_append_format(line, ",\"key\":%.*s", (int)asked->key.size, asked->key.data);
   if (asked->value.data)
     bytes_append_format(line, ",\"value\":%.*s", (int)asked->value.size, asked->value.data);
+}
+
+/* "f":"create","op":7,"value":{"path":"/a"} */
+static void write_operation(struct bytes *line, const struct request *request) {
+  bytes_append_format(line, "\"f\":\"%s\"", operation_name(request->asked.kind));
+  if (request->op_id != 0)
+    bytes_append_format(line, ",\"op\":%" PRIu64, request->op_id);
+  bytes_append_format(line, ",\"value\":");
+  arguments_encode(line, &request->asked);
+}
+
+/* What is asked, and which client it is where one program may serve several. */
+static void write_line(struct bytes *line, const struct request *request, size_t client, bool several) {
+  bytes_clear(line);
+  bytes_append_u8(line, '{');
+  if (request->asked.kind == OPERATION_CALL)
+    write_call(line, &request->asked);
+  else
+    write_operation(line, request);
   if (several)
     bytes_append_format(line, ",\"client\":%zu", client);
   bytes_append_format(line, "}\n");
@@ -349,8 +391,9 @@ void adapter_submit(struct adapter *adapter, size_t client, const struct request
   const size_t programs = adapter->program_count;
   struct adapter_program *program = &adapter->programs[client % programs];
   struct adapter_call *call = &adapter->calls[client];
-  assert(call->state == IDLE && request->asked.kind == OPERATION_CALL);
-  write_line(&call->line, &request->asked, client / programs, adapter->options.system->clients > 1);
+  assert(call->state == IDLE && request->asked.kind <= OPERATION_CALL);
+  call->asked = request->asked.kind == OPERATION_CALL ? NULL : &request->asked;
+  write_line(&call->line, request, client / programs, adapter->options.system->clients > 1);
   call->state = WAITING;
   program->waiting++;
   call->deadline_ns = time_monotonic_ns() + adapter->options.timeout_ns;

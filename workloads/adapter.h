@@ -38,8 +38,10 @@ struct adapter *adapter_open_questions(uv_loop_t *loop, const struct system_desc
                                        const char *const *addresses, size_t address_count,
                                        int64_t timeout_ns);
 
-/* Asks a call for logical client `client`. The callback comes once, from the loop, a little after the
- * time-out at the latest. ANSWER_INVALID: the program does not know the function. */
+/* Asks a call, or an operation of a file system, for logical client `client`; the request of the latter must
+ * stay until it is answered. The callback comes once, from the loop, a little after the time-out at the
+ * latest, or after five while no program has ever answered for that client; the reply is valid while it runs.
+ * ANSWER_UNSUPPORTED: the program does not know what was asked. */
 void adapter_submit(struct adapter *adapter, size_t client, const struct request *request,
                     master_answer_callback *callback, void *context);
 

@@ -96,7 +96,7 @@ void learn_blocks(struct working_set *set, const struct note *note, const struct
     learn_commit(set, arguments, outcome, answer);
   if (outcome != OUTCOME_OK || note->object < 0)
     return;
-  if (arguments->kind == OPERATION_ADD_BLOCK)
+  if (arguments->kind == OPERATION_ADD_BLOCK && answer->block != 0)
     remember(set, answer->block, note->object);
   else if (arguments->kind == OPERATION_BLOCKS)
     learn_list(set, note->object, answer);

@@ -23,6 +23,7 @@ struct generator {
   size_t note_count;
   uint64_t numbers;     /* drawn so far */
   unsigned unsupported; /* as struct draw */
+  struct bytes lacking; /* the same of a file system: forms.c */
   /* The text of the operation drawn last, and of its items if it is a batch. */
   struct drawn_text text, item_texts[WORKLOAD_BATCH_MAX];
   struct arguments items[WORKLOAD_BATCH_MAX];
@@ -78,6 +79,7 @@ int generator_new(const struct generator_options *options, struct generator **ge
 void generator_free(struct generator *generator) {
   if (!generator)
     return;
+  bytes_free(&generator->lacking);
   free(generator->groups);
   free(generator->notes);
   free(generator);
@@ -209,6 +211,21 @@ static struct working_set *set_of(struct generator *generator, size_t client, st
   return &generator->groups[group];
 }
 
+/* Where the system makes no parents, the step is asked without them, or one of the directories above it. */
+static void draw_without_parents(struct draw *draw) {
+  struct arguments *arguments = draw->arguments;
+  char *path = draw->text->path, *end = strchr(path + 1, '/');
+  while (end && random_chance(draw->random, 0.7))
+    end = strchr(end + 1, '/');
+  arguments->parents = false;
+  if (!end)
+    return;
+  *end = '\0';
+  arguments->kind = OPERATION_MKDIR;
+  arguments->path = text_make(path, (size_t)(end - path));
+  draw->note->above = true;
+}
+
 /* One of the things that the set still needs. The first missing one mostly: what stands later may need it. */
 static void draw_setup(struct draw *draw, const struct workload *workload) {
   size_t step = draw->set->made_count;
@@ -220,6 +237,8 @@ static void draw_setup(struct draw *draw, const struct workload *workload) {
   draw->arguments->kind = workload->setup[step].kind;
   draw->arguments->parents = true;
   draw_path(draw, workload->setup[step].path);
+  if (forms_cover(&draw->generator->lacking, draw->arguments))
+    draw_without_parents(draw);
 }
 
 static void draw_anything(struct draw *draw, const struct workload *workload) {
@@ -257,7 +276,8 @@ void generator_next(struct generator *generator, size_t client, struct arguments
                       .client = client};
   do
     draw_anything(&draw, workload);
-  while (reader && arguments->kind != OPERATION_CALL && operation_is_mutation(arguments->kind));
+  while (arguments->kind != OPERATION_CALL &&
+         ((reader && operation_is_mutation(arguments->kind)) || forms_cover(&generator->lacking, arguments)));
   assert(arguments->kind == OPERATION_COMMIT_BLOCK || arguments->kind == OPERATION_BATCH ||
          arguments->path.data);
 }
@@ -267,7 +287,7 @@ void generator_learn(struct generator *generator, size_t client, const struct ar
   const struct workload *workload = generator->workload;
   struct note *note;
   struct working_set *set = set_of(generator, client, &note);
-  if (note->set != set->number)
+  if (note->set != set->number || note->above)
     return;
   /* While nobody is served, refusals come by the thousand: the keys must still be there when somebody is.
    * That others have a lock is an answer. */
@@ -287,9 +307,23 @@ void generator_learn(struct generator *generator, size_t client, const struct ar
     set->made_count++;
 }
 
-bool generator_leave_out(struct generator *generator, struct text function) {
+static int leave_out_call(struct generator *generator, struct text function, struct error *error) {
   const int place = workload_function(generator->workload, function);
   if (place >= 0)
     generator->unsupported |= 1u << place;
-  return !workload_is_exhausted(generator->workload, generator->unsupported);
+  return workload_is_exhausted(generator->workload, generator->unsupported)
+             ? error_set(error, ERR_UNSUPPORTED, "the client supports no function of the model %s",
+                         generator->workload->description.name)
+             : 0;
+}
+
+int generator_leave_out(struct generator *generator, const struct arguments *asked, struct error *error) {
+  if (asked->kind == OPERATION_CALL)
+    return leave_out_call(generator, asked->function, error);
+  if (workload_needs(asked))
+    return error_set(error, ERR_UNSUPPORTED,
+                     "the client does not support %s, but the model fs needs mkdir, create and stat",
+                     operation_name(asked->kind));
+  forms_add(&generator->lacking, asked);
+  return 0;
 }

@@ -54,6 +54,7 @@ struct working_set {
 struct note {
   uint64_t set;      /* its number: an answer that comes after the rotation teaches nothing */
   int step;          /* the set-up step, -1: an ordinary operation */
+  bool above;        /* not the step itself, but a directory that it needs */
   int object, other; /* of the workload, -1: none */
   uint64_t values;   /* how many unique values the client was given */
   unsigned held;     /* locks that the client has, a bit for each object of the set */
@@ -126,6 +127,12 @@ void draw_if_version(struct draw *draw, double probability, int object);
 /* The operation becomes a batch: each of `count` operations is drawn as one by itself, with a copy of the
  * batch's note. */
 void draw_batch(struct draw *draw, size_t count, void (*draw_item)(struct draw *item, size_t index));
+
+/* forms.c: the operations that a file system does not have. Begins as zeros; bytes_free() frees it. */
+
+void forms_add(struct bytes *forms, const struct arguments *operation);
+/* Whether the operation asks for all that one of them did. */
+bool forms_cover(const struct bytes *forms, const struct arguments *operation);
 
 /* blocks_known.c: what the set's clients know of blocks. */
 

@@ -140,12 +140,17 @@ static void run_loop(struct client_process *process) {
   uv_run(&process->loop, UV_RUN_DEFAULT);
 }
 
+/* NULL: a file system is asked, by a workload. */
+static const char *model_of_calls(const struct client_options *options) {
+  return options->system && !options->system->file_system ? options->system->model : NULL;
+}
+
 static int open_history(struct client_process *process, struct error *error) {
   const struct client_options *options = process->options;
   char header[256];
   const char *model = options->system ? options->system->model : "fs";
   snprintf(header, sizeof header, "{\"workload\":\"%s\",\"seed\":%llu,\"shard\":%lld,\"clients\":%lld}",
-           options->system ? model : options->workload, (unsigned long long)options->seed,
+           model_of_calls(options) ? model : options->workload, (unsigned long long)options->seed,
            (long long)options->shard, (long long)options->clients);
   return history_writer_open(options->history, model, header, &process->writer, error);
 }
@@ -161,7 +166,7 @@ int client_run(const struct client_options *options) {
   struct error error;
   const struct generator_options generator_options = {
       .workload = options->workload,
-      .model = options->system ? options->system->model : NULL,
+      .model = model_of_calls(options),
       .seed = options->seed,
       .shard = (uint64_t)options->shard,
       .shard_count = (uint64_t)options->shard_count,

@@ -129,6 +129,15 @@ void sessions_free(struct client_process *process) {
 
 static void on_answer(void *context, const struct reply *reply);
 
+/* Of a mutation of a file system. Other systems than ours get small numbers, which every JSON reader keeps
+ * exact. */
+static uint64_t next_op_id(struct client_session *session) {
+  const struct client_process *process = session->process;
+  const struct client_options *options = process->options;
+  return process->adapter ? process->started * (uint64_t)options->shard_count + (uint64_t)options->shard + 1
+                          : (uint64_t)session->number << 32 | ++session->sequence;
+}
+
 /* False when the history could not be written. */
 static bool start_operation(struct client_process *process, struct client_session *session) {
   struct arguments drawn;
@@ -136,7 +145,7 @@ static bool start_operation(struct client_process *process, struct client_sessio
   generator_next(process->generator, session->index, &drawn);
   struct request *request = &session->request;
   const bool reads = !operation_is_mutation(drawn.kind);
-  request->op_id = reads || process->adapter ? 0 : (uint64_t)session->number << 32 | ++session->sequence;
+  request->op_id = reads || drawn.kind == OPERATION_CALL ? 0 : next_op_id(session);
   arguments_keep(&drawn, bytes_reserve(&session->text, arguments_size(&drawn)), &request->asked);
   if (lease_ask(session, &error) != 0 ||
       history_write_invoke(process->writer, session->number, request->op_id, &request->asked,
@@ -202,7 +211,7 @@ static int write_completion(const struct client_session *session, const struct r
   const struct client_process *process = session->process;
   const struct arguments *asked = &session->request.asked;
   const int32_t node = reply->node ? (int32_t)reply->node : -1;
-  if (process->adapter)
+  if (asked->kind == OPERATION_CALL)
     return history_write_answered_call(process->writer, session->number, asked, reply->outcome,
                                        &reply->answer, now_ns, node, error);
   return history_write_complete(process->writer, session->number, session->request.op_id, reply->outcome,
@@ -227,10 +236,8 @@ static void on_answer(void *context, const struct reply *given) {
   }
   count(process, reply->outcome, now_ns);
   generator_learn(process->generator, session->index, asked, reply->outcome, &reply->answer);
-  if (process->adapter && reply->answer.code == ANSWER_INVALID &&
-      !generator_leave_out(process->generator, asked->function)) {
-    error_set(&error, ERR_UNSUPPORTED, "the client supports no function of the model %s",
-              process->options->system->model);
+  if (reply->answer.code == ANSWER_UNSUPPORTED &&
+      generator_leave_out(process->generator, asked, &error) != 0) {
     process_fail(process, EXIT_HARNESS, &error);
     return;
   }

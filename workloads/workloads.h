@@ -49,9 +49,12 @@ void generator_next(struct generator *generator, size_t client, struct arguments
 void generator_learn(struct generator *generator, size_t client, const struct arguments *arguments,
                      enum outcome outcome, const struct answer *answer);
 
-/* The system does not have this function (a call's): it is not drawn again. False when nothing is left to be
- * drawn. */
-bool generator_leave_out(struct generator *generator, struct text function);
+/* The system does not have what was asked, and it is not drawn again: a call's function; an operation of a
+ * file system with these options, or with more. ERR_UNSUPPORTED when too little is left for a load. */
+int generator_leave_out(struct generator *generator, const struct arguments *asked, struct error *error);
+
+/* Whether every load of a file system needs this: mkdir, create and stat, without options. */
+bool workload_needs(const struct arguments *operation);
 
 /* ---- The client process: `assay client` ---- */
 

@@ -43,7 +43,7 @@ static void on_told(void *context, const struct reply *reply) {
   free(node->text);
   const struct text value = reply->answer.value;
   node->text = reply->outcome == OUTCOME_OK && value.data ? strndup(value.data, value.size) : NULL;
-  digests->unknown = digests->unknown || reply->answer.code == ANSWER_INVALID;
+  digests->unknown = digests->unknown || reply->answer.code == ANSWER_UNSUPPORTED;
   if (--digests->outstanding > 0 || !digests->done)
     return;
   const struct digests_report report = report_of(digests);

@@ -26,9 +26,9 @@ static int check(struct client_settings *settings, struct error *error) {
     struct system_description *system = NULL;
     status = system_find(settings->system, &system, error);
     options->system = system && system->ours ? NULL : system;
-  } else if (status == 0) {
-    status = settings_check_workload(options->workload, error);
   }
+  if (status == 0 && (!options->system || options->system->file_system))
+    status = settings_check_workload(options->workload, error);
   if (status == 0 && settings->bug)
     status = bugs_find(settings->bug, error);
   return status;

@@ -58,9 +58,9 @@ void command_of_client(struct words *words, const struct conduct_plan *plan, con
       words_add(words, "--address=%s", document_string(node, "address", ""));
   if (settings->tls)
     words_add(words, "--tls=%s/tls", plan->run);
-  if (settings->cluster.system->ours)
+  if (settings->cluster.system->file_system)
     words_add(words, "--workload=%s", settings->workload);
-  else
+  if (!settings->cluster.system->ours)
     words_add(words, "--system=%s", settings->cluster.system->directory);
   words_add(words, "--history=%s/parts/client-%zu.jsonl", plan->run, index);
   words_add(words, "--seed=%" PRId64, settings->seed);
@@ -78,7 +78,7 @@ void command_of_client(struct words *words, const struct conduct_plan *plan, con
 
 void command_of_follower(struct words *words, const struct conduct_plan *plan) {
   add_program(words, "follow");
-  if (!plan->settings->cluster.system->ours)
+  if (!plan->settings->cluster.system->file_system)
     words_add(words, "--calls");
   for (int64_t i = 0; i < plan->settings->client_processes; i++)
     words_add(words, "%s/parts/client-%" PRId64 ".jsonl", plan->run, i);

@@ -151,16 +151,25 @@ static const char *name_of_system(const struct system_description *system) {
   return store_name_valid(name) ? name : "system";
 }
 
-/* The system says what clients do. */
+/* The model says what clients do, unless it is fs, which has several workloads. */
 static int check_system(struct settings *s, struct error *error) {
-  static const char *const of_masters[] = {"workload", "reads", "bug", "cache-size", "tls", NULL};
+  static const char *const of_masters[] = {"reads", "bug", "cache-size", "tls", NULL};
+  const struct system_description *system = s->cluster.system;
   struct flag flags[SETTINGS_FLAGS_MAX];
   const size_t count = settings_flags(s, flags);
   const int status = refuse_master_flags(flags, count, of_masters, s, &defaults, error);
-  s->workload = s->cluster.system->model;
+  if (status != 0)
+    return status;
   if (!s->name)
-    s->name = name_of_system(s->cluster.system);
-  return status;
+    s->name = name_of_system(system);
+  if (system->file_system)
+    return settings_check_workload(s->workload, error);
+  if (strcmp(s->workload, defaults.workload) != 0)
+    return error_set(error, ERR_BAD_INPUT,
+                     "--workload is for file systems, and the model of %s is %s: leave it out", system->name,
+                     system->model);
+  s->workload = system->model;
+  return 0;
 }
 
 static int check(struct settings *s, struct error *error) {

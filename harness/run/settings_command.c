@@ -16,7 +16,7 @@ static struct words arguments_of(const struct settings *settings) {
   struct words words = {0};
   usual.cluster.nodes = usual.time_ns = 0;
   const bool ours = told.cluster.system->ours;
-  usual.workload = ours ? "" : told.workload;
+  usual.workload = told.cluster.system->file_system ? "" : told.workload;
   usual.clients = settings_usual_clients(settings);
   usual.name = ours ? told.workload : NULL;
   usual.nemesis = told.nemesis_given ? "" : told.nemesis;

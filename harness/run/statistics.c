@@ -43,10 +43,11 @@ static void count_kind(const struct history *history, const uint8_t *kinds, size
     out->ok += operation->outcome == OUTCOME_OK;
     out->fail += operation->outcome == OUTCOME_FAIL;
     out->info += operation->outcome == OUTCOME_INFO;
-    if (operation->arguments->kind == OPERATION_CALL && operation->answer->value.data) {
-      out->values += operation->outcome == OUTCOME_OK;
-      out->unsupported += text_equal(operation->answer->value, text_of("\"unsupported\""));
-    }
+    const struct answer *answer = operation->answer;
+    out->values += operation->outcome == OUTCOME_OK && (answer->value.data || answer->seen != 0);
+    out->unsupported += operation->arguments->kind == OPERATION_CALL
+                            ? text_equal(answer->value, text_of("\"unsupported\""))
+                            : answer->code == ANSWER_UNSUPPORTED;
     if (operation->outcome == OUTCOME_OK)
       latencies[count++] = operation->complete_time_ns - operation->invoke_time_ns;
   }

@@ -11,7 +11,7 @@
 struct operation_statistics {
   struct text name; /* "rename"; a call's function, as the history has it */
   int64_t ok, fail, info;
-  int64_t values;                 /* of a call: answers that were ok and told one */
+  int64_t values;                 /* answers that were ok and told one */
   int64_t unsupported;            /* … and refusals for good (docs/any-system.md), among `fail` */
   int64_t p50_ns, p99_ns, max_ns; /* of the ok ones; 0 when there are none */
 };

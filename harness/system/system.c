@@ -112,8 +112,9 @@ static void set_model(struct bytes *content, const char *model) {
   char *text = (char *)content->data, *line = strstr(text, "\nmodel");
   if (!line)
     return;
-  bytes_append_format(&changed, "%.*s\nmodel   %s%s", (int)(line - text), text, model,
-                      line + 1 + strcspn(line + 1, "\n"));
+  char *value = line + strlen("\nmodel");
+  value += strspn(value, " ");
+  bytes_append_format(&changed, "%.*s%s%s", (int)(value - text), text, model, value + strcspn(value, "\n"));
   bytes_free(content);
   *content = changed;
 }
@@ -123,7 +124,7 @@ static int copy_example(const char *from, const char *name, const struct new_sys
   char *source = path_join(from, name), *target = path_join(new->directory, name);
   struct bytes content = {0};
   int status = file_read(source, &content, error);
-  if (status == 0 && strcmp(name, "system") == 0 && new->model) {
+  if (status == 0 && strcmp(name, "system") == 0) {
     bytes_append_u8(&content, 0);
     content.size--;
     set_model(&content, new->model);
@@ -141,17 +142,17 @@ static int make_system(void *context, struct error *error) {
   const struct new_system *new = context;
   if (file_exists(new->directory))
     return error_set(error, ERR_BAD_INPUT, "%s is there already: name a folder that is not", new->directory);
+  const bool has_own = strcmp(new->model, "lock") == 0 || strcmp(new->model, "fs") == 0;
   char *systems = system_shipped_directory(), *examples = path_join(systems, "../examples"),
-       *example = path_join(examples, new->model &&strcmp(new->model, "lock") == 0 ? "lock" : "toy");
+       *example = path_join(examples, has_own ? new->model : "toy");
   int status = directory_make(new->directory, error);
   for (size_t i = 0; i < ARRAY_SIZE(files) && status == 0; i++)
     status = copy_example(example, files[i], new, error);
   struct system_description *made = NULL;
   if (status == 0)
     status = system_find(new->directory, &made, error);
-  const char *knows = !new->model || strcmp(new->model, "register") == 0 || strcmp(new->model, "lock") == 0
-                          ? ""
-                          : " of registers, which knows write and read alone";
+  const char *knows =
+      has_own || strcmp(new->model, "register") == 0 ? "" : " of registers, which knows write and read alone";
   if (status == 0)
     printf("%s has a small server and its client%s. Put yours in their place, then:\n"
            "  assay system try %s\n  assay run --system %s\n",
@@ -166,10 +167,10 @@ static int make_system(void *context, struct error *error) {
 }
 
 static int new_system_command(int argc, char **argv) {
-  struct new_system new = {0};
+  struct new_system new = {.model = "register"};
   const struct flag flags[] = {
       {"model", FLAG_STRING, &new.model, "MODEL",
-       "what it stores: register, cas-register, key-value, set, queue, unordered-queue, stack, lock "
+       "what it stores: register, cas-register, key-value, set, queue, unordered-queue, stack, lock, fs "
        "(default register)",
        0, 0}};
   return command_run(

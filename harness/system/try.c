@@ -6,20 +6,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include <uv.h>
 
-#include "harness/cluster/settings.h"
-#include "harness/cluster/supervisor.h"
 #include "harness/commands.h"
 #include "harness/document.h"
 #include "harness/stops.h"
 #include "harness/store/store.h"
-#include "workloads/adapter.h"
+#include "harness/system/trial.h"
 
 #define ANSWER_WITHIN_NS (2 * NS_PER_S)
-/* A node that starts slowly, or a replica that lags, has so long. */
-#define RIGHT_WITHIN_NS (30 * NS_PER_S)
-#define EVERYWHERE_WITHIN_NS (5 * NS_PER_S)
 
 /* One question. `expected` as JSON; NULL: any ok. */
 struct question {
@@ -61,24 +55,6 @@ static const struct question questions[] = {
     {"lock", "acquire", "\"k1\"", NULL, NULL, false},
 };
 
-struct trial {
-  struct cluster_settings settings;
-  char directory[32];
-  uv_loop_t loop;
-  uv_timer_t pulse; /* wakes whoever waits */
-  struct cluster *cluster;
-  struct supervisor *supervisor;
-  struct adapter *adapter;
-  const char *addresses[CLUSTER_NODES_MAX];
-  bool prepared, answered, closed;
-  bool led; /* some node has said that it is primary */
-  char failure[600];
-  enum outcome outcome;
-  enum answer_code code;
-  char answer[300];
-  size_t wrong, supported;
-};
-
 static void on_pulse(uv_timer_t *timer) {
   struct trial *trial = timer->data;
   if (stops_count() > 0 && !trial->failure[0])
@@ -86,24 +62,57 @@ static void on_pulse(uv_timer_t *timer) {
 }
 
 static void on_answer(void *context, const struct reply *reply) {
-  struct trial *trial = context;
-  const struct text value = reply->answer.value;
-  trial->answered = true;
-  trial->outcome = reply->outcome;
-  trial->code = reply->answer.code;
-  snprintf(trial->answer, sizeof trial->answer, "%.*s", value.data ? (int)value.size : 4,
-           value.data ? value.data : "null");
+  struct history *history = context;
+  history_complete(history, history->count - 1, reply->outcome, &reply->answer, time_monotonic_ns());
 }
 
-static void ask(struct trial *trial, size_t node, const struct question *question) {
-  const struct request request = {.asked = {.kind = OPERATION_CALL,
-                                            .function = text_of(question->function),
-                                            .key = text_of(question->key),
-                                            .value = text_of(question->value)}};
-  trial->answered = false;
-  adapter_submit(trial->adapter, node, &request, on_answer, trial);
-  while (!trial->answered && !trial->failure[0])
+const struct operation *trial_ask(struct trial *trial, size_t node, const struct arguments *asked) {
+  struct history *history = trial->history;
+  const size_t at = history->count;
+  const bool has_id = asked->kind != OPERATION_CALL && operation_is_mutation(asked->kind);
+  const struct request request = {.op_id = has_id ? at + 1 : 0, .asked = *asked};
+  history_invoke(history, (int64_t)at, request.op_id, asked, time_monotonic_ns());
+  adapter_submit(trial->adapter, node, &request, on_answer, history);
+  while (history->operations[at].complete_event == NO_EVENT && !trial->failure[0])
     uv_run(&trial->loop, UV_RUN_ONCE);
+  return &history->operations[at];
+}
+
+void trial_end_unless_served(struct trial *trial) {
+  if (trial->wrong > 0 && !trial->failure[0])
+    snprintf(
+        trial->failure, sizeof trial->failure,
+        "the first question got no right answer within %d s: does the client write out each line at once, and reach "
+        "the node?",
+        (int)(RIGHT_WITHIN_NS / NS_PER_S));
+}
+
+static const char *const outcomes[] = {[OUTCOME_OK] = "ok", [OUTCOME_FAIL] = "fail", [OUTCOME_INFO] = "info"};
+
+void trial_ask_nobody(struct trial *trial, const struct arguments *asked) {
+  const struct operation *operation = trial->failure[0] ? NULL : trial_ask(trial, 0, asked);
+  if (!operation || trial->failure[0])
+    return;
+  const bool right = operation->outcome != OUTCOME_OK && !answer_is_observation(operation->answer->code);
+  char words[100];
+  arguments_print(operation->arguments, words, sizeof words);
+  printf("%-6s --  with all nodes killed, %s -> %s\n", right ? "right" : "WRONG", words,
+         outcomes[operation->outcome]);
+  trial->wrong += !right;
+}
+
+/* ---- Calls ---- */
+
+static struct arguments call_of(const struct question *question) {
+  return (struct arguments){.kind = OPERATION_CALL,
+                            .function = text_of(question->function),
+                            .key = text_of(question->key),
+                            .value = text_of(question->value)};
+}
+
+/* Its value or its error, as JSON. */
+static const char *answer_of(const struct operation *call) {
+  return call->answer->value.data ? call->answer->value.data : "null";
 }
 
 /* As it is compared: 1 and 1.0 are one. */
@@ -119,28 +128,29 @@ static bool same(const char *answer, const char *expected) {
   return equal;
 }
 
-static const char *const outcomes[] = {[OUTCOME_OK] = "ok", [OUTCOME_FAIL] = "fail", [OUTCOME_INFO] = "info"};
-
 /* A replica may refuse to answer, but not answer something else. */
-static bool is_right(const struct trial *trial, size_t node, const struct question *question) {
-  if (question->everywhere && node > 0 && trial->outcome == OUTCOME_FAIL)
+static bool is_right(const struct operation *call, size_t node, const struct question *question) {
+  if (question->everywhere && node > 0 && call->outcome == OUTCOME_FAIL)
     return true;
-  return trial->outcome == OUTCOME_OK && (!question->expected || same(trial->answer, question->expected));
+  return call->outcome == OUTCOME_OK && (!question->expected || same(answer_of(call), question->expected));
 }
 
 /* Asks until the answer is right, or there was time enough. False: the client does not know the function. */
 static bool try_question(struct trial *trial, size_t node, const struct question *question,
                          int64_t within_ns) {
   const int64_t began_ns = time_monotonic_ns();
+  const struct arguments asked = call_of(question);
+  const struct operation *call;
   do
-    ask(trial, node, question);
-  while (!trial->failure[0] && !is_right(trial, node, question) && trial->code != ANSWER_INVALID &&
+    call = trial_ask(trial, node, &asked);
+  while (!trial->failure[0] && !is_right(call, node, question) && call->answer->code != ANSWER_UNSUPPORTED &&
          time_monotonic_ns() - began_ns < within_ns);
-  const bool supported = trial->code != ANSWER_INVALID, right = is_right(trial, node, question) || !supported;
-  const bool tells = question->expected || trial->outcome != OUTCOME_OK;
-  printf("%-6s n%zu  %s %s%s%s -> %s %s", right ? "right" : "WRONG", node + 1, question->function,
+  const bool supported = call->answer->code != ANSWER_UNSUPPORTED,
+             right = is_right(call, node, question) || !supported;
+  const bool tells = question->expected || call->outcome != OUTCOME_OK;
+  printf("%-6s n%zu  %s %s%s%s -> %s %.300s", right ? "right" : "WRONG", node + 1, question->function,
          question->key, question->value ? " " : "", question->value ? question->value : "",
-         outcomes[trial->outcome], tells ? shown(trial->answer) : "");
+         outcomes[call->outcome], tells ? shown(answer_of(call)) : "");
   if (!right)
     printf("   expected: ok %s", question->expected ? question->expected : "");
   else if (!supported)
@@ -165,12 +175,8 @@ static void try_functions(struct trial *trial) {
     for (size_t node = 0; node < nodes && !trial->failure[0]; node++)
       if (!try_question(trial, node, question, first ? RIGHT_WITHIN_NS : EVERYWHERE_WITHIN_NS))
         changed = changed && question->everywhere;
-    if (first && trial->wrong > 0 && !trial->failure[0])
-      snprintf(
-          trial->failure, sizeof trial->failure,
-          "the first question got no right answer within %d s: does the client write out each line at once, and reach "
-          "the node?",
-          (int)(RIGHT_WITHIN_NS / NS_PER_S));
+    if (first)
+      trial_end_unless_served(trial);
     first = false;
   }
   if (trial->supported == 0 && !trial->failure[0])
@@ -180,22 +186,23 @@ static void try_functions(struct trial *trial) {
 
 /* Whoever answers now makes its answers up: to the first question, which changes something, or to the last.
  */
-static void try_without_nodes(struct trial *trial) {
+static void try_functions_without_nodes(struct trial *trial) {
   const struct question *asked[2] = {NULL, NULL};
   for (size_t i = 0; i < ARRAY_SIZE(questions); i++)
     if (strcmp(questions[i].model, trial->settings.system->model) == 0)
       asked[asked[0] != NULL] = &questions[i];
+  for (size_t i = 0; i < ARRAY_SIZE(asked); i++) {
+    const struct arguments call = call_of(asked[i]);
+    trial_ask_nobody(trial, &call);
+  }
+}
+
+/* ---- The trial ---- */
+
+static void try_without_nodes(struct trial *trial) {
   for (size_t i = 0; i < cluster_size(trial->cluster); i++)
     cluster_kill(trial->cluster, i, NULL);
-  for (size_t i = 0; i < ARRAY_SIZE(asked) && !trial->failure[0]; i++) {
-    ask(trial, 0, asked[i]);
-    if (trial->failure[0])
-      return;
-    const bool right = trial->outcome != OUTCOME_OK;
-    printf("%-6s --  with all nodes killed, %s %s -> %s\n", right ? "right" : "WRONG", asked[i]->function,
-           asked[i]->key, outcomes[trial->outcome]);
-    trial->wrong += !right;
-  }
+  (trial->settings.system->file_system ? try_files_without_nodes : try_functions_without_nodes)(trial);
 }
 
 static void on_prepared(void *context, const char *failure) {
@@ -310,6 +317,7 @@ static int run_trial(void *context) {
   char *log = path_join(trial->directory, "clients.log"), *said = NULL;
   signal(SIGPIPE, SIG_IGN);
   stops_hear();
+  trial->history = history_new();
   uv_loop_init(&trial->loop);
   uv_timer_init(&trial->loop, &trial->pulse);
   trial->pulse.data = trial;
@@ -317,7 +325,7 @@ static int run_trial(void *context) {
   const int before = put_aside(log);
   const int status = start(trial, &error);
   if (status == 0 && !trial->failure[0])
-    try_functions(trial);
+    (trial->settings.system->file_system ? try_files : try_functions)(trial);
   if (status == 0 && !trial->failure[0] && trial->settings.system->tells_primary)
     try_primary(trial);
   if (stops_count() == 0 && (status != 0 || trial->failure[0] || trial->wrong > 0))
@@ -331,6 +339,7 @@ static int run_trial(void *context) {
   if (status != 0 || trial->failure[0])
     fprintf(stderr, "assay system try: %s\n", status != 0 ? error.message : trial->failure);
   end(trial);
+  history_free(trial->history);
   free(said);
   free(log);
   return stops_count() > 0                  ? EXIT_UNKNOWN

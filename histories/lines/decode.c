@@ -403,3 +403,26 @@ void decode_drop_strangers(struct answer *failure, enum operation_kind kind) {
     failure->at = 0;
   }
 }
+
+int answer_parse(struct text json, enum outcome outcome, const struct arguments *asked,
+                 struct history *memory, struct answer *answer, struct error *error) {
+  if (!json.data)
+    json = text_of("null");
+  struct decoder decoder = {.json = json_make(json.data, json.size), .history = memory};
+  *answer = (struct answer){0};
+  const bool decoded = outcome == OUTCOME_OK ? decode_answer(&decoder, asked->kind, asked, answer)
+                                             : decode_error(&decoder, answer);
+  bytes_free(&decoder.scratch);
+  bytes_free(&decoder.string);
+  if (!decoded) {
+    const struct text member = decoder.json.member.data ? decoder.json.member : text_of("value");
+    return error_set(error, ERR_BAD_INPUT, "in \"%.*s\": %s", (int)(member.size > 40 ? 40 : member.size),
+                     member.data, decoder.json.problem);
+  }
+  if (outcome == OUTCOME_OK)
+    return 0;
+  if (answer->code == ANSWER_OK || answer_is_indefinite(answer->code) != (outcome == OUTCOME_INFO))
+    *answer = (struct answer){.code = outcome == OUTCOME_INFO ? ANSWER_OTHER : ANSWER_REFUSED};
+  decode_drop_strangers(answer, asked->kind);
+  return 0;
+}

@@ -95,8 +95,6 @@ static void put_member(struct bytes *out, bool *first, const struct json_member 
     put_boolean(out, *(const bool *)at);
 }
 
-static void put_arguments(struct bytes *out, const struct arguments *arguments);
-
 static void put_operations(struct bytes *out, const struct arguments *batch) {
   PUT(out, "[");
   for (size_t i = 0; i < batch->item_count; i++) {
@@ -105,7 +103,7 @@ static void put_operations(struct bytes *out, const struct arguments *batch) {
     PUT(out, "{\"f\":\"");
     put_word(out, operation_name(batch->items[i].kind));
     PUT(out, "\",\"value\":");
-    put_arguments(out, &batch->items[i]);
+    arguments_encode(out, &batch->items[i]);
     PUT(out, "}");
   }
   PUT(out, "]");
@@ -118,7 +116,7 @@ static bool is_asked(const struct arguments *arguments, const struct json_member
   return member->bit != HAS_IF_VERSION || arguments->has_if_version;
 }
 
-static void put_arguments(struct bytes *out, const struct arguments *arguments) {
+void arguments_encode(struct bytes *out, const struct arguments *arguments) {
   const struct operation_description *operation = operation_describe(arguments->kind);
   bool first = true;
   PUT(out, "{");
@@ -250,7 +248,7 @@ void encode_invoke(struct bytes *out, const struct line_head *head, const struct
   PUT(out, ",\"type\":\"invoke\"");
   put_operation(out, arguments->kind, head->op_id);
   PUT(out, ",\"value\":");
-  put_arguments(out, arguments);
+  arguments_encode(out, arguments);
   PUT(out, "}\n");
 }
 

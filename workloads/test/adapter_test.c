@@ -14,6 +14,7 @@ struct asked {
   size_t answers;
   enum outcome outcome;
   enum answer_code code;
+  unsigned seen;
   char value[100], broken[700];
 };
 
@@ -23,6 +24,7 @@ static void on_answer(void *context, const struct reply *reply) {
   asked->answers++;
   asked->outcome = reply->outcome;
   asked->code = reply->answer.code;
+  asked->seen = reply->answer.seen;
   snprintf(asked->value, sizeof asked->value, "%.*s", (int)value.size, value.data ? value.data : "");
 }
 
@@ -53,15 +55,19 @@ static void begin(struct asked *asked, const char *client, size_t clients, size_
   cr_assert_eq(adapter_open(&asked->loop, &options, &asked->adapter, &error), 0, "%s", error.message);
 }
 
+static void submit(struct asked *asked, size_t client, const struct request *request) {
+  const size_t before = asked->answers;
+  adapter_submit(asked->adapter, client, request, on_answer, asked);
+  while (asked->answers == before)
+    uv_run(&asked->loop, UV_RUN_ONCE);
+}
+
 static void ask(struct asked *asked, size_t client, const char *value) {
   const struct request request = {.asked = {.kind = OPERATION_CALL,
                                             .function = text_of("write"),
                                             .key = text_of("\"k\""),
                                             .value = text_of(value)}};
-  const size_t before = asked->answers;
-  adapter_submit(asked->adapter, client, &request, on_answer, asked);
-  while (asked->answers == before)
-    uv_run(&asked->loop, UV_RUN_ONCE);
+  submit(asked, client, &request);
 }
 
 static void end(struct asked *asked) {
@@ -85,7 +91,7 @@ Test(adapter, tells_the_program_what_is_asked_and_takes_its_answers) {
       {"while read -r l; do echo '{\"type\": \"fail\", \"error\": \"mismatch\"}'; done", OUTCOME_FAIL,
        ANSWER_REFUSED, "\"mismatch\""},
       {"while read -r l; do echo '{\"type\": \"info\"}'; done", OUTCOME_INFO, ANSWER_OTHER, ""},
-      {"while read -r l; do echo '{\"type\": \"unsupported\"}'; done", OUTCOME_FAIL, ANSWER_INVALID,
+      {"while read -r l; do echo '{\"type\": \"unsupported\"}'; done", OUTCOME_FAIL, ANSWER_UNSUPPORTED,
        "\"unsupported\""},
   };
   for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -100,6 +106,54 @@ Test(adapter, tells_the_program_what_is_asked_and_takes_its_answers) {
     cr_expect_str_eq(asked.broken, "");
     end(&asked);
   }
+}
+
+Test(adapter, a_file_system_answers_as_in_a_history_and_may_leave_out_anything) {
+  static const struct {
+    const char *answer;
+    enum outcome outcome;
+    enum answer_code code;
+    unsigned seen;
+    const char *broken;
+  } cases[] = {
+      {"\"type\":\"ok\"", OUTCOME_OK, ANSWER_OK, 0, ""},
+      {"\"type\":\"ok\",\"value\":{\"version\":2}", OUTCOME_OK, ANSWER_OK, SEEN_VERSION, ""},
+      {"\"type\":\"fail\",\"error\":\"invalid\"", OUTCOME_FAIL, ANSWER_INVALID, 0, ""},
+      {"\"type\":\"fail\",\"error\":{\"code\":\"version-mismatch\",\"version\":3}", OUTCOME_FAIL,
+       ANSWER_VERSION_MISMATCH, SEEN_VERSION, ""},
+      {"\"type\":\"fail\",\"error\":\"no quorum\"", OUTCOME_FAIL, ANSWER_REFUSED, 0, ""},
+      {"\"type\":\"fail\"", OUTCOME_FAIL, ANSWER_REFUSED, 0, ""},
+      {"\"type\":\"info\",\"error\":\"exists\"", OUTCOME_INFO, ANSWER_OTHER, 0, ""},
+      {"\"type\":\"unsupported\"", OUTCOME_FAIL, ANSWER_UNSUPPORTED, 0, ""},
+      {"\"type\":\"ok\",\"value\":{\"version\":\"2\"}", OUTCOME_INFO, ANSWER_OTHER, 0,
+       "but in \"version\": "},
+      {"\"type\":\"ok\",\"value\":2", OUTCOME_INFO, ANSWER_OTHER, 0, "but in \"value\": "},
+  };
+  static const char line[] = "{\"f\":\"set\",\"op\":7,\"value\":{\"path\":\"/a\",\"value\":\"v\"}}";
+  const struct request set = {.op_id = 7,
+                              .asked = {.kind = OPERATION_SET, .path = TEXT("/a"), .value = TEXT("v")}};
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    struct asked asked;
+    char client[300];
+    snprintf(client, sizeof client, "read -r l; [ \"$l\" = '%s' ] && echo '{%s}'; read -r l", line,
+             cases[i].answer);
+    begin(&asked, client, 1, 1);
+    submit(&asked, 0, &set);
+    cr_expect(asked.outcome == cases[i].outcome && asked.code == cases[i].code && asked.seen == cases[i].seen,
+              "%s", client);
+    cr_expect(cases[i].broken[0] ? strstr(asked.broken, cases[i].broken) != NULL : !asked.broken[0], "%s",
+              asked.broken);
+    end(&asked);
+  }
+}
+
+Test(adapter, a_program_that_needs_more_than_the_time_out_to_start_is_served_at_last) {
+  struct asked asked;
+  begin(&asked, "sleep 1.1; while read -r l; do echo '{\"type\":\"ok\"}'; done", 1, 1);
+  for (int tries = 0; tries < 5 && asked.outcome != OUTCOME_OK; tries++)
+    ask(&asked, 0, "17");
+  cr_expect_eq(asked.outcome, OUTCOME_OK);
+  end(&asked);
 }
 
 Test(adapter, what_is_no_answer_leaves_the_outcome_unknown_and_is_told_once) {

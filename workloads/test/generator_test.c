@@ -251,3 +251,34 @@ Test(generator, an_unknown_workload_names_the_known_ones) {
                    "unknown workload \"mixd\"; known are mixed, register, names, moves, blocks, "
                    "batches");
 }
+
+static bool is_plain(const struct arguments *operation) {
+  return !operation->parents && !operation->exist_ok && !operation->overwrite && !operation->recursive &&
+         !operation->has_if_version && operation->kind != OPERATION_BATCH;
+}
+
+Test(generator, a_system_without_options_and_batches_is_soon_asked_for_none) {
+  enum { STEPS = 20000 };
+  for (const struct workload_description *workload = workload_list(); workload->name; workload++) {
+    struct generator *generator = make(&(struct generator_options){.workload = workload->name, .seed = 3});
+    struct file_system *files = file_system_new();
+    size_t unsupported = 0, changes = 0;
+    for (size_t step = 0; step < STEPS; step++) {
+      struct arguments asked;
+      struct answer answer = {.code = ANSWER_UNSUPPORTED};
+      generator_next(generator, step % CLIENTS, &asked);
+      if (is_plain(&asked))
+        file_system_execute(files, &asked, step + 1, &answer);
+      generator_learn(generator, step % CLIENTS, &asked, answer.code ? OUTCOME_FAIL : OUTCOME_OK, &answer);
+      if (!is_plain(&asked))
+        cr_assert_eq(generator_leave_out(generator, &asked, NULL), 0);
+      unsupported += !is_plain(&asked);
+      changes += answer.code == ANSWER_OK && operation_is_mutation(asked.kind);
+    }
+    cr_expect(unsupported < 50 && changes > STEPS / 50, "%s: %zu, %zu", workload->name, unsupported, changes);
+    cr_expect_eq(generator_leave_out(generator, &(struct arguments){.kind = OPERATION_STAT}, NULL),
+                 ERR_UNSUPPORTED);
+    file_system_free(files);
+    generator_free(generator);
+  }
+}

@@ -94,17 +94,22 @@ Test(objects, a_cas_follows_a_cas_but_no_chain_has_three) {
   generator_free(generator);
 }
 
+static bool leave_out(struct generator *generator, const char *function) {
+  const struct arguments call = {.kind = OPERATION_CALL, .function = text_of(function)};
+  return generator_leave_out(generator, &call, NULL) == 0;
+}
+
 Test(objects, what_a_system_does_not_have_is_not_asked_again) {
   struct generator *generator = open_generator("key-value", 0);
-  cr_assert(generator_leave_out(generator, text_of("delete")));
-  cr_assert(generator_leave_out(generator, text_of("exists")));
+  cr_assert(leave_out(generator, "delete"));
+  cr_assert(leave_out(generator, "exists"));
   for (size_t n = 0; n < DRAWN; n++) {
     struct arguments call;
     generator_next(generator, n % CLIENTS, &call);
     cr_assert(has(call.function, "put") || has(call.function, "get"));
   }
-  cr_assert(generator_leave_out(generator, text_of("get")));
-  cr_assert_not(generator_leave_out(generator, text_of("put")));
+  cr_assert(leave_out(generator, "get"));
+  cr_assert_not(leave_out(generator, "put"));
   generator_free(generator);
 }
 

@@ -20,6 +20,16 @@ expect 1 'invalid' "$assay" check "$(field "$result" run)/history.jsonl"
 expect 1 'online +found at' "$assay" run --system ./mine --time 20s --seed 1 --stop-at-first --store "$store"
 expect_nothing_left "after runs of the example"
 
+# A file system without options, creators and versions: as it is, with a defect, and that run again.
+expect 0 '' "$assay" system new files --model fs
+expect 0 'right +n3 +list /a -> ok \[e, g\]' "$assay" system try ./files
+briefly=(--system ./files --time 2s --final 0s --nemesis none --clients 8 --rate 500 --floor 10 --store "$store")
+expect 0 'Linearizable' "$assay" run "${briefly[@]}" --workload moves
+expect 1 'again +CACHE=yes ' env CACHE=yes "$assay" run "${briefly[@]}" --workload names
+expect 1 'Not linearizable' "$assay" replay latest --store "$store"
+sed -i 's/"is-directory"/"exists"/' files/client.py
+expect 1 'WRONG +n1 +create /a -> fail exists' "$assay" system try ./files
+
 # What is wrong is told soon, with its cause.
 broken() { # LINES CODE TEXT FLAG…
   mkdir -p broken
@@ -42,6 +52,9 @@ expect_nothing_left "after clients that speak badly"
 broken "$(answers '{"type": "unsupported"}')" 3 'supports no function of the model register'
 broken $'start sleep 100\nclient while read -r l; do case $l in *write*) echo "{\\"type\\":\\"info\\"}";; *) echo "{\\"type\\":\\"ok\\"}";; esac; done' \
   2 'no write got an ok'
+broken "$(answers '{"type": "unsupported"}')"$'\nmodel fs' 3 'the model fs needs mkdir, create and stat'
+expect 64 'unknown workload' "$assay" run --system ./files --workload none --store "$store"
+expect 64 '--workload is for file systems' "$assay" run --system ./mine --workload names --store "$store"
 expect 64 '--tls is for our masters' "$assay" run --system ./broken --tls --store "$store"
 expect 64 'there is no system' "$assay" run --system nowhere --store "$store"
 expect_nothing_left "after what was wrong"

@@ -1,0 +1,87 @@
+"""A file server on several nodes: the first keeps the tree in its directory, the others pass requests on to it.
+
+That is linearizable as long as the power stays on. With CACHE=yes it is not: the others remember what they have
+read for a second, and assay run finds it.
+"""
+
+import errno
+import os
+import socket
+import socketserver
+import stat
+import threading
+import time
+
+KEEPER_HOST, KEEPER_PORT = os.environ["PEERS"].split()[0].split(":")
+CACHE_SECONDS = 1.0 if os.environ.get("CACHE") == "yes" else 0.0
+one_at_a_time = threading.Lock()
+cache: dict[str, tuple[float, str]] = {}
+
+
+def rename(source: str, destination: str) -> None:
+    """As rename(2), but it replaces nothing."""
+    os.stat(source)
+    if destination.startswith(source + "/"):
+        raise OSError(errno.EINVAL, "below itself")
+    if destination != source and os.path.exists(destination):
+        raise OSError(errno.EEXIST, "taken")
+    os.rename(source, destination)
+
+
+def execute(word: str, path: str, destination: str = "") -> list[str]:
+    """Does one request to the tree, and returns what it has read."""
+    if word == "stat":
+        return ["dir" if stat.S_ISDIR(os.stat(path).st_mode) else "file"]
+    if word == "list":
+        return os.listdir(path)
+    if word == "mkdir":
+        os.mkdir(path)
+    elif word == "create":
+        open(path, "w" if os.path.isdir(path) else "x").close()  # of a directory: EISDIR
+    elif word == "delete":
+        (os.rmdir if os.path.isdir(path) else os.unlink)(path)
+    else:
+        rename(path, destination)
+    return []
+
+
+class Keeper(socketserver.StreamRequestHandler):
+    """Answers "ok …", or the name of an errno, to each line: mkdir, create, delete, stat, list PATH; rename PATH PATH."""
+
+    def handle(self) -> None:
+        for line in self.rfile:
+            word, *paths = line.decode().split()
+            try:
+                with one_at_a_time:
+                    answer = ["ok", *execute(word, *(os.environ["DATA"] + path for path in paths))]
+            except OSError as error:
+                answer = [errno.errorcode[error.errno]]
+            self.wfile.write(" ".join(answer).encode() + b"\n")
+
+
+class Relay(socketserver.StreamRequestHandler):
+    """Asks the keeper; when that goes away, so does the connection."""
+
+    def handle(self) -> None:
+        with socket.create_connection((KEEPER_HOST, int(KEEPER_PORT))) as connection, connection.makefile("rw") as keeper:
+            for line in map(bytes.decode, self.rfile):
+                until, answer = cache.get(line, (0.0, ""))
+                if until < time.monotonic():
+                    print(line, end="", file=keeper, flush=True)
+                    if not (answer := keeper.readline()):
+                        return
+                    if CACHE_SECONDS and line.startswith(("stat", "list")):
+                        cache[line] = (time.monotonic() + CACHE_SECONDS, answer)
+                self.wfile.write(answer.encode())
+
+
+class Server(socketserver.ThreadingTCPServer):
+    """A thread for each connection."""
+
+    allow_reuse_address = True
+    daemon_threads = True
+    request_queue_size = 128
+
+
+os.makedirs(os.environ["DATA"], exist_ok=True)
+Server((os.environ["HOST"], int(os.environ["PORT"])), Keeper if os.environ["HOST"] == KEEPER_HOST else Relay).serve_forever()

@@ -1,0 +1,50 @@
+/* trial.h: `assay system try` from inside: nodes that run, and one client at each. */
+#ifndef ASSAY_HARNESS_SYSTEM_TRIAL_H
+#define ASSAY_HARNESS_SYSTEM_TRIAL_H
+
+#include <uv.h>
+
+#include "harness/cluster/settings.h"
+#include "harness/cluster/supervisor.h"
+#include "histories/histories.h"
+#include "workloads/adapter.h"
+
+/* A node that starts slowly, or a replica that lags, has so long. */
+#define RIGHT_WITHIN_NS (30 * NS_PER_S)
+#define EVERYWHERE_WITHIN_NS (5 * NS_PER_S)
+
+struct trial {
+  struct cluster_settings settings;
+  char directory[32];
+  uv_loop_t loop;
+  uv_timer_t pulse; /* wakes whoever waits */
+  struct cluster *cluster;
+  struct supervisor *supervisor;
+  struct adapter *adapter;
+  const char *addresses[CLUSTER_NODES_MAX];
+  bool prepared, closed;
+  bool led;                /* some node has said that it is primary */
+  char failure[600];       /* why the rest is not asked; empty while all goes on */
+  struct history *history; /* all that was asked, each operation by a process of its own */
+  size_t wrong, supported;
+};
+
+/* try.c */
+
+/* Asks the client of `node` and waits. Returns the operation, the last of the history, which is valid until
+ * the next one is asked; without a completion when the trial has failed meanwhile. */
+const struct operation *trial_ask(struct trial *trial, size_t node, const struct arguments *asked);
+
+/* The first question has had its time: if its answer is wrong, nothing more is asked. */
+void trial_end_unless_served(struct trial *trial);
+
+/* With all nodes killed: prints whether the client makes an answer up. */
+void trial_ask_nobody(struct trial *trial, const struct arguments *asked);
+
+/* try_files.c: the questions of the model fs. Each prints a line for each answer, and counts the wrong ones.
+ */
+
+void try_files(struct trial *trial);
+void try_files_without_nodes(struct trial *trial);
+
+#endif

@@ -1,0 +1,130 @@
+/* try_files.c: what `assay system try` asks of a file system: each operation, each option, and each error of
+ * the specification once.
+ *
+ * No answer is written down here. Which one is right depends on what the system supports and on how much it
+ * tells, so the checker judges each, together with those before it. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "checker/checker.h"
+#include "harness/system/trial.h"
+#include "workloads/workloads.h"
+
+#define ASK(operation, where) .kind = OPERATION_##operation, .path = TEXT(where)
+
+static struct arguments pair[] = {{ASK(CREATE, "/a/p")}, {ASK(CREATE, "/a/q")}};
+
+static const struct arguments questions[] = {
+    {ASK(MKDIR, "/a")},
+    {ASK(CREATE, "/a/f")},
+    {ASK(STAT, "/a/f")},
+    {ASK(STAT, "/a/nothing")},
+    {ASK(EXISTS, "/a/f")},
+    {ASK(CREATE, "/a/f")},
+    {ASK(CREATE, "/a")},
+    {ASK(MKDIR, "/a/f/b")},
+    {ASK(MKDIR, "/a"), .exist_ok = true},
+    {ASK(MKDIR, "/a/b/c"), .parents = true},
+    {ASK(CREATE, "/a/d/e"), .parents = true},
+    {ASK(CREATE, "/a/f"), .overwrite = true},
+    {ASK(SET, "/a/f"), .value = TEXT("one")},
+    {ASK(SET, "/a/f"), .value = TEXT("two"), .has_if_version = true, .if_version = 1},
+    {ASK(COMPLETE, "/a/f")},
+    {ASK(COMPLETE, "/a/f")},
+    {ASK(CREATE, "/a/e")},
+    {ASK(ADD_BLOCK, "/a/e")},
+    {ASK(COMPLETE, "/a/e")},
+    {.kind = OPERATION_COMMIT_BLOCK, .length = 1024, .worker = 1}, /* the block that was added */
+    {ASK(BLOCKS, "/a/e")},
+    {.kind = OPERATION_BATCH, .items = pair, .item_count = ARRAY_SIZE(pair)},
+    {ASK(RENAME, "/a/f"), .destination = TEXT("/a/e")},
+    {ASK(RENAME, "/a"), .destination = TEXT("/a/below")},
+    {ASK(RENAME, "/a/f"), .destination = TEXT("/a/g")},
+    {ASK(LIST, "/a")},
+    {ASK(DELETE, "/a")},
+    {ASK(DELETE, "/a/g")},
+    {ASK(STAT, "/a")},
+    {ASK(DELETE, "/a"), .recursive = true},
+    {ASK(EXISTS, "/a")},
+};
+
+static bool tells_of_state(const struct operation *operation) {
+  return operation->outcome == OUTCOME_OK || answer_is_observation(operation->answer->code);
+}
+
+/* Whether the answer to the last operation can be right. One that cannot is forgotten, so that it does not
+ * spoil the next; why not becomes `*reason`, to free(). */
+static bool judge_last(struct trial *trial, char **reason) {
+  const struct history *history = trial->history;
+  struct check_result result;
+  if (check_history(history, &(struct check_options){.minimise = true}, &result, NULL) != 0)
+    abort(); /* it knows the model fs */
+  const bool right = result.verdict != VERDICT_INVALID;
+  if (!right) {
+    *reason = xstrdup(result.explanation);
+    struct operation *last = &trial->history->operations[history->count - 1];
+    last->outcome = OUTCOME_INFO;
+    *history_change_answer(trial->history, history->count - 1) = (struct answer){.code = ANSWER_OTHER};
+  }
+  check_result_free(&result);
+  return right;
+}
+
+/* Asks until the answer is right, or there was time enough; a mutation only until it is answered. False: the
+ * client does not support it. */
+static bool try_operation(struct trial *trial, size_t node, const struct arguments *asked,
+                          int64_t within_ns) {
+  const int64_t began_ns = time_monotonic_ns();
+  char line[400], *reason = NULL;
+  bool right, told, supported;
+  do {
+    const struct operation *operation = trial_ask(trial, node, asked);
+    operation_print(operation, line, sizeof line);
+    free(reason);
+    reason = NULL;
+    told = tells_of_state(operation);
+    supported = operation->answer->code != ANSWER_UNSUPPORTED;
+    /* A replica may refuse to answer, but not answer something else. */
+    right = told         ? judge_last(trial, &reason)
+            : !supported ? !workload_needs(asked)
+                         : node > 0 && operation->outcome == OUTCOME_FAIL;
+  } while (!right && supported && !(told && operation_is_mutation(asked->kind)) && !trial->failure[0] &&
+           time_monotonic_ns() - began_ns < within_ns);
+  printf("%-6s n%zu  %s", right ? "right" : "WRONG", node + 1, line);
+  if (!supported)
+    printf("   %s", right ? "it will not be asked" : "no load can do without it");
+  else if (!right && !told)
+    printf("   expected: ok, or a fail whose error is a code of docs/specification.md");
+  printf("%s%s\n", reason ? "\n           " : "", reason ? reason : "");
+  fflush(stdout);
+  free(reason);
+  trial->wrong += !right;
+  return supported;
+}
+
+/* The id of the last block that was added: the op id of that operation. */
+static uint64_t last_block(const struct history *history) {
+  size_t i = history->count - 1;
+  while (history->operations[i].arguments->kind != OPERATION_ADD_BLOCK)
+    i--;
+  return history->operations[i].op_id;
+}
+
+void try_files(struct trial *trial) {
+  for (size_t i = 0; i < ARRAY_SIZE(questions) && !trial->failure[0]; i++) {
+    struct arguments asked = questions[i];
+    if (asked.kind == OPERATION_COMMIT_BLOCK)
+      asked.block = last_block(trial->history);
+    const size_t nodes = operation_is_mutation(asked.kind) ? 1 : cluster_size(trial->cluster);
+    for (size_t node = 0; node < nodes && !trial->failure[0]; node++)
+      if (!try_operation(trial, node, &asked, i == 0 ? RIGHT_WITHIN_NS : EVERYWHERE_WITHIN_NS))
+        break;
+    if (i == 0)
+      trial_end_unless_served(trial);
+  }
+}
+
+void try_files_without_nodes(struct trial *trial) {
+  trial_ask_nobody(trial, &(struct arguments){ASK(MKDIR, "/z")});
+  trial_ask_nobody(trial, &(struct arguments){ASK(STAT, "/z")});
+}
