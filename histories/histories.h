@@ -164,9 +164,10 @@ int history_parse_batch(const char *name, const char *data, size_t size, struct 
                         struct error *error);
 
 /* Reads what a file system answered to `asked`, by itself: `json` is the `value` of a completion whose
- * outcome is ok, else its `error`; absent for null. A fail whose code is not certain becomes ANSWER_REFUSED,
- * an info whose code is ANSWER_OTHER. One readable byte follows `json`. The texts and lists of `answer` live
- * as long as `memory`. ERR_BAD_INPUT with the member and what is wrong with it. */
+ * outcome is ok, else its `error`; absent for null. One readable byte follows it. Entries are put into the
+ * order of their names. A fail whose code is not certain becomes ANSWER_REFUSED, an info whose code is
+ * certain ANSWER_OTHER. The texts and lists of `answer` live as long as `memory`. ERR_BAD_INPUT with the
+ * member and what is wrong with it. */
 int answer_parse(struct text json, enum outcome outcome, const struct arguments *asked,
                  struct history *memory, struct answer *answer, struct error *error);
 

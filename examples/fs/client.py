@@ -21,7 +21,7 @@ def ask(function: str, arguments: dict[str, object]) -> dict[str, object]:
     if function == "stat":
         return {"type": "ok", "value": {"kind": words[0]}}
     if function == "list":
-        return {"type": "ok", "value": {"entries": [{"name": name} for name in sorted(words)]}}
+        return {"type": "ok", "value": {"entries": [{"name": name} for name in words]}}
     return {"type": "ok"}
 
 

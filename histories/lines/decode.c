@@ -1,6 +1,7 @@
 #include "histories/lines/decode.h"
 
 #include <assert.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "histories/lines/quick.h"
@@ -404,6 +405,10 @@ void decode_drop_strangers(struct answer *failure, enum operation_kind kind) {
   }
 }
 
+static int compare_entries(const void *one, const void *other) {
+  return text_order(((const struct list_entry *)one)->name, ((const struct list_entry *)other)->name);
+}
+
 int answer_parse(struct text json, enum outcome outcome, const struct arguments *asked,
                  struct history *memory, struct answer *answer, struct error *error) {
   if (!json.data)
@@ -419,6 +424,8 @@ int answer_parse(struct text json, enum outcome outcome, const struct arguments 
     return error_set(error, ERR_BAD_INPUT, "in \"%.*s\": %s", (int)(member.size > 40 ? 40 : member.size),
                      member.data, decoder.json.problem);
   }
+  if (answer->entry_count > 1)
+    qsort(answer->entries, answer->entry_count, sizeof *answer->entries, compare_entries);
   if (outcome == OUTCOME_OK)
     return 0;
   if (answer->code == ANSWER_OK || answer_is_indefinite(answer->code) != (outcome == OUTCOME_INFO))
