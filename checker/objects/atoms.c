@@ -6,54 +6,6 @@
 #include "histories/canonical.h"
 #include "histories/json.h"
 
-/* ---- Digests ---- */
-
-#define PRIME ((UINT64_C(1) << 61) - 1)
-
-static const uint64_t points[2] = {UINT64_C(0x1A2B9F5D3C7E1D41), UINT64_C(0x0D6E8FEB86659FD9)};
-
-static uint64_t multiply(uint64_t a, uint64_t b) {
-  const __uint128_t product = (__uint128_t)a * b;
-  const uint64_t sum = (uint64_t)(product & PRIME) + (uint64_t)(product >> 61);
-  return sum >= PRIME ? sum - PRIME : sum;
-}
-
-static uint64_t add(uint64_t a, uint64_t b) {
-  const uint64_t sum = a + b;
-  return sum >= PRIME ? sum - PRIME : sum;
-}
-
-static uint64_t power(uint64_t base, uint64_t exponent) {
-  uint64_t result = 1;
-  for (; exponent > 0; exponent >>= 1, base = multiply(base, base))
-    if (exponent & 1)
-      result = multiply(result, base);
-  return result;
-}
-
-struct digest digest_join(struct digest a, struct digest b) {
-  struct digest joined = {.length = a.length + b.length};
-  for (int i = 0; i < 2; i++)
-    joined.at[i] = add(multiply(a.at[i], power(points[i], b.length)), b.at[i]);
-  return joined;
-}
-
-struct digest digest_next(struct digest text, unsigned char byte) {
-  text.length++;
-  for (int i = 0; i < 2; i++)
-    text.at[i] = add(multiply(text.at[i], points[i]), byte + 1u);
-  return text;
-}
-
-struct digest digest_of(struct text text) {
-  struct digest digest = {0};
-  for (size_t i = 0; i < text.size; i++)
-    digest = digest_next(digest, (unsigned char)text.data[i]);
-  return digest;
-}
-
-/* ---- Atoms ---- */
-
 static struct text unify(struct atoms *atoms, struct text json) {
   if (canonical_is(json))
     return json;
@@ -70,12 +22,7 @@ struct text atoms_text(const struct atoms *atoms, uint32_t atom) {
 static uint32_t add_atom(struct atoms *atoms, struct text json) {
   struct text text = unify(atoms, json);
   text.number = 0; /* some have that of the history, some that of atoms->texts */
-  const uint32_t known = atoms->table.count, atom = text_table_add(&atoms->table, text);
-  if (atom < known)
-    return atom;
-  ARRAY_REACH(atoms->digests, atom, atoms->digest_capacity);
-  atoms->digests[atom] = digest_of(atoms_text(atoms, atom));
-  return atom;
+  return text_table_add(&atoms->table, text);
 }
 
 void atoms_make(struct atoms *atoms) {
@@ -109,7 +56,6 @@ void atoms_free(struct atoms *atoms) {
   text_table_free(&atoms->table);
   history_free(atoms->texts);
   bytes_free(&atoms->canonical);
-  free(atoms->digests);
   free(atoms->items);
   *atoms = (struct atoms){0};
 }

@@ -70,6 +70,8 @@ struct undo_log {
 /* Sorts calls, places in the part. */
 void sort_by_completion(const struct object_calls *part, uint32_t *calls, uint32_t count);
 
+enum order_end { ORDER_FOUND, ORDER_NONE, ORDER_BUDGET };
+
 struct object_model;
 struct order;
 struct order_budget;
@@ -129,6 +131,10 @@ struct object_model {
   /* Decides calls of a shape that needs no search (order.h). True: `order` has a linearization, or none
    * (`calls` is NULL) and the call that is stuck. False: they are the search's to decide. May be missing. */
   bool (*decide)(struct object_calls *part, struct order_budget *budget, struct order *order);
+  /* Does all that order_find() promises, for a model with a search of its own, which needs no state and no
+   * `apply`. May be missing. */
+  enum order_end (*find_order)(const struct object_calls *part, struct order_budget *budget,
+                               struct order *order);
   /* Whether it can be of use to `call`, or to others, that `other` takes effect before it, which could do so
    * later, too. Missing: always. */
   bool (*is_of_use)(const struct call *call, const struct call *other);

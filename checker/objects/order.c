@@ -73,7 +73,7 @@ struct call_link {
 };
 
 /* Where a call stands in the order found: before the effect of that number, or as it. */
-enum rank { RANK_NO_CHANGE, RANK_OVERWRITTEN, RANK_EFFECT };
+enum rank { RANK_NO_CHANGE, RANK_EFFECT };
 struct effect_spot {
   uint32_t effect;
   enum rank rank;
@@ -85,7 +85,6 @@ struct order_progress {
   uint32_t placed;  /* so many calls */
   uint32_t excused; /* so many were, in `excuses` */
   uint32_t effects; /* so many changed the state */
-  bool unseen;      /* the last effect is of a call of unknown outcome, and nothing was placed by it yet */
   struct hash set;  /* sum of the names of those placed, and of others of those excused and not placed */
 };
 
@@ -135,9 +134,9 @@ static void place(struct order_search *search, uint32_t call, struct effect_spot
   search->placed[search->now.placed++] = call;
 }
 
-static void excuse(struct order_search *search, uint32_t call, enum rank rank) {
+static void excuse(struct order_search *search, uint32_t call) {
   search->is_excused[call] = true;
-  search->excused_to[call] = (struct effect_spot){search->now.effects, rank};
+  search->excused_to[call] = (struct effect_spot){search->now.effects, RANK_NO_CHANGE};
   search->now.set = hash_sum(search->now.set, excuse_name(search, call));
   search->excuses[search->now.excused++] = call;
 }
@@ -195,7 +194,6 @@ static bool place_unchanging(struct order_search *search, struct order_budget *b
     const enum call_fit fit = search->is_excused[call] ? FIT_NOT : apply(search, call);
     if (fit == FIT_CHANGE && calls[call].eager) {
       place(search, call, (struct effect_spot){search->now.effects++, RANK_EFFECT});
-      search->now.unseen = false;
       call = search->links[search->definite].next; /* others may fit now */
       continue;
     }
@@ -203,11 +201,9 @@ static bool place_unchanging(struct order_search *search, struct order_budget *b
       take_back(&search->state, mark);
     } else if (fit == FIT_NO_CHANGE && calls[call].effect == EFFECT_NONE) {
       place(search, call, (struct effect_spot){search->now.effects, RANK_NO_CHANGE});
-      search->now.unseen = false;
       budget->absorbed++;
     } else if (fit == FIT_NO_CHANGE) {
-      excuse(search, call, RANK_NO_CHANGE);
-      search->now.unseen = false;
+      excuse(search, call);
     }
     call = next;
   }
@@ -243,32 +239,16 @@ static void open_choice(struct order_search *search) {
   };
 }
 
-/* Pending calls that are always possible could all stand before the one that overwrites what they did. */
-static void excuse_overwritten(struct order_search *search, uint32_t by) {
-  const struct call *calls = search->part->calls;
-  const uint32_t end = calls[own_call(search)].complete;
-  for (uint32_t call = search->links[search->definite].next;
-       call != search->definite && calls[call].invoke < end; call = search->links[call].next)
-    if (call != by && !search->is_excused[call] && calls[call].effect >= EFFECT_BLIND)
-      excuse(search, call, RANK_OVERWRITTEN);
-}
-
-/* Lets a call take effect now. False when it cannot, or has none, or when the one before it was in vain. */
+/* Lets a call take effect now. False when it cannot, or has none. */
 static bool try_effect(struct order_search *search, uint32_t call) {
   const size_t mark = search->state.undo.bytes.size;
-  const struct call *self = &search->part->calls[call];
-  if (search->now.unseen && self->effect == EFFECT_OVERWRITE)
-    return false;
   const enum call_fit fit = apply(search, call);
   if (fit != FIT_CHANGE) {
     take_back(&search->state, mark);
     return false;
   }
-  if (self->effect == EFFECT_OVERWRITE)
-    excuse_overwritten(search, call);
   place(search, call, (struct effect_spot){search->now.effects, RANK_EFFECT});
   search->now.effects++;
-  search->now.unseen = self->complete == NO_EVENT;
   return true;
 }
 
@@ -306,7 +286,7 @@ static bool advance(struct order_search *search) {
 
 static struct hash configuration(const struct order_search *search) {
   const unsigned char *memory = search->state.memory;
-  struct hash hash = hash_with(search->now.set, 2 * (uint64_t)search->now.due + search->now.unseen);
+  struct hash hash = hash_with(search->now.set, search->now.due);
   for (size_t i = 0; i < search->model->compared; i += sizeof(uint64_t)) {
     uint64_t word = 0;
     const size_t left = search->model->compared - i;
@@ -324,11 +304,14 @@ static uint64_t bytes_used(const struct order_search *search) {
 /* The clock is read once in so many states. */
 #define STATES_A_LOOK 1024u
 
-static bool is_spent(const struct order_search *search, struct order_budget *budget) {
+void order_budget_note(struct order_budget *budget, uint64_t bytes) {
+  budget->peak_bytes = bytes > budget->peak_bytes ? bytes : budget->peak_bytes;
+}
+
+bool order_budget_is_spent(struct order_budget *budget, uint64_t bytes) {
   if (++budget->states % STATES_A_LOOK != 0)
     return false;
-  const uint64_t bytes = bytes_used(search);
-  budget->peak_bytes = bytes > budget->peak_bytes ? bytes : budget->peak_bytes;
+  order_budget_note(budget, bytes);
   return bytes > budget->memory_limit || (budget->state_limit > 0 && budget->states > budget->state_limit) ||
          time_monotonic_ns() > budget->deadline_ns;
 }
@@ -339,7 +322,7 @@ static enum order_end run(struct order_search *search, struct order_budget *budg
       return ORDER_FOUND;
     if (search->now.due > search->furthest)
       search->furthest = search->now.due;
-    if (is_spent(search, budget))
+    if (order_budget_is_spent(budget, bytes_used(search)))
       return ORDER_BUDGET;
     if (seen_add(&search->seen, configuration(search)))
       open_choice(search);
@@ -435,6 +418,8 @@ static void search_free(struct order_search *search) {
 
 enum order_end order_find(const struct object_model *model, struct object_calls *part,
                           struct order_budget *budget, struct order *order) {
+  if (model->find_order)
+    return model->find_order(part, budget, order);
   struct order_search search;
   *order = (struct order){.stuck = model->find_impossible ? model->find_impossible(part) : NO_CALL};
   if (order->stuck != NO_CALL || (model->decide && model->decide(part, budget, order))) {
@@ -447,8 +432,7 @@ enum order_end order_find(const struct object_model *model, struct object_calls 
          8 * search.seen.most * sizeof *search.seen.slots < budget->memory_limit)
     search.seen.most *= 2;
   const enum order_end end = run(&search, budget);
-  const uint64_t bytes = bytes_used(&search);
-  budget->peak_bytes = bytes > budget->peak_bytes ? bytes : budget->peak_bytes;
+  order_budget_note(budget, bytes_used(&search));
   if (end == ORDER_FOUND) {
     qsort_r(search.placed, search.now.placed, sizeof *search.placed, compare_spots, search.spots);
     order->count = search.now.placed;

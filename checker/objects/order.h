@@ -5,12 +5,13 @@
  * pending calls that ends in it. So what is remembered of a configuration that has no future is small: which
  * pending calls are placed, and the state.
  *
- *   absorbing   a pending call that never changes anything and whose answer fits the state is placed at once,
- * and no other way is tried: whatever comes later stays as valid with it moved forward to now excusing    a
- * pending call that would change nothing now, or that could stand unseen right before one that overwrites all
- * it does, is excused: when it falls due it may have happened then. So only calls whose effect is seen are
- * ever put into an order unknown     outcomes never fall due. They are tried last; of equal ones the earliest
- * stands for all */
+ * - A pending call that never changes anything, and whose answer fits the state, is placed at once, and no
+ *   other way is tried: whatever comes later stays as valid with it moved forward to now.
+ * - A pending call that would change nothing now is excused: when it falls due it may have happened then. So
+ *   only calls that have an effect are ever chosen.
+ * - Unknown outcomes never fall due. They are tried last; of equal ones the earliest stands for all.
+ *
+ * Registers and keys have a search of their own (registers/accesses.h). */
 #ifndef ASSAY_CHECKER_OBJECTS_ORDER_H
 #define ASSAY_CHECKER_OBJECTS_ORDER_H
 
@@ -25,7 +26,10 @@ struct order_budget {
   uint64_t states, branches, absorbed, seen; /* counters */
 };
 
-enum order_end { ORDER_FOUND, ORDER_NONE, ORDER_BUDGET };
+/* Counts a state of a search that has `bytes` now. True: the search is to stop. */
+bool order_budget_is_spent(struct order_budget *budget, uint64_t bytes);
+/* For the peak. */
+void order_budget_note(struct order_budget *budget, uint64_t bytes);
 
 struct order {
   uint32_t *calls; /* found: places in the part, in linearization order; else NULL. free() */

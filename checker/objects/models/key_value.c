@@ -1,12 +1,16 @@
-/* key_value.c: a text for each key: get, put, append, delete, exists. Each key is an object of its own, so a
- * state is what one key has. A key that is not there is read as null or as "", and appended to as if it were
- * "".
+/* key_value.c: a text for each key: get, put, append, delete, exists. Each key is an object of its own. A key
+ * that is not there is read as null or as "", and appended to as if it were "".
  *
- * A text that begins none of those that were read cannot become one of them by appending: all such texts are
- * the same state. Without that, many concurrent appends would be tried in every order until the next get. */
-#include "checker/objects/explain/explain.h"
-
+ * A text that begins none of those that were read cannot become one of them by appending. So the values of a
+ * key (registers/accesses.h) are the beginnings of what was read that puts and appends can make:
+ *
+ *      put "a", append "b", append "c", get → "abc", get → "ac"          a ─b→ ab ─c→ abc
+ *                                                                        └──c→ ac */
 #include <stdlib.h>
+
+#include "checker/objects/explain/explain.h"
+#include "checker/objects/registers/accesses.h"
+#include "checker/objects/registers/pieces.h"
 
 enum { GET, PUT, APPEND, DELETE, EXISTS };
 
@@ -14,10 +18,7 @@ static const struct function functions[] = {{"get", EFFECT_NONE},     {"put", EF
                                             {"append", EFFECT_BLIND}, {"delete", EFFECT_OVERWRITE},
                                             {"exists", EFFECT_NONE},  {0}};
 
-struct key_value_content {
-  uint64_t present;
-  struct digest text;
-};
+enum { VALUE_ABSENT = VALUE_OTHER + 1, VALUE_EMPTY, VALUE_NEVER, FIRST_TEXT_VALUE };
 
 static const char *find_fault(const struct call *call) {
   if ((call->function == PUT || call->function == APPEND) && call->input.atom == ATOM_NULL)
@@ -25,92 +26,166 @@ static const char *find_fault(const struct call *call) {
   return NULL;
 }
 
-/* The length of what nobody can have read. */
-#define UNREAD UINT64_MAX
+/* Texts, each with the place of its call as its number; sorted. */
+struct key_texts {
+  struct piece *all;
+  uint32_t count;
+};
 
-/* All beginnings of all texts that were read, as keys of a table. */
-static uint64_t key_of(struct digest text) {
-  return hash_mix(text.at[0] ^ text.length, text.at[1]);
+struct key_reading {
+  const struct object_calls *part;
+  struct accesses accesses;
+  uint32_t extension_capacity;
+  struct key_texts whole;  /* what was put or read */
+  struct key_texts pieces; /* what was appended, each once; its place is the number of the piece */
+  uint32_t longest_piece;
+  uint32_t *numbers; /* by call: the value that it puts or reads, or its piece */
+  uint32_t *values;  /* by length: of that beginning of the present text, or VALUE_OTHER */
+  uint32_t value_capacity;
+  bool can_be_empty; /* and there */
+};
+
+/* ---- Texts ---- */
+
+static void gather_texts(struct key_reading *reading) {
+  const struct object_calls *part = reading->part;
+  for (uint32_t i = 0; i < part->count; i++) {
+    const struct call *call = &part->calls[i];
+    const uint32_t atom = call->function == GET ? call->output.atom : call->input.atom;
+    if (call->function > APPEND || atom == ATOM_NULL)
+      continue;
+    struct key_texts *texts = call->function == APPEND ? &reading->pieces : &reading->whole;
+    const struct text text = atoms_text(part->atoms, atom);
+    texts->all[texts->count++] = (struct piece){text, i};
+    reading->can_be_empty |= call->function != GET && text.size == 0;
+  }
+  pieces_sort(reading->whole.all, reading->whole.count);
+  pieces_sort(reading->pieces.all, reading->pieces.count);
 }
 
-static void add_beginnings(struct key_table *beginnings, struct text text) {
-  struct digest digest = {0};
-  for (size_t i = 0;; i++) {
-    *key_table_place(beginnings, key_of(digest)) = 0;
-    if (i == text.size)
-      return;
-    digest = digest_next(digest, (unsigned char)text.data[i]);
+static void number_pieces(struct key_reading *reading) {
+  struct key_texts *pieces = &reading->pieces;
+  uint32_t count = 0;
+  for (uint32_t i = 0; i < pieces->count; i++) {
+    const struct piece piece = pieces->all[i];
+    if (count == 0 || !text_equal(pieces->all[count - 1].text, piece.text))
+      pieces->all[count++] = piece;
+    reading->numbers[piece.number] = count - 1;
+    if (piece.text.size > reading->longest_piece)
+      reading->longest_piece = piece.text.size;
+  }
+  pieces->count = reading->accesses.piece_count = count;
+}
+
+/* ---- Values ---- */
+
+static void add_extension(struct key_reading *reading, struct extension extension) {
+  struct accesses *accesses = &reading->accesses;
+  ARRAY_MAKE_ROOM(accesses->extensions, accesses->extension_count, reading->extension_capacity);
+  accesses->extensions[accesses->extension_count++] = extension;
+}
+
+static uint32_t value_at(struct key_reading *reading, uint32_t size) {
+  if (reading->values[size] == VALUE_OTHER)
+    reading->values[size] = reading->accesses.value_count++;
+  return reading->values[size];
+}
+
+/* The values that the text begins with, beyond the `known` bytes that it shares with the one before it. */
+static void extend_values(struct key_reading *reading, struct text text, uint32_t known) {
+  const struct key_texts *pieces = &reading->pieces;
+  for (uint32_t at = known > reading->longest_piece ? known - reading->longest_piece : 0; at < text.size;
+       at++) {
+    const struct text rest = text_make(text.data + at, text.size - at);
+    uint32_t size = at < known ? known - at : 0;
+    for (const struct piece *piece; reading->values[at] != VALUE_OTHER &&
+                                    (piece = pieces_find(pieces->all, pieces->count, rest, size + 1));) {
+      size = piece->text.size;
+      const uint32_t number = (uint32_t)(piece - pieces->all), to = value_at(reading, at + size);
+      if (at == 0)
+        add_extension(reading, (struct extension){number, VALUE_ABSENT, to});
+      if (at > 0 || reading->can_be_empty)
+        add_extension(reading, (struct extension){number, reading->values[at], to});
+    }
   }
 }
 
-static int compare_lengths(const void *a, const void *b) {
-  const struct text *x = a, *y = b;
-  return COMPARE(y->size, x->size);
+/* In the order of their bytes, a text shares the most with the one right before it. */
+static void number_values(struct key_reading *reading) {
+  struct text before = text_of("");
+  for (uint32_t i = 0; i < reading->whole.count; i++) {
+    const struct piece *whole = &reading->whole.all[i];
+    const uint32_t size = whole->text.size, known = common_beginning(before, whole->text);
+    ARRAY_REACH(reading->values, size, reading->value_capacity);
+    reading->values[0] = VALUE_EMPTY;
+    for (uint32_t at = known + 1; at <= size; at++)
+      reading->values[at] = VALUE_OTHER;
+    if (known < size)
+      extend_values(reading, whole->text, known);
+    reading->numbers[whole->number] = value_at(reading, size);
+    before = whole->text;
+  }
 }
 
-/* Texts mostly begin each other: the long ones first, and the others are known. */
-static size_t prepare(struct object_calls *part) {
-  struct text *texts = xmalloc((part->count + (size_t)1) * sizeof *texts);
-  struct key_table *beginnings = xcalloc(1, sizeof *beginnings);
-  size_t count = 0;
-  for (uint32_t i = 0; i < part->count; i++)
-    if (part->calls[i].function == GET && part->calls[i].output.atom != ATOM_NULL)
-      texts[count++] = atoms_text(part->atoms, part->calls[i].output.atom);
-  qsort(texts, count, sizeof *texts, compare_lengths);
-  for (size_t i = 0; i < count; i++)
-    if (key_table_find(beginnings, key_of(digest_of(texts[i]))) == NONE)
-      add_beginnings(beginnings, texts[i]);
-  free(texts);
-  part->knowledge = beginnings;
-  return sizeof(struct key_value_content);
+/* Appending "" changes no text, but makes a key that was not there. */
+static void extend_by_nothing(struct key_reading *reading) {
+  if (reading->pieces.count == 0 || reading->pieces.all[0].text.size > 0)
+    return;
+  for (uint32_t value = VALUE_ABSENT; value < reading->accesses.value_count; value++)
+    if (value != VALUE_NEVER)
+      add_extension(reading, (struct extension){0, value, value == VALUE_ABSENT ? VALUE_EMPTY : value});
 }
 
-static void forget(struct object_calls *part) {
-  key_table_free(part->knowledge);
-  free(part->knowledge);
-  part->knowledge = NULL;
-}
+/* ---- Accesses ---- */
 
-/* The text, or what stands for all that nobody can have read, now or with more behind it. */
-static struct digest readable(const struct object_state *state, struct digest text) {
-  if (key_table_find(state->knowledge, key_of(text)) != NONE)
-    return text;
-  return (struct digest){.length = UNREAD};
-}
-
-/* Whether a get or an exists can have been answered so. */
-static bool answers(const struct object_state *state, const struct key_value_content *content,
-                    const struct call *call) {
-  if (call->outcome != OUTCOME_OK)
-    return true;
+static struct access answer_of(const struct key_reading *reading, uint32_t at) {
+  const struct call *call = &reading->part->calls[at];
+  const struct text answer = reading->part->atoms->table.texts[call->output.atom];
+  uint32_t value = call->output.atom == ATOM_NULL ? VALUE_ABSENT : reading->numbers[at];
+  if (call->function == EXISTS && call->output.atom == ATOM_NULL) /* it tells nothing */
+    return (struct access){.kind = ACCESS_REFUSAL, .from = VALUE_NEVER};
+  if (call->function == EXISTS && text_equal(answer, text_of("true")))
+    return (struct access){.kind = ACCESS_REFUSAL, .from = VALUE_ABSENT};
   if (call->function == EXISTS)
-    return call->output.atom == ATOM_NULL || text_equal(state->atoms->table.texts[call->output.atom],
-                                                        text_of(content->present ? "true" : "false"));
-  if (call->output.atom == ATOM_NULL)
-    return !content->present;
-  return digest_equal(state->atoms->digests[call->output.atom], content->text);
+    value = text_equal(answer, text_of("false")) ? VALUE_ABSENT : VALUE_NEVER;
+  if (value == VALUE_EMPTY)
+    return (struct access){
+        .kind = ACCESS_READ, .from = VALUE_ABSENT, .to = reading->can_be_empty ? VALUE_EMPTY : VALUE_ABSENT};
+  return (struct access){.kind = ACCESS_READ, .from = value, .to = value};
 }
 
-static bool apply(struct object_state *state, const struct call *call) {
-  struct key_value_content *content = state->memory;
-  if (call->function == GET || call->function == EXISTS)
-    return answers(state, content, call);
-  if (call->outcome == OUTCOME_FAIL)
-    return true;
-  struct key_value_content new = {0};
-  if (call->function != DELETE)
-    new = (struct key_value_content){true, state->atoms->digests[call->input.atom]};
-  if (call->function == APPEND && content->text.length == UNREAD)
-    return true;
-  if (call->function == APPEND)
-    new.text = digest_join(content->text, new.text);
-  if (new.present)
-    new.text = readable(state, new.text);
-  if (content->present != new.present || !digest_equal(content->text, new.text)) {
-    state_change(state, content, sizeof *content);
-    *content = new;
+static struct access access_of(const struct key_reading *reading, uint32_t at) {
+  switch (reading->part->calls[at].function) {
+  case PUT:
+    return (struct access){.kind = ACCESS_WRITE, .to = reading->numbers[at]};
+  case APPEND:
+    return (struct access){.kind = ACCESS_APPEND, .from = reading->numbers[at]};
+  case DELETE:
+    return (struct access){.kind = ACCESS_WRITE, .to = VALUE_ABSENT};
+  default:
+    return answer_of(reading, at);
   }
-  return true;
+}
+
+static enum order_end find_order(const struct object_calls *part, struct order_budget *budget,
+                                 struct order *order) {
+  struct region memory = {0};
+  struct key_reading reading = {
+      .part = part,
+      .accesses = accesses_make(part, VALUE_ABSENT, FIRST_TEXT_VALUE),
+      .whole.all = region_take(&memory, part->count * sizeof(struct piece)),
+      .pieces.all = region_take(&memory, part->count * sizeof(struct piece)),
+      .numbers = region_take(&memory, part->count * sizeof(uint32_t)),
+  };
+  gather_texts(&reading);
+  number_pieces(&reading);
+  number_values(&reading);
+  extend_by_nothing(&reading);
+  for (uint32_t i = 0; i < part->count; i++)
+    accesses_add(&reading.accesses, part, i, access_of(&reading, i));
+  free(reading.values);
+  region_free(&memory);
+  return accesses_order(&reading.accesses, part, budget, order);
 }
 
 static void find_seen(const struct object_calls *part, const struct call *call, struct bytes *atoms) {
@@ -126,9 +201,6 @@ const struct object_model key_value_model = {
     .filling = PUT,
     .find_seen = find_seen,
     .find_fault = find_fault,
-    .prepare = prepare,
-    .forget = forget,
-    .compared = sizeof(struct key_value_content),
-    .apply = apply,
+    .find_order = find_order,
     .explain = explain_value,
 };

@@ -1,5 +1,6 @@
 /* register.c: one value: read, write, and compare-and-set. */
 #include "checker/objects/explain/explain.h"
+#include "checker/objects/registers/accesses.h"
 
 enum { READ, WRITE, CAS };
 
@@ -13,24 +14,41 @@ static const char *find_fault(const struct call *call) {
   return NULL;
 }
 
-static bool set(struct object_state *state, uint32_t *value, uint32_t new) {
-  if (*value != new)
-    state_change(state, value, sizeof *value);
-  *value = new;
-  return true;
+enum { VALUE_NEVER = VALUE_OTHER + 1, VALUE_NULL };
+
+static uint32_t value_of(struct accesses *accesses, struct key_table *values, uint32_t atom) {
+  uint32_t *value = key_table_place(values, atom);
+  if (*value == NONE)
+    *value = atom == ATOM_NULL ? VALUE_NULL : accesses->value_count++;
+  return *value;
 }
 
-static bool apply(struct object_state *state, const struct call *call) {
-  uint32_t *value = state->memory;
-  if (call->function == READ)
-    return call->outcome != OUTCOME_OK || *value == call->output.atom;
+static struct access access_of(struct accesses *accesses, struct key_table *values,
+                               const struct object_calls *part, const struct call *call) {
+  if (call->function == CAS) {
+    const uint32_t *pair = part->atoms->items + call->input.first;
+    const uint32_t expected = value_of(accesses, values, pair[0]);
+    if (call->outcome == OUTCOME_FAIL)
+      return (struct access){.kind = ACCESS_REFUSAL, .from = expected};
+    return (struct access){.kind = ACCESS_CAS, .from = expected, .to = value_of(accesses, values, pair[1])};
+  }
+  if (call->outcome == OUTCOME_FAIL) /* it tells nothing */
+    return (struct access){.kind = ACCESS_REFUSAL, .from = VALUE_NEVER};
   if (call->function == WRITE)
-    return call->outcome == OUTCOME_FAIL || set(state, value, call->input.atom);
-  const uint32_t *pair = state->atoms->items + call->input.first;
-  const bool matches = *value == pair[0];
-  if (matches && call->outcome != OUTCOME_FAIL)
-    return set(state, value, pair[1]);
-  return !matches && call->outcome != OUTCOME_OK;
+    return (struct access){.kind = ACCESS_WRITE, .to = value_of(accesses, values, call->input.atom)};
+  const uint32_t value = value_of(accesses, values, call->output.atom);
+  return (struct access){.kind = ACCESS_READ, .from = value, .to = value};
+}
+
+static enum order_end find_order(const struct object_calls *part, struct order_budget *budget,
+                                 struct order *order) {
+  struct accesses accesses = accesses_make(part, VALUE_NULL, VALUE_NULL + 1);
+  struct key_table values = {0}; /* by atom */
+  key_table_announce(&values, 0, part->atoms->table.count, part->count);
+  for (uint32_t i = 0; i < part->count; i++)
+    accesses_add(&accesses, part, i, access_of(&accesses, &values, part, &part->calls[i]));
+  key_table_free(&values);
+  return accesses_order(&accesses, part, budget, order);
 }
 
 static void find_seen(const struct object_calls *part, const struct call *call, struct bytes *atoms) {
@@ -40,37 +58,6 @@ static void find_seen(const struct object_calls *part, const struct call *call, 
     bytes_append(atoms, part->atoms->items + call->input.first, sizeof(uint32_t));
 }
 
-static uint32_t new_value(const struct object_calls *part, const struct call *call) {
-  return call->function == CAS ? part->atoms->items[call->input.first + 1] : call->input.atom;
-}
-
-/* The first answer that tells of a value which nobody had asked to be written by then. */
-static uint32_t find_impossible(const struct object_calls *part) {
-  struct key_table asked = {0}; /* when, by value */
-  struct bytes seen = {0};
-  uint32_t found = NO_CALL;
-  if (part->given == 0)
-    *key_table_place(&asked, ATOM_NULL) = 0;
-  for (uint32_t i = 0; i < part->count; i++) {
-    uint32_t *when =
-        part->calls[i].function == READ ? NULL : key_table_place(&asked, new_value(part, &part->calls[i]));
-    if (when && *when > part->calls[i].invoke)
-      *when = part->calls[i].invoke;
-  }
-  for (uint32_t i = part->given; i < part->count; i++) {
-    const struct call *call = &part->calls[i];
-    bytes_clear(&seen);
-    find_seen(part, call, &seen);
-    if (seen.size > 0 &&
-        key_table_find(&asked, *(const uint32_t *)(const void *)seen.data) > call->complete &&
-        (found == NO_CALL || call->complete < part->calls[found].complete))
-      found = i;
-  }
-  key_table_free(&asked);
-  bytes_free(&seen);
-  return found;
-}
-
 const struct object_model register_model = {
     .name = "register",
     .functions = plain_functions,
@@ -78,9 +65,7 @@ const struct object_model register_model = {
     .filling = WRITE,
     .find_fault = find_fault,
     .find_seen = find_seen,
-    .find_impossible = find_impossible,
-    .compared = sizeof(uint32_t),
-    .apply = apply,
+    .find_order = find_order,
     .explain = explain_value,
 };
 
@@ -92,8 +77,6 @@ const struct object_model cas_register_model = {
     .filling = WRITE,
     .find_fault = find_fault,
     .find_seen = find_seen,
-    .find_impossible = find_impossible,
-    .compared = sizeof(uint32_t),
-    .apply = apply,
+    .find_order = find_order,
     .explain = explain_value,
 };

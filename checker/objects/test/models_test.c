@@ -100,3 +100,57 @@ Test(models, agree_with_brute_force) {
               "%s: %zu, %zu", small_model((enum kind)kind), tally.valid, tally.hints);
   }
 }
+
+/* ---- Registers and keys, in more shapes and with more calls ---- */
+
+static struct small_shape draw_shape(struct random *random, enum kind kind) {
+  static const unsigned of_registers[] = {03, 07, 07, 07, 06, 05}, of_keys[] = {03, 07, 07, 017, 037, 05};
+  static const double unknown[] = {0, 0.1, 0.2, 0.4};
+  const int calls = 4 + (int)random_below(random, kind == REGISTER ? SHAPED_CALLS_MAX - 3 : 11);
+  const int values = (int)random_below(random, 6);
+  return (struct small_shape){
+      .calls = calls,
+      .clients = 2 + (int)random_below(random, 11),
+      .values = values == 1 ? 0 : values,
+      .functions = (kind == REGISTER ? of_registers : of_keys)[random_below(random, ARRAY_SIZE(of_keys))],
+      .odd_texts = random_chance(random, 0.25),
+      .unknown = unknown[random_below(random, ARRAY_SIZE(unknown))],
+      .lies = (double)random_below(random, 8) / calls,
+  };
+}
+
+static void compare_shapes(enum kind kind) {
+  const char *more = getenv("ASSAY_MODELS_SEEDS");
+  const uint64_t seeds = more ? strtoull(more, NULL, 10) : 10000;
+  uint64_t met[2][2] = {0}; /* by verdict, and whether there was a search */
+  for (uint64_t seed = 0; seed < seeds; seed++) {
+    struct random random;
+    struct small_call steps[SHAPED_CALLS_MAX];
+    struct check_result result;
+    char json[4 * ROOM];
+    random_seed(&random, seed);
+    const struct content initial = small_initial(&random, kind, json);
+    const struct small_shape shape = draw_shape(&random, kind);
+    small_make_shaped(&random, kind, &shape, initial, steps);
+    struct history *history = small_history(kind, steps, shape.calls);
+    const bool valid = check(history, *json ? json : NULL, false, &result) == VERDICT_VALID;
+    if (valid)
+      replay(kind, initial, steps, shape.calls, &result);
+    else
+      cr_assert(result.verdict == VERDICT_INVALID && !small_has_order(kind, initial, steps, shape.calls),
+                "seed %llu", (unsigned long long)seed);
+    met[valid][strcmp(result.method, "direct") != 0]++;
+    check_result_free(&result);
+    history_free(history);
+  }
+  for (int i = 0; i < 4; i++)
+    cr_assert_gt(met[i / 2][i % 2], seeds / 50, "%d: %llu", i, (unsigned long long)met[i / 2][i % 2]);
+}
+
+Test(models, registers_of_many_shapes_agree_with_brute_force) {
+  compare_shapes(REGISTER);
+}
+
+Test(models, keys_of_many_shapes_agree_with_brute_force) {
+  compare_shapes(KEY_VALUE);
+}

@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "checker/common/hash.h"
+
 #define VALUES 3 /* 0: null, or nothing */
 
 static const struct {
@@ -27,6 +29,18 @@ static void put_letter(struct content *content, int letter) {
   const size_t size = strlen(content->text);
   content->text[size] = (char)('a' + letter);
   content->text[size + 1] = '\0';
+}
+
+/* What a key is given: a letter, or one of these. */
+static const char *const odd_texts[] = {"", "ab", "aa"};
+#define FIRST_ODD_TEXT 26
+
+static void put_text(struct content *content, int input) {
+  const size_t size = strlen(content->text);
+  if (input < FIRST_ODD_TEXT)
+    put_letter(content, input);
+  else
+    snprintf(content->text + size, ROOM - size, "%s", odd_texts[input - FIRST_ODD_TEXT]);
 }
 
 static bool has(const struct content *content, int letter) {
@@ -60,7 +74,7 @@ static bool act(enum kind kind, const struct small_call *step, struct content *o
       *object = (struct content){0};
     if (step->function == 1 || step->function == 2) {
       object->present = true;
-      put_letter(object, step->input);
+      put_text(object, step->input);
     }
     return true;
   case SET:
@@ -108,7 +122,10 @@ static bool answers_something(enum kind kind, int function) {
          (queue ? function == 1 : kind != LOCK && kind != MUTEX && function == 0);
 }
 
-static bool same_answer(enum kind kind, const struct content *a, const struct content *b) {
+/* `b` is what was recorded. A key that is not there may be read as "". */
+static bool same_answer(enum kind kind, int function, const struct content *a, const struct content *b) {
+  if (kind == KEY_VALUE && function == 0 && b->present)
+    return strcmp(a->text, b->text) == 0;
   if (kind != SET)
     return a->present == b->present && strcmp(a->text, b->text) == 0;
   return a->present == b->present && strlen(a->text) == strlen(b->text) &&
@@ -128,7 +145,8 @@ static bool allows(enum kind kind, const struct small_call *given, int choice, s
   if (done)
     *object = after;
   return step->outcome == OUTCOME_INFO ||
-         (done && (!answers_something(kind, step->function) || same_answer(kind, &answer, &step->answer)));
+         (done && (!answers_something(kind, step->function) ||
+                   same_answer(kind, step->function, &answer, &step->answer)));
 }
 
 static int count_choices(enum kind kind, const struct small_call *step) {
@@ -148,29 +166,52 @@ bool small_allows_order(enum kind kind, struct content object, const struct smal
 
 /* ---- Brute force ---- */
 
-bool small_may_be_next(const struct small_call *steps, int count, unsigned placed, int next) {
+/* The first completion of those without a place, or INT32_MAX. */
+static int find_first_end(const struct small_call *steps, int count, unsigned placed) {
+  int first = INT32_MAX;
   for (int i = 0; i < count; i++)
-    if (!(placed & 1u << i) && steps[i].complete >= 0 && steps[i].complete < steps[next].invoke)
-      return false;
-  return !(placed & 1u << next);
+    if (!(placed & 1u << i) && steps[i].complete >= 0 && steps[i].complete < first)
+      first = steps[i].complete;
+  return first;
 }
 
-static bool has_order(enum kind kind, const struct small_call *steps, int count, unsigned placed,
-                      struct content object) {
-  bool complete = true;
-  for (int i = 0; i < count; i++)
-    complete &= (placed & 1u << i) || steps[i].complete < 0;
-  for (int i = 0; i < count; i++)
-    for (int choice = 0; !complete && choice < count_choices(kind, &steps[i]); choice++) {
+bool small_may_be_next(const struct small_call *steps, int count, unsigned placed, int next) {
+  return !(placed & 1u << next) && steps[next].invoke < find_first_end(steps, count, placed);
+}
+
+struct brute_force {
+  enum kind kind;
+  const struct small_call *steps;
+  int count;
+  struct hash_table tried; /* of struct hash */
+};
+
+static bool has_order(struct brute_force *force, unsigned placed, struct content object) {
+  const struct small_call *steps = force->steps;
+  bool is_new;
+  struct hash hash = hash_pair(placed, object.present);
+  for (const char *at = object.text; *at; at++)
+    hash = hash_with(hash, (uint64_t)*at);
+  hashes_add(&force->tried, sizeof hash, hash, &is_new);
+  if (!is_new)
+    return false;
+  const int first_end = find_first_end(steps, force->count, placed);
+  bool complete = first_end == INT32_MAX;
+  for (int i = 0; i < force->count && steps[i].invoke < first_end; i++)
+    for (int choice = 0; !complete && !(placed & 1u << i) && choice < count_choices(force->kind, &steps[i]);
+         choice++) {
       struct content after = object;
-      if (small_may_be_next(steps, count, placed, i) && allows(kind, &steps[i], choice, &after))
-        complete = has_order(kind, steps, count, placed | 1u << i, after);
+      if (allows(force->kind, &steps[i], choice, &after))
+        complete = has_order(force, placed | 1u << i, after);
     }
   return complete;
 }
 
 bool small_has_order(enum kind kind, struct content initial, const struct small_call *steps, int count) {
-  return has_order(kind, steps, count, 0, initial);
+  struct brute_force force = {.kind = kind, .steps = steps, .count = count};
+  const bool found = has_order(&force, 0, initial);
+  hash_table_free(&force.tried, sizeof(struct hash));
+  return found;
 }
 
 /* ---- Random histories ---- */
@@ -246,11 +287,85 @@ int small_make(struct random *random, enum kind kind, struct content object, str
   return count;
 }
 
+/* The object, and what it has been. */
+struct small_past {
+  struct content contents[SHAPED_CALLS_MAX + 1];
+  int last;
+};
+
+static struct small_call draw_step(struct random *random, enum kind kind, const struct small_shape *shape,
+                                   const struct content *object, int number) {
+  const uint64_t values = (uint64_t)(shape->values ? shape->values : number + 1);
+  struct small_call step = {.process = number,
+                            .input = shape->values ? (int)random_below(random, values) : number + 1,
+                            .expected = (int)random_below(random, values),
+                            .complete = -1};
+  do
+    step.function = (int)random_below(random, (uint64_t)kinds[kind].count);
+  while (!(shape->functions & 1u << step.function));
+  if (kind == REGISTER && object->text[0] && random_chance(random, 0.5))
+    step.expected = object->text[0] - 'a';
+  if (kind == KEY_VALUE && shape->odd_texts && random_chance(random, 0.3))
+    step.input = FIRST_ODD_TEXT + (int)random_below(random, ARRAY_SIZE(odd_texts));
+  return step;
+}
+
+static void take_effect(struct random *random, enum kind kind, const struct small_shape *shape,
+                        struct small_call *step, struct small_past *past) {
+  const bool lies = random_chance(random, shape->lies);
+  const int back = lies ? (int)random_below(random, 4) : 0;
+  struct content object = past->contents[back > past->last ? 0 : past->last - back];
+  step->outcome = act(kind, step, &object, &step->answer) ? OUTCOME_OK : OUTCOME_FAIL;
+  if (kind == KEY_VALUE && step->function == 0 && shape->odd_texts && random_chance(random, 0.5))
+    step->answer.present = true;
+  if (step->outcome == OUTCOME_OK && !answers_something(kind, step->function) &&
+      (!lies || random_chance(random, 0.5)))
+    past->contents[++past->last] = object;
+}
+
+void small_make_shaped(struct random *random, enum kind kind, const struct small_shape *shape,
+                       struct content initial, struct small_call *steps) {
+  enum { FREE, ASKED, ACTED } states[12] = {FREE};
+  struct small_past past = {.contents = {initial}};
+  int open[12], late[SHAPED_CALLS_MAX], late_count = 0, count = 0, ended = 0;
+  for (int event = 0; ended < shape->calls;) {
+    /* Clients with higher numbers are slower. */
+    const uint64_t client = random_below(random, 1 + random_below(random, (uint64_t)shape->clients));
+    if (late_count > 0 && random_chance(random, 0.1)) {
+      struct small_call copy = steps[late[--late_count]];
+      take_effect(random, kind, shape, &copy, &past);
+    } else if (states[client] == FREE && count < shape->calls) {
+      steps[count] = draw_step(random, kind, shape, &past.contents[past.last], count);
+      steps[count].invoke = event++;
+      open[client] = count++;
+      states[client] = ASKED;
+    } else if (states[client] == ASKED && random_chance(random, shape->unknown)) {
+      steps[open[client]].outcome = OUTCOME_INFO;
+      late[late_count++] = open[client];
+      states[client] = FREE;
+      ended++;
+    } else if (states[client] == ASKED) {
+      take_effect(random, kind, shape, &steps[open[client]], &past);
+      states[client] = ACTED;
+    } else if (states[client] == ACTED) {
+      steps[open[client]].complete = event++;
+      states[client] = FREE;
+      ended++;
+    }
+  }
+}
+
 /* ---- As a history ---- */
 
 static struct text quote(struct history *history, const char *format, int a, int b) {
   char text[ROOM];
   const int size = snprintf(text, sizeof text, format, 'a' + a, 'a' + b);
+  return history_text(history, text, (size_t)size);
+}
+
+static struct text quote_odd(struct history *history, int input) {
+  char text[ROOM];
+  const int size = snprintf(text, sizeof text, "\"%s\"", odd_texts[input - FIRST_ODD_TEXT]);
   return history_text(history, text, (size_t)size);
 }
 
@@ -278,6 +393,8 @@ static void invoke(struct history *history, enum kind kind, const struct small_c
                                 .function = text_of(kinds[kind].functions[step->function])};
   if (kind == REGISTER && step->function == 2)
     arguments.value = quote(history, "[\"%c\", \"%c\"]", step->expected, step->input);
+  else if (step->input >= FIRST_ODD_TEXT && !answers_something(kind, step->function))
+    arguments.value = quote_odd(history, step->input);
   else if (kind == LOCK && step->function == 2)
     arguments.value = quote(history, "%c", step->input - 'a' + '0', 0);
   else if (kind != LOCK && kind != MUTEX &&

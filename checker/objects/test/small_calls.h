@@ -5,7 +5,8 @@
 
 #include "histories/histories.h"
 
-#define CALLS_MAX 8
+#define CALLS_MAX 8         /* of small_make() */
+#define SHAPED_CALLS_MAX 24 /* of any shape */
 #define ROOM 64
 
 enum kind { REGISTER, KEY_VALUE, SET, QUEUE, UNORDERED_QUEUE, STACK, LOCK, MUTEX, KINDS };
@@ -32,6 +33,20 @@ struct content small_initial(struct random *random, enum kind kind, char json[4 
 /* Clients in turn invoke, take effect and complete, at random; some never hear an answer, some hear a lie.
  * Returns how many of CALLS_MAX + 1 steps were made. */
 int small_make(struct random *random, enum kind kind, struct content initial, struct small_call *steps);
+
+struct small_shape {
+  int calls, clients; /* at most SHAPED_CALLS_MAX, and 12 */
+  int values;         /* of inputs, at most as many as calls; 0: none is there twice */
+  unsigned functions; /* as bits, by their places in the model */
+  bool odd_texts;     /* keys are also given "", and what can be made of others */
+  double unknown;     /* the share of the calls that hear no answer */
+  double lies;        /* and of those that meet the object as it was before, or leave no trace */
+};
+/* The same, of a register or a key, with lies that are harder to see. What hears no answer takes effect in
+ * time, later, or never. Makes `shape->calls` steps. */
+void small_make_shaped(struct random *random, enum kind kind, const struct small_shape *shape,
+                       struct content initial, struct small_call *steps);
+
 /* To be freed with history_free. */
 struct history *small_history(enum kind kind, const struct small_call *steps, int count);
 
@@ -40,7 +55,7 @@ bool small_allows_order(enum kind kind, struct content object, const struct smal
                         const uint32_t *order, size_t count);
 /* Whether the call may be the next in real time, those of the set `placed` having a place. */
 bool small_may_be_next(const struct small_call *steps, int count, unsigned placed, int next);
-/* Whether any order explains all answers. */
+/* Whether any order explains all answers. The steps stand in the order of their invocations. */
 bool small_has_order(enum kind kind, struct content initial, const struct small_call *steps, int count);
 
 #endif

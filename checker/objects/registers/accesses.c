@@ -1,0 +1,262 @@
+#include "checker/objects/registers/accesses.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+struct accesses accesses_make(const struct object_calls *part, uint32_t initial, uint32_t value_count) {
+  return (struct accesses){.all = xmalloc((part->count + (size_t)1) * sizeof(struct access)),
+                           .value_count = value_count,
+                           .initial = initial};
+}
+
+void accesses_add(struct accesses *accesses, const struct object_calls *part, uint32_t call,
+                  struct access access) {
+  if (call < part->given) {
+    accesses->initial = access.to;
+    return;
+  }
+  if (access.kind == ACCESS_CAS && access.from == access.to)
+    access.kind = ACCESS_READ;
+  access.invoke = part->calls[call].invoke;
+  access.complete = part->calls[call].complete;
+  access.call = call;
+  if (access_is_definite(&access) || (access.kind != ACCESS_READ && access.kind != ACCESS_REFUSAL))
+    accesses->all[accesses->count++] = access;
+}
+
+void accesses_free(struct accesses *accesses) {
+  free(accesses->all);
+  free(accesses->extensions);
+  *accesses = (struct accesses){0};
+}
+
+uint32_t *numbers_by_key(struct sort_record *records, uint32_t count) {
+  struct sort_record *sorted = records_sort(records, count, 1);
+  uint32_t *numbers = xmalloc((count + (size_t)1) * sizeof *numbers);
+  for (uint32_t i = 0; i < count; i++)
+    numbers[i] = sorted[i].number;
+  free(sorted);
+  return numbers;
+}
+
+uint32_t *accesses_by_completion(const struct accesses *accesses, uint32_t *count) {
+  struct sort_record *records = xmalloc((accesses->count + (size_t)1) * sizeof *records);
+  *count = 0;
+  for (uint32_t i = 0; i < accesses->count; i++)
+    if (access_is_definite(&accesses->all[i]))
+      records[(*count)++] = (struct sort_record){.key = accesses->all[i].complete, .number = i};
+  return numbers_by_key(records, *count);
+}
+
+/* ---- Who can have written a value ---- */
+
+/* One way in which a value comes about. */
+struct source {
+  uint32_t access; /* the first that can do so */
+  uint32_t from;   /* the value that it needs, or NONE */
+  uint32_t next;   /* of the same value; 0 ends them */
+};
+
+struct value_facts {
+  uint32_t sources; /* the first of them */
+  uint32_t writers; /* how many accesses can leave it */
+  uint32_t first;   /* the first of them to be invoked */
+  bool is_seen, is_refused;
+  bool matters; /* an answer may depend on it */
+};
+
+struct piece_facts {
+  uint32_t count, first; /* of the accesses that append it */
+  bool extends;          /* a value to one that matters */
+};
+
+struct simplification {
+  struct accesses *accesses;
+  struct value_facts *values;
+  struct piece_facts *pieces;
+  struct source *sources;
+  uint32_t source_count;
+};
+
+static void add_source(struct simplification *self, uint32_t value, struct source source, uint32_t writers) {
+  struct value_facts *facts = &self->values[value];
+  if (facts->writers == 0 || source.access < facts->first)
+    facts->first = source.access;
+  facts->writers += writers;
+  source.next = facts->sources;
+  facts->sources = ++self->source_count;
+  self->sources[facts->sources] = source;
+}
+
+static void find_sources(struct simplification *self) {
+  const struct accesses *accesses = self->accesses;
+  for (uint32_t i = 0; i < accesses->count; i++) {
+    const struct access *access = &accesses->all[i];
+    const uint32_t from = access->kind == ACCESS_CAS ? access->from : NONE;
+    if (access_writes(access))
+      add_source(self, access->to, (struct source){.access = i, .from = from}, 1);
+    else if (access->kind == ACCESS_APPEND && self->pieces[access->from].count++ == 0)
+      self->pieces[access->from].first = i;
+  }
+  for (uint32_t i = 0; i < accesses->extension_count; i++) {
+    const struct extension *extension = &accesses->extensions[i];
+    const struct piece_facts *piece = &self->pieces[extension->piece];
+    add_source(self, extension->to, (struct source){.access = piece->first, .from = extension->from},
+               piece->count);
+  }
+}
+
+/* ---- What was seen had been written ---- */
+
+/* The value had been there by the event. So had its only writer taken effect, and the value which that
+ * needs had been there, too. False: that cannot be. */
+static bool bind_writers(struct simplification *self, uint32_t value, uint32_t event) {
+  struct access *all = self->accesses->all;
+  while (value != NONE && value != self->accesses->initial && !self->values[value].is_seen) {
+    struct value_facts *facts = &self->values[value];
+    facts->is_seen = true;
+    if (facts->writers == 0 || all[facts->first].invoke > event)
+      return false;
+    if (facts->writers > 1)
+      break;
+    const uint32_t from = self->sources[facts->sources].from;
+    struct access *writer = &all[facts->first];
+    if (writer->kind == ACCESS_APPEND) {
+      self->pieces[writer->from].count = 0;
+      *writer = (struct access){ACCESS_CAS, from, value, writer->invoke, writer->complete, writer->call};
+    }
+    if (writer->to != value) /* one append would stand in two places */
+      return false;
+    writer->complete = event < writer->complete ? event : writer->complete;
+    value = from;
+  }
+  return true;
+}
+
+static bool bind_all(struct simplification *self, struct access_order *order) {
+  uint32_t count, i = 0;
+  uint32_t *places = accesses_by_completion(self->accesses, &count);
+  for (; i < count; i++) {
+    const struct access *access = &self->accesses->all[places[i]];
+    order->stuck = access->complete;
+    if (access_saw(access) && !bind_writers(self, access->from, access->complete))
+      break;
+  }
+  free(places);
+  return i == count;
+}
+
+/* ---- Values that nobody can tell apart ---- */
+
+/* Those that answers tell of, and those from which they can come about. Returns whether any is refused. */
+static bool find_what_matters(struct simplification *self) {
+  const struct accesses *accesses = self->accesses;
+  uint32_t *stack = xmalloc(accesses->value_count * sizeof *stack), count = 0;
+  bool has_refusals = false;
+  for (uint32_t i = 0; i < accesses->count; i++) {
+    const struct access *access = &accesses->all[i];
+    if (!access_is_definite(access) || access->kind == ACCESS_WRITE || access->kind == ACCESS_APPEND)
+      continue;
+    self->values[access->from].matters = true;
+    if (access->kind == ACCESS_READ)
+      self->values[access->to].matters = true;
+    if (access->kind == ACCESS_REFUSAL)
+      self->values[access->from].is_refused = has_refusals = true;
+  }
+  for (uint32_t value = 0; value < accesses->value_count; value++)
+    if (self->values[value].matters)
+      stack[count++] = value;
+  while (count > 0)
+    for (uint32_t at = self->values[stack[--count]].sources; at != 0; at = self->sources[at].next) {
+      const uint32_t from = self->sources[at].from;
+      if (from != NONE && !self->values[from].matters) {
+        self->values[from].matters = true;
+        stack[count++] = from;
+      }
+    }
+  free(stack);
+  return has_refusals;
+}
+
+static void drop_extensions(struct simplification *self) {
+  struct accesses *accesses = self->accesses;
+  uint32_t kept = 0;
+  for (uint32_t i = 0; i < accesses->extension_count; i++) {
+    const struct extension extension = accesses->extensions[i];
+    if (self->pieces[extension.piece].count == 0 || !self->values[extension.to].matters)
+      continue;
+    self->pieces[extension.piece].extends = true;
+    accesses->extensions[kept++] = extension;
+  }
+  accesses->extension_count = kept;
+}
+
+/* Of an unknown outcome that leaves VALUE_OTHER only a refusal can tell. */
+static bool is_of_use(const struct simplification *self, const struct access *access, bool has_refusals) {
+  if (access_is_definite(access) || access->kind == ACCESS_APPEND || access->to != VALUE_OTHER)
+    return true;
+  return access->kind == ACCESS_CAS ? self->values[access->from].is_refused : has_refusals;
+}
+
+static void merge_values(struct simplification *self) {
+  struct accesses *accesses = self->accesses;
+  const bool has_refusals = find_what_matters(self);
+  uint32_t kept = 0;
+  drop_extensions(self);
+  for (uint32_t i = 0; i < accesses->count; i++) {
+    struct access access = accesses->all[i];
+    if (access.kind == ACCESS_APPEND && !self->pieces[access.from].extends)
+      access.kind = ACCESS_WRITE;
+    if (access.kind == ACCESS_WRITE)
+      access.from = VALUE_OTHER;
+    if (!self->values[access.to].matters)
+      access.to = VALUE_OTHER;
+    if (is_of_use(self, &access, has_refusals))
+      accesses->all[kept++] = access;
+  }
+  accesses->count = kept;
+}
+
+bool accesses_simplify(struct accesses *accesses, struct access_order *order) {
+  struct region memory = {0};
+  const size_t sources = (size_t)accesses->count + accesses->extension_count + 1;
+  struct simplification self = {
+      .accesses = accesses,
+      .values = region_take(&memory, accesses->value_count * sizeof *self.values),
+      .pieces = region_take(&memory, accesses->piece_count * sizeof *self.pieces),
+      .sources = region_take(&memory, sources * sizeof *self.sources),
+  };
+  find_sources(&self);
+  const bool possible = bind_all(&self, order);
+  if (possible)
+    merge_values(&self);
+  region_free(&memory);
+  return possible;
+}
+
+/* ---- All steps ---- */
+
+static uint32_t call_completed_at(const struct object_calls *part, uint32_t event) {
+  uint32_t call = part->given;
+  while (call < part->count && part->calls[call].complete != event)
+    call++;
+  assert(call < part->count);
+  return call;
+}
+
+enum order_end accesses_order(struct accesses *accesses, const struct object_calls *part,
+                              struct order_budget *budget, struct order *order) {
+  struct access_order found = {0};
+  const bool is_direct = !accesses_simplify(accesses, &found) || zones_decide(accesses, &found);
+  const enum order_end end = !is_direct       ? accesses_search(accesses, budget, &found)
+                             : found.accesses ? ORDER_FOUND
+                                              : ORDER_NONE;
+  *order = (struct order){.calls = found.accesses,
+                          .count = found.count,
+                          .stuck = end == ORDER_FOUND ? NO_CALL : call_completed_at(part, found.stuck),
+                          .is_direct = is_direct};
+  for (uint32_t i = 0; i < order->count; i++)
+    order->calls[i] = accesses->all[order->calls[i]].call;
+  accesses_free(accesses);
+  return end;
+}

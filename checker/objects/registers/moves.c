@@ -1,0 +1,211 @@
+#include "checker/objects/registers/moves.h"
+
+#include <stdlib.h>
+
+/* Which kind of move is tried before which, the distance to what is due being the same. Steps of definite
+ * accesses come early: these must be made some time, and only their value allows them. */
+enum preference {
+  PREFER_DUE,
+  PREFER_TOWARDS,  /* a step on the way to what is due */
+  PREFER_KEEPING,  /* an insertion, when the last block's value is wanted sooner than the new one */
+  PREFER_ASIDE,    /* a step that does not lead there */
+  PREFER_BEGINNING,
+  PREFER_INSERTING,
+  PREFER_UNKNOWN_TOWARDS,
+  PREFER_UNKNOWN_KEEPING,
+  PREFER_UNKNOWN_BEGINNING,
+  PREFER_UNKNOWN_INSERTING,
+  PREFER_UNKNOWN_ASIDE,
+};
+
+struct listing {
+  struct moves *moves;
+  struct position *position;
+  const struct access *due;
+  uint32_t due_place, due_action;
+  uint32_t horizon;
+  uint32_t gap; /* 0: the block of what is due does not fit there */
+  bool with_unknown;
+  bool may_write;
+};
+
+static void offer(const struct listing *listing, struct move move, enum preference preference, uint32_t tie) {
+  struct moves *moves = listing->moves;
+  move.rank = (uint64_t)preference << 32 | tie;
+  ARRAY_MAKE_ROOM(moves->all, moves->count, moves->capacity);
+  moves->all[moves->count++] = move;
+}
+
+/* Of equal accesses the one that is due first stands for all: in any order the two can change places. One of
+ * unknown outcome is never due. False: there is none. */
+static bool choose(const struct listing *listing, struct move *move, uint32_t since, uint32_t until) {
+  const bool is_due = move->action == listing->due_action && listing->due->invoke >= since &&
+                      listing->due->invoke < until && !listing->position->is_placed[listing->due_place];
+  move->access = is_due ? listing->due_place : position_pick(listing->position, move->action, since, until);
+  return move->access != NONE ||
+         (listing->with_unknown && position_has_unknown(listing->position, move->action, until));
+}
+
+/* ---- Writes ---- */
+
+/* Whether the value of the last block is wanted before `value` is by somebody whom the gap does not serve. */
+static bool is_worth_keeping(const struct listing *listing, uint32_t value) {
+  const struct position *position = listing->position;
+  return position_next_seen(position, position->now.value, 0) < position_next_seen(position, value, listing->gap);
+}
+
+static void offer_write(const struct listing *listing, uint32_t action, uint32_t tie) {
+  const uint32_t to = listing->position->graph.actions[action].to;
+  struct move move = {.kind = MOVE_BEGIN, .action = action, .to = to};
+  if (!choose(listing, &move, 0, listing->horizon))
+    return;
+  offer(listing, move, move.access == NONE ? PREFER_UNKNOWN_BEGINNING : PREFER_BEGINNING, tie);
+  move.kind = MOVE_INSERT;
+  if (listing->gap == 0 || !choose(listing, &move, 0, listing->gap))
+    return;
+  if (is_worth_keeping(listing, listing->due->kind == ACCESS_CAS ? listing->due->to : to))
+    offer(listing, move, move.access == NONE ? PREFER_UNKNOWN_KEEPING : PREFER_KEEPING, tie);
+  else
+    offer(listing, move, move.access == NONE ? PREFER_UNKNOWN_INSERTING : PREFER_INSERTING, tie);
+}
+
+/* Rather a value that nobody will ask for, or not for long. */
+static void offer_write_once(const struct listing *listing, uint32_t action) {
+  const struct value_graph *graph = &listing->position->graph;
+  const struct action *self = &graph->actions[action];
+  struct mark *mark = &listing->moves->offered[action];
+  if ((self->kind != ACCESS_WRITE && self->kind != ACCESS_APPEND) || mark->listing == listing->moves->listing)
+    return;
+  mark->listing = listing->moves->listing;
+  if (listing->due->kind == ACCESS_REFUSAL || self->to != VALUE_OTHER || action == listing->due_action)
+    offer_write(listing, action, graph->last_seen[self->to]);
+}
+
+/* For a refusal or an append nearly any value will do. */
+static void offer_all_writes(const struct listing *listing) {
+  const struct position *position = listing->position;
+  const struct value_graph *graph = &position->graph;
+  const struct access *all = position->accesses->all;
+  const uint32_t head = position->accesses->count;
+  for (uint32_t at = position->waiting[head].next; at != head && all[at].invoke < listing->horizon;
+       at = position->waiting[at].next)
+    offer_write_once(listing, graph->action_of[at]);
+  for (uint32_t i = 0; listing->with_unknown && i < graph->unknown_write_count; i++) {
+    const uint32_t action = graph->unknown_writes[i];
+    if (all[graph->unknown[graph->actions[action].first_unknown]].invoke > listing->horizon)
+      break;
+    offer_write_once(listing, action);
+  }
+}
+
+/* ---- The way to a value ---- */
+
+static uint32_t distance_of(const struct listing *listing, uint32_t value) {
+  const struct mark *mark = &listing->moves->distances[value];
+  return mark->listing == listing->moves->listing ? mark->found : NONE;
+}
+
+static void reach(const struct listing *listing, uint32_t value, uint32_t distance, uint32_t *count) {
+  listing->moves->distances[value] = (struct mark){listing->moves->listing, distance};
+  listing->moves->queue[(*count)++] = value;
+}
+
+/* Breadth first from the value that a read or a cas needs, against the edges that somebody can take. Offers
+ * the writes that it meets. */
+static void find_ways(const struct listing *listing) {
+  const struct value_graph *graph = &listing->position->graph;
+  uint32_t count = 0;
+  reach(listing, listing->due->from, 0, &count);
+  if (listing->due->kind == ACCESS_READ && listing->due->to != listing->due->from)
+    reach(listing, listing->due->to, 0, &count);
+  for (uint32_t i = 0; i < count; i++) {
+    const uint32_t value = listing->moves->queue[i], distance = distance_of(listing, value);
+    for (const struct edge *edge = edges_first(&graph->in, value); edge < edges_end(&graph->in, value); edge++) {
+      struct move move = {.action = edge->action};
+      if (edge->from == NONE && listing->may_write)
+        offer_write(listing, edge->action, distance);
+      else if (edge->from != NONE && distance_of(listing, edge->from) == NONE &&
+               choose(listing, &move, 0, listing->horizon))
+        reach(listing, edge->from, distance + 1, &count);
+    }
+  }
+}
+
+/* ---- Steps ---- */
+
+static void offer_step(const struct listing *listing, struct move move, uint32_t distance) {
+  const bool is_unknown = move.access == NONE;
+  if (move.access == listing->due_place)
+    offer(listing, move, PREFER_DUE, 0);
+  else if (distance == NONE)
+    offer(listing, move, is_unknown ? PREFER_UNKNOWN_ASIDE : PREFER_ASIDE, 0);
+  else
+    offer(listing, move, is_unknown ? PREFER_UNKNOWN_TOWARDS : PREFER_TOWARDS, distance);
+}
+
+/* `must_lead`: only those on a way that find_ways() found. */
+static void offer_steps(const struct listing *listing, bool must_lead) {
+  const struct position *position = listing->position;
+  const struct value_graph *graph = &position->graph;
+  const uint32_t value = position->now.value;
+  const uint32_t gap = position->now.phase == BLOCK_INSERTED ? 0 : position_gap(position);
+  for (const struct edge *edge = edges_first(&graph->out, value); edge < edges_end(&graph->out, value); edge++) {
+    struct move move = {.kind = MOVE_STEP, .action = edge->action, .to = edge->to};
+    const uint32_t distance = listing->due->kind == ACCESS_REFUSAL ? 0 : distance_of(listing, edge->to);
+    if ((must_lead && distance == NONE && edge->action != listing->due_action) ||
+        !choose(listing, &move, 0, listing->horizon))
+      continue;
+    offer_step(listing, move, distance);
+    /* It cannot change places with an equal one that is too late for the gap, should it be needed there. */
+    if (move.access != NONE && position->accesses->all[move.access].invoke < gap &&
+        gap < listing->horizon && choose(listing, &move, gap, listing->horizon))
+      offer(listing, move, PREFER_UNKNOWN_ASIDE, 1);
+  }
+}
+
+/* ---- All ---- */
+
+static int compare_ranks(const void *a, const void *b) {
+  const struct move *x = a, *y = b;
+  return COMPARE(x->rank, y->rank) ?: COMPARE(x->action, y->action) ?: COMPARE(x->access, y->access);
+}
+
+void moves_list(struct moves *moves, struct position *position, bool with_unknown) {
+  const struct progress *now = &position->now;
+  const struct access *due = position_due(position);
+  const struct listing listing = {
+      .moves = moves,
+      .position = position,
+      .due = due,
+      .due_place = position->due[now->due],
+      .due_action = position->graph.action_of[position->due[now->due]],
+      .horizon = position_horizon(position),
+      .gap = due->invoke < now->gap ? now->gap : 0,
+      .with_unknown = with_unknown,
+      .may_write = now->phase == BLOCK_ANY && !now->is_idle,
+  };
+  const uint32_t first = moves->count;
+  const bool has_place = position->is_placed[listing.due_place];
+  const bool has_goal = !has_place && (due->kind == ACCESS_READ || due->kind == ACCESS_CAS);
+  moves->listing++;
+  if (has_goal)
+    find_ways(&listing);
+  else if (has_place && !now->is_idle)
+    offer(&listing, (struct move){.kind = MOVE_RETURN, .to = now->kept, .access = NONE}, PREFER_BEGINNING, 0);
+  else if (listing.may_write && due->kind == ACCESS_WRITE)
+    offer_write(&listing, listing.due_action, 0);
+  else if (listing.may_write)
+    offer_all_writes(&listing);
+  offer_steps(&listing, has_goal && now->phase != BLOCK_ANY);
+  if (moves->count - first > 1)
+    qsort(moves->all + first, moves->count - first, sizeof *moves->all, compare_ranks);
+}
+
+struct moves moves_make(const struct position *position, struct region *memory) {
+  const size_t values = position->accesses->value_count;
+  return (struct moves){
+      .distances = region_take(memory, values * sizeof(struct mark)),
+      .offered = region_take(memory, position->graph.action_count * sizeof(struct mark)),
+      .queue = region_take(memory, values * sizeof(uint32_t)),
+  };
+}

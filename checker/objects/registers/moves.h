@@ -1,0 +1,29 @@
+/* moves.h: the moves that can lead to a place for the access that is due, the likeliest first. */
+#ifndef ASSAY_CHECKER_OBJECTS_REGISTERS_MOVES_H
+#define ASSAY_CHECKER_OBJECTS_REGISTERS_MOVES_H
+
+#include "checker/objects/registers/position.h"
+
+/* What one listing has found out; older ones have a lower `listing`. */
+struct mark {
+  uint64_t listing;
+  uint32_t found;
+};
+
+/* The moves of one position after the other. */
+struct moves {
+  struct move *all;
+  uint32_t count, capacity;
+  uint64_t listing;
+  struct mark *distances; /* by value: in how many steps it leads to what is due */
+  struct mark *offered;   /* by action */
+  uint32_t *queue;        /* of values */
+};
+
+/* They live in `memory`, but for `all`, which the caller frees. */
+struct moves moves_make(const struct position *position, struct region *memory);
+/* Appends those of the position. Without `with_unknown` it leaves out what needs an unknown outcome, at once
+ * or on the way to the access that is due. With it, the position notes the shortages that it met. */
+void moves_list(struct moves *moves, struct position *position, bool with_unknown);
+
+#endif

@@ -1,0 +1,203 @@
+/* search.c: depth first through the positions (position.h), where zones do not decide. */
+#include <stdlib.h>
+
+#include "checker/objects/registers/failures.h"
+#include "checker/objects/registers/moves.h"
+
+#define FAILURES_BYTES (UINT64_C(128) << 20)
+
+enum choice_stage {
+  STAGE_DEFINITE,
+  STAGE_UNKNOWN,  /* idle moves reach each value in one way */
+  STAGE_THOROUGH, /* in all ways */
+};
+
+/* A position on the way to the present one. */
+struct choice {
+  struct progress progress;
+  uint32_t first_move, next_move;
+  uint32_t first_shortage;
+  uint32_t origin; /* the last choice that is not idle: this one, or one before it */
+  /* Of an origin: */
+  enum choice_stage stage;
+  bool has_skipped;  /* a second way to a value */
+  bool is_contested; /* something failed for want of what an idle move had used */
+  uint64_t serial;
+};
+
+struct access_search {
+  struct region memory;
+  struct position position;
+  struct moves moves;
+  struct failures failures;
+  struct choice *choices;
+  uint32_t choice_count, choice_capacity;
+  uint32_t furthest; /* the latest completion at which anything failed */
+  uint64_t serials;
+};
+
+static struct choice *last_choice(const struct access_search *search) {
+  return &search->choices[search->choice_count - 1];
+}
+
+static void note_failure(struct access_search *search, uint32_t event) {
+  search->furthest = event > search->furthest ? event : search->furthest;
+}
+
+/* ---- Forward ---- */
+
+static void open_choice(struct access_search *search) {
+  struct position *position = &search->position;
+  const bool is_idle = position->now.is_idle;
+  const uint32_t origin = is_idle ? last_choice(search)->origin : search->choice_count;
+  ARRAY_MAKE_ROOM(search->choices, search->choice_count, search->choice_capacity);
+  position->first_shortage = position->shortage_count;
+  search->choices[search->choice_count++] = (struct choice){
+      .progress = position->now,
+      .first_move = search->moves.count,
+      .next_move = search->moves.count,
+      .first_shortage = position->first_shortage,
+      .origin = origin,
+      .serial = ++search->serials,
+  };
+}
+
+/* Idle moves have led to a value where they had been before, or have been on another way. */
+static bool is_detour(struct access_search *search) {
+  const struct progress *now = &search->position.now;
+  struct choice *origin = &search->choices[last_choice(search)->origin];
+  for (const struct choice *choice = origin; choice < last_choice(search); choice++)
+    if (choice->progress.value == now->value && choice->progress.phase == now->phase)
+      return true;
+  if (origin->stage == STAGE_THOROUGH ||
+      failures_visit(&search->failures, hash_pair(origin->serial, (uint64_t)now->value << 32 | now->phase)))
+    return false;
+  origin->has_skipped = true;
+  return true;
+}
+
+/* Whether the position that a move has led to, away from the value `left`, is seen to fail at once. */
+static bool is_hopeless(struct access_search *search, uint32_t left, struct order_budget *budget) {
+  struct position *position = &search->position;
+  const struct progress *now = &position->now;
+  const bool is_there = left == now->value || (now->phase == BLOCK_INSERTED && left == now->kept);
+  const uint32_t starved = is_there ? NO_EVENT : position_find_starved(position, left);
+  if (starved != NO_EVENT) {
+    note_failure(search, starved);
+    return true;
+  }
+  if (now->is_idle)
+    return is_detour(search);
+  const bool is_known = failures_have(&search->failures, position);
+  budget->seen += is_known;
+  return is_known;
+}
+
+/* ---- Back ---- */
+
+/* The last choice has failed. Its shortages become those of the one before, which had used one less of an
+ * action if the move between them was of unknown outcome. */
+static void close_choice(struct access_search *search) {
+  struct position *position = &search->position;
+  const struct choice *closed = &search->choices[--search->choice_count];
+  if (search->choice_count == 0)
+    return;
+  const struct choice *choice = last_choice(search);
+  const struct move *move = &search->moves.all[choice->next_move - 1];
+  const uint32_t end = position->shortage_count;
+  position->first_shortage = choice->first_shortage;
+  position->shortage_count = closed->first_shortage;
+  for (uint32_t i = closed->first_shortage; i < end; i++) {
+    struct shortage shortage = position->shortages[i];
+    if (move->access == NONE && move->action == shortage.action) {
+      shortage.used--;
+      search->choices[choice->origin].is_contested |= closed->progress.is_idle;
+    }
+    if (shortage.used > 0)
+      position_note_shortage(position, shortage);
+  }
+  search->moves.count = closed->first_move;
+  position_go_back(position, &choice->progress);
+}
+
+/* The moves of the last choice have all failed: lists others. False: there are none. */
+static bool widen_choice(struct access_search *search) {
+  struct choice *choice = last_choice(search);
+  if (choice->stage == STAGE_DEFINITE && search->position.due_count < search->position.accesses->count)
+    choice->stage = STAGE_UNKNOWN;
+  else if (choice->stage == STAGE_UNKNOWN && choice->has_skipped && choice->is_contested)
+    choice->stage = STAGE_THOROUGH;
+  else
+    return false;
+  choice->next_move = search->moves.count = choice->first_move;
+  moves_list(&search->moves, &search->position, true);
+  return true;
+}
+
+/* ---- The search ---- */
+
+static uint64_t bytes_used(const struct access_search *search) {
+  return search->memory.bytes + failures_bytes(&search->failures) +
+         search->choice_capacity * sizeof *search->choices + search->moves.capacity * sizeof(struct move);
+}
+
+/* Goes on until it has decided, or the budget is spent, or has counted `last_state`. */
+static enum order_end run(struct access_search *search, struct order_budget *budget, uint64_t last_state) {
+  struct position *position = &search->position;
+  while (search->choice_count > 0) {
+    struct choice *choice = last_choice(search);
+    if (choice->next_move == search->moves.count) {
+      if (widen_choice(search))
+        continue;
+      note_failure(search, position_due(position)->complete);
+      if (!position->now.is_idle)
+        failures_add(&search->failures, position);
+      close_choice(search);
+      continue;
+    }
+    if (budget->states >= last_state || order_budget_is_spent(budget, bytes_used(search)))
+      return ORDER_BUDGET;
+    const uint32_t left = position->now.value;
+    position_move(position, &search->moves.all[choice->next_move++]);
+    if (position_is_final(position))
+      return ORDER_FOUND;
+    open_choice(search);
+    if (is_hopeless(search, left, budget))
+      close_choice(search);
+    else
+      moves_list(&search->moves, position, false);
+  }
+  return position_is_final(position) ? ORDER_FOUND : ORDER_NONE;
+}
+
+static void search_make(struct access_search *search, const struct accesses *accesses,
+                        const struct order_budget *budget) {
+  const uint64_t share = budget->memory_limit / 8;
+  *search = (struct access_search){.failures.limit_bytes = share < FAILURES_BYTES ? share : FAILURES_BYTES};
+  position_make(&search->position, accesses, &search->memory);
+  search->moves = moves_make(&search->position, &search->memory);
+  if (position_is_final(&search->position))
+    return;
+  note_failure(search, position_due(&search->position)->complete);
+  open_choice(search);
+  moves_list(&search->moves, &search->position, false);
+}
+
+static void search_free(struct access_search *search, struct order_budget *budget) {
+  order_budget_note(budget, bytes_used(search));
+  position_free(&search->position);
+  failures_free(&search->failures);
+  free(search->moves.all);
+  free(search->choices);
+  region_free(&search->memory);
+}
+
+enum order_end accesses_search(const struct accesses *accesses, struct order_budget *budget,
+                               struct access_order *order) {
+  struct access_search search;
+  search_make(&search, accesses, budget);
+  const enum order_end end = run(&search, budget, UINT64_MAX);
+  *order = end == ORDER_FOUND ? position_order(&search.position) : (struct access_order){.stuck = search.furthest};
+  search_free(&search, budget);
+  return end;
+}

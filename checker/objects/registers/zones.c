@@ -1,0 +1,182 @@
+/* zones.c: the order of accesses to values that have one writer each (Gibbons and Korach, "Testing shared
+ * memories", 1997), with compare-and-set.
+ *
+ * A write, the reads of its value, the cas that replaced it, the reads of that value and so on stand together
+ * and in this order: a block. Its zone lies between its first completion and its last invocation.
+ *
+ *      write 1  ├───┤
+ *      read 1             ├───┤            1 was there all the time from the completion to the invocation,
+ *      zone         ╞═════╡                so nothing of another block took effect then
+ *
+ * Sorted by where their zones begin, the blocks keep to real time if they do in any order: when B stands
+ * before A, and A has a completion before an invocation of B, then B has one before an invocation of A, too.
+ *
+ * Where a value has several writers, whoever saw it begins a block. An order of such blocks proves nothing;
+ * that there is none still does. */
+#include <stdlib.h>
+
+#include "checker/objects/registers/accesses.h"
+
+/* Places in `all` count from 1 here, so that 0 is none. */
+struct zone_value {
+  uint32_t writers; /* being there at first counts as one; one that may or may not have written it as two */
+  uint32_t reads;   /* the first, by invocation */
+  uint32_t cas;     /* that replaced it */
+};
+
+struct zones {
+  const struct accesses *accesses;
+  struct zone_value *values;
+  uint32_t *next_read; /* by access */
+  uint32_t *members;   /* of one block after the other */
+  uint32_t member_count;
+  uint32_t *starts;           /* by block: where its members begin; and an end */
+  struct sort_record *blocks; /* where their zones begin */
+  uint32_t block_count;
+  uint32_t expected; /* how many accesses belong into blocks */
+  bool is_exact;     /* an order of the blocks explains every answer */
+};
+
+static void count_writers(struct zones *zones) {
+  const struct accesses *accesses = zones->accesses;
+  zones->values[accesses->initial].writers = 1;
+  zones->values[VALUE_OTHER].writers = 2;
+  for (uint32_t i = 0; i < accesses->count; i++)
+    if (access_writes(&accesses->all[i]))
+      zones->values[accesses->all[i].to].writers += access_is_definite(&accesses->all[i]) ? 1 : 2;
+  for (uint32_t i = 0; i < accesses->extension_count; i++)
+    zones->values[accesses->extensions[i].to].writers += 2;
+}
+
+static bool is_in_block(const struct access *access) {
+  return access_saw(access) ||
+         (access_is_definite(access) && (access->kind == ACCESS_WRITE || access->kind == ACCESS_APPEND));
+}
+
+static bool follows_writer(const struct zones *zones, const struct access *access) {
+  return access_saw(access) && zones->values[access->from].writers <= 1;
+}
+
+/* Of two that replaced one value the later one is in no block afterwards. */
+static void link_followers(struct zones *zones) {
+  for (uint32_t i = zones->accesses->count; i-- > 0;) {
+    const struct access *access = &zones->accesses->all[i];
+    zones->expected += is_in_block(access);
+    if (!follows_writer(zones, access)) {
+      zones->is_exact &=
+          !access_is_definite(access) || access->kind == ACCESS_WRITE || access->kind == ACCESS_APPEND;
+      continue;
+    }
+    struct zone_value *value = &zones->values[access->from];
+    zones->next_read[i] = value->reads;
+    *(access->kind == ACCESS_READ ? &value->reads : &value->cas) = i + 1;
+  }
+}
+
+/* Adds those that saw the value, and what became of it, to the last block. */
+static void add_followers(struct zones *zones, uint32_t value) {
+  while (zones->values[value].writers == 1) {
+    const struct zone_value *facts = &zones->values[value];
+    for (uint32_t read = facts->reads; read != 0; read = zones->next_read[read - 1])
+      zones->members[zones->member_count++] = read - 1;
+    if (facts->cas == 0)
+      return;
+    zones->members[zones->member_count++] = facts->cas - 1;
+    value = zones->accesses->all[facts->cas - 1].to;
+  }
+}
+
+static void end_block(struct zones *zones) {
+  uint32_t first_complete = NO_EVENT, last_invoke = 0;
+  for (uint32_t i = zones->starts[zones->block_count]; i < zones->member_count; i++) {
+    const struct access *access = &zones->accesses->all[zones->members[i]];
+    first_complete = access->complete < first_complete ? access->complete : first_complete;
+    last_invoke = access->invoke > last_invoke ? access->invoke : last_invoke;
+  }
+  const uint32_t begin = first_complete < last_invoke ? first_complete : last_invoke;
+  zones->blocks[zones->block_count] =
+      (struct sort_record){.key = zones->block_count == 0 ? 0 : begin, .number = zones->block_count};
+  zones->starts[++zones->block_count] = zones->member_count;
+}
+
+/* The first is that of the initial value. */
+static void make_blocks(struct zones *zones) {
+  add_followers(zones, zones->accesses->initial);
+  end_block(zones);
+  for (uint32_t i = 0; i < zones->accesses->count; i++) {
+    const struct access *access = &zones->accesses->all[i];
+    if (!is_in_block(access) || follows_writer(zones, access))
+      continue;
+    zones->members[zones->member_count++] = i;
+    if (access_writes(access))
+      add_followers(zones, access->to);
+    end_block(zones);
+  }
+}
+
+/* The first completion of an access that follows no write: it replaced what another one did, or stands in a
+ * circle, or behind such a one. NO_EVENT: there is none. */
+static uint32_t find_stray(const struct zones *zones) {
+  if (zones->member_count == zones->expected)
+    return NO_EVENT;
+  const struct accesses *accesses = zones->accesses;
+  bool *is_member = xcalloc(accesses->count, sizeof *is_member);
+  uint32_t first = NO_EVENT;
+  for (uint32_t i = 0; i < zones->member_count; i++)
+    is_member[zones->members[i]] = true;
+  for (uint32_t i = 0; i < accesses->count; i++)
+    if (!is_member[i] && is_in_block(&accesses->all[i]) && accesses->all[i].complete < first)
+      first = accesses->all[i].complete;
+  free(is_member);
+  return first;
+}
+
+/* The completion of the first access that stands before one which had returned when it began; NO_EVENT. */
+static uint32_t find_late(const struct accesses *accesses, const uint32_t *order, uint32_t count) {
+  const struct access *latest = NULL;
+  for (uint32_t i = 0; i < count; i++) {
+    const struct access *access = &accesses->all[order[i]];
+    if (latest && access->complete < latest->invoke)
+      return latest->complete;
+    if (!latest || access->invoke > latest->invoke)
+      latest = access;
+  }
+  return NO_EVENT;
+}
+
+/* Frees `blocks`; the caller frees the accesses in their order. */
+static uint32_t *sort_blocks(struct zones *zones) {
+  uint32_t *blocks = numbers_by_key(zones->blocks, zones->block_count);
+  uint32_t *order = xmalloc((zones->member_count + (size_t)1) * sizeof *order), count = 0;
+  for (uint32_t i = 0; i < zones->block_count; i++)
+    for (uint32_t at = zones->starts[blocks[i]]; at < zones->starts[blocks[i] + 1]; at++)
+      order[count++] = zones->members[at];
+  free(blocks);
+  return order;
+}
+
+bool zones_decide(const struct accesses *accesses, struct access_order *order) {
+  struct region memory = {0};
+  const size_t room = accesses->count + (size_t)2;
+  struct zones zones = {
+      .accesses = accesses,
+      .values = region_take(&memory, accesses->value_count * sizeof *zones.values),
+      .next_read = region_take(&memory, room * sizeof *zones.next_read),
+      .members = region_take(&memory, room * sizeof *zones.members),
+      .starts = region_take(&memory, room * sizeof *zones.starts),
+      .blocks = xmalloc(room * sizeof *zones.blocks),
+      .is_exact = true,
+  };
+  count_writers(&zones);
+  link_followers(&zones);
+  make_blocks(&zones);
+  uint32_t *sorted = sort_blocks(&zones);
+  const uint32_t stray = find_stray(&zones), late = find_late(accesses, sorted, zones.member_count);
+  *order = (struct access_order){.stuck = stray < late ? stray : late};
+  if (order->stuck == NO_EVENT && zones.is_exact)
+    *order = (struct access_order){.accesses = sorted, .count = zones.member_count};
+  else
+    free(sorted);
+  region_free(&memory);
+  return zones.is_exact || order->stuck != NO_EVENT;
+}
