@@ -34,7 +34,7 @@ add_library(assay-harness STATIC
   run/settings.c run/settings_command.c run/run.c run/conductor.c run/conductor_commands.c run/stacks.c run/diagnose.c
   run/analysis.c run/verdict.c run/statistics.c run/summary.c run/asked.c run/collect.c run/client.c
   store/store.c store/find.c store/recover.c store/parts.c store/list.c store/prune.c store/pack.c store/pack_readme.c
-  check/story.c check/reigns.c check/timeline.c check/check.c check/checked.c check/history_flags.c check/explain.c
+  check/story.c check/reigns.c check/timeline.c check/check.c check/checked.c check/explain.c
   check/export.c check/follow.c check/recheck.c
   replay/recorded_schedule.c replay/rerun.c replay/replay.c replay/shrink.c
   nemesis/nemesis.c nemesis/by_hand.c nemesis/control.c nemesis/digests.c nemesis/handover.c nemesis/agent.c nemesis/vagrant.c nemesis/observer.c

@@ -1,5 +1,5 @@
 add_library(assay-histories STATIC
-  names.c history.c texts.c share.c json.c transaction.c read.c write.c merge.c print.c canonical.c
+  names.c history.c texts.c share.c json.c transaction.c read.c write.c merge.c print.c canonical.c history_flags.c
   lines/decode.c lines/batch.c lines/processes.c lines/packed_file.c lines/lines.c lines/quick.c lines/parser.c lines/parser_defect.c
   lines/header.c lines/times.c lines/parts.c lines/encode.c lines/output.c
   foreign/recorders.c foreign/encoding.c foreign/wrapping.c foreign/recognise.c foreign/edn.c foreign/foreign.c

@@ -6,11 +6,11 @@
 #include "base/base.h"
 #include "checker/checker.h"
 #include "harness/check/checked.h"
-#include "harness/check/history_flags.h"
 #include "harness/commands.h"
 #include "harness/document.h"
 #include "harness/store/store.h"
 #include "histories/histories.h"
+#include "histories/history_flags.h"
 
 struct check_settings {
   struct check_options options;
@@ -152,7 +152,7 @@ int check_command(int argc, char **argv) {
       {"store", FLAG_STRING, &store, "DIR", "where runs are kept (default store)", 0, 0},
       {"json", FLAG_BOOL, &settings.json, NULL, "one JSON object a file", 0, 0},
   };
-  history_flags_declare(&settings.history, flags + OWN_FLAGS);
+  history_flags_declare(&settings.history, check_model_names, flags + OWN_FLAGS);
   const struct flag_set set = {
       .program = "assay check",
       .summary =

@@ -4,8 +4,8 @@
 #define ASSAY_HARNESS_CHECK_CHECKED_H
 
 #include "checker/checker.h"
-#include "harness/check/history_flags.h"
 #include "histories/histories.h"
+#include "histories/history_flags.h"
 
 struct checked {
   char *path;

@@ -129,7 +129,7 @@ int explain_command(int argc, char **argv) {
   struct flag flags[1 + HISTORY_FLAGS] = {
       {"store", FLAG_STRING, &store, "DIR", "where runs are kept (default store)", 0, 0},
   };
-  history_flags_declare(&history, flags + 1);
+  history_flags_declare(&history, check_model_names, flags + 1);
   const struct flag_set set = {
       .program = "assay explain",
       .summary =

@@ -309,7 +309,7 @@ int shrink_command(int argc, char **argv) {
       RUNS_FLAG(&shrink.store),
       {"json", FLAG_BOOL, &shrink.json, NULL, "one JSON object last, people's text on standard error", 0, 0},
   };
-  history_flags_declare(&shrink.history, flags + OWN_FLAGS);
+  history_flags_declare(&shrink.history, check_model_names, flags + OWN_FLAGS);
   return command_run(
       &(struct command_frame){
           .program = "assay shrink",

@@ -108,7 +108,7 @@ int report_command(int argc, char **argv) {
       {"output", FLAG_STRING, &s.output, "PAGE", "of a file: where the page goes (default FILE.html)", 0, 0},
       {"json", FLAG_BOOL, &s.json, NULL, "print where the page is as a JSON object", 0, 0},
   };
-  history_flags_declare(&s.history, flags + 3);
+  history_flags_declare(&s.history, check_model_names, flags + 3);
   return command_run(
       &(struct command_frame){
           .program = "assay report",

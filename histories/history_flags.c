@@ -1,15 +1,14 @@
-#include "harness/check/history_flags.h"
+#include "histories/history_flags.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "base/base.h"
-#include "checker/checker.h"
 #include "histories/canonical.h"
 
-void history_flags_declare(struct history_flags *history, struct flag *flags) {
+void history_flags_declare(struct history_flags *history, const char *models, struct flag *flags) {
   static char model_help[300];
-  snprintf(model_help, sizeof model_help, "%s (default: as the history says)", check_model_names);
+  snprintf(model_help, sizeof model_help, "%s (default: as the history says)", models);
   const struct flag declared[HISTORY_FLAGS] = {
       {"format", FLAG_STRING, &history->format, "FORMAT",
        "what the file is: lines, edn, elle, log, etcd (default: as its content says)", 0, 0},

@@ -1,7 +1,7 @@
-/* history_flags.h: --format, --model, --keys and --initial: what a recorded history is, for every command
+/* history_flags.h: --format, --model, --keys and --initial: what a recorded history is, for every program
  * that checks one. */
-#ifndef ASSAY_HARNESS_CHECK_HISTORY_FLAGS_H
-#define ASSAY_HARNESS_CHECK_HISTORY_FLAGS_H
+#ifndef ASSAY_HISTORIES_HISTORY_FLAGS_H
+#define ASSAY_HISTORIES_HISTORY_FLAGS_H
 
 #include "histories/histories.h"
 
@@ -16,8 +16,9 @@ struct history_flags {
   struct bytes json; /* holds `initial` */
 };
 
-/* Declares the HISTORY_FLAGS flags at `flags`; they fill `history`. */
-void history_flags_declare(struct history_flags *history, struct flag *flags);
+/* Declares the HISTORY_FLAGS flags at `flags`; they fill `history`. `models` lists for people what --model
+ * takes. */
+void history_flags_declare(struct history_flags *history, const char *models, struct flag *flags);
 /* To be called when the flags were parsed. Returns 0, or EXIT_USAGE when `program` has said on standard error
  * which of them is wrong. In either case history_flags_free() frees what it holds. */
 int history_flags_take(struct history_flags *history, const char *program);
