@@ -26,11 +26,12 @@ add_subdirectory(include)
 add_subdirectory(verify)
 
 # Simulated histories, and the search that others use: for `assay bench checker` and for tests.
-add_library(assay-check-bench STATIC test/server.c test/simulator.c bench/cases.c bench/classes.c bench/measure.c bench/nested.c
+add_library(assay-check-bench STATIC test/confirmed.c test/server.c test/simulator.c bench/cases.c bench/classes.c bench/measure.c bench/nested.c
   bench/objects.c bench/reference.c bench/targets.c bench/timed.c)
 target_link_libraries(assay-check-bench PUBLIC assay-check assay-check-oracle)
 
 assay_test(checker test/checker_test.c LINK assay-check-bench TIMEOUT 300)
+assay_test(checker-certificate test/certificate_test.c objects/test/small_calls.c LINK assay-check-bench)
 assay_test(checker-search test/search_test.c LINK assay-check-bench TIMEOUT 300)
 assay_test(checker-reason test/reason_test.c LINK assay-check-bench TIMEOUT 300)
 assay_test(checker-frontier test/frontier_test.c LINK assay-check-bench TIMEOUT 300)

@@ -1,8 +1,28 @@
-/* Writing the certificate of a valid history. */
+/* The certificate of a valid history; checker/verify/verify.h says what it means. */
 #include "checker/checker.h"
 
-#include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
+
+void certificate_print(const struct history *history, const struct check_result *result, struct bytes *out) {
+  const uint32_t *steps = result->steps ? result->steps : result->linearization;
+  const size_t count = result->steps ? result->step_count : result->linearization_count;
+  size_t *last = xmalloc((history->count + 1) * sizeof *last); /* step, by operation */
+  for (size_t i = 0; i < count; i++)
+    last[steps[i]] = i;
+  bytes_append_format(
+      out, "# index of each invocation, in linearization order; operations left out took no effect\n");
+  if (result->steps)
+    bytes_append_format(out, "# with +: a step of a drain that goes on\n");
+  for (size_t i = 0; i < count; i++) {
+    char line[24], *end = decimal_put(line, history->operations[steps[i]].invoke_index, 1);
+    if (last[steps[i]] != i)
+      *end++ = '+';
+    *end++ = '\n';
+    bytes_append(out, line, (size_t)(end - line));
+  }
+  free(last);
+}
 
 int certificate_write(const struct history *history, const struct check_result *result, const char *path,
                       struct error *error) {
@@ -15,11 +35,11 @@ int certificate_write(const struct history *history, const struct check_result *
   if (file == NULL) {
     return error_set_errno(error, ERR_IO, "%s: cannot write the certificate", path);
   }
-  fprintf(file, "# index of each invocation, in linearization order; operations left out took no effect\n");
-  for (size_t i = 0; i < result->linearization_count; i++) {
-    fprintf(file, "%" PRIu64 "\n", history->operations[result->linearization[i]].invoke_index);
-  }
-  bool failed = ferror(file) != 0;
+  struct bytes text = {0};
+  certificate_print(history, result, &text);
+  bool failed = fwrite(text.data, 1, text.size, file) != text.size;
   failed = fclose(file) != 0 || failed;
-  return failed ? error_set_errno(error, ERR_IO, "%s: cannot write the certificate", path) : 0;
+  const int status = failed ? error_set_errno(error, ERR_IO, "%s: cannot write the certificate", path) : 0;
+  bytes_free(&text);
+  return status;
 }

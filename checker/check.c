@@ -268,6 +268,7 @@ int check_and_claim(const struct history *history, const struct check_options *o
 
 void check_result_free(struct check_result *result) {
   free(result->linearization);
+  free(result->steps);
   free(result->explanation);
   free(result->roles);
   free(result->hints);

@@ -71,6 +71,10 @@ struct check_result {
   /* valid: positions in history->operations in linearization order. */
   uint32_t *linearization;
   size_t linearization_count;
+  /* The same, with an operation of several steps, a drain, wherever it takes one; above it stands where it
+   * takes the first. NULL: none has more than one. */
+  uint32_t *steps;
+  size_t step_count;
   /* invalid: operations of the history that are not linearizable either, as few as were found when
    * options.minimise (docs/counterexamples.md); else all of the part that failed. Their answers are as they
    * were, or without versions (and sets without if_version) when the contradiction needs none: a member that
@@ -96,7 +100,9 @@ int check_history(const struct history *history, const struct check_options *opt
                   struct check_result *result, struct error *error);
 void check_result_free(struct check_result *result);
 
-/* Writes the certificate of a valid result: the `index` of one invocation a line. */
+/* Appends the certificate of a valid result: the `index` of one invocation a line. */
+void certificate_print(const struct history *history, const struct check_result *result, struct bytes *out);
+/* Writes it to a file. ERR_BAD_INPUT: the result is not valid; ERR_IO. */
 int certificate_write(const struct history *history, const struct check_result *result, const char *path,
                       struct error *error);
 

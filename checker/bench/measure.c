@@ -1,7 +1,7 @@
 #include <stdlib.h>
 
 #include "checker/bench/bench.h"
-#include "checker/test/naive.h"
+#include "checker/test/confirmed.h"
 
 #define SEEDS_TRIED 50
 
@@ -34,8 +34,7 @@ static int decide_once(const struct history *history, const struct checker_bench
   if (result.peak_bytes > figures->peak_bytes)
     figures->peak_bytes = result.peak_bytes;
   figures->states = result.counters.states;
-  figures->wrong |= result.verdict == VERDICT_VALID && is_of_files(history) &&
-                    !naive_accepts(history, result.linearization, result.linearization_count);
+  figures->wrong |= result.verdict == VERDICT_VALID && !is_confirmed(history, NULL, &result, NULL);
   check_result_free(&result);
   return 0;
 }

@@ -18,7 +18,6 @@ struct calls_check {
   struct order_budget budget;
   struct placement *placements;
   uint32_t placement_count;
-  bool *placed;                      /* by operation */
   const struct object_calls *failed; /* NULL so far */
   uint32_t stuck;                    /* in it */
   size_t proved_events;
@@ -35,10 +34,29 @@ static void keep_order(struct calls_check *check, const struct object_calls *par
     const struct call *call = &part->calls[order->calls[i]];
     if (call->invoke > event)
       event = call->invoke;
-    if (!check->placed[call->operation]) /* an operation of several calls stands where the first does */
-      check->placements[check->placement_count++] = (struct placement){event, call->operation};
-    check->placed[call->operation] = true;
+    check->placements[check->placement_count++] = (struct placement){event, call->operation};
   }
+}
+
+/* Of all objects together. An operation of several calls stands where the first does. */
+static void merge_orders(const struct calls_check *check) {
+  const struct history *history = check->history;
+  struct check_result *result = check->result;
+  uint32_t *steps = placements_merge(check->placements, check->placement_count, history->event_count);
+  bool *placed = xcalloc(history->count + 1, sizeof *placed);
+  result->linearization = xmalloc((history->count + 1) * sizeof *result->linearization);
+  for (uint32_t i = 0; i < check->placement_count; i++) {
+    if (!placed[steps[i]])
+      result->linearization[result->linearization_count++] = steps[i];
+    placed[steps[i]] = true;
+  }
+  free(placed);
+  if (result->linearization_count == check->placement_count) {
+    free(steps);
+    return;
+  }
+  result->steps = steps;
+  result->step_count = check->placement_count;
 }
 
 /* Answers that contradict each other plainly are seen sooner without a search, if it takes longer than most.
@@ -243,15 +261,15 @@ int check_calls(const struct history *history, const struct check_options *optio
   }
   check.budget.deadline_ns = start_ns + options->time_budget_ns;
   check.budget.memory_limit = options->memory_budget;
-  check.placements = xmalloc((history->count + 1) * sizeof *check.placements);
-  check.placed = xcalloc(history->count + 1, sizeof *check.placed);
+  size_t call_count = 0;
+  for (uint32_t i = 0; i < check.objects.part_count; i++)
+    call_count += check.objects.parts[i].count;
+  check.placements = xmalloc((call_count + 1) * sizeof *check.placements);
   uint32_t part = 0;
   while (part < check.objects.part_count && check_part(&check, &check.objects.parts[part]))
     part++;
-  if (part == check.objects.part_count) {
-    result->linearization = placements_merge(check.placements, check.placement_count, history->event_count);
-    result->linearization_count = check.placement_count;
-  }
+  if (part == check.objects.part_count)
+    merge_orders(&check);
   if (!check.searched)
     result->method = "direct";
   result->seconds = (double)(time_monotonic_ns() - start_ns) / (double)NS_PER_S;
@@ -274,7 +292,6 @@ int check_calls(const struct history *history, const struct check_options *optio
       .components = check.objects.part_count,
   };
   free(check.placements);
-  free(check.placed);
   objects_free(&check.objects);
   return 0;
 }

@@ -1,5 +1,5 @@
 # Shares nothing with the checker's library or the master: see specification.h.
-add_library(assay-verify-core STATIC tree.c specification.c verify.c)
+add_library(assay-verify-core STATIC calls.c objects.c specification.c tree.c verify.c)
 target_link_libraries(assay-verify-core PUBLIC assay-histories)
 
 add_executable(assay-verify main.c)
@@ -9,4 +9,5 @@ install(TARGETS assay-verify RUNTIME DESTINATION bin)
 foreach(name specification verify)
   assay_test(verify-${name} test/${name}_test.c LINK assay-check-oracle)
 endforeach()
+assay_test(verify-objects test/objects_test.c LINK assay-verify-core)
 assay_fuzz(certificate LINK assay-verify-core)

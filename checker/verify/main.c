@@ -9,11 +9,14 @@
 #include <jansson.h>
 
 #include "base/version.h"
+#include "checker/verify/calls.h"
 #include "checker/verify/verify.h"
+#include "histories/history_flags.h"
 
 static void print_json(const struct history *history, const struct verification *verification) {
-  json_t *object = json_pack("{s:b, s:I, s:I}", "accepted", verification->accepted, "operations",
-                             (json_int_t)history->count, "executed", (json_int_t)verification->executed);
+  json_t *object = json_pack("{s:b, s:I, s:I, s:s}", "accepted", verification->accepted, "operations",
+                             (json_int_t)history->count, "executed", (json_int_t)verification->executed,
+                             "model", verification->model);
   if (!verification->accepted) {
     json_object_set_new(object, "reason", json_string(verification->message));
     json_object_set_new(object, "index", json_integer((json_int_t)verification->index));
@@ -27,9 +30,11 @@ static void print_json(const struct history *history, const struct verification 
 
 static void print_text(const char *history_path, const char *certificate_path, const struct history *history,
                        const struct verification *verification) {
+  const bool of_objects = strcmp(verification->model, "fs") != 0;
   if (verification->accepted)
-    printf("accepted: in this order, %" PRIu64 " operations explain all %zu of %s\n", verification->executed,
-           history->count, shown(history_path));
+    printf("accepted: in this order, %" PRIu64 " operations explain all %zu of %s%s%s%s\n",
+           verification->executed, history->count, shown(history_path), of_objects ? ", by the model " : "",
+           of_objects ? verification->model : "", verification->keys_in_values ? " with keys in values" : "");
   else if (verification->line)
     printf("refused: %s:%" PRIu64 ": %s\n", shown(certificate_path), verification->line,
            verification->message);
@@ -50,25 +55,24 @@ static int read_certificate(const char *path, struct bytes *certificate, struct 
                    path);
 }
 
-static int verify(const char *history_path, const char *certificate_path, bool json) {
+static int verify(const char *history_path, const char *certificate_path, const struct history_flags *flags,
+                  bool json) {
   struct history *history;
   struct error error, warning;
-  if (history_read(history_path, &history, &warning, &error) != 0)
+  if (history_read_as(history_path, &flags->reading, &history, &warning, &error) != 0)
     return fail(&error);
   if (warning.code)
     fprintf(stderr, "assay-verify: %s\n", warning.message);
   int code = EXIT_HARNESS;
   struct bytes certificate = {0};
   struct verification verification;
-  if (!text_equal(history->model, text_of("fs"))) {
-    error_set(&error, ERR_UNSUPPORTED,
-              "%s is a history of %s; this program knows the specification of file systems (\"fs\") alone",
-              history_path, history->model.data ? history->model.data : "another object");
-    fail(&error);
-  } else if (read_certificate(certificate_path, &certificate, &error) != 0 ||
-             verify_certificate(history, certificate_path,
-                                text_make((char *)certificate.data, certificate.size), &verification,
-                                &error) != 0) {
+  int result = read_certificate(certificate_path, &certificate, &error);
+  if (result == 0)
+    result = verify_certificate_from(history, flags->initial, certificate_path, text_of_bytes(&certificate),
+                                     &verification, &error);
+  if (result == ERR_UNSUPPORTED) {
+    fprintf(stderr, "assay-verify: %s: %s\n", shown(history_path), error.message);
+  } else if (result != 0) {
     fail(&error);
   } else {
     if (json)
@@ -86,13 +90,16 @@ int main(int argc, char **argv) {
   if (version_asked("assay-verify", argc, argv))
     return 0;
   bool json = false;
-  const struct flag flags[] = {
+  struct history_flags history = {0};
+  struct flag flags[1 + HISTORY_FLAGS] = {
       {"json", FLAG_BOOL, &json, NULL, "print one JSON object", 0, 0},
   };
+  history_flags_declare(&history, verified_model_names, flags + 1);
   const struct flag_set set = {
       .program = "assay-verify",
       .summary =
-          "Checks a certificate of linearizability against the history, with a specification of its own.\n"
+          "Checks a certificate of linearizability against the history, with specifications of its own.\n"
+          "Give it the --format, --model, --keys and --initial that assay check was given.\n"
           "Ends 0: accepted, 1: refused, 2: accepted, but the history holds no operation, 3: cannot read,\n"
           "64: wrong usage.",
       .positional = "HISTORY CERTIFICATE",
@@ -100,12 +107,14 @@ int main(int argc, char **argv) {
       .count = ARRAY_SIZE(flags),
   };
   int positional;
-  const int code = flags_parse_or_exit_code(&set, argc, argv, &positional);
+  int code = flags_parse_or_exit_code(&set, argc, argv, &positional);
   if (code >= 0)
     return code;
   if (positional != 2) {
     fprintf(stderr, "assay-verify: give a history and a certificate: assay-verify HISTORY CERTIFICATE\n");
     return EXIT_USAGE;
   }
-  return verify(argv[1], argv[2], json);
+  code = history_flags_take(&history, "assay-verify") ?: verify(argv[1], argv[2], &history, json);
+  history_flags_free(&history);
+  return code;
 }

@@ -6,14 +6,18 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "checker/verify/objects.h"
 #include "checker/verify/specification.h"
+#include "histories/json.h"
 
 /* A certificate while it is checked. */
 struct certificate_check {
   const struct history *history;
   struct verification *verification;
-  struct specification *specification;
-  bool *placed; /* of each operation */
+  struct specification *specification; /* of a file system; else NULL, and the next two are there */
+  struct verified_calls calls;
+  struct verified_objects *objects;
+  bool *placed; /* of each operation: it has ended */
   uint32_t
       latest_invoke; /* the last invocation of those placed so far, as a position in the order of events */
   uint64_t latest_operation; /* whose that is */
@@ -54,16 +58,18 @@ static bool answer_fits(const struct answer *recorded, const struct answer *righ
 }
 
 /* An ok, or an error that observed the state: its answer is known and must be right. */
-static bool is_definite(const struct operation *operation) {
-  return operation->outcome == OUTCOME_OK ||
-         (operation->outcome == OUTCOME_FAIL && answer_is_observation(operation->answer->code));
+static bool is_definite(const struct certificate_check *check, const struct operation *operation) {
+  if (operation->outcome != OUTCOME_FAIL)
+    return operation->outcome == OUTCOME_OK;
+  return check->objects ? check->calls.calls[operation - check->history->operations].end == END_REFUSED
+                        : answer_is_observation(operation->answer->code);
 }
 
 /* ---- The steps ---- */
 
 static bool keeps_real_time(struct certificate_check *check, const struct operation *operation) {
-  if (operation->complete_event != NO_EVENT && is_definite(operation) && check->latest_invoke != NO_EVENT &&
-      operation->complete_event < check->latest_invoke)
+  if (operation->complete_event != NO_EVENT && is_definite(check, operation) &&
+      check->latest_invoke != NO_EVENT && operation->complete_event < check->latest_invoke)
     return refuse(check, operation->invoke_index,
                   "the operation of index %" PRIu64 " completed before that of index %" PRIu64
                   " was invoked, but stands behind it",
@@ -78,8 +84,7 @@ static bool keeps_real_time(struct certificate_check *check, const struct operat
 static bool gives_the_answer(struct certificate_check *check, const struct operation *operation) {
   struct answer right;
   specification_execute(check->specification, operation->arguments, operation->op_id, &right);
-  check->verification->executed++;
-  const bool fits = !is_definite(operation) || answer_fits(operation->answer, &right);
+  const bool fits = !is_definite(check, operation) || answer_fits(operation->answer, &right);
   if (!fits) {
     char recorded[400], specified[400];
     operation_print(operation, recorded, sizeof recorded);
@@ -92,17 +97,40 @@ static bool gives_the_answer(struct certificate_check *check, const struct opera
   return fits;
 }
 
-static bool place(struct certificate_check *check, uint64_t index) {
+static bool finds_the_answer(struct certificate_check *check, size_t position, bool ends) {
+  const struct operation *operation = &check->history->operations[position];
+  struct bytes found = {0};
+  const bool fits = verified_objects_execute(check->objects, position, ends, &found);
+  if (!fits) {
+    char recorded[400];
+    operation_print(operation, recorded, sizeof recorded);
+    bytes_append_u8(&found, 0);
+    refuse(check, operation->invoke_index,
+           "the operation of index %" PRIu64 " is recorded as: %s; but here %s", operation->invoke_index,
+           recorded, shown((const char *)found.data));
+  }
+  bytes_free(&found);
+  return fits;
+}
+
+/* Unless it `ends`, this is one step of a drain. */
+static bool place(struct certificate_check *check, uint64_t index, bool ends) {
   const size_t position = find_operation(check->history, index);
   if (position == check->history->count)
     return refuse(check, index, "no invocation of the history has index %" PRIu64, index);
   if (check->placed[position])
     return refuse(check, index, "the operation of index %" PRIu64 " stands twice", index);
-  check->placed[position] = true;
+  if (!ends && !(check->objects && verified_call_is(&check->calls.calls[position], "drain")))
+    return refuse(check, index,
+                  "the operation of index %" PRIu64 " has a +, but only a drain takes several steps", index);
+  check->placed[position] = ends;
   const struct operation *operation = &check->history->operations[position];
-  if (operation->outcome == OUTCOME_FAIL && !is_definite(operation))
+  if (operation->outcome == OUTCOME_FAIL && !is_definite(check, operation))
     return true;
-  return keeps_real_time(check, operation) && gives_the_answer(check, operation);
+  if (!keeps_real_time(check, operation))
+    return false;
+  check->verification->executed += ends;
+  return check->objects ? finds_the_answer(check, position, ends) : gives_the_answer(check, operation);
 }
 
 /* One line: a number, a comment or nothing. Returns 0 or ERR_BAD_INPUT; `*accepted` becomes false on a
@@ -121,6 +149,8 @@ static int read_line(struct certificate_check *check, const char *name, uint64_t
     good &= index <= (UINT64_MAX - digit) / 10;
     index = index * 10 + digit;
   }
+  const bool goes_on = at < end && *at == '+';
+  at += goes_on;
   while (at < end && isspace((unsigned char)*at))
     at++;
   if (!good || at < end)
@@ -130,7 +160,7 @@ static int read_line(struct certificate_check *check, const char *name, uint64_t
                      "comments that begin with #",
                      name, number);
   check->verification->line = number;
-  *accepted = place(check, index);
+  *accepted = place(check, index, !goes_on);
   return 0;
 }
 
@@ -138,7 +168,7 @@ static bool everything_is_placed(struct certificate_check *check) {
   check->verification->line = 0;
   for (size_t i = 0; i < check->history->count; i++) {
     const struct operation *operation = &check->history->operations[i];
-    if (check->placed[i] || !is_definite(operation))
+    if (check->placed[i] || !is_definite(check, operation))
       continue;
     char text[400];
     operation_print(operation, text, sizeof text);
@@ -148,17 +178,61 @@ static bool everything_is_placed(struct certificate_check *check) {
   return true;
 }
 
+/* The member "initial" of the header; absent when there is none. */
+static struct text initial_of(const struct history *history) {
+  struct text initial = {0};
+  struct json_string name;
+  if (!history->header.data)
+    return initial;
+  struct json header = json_make(history->header.data, history->header.size);
+  json_begin_object(&header);
+  while (json_next_member(&header, &name))
+    json_skip(&header, json_string_is(&name, "initial") ? &initial : NULL);
+  return initial;
+}
+
+static int make_specification(struct certificate_check *check, const char *given, struct error *error) {
+  const struct history *history = check->history;
+  if (text_equal(history->model, text_of("fs"))) {
+    if (given)
+      return error_set(error, ERR_UNSUPPORTED, "a file system is empty at first: leave out --initial");
+    check->verification->model = "fs";
+    check->specification = specification_new();
+    return 0;
+  }
+  struct text initial = initial_of(history);
+  struct error why = {0};
+  if (given) {
+    struct json json = json_make(given, strlen(given));
+    json_skip(&json, &initial);
+  }
+  if (verified_calls_read(history, &check->calls, &why) != 0)
+    return error_set(error, ERR_UNSUPPORTED, "%s", why.message);
+  if (verified_objects_new(&check->calls, initial, &check->objects, &why) != 0) {
+    free(check->calls.calls);
+    return error_set(error, ERR_UNSUPPORTED, "%s", why.message);
+  }
+  check->verification->model = verified_model_name(check->calls.model);
+  check->verification->keys_in_values = check->calls.keys_in_values;
+  return 0;
+}
+
 int verify_certificate(const struct history *history, const char *name, struct text text,
                        struct verification *verification, struct error *error) {
+  return verify_certificate_from(history, NULL, name, text, verification, error);
+}
+
+int verify_certificate_from(const struct history *history, const char *initial, const char *name,
+                            struct text text, struct verification *verification, struct error *error) {
   *verification = (struct verification){0};
-  struct certificate_check check = {.history = history,
-                                    .verification = verification,
-                                    .specification = specification_new(),
-                                    .placed = xcalloc(history->count + 1, sizeof(bool)),
-                                    .latest_invoke = NO_EVENT};
+  struct certificate_check check = {
+      .history = history, .verification = verification, .latest_invoke = NO_EVENT};
+  int result = make_specification(&check, initial, error);
+  if (result != 0)
+    return result;
+  check.placed = xcalloc(history->count + 1, sizeof(bool));
   const char *at = text.data, *end = text.data + text.size;
   bool accepted = true;
-  int result = 0;
   for (uint64_t number = 1; at < end && accepted && result == 0; number++) {
     const char *newline = memchr(at, '\n', (size_t)(end - at));
     const size_t size = (size_t)((newline ? newline : end) - at);
@@ -167,7 +241,10 @@ int verify_certificate(const struct history *history, const char *name, struct t
   }
   if (result == 0 && accepted)
     verification->accepted = everything_is_placed(&check);
-  specification_free(check.specification);
+  if (check.specification)
+    specification_free(check.specification);
+  verified_objects_free(check.objects);
+  free(check.calls.calls);
   free(check.placed);
   return result;
 }

@@ -84,6 +84,11 @@ expect 1 '' "$assay" check "$scratch/good.jsonl" "$h"
 expect 3 '' "$assay" check "$scratch/good.jsonl" "$h" "$scratch/nothing.jsonl"
 expect 0 '' "$assay" check "$scratch/good.jsonl" --certificate "$scratch/certificate"
 expect 0 '' "$ASSAY_BIN/assay-verify" "$scratch/good.jsonl" "$scratch/certificate"
+drained=$(dirname "$operations")/drained.edn
+expect 0 '' "$assay" check "$drained" --certificate "$scratch/certificate"
+expect 0 'by the model unordered-queue' "$ASSAY_BIN/assay-verify" "$drained" "$scratch/certificate"
+expect 1 'still there' "$ASSAY_BIN/assay-verify" "$drained" "$scratch/certificate" --initial '["stays"]'
+expect 3 'of a stack: the model has no such' "$ASSAY_BIN/assay-verify" "$drained" "$scratch/certificate" --model stack
 expect 3 'cannot' "$assay" check "$scratch/good.jsonl" --certificate /proc/nothing/certificate
 expect 1 '' "$assay" check "$h" --counterexample "$scratch/c.jsonl"
 expect 1 '' "$assay" check "$scratch/c.jsonl"

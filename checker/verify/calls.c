@@ -1,0 +1,271 @@
+#include "checker/verify/calls.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "histories/canonical.h"
+#include "histories/json.h"
+
+#define FUNCTIONS_MAX 5
+
+static const struct {
+  const char *name, *other_name;
+  const char *functions[FUNCTIONS_MAX];
+  size_t refusable;    /* the functions from this one on may be refused by the state, */
+  const char *refusal; /* with this error */
+} models[VERIFIED_MODELS] = {
+    [MODEL_REGISTER] = {"register", NULL, {"read", "write"}, 0, NULL},
+    [MODEL_CAS_REGISTER] = {"cas-register", NULL, {"read", "write", "cas"}, 2, "\"mismatch\""},
+    [MODEL_VERSIONED_REGISTER] = {"versioned-register", NULL, {"read", "write", "cas"}, 2, "\"mismatch\""},
+    [MODEL_KEY_VALUE] = {"key-value", NULL, {"get", "put", "append", "delete", "exists"}, 0, NULL},
+    [MODEL_SET] = {"set", "set-full", {"add", "remove", "contains", "read"}, 0, NULL},
+    [MODEL_QUEUE] = {"queue", "fifo-queue", {"enqueue", "dequeue", "drain"}, 1, "\"empty\""},
+    [MODEL_UNORDERED_QUEUE] = {"unordered-queue", NULL, {"enqueue", "dequeue", "drain"}, 1, "\"empty\""},
+    [MODEL_STACK] = {"stack", NULL, {"push", "pop"}, 1, "\"empty\""},
+    [MODEL_LOCK] = {"lock", NULL, {"acquire", "release", "lapse"}, 0, "\"held\""},
+    [MODEL_MUTEX] = {"mutex", NULL, {"acquire", "release", "lapse"}, 0, "\"held\""},
+};
+
+const char verified_model_names[] =
+    "fs, register, cas-register, versioned-register, key-value, set (or set-full), queue (or fifo-queue), "
+    "unordered-queue, stack, lock, mutex";
+
+const char *verified_model_name(enum verified_model model) {
+  return models[model].name;
+}
+
+struct text verified_unless_null(struct text json) {
+  return text_equal(json, text_of("null")) ? (struct text){0} : json;
+}
+
+bool verified_list_split(struct text json, struct text *items, size_t count) {
+  if (!verified_is_list(json))
+    return false;
+  struct json list = json_make(json.data, json.size);
+  json_begin_array(&list);
+  for (size_t i = 0; i < count; i++) {
+    if (!json_next_element(&list) || !json_skip(&list, &items[i]))
+      return false;
+    items[i] = verified_unless_null(items[i]);
+  }
+  return !json_next_element(&list);
+}
+
+static bool asks(const struct operation *operation, const char *function) {
+  return text_equal(operation->arguments->function, text_of(function));
+}
+
+/* ---- Which model ---- */
+
+/* FUNCTIONS_MAX: the model does not have it. */
+static size_t place_of_function(enum verified_model model, const struct operation *operation) {
+  size_t place = 0;
+  while (place < FUNCTIONS_MAX && !asks(operation, models[model].functions[place]))
+    place++;
+  return place;
+}
+
+/* A queue that is drained is taken for an unordered one. */
+static bool suits(enum verified_model model, const struct history *history) {
+  for (size_t i = 0; i < history->count; i++)
+    if (place_of_function(model, &history->operations[i]) == FUNCTIONS_MAX ||
+        (model == MODEL_QUEUE && asks(&history->operations[i], "drain")))
+      return false;
+  return true;
+}
+
+static int choose_model(const struct history *history, enum verified_model *model, struct error *error) {
+  const struct text name = history->model;
+  for (*model = 0; *model < VERIFIED_MODELS; ++*model)
+    if (name.data ? text_equal(name, text_of(models[*model].name)) ||
+                        text_equal(name, text_of(models[*model].other_name))
+                  : suits(*model, history))
+      return 0;
+  if (name.data)
+    return error_set(error, ERR_BAD_INPUT, "the model \"%.40s\" is not known; known are %s", name.data,
+                     verified_model_names);
+  return error_set(error, ERR_BAD_INPUT, "no model has all of its operations; known are %s",
+                   verified_model_names);
+}
+
+/* ---- Where keys and versions stand ---- */
+
+/* Everybody asks with [null, …]: the version is for the answer to tell. Unless the model is `named` so,
+ * something must show that [null, 1] is not just a value. */
+static bool has_versions(const struct history *history, bool behind_keys, bool named) {
+  bool shown = named;
+  for (size_t i = 0; i < history->count; i++) {
+    const struct operation *operation = &history->operations[i];
+    struct text pair[2] = {{0}, operation->arguments->value};
+    if ((behind_keys && !verified_list_split(pair[1], pair, 2)) || !verified_list_split(pair[1], pair, 2) ||
+        pair[0].data)
+      return false;
+    if (asks(operation, "read") ? pair[1].data != NULL
+                                : asks(operation, "cas") && !verified_list_split(pair[1], pair, 2))
+      return false;
+    shown |= asks(operation, "read") || (behind_keys && asks(operation, "write"));
+  }
+  return shown;
+}
+
+/* Of registers that nobody reads and whose every cas is [a, [b, c]]: whether some `a` is a value that was
+ * written, and so no key. */
+static bool cas_expects_pairs(const struct history *history) {
+  struct history *texts = history_new();
+  struct bytes canonical = {0};
+  bool expects = false;
+  for (int pass = 0; pass < 2; pass++) /* what was written gets the first numbers, then what is expected */
+    for (size_t i = 0, written = texts->text_count; i < history->count; i++) {
+      const struct operation *operation = &history->operations[i];
+      struct text pair[2] = {{0}, operation->arguments->value};
+      if (asks(operation, "cas"))
+        verified_list_split(pair[1], pair, 2);
+      if (!pair[1 - pass].data)
+        continue;
+      bytes_clear(&canonical);
+      canonical_append(pair[1 - pass], &canonical);
+      expects |= history_text(texts, (const char *)canonical.data, canonical.size).number <= written;
+    }
+  bytes_free(&canonical);
+  history_free(texts);
+  return expects;
+}
+
+/* All values are [key, value], and some ask with [key, null]; or a cas shows it. */
+static bool has_keys_in_values(const struct history *history, bool of_registers) {
+  bool shown = false, has_cas = false;
+  for (size_t i = 0; i < history->count; i++) {
+    const struct operation *operation = &history->operations[i];
+    const bool cas = of_registers && asks(operation, "cas");
+    struct text items[3];
+    if (operation->arguments->key.data)
+      return false;
+    if (cas && verified_list_split(operation->arguments->value, items, 3)) {
+      shown = true;
+      continue;
+    }
+    if (!verified_list_split(operation->arguments->value, items, 2))
+      return false;
+    shown |= !items[1].data && (!of_registers || asks(operation, "read"));
+    has_cas |= cas;
+    if (cas && !verified_list_split(items[1], items, 2))
+      return false;
+  }
+  return shown || (has_cas && !cas_expects_pairs(history));
+}
+
+static void choose_form(const struct history *history, struct verified_calls *read) {
+  const bool of_registers = read->model <= MODEL_VERSIONED_REGISTER,
+             named = read->model == MODEL_VERSIONED_REGISTER;
+  read->keys_in_values = history->keys == KEYS_IN_VALUES;
+  if (of_registers && history->keys != KEYS_IN_VALUES && has_versions(history, false, named)) {
+    read->model = MODEL_VERSIONED_REGISTER;
+  } else if (of_registers && history->keys != KEYS_NONE && has_versions(history, true, named)) {
+    read->model = MODEL_VERSIONED_REGISTER;
+    read->keys_in_values = true;
+  } else if (history->keys == KEYS_GUESSED && !named) {
+    read->keys_in_values = has_keys_in_values(history, of_registers);
+  }
+}
+
+/* ---- One call: each function returns NULL, or what is wrong with it ---- */
+
+static const char *take_key_off(enum verified_model model, struct verified_call *call) {
+  struct text pair[2];
+  if (verified_list_split(call->input, pair, 2)) {
+    call->key = pair[0];
+    call->input = pair[1];
+  }
+  /* An answer may come without its key; so do the two elements of a set. */
+  if (!verified_list_split(call->output, pair, 2) ||
+      (model == MODEL_SET && verified_call_is(call, "read") && pair[1].data && !verified_is_list(pair[1])))
+    return NULL;
+  if (!call->key.data)
+    call->key = pair[0];
+  call->output = pair[1];
+  const bool tells = function_answers(call->function) || model == MODEL_VERSIONED_REGISTER;
+  return tells && !canonical_equal(call->key, pair[0]) ? "the answer is of another key than was asked for"
+                                                       : NULL;
+}
+
+static const char *take_version_off(struct verified_call *call) {
+  struct text pair[2];
+  if (verified_list_split(call->input, pair, 2))
+    call->input = pair[1];
+  if (!call->output.data)
+    return NULL;
+  if (!verified_list_split(call->output, pair, 2))
+    return "an answer is a list of two, [version, value]";
+  call->version = pair[0];
+  call->output = pair[1];
+  return NULL;
+}
+
+static const char *take_values_apart(const struct verified_calls *read, struct verified_call *call) {
+  const bool cas = verified_call_is(call, "cas");
+  struct text items[3];
+  const bool flat = cas && read->keys_in_values && verified_list_split(call->input, items, 3);
+  const char *fault = read->keys_in_values && !flat ? take_key_off(read->model, call) : NULL;
+  if (!fault && read->model == MODEL_VERSIONED_REGISTER)
+    fault = take_version_off(call);
+  if (fault || !cas)
+    return fault;
+  if (flat)
+    call->key = items[0];
+  else if (!verified_list_split(call->input, items + 1, 2))
+    return "a cas has two values, what is expected and what takes its place";
+  call->expected = items[1];
+  call->input = items[2];
+  return NULL;
+}
+
+static const char *find_fault(enum verified_model model, const struct verified_call *call) {
+  if (model == MODEL_SET && verified_call_is(call, "read") && call->output.data &&
+      !verified_is_list(call->output))
+    return "the \"value\" that a read of a set answers is a list";
+  const bool puts = verified_call_is(call, "put") || verified_call_is(call, "append") ||
+                    verified_call_is(call, "enqueue") || verified_call_is(call, "push");
+  return puts && !call->input.data ? "\"value\" is missing: what is to be put there" : NULL;
+}
+
+static const char *read_call(const struct verified_calls *read, const struct operation *operation,
+                             struct verified_call *call) {
+  const size_t function = place_of_function(read->model, operation);
+  const char *refusal = models[read->model].refusal;
+  const bool refused = refusal && function >= models[read->model].refusable &&
+                       text_equal(operation->answer->value, text_of(refusal));
+  *call = (struct verified_call){.function = operation->arguments->function,
+                                 .end = operation->outcome == OUTCOME_OK     ? END_DONE
+                                        : operation->outcome == OUTCOME_INFO ? END_UNKNOWN
+                                        : refused                            ? END_REFUSED
+                                                                             : END_NOTHING,
+                                 .process = operation->process,
+                                 .key = verified_unless_null(operation->arguments->key),
+                                 .input = verified_unless_null(operation->arguments->value)};
+  if (call->end == END_NOTHING)
+    return NULL;
+  if (function == FUNCTIONS_MAX)
+    return "the model has no such operation; --model names another";
+  if (call->end == END_DONE)
+    call->output = verified_unless_null(operation->answer->value);
+  return take_values_apart(read, call) ?: find_fault(read->model, call);
+}
+
+int verified_calls_read(const struct history *history, struct verified_calls *read, struct error *error) {
+  *read = (struct verified_calls){0};
+  if (choose_model(history, &read->model, error) != 0)
+    return ERR_BAD_INPUT;
+  choose_form(history, read);
+  read->calls = xmalloc((history->count + 1) * sizeof *read->calls);
+  for (size_t i = 0; i < history->count; i++) {
+    const struct operation *operation = &history->operations[i];
+    const char *fault = read_call(read, operation, &read->calls[i]);
+    if (fault) {
+      free(read->calls);
+      return error_set(error, ERR_BAD_INPUT, "index %" PRIu64 ": %.40s of a %s: %s", operation->invoke_index,
+                       shown(operation->arguments->function.data), models[read->model].name, fault);
+    }
+    read->has_keys |= read->calls[i].end != END_NOTHING && read->calls[i].key.data;
+  }
+  return 0;
+}

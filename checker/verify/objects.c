@@ -1,0 +1,470 @@
+#include "checker/verify/objects.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "histories/canonical.h"
+#include "histories/json.h"
+
+/* Values are canonical texts with a number, the same for equal ones; absent, and number 0, for null. */
+
+struct verified_item {
+  struct text value; /* absent: of an unordered queue, the place of a dequeue of unknown outcome */
+  size_t same;       /* of an unordered queue: 1 + the place of the last item before it with this value */
+  bool is_gone;
+};
+
+struct verified_member {
+  uint64_t number; /* of a value */
+  size_t mark;     /* set: the last read that showed it; unordered queue: 1 + the place of its last item */
+};
+
+struct verified_object {
+  uint64_t key;
+  bool is_made;
+  struct text value;           /* register */
+  uint64_t version;            /* versioned register */
+  bool is_there;               /* key: it exists; lock: it is held */
+  int64_t holder;              /* lock */
+  struct bytes text;           /* key */
+  struct hash_table members;   /* set, unordered queue */
+  struct verified_item *items; /* queues, stack: the oldest first */
+  size_t first, count, capacity;
+  size_t drains; /* going on, of those that do not tell what they take */
+};
+
+/* A drain that has begun. */
+struct verified_drain {
+  uint64_t position;
+  bool has_begun;
+  struct json rest; /* of its answer */
+  bool has_all;
+};
+
+struct verified_objects {
+  const struct verified_calls *calls;
+  struct text initial;       /* JSON, of all that have none of their own */
+  struct hash_table objects; /* by the number of their key */
+  struct hash_table drains;
+  size_t reads;           /* of sets, so far */
+  struct history *values; /* holds and numbers them */
+  struct bytes scratch;
+  struct bytes *found;
+};
+
+/* ---- Values ---- */
+
+static struct text value_of(struct verified_objects *objects, struct text json) {
+  if (!verified_unless_null(json).data)
+    return (struct text){0};
+  bytes_clear(&objects->scratch);
+  canonical_append(json, &objects->scratch);
+  return history_text(objects->values, (const char *)objects->scratch.data, objects->scratch.size);
+}
+
+/* The characters of a string, the text of any other value. */
+static struct text content_of(struct text value) {
+  return !value.data ? text_of("") : *value.data == '"' ? text_make(value.data + 1, value.size - 2) : value;
+}
+
+static bool whole_number_of(struct text value, int64_t *number) {
+  const struct text content = content_of(value);
+  char *end;
+  *number = strtoll(content.data, &end, 10);
+  return content.size > 0 && end == content.data + content.size;
+}
+
+static struct json open_list(struct text json) {
+  struct json list = json.data ? json_make(json.data, json.size) : json_make("[]", 2);
+  json_begin_array(&list);
+  return list;
+}
+
+static bool next_value(struct verified_objects *objects, struct json *list, struct text *value) {
+  if (!json_next_element(list) || !json_skip(list, value))
+    return false;
+  *value = value_of(objects, *value);
+  return true;
+}
+
+/* Says what a call found instead of what it answered; always false. */
+static bool finds(struct verified_objects *objects, const char *before, struct text value,
+                  const char *behind) {
+  bytes_append_format(objects->found, "%s", before);
+  canonical_write(value.data ? value : text_of("null"), objects->found);
+  bytes_append_format(objects->found, "%s", behind);
+  return false;
+}
+
+static bool finds_that(struct verified_objects *objects, const char *what) {
+  bytes_append_format(objects->found, "%s", what);
+  return false;
+}
+
+static bool answers_flag(struct verified_objects *objects, const struct verified_call *call, bool flag) {
+  return text_equal(call->output, text_of(flag ? "true" : "false")) ||
+         finds_that(objects, flag ? "it is there" : "it is not there");
+}
+
+/* ---- Registers ---- */
+
+static bool on_register(struct verified_objects *objects, struct verified_object *object,
+                        const struct verified_call *call) {
+  const bool versioned = objects->calls->model == MODEL_VERSIONED_REGISTER;
+  if (verified_call_is(call, "read")) {
+    const bool tells = call->end == END_DONE && (call->output.data || !versioned);
+    if (tells && value_of(objects, call->output).number != object->value.number)
+      return finds(objects, "the register holds ", object->value, "");
+  } else {
+    const bool possible =
+        verified_call_is(call, "write") || value_of(objects, call->expected).number == object->value.number;
+    if (call->end == (possible ? END_REFUSED : END_DONE))
+      return finds(objects, "the register holds ", object->value, "");
+    if (possible) {
+      object->value = value_of(objects, call->input);
+      object->version++;
+    }
+  }
+  int64_t version;
+  if (!whole_number_of(value_of(objects, call->version), &version) || version < 0 ||
+      (uint64_t)version == object->version)
+    return true;
+  bytes_append_format(objects->found, "the version is %" PRIu64, object->version);
+  return false;
+}
+
+/* ---- Keys ---- */
+
+static void append_to_key(struct verified_objects *objects, struct verified_object *object,
+                          struct text json) {
+  const struct text content = content_of(value_of(objects, json));
+  bytes_append(&object->text, content.data, content.size);
+  object->is_there = true;
+}
+
+static bool on_key(struct verified_objects *objects, struct verified_object *object,
+                   const struct verified_call *call) {
+  if (verified_call_is(call, "exists"))
+    return !call->output.data || answers_flag(objects, call, object->is_there);
+  if (verified_call_is(call, "get")) {
+    const struct text read = content_of(value_of(objects, call->output));
+    if (call->end != END_DONE ||
+        (call->output.data ? bytes_order(read.data, read.size, object->text.data, object->text.size) == 0
+                           : !object->is_there))
+      return true;
+    if (!object->is_there)
+      return finds_that(objects, "there is no such key");
+    bytes_append_format(objects->found, "the key holds \"");
+    bytes_append(objects->found, object->text.data, object->text.size);
+    return finds_that(objects, "\"");
+  }
+  if (!verified_call_is(call, "append")) {
+    bytes_clear(&object->text);
+    object->is_there = false;
+  }
+  if (!verified_call_is(call, "delete"))
+    append_to_key(objects, object, call->input);
+  return true;
+}
+
+/* ---- Sets ---- */
+
+static struct verified_member *find_member(const struct verified_object *object, struct text value) {
+  return hash_table_find(&object->members, sizeof(struct verified_member), value.number);
+}
+
+static struct verified_member *add_member(struct verified_object *object, struct text value) {
+  return hash_table_add(&object->members, sizeof(struct verified_member), value.number);
+}
+
+static bool read_set(struct verified_objects *objects, struct verified_object *object, struct text answer) {
+  struct json list = open_list(answer);
+  size_t count = 0;
+  objects->reads++;
+  for (struct text value; next_value(objects, &list, &value); count++) {
+    struct verified_member *member = find_member(object, value);
+    if (!member || member->mark == objects->reads)
+      return finds(objects, "", value, member ? " is in the set only once" : " is not in the set");
+    member->mark = objects->reads;
+  }
+  if (count == object->members.count)
+    return true;
+  bytes_append_format(objects->found, "the set has %zu more", object->members.count - count);
+  return false;
+}
+
+static bool on_set(struct verified_objects *objects, struct verified_object *object,
+                   const struct verified_call *call) {
+  const struct text value = value_of(objects, call->input);
+  if (verified_call_is(call, "add"))
+    add_member(object, value);
+  else if (verified_call_is(call, "remove"))
+    hash_table_remove(&object->members, sizeof(struct verified_member), value.number);
+  else if (call->end == END_DONE)
+    return verified_call_is(call, "read") ? read_set(objects, object, call->output)
+                                          : answers_flag(objects, call, find_member(object, value) != NULL);
+  return true;
+}
+
+/* ---- Queues and stacks ----
+ *
+ * An order does not say what was taken by those who do not tell: a drain without a list, and a dequeue of
+ * unknown outcome from an unordered queue. That is settled when somebody needs an item to be gone: it went to
+ * a drain that is going on, or to such a dequeue that came behind its enqueue. */
+
+static void put_in(struct verified_objects *objects, struct verified_object *object, struct text value) {
+  ARRAY_MAKE_ROOM(object->items, object->count, object->capacity);
+  struct verified_item *item = &object->items[object->count++];
+  *item = (struct verified_item){.value = value};
+  if (objects->calls->model == MODEL_UNORDERED_QUEUE && value.data) {
+    struct verified_member *member = add_member(object, value);
+    item->same = member->mark;
+    member->mark = object->count;
+  }
+}
+
+static void take_unknown(struct verified_objects *objects, struct verified_object *object) {
+  if (objects->calls->model == MODEL_UNORDERED_QUEUE)
+    put_in(objects, object, (struct text){0});
+  else if (object->first < object->count && objects->calls->model == MODEL_STACK)
+    object->count--;
+  else if (object->first < object->count)
+    object->first++;
+}
+
+static bool find_nothing(struct verified_objects *objects, struct verified_object *object) {
+  size_t left = 0;
+  struct text last = {0};
+  for (size_t i = object->first; i < object->count; i++) {
+    const struct verified_item *item = &object->items[i];
+    if (!item->value.data) {
+      left -= left > 0;
+    } else if (!item->is_gone) {
+      left++;
+      last = item->value;
+    }
+  }
+  object->first = object->count = 0;
+  hash_table_free(&object->members, sizeof(struct verified_member));
+  return left == 0 || object->drains > 0 || finds(objects, "", last, " is still there");
+}
+
+/* Of equal items the last: an earlier one can have gone to more dequeues of unknown outcome. */
+static bool take_anywhere(struct verified_objects *objects, struct verified_object *object,
+                          struct text value) {
+  struct verified_member *member = find_member(object, value);
+  if (!member || member->mark == 0)
+    return finds(objects, "", value, " is not in the queue");
+  struct verified_item *item = &object->items[member->mark - 1];
+  item->is_gone = true;
+  member->mark = item->same;
+  return true;
+}
+
+/* `value` absent: it finds nothing. */
+static bool take_out(struct verified_objects *objects, struct verified_object *object, struct text value) {
+  if (!value.data)
+    return find_nothing(objects, object);
+  if (objects->calls->model == MODEL_UNORDERED_QUEUE)
+    return take_anywhere(objects, object, value);
+  while (object->first < object->count) {
+    const struct text next =
+        object->items[objects->calls->model == MODEL_STACK ? --object->count : object->first++].value;
+    if (next.number == value.number)
+      return true;
+    if (object->drains == 0)
+      return finds(objects, "", next, " comes out next");
+  }
+  return finds_that(objects, "nothing is there");
+}
+
+/* One that has a list takes an item a step, and at its end the rest. Any other may take what it likes from
+ * its first step on. At the end nothing is left, unless the outcome is unknown. */
+static bool drain(struct verified_objects *objects, struct verified_object *object,
+                  const struct verified_call *call, bool ends) {
+  struct verified_drain *drain =
+      hash_table_add(&objects->drains, sizeof *drain, (uint64_t)(call - objects->calls->calls));
+  const bool tells = call->end == END_REFUSED || verified_is_list(call->output);
+  if (!drain->has_begun) {
+    drain->has_begun = true;
+    drain->rest = open_list(tells ? call->output : (struct text){0});
+    object->drains += !tells;
+  }
+  do {
+    struct text value;
+    drain->has_all = drain->has_all || !next_value(objects, &drain->rest, &value);
+    if (!drain->has_all && !take_out(objects, object, value))
+      return false;
+  } while (ends && !drain->has_all);
+  if (!ends || call->end == END_UNKNOWN)
+    return true;
+  const bool is_empty = find_nothing(objects, object);
+  object->drains -= !tells;
+  return is_empty;
+}
+
+static bool on_items(struct verified_objects *objects, struct verified_object *object,
+                     const struct verified_call *call, bool ends) {
+  if (verified_call_is(call, "drain"))
+    return drain(objects, object, call, ends);
+  if (verified_call_is(call, "enqueue") || verified_call_is(call, "push"))
+    put_in(objects, object, value_of(objects, call->input));
+  else if (call->end == END_UNKNOWN)
+    take_unknown(objects, object);
+  else
+    return take_out(objects, object, value_of(objects, call->output));
+  return true;
+}
+
+/* ---- Locks ---- */
+
+static bool on_lock(struct verified_objects *objects, struct verified_object *object,
+                    const struct verified_call *call) {
+  const bool acquires = verified_call_is(call, "acquire"), by_anybody = objects->calls->model == MODEL_MUTEX;
+  int64_t process = call->process;
+  if (verified_call_is(call, "lapse"))
+    whole_number_of(value_of(objects, call->input), &process);
+  const bool possible =
+      acquires ? !object->is_there : object->is_there && (by_anybody || object->holder == process);
+  if (call->end == (possible ? END_REFUSED : END_DONE)) {
+    if (!object->is_there || by_anybody)
+      return finds_that(objects, object->is_there ? "it is held" : "it is free");
+    bytes_append_format(objects->found, "process %" PRId64 " holds it", object->holder);
+    return false;
+  }
+  if (possible) {
+    object->is_there = acquires;
+    object->holder = process;
+  }
+  return true;
+}
+
+/* ---- What they hold at first ---- */
+
+/* Returns NULL, or what `json` should have been. */
+static const char *fill(struct verified_objects *objects, struct verified_object *object, struct text json) {
+  struct text pair[2], value;
+  int64_t version;
+  object->is_made = true;
+  if (!verified_unless_null(json).data)
+    return NULL;
+  switch (objects->calls->model) {
+  case MODEL_REGISTER:
+  case MODEL_CAS_REGISTER:
+    object->value = value_of(objects, json);
+    return NULL;
+  case MODEL_VERSIONED_REGISTER:
+    if (!verified_list_split(json, pair, 2) || !whole_number_of(value_of(objects, pair[0]), &version) ||
+        version < 0)
+      return "[version, value], such as [3,0]";
+    object->version = (uint64_t)version;
+    object->value = value_of(objects, pair[1]);
+    return NULL;
+  case MODEL_KEY_VALUE:
+    append_to_key(objects, object, json);
+    return NULL;
+  case MODEL_LOCK:
+    object->is_there = true;
+    return whole_number_of(value_of(objects, json), &object->holder)
+               ? NULL
+               : "the number of the process that has it, or null";
+  case MODEL_MUTEX:
+    object->is_there = text_equal(json, text_of("true"));
+    return object->is_there || text_equal(json, text_of("false")) ? NULL
+                                                                  : "true when somebody has it, or false";
+  default:
+    if (!verified_is_list(json))
+      return "a list, such as [1,2]";
+    for (struct json list = open_list(json); next_value(objects, &list, &value);)
+      if (objects->calls->model == MODEL_SET)
+        add_member(object, value);
+      else
+        put_in(objects, object, value.data ? value : history_text(objects->values, "null", 4));
+    return NULL;
+  }
+}
+
+static struct verified_object *object_of(struct verified_objects *objects, struct text key) {
+  return hash_table_add(&objects->objects, sizeof(struct verified_object), value_of(objects, key).number);
+}
+
+/* A member's name is a key that is a string, or spells one that is none: {"7": 0} is of key 7 too. */
+static const char *fill_by_key(struct verified_objects *objects, struct text initial) {
+  struct json json = json_make(initial.data, initial.size);
+  struct json_string name;
+  struct text value;
+  json_begin_object(&json);
+  while (json_next_member(&json, &name) && json_skip(&json, &value)) {
+    const struct text quoted = text_make(name.raw.data - 1, name.raw.size + (size_t)2),
+                      content = content_of(value_of(objects, quoted)),
+                      spelled = history_text(objects->values, content.data, content.size);
+    const struct text keys[] = {quoted, json_is_valid(spelled.data, spelled.size) ? spelled : quoted};
+    for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
+      struct verified_object *object = object_of(objects, keys[i]);
+      const char *wanted = object->is_made ? NULL : fill(objects, object, value);
+      if (wanted)
+        return wanted;
+    }
+  }
+  return NULL;
+}
+
+int verified_objects_new(const struct verified_calls *calls, struct text initial,
+                         struct verified_objects **objects, struct error *error) {
+  const bool by_key =
+      initial.data && *initial.data == '{' && (calls->has_keys || calls->model == MODEL_KEY_VALUE);
+  struct verified_objects *made = xmalloc(sizeof *made);
+  *made = (struct verified_objects){
+      .calls = calls, .initial = by_key ? (struct text){0} : initial, .values = history_new()};
+  const char *wanted =
+      by_key ? fill_by_key(made, initial) : fill(made, object_of(made, (struct text){0}), initial);
+  *objects = wanted ? NULL : made;
+  if (!wanted)
+    return 0;
+  verified_objects_free(made);
+  return error_set(error, ERR_BAD_INPUT, "what a %s holds at first is %s", verified_model_name(calls->model),
+                   wanted);
+}
+
+void verified_objects_free(struct verified_objects *objects) {
+  if (!objects)
+    return;
+  for (size_t i = 0; i < hash_table_places(&objects->objects); i++) {
+    struct verified_object *object = hash_table_at(&objects->objects, sizeof *object, i);
+    if (!object)
+      continue;
+    bytes_free(&object->text);
+    hash_table_free(&object->members, sizeof(struct verified_member));
+    free(object->items);
+  }
+  hash_table_free(&objects->objects, sizeof(struct verified_object));
+  hash_table_free(&objects->drains, sizeof(struct verified_drain));
+  history_free(objects->values);
+  bytes_free(&objects->scratch);
+  free(objects);
+}
+
+bool verified_objects_execute(struct verified_objects *objects, size_t position, bool ends,
+                              struct bytes *found) {
+  const struct verified_call *call = &objects->calls->calls[position];
+  struct verified_object *object = object_of(objects, call->key);
+  assert(call->end != END_NOTHING);
+  objects->found = found;
+  if (!object->is_made)
+    fill(objects, object, objects->initial);
+  switch (objects->calls->model) {
+  case MODEL_KEY_VALUE:
+    return on_key(objects, object, call);
+  case MODEL_SET:
+    return on_set(objects, object, call);
+  case MODEL_QUEUE:
+  case MODEL_UNORDERED_QUEUE:
+  case MODEL_STACK:
+    return on_items(objects, object, call, ends);
+  case MODEL_LOCK:
+  case MODEL_MUTEX:
+    return on_lock(objects, object, call);
+  default:
+    return on_register(objects, object, call);
+  }
+}
