@@ -18,7 +18,19 @@ static void blame(struct set_calls *set, uint32_t call) {
     set->impossible = call;
 }
 
+static void contradict(struct set_calls *set, struct element *element, uint32_t call) {
+  element->is_contradicted |= call != NO_CALL;
+  blame(set, call);
+}
+
 /* ---- Who names what ---- */
+
+/* Of `named[at]`, which belongs to that call. */
+static uint32_t atom_at(const struct set_calls *set, uint32_t call, uint32_t at) {
+  const struct call *self = &set->part->calls[call];
+  return set->acts[call] == ACT_READ ? set->part->atoms->items[self->output.first + at - set->starts[call]]
+                                     : self->input.atom;
+}
 
 static void number_elements(struct region *memory, struct set_calls *set) {
   const struct object_calls *part = set->part;
@@ -34,11 +46,7 @@ static void number_elements(struct region *memory, struct set_calls *set) {
   key_table_announce(&numbers, 0, part->atoms->table.count - 1, set->starts[part->count]);
   for (uint32_t i = 0; i < part->count; i++)
     for (uint32_t at = set->starts[i]; at < set->starts[i + 1]; at++) {
-      const struct call *call = &part->calls[i];
-      const uint32_t atom = set->acts[i] == ACT_READ
-                                ? part->atoms->items[call->output.first + at - set->starts[i]]
-                                : call->input.atom;
-      uint32_t *number = key_table_place(&numbers, atom);
+      uint32_t *number = key_table_place(&numbers, atom_at(set, i, at));
       *number = set->named[at] = *number == NONE ? set->element_count++ : *number;
     }
   key_table_free(&numbers);
@@ -50,11 +58,13 @@ static void make_room(struct region *memory, struct set_calls *set) {
   for (uint32_t i = 0; i < set->part->count; i++)
     for (uint32_t at = set->starts[i]; at < set->starts[i + 1]; at++) {
       struct element *element = &set->elements[set->named[at]];
+      element->atom = atom_at(set, i, at);
       ++*(set->acts[i] == ACT_READ ? &element->read_count : &element->call_count);
     }
   for (uint32_t i = 0; i < set->element_count; i++) {
     const struct element counted = set->elements[i];
-    set->elements[i] = (struct element){.calls = room, .reads = room + counted.call_count, .add = NO_CALL};
+    set->elements[i] = (struct element){
+        .calls = room, .reads = room + counted.call_count, .atom = counted.atom, .add = NO_CALL};
     room += counted.call_count + counted.read_count;
   }
 }
@@ -83,10 +93,13 @@ static void list_reads(struct set_calls *set) {
     set->reads[set->read_count++] = read;
     for (uint32_t at = set->starts[read]; at < set->starts[read + 1]; at++) {
       struct element *element = &set->elements[set->named[at]];
-      if (element->read_count > 0 && element->reads[element->read_count - 1] == read)
-        blame(set, read); /* it shows the element twice */
-      else
+      if (element->read_count == 0 || element->reads[element->read_count - 1] != read) {
         element->reads[element->read_count++] = read;
+      } else if (set->doubled.read == NO_CALL) {
+        set->doubled.read = read;
+        set->doubled.atom = element->atom;
+        blame(set, read);
+      }
       element->needed = later_of(element->needed, set->moments.windows[read].first);
     }
   }
@@ -121,7 +134,7 @@ uint32_t element_first_missing(const struct set_calls *set, const struct element
 }
 
 /* Blames who saw it before anybody asked to add it, or missed it while it was present for certain. */
-static void examine(struct set_calls *set, const struct element *element) {
+static void examine(struct set_calls *set, struct element *element) {
   const struct window *windows = set->moments.windows;
   uint32_t witness = element->read_count > 0 ? element->reads[0] : NO_CALL, adds = 0, removes = 0;
   for (uint32_t i = 0; i < element->call_count; i++) {
@@ -133,20 +146,21 @@ static void examine(struct set_calls *set, const struct element *element) {
         (witness == NO_CALL || windows[call].last < windows[witness].last))
       witness = call;
   }
-  set->returns |= adds > 1 && removes > 0;
+  element->returns = adds > 1 && removes > 0;
+  set->returns |= element->returns;
   if (witness == NO_CALL)
     return;
   if (adds == 0 || windows[witness].last < windows[element->add].first)
-    blame(set, witness);
-  if (adds == 0 || (adds > 1 && removes > 0))
+    contradict(set, element, witness);
+  if (adds == 0 || element->returns)
     return;
   const struct window present = {windows[witness].last, element_first_removal(set, element, NULL)};
-  blame(set, element_first_missing(set, element, present, NULL));
+  contradict(set, element, element_first_missing(set, element, present, NULL));
   for (uint32_t i = 0; i < element->call_count; i++) {
     const uint32_t call = element->calls[i];
     if ((set->acts[call] == ACT_MISS || set->acts[call] == ACT_REMOVE) &&
         windows[call].first > present.first && windows[call].last < present.last)
-      blame(set, call);
+      contradict(set, element, call);
   }
 }
 
@@ -156,7 +170,8 @@ struct set_calls set_calls_make(struct region *memory, const struct object_calls
                           .acts = region_take(memory, part->count * sizeof *set.acts),
                           .starts = region_take(memory, (part->count + (size_t)1) * sizeof *set.starts),
                           .reads = region_take(memory, part->count * sizeof *set.reads),
-                          .impossible = NO_CALL};
+                          .impossible = NO_CALL,
+                          .doubled.read = NO_CALL};
   number_elements(memory, &set);
   make_room(memory, &set);
   list_calls(&set);

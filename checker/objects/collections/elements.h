@@ -22,8 +22,11 @@ struct element {
   uint32_t *calls; /* that name it, in the order of their invocations */
   uint32_t *reads; /* that show it, in the order of their completions */
   uint32_t call_count, read_count;
-  uint32_t add;    /* the first call that adds it; NO_CALL: none */
-  uint32_t needed; /* it cannot be removed before that moment: it is yet to be added, or seen */
+  uint32_t atom;
+  uint32_t add;         /* the first call that adds it; NO_CALL: none */
+  uint32_t needed;      /* it cannot be removed before that moment: it is yet to be added, or seen */
+  bool returns;         /* it may come back: it is removed, and added more than once */
+  bool is_contradicted; /* some answer about it is wrong, whatever other elements did */
 };
 
 struct set_calls {
@@ -36,9 +39,12 @@ struct set_calls {
   uint32_t element_count;
   uint32_t *reads; /* in the order of their completions */
   uint32_t read_count;
-  bool returns; /* an element may come back: it is removed, and added more than once */
+  bool returns; /* some element does */
   /* The first answer that is wrong if one looks at a single element; NO_CALL: none. */
   uint32_t impossible;
+  struct {
+    uint32_t read, atom; /* the first that shows an element twice; `read` is NO_CALL when none does */
+  } doubled;
 };
 
 /* They live as long as `memory`. */

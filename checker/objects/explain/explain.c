@@ -93,8 +93,8 @@ static struct object_calls part_of_reason(const struct reason *reason) {
   return part;
 }
 
-/* "write 1 (index 3), write 2 (index 5) and 7 more" */
-static void name_kept(struct reason *reason, const bool *keep) {
+void reason_name_all(struct reason *reason, const bool *keep, void (*say_more)(void *context, uint32_t call),
+                     void *context) {
   const struct object_calls *part = reason->part;
   const uint32_t count = count_kept(part, keep);
   uint32_t named = 0;
@@ -106,6 +106,8 @@ static void name_kept(struct reason *reason, const bool *keep) {
       reason_say(reason, named == 0 ? "" : named + 1 == count ? " and " : ", ");
     const size_t size = reason->text.size;
     reason_name(reason, first);
+    if (say_more && named < NAMED_MAX)
+      say_more(context, first);
     if (named++ >= NAMED_MAX)
       reason->text.size = size;
   }
@@ -281,16 +283,27 @@ static bool has_other_answers(const struct support *support) {
   return false;
 }
 
+/* Whether a named operation, beside the contradicted one, answers so many values that who put them in would
+ * bury the reason. */
+static bool names_long_list(const struct support *support) {
+  const struct object_calls *part = support->reason->part;
+  for (uint32_t i = part->given; support->reason->model->contents == CONTENTS_LIST && i < part->count; i++)
+    if (support->named[i] && i != support->contradicted &&
+        end_of_operation(part, i) - i + part->calls[i].output.count > NAMED_MAX)
+      return true;
+  return false;
+}
+
 /* Looked at alone, the calls that a reason names may seem wrong for another one: who wrote what a read among
  * them answered? So those who did are there, too, rather plain writes than others. */
 static void add_support(struct reason *reason, int64_t deadline_ns) {
   const struct object_calls *part = reason->part;
   struct region memory = {0};
   struct support support = support_make(&memory, reason, tells_enough, deadline_ns);
-  support.is_whole = true;
   uint32_t earlier;
   support.contradicted = find_contradicted(reason, &earlier);
   mark_named(reason, part, support.named);
+  support.is_whole = !names_long_list(&support);
   if (!find_support(&support, earlier)) {
     support.is_whole = false;
     if (!find_support(&support, part->count))
@@ -305,7 +318,7 @@ static void add_support(struct reason *reason, int64_t deadline_ns) {
   const bool explains = support.is_whole && has_other_answers(&support);
   if (count > 0) {
     reason_say(reason, explains ? "; " : count > 1 ? "; there were also " : "; there was also ");
-    name_kept(reason, support.keep);
+    reason_name_all(reason, support.keep, NULL, NULL);
     reason_say(reason, !explains   ? ""
                        : count > 1 ? " explain the other answers"
                                    : " explains the other answers");
@@ -394,7 +407,7 @@ static void say_rest(struct reason *reason, bool *keep) {
   reason_name_contradicted(reason, last);
   say_answer(reason, last);
   reason_say(reason, count_kept(part, keep) > 0 ? ", which fits in no order with " : ", which cannot be");
-  name_kept(reason, keep);
+  reason_name_all(reason, keep, NULL, NULL);
   sort_operations(reason);
 }
 
@@ -416,7 +429,11 @@ static void find_rest(struct reason *reason, uint32_t stuck, int64_t deadline_ns
 /* ---- Both ---- */
 
 static void find_reason(struct reason *reason, uint32_t stuck, int64_t deadline_ns) {
-  if (!find_short(reason, deadline_ns))
+  if (find_short(reason, deadline_ns))
+    return;
+  if (explain_by_values(reason, deadline_ns))
+    sort_operations(reason);
+  else
     find_rest(reason, stuck, deadline_ns);
 }
 

@@ -44,6 +44,10 @@ void reason_say(struct reason *reason, const char *format, ...) __attribute__((f
 /* "write 3 (index 40)" */
 void reason_name(struct reason *reason, uint32_t call);
 void reason_name_as(struct reason *reason, uint32_t call, enum reason_role role);
+/* "write 1 (index 3), write 2 (index 5) and 7 more": those of `keep`, which is by call. `say_more`, if not
+ * NULL, may add something about a call behind its name. */
+void reason_name_all(struct reason *reason, const bool *keep, void (*say_more)(void *context, uint32_t call),
+                     void *context);
 /* "write 3 (index 40) had returned": `done` is what it had done. Of what the object held at first: "3 was
  * there from the start". */
 void reason_name_done(struct reason *reason, uint32_t call, enum reason_role role, const char *done);
@@ -66,6 +70,9 @@ int64_t lock_owner(const struct object_calls *part, uint32_t call);
 bool read_version(const struct atoms *atoms, uint32_t atom, uint32_t *version);
 
 /* ---- For the check ---- */
+
+/* Of a queue, a stack or a set: the calls about a few values, if these have no order. */
+bool explain_by_values(struct reason *reason, int64_t deadline_ns);
 
 /* Why the part has no order: a short reason, or the few calls that were found to have none. `stuck` is what
  * order_find() said; takes until `deadline_ns`, or a little longer. To be freed with reason_free. */

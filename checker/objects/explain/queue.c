@@ -3,13 +3,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "checker/objects/collections/collections.h"
+#include "checker/objects/collections/narrow.h"
+#include "checker/objects/collections/trees.h"
 #include "checker/objects/explain/explain.h"
 
 #define NOBODY UINT32_MAX
 /* An item that was put in more often is counted, but not talked about. */
 #define TIMES_MAX 3u
-/* Of a longer history of a stack only the answer that has no place is looked at for a wrong order. */
-#define ALL_UP_TO 2000u
+/* So many items are told that were there one after the other. */
+#define RELAY_MAX 4u
 
 /* The calls about one item, in the order of their invocations: places in the part. */
 struct queue_item {
@@ -17,7 +20,7 @@ struct queue_item {
   uint32_t put_count, take_count;
 };
 
-/* An item that was put in, and when somebody first began to take it out. */
+/* An item that was put in, and when somebody first began who can have taken it out. */
 struct waiting_item {
   uint32_t put, complete, taken;
 };
@@ -29,10 +32,25 @@ struct queue_story {
   struct waiting_item *waiting; /* in the order of the completions */
   uint32_t *last_taken;         /* of those up to there, who was taken last */
   uint32_t waiting_count;
-  uint32_t unknown; /* when somebody began to take out nobody knows what */
+  /* Of a stack: the puts of the first `laid` who wait, from the last call backwards; who is taken last wins.
+   */
+  struct tournament on_top;
+  uint32_t laid;
+  uint32_t *lost, lost_count;   /* the puts of those who wait and never came out, by completion */
+  uint32_t *blind, blind_count; /* who takes out nobody knows what, by invocation */
+  uint32_t drained;             /* event: when the first of these began that may take more than one */
 };
 
-enum queue_trouble { BEFORE_ITS_TURN, NOT_EMPTY, TWICE, LATER, NEVER, NO_TROUBLE };
+enum queue_trouble {
+  BEFORE_ITS_TURN,
+  NOT_EMPTY,
+  ALWAYS_SOMETHING,
+  TWICE,
+  LATER,
+  NEVER,
+  TOO_MANY_LOST,
+  NO_TROUBLE
+};
 
 struct queue_finding {
   enum queue_trouble trouble;
@@ -46,6 +64,15 @@ static const struct call *call_of(const struct queue_story *story, uint32_t call
 
 static bool is_put(const struct queue_story *story, uint32_t call) {
   return call_of(story, call)->function == story->reason->model->filling;
+}
+
+static bool is_of_drain(const struct queue_story *story, uint32_t call) {
+  const struct operation *operation = &story->reason->history->operations[call_of(story, call)->operation];
+  return text_equal(operation->arguments->function, text_of("drain"));
+}
+
+static const struct queue_item *item_put_by(const struct queue_story *story, uint32_t put) {
+  return &story->items[call_of(story, put)->input.atom];
 }
 
 /* ---- What came and went ---- */
@@ -78,14 +105,26 @@ static void list_items(struct queue_story *story) {
     next = item->takes + item->take_count;
     item->put_count = item->take_count = 0;
   }
-  story->unknown = NO_EVENT;
+  story->blind = region_take(&story->memory, part->count * sizeof *story->blind);
+  story->drained = NO_EVENT;
   for (uint32_t i = 0; i < part->count; i++) {
     uint32_t *list = list_of(story, i, &count);
     if (list)
       list[(*count)++] = i;
-    else if (!is_put(story, i) && part->calls[i].outcome == OUTCOME_INFO && story->unknown == NO_EVENT)
-      story->unknown = part->calls[i].invoke;
+    else if (!is_put(story, i) && part->calls[i].outcome == OUTCOME_INFO)
+      story->blind[story->blind_count++] = i;
   }
+  for (uint32_t i = story->blind_count; i-- > 0;)
+    if (call_of(story, story->blind[i])->function != TAKE_OUT)
+      story->drained = call_of(story, story->blind[i])->invoke;
+}
+
+/* What came out as often as it went in was taken by nobody else. */
+static uint32_t first_taken(const struct queue_story *story, const struct queue_item *item) {
+  uint32_t first = item->take_count > 0 ? item->takes[0] : NOBODY;
+  if (item->take_count < item->put_count && story->blind_count > 0 && story->blind[0] < first)
+    first = story->blind[0];
+  return first == NOBODY ? NO_EVENT : call_of(story, first)->invoke;
 }
 
 static int compare_waiting(const void *a, const void *b) {
@@ -96,11 +135,12 @@ static int compare_waiting(const void *a, const void *b) {
 static void list_waiting(struct queue_story *story) {
   const struct object_calls *part = story->reason->part;
   story->waiting = region_take(&story->memory, part->count * sizeof *story->waiting);
+  story->lost = region_take(&story->memory, part->count * sizeof *story->lost);
+  story->on_top = tournament_make(&story->memory, part->count);
   story->last_taken = region_take(&story->memory, part->count * sizeof *story->last_taken);
   for (uint32_t atom = 0; atom < part->atoms->table.count; atom++) {
     const struct queue_item *item = &story->items[atom];
-    struct waiting_item waiting = {NOBODY, NO_EVENT,
-                                   item->take_count > 0 ? call_of(story, item->takes[0])->invoke : NO_EVENT};
+    struct waiting_item waiting = {NOBODY, NO_EVENT, first_taken(story, item)};
     for (uint32_t i = 0; i < item->put_count; i++)
       if (call_of(story, item->puts[i])->complete < waiting.complete) {
         waiting.put = item->puts[i];
@@ -113,6 +153,8 @@ static void list_waiting(struct queue_story *story) {
   for (uint32_t i = 0; i < story->waiting_count; i++) {
     const uint32_t before = i > 0 ? story->last_taken[i - 1] : i;
     story->last_taken[i] = story->waiting[i].taken > story->waiting[before].taken ? i : before;
+    if (item_put_by(story, story->waiting[i].put)->take_count == 0)
+      story->lost[story->lost_count++] = story->waiting[i].put;
   }
 }
 
@@ -123,34 +165,68 @@ static uint32_t waiting_before(const struct queue_story *story, uint32_t event) 
 
 /* ---- What is wrong ---- */
 
-/* Who put in, before `begin`, what nobody can have taken out before `end`. */
-static uint32_t find_waiting(const struct queue_story *story, uint32_t begin, uint32_t end) {
-  const uint32_t count = waiting_before(story, begin);
-  if (story->unknown < end || count == 0)
-    return NOBODY;
-  const struct waiting_item *last = &story->waiting[story->last_taken[count - 1]];
-  return last->taken < end ? NOBODY : last->put;
+/* Of those who were put in before the event, who was taken last; NULL. */
+static const struct waiting_item *longest_waiting(const struct queue_story *story, uint32_t event) {
+  const uint32_t count = waiting_before(story, event);
+  return count > 0 ? &story->waiting[story->last_taken[count - 1]] : NULL;
 }
 
-/* The same of what lay on top of what the call took off a stack. */
-static uint32_t find_on_top(const struct queue_story *story, uint32_t take) {
+/* Who put in, before `begin`, what nobody can have taken out before `end`. */
+static uint32_t find_waiting(const struct queue_story *story, uint32_t begin, uint32_t end) {
+  const struct waiting_item *last = longest_waiting(story, begin);
+  return last && last->taken > end ? last->put : NOBODY;
+}
+
+/* The same of what lay on top of what the call took off a stack. Calls are asked for in their order. */
+static uint32_t find_on_top(struct queue_story *story, uint32_t take) {
   const struct call *call = call_of(story, take);
   const struct queue_item *item = &story->items[call->output.atom];
-  if (story->unknown < call->complete ||
-      (story->reason->part->count > ALL_UP_TO && take != story->reason->stuck))
-    return NOBODY;
+  const uint32_t count = story->reason->part->count;
   uint32_t since = 0; /* all who can have put it there had done so */
   for (uint32_t i = 0; i < item->put_count && call_of(story, item->puts[i])->invoke < call->complete; i++)
     if (call_of(story, item->puts[i])->complete > since)
       since = call_of(story, item->puts[i])->complete;
-  for (uint32_t i = waiting_before(story, call->invoke); i-- > 0;) {
-    const struct waiting_item *other = &story->waiting[i];
-    if (other->complete < since)
+  for (; story->laid < story->waiting_count && story->waiting[story->laid].complete < call->invoke;
+       story->laid++)
+    tournament_enter(&story->on_top, count - 1 - story->waiting[story->laid].put,
+                     ~story->waiting[story->laid].taken);
+  const uint32_t winner = tournament_winner_before(
+      &story->on_top, count - COUNT_WHILE(i, count, call_of(story, i)->invoke <= since));
+  return winner != NONE && first_taken(story, item_put_by(story, count - 1 - winner)) > call->complete
+             ? count - 1 - winner
+             : NOBODY;
+}
+
+/* The puts of items of which one or another was there all through the call: each came in before anybody asked
+ * for the one before it. Returns how many, or 0. */
+static uint32_t find_relay(const struct queue_story *story, const struct call *call,
+                           uint32_t puts[RELAY_MAX]) {
+  for (uint32_t count = 0, since = call->invoke; count < RELAY_MAX;) {
+    const struct waiting_item *next = longest_waiting(story, since);
+    if (!next || next->taken <= since)
       break;
-    if (call_of(story, other->put)->invoke > since && other->taken > call->complete)
-      return other->put;
+    puts[count++] = next->put;
+    if (next->taken > call->complete)
+      return count;
+    const struct queue_item *item = item_put_by(story, next->put);
+    if (item->put_count != 1 || item->take_count != 1 ||
+        call_of(story, item->takes[0])->operation == call->operation)
+      break;
+    since = next->taken;
   }
-  return NOBODY;
+  return 0;
+}
+
+/* How many began before the call completed that take out nobody knows what. */
+static uint32_t blind_before(const struct queue_story *story, const struct call *call) {
+  return COUNT_WHILE(i, story->blind_count, call_of(story, story->blind[i])->invoke < call->complete);
+}
+
+/* Whether more were put in before `begin`, and never came out, than can have been taken out unseen. */
+static bool are_too_many_lost(const struct queue_story *story, uint32_t begin, const struct call *call) {
+  const uint32_t blind = blind_before(story, call);
+  return story->drained > call->complete && blind < story->lost_count &&
+         call_of(story, story->lost[blind])->complete < begin;
 }
 
 /* How often the item can have been put in until then. */
@@ -170,27 +246,45 @@ static bool is_taken_too_often(const struct queue_story *story, const struct cal
   return taken > put_in;
 }
 
-static struct queue_finding look(const struct queue_story *story, uint32_t take) {
+static struct queue_finding look_at_nothing(const struct queue_story *story, uint32_t take) {
+  const struct call *call = call_of(story, take);
+  uint32_t puts[RELAY_MAX] = {NOBODY};
+  const uint32_t count = find_relay(story, call, puts);
+  return (struct queue_finding){count == 1                                     ? NOT_EMPTY
+                                : count > 1                                    ? ALWAYS_SOMETHING
+                                : are_too_many_lost(story, call->invoke, call) ? TOO_MANY_LOST
+                                                                               : NO_TROUBLE,
+                                take, puts[0]};
+}
+
+static struct queue_finding look(struct queue_story *story, uint32_t take) {
   const struct call *call = call_of(story, take);
   const struct queue_item *item = &story->items[call->output.atom];
-  struct queue_finding finding = {NO_TROUBLE, take, NOBODY};
-  if (call->outcome == OUTCOME_FAIL || call->output.atom == ATOM_NULL) {
-    finding.put = find_waiting(story, call->invoke, call->complete);
-    finding.trouble = finding.put == NOBODY ? NO_TROUBLE : NOT_EMPTY;
-  } else if (item->put_count == 0) {
-    finding.trouble = NEVER;
-  } else if (call_of(story, item->puts[0])->invoke > call->complete) {
-    finding.trouble = LATER;
-  } else {
-    if (story->reason->model == &queue_model)
-      finding.put = find_waiting(story, call_of(story, item->puts[0])->invoke, call->complete);
-    else if (story->reason->model == &stack_model)
-      finding.put = find_on_top(story, take);
-    finding.trouble = finding.put != NOBODY             ? BEFORE_ITS_TURN
-                      : is_taken_too_often(story, call) ? TWICE
-                                                        : NO_TROUBLE;
-  }
-  return finding;
+  const bool is_fifo = story->reason->model == &queue_model;
+  if (call->outcome == OUTCOME_FAIL || call->output.atom == ATOM_NULL)
+    return look_at_nothing(story, take);
+  if (item->put_count == 0)
+    return (struct queue_finding){NEVER, take, NOBODY};
+  const uint32_t begin = call_of(story, item->puts[0])->invoke;
+  if (begin > call->complete)
+    return (struct queue_finding){LATER, take, NOBODY};
+  const uint32_t put = is_fifo                                ? find_waiting(story, begin, call->complete)
+                       : story->reason->model == &stack_model ? find_on_top(story, take)
+                                                              : NOBODY;
+  return (struct queue_finding){put != NOBODY                                      ? BEFORE_ITS_TURN
+                                : is_taken_too_often(story, call)                  ? TWICE
+                                : is_fifo && are_too_many_lost(story, begin, call) ? TOO_MANY_LOST
+                                                                                   : NO_TROUBLE,
+                                take, put};
+}
+
+/* Troubles that come last: a count takes many calls to show. And every drain of a counterexample answers what
+ * nobody put in, for that has no enqueues that its reason does not need. */
+static int lateness(const struct queue_story *story, const struct queue_finding *finding) {
+  if (finding->trouble == NO_TROUBLE)
+    return 3;
+  return finding->trouble == NEVER && is_of_drain(story, finding->take) ? 2
+                                                                        : finding->trouble == TOO_MANY_LOST;
 }
 
 /* ---- Words ---- */
@@ -236,10 +330,9 @@ static void say_still_there(const struct queue_story *story, uint32_t put) {
 }
 
 static void say_not_empty(const struct queue_story *story, const struct queue_finding *finding) {
-  const struct call *take = call_of(story, finding->take);
   struct reason *reason = story->reason;
   reason_name_contradicted(reason, finding->take);
-  if (text_equal(reason->history->operations[take->operation].arguments->function, text_of("drain"))) {
+  if (is_of_drain(story, finding->take)) {
     reason_say(reason, " lacks ");
     reason_value(reason, call_of(story, finding->put)->input.atom);
   } else {
@@ -248,6 +341,53 @@ static void say_not_empty(const struct queue_story *story, const struct queue_fi
   reason_say(reason, ", but ");
   reason_name_done(reason, finding->put, REASON_MADE, " had returned before it began");
   say_still_there(story, finding->put);
+}
+
+static void say_relay(const struct queue_story *story, uint32_t take) {
+  struct reason *reason = story->reason;
+  uint32_t puts[RELAY_MAX] = {0};
+  const uint32_t count = find_relay(story, call_of(story, take), puts);
+  reason_name_contradicted(reason, take);
+  reason_say(reason, " found nothing%s, but something was there all the time: ",
+             is_of_drain(story, take) ? " more" : "");
+  reason_name_done(reason, puts[0], REASON_MADE, " had returned before it began");
+  for (uint32_t i = 1; i < count; i++) {
+    reason_say(reason, ", ");
+    reason_name(reason, puts[i]);
+    reason_say(reason, " had returned before ");
+    reason_name(reason, item_put_by(story, puts[i - 1])->takes[0]);
+    reason_say(reason, " began, which answered ");
+    reason_value(reason, call_of(story, puts[i - 1])->input.atom);
+  }
+  say_still_there(story, puts[count - 1]);
+}
+
+static void name_first(const struct queue_story *story, const uint32_t *calls, uint32_t count) {
+  bool *named = xcalloc(story->reason->part->count, sizeof *named);
+  for (uint32_t i = 0; i < count; i++)
+    named[calls[i]] = true;
+  reason_name_all(story->reason, named, NULL, NULL);
+  free(named);
+}
+
+static void say_too_many_lost(const struct queue_story *story, uint32_t take) {
+  const struct call *call = call_of(story, take);
+  const uint32_t blind = blind_before(story, call);
+  struct reason *reason = story->reason;
+  reason_name_contradicted(reason, take);
+  reason_say(reason, call->output.atom == ATOM_NULL ? " found nothing" : " answered ");
+  if (call->output.atom != ATOM_NULL)
+    reason_value(reason, call->output.atom);
+  reason_say(reason, ", but %u values never came out that were there before ", blind + 1);
+  if (call->output.atom != ATOM_NULL)
+    reason_name(reason, story->items[call->output.atom].puts[0]);
+  reason_say(reason, "%s began, and only %u can have been taken unseen: by ",
+             call->output.atom == ATOM_NULL ? "it" : "", blind);
+  name_first(story, story->blind, blind);
+  reason_say(reason, ", of unknown outcome");
+  if (story->lost[blind] >= reason->part->given)
+    reason_say(reason, "; they came from ");
+  name_first(story, story->lost, blind + 1);
 }
 
 static void say_before_its_turn(const struct queue_story *story, const struct queue_finding *finding) {
@@ -277,6 +417,10 @@ static void say(const struct queue_story *story, const struct queue_finding *fin
     say_not_empty(story, finding);
     return;
   }
+  if (finding->trouble == ALWAYS_SOMETHING || finding->trouble == TOO_MANY_LOST) {
+    (finding->trouble == TOO_MANY_LOST ? say_too_many_lost : say_relay)(story, finding->take);
+    return;
+  }
   reason_name_contradicted(reason, finding->take);
   reason_say(reason, " answered ");
   reason_value(reason, take->output.atom);
@@ -299,15 +443,19 @@ bool explain_queue(struct reason *reason) {
   list_waiting(&story);
   for (uint32_t i = 0; i < reason->part->count; i++) {
     const struct call *call = call_of(&story, i);
-    if (call->complete == NO_EVENT || is_put(&story, i) ||
-        (first.trouble != NO_TROUBLE && call->complete >= call_of(&story, first.take)->complete))
+    if (call->outcome == OUTCOME_INFO || is_put(&story, i))
       continue;
     const struct queue_finding finding = look(&story, i);
-    if (finding.trouble != NO_TROUBLE)
+    if (finding.trouble != NO_TROUBLE &&
+        (COMPARE(lateness(&story, &finding), lateness(&story, &first))
+             ?: COMPARE(call->complete, call_of(&story, first.take)->complete)) < 0)
       first = finding;
   }
-  if (first.trouble != NO_TROUBLE)
+  const bool found =
+      first.trouble != NO_TROUBLE && !(first.trouble == NEVER && is_of_drain(&story, first.take) &&
+                                       narrow_is_possible(reason->model, reason->part));
+  if (found)
     say(&story, &first);
   region_free(&story.memory);
-  return first.trouble != NO_TROUBLE;
+  return found;
 }

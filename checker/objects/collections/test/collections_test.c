@@ -3,10 +3,13 @@
 #include <criterion/criterion.h>
 #include <stdlib.h>
 
+#include "checker/objects/collections/collections.h"
 #include "checker/objects/collections/test/plain.h"
 #include "checker/objects/collections/test/played.h"
+#include "checker/objects/explain/explain.h"
 #include "checker/objects/objects.h"
 #include "checker/test/checked.h"
+#include "histories/test/parsed.h"
 
 #define ONE_OF(random, ...)                                                                                  \
   ((const double[]){                                                                                         \
@@ -33,33 +36,48 @@ static struct play any_play(const struct object_model *model, struct random *ran
 
 struct collections_tally {
   uint64_t valid, invalid;
+  uint64_t branches; /* histories that needed a choice */
 };
 
-/* Unless it lies, a history is valid; otherwise brute force says. */
-static void compare(const struct play *play, struct random *random, uint64_t seed,
-                    struct collections_tally *tally) {
-  static const char *const initial[] = {"null", "[1]", "[1,2]"};
-  struct history *history = played(play, random);
-  struct objects objects;
-  struct error error = {0};
-  if (objects_make(history, NULL, &objects, &error) != 0 ||
-      objects_fill(&objects, text_of(initial[play->given]), &error) != 0)
-    cr_assert_fail("%s", error.message);
-  struct object_calls *part = &objects.parts[0];
+/* Returns what is wrong with the way it is decided, or NULL. */
+static const char *judge(const struct object_model *model, struct object_calls *part, bool is_valid,
+                         bool may_decline, struct collections_tally *tally) {
   struct order_budget budget = {.deadline_ns = INT64_MAX, .memory_limit = UINT64_MAX, .state_limit = 100000};
   struct order order = {0};
-  const char *wrong = NULL;
-  if (!play->model->decide(part, &budget, &order))
-    wrong = play->repeats == 0 && play->silent == 0 ? "it is not decided" : NULL;
-  else if (order.calls && ++tally->valid)
-    wrong = plain_allows(play->model, part, &order) ? NULL : "the order is none";
-  else if (++tally->invalid && (play->lies == 0 || plain_has_order(play->model, part)))
-    wrong = "it has an order";
-  else if (part->calls[order.stuck].complete == NO_EVENT || order.stuck < part->given)
-    wrong = "the call that is stuck never completed";
+  if (!model->decide(part, &budget, &order))
+    return may_decline ? NULL : "it is not decided";
+  tally->branches += budget.branches > 0;
+  ++*(order.calls ? &tally->valid : &tally->invalid);
+  if (order.calls) {
+    const bool is_right = plain_allows(model, part, &order);
+    free(order.calls);
+    return is_right ? NULL : "the order is none";
+  }
+  if (is_valid || plain_has_order(model, part))
+    return "it has an order";
+  return order.stuck < part->given || part->calls[order.stuck].complete == NO_EVENT
+             ? "the call that is stuck never completed"
+             : NULL;
+}
+
+static const char *const initial_lists[] = {"null", "[1]", "[1,2]"};
+
+static void make_objects(const struct history *history, uint32_t given, struct objects *objects) {
+  struct error error = {0};
+  if (objects_make(history, NULL, objects, &error) != 0 ||
+      objects_fill(objects, text_of(initial_lists[given]), &error) != 0)
+    cr_assert_fail("%s", error.message);
+}
+
+static void compare(const struct play *play, struct random *random, uint64_t seed,
+                    struct collections_tally *tally) {
+  struct history *history = played(play, random);
+  struct objects objects;
+  make_objects(history, play->given, &objects);
+  const char *wrong =
+      judge(play->model, &objects.parts[0], play->lies == 0, play->repeats > 0 || play->silent > 0, tally);
   if (wrong)
     cr_assert_fail("%s, seed %" PRIu64 ": %s", play->model->name, seed, wrong);
-  free(order.calls);
   objects_free(&objects);
   history_free(history);
 }
@@ -128,4 +146,121 @@ Test(stacks, of_many_clients_have_their_orders) {
 
 Test(sets, of_many_clients_have_their_orders) {
   find_orders(&set_model);
+}
+
+/* ---- Blocks of a stack that compete for pops of unknown outcome ---- */
+
+#define STEPS 18u
+
+/* One call begins in each step. Pushes end in it; pops of what was pushed last end soon, late or never. */
+static uint32_t write_steps(struct random *random, struct call calls[STEPS]) {
+  uint32_t held[STEPS], size = 0, step = 0;
+  for (; step < STEPS; step++) {
+    struct call *call = &calls[step];
+    const uint32_t event = step * (STEPS + 1), what = (uint32_t)random_below(random, 11);
+    *call = (struct call){.operation = step, .invoke = event, .complete = event + 1, .function = TAKE_OUT};
+    if (what < 2 && step > 0) {
+      call->complete = NO_EVENT;
+      call->outcome = OUTCOME_INFO;
+    } else if (what < 6 && size > 0) {
+      call->output.atom = held[--size];
+      call->complete += (uint32_t)ONE_OF(random, 0, 2, 5, 8, 12) * (STEPS + 1) + step;
+    } else {
+      call->function = PUT_IN;
+      call->input.atom = step + 1;
+      if (size == 0 || random_chance(random, 0.3))
+        held[size++] = call->input.atom;
+    }
+  }
+  return step;
+}
+
+Test(stacks, share_out_pops_of_unknown_outcome) {
+  const struct atoms atoms = {.table.count = STEPS + 1};
+  struct collections_tally tally = {0};
+  for (uint64_t seed = 0; seed < count_seeds(); seed++) {
+    struct random random;
+    struct call calls[STEPS];
+    random_seed(&random, seed);
+    struct object_calls part = {.calls = calls, .count = write_steps(&random, calls), .atoms = &atoms};
+    const char *wrong = judge(&stack_model, &part, false, false, &tally);
+    if (wrong)
+      cr_assert_fail("seed %" PRIu64 ": %s", seed, wrong);
+  }
+  cr_assert_gt(tally.branches, count_seeds() / 1000, "%" PRIu64, tally.branches);
+}
+
+/* ---- Reasons ---- */
+
+/* The counterexample has no order, and alone it gives the same reason. */
+static void examine(const struct play *play, const struct check_result *result, uint64_t seed) {
+  struct objects objects;
+  make_objects(result->counterexample, play->given, &objects);
+  cr_assert_not(plain_has_order(play->model, &objects.parts[0]), "%s", result->explanation);
+  objects_free(&objects);
+  struct check_result alone = checked(result->counterexample, (struct check_options){.minimise = true});
+  cr_assert_eq(alone.verdict, VERDICT_INVALID);
+  cr_assert(strncmp(alone.explanation, result->explanation, strcspn(result->explanation, "\n")) == 0,
+            "seed %" PRIu64 ": %s\nalone: %s", seed, result->explanation, alone.explanation);
+  check_result_free(&alone);
+}
+
+Test(collections, have_reasons_only_when_they_have_no_order) {
+  const struct object_model *models[] = {&queue_model, &unordered_queue_model, &stack_model, &set_model};
+  for (uint64_t seed = 0; seed < count_seeds() / 2; seed++) {
+    struct random random;
+    random_seed(&random, seed);
+    const struct play play = any_play(models[seed % ARRAY_SIZE(models)], &random);
+    struct history *history = played(&play, &random);
+    struct check_result result =
+        checked(history, (struct check_options){.minimise = true, .initial = initial_lists[play.given]});
+    struct objects objects;
+    make_objects(history, play.given, &objects);
+    if (result.verdict == VERDICT_INVALID)
+      examine(&play, &result, seed);
+    else
+      cr_assert_eq(explain_refute(play.model, history, &objects.parts[0], INT64_MAX), NONE, "seed %" PRIu64,
+                   seed);
+    objects_free(&objects);
+    check_result_free(&result);
+    history_free(history);
+  }
+}
+
+#define ASK(process, f, value)                                                                               \
+  "{\"process\":" #process ",\"type\":\"invoke\",\"f\":\"" #f "\",\"value\":" value "}\n"
+#define DID(process, f, value)                                                                               \
+  "{\"process\":" #process ",\"type\":\"ok\",\"f\":\"" #f "\",\"value\":" value "}\n"
+#define PUT(f, value) ASK(0, f, value) DID(0, f, value)
+#define GET(f, value) ASK(0, f, "null") DID(0, f, value)
+
+static const struct {
+  const char *lines, *explanation;
+} reasons[] = {
+    {ASK(1, dequeue, "null") PUT(enqueue, "1") PUT(enqueue, "2") GET(dequeue, "2") GET(dequeue, "1"),
+     "dequeue (index 5) answered 2, but 1 was in front of it: enqueue 1 (index 1) had returned before enqueue 2 (index 3) began, and nobody had taken 1 out"},
+    {ASK(1, dequeue, "null") PUT(enqueue, "1") PUT(enqueue, "2") GET(dequeue, "null"),
+     "dequeue (index 5) found nothing, but 2 values never came out that were there before it began, and only 1 can have been taken unseen: by dequeue (index 0), of unknown outcome; they came from enqueue 1 (index 1) and enqueue 2 (index 3)"},
+    {PUT(enqueue, "1") ASK(1, dequeue, "null") PUT(enqueue, "2") GET(dequeue, "1") DID(1, dequeue, "null"),
+     "dequeue (index 2) found nothing, but something was there all the time: enqueue 1 (index 0) had returned before it began, enqueue 2 (index 3) had returned before dequeue (index 5) began, which answered 1, and nobody had taken 2 out"},
+    {"{\"history\":1,\"model\":\"queue\"}\n" PUT(enqueue, "1") PUT(enqueue, "2") PUT(enqueue, "3")
+         GET(drain, "[1,3,2]"),
+     "drain (index 6) answered 3 before 2, which fits in no order with enqueue 2 (index 2) and enqueue 3 (index 4)"},
+    {PUT(add, "1") ASK(1, add, "2") ASK(2, add, "3") ASK(3, read, "null") GET(read, "[1,2]")
+         DID(3, read, "[1,3]"),
+     "read (index 4) shows 3 but lacks 2, which fits in no order with add 2 (index 2), add 3 (index 3) and read (index 5) that shows 2 but lacks 3"},
+    {PUT(add, "1") ASK(1, read, "null") PUT(add, "2") PUT(add, "3") DID(1, read, "[1,3]"),
+     "read (index 2) shows 3 but lacks 2, which fits in no order with add 2 (index 3) and add 3 (index 5)"},
+};
+
+Test(collections, say_what_is_wrong) {
+  for (size_t i = 0; i < ARRAY_SIZE(reasons); i++) {
+    struct history *history = parsed(reasons[i].lines);
+    struct check_result result = checked(history, (struct check_options){.minimise = true});
+    cr_assert_eq(result.verdict, VERDICT_INVALID);
+    cr_expect_str_eq(result.method, "direct");
+    cr_expect_str_eq(result.explanation, reasons[i].explanation);
+    check_result_free(&result);
+    history_free(history);
+  }
 }
