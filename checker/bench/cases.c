@@ -16,7 +16,7 @@ const char history_case_help[] =
     "A case is CLASS:CLIENTSxOPERATIONS, then any of the rest, each behind a colon: nested:64x10k:5%:late\n"
     "  file systems  " CLASSES_OF_FILES "\n"
     "  objects       " CLASSES_OF_OBJECTS "\n"
-    "  N%            of the operations have an unknown outcome; half of those take effect\n"
+    "  N%            of the operations have an unknown outcome; half or more of those take effect\n"
     "  late          some of them up to 2 s after their client gave up\n"
     "  bursts        all clients invoke, then all are answered\n"
     "  long          operations of every fourth client last as long as the history\n"
@@ -203,7 +203,7 @@ const char *history_case_name(const struct history_case *item, char out[HISTORY_
 /* ---- Making a history ---- */
 
 /* Two thirds of the clients wait for an answer at any time, as when they take turns. */
-static const struct pace even_pace = {.think_ns = 1e6, .one_way_ns = 1e6};
+static const struct pace even_pace = {.think_ns = 1e6, .one_way_ns = 1e6, .straggle = 0.5};
 /* Nine tenths do, and now and then something stalls. */
 static const struct pace busy_pace = {
     .think_ns = 2e5, .one_way_ns = 1e6, .stall = 0.01, .refusal = 0.002, .timeout_ns = 5 * NS_PER_MS};

@@ -11,6 +11,7 @@
 #define BURST_HOLD_NS (40 * NS_PER_MS)
 #define LATE_NS (200 * NS_PER_MS)
 #define VERY_LATE_NS (2 * NS_PER_S)
+#define STRAGGLE_OPERATIONS 40
 #define QUIET_DIRECTORY "/quiet" /* nobody looks into it */
 
 enum step_kind { STEP_INVOKE, STEP_EFFECT, STEP_COMPLETE };
@@ -31,7 +32,7 @@ struct timed_client {
 };
 
 /* What becomes of an operation. */
-enum fate { FATE_ANSWERED, FATE_REFUSED, FATE_UNKNOWN_DONE, FATE_UNKNOWN_LOST };
+enum fate { FATE_ANSWERED, FATE_REFUSED, FATE_UNKNOWN_DONE, FATE_UNKNOWN_STRAGGLES, FATE_UNKNOWN_LOST };
 
 struct timed_world {
   const struct timed_simulation *timed;
@@ -98,13 +99,14 @@ static bool is_slow(const struct timed_world *world, size_t client) {
   return (world->timed->shapes & SHAPE_LONG) && client % 4 == 1;
 }
 
-/* About how long the clients that are not slow need for all operations. */
-static int64_t history_duration(const struct timed_world *world) {
+/* About how long the clients that are not slow need for so many operations. */
+static int64_t duration_of(const struct timed_world *world, size_t operations) {
   const struct pace *pace = &world->timed->pace;
-  const size_t clients = world->simulation->clients, quick = clients - (clients + 2) / 4;
+  const size_t clients = world->simulation->clients,
+               quick = world->timed->shapes & SHAPE_LONG ? clients - (clients + 2) / 4 : clients;
   const double cycle_ns =
       world->timed->shapes & SHAPE_BURSTS ? (double)BURST_PERIOD_NS : pace->think_ns + 2 * pace->one_way_ns;
-  return 1 + (int64_t)(cycle_ns * (double)world->simulation->operations / (double)quick);
+  return 1 + (int64_t)(cycle_ns * (double)operations / (double)quick);
 }
 
 /* From the invocation to the effect, and to the completion. */
@@ -117,7 +119,7 @@ static struct delays draw_delays(struct timed_world *world, size_t client, enum 
   struct delays delays = {.effect_ns = draw_time(world, timed->pace.one_way_ns)};
   int64_t held_ns = timed->shapes & SHAPE_BURSTS ? BURST_HOLD_NS : 0;
   if (is_slow(world, client)) {
-    held_ns = history_duration(world);
+    held_ns = duration_of(world, world->simulation->operations);
     delays.effect_ns = random_between(&world->random, 1, held_ns);
   }
   delays.complete_ns =
@@ -128,13 +130,19 @@ static struct delays draw_delays(struct timed_world *world, size_t client, enum 
     delays.effect_ns =
         delays.complete_ns + (chance(world, 0.7) ? random_between(&world->random, 1, LATE_NS)
                                                  : random_between(&world->random, LATE_NS, VERY_LATE_NS));
+  if (fate == FATE_UNKNOWN_STRAGGLES)
+    delays.effect_ns =
+        delays.complete_ns + random_between(&world->random, 1, duration_of(world, STRAGGLE_OPERATIONS));
   return delays;
 }
 
 /* ---- Operations ---- */
 
 static enum fate draw_unknown(struct timed_world *world) {
-  return chance(world, 0.5) ? FATE_UNKNOWN_DONE : FATE_UNKNOWN_LOST;
+  const double straggle = world->timed->pace.straggle;
+  if (chance(world, 0.5))
+    return FATE_UNKNOWN_DONE;
+  return straggle > 0 && chance(world, straggle) ? FATE_UNKNOWN_STRAGGLES : FATE_UNKNOWN_LOST;
 }
 
 /* Where others would see it, it never takes effect. */
@@ -182,7 +190,7 @@ static void invoke(struct timed_world *world, size_t client) {
   asker->outcome = fate == FATE_REFUSED ? OUTCOME_FAIL : OUTCOME_INFO; /* until it is answered */
   asker->answer = simulated_no_answer(&asked, asker->outcome);
   asker->entry = 0;
-  if (fate == FATE_ANSWERED || fate == FATE_UNKNOWN_DONE)
+  if (fate != FATE_REFUSED && fate != FATE_UNKNOWN_LOST)
     schedule(world, world->now_ns + delays.effect_ns, STEP_EFFECT, fate == FATE_ANSWERED ? client : NO_CLIENT,
              position);
   schedule(world, world->now_ns + delays.complete_ns, STEP_COMPLETE, client, position);

@@ -16,8 +16,10 @@
 /* Times are exponentially distributed; these are their means. */
 struct pace {
   double think_ns, one_way_ns;
-  double stall;   /* chance of any of them to be twenty times as long */
-  double refusal; /* chance of an operation to be refused, without effect */
+  double stall;    /* chance of any of them to be twenty times as long */
+  double straggle; /* chance of an unknown operation that had no effect in time to have it a few dozen
+                      operations later */
+  double refusal;  /* chance of an operation to be refused, without effect */
   int64_t
       timeout_ns; /* after which a client gives up an unknown outcome; 0: when the answer would have come */
 };

@@ -218,11 +218,12 @@ struct answer simulated_no_answer(const struct arguments *asked, enum outcome ou
 
 struct simulated_server *simulated_server_new(const struct history_simulation *simulation,
                                               struct history *history, bool watched) {
+  const size_t age = simulation->clients * (watched ? 6 : 2); /* of the old state when the defect is due */
   struct simulated_server *server = xmalloc(sizeof *server);
   *server = (struct simulated_server){.simulation = simulation,
                                       .history = history,
                                       .watched = watched,
-                                      .next_copy = simulation->operations * 6 / 10 - simulation->clients * 6};
+                                      .next_copy = simulation->operations * 6 / 10 - age};
   if (simulation->objects)
     server->now.objects = simulated_objects_new(simulation->objects, simulation->seed);
   else

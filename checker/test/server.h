@@ -10,7 +10,7 @@
 struct simulated_server;
 
 /* Both must outlive it. `watched`: clients are going to look at what the defect touches, and creates may be
- * lost too; else it shows by chance alone. */
+ * lost too; else it shows by chance alone, and stale answers are only just stale. */
 struct simulated_server *simulated_server_new(const struct history_simulation *simulation,
                                               struct history *history, bool watched);
 void simulated_server_free(struct simulated_server *server);
