@@ -32,6 +32,7 @@ target_link_libraries(assay-check-bench PUBLIC assay-check assay-check-oracle)
 
 assay_test(checker test/checker_test.c LINK assay-check-bench TIMEOUT 300)
 assay_test(checker-certificate test/certificate_test.c objects/test/small_calls.c LINK assay-check-bench)
+assay_test(checker-shapes test/shapes_test.c LINK assay-check-bench TIMEOUT 300)
 assay_test(checker-search test/search_test.c LINK assay-check-bench TIMEOUT 300)
 assay_test(checker-reason test/reason_test.c LINK assay-check-bench TIMEOUT 300)
 assay_test(checker-frontier test/frontier_test.c LINK assay-check-bench TIMEOUT 300)
