@@ -36,8 +36,6 @@ struct call {
   enum effect effect;        /* of the function; none when the state refused it */
   int64_t process;
   struct value input, output;
-  /* Set by the model's prepare(): it may take effect as soon as it can, whatever comes later. */
-  bool eager;
   /* For the model's own use, set by its prepare(). */
   bool watched, leads; /* set, queues, stack */
   uint32_t slot, rank;

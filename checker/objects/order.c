@@ -192,11 +192,6 @@ static bool place_unchanging(struct order_search *search, struct order_budget *b
     const uint32_t next = search->links[call].next;
     const size_t mark = search->state.undo.bytes.size;
     const enum call_fit fit = search->is_excused[call] ? FIT_NOT : apply(search, call);
-    if (fit == FIT_CHANGE && calls[call].eager) {
-      place(search, call, (struct effect_spot){search->now.effects++, RANK_EFFECT});
-      call = search->links[search->definite].next; /* others may fit now */
-      continue;
-    }
     if (fit == FIT_CHANGE) {
       take_back(&search->state, mark);
     } else if (fit == FIT_NO_CHANGE && calls[call].effect == EFFECT_NONE) {

@@ -41,15 +41,6 @@ struct moments moments_make(struct region *memory, const struct object_calls *pa
   return moments;
 }
 
-bool budget_allows_choice(struct order_budget *budget, uint64_t bytes) {
-  budget->states++;
-  budget->branches++;
-  budget->peak_bytes = bytes > budget->peak_bytes ? bytes : budget->peak_bytes;
-  return bytes <= budget->memory_limit &&
-         (budget->state_limit == 0 || budget->states <= budget->state_limit) &&
-         time_monotonic_ns() <= budget->deadline_ns;
-}
-
 struct order order_of_placements(const struct object_calls *part, struct placement *placements,
                                  uint32_t count, uint32_t last) {
   uint32_t kept = 0;

@@ -44,8 +44,4 @@ static inline uint32_t later_of(uint32_t a, uint32_t b) {
 struct order order_of_placements(const struct object_calls *part, struct placement *placements,
                                  uint32_t count, uint32_t last);
 
-/* Counts one more choice that may have to be taken back. False when the budget does not allow it, or does not
- * allow the `bytes` that are in use. */
-bool budget_allows_choice(struct order_budget *budget, uint64_t bytes);
-
 #endif

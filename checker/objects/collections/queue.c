@@ -16,7 +16,8 @@ struct queue_walk {
   const struct pairs *pairs;
   const struct window *windows;
   bool is_fifo;
-  struct placement *enqueues; /* each with the last moment in which it can be, the most urgent first */
+  uint32_t *limits;   /* by call that enqueues: the last moment in which it can */
+  uint32_t *enqueues; /* calls, by that moment. free() */
   uint32_t enqueue_count;
   struct tournament takes, empties; /* the calls that could be next, by the first moment in which they can */
   bool *is_placed;
@@ -42,10 +43,6 @@ static bool takes_next(const struct queue_walk *walk, uint32_t call) {
   return follows(walk, call) && walk->pairs->plays[call] == PLAYS_TAKE;
 }
 
-static int compare_urgency(const void *a, const void *b) {
-  return COMPARE(((const struct placement *)a)->event, ((const struct placement *)b)->event);
-}
-
 /* A value is enqueued before it is dequeued, and before what the same drain took out behind it. */
 static void list_enqueues(struct queue_walk *walk) {
   const struct pairs *pairs = walk->pairs;
@@ -61,9 +58,10 @@ static void list_enqueues(struct queue_walk *walk) {
     } else {
       continue;
     }
-    walk->enqueues[walk->enqueue_count++] = (struct placement){last, put};
+    walk->limits[put] = last;
+    walk->placements[walk->enqueue_count++] = (struct placement){last, put}; /* free so far */
   }
-  qsort(walk->enqueues, walk->enqueue_count, sizeof *walk->enqueues, compare_urgency);
+  walk->enqueues = placements_merge(walk->placements, walk->enqueue_count, pairs->moments.end);
 }
 
 static void place(struct queue_walk *walk, uint32_t call, uint32_t moment) {
@@ -90,7 +88,7 @@ static void offer(struct queue_walk *walk, uint32_t call) {
 /* Passes over what has a place. Returns the horizon. */
 static uint32_t look_ahead(struct queue_walk *walk) {
   const struct pairs *pairs = walk->pairs;
-  while (walk->urgent < walk->enqueue_count && walk->is_placed[walk->enqueues[walk->urgent].operation])
+  while (walk->urgent < walk->enqueue_count && walk->is_placed[walk->enqueues[walk->urgent]])
     walk->urgent++;
   for (; walk->due < pairs->moments.end; walk->due++) {
     const uint32_t call = pairs->moments.due[walk->due];
@@ -98,7 +96,7 @@ static uint32_t look_ahead(struct queue_walk *walk) {
       break;
   }
   const uint32_t horizon =
-      walk->urgent < walk->enqueue_count ? walk->enqueues[walk->urgent].event : NO_MOMENT;
+      walk->urgent < walk->enqueue_count ? walk->limits[walk->enqueues[walk->urgent]] : NO_MOMENT;
   while (walk->begun < pairs->part->count && (!walk->is_fifo || walk->windows[walk->begun].first <= horizon))
     if (pairs->plays[walk->begun++] == PLAYS_PUT)
       offer(walk, pairs->partners[walk->begun - 1]);
@@ -138,7 +136,7 @@ static uint32_t first_chance(const struct queue_walk *walk, uint32_t call, uint3
 
 /* Lets the next value leave. False when that is too late for the call that is due. */
 static bool take_next(struct queue_walk *walk) {
-  const uint32_t take = tournament_winner(&walk->takes), put = walk->enqueues[walk->urgent].operation;
+  const uint32_t take = tournament_winner(&walk->takes), put = walk->enqueues[walk->urgent];
   const uint32_t known = take == NONE ? NO_MOMENT : later_of(walk->now, first_exit(walk, take)),
                  drained = first_chance(walk, walk->drain, put), blind = first_chance(walk, walk->blind, put);
   walk->now = earlier_of(known, earlier_of(drained, blind));
@@ -172,8 +170,8 @@ static bool walk_through(struct queue_walk *walk) {
       return false;
   }
   for (uint32_t i = walk->urgent; i < walk->enqueue_count; i++)
-    if (!walk->is_placed[walk->enqueues[i].operation])
-      enqueue(walk, walk->enqueues[i].operation);
+    if (!walk->is_placed[walk->enqueues[i]])
+      enqueue(walk, walk->enqueues[i]);
   return true;
 }
 
@@ -183,7 +181,7 @@ static enum order_end arrange(const struct pairs *pairs, bool is_fifo, struct or
   struct queue_walk walk = {.pairs = pairs,
                             .windows = pairs->moments.windows,
                             .is_fifo = is_fifo,
-                            .enqueues = region_take(&memory, count * sizeof *walk.enqueues),
+                            .limits = region_take(&memory, count * sizeof *walk.limits),
                             .takes = tournament_make(&memory, count),
                             .empties = tournament_make(&memory, count),
                             .is_placed = region_take(&memory, count * sizeof *walk.is_placed),
@@ -195,6 +193,7 @@ static enum order_end arrange(const struct pairs *pairs, bool is_fifo, struct or
   const bool found = walk_through(&walk);
   *order = found ? order_of_placements(pairs->part, walk.placements, walk.placement_count, pairs->moments.end)
                  : (struct order){.stuck = pairs->moments.due[walk.due]};
+  free(walk.enqueues);
   region_free(&memory);
   return found ? ORDER_FOUND : walk.is_unsure ? ORDER_BUDGET : ORDER_NONE;
 }

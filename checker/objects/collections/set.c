@@ -288,6 +288,7 @@ static enum order_end choose_again(struct set_walk *walk, struct order_budget *b
     walk->begun = choice->begun;
     choice->tried = next_read(walk, choice->tried);
     if (choice->tried != NO_CALL) {
+      budget->branches++;
       if (place_read(walk, choice->tried))
         return ORDER_FOUND;
       continue;
@@ -295,7 +296,7 @@ static enum order_end choose_again(struct set_walk *walk, struct order_budget *b
     bool is_new;
     hashes_add(&walk->failed, sizeof(struct hash), configuration(walk), &is_new);
     walk->choice_count--;
-    if (!budget_allows_choice(budget, 3 * walk->failed.capacity * sizeof(struct hash)))
+    if (order_budget_is_spent(budget, 3 * walk->failed.capacity * sizeof(struct hash)))
       return ORDER_BUDGET;
   }
   return ORDER_NONE;

@@ -244,7 +244,8 @@ static enum order_end nest(struct stack_spans *all, struct order_budget *budget,
   struct overdraft cut;
   if (try_both(all, order, &cut))
     return order->calls ? ORDER_FOUND : ORDER_NONE;
-  if (!budget_allows_choice(budget, 0))
+  budget->branches++;
+  if (order_budget_is_spent(budget, 0) || time_monotonic_ns() > budget->deadline_ns)
     return ORDER_BUDGET;
   struct window *off = &all->spans[cut.span].off;
   const struct window whole = *off;

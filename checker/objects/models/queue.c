@@ -1,6 +1,7 @@
 /* queue.c: first in, first out: enqueue and dequeue, which answers null (or fails, "empty") when nothing is
  * there; drain dequeues until nothing is there.
  *
+ * The search gets what collections/queue.c leaves undecided: histories in which some values are put in twice.
  * Where an item is put in once and taken out once, its dequeue says when: it cannot stand behind an item
  * whose dequeue began after its own had ended. And items that no dequeue is known to have taken out are all
  * the same. So concurrent enqueues are not tried in orders that differ in nothing, or that nothing can

@@ -1,5 +1,6 @@
 /* stack.c: last in, first out: push, and pop, which answers null (or fails, "empty") when nothing is there.
  *
+ * The search gets what collections/stack.c leaves undecided: histories in which some values are put in twice.
  * An item cannot lie on another one that was taken out before anybody asked for it. And one whose push never
  * completed was put there right before it was taken out, if at all: what happened in between, on top of it,
  * happens as well without it. */

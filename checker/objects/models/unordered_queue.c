@@ -3,8 +3,7 @@
  *
  * Only who finds the queue empty looks at more than one value. So an enqueue is of use to a dequeue of the
  * same value, and taking something out to one who finds nothing at about that time (so is putting in what a
- * drain takes out before other things); and a value that goes in
- * once and comes out once comes out as soon as it can. */
+ * drain takes out before other things). The search gets only what collections/queue.c leaves undecided. */
 #include "checker/objects/explain/explain.h"
 #include "checker/objects/models/takers.h"
 
@@ -70,9 +69,6 @@ static size_t prepare(struct object_calls *part) {
     }
     for (uint32_t i = first; i < end; i++)
       sorted[i]->leads = leads;
-    struct call *taker = sorted[end - 1];
-    taker->eager = end - first == 2 && sorted[first]->function == ENQUEUE && taker->function == DEQUEUE &&
-                   taker->outcome == OUTCOME_OK;
   }
   free(sorted);
   find_watched(part);
