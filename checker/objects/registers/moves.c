@@ -6,9 +6,9 @@
  * accesses come early: these must be made some time, and only their value allows them. */
 enum preference {
   PREFER_DUE,
-  PREFER_TOWARDS,  /* a step on the way to what is due */
-  PREFER_KEEPING,  /* an insertion, when the last block's value is wanted sooner than the new one */
-  PREFER_ASIDE,    /* a step that does not lead there */
+  PREFER_TOWARDS, /* a step on the way to what is due */
+  PREFER_KEEPING, /* an insertion, when the last block's value is wanted sooner than the new one */
+  PREFER_ASIDE,   /* a step that does not lead there */
   PREFER_BEGINNING,
   PREFER_INSERTING,
   PREFER_UNKNOWN_TOWARDS,
@@ -27,6 +27,7 @@ struct listing {
   uint32_t gap; /* 0: the block of what is due does not fit there */
   bool with_unknown;
   bool may_write;
+  bool knows_wanted; /* a value that is not marked so is as good as VALUE_OTHER */
 };
 
 static void offer(const struct listing *listing, struct move move, enum preference preference, uint32_t tie) {
@@ -46,12 +47,83 @@ static bool choose(const struct listing *listing, struct move *move, uint32_t si
          (listing->with_unknown && position_has_unknown(listing->position, move->action, until));
 }
 
+static uint32_t found_in(const struct listing *listing, const struct mark *marks, uint32_t value) {
+  return marks[value].listing == listing->moves->listing ? marks[value].found : NONE;
+}
+
+/* ---- Which texts are wanted ----
+ *
+ * Where equal pieces are appended, most of the texts that can be made were read at some other time. */
+
+/* So many accesses and values are looked at. */
+#define WANTED_MAX 4096u
+
+/* Marks what can still become the value that the access saw. False: nothing that is there, or can be
+ * written. */
+static bool mark_wanted(const struct listing *listing, const struct access *seer, uint32_t value,
+                        uint32_t *work) {
+  struct position *position = listing->position;
+  const struct edges *in = &position->graph.in;
+  struct moves *moves = listing->moves;
+  bool is_possible = false;
+  uint32_t count = 0;
+  if (found_in(listing, moves->wanted, value) <= seer->complete)
+    return true;
+  moves->wanted[value] = (struct mark){moves->listing, seer->complete};
+  moves->queue[count++] = value;
+  for (uint32_t i = 0; i < count && ++*work < WANTED_MAX; i++) {
+    value = moves->queue[i];
+    is_possible |= value == position->now.value || value == position->now.kept;
+    for (const struct edge *edge = edges_first(in, value); edge < edges_end(in, value); edge++) {
+      if (!position_has_any(position, edge->action, seer->complete))
+        continue;
+      if (edge->action == listing->due_action && edge->from != NONE) {
+        ARRAY_MAKE_ROOM(moves->goals, moves->goal_count, moves->goal_capacity);
+        moves->goals[moves->goal_count++] = edge->from;
+      }
+      if (edge->from == NONE || found_in(listing, moves->wanted, edge->from) <= seer->complete) {
+        is_possible = true;
+        continue;
+      }
+      moves->wanted[edge->from] = (struct mark){moves->listing, seer->complete};
+      moves->queue[count++] = edge->from;
+    }
+  }
+  return is_possible || *work >= WANTED_MAX;
+}
+
+/* For all who can see a block that is being built: they began before a later write had returned. False: one
+ * of them cannot have its value any more. */
+static bool find_wanted(struct listing *listing) {
+  const struct position *position = listing->position;
+  const struct access *all = position->accesses->all;
+  const uint32_t head = position->accesses->count;
+  uint32_t until = NO_EVENT, work = 0;
+  for (uint32_t at = position->waiting[head].next;
+       at != head && all[at].invoke < until && ++work < WANTED_MAX; at = position->waiting[at].next) {
+    const struct access *access = &all[at];
+    if (access->kind == ACCESS_WRITE && access->invoke > listing->due->complete && access->complete < until)
+      until = access->complete;
+    if (access->kind != ACCESS_READ && access->kind != ACCESS_CAS)
+      continue;
+    bool is_possible = mark_wanted(listing, access, access->from, &work);
+    if (!access_saw(access))
+      is_possible |= mark_wanted(listing, access, access->to, &work);
+    if (!is_possible)
+      return false;
+  }
+  listing->knows_wanted = work < WANTED_MAX;
+  return true;
+}
+
 /* ---- Writes ---- */
 
 /* Whether the value of the last block is wanted before `value` is by somebody whom the gap does not serve. */
 static bool is_worth_keeping(const struct listing *listing, uint32_t value) {
   const struct position *position = listing->position;
-  return position_next_seen(position, position->now.value, 0) < position_next_seen(position, value, listing->gap);
+  const uint32_t seen = position_next_seen(position, position->now.value, 0);
+  const uint32_t wanted = found_in(listing, listing->moves->wanted, position->now.value);
+  return (wanted < seen ? wanted : seen) < position_next_seen(position, value, listing->gap);
 }
 
 static void offer_write(const struct listing *listing, uint32_t action, uint32_t tie) {
@@ -101,8 +173,7 @@ static void offer_all_writes(const struct listing *listing) {
 /* ---- The way to a value ---- */
 
 static uint32_t distance_of(const struct listing *listing, uint32_t value) {
-  const struct mark *mark = &listing->moves->distances[value];
-  return mark->listing == listing->moves->listing ? mark->found : NONE;
+  return found_in(listing, listing->moves->distances, value);
 }
 
 static void reach(const struct listing *listing, uint32_t value, uint32_t distance, uint32_t *count) {
@@ -110,17 +181,30 @@ static void reach(const struct listing *listing, uint32_t value, uint32_t distan
   listing->moves->queue[(*count)++] = value;
 }
 
-/* Breadth first from the value that a read or a cas needs, against the edges that somebody can take. Offers
- * the writes that it meets. */
+/* Queues the values that the access which is due needs, and returns how many. */
+static uint32_t find_goals(const struct listing *listing) {
+  const struct access *due = listing->due;
+  uint32_t count = 0;
+  if (due->kind == ACCESS_APPEND) {
+    for (uint32_t i = 0; i < listing->moves->goal_count; i++)
+      if (distance_of(listing, listing->moves->goals[i]) == NONE)
+        reach(listing, listing->moves->goals[i], 0, &count);
+    return count;
+  }
+  reach(listing, due->from, 0, &count);
+  if (due->kind == ACCESS_READ && due->to != due->from)
+    reach(listing, due->to, 0, &count);
+  return count;
+}
+
+/* Breadth first from those, against the edges that somebody can take. Offers the writes that it meets. */
 static void find_ways(const struct listing *listing) {
   const struct value_graph *graph = &listing->position->graph;
-  uint32_t count = 0;
-  reach(listing, listing->due->from, 0, &count);
-  if (listing->due->kind == ACCESS_READ && listing->due->to != listing->due->from)
-    reach(listing, listing->due->to, 0, &count);
+  uint32_t count = find_goals(listing);
   for (uint32_t i = 0; i < count; i++) {
     const uint32_t value = listing->moves->queue[i], distance = distance_of(listing, value);
-    for (const struct edge *edge = edges_first(&graph->in, value); edge < edges_end(&graph->in, value); edge++) {
+    for (const struct edge *edge = edges_first(&graph->in, value); edge < edges_end(&graph->in, value);
+         edge++) {
       struct move move = {.action = edge->action};
       if (edge->from == NONE && listing->may_write)
         offer_write(listing, edge->action, distance);
@@ -149,16 +233,20 @@ static void offer_steps(const struct listing *listing, bool must_lead) {
   const struct value_graph *graph = &position->graph;
   const uint32_t value = position->now.value;
   const uint32_t gap = position->now.phase == BLOCK_INSERTED ? 0 : position_gap(position);
-  for (const struct edge *edge = edges_first(&graph->out, value); edge < edges_end(&graph->out, value); edge++) {
+  for (const struct edge *edge = edges_first(&graph->out, value); edge < edges_end(&graph->out, value);
+       edge++) {
     struct move move = {.kind = MOVE_STEP, .action = edge->action, .to = edge->to};
     const uint32_t distance = listing->due->kind == ACCESS_REFUSAL ? 0 : distance_of(listing, edge->to);
-    if ((must_lead && distance == NONE && edge->action != listing->due_action) ||
+    const bool is_in_vain = listing->knows_wanted && listing->due->kind != ACCESS_REFUSAL &&
+                            graph->actions[edge->action].kind == ACCESS_APPEND &&
+                            found_in(listing, listing->moves->wanted, edge->to) == NONE;
+    if (is_in_vain || (must_lead && distance == NONE && edge->action != listing->due_action) ||
         !choose(listing, &move, 0, listing->horizon))
       continue;
     offer_step(listing, move, distance);
     /* It cannot change places with an equal one that is too late for the gap, should it be needed there. */
-    if (move.access != NONE && position->accesses->all[move.access].invoke < gap &&
-        gap < listing->horizon && choose(listing, &move, gap, listing->horizon))
+    if (move.access != NONE && position->accesses->all[move.access].invoke < gap && gap < listing->horizon &&
+        choose(listing, &move, gap, listing->horizon))
       offer(listing, move, PREFER_UNKNOWN_ASIDE, 1);
   }
 }
@@ -173,7 +261,7 @@ static int compare_ranks(const void *a, const void *b) {
 void moves_list(struct moves *moves, struct position *position, bool with_unknown) {
   const struct progress *now = &position->now;
   const struct access *due = position_due(position);
-  const struct listing listing = {
+  struct listing listing = {
       .moves = moves,
       .position = position,
       .due = due,
@@ -186,8 +274,14 @@ void moves_list(struct moves *moves, struct position *position, bool with_unknow
   };
   const uint32_t first = moves->count;
   const bool has_place = position->is_placed[listing.due_place];
-  const bool has_goal = !has_place && (due->kind == ACCESS_READ || due->kind == ACCESS_CAS);
   moves->listing++;
+  moves->goal_count = 0;
+  if (position->accesses->extension_count > 0 && !find_wanted(&listing))
+    return;
+  const bool has_goal = !has_place && (due->kind == ACCESS_READ || due->kind == ACCESS_CAS ||
+                                       (due->kind == ACCESS_APPEND && listing.knows_wanted));
+  if (has_goal && due->kind == ACCESS_APPEND && listing.may_write)
+    offer_write(&listing, listing.due_action, NONE);
   if (has_goal)
     find_ways(&listing);
   else if (has_place && !now->is_idle)
@@ -205,7 +299,13 @@ struct moves moves_make(const struct position *position, struct region *memory) 
   const size_t values = position->accesses->value_count;
   return (struct moves){
       .distances = region_take(memory, values * sizeof(struct mark)),
+      .wanted = region_take(memory, values * sizeof(struct mark)),
       .offered = region_take(memory, position->graph.action_count * sizeof(struct mark)),
       .queue = region_take(memory, values * sizeof(uint32_t)),
   };
+}
+
+void moves_free(struct moves *moves) {
+  free(moves->all);
+  free(moves->goals);
 }

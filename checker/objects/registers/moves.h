@@ -16,12 +16,16 @@ struct moves {
   uint32_t count, capacity;
   uint64_t listing;
   struct mark *distances; /* by value: in how many steps it leads to what is due */
+  struct mark *wanted;    /* by value: the first completion of a get that it can lead to */
   struct mark *offered;   /* by action */
   uint32_t *queue;        /* of values */
+  uint32_t *goals;        /* the values that the append which is due makes wanted ones of */
+  uint32_t goal_count, goal_capacity;
 };
 
-/* They live in `memory`, but for `all`, which the caller frees. */
+/* They live in `memory`, until moves_free(). */
 struct moves moves_make(const struct position *position, struct region *memory);
+void moves_free(struct moves *moves);
 /* Appends those of the position. Without `with_unknown` it leaves out what needs an unknown outcome, at once
  * or on the way to the access that is due. With it, the position notes the shortages that it met. */
 void moves_list(struct moves *moves, struct position *position, bool with_unknown);

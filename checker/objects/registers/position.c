@@ -86,6 +86,11 @@ bool position_has_unknown(struct position *position, uint32_t action, uint32_t e
   return false;
 }
 
+bool position_has_any(struct position *position, uint32_t action, uint32_t event) {
+  return began_before(position, first_of(position, position->by_action, action), event) ||
+         position_has_unknown(position, action, event);
+}
+
 uint32_t position_next_seen(const struct position *position, uint32_t value, uint32_t since) {
   uint32_t seer = first_of(position, position->seers, value);
   while (began_before(position, seer, since))
@@ -109,8 +114,8 @@ uint32_t position_find_starved(struct position *position, uint32_t value) {
 
 uint32_t position_gap(const struct position *position) {
   const struct progress *now = &position->now;
-  const bool is_open =
-      now->phase == BLOCK_INSERTED || began_before(position, first_of(position, position->waiting, 0), now->gap);
+  const bool is_open = now->phase == BLOCK_INSERTED ||
+                       began_before(position, first_of(position, position->waiting, 0), now->gap);
   return is_open ? now->gap : 0;
 }
 
@@ -129,8 +134,8 @@ struct hash position_hash(const struct position *position) {
 
 static void add_placed(struct position *position, uint32_t access, uint32_t action) {
   struct progress *now = &position->now;
-  position->placed[now->placed++] =
-      (struct placed_access){access, action, position_horizon(position), now->gap, now->phase == BLOCK_INSERTED};
+  position->placed[now->placed++] = (struct placed_access){access, action, position_horizon(position),
+                                                           now->gap, now->phase == BLOCK_INSERTED};
 }
 
 static void place(struct position *position, uint32_t access) {
@@ -161,11 +166,13 @@ static void place_unknown(struct position *position, uint32_t action) {
 static void absorb(struct position *position) {
   const struct value_graph *graph = &position->graph;
   const uint32_t horizon = position_horizon(position), value = position->now.value;
-  for (const struct edge *edge = edges_first(&graph->reads, value); edge < edges_end(&graph->reads, value); edge++)
-    for (uint32_t at; began_before(position, at = first_of(position, position->by_action, edge->action), horizon);)
+  for (const struct edge *edge = edges_first(&graph->reads, value); edge < edges_end(&graph->reads, value);
+       edge++)
+    for (uint32_t at;
+         began_before(position, at = first_of(position, position->by_action, edge->action), horizon);)
       place(position, at);
-  for (uint32_t at = first_of(position, position->by_action, ACTION_REFUSE); began_before(position, at, horizon);
-       at = position->by_action[at].next)
+  for (uint32_t at = first_of(position, position->by_action, ACTION_REFUSE);
+       began_before(position, at, horizon); at = position->by_action[at].next)
     if (position->accesses->all[at].from != value)
       place(position, at);
 }

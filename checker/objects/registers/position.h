@@ -65,7 +65,7 @@ struct position {
   struct access_link *waiting;   /* one list, by invocation */
   struct access_link *by_action; /* a list for each action, by invocation */
   struct access_link *seers;     /* a list for each value of those that saw it, by completion */
-  bool *is_placed; /* by definite access */
+  bool *is_placed;               /* by definite access */
   uint32_t *used;                /* by action: how many of its unknown outcomes are placed */
   uint32_t *uses;                /* as graph.unknown: the events at which they are, ascending */
   struct placed_access *placed;
@@ -102,6 +102,8 @@ struct hash position_hash(const struct position *position);
 uint32_t position_pick(const struct position *position, uint32_t action, uint32_t since, uint32_t until);
 /* Whether one more unknown outcome of the action can take effect at the event. Notes a shortage if not. */
 bool position_has_unknown(struct position *position, uint32_t action, uint32_t event);
+/* The same, or a definite one. */
+bool position_has_any(struct position *position, uint32_t action, uint32_t event);
 void position_note_shortage(struct position *position, struct shortage shortage);
 /* The first completion of an access without a place that saw the value and was invoked from the event `since`
  * on; NO_EVENT. */

@@ -187,7 +187,7 @@ static void search_free(struct access_search *search, struct order_budget *budge
   order_budget_note(budget, bytes_used(search));
   position_free(&search->position);
   failures_free(&search->failures);
-  free(search->moves.all);
+  moves_free(&search->moves);
   free(search->choices);
   region_free(&search->memory);
 }
@@ -197,7 +197,8 @@ enum order_end accesses_search(const struct accesses *accesses, struct order_bud
   struct access_search search;
   search_make(&search, accesses, budget);
   const enum order_end end = run(&search, budget, UINT64_MAX);
-  *order = end == ORDER_FOUND ? position_order(&search.position) : (struct access_order){.stuck = search.furthest};
+  *order =
+      end == ORDER_FOUND ? position_order(&search.position) : (struct access_order){.stuck = search.furthest};
   search_free(&search, budget);
   return end;
 }
