@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "checker/objects/explain/explain.h"
+#include "checker/objects/registers/pieces.h"
 
 /* Of a longer history only the answer that has no place is looked at. */
 #define ALL_UP_TO 500u
@@ -30,7 +31,7 @@ struct text_story {
   uint32_t get;
   struct text answer;
   struct writers *writers; /* by atom */
-  uint32_t *words;         /* atoms that somebody wrote, in the order of their texts */
+  struct piece *words;     /* what somebody wrote, with its atom; sorted */
   uint32_t word_count;
   struct text_piece *pieces; /* NULL: it cannot be taken apart, or in several ways */
   uint32_t piece_count;
@@ -47,14 +48,6 @@ static struct text text_at(const struct text_story *story, uint32_t atom) {
 
 /* ---- What was written ---- */
 
-static int compare_texts(struct text a, struct text b) {
-  return bytes_order(a.data, a.size, b.data, b.size);
-}
-
-static int compare_words(const void *a, const void *b, void *story) {
-  return compare_texts(text_at(story, *(const uint32_t *)a), text_at(story, *(const uint32_t *)b));
-}
-
 /* Those of the calls that were invoked before the event. */
 static void list_words(struct text_story *story, uint32_t until) {
   const struct object_calls *part = story->reason->part;
@@ -65,37 +58,14 @@ static void list_words(struct text_story *story, uint32_t until) {
       continue;
     struct writers *writers = &story->writers[atom];
     if (writers->appends + writers->puts == 0)
-      story->words[story->word_count++] = atom;
+      story->words[story->word_count++] = (struct piece){text_at(story, atom), atom};
     if (writers->appends + writers->puts == 0 ||
         story->calls[i].complete > story->calls[writers->done].complete)
       writers->done = i;
     *(is_append ? &writers->appends : &writers->puts) += 1;
     writers->one = i;
   }
-  qsort_r(story->words, story->word_count, sizeof *story->words, compare_words, story);
-}
-
-/* Of the words that `text` begins with, in ascending length, the one that is longer than `longer_than`; or
- * NONE. */
-static uint32_t find_word(const struct text_story *story, struct text text, uint32_t longer_than) {
-  for (uint32_t size = longer_than + 1; size <= text.size;) {
-    const struct text start = text_make(text.data, size);
-    const uint32_t low =
-        COUNT_WHILE(i, story->word_count, compare_texts(text_at(story, story->words[i]), start) < 0);
-    if (low == story->word_count)
-      return NONE;
-    const struct text word = text_at(story, story->words[low]);
-    if (word.size <= text.size && memcmp(word.data, text.data, word.size) == 0)
-      return story->words[low];
-    /* The next word in their order: none between has `start` as its beginning. */
-    uint32_t common = 0;
-    while (common < word.size && common < text.size && word.data[common] == text.data[common])
-      common++;
-    if (common < size)
-      return NONE;
-    size = common + 1;
-  }
-  return NONE;
+  pieces_sort(story->words, story->word_count);
 }
 
 /* ---- What the answer is made of ---- */
@@ -112,8 +82,10 @@ static void take_apart(struct text_story *story) {
       continue;
     story->known = at;
     const struct text rest = text_make(answer.data + at, answer.size - at);
-    for (uint32_t atom, size = 0; (atom = find_word(story, rest, size)) != NONE;) {
-      size = text_at(story, atom).size;
+    uint32_t size = 0;
+    for (const struct piece *word; (word = pieces_find(story->words, story->word_count, rest, size + 1));) {
+      const uint32_t atom = word->number;
+      size = word->text.size;
       if (at > 0 && story->writers[atom].appends == 0)
         continue;
       struct step *next = &steps[at + size];

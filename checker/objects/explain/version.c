@@ -158,8 +158,8 @@ bool explain_version(struct reason *reason) {
   const uint32_t found = find_impossible(reason, tellings, count);
   const struct version_telling impossible = found == NONE ? (struct version_telling){0} : tellings[found];
   free(tellings);
-  if (found != NONE && part->calls[impossible.call].complete <= older.complete &&
-      part->calls[impossible.call].complete <= different.complete) {
+  /* Of two answers that contradict each other, alone, nearly any version is beyond the writes. */
+  if (found != NONE && older.complete == NO_EVENT && different.complete == NO_EVENT) {
     reason_name_contradicted(reason, impossible.call);
     say_version(reason, &impossible);
     reason_say(reason, impossible.version == 0 ? ", which was there at first"

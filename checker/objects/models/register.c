@@ -30,7 +30,8 @@ static struct access access_of(struct accesses *accesses, struct key_table *valu
     const uint32_t expected = value_of(accesses, values, pair[0]);
     if (call->outcome == OUTCOME_FAIL)
       return (struct access){.kind = ACCESS_REFUSAL, .from = expected};
-    return (struct access){.kind = ACCESS_CAS, .from = expected, .to = value_of(accesses, values, pair[1])};
+    const uint32_t new = value_of(accesses, values, pair[1]);
+    return (struct access){.kind = new == expected ? ACCESS_READ : ACCESS_CAS, .from = expected, .to = new};
   }
   if (call->outcome == OUTCOME_FAIL) /* it tells nothing */
     return (struct access){.kind = ACCESS_REFUSAL, .from = VALUE_NEVER};

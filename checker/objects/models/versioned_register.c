@@ -1,7 +1,10 @@
 /* versioned_register.c: a register whose every change raises its version by one, as the value of a key has
  * one in etcd. Answers are [version, value]: what a write or a cas made, or what a read saw. Null is not
  * known, and constrains nothing. At first it is null, in version 0. */
+#include <stdlib.h>
+
 #include "checker/objects/explain/explain.h"
+#include "checker/objects/registers/versions.h"
 
 enum { READ, WRITE, CAS };
 
@@ -85,6 +88,55 @@ static bool apply(struct object_state *state, const struct call *call) {
   return !matches && call->outcome != OUTCOME_OK;
 }
 
+/* ---- Without a search ---- */
+
+/* Its values are atoms. */
+static struct access access_of(const struct object_calls *part, const struct call *call) {
+  const uint32_t *items = part->atoms->items;
+  if (call->operation == NO_OPERATION)
+    return (struct access){.kind = ACCESS_WRITE, .to = items[call->input.first + 1]};
+  if (call->function == CAS)
+    return (struct access){.kind = call->outcome == OUTCOME_FAIL ? ACCESS_REFUSAL : ACCESS_CAS,
+                           .from = items[call->input.first],
+                           .to = items[call->input.first + 1]};
+  if (call->function == WRITE && call->outcome != OUTCOME_FAIL)
+    return (struct access){.kind = ACCESS_WRITE, .to = call->input.atom};
+  const uint32_t seen = call->output.count == 2 ? items[call->output.first + 1] : ATOM_NULL;
+  return (struct access){.kind = ACCESS_READ, .from = seen == ATOM_NULL ? NONE : seen};
+}
+
+/* False: a change was answered without its version. */
+static bool find_told(const struct object_calls *part, const struct accesses *accesses, uint32_t *told) {
+  uint32_t initial = 0;
+  if (part->given > 0)
+    read_version(part->atoms, part->atoms->items[part->calls[0].input.first], &initial);
+  for (uint32_t i = 0; i < accesses->count; i++) {
+    const struct access *access = &accesses->all[i];
+    const uint32_t slot = part->calls[access->call].slot;
+    if (slot == 0 && access_is_definite(access) && access_writes(access))
+      return false;
+    /* One before the initial version is as wrong as one beyond all changes. */
+    told[i] = slot == 0 ? NONE : slot > initial ? slot - 1 - initial : accesses->count + 1;
+  }
+  return true;
+}
+
+static bool decide(struct object_calls *part, struct order_budget *budget, struct order *order) {
+  (void)budget;
+  struct accesses accesses = accesses_make(part, ATOM_NULL, part->atoms->table.count);
+  uint32_t *told = xmalloc((part->count + (size_t)1) * sizeof *told);
+  struct access_order found;
+  prepare(part);
+  for (uint32_t i = 0; i < part->count; i++)
+    accesses_add(&accesses, part, i, access_of(part, &part->calls[i]));
+  const bool is_decided = find_told(part, &accesses, told) && versions_decide(&accesses, told, &found);
+  if (is_decided)
+    *order = accesses_as_calls(&accesses, part, found);
+  free(told);
+  accesses_free(&accesses);
+  return is_decided;
+}
+
 static void find_seen(const struct object_calls *part, const struct call *call, struct bytes *atoms) {
   (void)part;
   if (call->function == READ && call->outcome == OUTCOME_OK && call->output.count == 2)
@@ -101,6 +153,7 @@ const struct object_model versioned_register_model = {
     .find_fault = find_fault,
     .prepare = prepare,
     .compared = sizeof(struct versioned_register_content),
+    .decide = decide,
     .apply = apply,
     .explain = explain_version,
 };

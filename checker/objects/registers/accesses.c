@@ -15,8 +15,6 @@ void accesses_add(struct accesses *accesses, const struct object_calls *part, ui
     accesses->initial = access.to;
     return;
   }
-  if (access.kind == ACCESS_CAS && access.from == access.to)
-    access.kind = ACCESS_READ;
   access.invoke = part->calls[call].invoke;
   access.complete = part->calls[call].complete;
   access.call = call;
@@ -46,6 +44,18 @@ uint32_t *accesses_by_completion(const struct accesses *accesses, uint32_t *coun
     if (access_is_definite(&accesses->all[i]))
       records[(*count)++] = (struct sort_record){.key = accesses->all[i].complete, .number = i};
   return numbers_by_key(records, *count);
+}
+
+uint32_t accesses_find_late(const struct accesses *accesses, const uint32_t *order, uint32_t count) {
+  const struct access *latest = NULL;
+  for (uint32_t i = 0; i < count; i++) {
+    const struct access *access = &accesses->all[order[i]];
+    if (latest && access->complete < latest->invoke)
+      return latest->complete;
+    if (!latest || access->invoke > latest->invoke)
+      latest = access;
+  }
+  return NO_EVENT;
 }
 
 /* ---- Who can have written a value ---- */
@@ -244,6 +254,15 @@ static uint32_t call_completed_at(const struct object_calls *part, uint32_t even
   return call;
 }
 
+struct order accesses_as_calls(const struct accesses *accesses, const struct object_calls *part,
+                               struct access_order found) {
+  if (!found.accesses)
+    return (struct order){.stuck = call_completed_at(part, found.stuck)};
+  for (uint32_t i = 0; i < found.count; i++)
+    found.accesses[i] = accesses->all[found.accesses[i]].call;
+  return (struct order){.calls = found.accesses, .count = found.count, .stuck = NO_CALL};
+}
+
 enum order_end accesses_order(struct accesses *accesses, const struct object_calls *part,
                               struct order_budget *budget, struct order *order) {
   struct access_order found = {0};
@@ -251,12 +270,8 @@ enum order_end accesses_order(struct accesses *accesses, const struct object_cal
   const enum order_end end = !is_direct       ? accesses_search(accesses, budget, &found)
                              : found.accesses ? ORDER_FOUND
                                               : ORDER_NONE;
-  *order = (struct order){.calls = found.accesses,
-                          .count = found.count,
-                          .stuck = end == ORDER_FOUND ? NO_CALL : call_completed_at(part, found.stuck),
-                          .is_direct = is_direct};
-  for (uint32_t i = 0; i < order->count; i++)
-    order->calls[i] = accesses->all[order->calls[i]].call;
+  *order = accesses_as_calls(accesses, part, found);
+  order->is_direct = is_direct;
   accesses_free(accesses);
   return end;
 }

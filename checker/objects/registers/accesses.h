@@ -85,6 +85,12 @@ struct access_order {
 uint32_t *numbers_by_key(struct sort_record *records, uint32_t count);
 /* The places of the definite ones, by their completions. The caller frees them. */
 uint32_t *accesses_by_completion(const struct accesses *accesses, uint32_t *count);
+/* The completion of the first access that stands before one which had returned when it began; NO_EVENT. */
+uint32_t accesses_find_late(const struct accesses *accesses, const uint32_t *order, uint32_t count);
+/* What was found, in terms of the calls. Takes over what it owns. */
+struct order accesses_as_calls(const struct accesses *accesses, const struct object_calls *part,
+                               struct access_order found);
+
 /* Rewrites them to fewer and stricter ones that have an order if these have, and then the same. False: they
  * have none, because somebody saw what nobody can have written by then. */
 bool accesses_simplify(struct accesses *accesses, struct access_order *order);

@@ -131,19 +131,6 @@ static uint32_t find_stray(const struct zones *zones) {
   return first;
 }
 
-/* The completion of the first access that stands before one which had returned when it began; NO_EVENT. */
-static uint32_t find_late(const struct accesses *accesses, const uint32_t *order, uint32_t count) {
-  const struct access *latest = NULL;
-  for (uint32_t i = 0; i < count; i++) {
-    const struct access *access = &accesses->all[order[i]];
-    if (latest && access->complete < latest->invoke)
-      return latest->complete;
-    if (!latest || access->invoke > latest->invoke)
-      latest = access;
-  }
-  return NO_EVENT;
-}
-
 /* Frees `blocks`; the caller frees the accesses in their order. */
 static uint32_t *sort_blocks(struct zones *zones) {
   uint32_t *blocks = numbers_by_key(zones->blocks, zones->block_count);
@@ -171,7 +158,7 @@ bool zones_decide(const struct accesses *accesses, struct access_order *order) {
   link_followers(&zones);
   make_blocks(&zones);
   uint32_t *sorted = sort_blocks(&zones);
-  const uint32_t stray = find_stray(&zones), late = find_late(accesses, sorted, zones.member_count);
+  const uint32_t stray = find_stray(&zones), late = accesses_find_late(accesses, sorted, zones.member_count);
   *order = (struct access_order){.stuck = stray < late ? stray : late};
   if (order->stuck == NO_EVENT && zones.is_exact)
     *order = (struct access_order){.accesses = sorted, .count = zones.member_count};

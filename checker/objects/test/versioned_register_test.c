@@ -1,12 +1,13 @@
 /* Registers with versions against brute force: small histories of one key, and every order. */
 #include <criterion/criterion.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "checker/objects/explain/explain.h"
 #include "checker/objects/objects.h"
 #include "checker/test/checked.h"
 
-#define CALLS_MAX 7
+#define CALLS_MAX 10
 #define VALUES 3
 
 struct object {
@@ -53,9 +54,11 @@ static bool has_order(const struct register_step *steps, int count, unsigned pla
 static int make(struct random *random, struct register_step *steps) {
   struct object object = {0};
   int open[3] = {-1, -1, -1}, count = 0;
+  const int wanted = 4 + (int)random_below(random, CALLS_MAX - 3);
+  const double untold = random_chance(random, 0.3) ? 0.3 : 0;
   for (int event = 0; event < 40; event++) {
     int *const mine = &open[random_below(random, 3)];
-    if (*mine < 0 && count == CALLS_MAX)
+    if (*mine < 0 && count == wanted)
       continue;
     if (*mine < 0) {
       steps[count] = (struct register_step){.function = (unsigned)random_below(random, 3),
@@ -76,7 +79,9 @@ static int make(struct random *random, struct register_step *steps) {
       continue;
     step->complete = event;
     step->value = random_chance(random, 0.1) ? (int)random_below(random, VALUES) : object.value;
-    step->version = random_chance(random, 0.3) ? -1 : object.version + random_chance(random, 0.05);
+    step->version = random_chance(random, step->function == READ ? 0.3 : untold)
+                        ? -1
+                        : object.version + random_chance(random, 0.05);
   }
   return count;
 }
@@ -113,6 +118,22 @@ static struct history *make_history(const struct register_step *steps, int count
   return history;
 }
 
+static void replay(const struct register_step *steps, int count, const struct check_result *result) {
+  struct object object = {0};
+  unsigned placed = 0;
+  int last_invoke = -1;
+  for (size_t i = 0; i < result->linearization_count; i++) {
+    const uint32_t next = result->linearization[i];
+    const struct register_step *step = &steps[next];
+    cr_assert(!(placed & 1u << next) && (step->complete < 0 || step->complete > last_invoke) &&
+              allows(step, &object));
+    last_invoke = step->invoke > last_invoke ? step->invoke : last_invoke;
+    placed |= 1u << next;
+  }
+  for (int i = 0; i < count; i++)
+    cr_assert((placed & 1u << i) || steps[i].complete < 0);
+}
+
 /* No reason is found where nothing is wrong. */
 static void expect_no_reason(const struct history *history) {
   struct objects objects;
@@ -136,24 +157,32 @@ static void expect_same_reason(const struct check_result *result) {
 }
 
 Test(versioned_register, agrees_with_brute_force) {
-  int valid = 0;
-  for (uint64_t seed = 0; seed < 4000; seed++) {
+  const char *more = getenv("ASSAY_MODELS_SEEDS");
+  const uint64_t seeds = more ? strtoull(more, NULL, 10) : 4000;
+  uint64_t valid = 0, direct = 0;
+  for (uint64_t seed = 0; seed < seeds; seed++) {
     struct random random;
     struct register_step steps[CALLS_MAX];
     random_seed(&random, seed);
     const int count = make(&random, steps);
     struct history *history = make_history(steps, count);
     const bool expected = has_order(steps, count, 0, (struct object){0});
-    struct check_result result = checked(history, (struct check_options){.minimise = true});
+    const bool explains = seed < 4000 || seed % 64 == 0;
+    struct check_result result = checked(history, (struct check_options){.minimise = explains});
     cr_assert_eq(result.verdict, expected ? VERDICT_VALID : VERDICT_INVALID, "seed %d: %s", (int)seed,
                  verdict_name(result.verdict));
     valid += expected;
+    direct += strcmp(result.method, "direct") == 0;
     if (expected)
+      replay(steps, count, &result);
+    if (expected && explains)
       expect_no_reason(history);
-    else
+    else if (explains)
       expect_same_reason(&result);
     check_result_free(&result);
     history_free(history);
   }
-  cr_assert(valid > 400 && valid < 3600, "%d", valid);
+  cr_assert(valid > seeds / 10 && valid < seeds - seeds / 10 && direct > seeds / 10 &&
+                direct < seeds - seeds / 10,
+            "%d, %d", (int)valid, (int)direct);
 }
