@@ -1,6 +1,6 @@
 target_sources(assay-check PRIVATE
   atoms.c check_calls.c initial.c initial_guess.c objects.c order.c recognise.c reduce.c
-  explain/cell.c explain/clash.c explain/explain.c explain/lock.c explain/mutex.c explain/queue.c explain/set.c
+  explain/cell.c explain/clash.c explain/culprit.c explain/explain.c explain/lock.c explain/mutex.c explain/queue.c explain/set.c
   explain/text.c explain/value.c explain/values.c explain/version.c explain/words.c
   models/key_value.c models/lock.c models/queue.c models/register.c models/set.c models/stack.c models/takers.c
   models/unordered_queue.c models/versioned_register.c)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "checker/objects/explain/culprit.h"
 #include "checker/objects/reduce.h"
 
 /* What a search may cost that only confirms something. */
@@ -283,14 +284,23 @@ static bool has_other_answers(const struct support *support) {
   return false;
 }
 
-/* Whether a named operation, beside the contradicted one, answers so many values that who put them in would
- * bury the reason. */
-static bool names_long_list(const struct support *support) {
+/* Whether a named operation, beside the contradicted one, answers so much that who brought it about would
+ * bury the reason: many values, a long text that was appended to, a high version. */
+static bool names_long_answer(const struct support *support) {
   const struct object_calls *part = support->reason->part;
-  for (uint32_t i = part->given; support->reason->model->contents == CONTENTS_LIST && i < part->count; i++)
-    if (support->named[i] && i != support->contradicted &&
-        end_of_operation(part, i) - i + part->calls[i].output.count > NAMED_MAX)
+  const enum contents contents = support->reason->model->contents;
+  for (uint32_t i = part->given; i < part->count; i++) {
+    if (!support->named[i] || i == support->contradicted)
+      continue;
+    const struct value output = part->calls[i].output;
+    uint32_t version;
+    if ((contents == CONTENTS_LIST && end_of_operation(part, i) - i + output.count > NAMED_MAX) ||
+        (contents == CONTENTS_TEXT && part->calls[i].effect == EFFECT_NONE &&
+         atoms_text(part->atoms, output.atom).size > PLAIN_BYTES) ||
+        (contents == CONTENTS_VERSIONED && output.count == 2 &&
+         read_version(part->atoms, part->atoms->items[output.first], &version) && version > NAMED_MAX))
       return true;
+  }
   return false;
 }
 
@@ -303,7 +313,7 @@ static void add_support(struct reason *reason, int64_t deadline_ns) {
   uint32_t earlier;
   support.contradicted = find_contradicted(reason, &earlier);
   mark_named(reason, part, support.named);
-  support.is_whole = !names_long_list(&support);
+  support.is_whole = !names_long_answer(&support);
   if (!find_support(&support, earlier)) {
     support.is_whole = false;
     if (!find_support(&support, part->count))
@@ -426,10 +436,72 @@ static void find_rest(struct reason *reason, uint32_t stuck, int64_t deadline_ns
   free(proof);
 }
 
+/* ---- Registers and keys ---- */
+
+static bool is_example(const struct support *support) {
+  struct object_calls part = part_of(support->reason->part, support->keep);
+  uint32_t stuck;
+  const bool fails = has_no_order(support->reason->model, &part, support->deadline_ns, &stuck);
+  free(part.calls);
+  return fails && would_guide(support) && explains_others(support);
+}
+
+/* Keeps the culprit, an order of what came before it from `first` on, and what else may have taken effect. */
+static void keep_end(const struct support *support, const struct order *before, uint32_t first,
+                     bool with_answers) {
+  const struct object_calls *part = support->reason->part;
+  const uint32_t now = part->calls[support->contradicted].complete;
+  for (uint32_t i = 0; i < part->count; i++) {
+    const struct call *call = &part->calls[i];
+    support->keep[i] = call->invoke < now && call->effect != EFFECT_NONE &&
+                       (with_answers || call->effect != EFFECT_ANY || call->complete == NO_EVENT);
+  }
+  for (uint32_t i = 0; i < before->count; i++)
+    support->keep[before->calls[i]] = i >= first;
+  support->keep[support->contradicted] = true;
+}
+
+/* From a call on that overwrites all, the end of an order is an order. So an example is looked for in ever
+ * longer ends of the one that explains all before the culprit, and not in the whole history. */
+static bool find_in_end(struct reason *reason, const struct order *before, int64_t deadline_ns) {
+  const struct object_calls *part = reason->part;
+  struct region memory = {0};
+  struct support support = support_make(&memory, reason, is_example, deadline_ns);
+  support.contradicted = reason->stuck;
+  support.named[reason->stuck] = support.plain_too = true;
+  bool found = false;
+  for (uint32_t size = 4, first = NONE; !found && first > 0 && time_monotonic_ns() < deadline_ns; size *= 2) {
+    first = before->count > size ? before->count - size : 0;
+    while (first > 0 && part->calls[before->calls[first]].effect != EFFECT_OVERWRITE)
+      first--;
+    for (int with_answers = 0; !found && with_answers < 2; with_answers++) {
+      keep_end(&support, before, first, with_answers);
+      found = is_example(&support);
+    }
+  }
+  if (found) {
+    thin_items(&thinning, &support);
+    say_rest(reason, support.keep);
+  }
+  region_free(&memory);
+  return found;
+}
+
+/* Zones and the search look ahead, so they know the culprit only roughly. */
+static bool find_at_culprit(struct reason *reason, uint32_t *stuck, int64_t deadline_ns) {
+  struct order before;
+  reason->stuck = *stuck = find_first_unexplained(reason->model, reason->part, *stuck, deadline_ns, &before);
+  const bool found =
+      find_short(reason, deadline_ns) || (before.calls && find_in_end(reason, &before, deadline_ns));
+  free(before.calls);
+  return found;
+}
+
 /* ---- Both ---- */
 
 static void find_reason(struct reason *reason, uint32_t stuck, int64_t deadline_ns) {
-  if (find_short(reason, deadline_ns))
+  if (find_short(reason, deadline_ns) ||
+      (reason->model->find_order && find_at_culprit(reason, &stuck, deadline_ns)))
     return;
   if (explain_by_values(reason, deadline_ns))
     sort_operations(reason);

@@ -27,6 +27,9 @@ struct reason {
 
 /* ---- For `explain` of a model ---- */
 
+/* A text that is longer may be made of many appends. */
+#define PLAIN_BYTES 80u
+
 /* Each says what is wrong with the answer that is the first to contradict others, if there is a short reason
  * that is true whatever else happened. Of a contradicted answer and of others it tells what they were. */
 bool explain_value(struct reason *reason);   /* registers, and keys */

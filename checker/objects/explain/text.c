@@ -124,9 +124,6 @@ static bool find_too_early(const struct text_story *story) {
   return true;
 }
 
-/* Of a longer answer it must be said where it is wrong. */
-#define PLAIN_BYTES 80u
-
 /* Whether the answer can be made of what was written at any time, even after the get had returned. */
 static bool is_early(const struct text_story *story) {
   const struct object_calls *part = story->reason->part;
@@ -331,7 +328,49 @@ static bool find_lost(const struct text_story *story) {
   return true;
 }
 
-static bool examine(struct text_story *story) {
+/* An earlier get had answered a long text that this one does not begin with. */
+static bool find_shrunk(const struct text_story *story) {
+  const struct call *calls = story->calls, *get = &calls[story->get];
+  struct reason *reason = story->reason;
+  const uint32_t since = last_anew(story);
+  for (uint32_t i = story->get; i-- > 0 && calls[i].invoke >= since;) {
+    const struct text earlier = text_at(story, calls[i].output.atom);
+    if (calls[i].complete > get->invoke || earlier.size <= PLAIN_BYTES || !is(story, i, "get"))
+      continue;
+    const uint32_t common = common_beginning(earlier, story->answer);
+    if (common == earlier.size)
+      continue;
+    say_get(story);
+    reason_say(reason, ", but before it began, ");
+    reason_name(reason, i);
+    reason_say(reason, " had answered a text that goes on with \"");
+    reason_text(reason, text_make(earlier.data + common, earlier.size - common));
+    reason_say(reason, "\" after %u bytes, and nobody overwrote it", common);
+    return true;
+  }
+  return false;
+}
+
+/* Whether only what nobody put can stand at the beginning of the answer, though somebody had put something.
+ */
+static bool has_strange_beginning(const struct text_story *story) {
+  const struct call *calls = story->calls;
+  for (uint32_t i = 0; i < story->get; i++)
+    if (is(story, i, "put") && calls[i].complete < calls[story->get].invoke)
+      return last_anew(story) == 0;
+  return false;
+}
+
+/* Reasons that do not rest on all who wrote a piece of a long answer. */
+static bool examine_whole(struct text_story *story) {
+  if (!is(story, story->get, "get"))
+    return false;
+  story->answer = text_at(story, story->calls[story->get].output.atom);
+  return !has_strange_beginning(story) &&
+         ((story->answer.size > PLAIN_BYTES && find_lost(story)) || find_shrunk(story));
+}
+
+static bool examine_pieces(struct text_story *story) {
   const struct object_calls *part = story->reason->part;
   const bool is_get = is(story, story->get, "get");
   const uint32_t answer = story->calls[story->get].output.atom;
@@ -361,9 +400,9 @@ bool explain_text(struct reason *reason) {
         part->calls[i].outcome == OUTCOME_OK && (part->count <= ALL_UP_TO || i == reason->stuck))
       gets[count++] = i;
   sort_by_completion(part, gets, count);
-  for (uint32_t i = 0; i < count && !found; i++) {
-    story = (struct text_story){.reason = reason, .calls = part->calls, .get = gets[i]};
-    found = examine(&story);
+  for (uint32_t i = 0; i < 2 * count && !found; i++) {
+    story = (struct text_story){.reason = reason, .calls = part->calls, .get = gets[i % count]};
+    found = i < count ? examine_whole(&story) : examine_pieces(&story);
   }
   free(gets);
   return found;

@@ -9,6 +9,7 @@ struct version_telling {
   uint32_t version, call;
   uint32_t value; /* atom; null: not told */
   bool made;      /* it made the version, and did not only see it */
+  bool replaced;  /* it is a cas, and made the next */
 };
 
 static bool tell(const struct reason *reason, uint32_t at, struct version_telling *telling) {
@@ -19,11 +20,26 @@ static bool tell(const struct reason *reason, uint32_t at, struct version_tellin
       !read_version(reason->part->atoms, items[answer->first], &telling->version))
     return false;
   telling->call = at;
+  telling->replaced = false;
   telling->made = !reason_is(reason, at, "read");
   telling->value = telling->made && call->operation != NO_OPERATION
                        ? (reason_is(reason, at, "cas") ? items[call->input.first + 1] : call->input.atom)
                        : items[answer->first + 1];
   return true;
+}
+
+/* A cas tells of the version before its own, too. Returns how many tellings there are then. */
+static uint32_t add_replaced(const struct reason *reason, struct version_telling *tellings, uint32_t count) {
+  const struct object_calls *part = reason->part;
+  uint32_t all = count;
+  for (const struct version_telling *made = tellings; made < tellings + count; made++)
+    if (made->version > 0 && reason_is(reason, made->call, "cas"))
+      tellings[all++] =
+          (struct version_telling){.version = made->version - 1,
+                                   .call = made->call,
+                                   .value = part->atoms->items[part->calls[made->call].input.first],
+                                   .replaced = true};
+  return all;
 }
 
 static int compare_versions(const void *a, const void *b) {
@@ -127,7 +143,11 @@ static uint32_t find_impossible(const struct reason *reason, const struct versio
 }
 
 static void say_version(struct reason *reason, const struct version_telling *telling) {
-  reason_say(reason, telling->made ? " made version %u" : " answered version %u", telling->version);
+  reason_say(reason, " %s version %u",
+             telling->made       ? "made"
+             : telling->replaced ? "replaced"
+                                 : "answered",
+             telling->version);
 }
 
 static void say(struct reason *reason, const struct version_pair *pair, bool older) {
@@ -149,26 +169,29 @@ static void say(struct reason *reason, const struct version_pair *pair, bool old
 
 bool explain_version(struct reason *reason) {
   const struct object_calls *part = reason->part;
-  struct version_telling *tellings = xmalloc((part->count + (size_t)1) * sizeof *tellings);
+  struct version_telling *tellings = xmalloc((2 * (size_t)part->count + 1) * sizeof *tellings);
   uint32_t count = 0;
   for (uint32_t i = 0; i < part->count; i++)
     count += tell(reason, i, &tellings[count]);
-  const struct version_pair different = find_different(reason, tellings, count);
   const struct version_pair older = find_older(reason, tellings, count);
   const uint32_t found = find_impossible(reason, tellings, count);
   const struct version_telling impossible = found == NONE ? (struct version_telling){0} : tellings[found];
+  const struct version_pair different =
+      find_different(reason, tellings, add_replaced(reason, tellings, count));
   free(tellings);
-  /* Of two answers that contradict each other, alone, nearly any version is beyond the writes. */
-  if (found != NONE && older.complete == NO_EVENT && different.complete == NO_EVENT) {
-    reason_name_contradicted(reason, impossible.call);
-    say_version(reason, &impossible);
-    reason_say(reason, impossible.version == 0 ? ", which was there at first"
-                                               : ", but there had not been so many writes");
+  if (older.complete != NO_EVENT || different.complete != NO_EVENT) {
+    const bool is_older = older.complete <= different.complete;
+    say(reason, is_older ? &older : &different, is_older);
     return true;
   }
-  if (older.complete == NO_EVENT && different.complete == NO_EVENT)
-    return explain_value(reason);
-  const bool is_older = older.complete <= different.complete;
-  say(reason, is_older ? &older : &different, is_older);
+  /* Among the few calls of another reason nearly any version is beyond the writes: so this comes last. */
+  if ((found == NONE || count > 1) && explain_value(reason))
+    return true;
+  if (found == NONE)
+    return false;
+  reason_name_contradicted(reason, impossible.call);
+  say_version(reason, &impossible);
+  reason_say(reason, impossible.version == 0 ? ", which was there at first"
+                                             : ", but there had not been so many writes");
   return true;
 }

@@ -75,7 +75,8 @@ static bool take_answers(struct versions *versions) {
 /* ---- Who made the others ---- */
 
 static uint32_t count_unknown_before(const struct versions *versions, uint32_t event) {
-  return COUNT_WHILE(i, versions->unknown_count, versions->accesses->all[versions->unknown[i]].invoke < event);
+  return COUNT_WHILE(i, versions->unknown_count,
+                     versions->accesses->all[versions->unknown[i]].invoke < event);
 }
 
 static void choose(struct versions *versions, uint32_t number, uint32_t maker) {
@@ -104,7 +105,8 @@ static uint32_t find_maker(const struct versions *versions, uint32_t number) {
 }
 
 /* Of one that nobody saw: rather a cas, which fits in fewer places. */
-static uint32_t find_any_maker(const struct versions *versions, uint32_t number, uint32_t first, bool has_cas) {
+static uint32_t find_any_maker(const struct versions *versions, uint32_t number, uint32_t first,
+                               bool has_cas) {
   const struct version *version = &versions->chosen[number];
   const uint32_t end = count_unknown_before(versions, version->due);
   uint32_t write = NONE;
@@ -138,7 +140,8 @@ static bool choose_makers(struct versions *versions, bool has_cas) {
       continue;
     while (first < versions->unknown_count && versions->places[versions->unknown[first]] != NONE)
       first++;
-    const uint32_t maker = find_any_maker(versions, number, first, has_cas && number < versions->certain_count);
+    const uint32_t maker =
+        find_any_maker(versions, number, first, has_cas && number < versions->certain_count);
     if (maker == NONE) {
       versions->chosen_count = number;
       versions->stuck = versions->chosen[number].due;
@@ -156,10 +159,11 @@ static uint32_t find_place(struct versions *versions, const struct access *acces
   uint32_t unseen = NONE;
   for (uint32_t number = first; number < versions->chosen_count; number++) {
     const struct version *version = &versions->chosen[number];
-    if (number > first && versions->accesses->all[version->maker].invoke > access->complete)
+    if (number > first && version->maker != NONE &&
+        versions->accesses->all[version->maker].invoke > access->complete)
       break;
-    if (access->kind == ACCESS_READ ? access->from == NONE || access->from == version->value
-                                    : access->from != version->value)
+    if (access->from == NONE || version->value == NONE ||
+        (access->from == version->value) == (access->kind == ACCESS_READ))
       return number;
     unseen = unseen == NONE && versions->certain[number].value == NONE ? number : unseen;
   }
@@ -173,7 +177,8 @@ static bool place_untold(struct versions *versions) {
   uint32_t returned = 0, newest = 0; /* of those that had when the next began */
   bool has_all = true;
   for (uint32_t at = 0; at < versions->accesses->count; at++) {
-    for (; returned < versions->definite_count && all[versions->by_completion[returned]].complete < all[at].invoke;
+    for (; returned < versions->definite_count &&
+           all[versions->by_completion[returned]].complete < all[at].invoke;
          returned++) {
       const uint32_t place = versions->places[versions->by_completion[returned]];
       newest = place != NONE && place > newest ? place : newest;
@@ -181,7 +186,10 @@ static bool place_untold(struct versions *versions) {
     if (!access_is_definite(&all[at]) || versions->told[at] != NONE)
       continue;
     versions->places[at] = find_place(versions, &all[at], newest);
-    has_all &= versions->places[at] != NONE;
+    if (has_all && versions->places[at] == NONE) {
+      versions->stuck = all[at].complete;
+      has_all = false;
+    }
   }
   return has_all;
 }
@@ -206,6 +214,13 @@ static bool make_order(const struct versions *versions, struct access_order *ord
   return true;
 }
 
+static void forget_choices(struct versions *versions) {
+  const uint32_t count = versions->accesses->count;
+  versions->chosen_count = count + 2;
+  memcpy(versions->chosen, versions->certain, versions->chosen_count * sizeof *versions->chosen);
+  memcpy(versions->places, versions->told, count * sizeof *versions->places);
+}
+
 /* Without a cas of unknown outcome, no choice of makers comes further than the first. */
 static bool decide(struct versions *versions, struct access_order *order) {
   const struct accesses *accesses = versions->accesses;
@@ -217,10 +232,12 @@ static bool decide(struct versions *versions, struct access_order *order) {
     }
   if (!take_answers(versions))
     return true;
+  forget_choices(versions);
+  if (!place_untold(versions)) /* whatever the versions were that nobody saw */
+    return true;
   for (int round = 0; round < ROUNDS_MAX; round++) {
     const size_t avoided = versions->avoided.far.count;
-    memcpy(versions->chosen, versions->certain, (accesses->count + (size_t)2) * sizeof *versions->chosen);
-    memcpy(versions->places, versions->told, accesses->count * sizeof *versions->places);
+    forget_choices(versions);
     if (!choose_makers(versions, has_cas))
       return round == 0 && !has_cas;
     if (place_untold(versions))

@@ -1,0 +1,67 @@
+#include "checker/objects/explain/culprit.h"
+
+#include <stdlib.h>
+
+/* What deciding a beginning may cost. */
+#define TRY_STATES 100000u
+#define TRY_STATES_A_CALL 8u
+#define TRY_MEMORY (UINT64_C(256) << 20)
+
+/* The calls that were invoked before the event, with the answers that had come by then. */
+static struct order order_before(const struct object_model *model, const struct object_calls *part,
+                                 uint32_t event, int64_t deadline_ns) {
+  struct object_calls beginning = *part;
+  beginning.count = COUNT_WHILE(i, part->count, part->calls[i].invoke < event);
+  beginning.calls = xmalloc((beginning.count + (size_t)1) * sizeof *beginning.calls);
+  for (uint32_t i = 0; i < beginning.count; i++) {
+    struct call *call = &beginning.calls[i];
+    *call = part->calls[i];
+    if (call->complete < event)
+      continue;
+    call->complete = NO_EVENT;
+    call->outcome = call->outcome == OUTCOME_FAIL ? OUTCOME_FAIL : OUTCOME_INFO;
+    call->output = (struct value){0};
+  }
+  struct order_budget budget = {.deadline_ns = deadline_ns,
+                                .memory_limit = TRY_MEMORY,
+                                .state_limit = TRY_STATES + TRY_STATES_A_CALL * (uint64_t)beginning.count};
+  struct order order;
+  order_find(model, &beginning, &budget, &order);
+  free(beginning.calls);
+  return order;
+}
+
+/* Steps that double, away from `near`, and then halves. */
+uint32_t find_first_unexplained(const struct object_model *model, const struct object_calls *part, uint32_t near,
+                                int64_t deadline_ns, struct order *before) {
+  uint32_t *answered = xmalloc((part->count + (size_t)1) * sizeof *answered), count = 0, next = 0;
+  for (uint32_t i = part->given; i < part->count; i++)
+    if (part->calls[i].complete != NO_EVENT) {
+      answered[count++] = i;
+      next += part->calls[i].complete < part->calls[near].complete;
+    }
+  sort_by_completion(part, answered, count);
+  *before = (struct order){0};
+  uint32_t low = 0, high = count; /* the first `low` - 1 answers have an order, the first `high` have none */
+  for (uint32_t step = 1; low < high && time_monotonic_ns() < deadline_ns; step *= 2) {
+    const struct order order = order_before(model, part, part->calls[answered[next]].complete, deadline_ns);
+    if (order.calls) {
+      free(before->calls);
+      *before = order;
+      low = next + 1;
+    } else {
+      high = next;
+    }
+    const uint32_t half = (high - low + 1) / 2;
+    step = step < half ? step : half;
+    next = order.calls ? next + step : next - step;
+  }
+  const bool is_found = low == high && low > 0;
+  if (!is_found) {
+    free(before->calls);
+    *before = (struct order){0};
+  }
+  near = is_found ? answered[low - 1] : near;
+  free(answered);
+  return near;
+}
