@@ -32,8 +32,8 @@ static struct order order_before(const struct object_model *model, const struct 
 }
 
 /* Steps that double, away from `near`, and then halves. */
-uint32_t find_first_unexplained(const struct object_model *model, const struct object_calls *part, uint32_t near,
-                                int64_t deadline_ns, struct order *before) {
+uint32_t find_first_unexplained(const struct object_model *model, const struct object_calls *part,
+                                uint32_t near, int64_t deadline_ns, struct order *before) {
   uint32_t *answered = xmalloc((part->count + (size_t)1) * sizeof *answered), count = 0, next = 0;
   for (uint32_t i = part->given; i < part->count; i++)
     if (part->calls[i].complete != NO_EVENT) {

@@ -8,7 +8,7 @@
  * before the culprit returned, in which those that had not returned by then, the culprit among them, are of
  * unknown outcome. Where a beginning is hard to decide, it is taken to have no order. After `deadline_ns`:
  * `near`, and no order. */
-uint32_t find_first_unexplained(const struct object_model *model, const struct object_calls *part, uint32_t near,
-                                int64_t deadline_ns, struct order *before);
+uint32_t find_first_unexplained(const struct object_model *model, const struct object_calls *part,
+                                uint32_t near, int64_t deadline_ns, struct order *before);
 
 #endif

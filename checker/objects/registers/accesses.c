@@ -266,7 +266,8 @@ struct order accesses_as_calls(const struct accesses *accesses, const struct obj
 enum order_end accesses_order(struct accesses *accesses, const struct object_calls *part,
                               struct order_budget *budget, struct order *order) {
   struct access_order found = {0};
-  const bool is_direct = !accesses_simplify(accesses, &found) || zones_decide(accesses, &found);
+  const bool is_direct = !accesses_simplify(accesses, &found) || zones_decide(accesses, &found) ||
+                         !supply_suffices(accesses, &found);
   const enum order_end end = !is_direct       ? accesses_search(accesses, budget, &found)
                              : found.accesses ? ORDER_FOUND
                                               : ORDER_NONE;

@@ -4,6 +4,7 @@
  *
  *      accesses.c   what every order has in common; values that nobody can tell apart become one
  *      zones.c      the order, or that there is none, as far as each value that was seen has one writer
+ *      supply.c     whether the other values have enough writers
  *      search.c     all else
  *
  * docs/checker-registers.md says why each step loses nothing. */
@@ -98,6 +99,9 @@ void accesses_free(struct accesses *accesses);
 
 /* Of simplified accesses, in O(n log n). False: that does not decide them. */
 bool zones_decide(const struct accesses *accesses, struct access_order *order);
+/* Of simplified accesses. Narrows when writers can have taken effect. False: somebody saw a value for which
+ * no writer is left. */
+bool supply_suffices(struct accesses *accesses, struct access_order *order);
 /* Of simplified accesses. */
 enum order_end accesses_search(const struct accesses *accesses, struct order_budget *budget,
                                struct access_order *order);
