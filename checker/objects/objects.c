@@ -152,19 +152,26 @@ static bool is_refusal(const struct object_model *model, const struct answer *an
 struct keyed_call {
   struct call call;
   uint32_t key;
-  size_t place; /* among all that were gathered */
 };
 
+/* In the order of the history, which is that of the invocations. */
 struct gathering {
-  struct keyed_call *calls;
+  struct call *calls;
+  uint32_t *keys; /* by call */
   size_t count, capacity;
 };
 
+static void make_room(struct gathering *gathering, size_t capacity) {
+  gathering->calls = xrealloc(gathering->calls, capacity * sizeof *gathering->calls);
+  gathering->keys = xrealloc(gathering->keys, capacity * sizeof *gathering->keys);
+  gathering->capacity = capacity;
+}
+
 static void gather(struct gathering *gathering, const struct keyed_call *keyed) {
-  ARRAY_MAKE_ROOM(gathering->calls, gathering->count, gathering->capacity);
-  gathering->calls[gathering->count] = *keyed;
-  gathering->calls[gathering->count].place = gathering->count;
-  gathering->count++;
+  if (gathering->count == gathering->capacity)
+    make_room(gathering, 2 * gathering->capacity);
+  gathering->calls[gathering->count] = keyed->call;
+  gathering->keys[gathering->count++] = keyed->key;
 }
 
 /* One call for each item that it answered, and one that found nothing more. Of a drain whose items are not
@@ -230,23 +237,29 @@ static int understand(struct objects *objects, uint32_t position, const struct o
   return 0;
 }
 
-static int compare_keys(const void *a, const void *b) {
-  const struct keyed_call *x = a, *y = b;
-  return COMPARE(x->key, y->key) ?: COMPARE(x->call.invoke, y->call.invoke) ?: COMPARE(x->place, y->place);
-}
-
-static void take_apart(struct objects *objects, struct keyed_call *keyed, size_t count) {
-  if (count > 0)
-    qsort(keyed, count, sizeof *keyed, compare_keys);
-  objects->calls = xmalloc((count + 1) * sizeof *objects->calls);
-  objects->parts = xmalloc((count + 1) * sizeof *objects->parts);
-  for (size_t i = 0; i < count; i++) {
-    objects->calls[i] = keyed[i].call;
-    if (i == 0 || keyed[i - 1].key != keyed[i].key)
-      objects->parts[objects->part_count++] =
-          (struct object_calls){.calls = &objects->calls[i], .key = keyed[i].key, .atoms = &objects->atoms};
-    objects->parts[objects->part_count - 1].count++;
+/* A counting sort by key. The calls on one object alone are taken over as they are. */
+static void take_apart(struct objects *objects, struct gathering *gathering) {
+  const uint32_t atom_count = objects->atoms.table.count;
+  uint32_t *next = xcalloc(atom_count, sizeof *next), part_count = 0; /* by key */
+  for (size_t i = 0; i < gathering->count; i++)
+    part_count += next[gathering->keys[i]]++ == 0;
+  objects->calls =
+      part_count == 1 ? gathering->calls : xmalloc((gathering->count + 1) * sizeof *objects->calls);
+  objects->parts = xmalloc((part_count + (size_t)1) * sizeof *objects->parts);
+  for (uint32_t key = 0, first = 0; objects->part_count < part_count; key++) {
+    const uint32_t count = next[key];
+    if (count == 0)
+      continue;
+    objects->parts[objects->part_count++] = (struct object_calls){
+        .calls = objects->calls + first, .count = count, .key = key, .atoms = &objects->atoms};
+    next[key] = first;
+    first += count;
   }
+  if (part_count == 1)
+    gathering->calls = NULL;
+  for (size_t i = 0; gathering->calls && i < gathering->count; i++)
+    objects->calls[next[gathering->keys[i]]++] = gathering->calls[i];
+  free(next);
 }
 
 int objects_make(const struct history *history, const struct object_model *model, struct objects *objects,
@@ -256,8 +269,8 @@ int objects_make(const struct history *history, const struct object_model *model
   if (result != 0)
     return result;
   atoms_make(&objects->atoms);
-  struct gathering gathering = {.capacity = history->count + 1};
-  gathering.calls = xmalloc(gathering.capacity * sizeof *gathering.calls);
+  struct gathering gathering = {0};
+  make_room(&gathering, history->count + 1);
   result = recognise_form(history, objects->model, &objects->atoms, &objects->form, error);
   if (objects->form.versioned)
     objects->model = &versioned_register_model;
@@ -268,10 +281,11 @@ int objects_make(const struct history *history, const struct object_model *model
     result = understand(objects, (uint32_t)i, operation, &gathering, error);
   }
   if (result == 0)
-    take_apart(objects, gathering.calls, gathering.count);
+    take_apart(objects, &gathering);
   else
     objects_free(objects);
   free(gathering.calls);
+  free(gathering.keys);
   return result;
 }
 

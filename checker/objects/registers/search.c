@@ -141,8 +141,7 @@ static uint64_t bytes_used(const struct access_search *search) {
          search->choice_capacity * sizeof *search->choices + search->moves.capacity * sizeof(struct move);
 }
 
-/* Goes on until it has decided, or the budget is spent, or has counted `last_state`. */
-static enum order_end run(struct access_search *search, struct order_budget *budget, uint64_t last_state) {
+static enum order_end run(struct access_search *search, struct order_budget *budget) {
   struct position *position = &search->position;
   while (search->choice_count > 0) {
     struct choice *choice = last_choice(search);
@@ -155,7 +154,7 @@ static enum order_end run(struct access_search *search, struct order_budget *bud
       close_choice(search);
       continue;
     }
-    if (budget->states >= last_state || order_budget_is_spent(budget, bytes_used(search)))
+    if (order_budget_is_spent(budget, bytes_used(search)))
       return ORDER_BUDGET;
     const uint32_t left = position->now.value;
     position_move(position, &search->moves.all[choice->next_move++]);
@@ -196,7 +195,7 @@ enum order_end accesses_search(const struct accesses *accesses, struct order_bud
                                struct access_order *order) {
   struct access_search search;
   search_make(&search, accesses, budget);
-  const enum order_end end = run(&search, budget, UINT64_MAX);
+  const enum order_end end = run(&search, budget);
   *order =
       end == ORDER_FOUND ? position_order(&search.position) : (struct access_order){.stuck = search.furthest};
   search_free(&search, budget);

@@ -6,8 +6,8 @@
  *      read 1           ├───┤
  *      window   ╞═══════════╡        from the invocation of the one to the completion of the other
  *
- * If only one writer of the value can take effect there, it did. And windows that do not overlap need a writer
- * each. */
+ * If only one writer of the value can take effect there, it did. And windows that do not overlap need a
+ * writer each. */
 #include <stdlib.h>
 
 #include "checker/objects/registers/accesses.h"
@@ -48,7 +48,8 @@ static void note_latest(struct latest *latest, uint32_t event, uint32_t whose) {
 
 static void find_windows(struct supply *supply) {
   const struct access *all = supply->accesses->all;
-  struct latest shown = {.whose = NONE}; /* one behind the invocations of those that have returned, by value */
+  struct latest shown = {.whose =
+                             NONE}; /* one behind the invocations of those that have returned, by value */
   for (uint32_t at = 0, i = 0; at < supply->accesses->count; at++) {
     for (; i < supply->definite_count && all[supply->by_completion[i]].complete < all[at].invoke; i++) {
       const struct access *returned = &all[supply->by_completion[i]];
@@ -104,7 +105,8 @@ static bool serve(struct supply *supply, struct value_supply *value, uint32_t si
   for (int kind = 0; kind < 2; kind++)
     for (uint32_t *at = &value->coming[kind]; *at != NONE && all[*at].invoke < until; *at = supply->next[*at])
       note_latest(&value->completed, all[*at].complete, *at);
-  if (value->completed.first <= since || (since >= value->served && !take_writer(supply, value, since, until)))
+  if (value->completed.first <= since ||
+      (since >= value->served && !take_writer(supply, value, since, until)))
     return false;
   if (value->completed.second > since)
     return true;
@@ -124,7 +126,8 @@ static bool serve_all(struct supply *supply, struct access_order *order) {
     const uint32_t at = supply->by_completion[i], since = supply->since[at];
     const struct access *seer = &accesses->all[at];
     order->stuck = until[i];
-    if (!access_saw(seer) || supply->values[seer->from].is_appended || (since == NONE && seer->from == accesses->initial))
+    if (!access_saw(seer) || supply->values[seer->from].is_appended ||
+        (since == NONE && seer->from == accesses->initial))
       continue;
     if (!serve(supply, &supply->values[seer->from], since == NONE ? 0 : since, until[i]))
       break;

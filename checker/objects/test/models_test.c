@@ -106,7 +106,10 @@ Test(models, agree_with_brute_force) {
 static struct small_shape draw_shape(struct random *random, enum kind kind) {
   static const unsigned of_registers[] = {03, 07, 07, 07, 06, 05}, of_keys[] = {03, 07, 07, 017, 037, 05};
   static const double unknown[] = {0, 0.1, 0.2, 0.4};
-  const int calls = 4 + (int)random_below(random, kind == REGISTER ? SHAPED_CALLS_MAX - 3 : 11);
+  /* Brute force takes long on the longest. */
+  const uint64_t most =
+      (kind == REGISTER ? SHAPED_CALLS_MAX : 15) * (random_chance(random, 0.05) ? 3u : 2u) / 3;
+  const int calls = 4 + (int)random_below(random, most - 3);
   const int values = (int)random_below(random, 6);
   return (struct small_shape){
       .calls = calls,
@@ -121,7 +124,7 @@ static struct small_shape draw_shape(struct random *random, enum kind kind) {
 
 static void compare_shapes(enum kind kind) {
   const char *more = getenv("ASSAY_MODELS_SEEDS");
-  const uint64_t seeds = more ? strtoull(more, NULL, 10) : 10000;
+  const uint64_t seeds = more ? strtoull(more, NULL, 10) : 20000;
   uint64_t met[2][2] = {0}; /* by verdict, and whether there was a search */
   for (uint64_t seed = 0; seed < seeds; seed++) {
     struct random random;
