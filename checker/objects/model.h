@@ -123,9 +123,6 @@ struct object_model {
   /* Appends the atoms of what the object held when it answered so, those apart that it cannot tell. May be
    * missing. */
   void (*find_seen)(const struct object_calls *part, const struct call *call, struct bytes *atoms);
-  /* A call that was answered as no order explains, seen without a search; NO_CALL when none is. May be
-   * missing. */
-  uint32_t (*find_impossible)(const struct object_calls *part);
   /* Decides calls of a shape that needs no search (order.h). True: `order` has a linearization, or none
    * (`calls` is NULL) and the call that is stuck. False: they are the search's to decide. May be missing. */
   bool (*decide)(struct object_calls *part, struct order_budget *budget, struct order *order);

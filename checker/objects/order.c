@@ -416,8 +416,8 @@ enum order_end order_find(const struct object_model *model, struct object_calls 
   if (model->find_order)
     return model->find_order(part, budget, order);
   struct order_search search;
-  *order = (struct order){.stuck = model->find_impossible ? model->find_impossible(part) : NO_CALL};
-  if (order->stuck != NO_CALL || (model->decide && model->decide(part, budget, order))) {
+  *order = (struct order){.stuck = NO_CALL};
+  if (model->decide && model->decide(part, budget, order)) {
     order->is_direct = true;
     return order->calls ? ORDER_FOUND : ORDER_NONE;
   }

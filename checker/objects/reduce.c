@@ -183,7 +183,7 @@ static uint32_t next_of_client(const struct example *example, uint32_t call) {
 
 static void leave_out_most(struct example *example) {
   thin_items(&(struct thinning){list_kept, leave_out}, example);
-  for (uint32_t i = 0; i < example->reduction->count; i++)
+  for (uint32_t i = 0; i < example->reduction->count && !is_over(example->reduction); i++)
     if (!example->left_out[i])
       do_without(example, (const uint32_t[]){i, next_of_client(example, i)}, 2);
 }

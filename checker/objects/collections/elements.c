@@ -136,17 +136,17 @@ uint32_t element_first_missing(const struct set_calls *set, const struct element
 /* Blames who saw it before anybody asked to add it, or missed it while it was present for certain. */
 static void examine(struct set_calls *set, struct element *element) {
   const struct window *windows = set->moments.windows;
-  uint32_t witness = element->read_count > 0 ? element->reads[0] : NO_CALL, adds = 0, removes = 0;
+  uint32_t witness = element->read_count > 0 ? element->reads[0] : NO_CALL, adds = 0;
   for (uint32_t i = 0; i < element->call_count; i++) {
     const uint32_t call = element->calls[i];
     const enum set_act act = set->acts[call];
     adds += act == ACT_ADD;
-    removes += act == ACT_REMOVE;
+    element->removes += act == ACT_REMOVE;
     if ((act == ACT_ADD || act == ACT_FIND) &&
         (witness == NO_CALL || windows[call].last < windows[witness].last))
       witness = call;
   }
-  element->returns = adds > 1 && removes > 0;
+  element->returns = adds > 1 && element->removes > 0;
   set->returns |= element->returns;
   if (witness == NO_CALL)
     return;

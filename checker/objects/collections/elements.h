@@ -23,6 +23,7 @@ struct element {
   uint32_t *reads; /* that show it, in the order of their completions */
   uint32_t call_count, read_count;
   uint32_t atom;
+  uint32_t removes;     /* how many calls do */
   uint32_t add;         /* the first call that adds it; NO_CALL: none */
   uint32_t needed;      /* it cannot be removed before that moment: it is yet to be added, or seen */
   bool returns;         /* it may come back: it is removed, and added more than once */

@@ -40,10 +40,12 @@ static void list_values(struct pairing *pairing) {
     if (plays != PLAYS_LEFTOVER && plays != PLAYS_TAKE)
       continue;
     uint32_t *number = key_table_place(&numbers, plays == PLAYS_TAKE ? call->output.atom : call->input.atom);
-    if (*number == NONE)
-      pairing->values[ *number = count++] =
-          (struct paired_value){.needed.first = NO_CALL, .spare.first = NO_CALL};
-    struct paired_value *value = &pairing->values[pairing->value_of[i] = *number];
+    if (*number == NONE) {
+      *number = count++;
+      pairing->values[*number] = (struct paired_value){.needed.first = NO_CALL, .spare.first = NO_CALL};
+    }
+    pairing->value_of[i] = *number;
+    struct paired_value *value = &pairing->values[*number];
     value->lacking += plays == PLAYS_TAKE ? 1 : -(call->complete != NO_EVENT);
     value->puts += plays == PLAYS_LEFTOVER;
     pairing->repeats |= value->puts > 1;
@@ -51,6 +53,7 @@ static void list_values(struct pairing *pairing) {
   key_table_free(&numbers);
 }
 
+/* One of unknown outcome plays nothing until it is taken. */
 static void wait_for_take(struct pairing *pairing, uint32_t put, bool latest_first) {
   struct paired_value *value = &pairing->values[pairing->value_of[put]];
   struct waiting_puts *puts = &value->needed;

@@ -127,7 +127,8 @@ static void take_known(struct queue_walk *walk, uint32_t take) {
     offer(walk, take + 1);
 }
 
-/* The first moment from now on in which that call, if there is one, can take out what `put` put in. */
+/* The first moment from now on in which that call, if there is one, can take out `put`, if that is a
+ * leftover. */
 static uint32_t first_chance(const struct queue_walk *walk, uint32_t call, uint32_t put) {
   if (call == walk->pairs->part->count || walk->pairs->plays[put] != PLAYS_LEFTOVER)
     return NO_MOMENT;
@@ -162,7 +163,7 @@ static bool walk_through(struct queue_walk *walk) {
       place(walk, call, walk->windows[call].first);
     else if (pairs->plays[call] == PLAYS_EMPTY)
       offer(walk, call);
-  for (uint32_t horizon; horizon = look_ahead(walk), walk->due < pairs->moments.end;) {
+  for (uint32_t horizon = look_ahead(walk); walk->due < pairs->moments.end; horizon = look_ahead(walk)) {
     const uint32_t empty = tournament_winner(&walk->empties);
     if (empty != NONE && later_of(walk->now, walk->windows[empty].first) <= horizon)
       find_nothing(walk, empty);

@@ -157,7 +157,7 @@ static bool add(struct set_walk *walk, uint32_t number) {
 static void remove_if_done(struct set_walk *walk, uint32_t number) {
   const struct element *element = &walk->set->elements[number];
   struct element_state *state = &walk->elements[number];
-  if (state->unread > 0 || element->needed > walk->now || element->add == NO_CALL ||
+  if (element->removes == 0 || state->unread > 0 || element->needed > walk->now || element->add == NO_CALL ||
       state->remover != NO_CALL)
     return;
   uint32_t remover = NO_CALL;

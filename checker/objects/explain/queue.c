@@ -248,13 +248,12 @@ static bool is_taken_too_often(const struct queue_story *story, const struct cal
 
 static struct queue_finding look_at_nothing(const struct queue_story *story, uint32_t take) {
   const struct call *call = call_of(story, take);
-  uint32_t puts[RELAY_MAX] = {NOBODY};
+  uint32_t puts[RELAY_MAX];
   const uint32_t count = find_relay(story, call, puts);
-  return (struct queue_finding){count == 1                                     ? NOT_EMPTY
-                                : count > 1                                    ? ALWAYS_SOMETHING
-                                : are_too_many_lost(story, call->invoke, call) ? TOO_MANY_LOST
-                                                                               : NO_TROUBLE,
-                                take, puts[0]};
+  if (count > 0)
+    return (struct queue_finding){count == 1 ? NOT_EMPTY : ALWAYS_SOMETHING, take, puts[0]};
+  return (struct queue_finding){are_too_many_lost(story, call->invoke, call) ? TOO_MANY_LOST : NO_TROUBLE,
+                                take, NOBODY};
 }
 
 static struct queue_finding look(struct queue_story *story, uint32_t take) {
@@ -271,20 +270,27 @@ static struct queue_finding look(struct queue_story *story, uint32_t take) {
   const uint32_t put = is_fifo                                ? find_waiting(story, begin, call->complete)
                        : story->reason->model == &stack_model ? find_on_top(story, take)
                                                               : NOBODY;
-  return (struct queue_finding){put != NOBODY                                      ? BEFORE_ITS_TURN
-                                : is_taken_too_often(story, call)                  ? TWICE
-                                : is_fifo && are_too_many_lost(story, begin, call) ? TOO_MANY_LOST
-                                                                                   : NO_TROUBLE,
-                                take, put};
+  if (put != NOBODY)
+    return (struct queue_finding){BEFORE_ITS_TURN, take, put};
+  if (is_taken_too_often(story, call))
+    return (struct queue_finding){TWICE, take, NOBODY};
+  const bool are_too_many = is_fifo && are_too_many_lost(story, begin, call);
+  return (struct queue_finding){are_too_many ? TOO_MANY_LOST : NO_TROUBLE, take, NOBODY};
 }
 
-/* Troubles that come last: a count takes many calls to show. And every drain of a counterexample answers what
- * nobody put in, for that has no enqueues that its reason does not need. */
-static int lateness(const struct queue_story *story, const struct queue_finding *finding) {
-  if (finding->trouble == NO_TROUBLE)
-    return 3;
-  return finding->trouble == NEVER && is_of_drain(story, finding->take) ? 2
-                                                                        : finding->trouble == TOO_MANY_LOST;
+/* Every drain of a counterexample answers what nobody put in, for that has no enqueues that its reason does
+ * not need. */
+static bool may_mislead(const struct queue_story *story, const struct queue_finding *finding) {
+  return finding->trouble == NEVER && is_of_drain(story, finding->take);
+}
+
+/* The one that is known first; but a count takes many calls to show. */
+static bool is_better(const struct queue_story *story, const struct queue_finding *a,
+                      const struct queue_finding *b) {
+  return (COMPARE(a->trouble == NO_TROUBLE, b->trouble == NO_TROUBLE)
+          ?: COMPARE(may_mislead(story, a), may_mislead(story, b))
+          ?: COMPARE(a->trouble == TOO_MANY_LOST, b->trouble == TOO_MANY_LOST)
+          ?: COMPARE(call_of(story, a->take)->complete, call_of(story, b->take)->complete)) < 0;
 }
 
 /* ---- Words ---- */
@@ -375,14 +381,15 @@ static void say_too_many_lost(const struct queue_story *story, uint32_t take) {
   const uint32_t blind = blind_before(story, call);
   struct reason *reason = story->reason;
   reason_name_contradicted(reason, take);
-  reason_say(reason, call->output.atom == ATOM_NULL ? " found nothing" : " answered ");
-  if (call->output.atom != ATOM_NULL)
+  if (call->output.atom == ATOM_NULL) {
+    reason_say(reason, " found nothing, but %u values never came out that were there before it", blind + 1);
+  } else {
+    reason_say(reason, " answered ");
     reason_value(reason, call->output.atom);
-  reason_say(reason, ", but %u values never came out that were there before ", blind + 1);
-  if (call->output.atom != ATOM_NULL)
+    reason_say(reason, ", but %u values never came out that were there before ", blind + 1);
     reason_name(reason, story->items[call->output.atom].puts[0]);
-  reason_say(reason, "%s began, and only %u can have been taken unseen: by ",
-             call->output.atom == ATOM_NULL ? "it" : "", blind);
+  }
+  reason_say(reason, " began, and only %u can have been taken unseen: by ", blind);
   name_first(story, story->blind, blind);
   reason_say(reason, ", of unknown outcome");
   if (story->lost[blind] >= reason->part->given)
@@ -405,22 +412,10 @@ static void say_before_its_turn(const struct queue_story *story, const struct qu
   say_still_there(story, finding->put);
 }
 
-static void say(const struct queue_story *story, const struct queue_finding *finding) {
+static void say_answered(const struct queue_story *story, const struct queue_finding *finding) {
   const struct call *take = call_of(story, finding->take);
   const struct queue_item *item = &story->items[take->output.atom];
   struct reason *reason = story->reason;
-  if (finding->trouble == TWICE) {
-    say_twice(story, finding->take);
-    return;
-  }
-  if (finding->trouble == NOT_EMPTY) {
-    say_not_empty(story, finding);
-    return;
-  }
-  if (finding->trouble == ALWAYS_SOMETHING || finding->trouble == TOO_MANY_LOST) {
-    (finding->trouble == TOO_MANY_LOST ? say_too_many_lost : say_relay)(story, finding->take);
-    return;
-  }
   reason_name_contradicted(reason, finding->take);
   reason_say(reason, " answered ");
   reason_value(reason, take->output.atom);
@@ -436,6 +431,19 @@ static void say(const struct queue_story *story, const struct queue_finding *fin
   }
 }
 
+static void say(const struct queue_story *story, const struct queue_finding *finding) {
+  if (finding->trouble == TWICE)
+    say_twice(story, finding->take);
+  else if (finding->trouble == NOT_EMPTY)
+    say_not_empty(story, finding);
+  else if (finding->trouble == ALWAYS_SOMETHING)
+    say_relay(story, finding->take);
+  else if (finding->trouble == TOO_MANY_LOST)
+    say_too_many_lost(story, finding->take);
+  else
+    say_answered(story, finding);
+}
+
 bool explain_queue(struct reason *reason) {
   struct queue_story story = {.reason = reason};
   struct queue_finding first = {.trouble = NO_TROUBLE};
@@ -446,14 +454,11 @@ bool explain_queue(struct reason *reason) {
     if (call->outcome == OUTCOME_INFO || is_put(&story, i))
       continue;
     const struct queue_finding finding = look(&story, i);
-    if (finding.trouble != NO_TROUBLE &&
-        (COMPARE(lateness(&story, &finding), lateness(&story, &first))
-             ?: COMPARE(call->complete, call_of(&story, first.take)->complete)) < 0)
+    if (is_better(&story, &finding, &first))
       first = finding;
   }
-  const bool found =
-      first.trouble != NO_TROUBLE && !(first.trouble == NEVER && is_of_drain(&story, first.take) &&
-                                       narrow_is_possible(reason->model, reason->part));
+  const bool found = first.trouble != NO_TROUBLE &&
+                     !(may_mislead(&story, &first) && narrow_is_possible(reason->model, reason->part));
   if (found)
     say(&story, &first);
   region_free(&story.memory);

@@ -153,9 +153,9 @@ Test(sets, of_many_clients_have_their_orders) {
 #define STEPS 18u
 
 /* One call begins in each step. Pushes end in it; pops of what was pushed last end soon, late or never. */
-static uint32_t write_steps(struct random *random, struct call calls[STEPS]) {
-  uint32_t held[STEPS], size = 0, step = 0;
-  for (; step < STEPS; step++) {
+static void write_steps(struct random *random, struct call calls[STEPS]) {
+  uint32_t held[STEPS], size = 0;
+  for (uint32_t step = 0; step < STEPS; step++) {
     struct call *call = &calls[step];
     const uint32_t event = step * (STEPS + 1), what = (uint32_t)random_below(random, 11);
     *call = (struct call){.operation = step, .invoke = event, .complete = event + 1, .function = TAKE_OUT};
@@ -172,7 +172,6 @@ static uint32_t write_steps(struct random *random, struct call calls[STEPS]) {
         held[size++] = call->input.atom;
     }
   }
-  return step;
 }
 
 Test(stacks, share_out_pops_of_unknown_outcome) {
@@ -182,7 +181,8 @@ Test(stacks, share_out_pops_of_unknown_outcome) {
     struct random random;
     struct call calls[STEPS];
     random_seed(&random, seed);
-    struct object_calls part = {.calls = calls, .count = write_steps(&random, calls), .atoms = &atoms};
+    write_steps(&random, calls);
+    struct object_calls part = {.calls = calls, .count = STEPS, .atoms = &atoms};
     const char *wrong = judge(&stack_model, &part, false, false, &tally);
     if (wrong)
       cr_assert_fail("seed %" PRIu64 ": %s", seed, wrong);
