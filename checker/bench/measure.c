@@ -154,7 +154,7 @@ int checker_bench_sweep(const struct history_case *item, const struct checker_be
   int status = 0;
   *sweep = (struct checker_sweep){0};
   for (size_t i = 0; i < count; i++) {
-    struct checker_figures figures;
+    struct checker_figures figures = {0};
     status = checker_bench_run(item, &next, &figures, error);
     if (status != 0)
       break;

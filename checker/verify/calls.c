@@ -260,11 +260,9 @@ int verified_calls_read(const struct history *history, struct verified_calls *re
   for (size_t i = 0; i < history->count; i++) {
     const struct operation *operation = &history->operations[i];
     const char *fault = read_call(read, operation, &read->calls[i]);
-    if (fault) {
-      free(read->calls);
+    if (fault)
       return error_set(error, ERR_BAD_INPUT, "index %" PRIu64 ": %.40s of a %s: %s", operation->invoke_index,
                        shown(operation->arguments->function.data), models[read->model].name, fault);
-    }
     read->has_keys |= read->calls[i].end != END_NOTHING && read->calls[i].key.data;
   }
   return 0;

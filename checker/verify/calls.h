@@ -50,7 +50,7 @@ struct verified_calls {
   enum verified_model model;
   bool keys_in_values;
   bool has_keys;               /* there, or in a member of their own */
-  struct verified_call *calls; /* one for each operation; the caller frees them */
+  struct verified_call *calls; /* one for each operation; the caller frees them, after an error too */
 };
 
 /* ERR_BAD_INPUT: no model has these operations, or one of them is not as its model needs it; the message has

@@ -206,11 +206,10 @@ static int make_specification(struct certificate_check *check, const char *given
     struct json json = json_make(given, strlen(given));
     json_skip(&json, &initial);
   }
-  if (verified_calls_read(history, &check->calls, &why) != 0)
-    return error_set(error, ERR_UNSUPPORTED, "%s", why.message);
-  if (verified_objects_new(&check->calls, initial, &check->objects, &why) != 0) {
-    free(check->calls.calls);
-    return error_set(error, ERR_UNSUPPORTED, "%s", why.message);
+  if (verified_calls_read(history, &check->calls, &why) != 0 ||
+      verified_objects_new(&check->calls, initial, &check->objects, &why) != 0) {
+    error_set(error, ERR_UNSUPPORTED, "%s", why.message);
+    return ERR_UNSUPPORTED;
   }
   check->verification->model = verified_model_name(check->calls.model);
   check->verification->keys_in_values = check->calls.keys_in_values;
@@ -228,8 +227,6 @@ int verify_certificate_from(const struct history *history, const char *initial, 
   struct certificate_check check = {
       .history = history, .verification = verification, .latest_invoke = NO_EVENT};
   int result = make_specification(&check, initial, error);
-  if (result != 0)
-    return result;
   check.placed = xcalloc(history->count + 1, sizeof(bool));
   const char *at = text.data, *end = text.data + text.size;
   bool accepted = true;
