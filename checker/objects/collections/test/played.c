@@ -5,6 +5,9 @@
 
 #include "checker/objects/collections/collections.h"
 
+/* A drain takes so many values at times of their own. */
+#define DRAIN_ACTS 3
+
 struct played_operation {
   uint32_t function, value;
   bool is_unknown, lies, is_over;
@@ -26,7 +29,7 @@ struct stage {
   struct history *history;
   struct played_operation *operations;
   struct played_event *events;
-  uint32_t event_count, event_capacity;
+  uint32_t event_count;
   uint32_t *held, size; /* the values in the object, the oldest first */
   uint32_t newest;      /* value */
 };
@@ -53,7 +56,6 @@ static uint32_t choose_function(const struct stage *stage) {
 }
 
 static void plan_event(struct stage *stage, double time, uint32_t operation, enum played_step step) {
-  ARRAY_MAKE_ROOM(stage->events, stage->event_count, stage->event_capacity);
   stage->events[stage->event_count++] = (struct played_event){time, operation, step};
 }
 
@@ -71,7 +73,7 @@ static double plan_operation(struct stage *stage, uint32_t number, double begin)
   const double span = operation->is_unknown && random_chance(random, play->late) ? 100 * length : length;
   plan_event(stage, begin, number, INVOKES);
   if (!operation->is_unknown || !random_chance(random, play->lost))
-    for (int i = is_drain(stage, operation) ? 3 : 1; i > 0; i--)
+    for (int i = is_drain(stage, operation) ? DRAIN_ACTS : 1; i > 0; i--)
       plan_event(stage, begin + span * (0.001 + 0.998 * random_unit(random)), number, ACTS);
   if (!operation->is_unknown)
     plan_event(stage, begin + length, number, COMPLETES);
@@ -206,6 +208,7 @@ struct history *played(const struct play *play, struct random *random) {
                         .random = random,
                         .history = history_new(),
                         .operations = xcalloc(play->operations, sizeof *stage.operations),
+                        .events = xcalloc(play->operations, (DRAIN_ACTS + 2) * sizeof *stage.events),
                         .held = xcalloc(play->given + (size_t)play->operations, sizeof *stage.held)};
   stage.history->model = text_of(play->model->name);
   while (stage.size < play->given)
