@@ -18,7 +18,8 @@ uint64_t failures_bytes(const struct failures *failures) {
 void failures_free(struct failures *failures) {
   hash_table_free(&failures->positions, sizeof(struct failed_position));
   free(failures->words);
-  *failures = (struct failures){.limit_bytes = failures->limit_bytes};
+  failures->words = NULL;
+  failures->word_count = failures->word_capacity = 0;
 }
 
 static struct failed_position *add_hash(struct failures *failures, struct hash hash, bool *is_new) {
