@@ -5,6 +5,7 @@
 
 /* More at once, and the projection says nothing: too much happens to its subject at the same time. */
 #define WORLDS_MAX 512
+#define MANY_WORLDS 32 /* beside which a look at the clock costs nothing */
 /* Whoever stood at a name for so many answers tells no short story. */
 #define LATEST_MAX 256
 #define FEW 2 /* answers that contradict each other; fewer are not looked for */
@@ -203,8 +204,9 @@ static bool is_settled(const struct refuter *refuter, uint32_t position) {
 }
 
 /* Walks through the order with the given parts. Returns the step at whose completion no world was left, and
- * makes that the end of all walks to come; NONE when some was to the end. */
-static uint32_t walk(struct refuter *refuter, const uint8_t *parts) {
+ * makes that the end of all walks to come; NONE when some was to the end. `hurried`: or when the time is
+ * over. */
+static uint32_t walk_on(struct refuter *refuter, const uint8_t *parts, bool hurried) {
   refuter->worlds[0] = (struct refute_world){0, 0, subject_begins(refuter->subject)};
   refuter->count = 1;
   refuter->running_count = refuter->stirring = 0;
@@ -214,6 +216,9 @@ static uint32_t walk(struct refuter *refuter, const uint8_t *parts) {
     const uint32_t step = refuter->order[i] / 2;
     if (parts[step] == PART_NONE) {
       continue;
+    }
+    if (hurried && refuter->count > MANY_WORLDS && refuter_is_over(refuter)) {
+      return NONE;
     }
     if (refuter->order[i] % 2 == 0) {
       begin(refuter, step, parts[step] == PART_DEFINITE);
@@ -226,6 +231,10 @@ static uint32_t walk(struct refuter *refuter, const uint8_t *parts) {
     }
   }
   return NONE;
+}
+
+static uint32_t walk(struct refuter *refuter, const uint8_t *parts) {
+  return walk_on(refuter, parts, false);
 }
 
 /* ---- Fewer answers ---- */
@@ -398,7 +407,7 @@ static bool refute_one_way(struct refuter *refuter, const struct subject *subjec
   *refutation = (struct refutation){.subject = *subject};
   refutation->subject.mentions = refuter->mentions;
   turn_to(refuter, &refutation->subject);
-  const uint32_t first = walk(refuter, refuter->parts);
+  const uint32_t first = walk_on(refuter, refuter->parts, true);
   if (first == NONE) {
     return false;
   }
