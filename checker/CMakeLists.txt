@@ -3,8 +3,9 @@ add_library(assay-check STATIC
   common/components.c common/intern.c common/names.c common/placement.c common/records.c
   model/facts.c model/footprint.c model/model.c model/presence.c model/step.c model/tree.c model/watch.c
   replay/fs.c replay/guesses.c replay/outlook.c replay/reach.c replay/replay.c replay/rivals.c
-  search/choices.c search/foresight.c search/memo.c search/repair.c search/repair_play.c search/revise.c search/search.c
-  search/timely.c
+  local/blocks.c local/cells.c local/compile.c local/fail.c local/guess.c local/local.c local/lookup.c local/moves.c local/route.c
+  local/succeed.c local/draft.c local/touch.c
+  search/choices.c search/foresight.c search/memo.c search/revise.c search/search.c search/timely.c search/walk.c
   frontier/act.c frontier/acts.c frontier/check.c frontier/factor.c frontier/frontier.c frontier/image.c frontier/model.c
   frontier/world.c
   refute/blame.c refute/explain.c refute/occupant.c refute/projection.c refute/refute.c refute/words.c
@@ -34,6 +35,7 @@ assay_test(checker test/checker_test.c LINK assay-check-bench TIMEOUT 300)
 assay_test(checker-certificate test/certificate_test.c objects/test/small_calls.c LINK assay-check-bench)
 assay_test(checker-shapes test/shapes_test.c LINK assay-check-bench TIMEOUT 300)
 assay_test(checker-search test/search_test.c LINK assay-check-bench TIMEOUT 300)
+assay_test(checker-local test/local_test.c LINK assay-check assay-check-oracle TIMEOUT 300)
 assay_test(checker-reason test/reason_test.c LINK assay-check-bench TIMEOUT 300)
 assay_test(checker-frontier test/frontier_test.c LINK assay-check-bench TIMEOUT 300)
 assay_test(checker-commit_order test/commit_order_test.c LINK assay-check-bench TIMEOUT 300)

@@ -127,7 +127,7 @@ static void conclude(struct check *check, const struct components *components,
                      const struct pool_verdict *found) {
   struct check_result *result = check->result;
   static const char *const passes[] = {
-      [PASS_TIMELY] = "timely", [PASS_REPAIR] = "repair", [PASS_EXACT] = "exact"};
+      [PASS_TIMELY] = "timely", [PASS_LOCAL] = "local", [PASS_EXACT] = "exact"};
   result->method = found->method;
   result->pass = strcmp(found->method, "search") == 0 ? passes[found->pass] : NULL;
   result->counters.components = components->count;
@@ -138,7 +138,7 @@ static void conclude(struct check *check, const struct components *components,
     const uint32_t first = components->first[found->failed];
     const uint32_t count = components->first[found->failed + 1] - first;
     const struct failure failure = {check->history, components->positions + first, count, found->failed_event,
-                                    found->refuted};
+                                    strcmp(found->method, "frontier") == 0 ? NULL : &found->found};
     minimise(&failure, check->options, result, &check->claim);
     if (check->options->minimise) {
       make_self_contained(&failure, result, &check->claim);

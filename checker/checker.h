@@ -20,8 +20,8 @@ const char *verdict_name(enum verdict verdict); /* "valid" … */
 int verdict_exit_code(enum verdict verdict);    /* EXIT_VALID … */
 
 enum check_engine {
-  ENGINE_AUTO,     /* commit indices, the search, and the frontier for components that it finds hard */
-  ENGINE_SEARCH,   /* depth first, through the whole history */
+  ENGINE_AUTO,     /* commit indices, replay, and the search */
+  ENGINE_SEARCH,   /* the search alone */
   ENGINE_FRONTIER, /* all possible worlds at once, event by event */
 };
 
@@ -62,7 +62,7 @@ enum reason_role {
 struct check_result {
   enum verdict verdict; /* never VERDICT_VACUOUS: that is the harness's to say */
   const char *method;   /* what decided: "search", "witness", "refutation", …; static */
-  const char *pass;     /* method "search": the latest of its passes that was needed: "timely", "repair" or
+  const char *pass;     /* method "search": the latest of its passes that was needed: "timely", "local" or
                            "exact"; else NULL; static */
   double seconds;       /* of deciding, minimisation not included */
   double minimise_seconds;

@@ -19,10 +19,6 @@
 #define FIRST_PASS_STATES REFUTE_AFTER_STATES
 #define FIRST_PASS_FACTOR 16
 
-/* What a component that took more gets before its second turn, to look for a plain contradiction where the
- * search was. */
-#define REFUTE_TIME_NS (500 * NS_PER_MS)
-
 /* There is time for more of them than while a test runs. */
 #define FRONTIER_WORLDS_MAX (UINT32_C(1) << 16)
 
@@ -42,7 +38,7 @@ struct component {
 struct component_batch {
   uint32_t first, end;
   uint32_t failed;
-  bool refuted;
+  struct search_result found; /* of the search that failed, without its order */
   const char *method;
   enum search_pass pass; /* the latest that any of them needed */
   struct budget budget;
@@ -102,16 +98,14 @@ static enum component_state search_component(struct component_pool *pool, struct
   search_run(problem, &batch->budget, &batch->counters, &found);
   self->failed = original_event(pool, problem, found.event);
   note_proved(self, original_event(pool, problem, found.proved));
-  if (found.end == SEARCH_LIMIT && refute_single_inode(problem, &found, REFUTE_TIME_NS)) {
-    found.end = SEARCH_IMPOSSIBLE;
-    batch->refuted = true;
-  }
   enum component_state state = COMPONENT_LEFT;
   if (found.end == SEARCH_LINEARIZABLE) {
     keep_order(pool, component, problem, &found);
     state = COMPONENT_HOLDS;
-  } else if (found.end == SEARCH_IMPOSSIBLE) {
-    batch->method = batch->refuted ? "refutation" : "search";
+  } else if (found.end == SEARCH_IMPOSSIBLE || found.end == SEARCH_REFUTED) {
+    batch->method = found.end == SEARCH_REFUTED ? "refutation" : "search";
+    batch->found = found;
+    batch->found.order = batch->found.order_events = NULL;
     state = COMPONENT_FAILED;
   }
   if (state != COMPONENT_LEFT) {
@@ -125,14 +119,15 @@ static enum component_state search_component(struct component_pool *pool, struct
 }
 
 /* The frontier on one component; its order is kept when it holds. */
-static enum component_state follow_component(struct component_pool *pool, struct component_batch *batch,
-                                             uint32_t component, int64_t deadline_ns) {
+static enum component_state decide_by_frontier(struct component_pool *pool, struct component_batch *batch,
+                                               uint32_t component) {
+  batch->method = "frontier";
   const uint32_t first = pool->components->first[component];
   const struct frontier_options options = {
       .order = true, .worlds_max = FRONTIER_WORLDS_MAX, .bytes_max = batch->budget.memory_limit};
   struct frontier_verdict found;
   frontier_check(pool->history, pool->components->positions + first, operations_of(pool, component),
-                 deadline_ns, &options, &found);
+                 pool->options->deadline_ns, &options, &found);
   batch->counters.worlds += found.counters.worlds;
   if (found.peak_bytes > batch->budget.bytes_peak)
     batch->budget.bytes_peak = found.peak_bytes;
@@ -152,26 +147,12 @@ static enum component_state follow_component(struct component_pool *pool, struct
 static enum component_state decide_first(struct component_pool *pool, struct component_batch *batch,
                                          uint32_t component) {
   const uint64_t limit = FIRST_PASS_STATES + (uint64_t)FIRST_PASS_FACTOR * operations_of(pool, component);
-  return search_component(pool, batch, component, limit);
+  return search_component(pool, batch, component, pool->components->count > 1 ? limit : 0);
 }
 
-/* By the frontier in half of the time, and where that has no order, without a limit. A no is the search's to
- * say: a yes proves itself, and is replayed. */
 static enum component_state decide_again(struct component_pool *pool, struct component_batch *batch,
                                          uint32_t component) {
-  const int64_t now_ns = time_monotonic_ns(), half_ns = (pool->options->deadline_ns - now_ns) / 2;
-  if (pool->options->engine == ENGINE_AUTO &&
-      follow_component(pool, batch, component, now_ns + half_ns) == COMPONENT_HOLDS) {
-    batch->method = "frontier";
-    return COMPONENT_HOLDS;
-  }
   return search_component(pool, batch, component, 0);
-}
-
-static enum component_state decide_by_frontier(struct component_pool *pool, struct component_batch *batch,
-                                               uint32_t component) {
-  batch->method = "frontier";
-  return follow_component(pool, batch, component, pool->options->deadline_ns);
 }
 
 /* ---- Beside each other ---- */
@@ -259,7 +240,8 @@ static void run_pass(struct component_pool *pool, enum component_state state, ui
     pool->batches[i].budget = (struct budget){.deadline_ns = pool->options->deadline_ns,
                                               .memory_limit = pool->options->memory_limit / threads,
                                               .first_failed = &pool->first_failed,
-                                              .number = i};
+                                              .number = i,
+                                              .refutes = refute_single_inode};
   pool->decide = decide;
   atomic_store(&pool->next, 0);
   atomic_store(&pool->first_failed, NONE);
@@ -277,7 +259,7 @@ static void run_pass(struct component_pool *pool, enum component_state state, ui
     verdict->method = batch->method ? batch->method : verdict->method;
     verdict->pass = batch->pass > verdict->pass ? batch->pass : verdict->pass;
     verdict->failed = batch->failed;
-    verdict->refuted = batch->refuted;
+    verdict->found = batch->found;
   }
   const uint64_t held = bytes_held(pool, threads);
   verdict->peak_bytes = held > verdict->peak_bytes ? held : verdict->peak_bytes;
@@ -325,7 +307,7 @@ void pool_decide(const struct history *history, const struct components *compone
     run_pass(&pool, COMPONENT_NOT_BEGUN, BATCH_OPERATIONS, decide_by_frontier, counters, verdict);
   } else {
     run_pass(&pool, COMPONENT_NOT_BEGUN, BATCH_OPERATIONS, decide_first, counters, verdict);
-    if (verdict->failed == NONE)
+    if (verdict->failed == NONE && count > 1)
       run_pass(&pool, COMPONENT_LEFT, 1, decide_again, counters, verdict);
   }
   sum_up(&pool, verdict);

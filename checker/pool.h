@@ -22,13 +22,13 @@ struct component_pool_options {
 };
 
 struct pool_verdict {
-  uint32_t failed;        /* the first component that is not linearizable, NONE: all that were decided are */
-  uint32_t failed_event;  /* of the history: how far it can be explained */
-  bool refuted;           /* by a contradiction, not by a search */
-  uint32_t undecided;     /* components */
-  uint32_t proved_events; /* of the history, from the first: they can be explained together */
-  const char *method;     /* what decided; static */
-  enum search_pass pass;  /* method "search": the latest that any component needed */
+  uint32_t failed;       /* the first component that is not linearizable, NONE: all that were decided are */
+  uint32_t failed_event; /* of the history: how far it can be explained */
+  struct search_result found; /* how its search ended, without the order; all zero when the frontier did */
+  uint32_t undecided;         /* components */
+  uint32_t proved_events;     /* of the history, from the first: they can be explained together */
+  const char *method;         /* what decided; static */
+  enum search_pass pass;      /* method "search": the latest that any component needed */
   uint64_t peak_bytes;
   uint32_t *order; /* positions in the history: a linearization; NULL when not all are. The caller frees it */
   size_t order_count;

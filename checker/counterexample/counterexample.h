@@ -24,7 +24,9 @@ struct failure {
   const uint32_t *positions; /* of a component that is not linearizable */
   uint32_t count;
   uint32_t event; /* of the history: how far the search came */
-  bool refuted;   /* by refute_single_inode(): a search may take for ever */
+  /* How the search of just these operations ended; NULL: none was made. SEARCH_REFUTED: another may take for
+   * ever. */
+  const struct search_result *found;
 };
 
 /* What an explanation speaks of, in terms that other parts of the history share. */

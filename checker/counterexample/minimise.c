@@ -209,18 +209,32 @@ static struct claim claim_of(const struct problem *problem, const struct refutat
   return claim;
 }
 
+static bool was_refuted(const struct failure *failure) {
+  return failure->found != NULL && failure->found->end == SEARCH_REFUTED;
+}
+
 /* One inode or one name may have a story that contradicts itself. Then its answers are kept, and the reason
- * goes to the result. What was refuted before is again, for the search ends where it did. */
+ * goes to the result. What was refuted before is again, from where the search had ended. */
 static bool keep_refuted(struct minimiser *minimiser, struct check_result *result, struct claim *claim) {
+  const struct failure *failure = minimiser->trial.failure;
   struct search_result found;
   struct problem *problem;
-  minimiser->trial.budget.deadline_ns = INT64_MAX;
-  trial_run(&minimiser->trial, minimiser->treatments, REFUTE_AFTER_STATES, &found, &problem);
+  if (failure->found != NULL) {
+    found = *failure->found;
+    problem = problem_new(failure->history, failure->positions, failure->count, NULL, true);
+  } else {
+    minimiser->trial.budget.deadline_ns = INT64_MAX;
+    trial_run(&minimiser->trial, minimiser->treatments, REFUTE_AFTER_STATES, &found, &problem);
+  }
   allow_time(minimiser, WEAKEN_TIME_MAX_NS);
-  struct refuter *refuter = refuter_new(
-      problem, minimiser->trial.failure->refuted ? INT64_MAX : minimiser->trial.budget.deadline_ns);
+  struct refuter *refuter = refuter_new(problem, minimiser->trial.budget.deadline_ns);
   struct refutation refutation;
-  const bool refuted = blame_find(refuter, &found, &refutation);
+  bool refuted = blame_find(refuter, &found, &refutation);
+  if (!refuted && was_refuted(failure)) {
+    refuter_free(refuter);
+    refuter = refuter_new(problem, INT64_MAX);
+    refuted = blame_find(refuter, &found, &refutation);
+  }
   if (refuted) {
     memset(minimiser->definite, false, count_of(minimiser) * sizeof *minimiser->definite);
     for (uint32_t i = 0; i < refutation.count; i++) {
@@ -456,7 +470,7 @@ void minimise(const struct failure *failure, const struct check_options *options
   minimiser.treatments = region_take(&minimiser.memory, failure->count);
   memset(minimiser.definite, true, failure->count * sizeof *minimiser.definite);
   memset(minimiser.treatments, TREAT_KEEP, failure->count);
-  if ((options->minimise || failure->refuted) && keep_refuted(&minimiser, result, claim)) {
+  if ((options->minimise || was_refuted(failure)) && keep_refuted(&minimiser, result, claim)) {
     cut_out(&minimiser, minimiser.definite, result);
   } else if (options->minimise) {
     conclude(&minimiser, minimise_thoroughly(&minimiser), result);

@@ -332,7 +332,7 @@ void tree_touch(struct tree *tree, uint32_t node, uint32_t name) {
   if (tree->touch_count == tree->touch_capacity) {
     tree->touches = grow(tree, tree->touches, &tree->touch_capacity, sizeof *tree->touches);
   }
-  tree->touches[tree->touch_count++] = (struct touch){node, name, inode->group, inode->version - 1};
+  tree->touches[tree->touch_count++] = (struct touched_inode){node, name, inode->group, inode->version - 1};
   const struct fact_table *facts = tree->problem->facts;
   const uint32_t end = facts->lives[life].group_first + facts->lives[life].group_count;
   while (inode->group < end && facts->groups[inode->group].version < inode->version) {

@@ -85,7 +85,7 @@ struct change {
 };
 
 /* What the step being applied does to inodes; for facts.h. */
-struct touch {
+struct touched_inode {
   uint32_t node;
   uint32_t name;    /* of the only child that changes, else NONE */
   uint32_t group;   /* the cursor before */
@@ -100,8 +100,8 @@ struct found_directory {
 
 struct tree {
   const struct problem *problem;
-  struct region region;  /* of all its arrays */
-  struct touch *touches; /* versions that the latest step raised, in order */
+  struct region region;          /* of all its arrays */
+  struct touched_inode *touches; /* versions that the latest step raised, in order */
   uint32_t touch_count, touch_capacity;
   uint32_t *removals; /* nodes that it removed for good, with all below them */
   uint32_t removal_count, removal_capacity;
@@ -162,7 +162,7 @@ void tree_detach(struct tree *tree, uint32_t node);
 void tree_remove(struct tree *tree, uint32_t node);
 /* Forgets the touches and removals of the step before. */
 void tree_begin_step(struct tree *tree);
-/* Raises the inode's version and notes the touch. `name`: see struct touch. */
+/* Raises the inode's version and notes the touch. `name`: see struct touched_inode. */
 void tree_touch(struct tree *tree, uint32_t node, uint32_t name);
 /* Touches the inode too; so do the changes of blocks. */
 void tree_set_value(struct tree *tree, uint32_t node, uint32_t value);

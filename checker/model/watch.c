@@ -140,7 +140,7 @@ static uint64_t distance(const struct tree *tree, uint32_t directory, const stru
 
 /* Whether the change put its name right for good: then what was near enough before still is. The first
  * version of a directory was never looked at. */
-static bool came_nearer(const struct tree *tree, const struct touch *touch,
+static bool came_nearer(const struct tree *tree, const struct touched_inode *touch,
                         const struct expectation *listed) {
   if (touch->name == NONE || touch->version == 1) {
     return false;
@@ -161,7 +161,7 @@ bool facts_in_reach(const struct tree *tree, uint32_t directory, const struct ex
 }
 
 /* Whether the directory can still come to look as the next who listed it whole saw it. */
-static bool picture_permitted(const struct tree *tree, const struct touch *touch, uint32_t observer) {
+static bool picture_permitted(const struct tree *tree, const struct touched_inode *touch, uint32_t observer) {
   const struct fact_table *facts = tree->problem->facts;
   const struct expectation *listed = &tree->problem->steps[observer].actions[0].expected;
   return (facts->groups[touch->group].picture == observer && came_nearer(tree, touch, listed)) ||
@@ -170,7 +170,8 @@ static bool picture_permitted(const struct tree *tree, const struct touch *touch
 
 /* Nobody still needs the version that was left, and the one that was reached looks as they saw it. */
 static bool touch_permitted(const struct facts_watch *watch, const struct tree *tree,
-                            const struct touch *touch, const bool *placed, struct objection *objection) {
+                            const struct touched_inode *touch, const bool *placed,
+                            struct objection *objection) {
   const struct fact_table *facts = tree->problem->facts;
   const struct tree_node *node = &tree->nodes[touch->node];
   const struct life *life = &facts->lives[node->life];

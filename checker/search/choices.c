@@ -1,4 +1,4 @@
-/* What may be placed when a step is due: a stubborn set (Valmari 1990; search.c tells why that is enough). */
+/* What may be placed when a step is due: a stubborn set (Valmari 1990; walk.c tells why that is enough). */
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,28 +21,22 @@ static bool is_in_stubborn(const struct search *search, uint32_t index) {
           search->stubborn_class_stamp[class_of(search->problem, step)] == search->stamp);
 }
 
-static void stubborn_add(struct search *search, uint32_t index, void *context) {
-  uint32_t *count = context;
+static void stubborn_add(struct search *search, uint32_t index) {
   if (!is_in_stubborn(search, index)) {
     search->stubborn_stamp[index] = search->stamp;
     search->stubborn_class_stamp[class_of(search->problem, &search->problem->steps[index])] = search->stamp;
-    search->stubborn[(*count)++] = index;
+    search->stubborn[search->stubborn_count++] = index;
   }
 }
 
-static void visit_conflicts(struct search *search, uint32_t index, bool unknown, visit_step *visit,
-                            void *context) {
+static void add_conflicts(struct search *search, uint32_t index) {
   const struct step *steps = search->problem->steps;
   for (enum pending_steps list = 0; list < PENDING_LISTS; list++) {
     const uint32_t head = list_head(search, list);
-    if (list == PENDING_UNKNOWN && !unknown) {
-      search->left_out |= search->links[head].next != head;
-      return;
-    }
     for (uint32_t at = search->links[head].next; at != head; at = search->links[at].next) {
       search->work++;
       if (at != index && footprint_conflict(&search->tree, &steps[index], &steps[at])) {
-        visit(search, at, context);
+        stubborn_add(search, at);
       }
     }
   }
@@ -59,8 +53,7 @@ static uint32_t invoked_end(const struct search *search, uint32_t place) {
 /* Of the never-due steps filed at a place, those that can have it. The latest come first: what happened
  * without an answer mostly happened soon, and an earlier step that is alike still fits wherever a later one
  * does. */
-static void visit_idle_writers(struct search *search, uint32_t place, struct write_query query,
-                               visit_step *visit, void *context) {
+static void add_idle_writers(struct search *search, uint32_t place, struct write_query query) {
   const struct problem *problem = search->problem;
   const uint32_t first = problem->idle_first[place];
   for (uint32_t i = invoked_end(search, place); i-- > first;) {
@@ -68,47 +61,42 @@ static void visit_idle_writers(struct search *search, uint32_t place, struct wri
     search->work++;
     if (!search->placed[step] && (!search->given_up[step] || timely_may_catch_up(search, step, query.path)) &&
         footprint_writes(&search->tree, &problem->steps[step], query)) {
-      visit(search, step, context);
+      stubborn_add(search, step);
     }
   }
 }
 
-static void visit_writers(struct search *search, struct write_query query, bool idle, visit_step *visit,
-                          void *context) {
+static void add_writers(struct search *search, struct write_query query) {
   const struct problem *problem = search->problem;
   const uint32_t head = list_head(search, PENDING_MUTATIONS);
   for (uint32_t at = search->links[head].next; at != head; at = search->links[at].next) {
     search->work++;
     if (footprint_writes(&search->tree, &problem->steps[at], query)) {
-      visit(search, at, context);
+      stubborn_add(search, at);
     }
   }
-  if (!idle) {
-    search->left_out = true;
-    return;
-  }
   if (query.inode) {
-    visit_idle_writers(search, idle_place(query.path, ASPECT_ATTRIBUTES), query, visit, context);
-    visit_idle_writers(search, 2 * problem->path_count, query, visit, context);
+    add_idle_writers(search, idle_place(query.path, ASPECT_ATTRIBUTES), query);
+    add_idle_writers(search, 2 * problem->path_count, query);
   }
   for (uint32_t path = query.path; path != NONE; path = problem->paths[path].parent) {
-    visit_idle_writers(search, idle_place(path, ASPECT_EXISTENCE), query, visit, context);
+    add_idle_writers(search, idle_place(path, ASPECT_EXISTENCE), query);
   }
 }
 
-void choices_visit_makers(struct search *search, uint32_t step, struct guard guard, bool idle,
-                          visit_step *visit, void *context) {
+/* Each pending step that can make the guard of `step` true, and perhaps more. */
+static void add_makers(struct search *search, uint32_t step, struct guard guard) {
   struct write_query query = {.path = guard.path};
   switch (guard.kind) {
   case GUARD_NEVER:
     return;
   case GUARD_PLACED:
     if (!search->placed[guard.step] && search->problem->steps[guard.step].invoke < search->event) {
-      visit(search, guard.step, context);
+      stubborn_add(search, guard.step);
     }
     return;
   case GUARD_FOOTPRINT:
-    visit_conflicts(search, step, true, visit, context);
+    add_conflicts(search, step);
     return;
   case GUARD_PRESENT:
     query.makes = true;
@@ -123,20 +111,11 @@ void choices_visit_makers(struct search *search, uint32_t step, struct guard gua
     query.makes = query.removes = query.inode = true;
     break;
   }
-  visit_writers(search, query, idle, visit, context);
+  add_writers(search, query);
   if (guard.or_path != NONE) {
     query.path = guard.or_path;
-    visit_writers(search, query, idle, visit, context);
+    add_writers(search, query);
   }
-}
-
-/* A directory holds what was seen and was changed more often: that is left to repairs. */
-static bool lacks_hidden_changes(const struct search *search, struct guard guard) {
-  if (guard.kind != GUARD_INODE) {
-    return false;
-  }
-  const uint32_t node = tree_walk(&search->tree, guard.path).node;
-  return node != NONE && search->tree.nodes[node].kind == INODE_DIRECTORY;
 }
 
 void choices_add(struct search *search, uint32_t index) {
@@ -174,12 +153,12 @@ static uint64_t rank(const struct step *step) {
 }
 
 enum fit choices_find(struct search *search, uint32_t due, struct search_frame *frame) {
-  uint32_t count = 0;
+  search->stubborn_count = 0;
   enum fit fit_of_due = FIT_NO;
   search->stamp++;
   frame->first = search->candidate_count;
-  stubborn_add(search, due, &count);
-  for (uint32_t i = 0; i < count; i++) {
+  stubborn_add(search, due);
+  for (uint32_t i = 0; i < search->stubborn_count; i++) {
     uint32_t index = search->stubborn[i];
     struct guard guard;
     enum fit fit = search_try(search, index, &guard);
@@ -191,12 +170,10 @@ enum fit choices_find(struct search *search, uint32_t due, struct search_frame *
       frame->reason.writes |= footprint->writes;
     }
     if (fit == FIT_NO) {
-      const bool idle = search->pass != PASS_REPAIR || !lacks_hidden_changes(search, guard);
-      frame->repair |= !idle && index == due;
-      choices_visit_makers(search, index, guard, idle, stubborn_add, &count);
+      add_makers(search, index, guard);
     } else {
       add_candidate(search, index, frame->first);
-      visit_conflicts(search, index, search->pass != PASS_REPAIR, stubborn_add, &count);
+      add_conflicts(search, index);
     }
   }
   frame->count = search->candidate_count - frame->first;
@@ -218,5 +195,5 @@ enum fit choices_find(struct search *search, uint32_t due, struct search_frame *
       candidates[i] = first;
     }
   }
-  return count == 1 ? fit_of_due : FIT_NO;
+  return search->stubborn_count == 1 ? fit_of_due : FIT_NO;
 }

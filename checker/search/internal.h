@@ -1,5 +1,5 @@
-/* internal.h: what the files of the search share. search.c walks the events, choices.c says what may be
- * placed at one of them, repair.c changes what was placed before. */
+/* internal.h: what the files of the search share. search.c lets the passes take turns, walk.c walks the
+ * events, choices.c says what may be placed at one of them. */
 #ifndef ASSAY_CHECKER_SEARCH_INTERNAL_H
 #define ASSAY_CHECKER_SEARCH_INTERNAL_H
 
@@ -25,7 +25,6 @@ struct search_frame {
   uint32_t event;
   uint32_t trail_mark;
   uint32_t first, count, next; /* candidates */
-  bool repair;                 /* when none of them leads on, one of the past may */
   uint32_t leaves;             /* which of them means to give its step up; NONE: none does */
   struct memo_reason reason;   /* of the stubborn set, and of the candidates that failed */
 };
@@ -53,9 +52,17 @@ struct conflict {
 /* What a timely pass has learnt about a step of unknown outcome. */
 enum step_decision { DECIDED_NOTHING, DECIDED_TO_LEAVE, DECIDED_TO_PLACE };
 
+/* A walk gives up behind `states`; and behind `free_states` when it has done more work than `work` and
+ * `work_of_event` for each event that it has come past. */
+struct walk_limit {
+  uint64_t states, free_states;
+  uint64_t work, work_of_event;
+};
+
 struct search {
   const struct problem *problem;
   struct region region; /* of the arrays that have one entry for each step or class */
+  const struct walk_limit *limit;
   struct budget *budget;
   struct check_counters *counters;
   struct search_result *result;
@@ -72,7 +79,7 @@ struct search {
   uint32_t *candidates;
   uint32_t candidate_count, candidate_capacity;
   uint32_t *stubborn; /* the set being computed, in the order it grew */
-  uint32_t *stubborn_stamp, stamp;
+  uint32_t stubborn_count, *stubborn_stamp, stamp;
   uint32_t *class_stamp, *class_best, *stubborn_class_stamp;
   /* Of the steps placed in the first `hashed` entries of the trail, less those placed when the memo got its
    * first configuration. */
@@ -88,9 +95,7 @@ struct search {
   uint64_t work;     /* events walked and pending steps looked at: what takes time */
   enum search_pass pass;
   bool left_out;          /* possibilities */
-  struct key_table tried; /* repairs */
-  uint32_t rewinds;       /* repairs that went back for good */
-  uint64_t replayed;      /* steps placed again by repairs */
+  struct key_table tried; /* revisions */
   struct foresight foresight;
   struct conflict conflicts[CONFLICTS_MAX]; /* of the furthest failure */
   uint32_t conflict_count, conflict_event;
@@ -103,16 +108,17 @@ static inline uint32_t list_head(const struct search *search, enum pending_steps
 
 /* ---- search.c ---- */
 
-void search_invoke(struct search *search, uint32_t step);
-/* Only notes it; the tree is the caller's to change. */
-void search_place(struct search *search, uint32_t step);
-/* A step of unknown outcome is not reckoned with any more; nothing if it is placed. */
-void search_give_up(struct search *search, uint32_t step);
+/* Notes that a search holds so many bytes. True when it must end. */
+bool budget_is_spent(struct budget *budget, uint64_t bytes);
+
+/* ---- walk.c ---- */
+
+/* The timely or the exact pass. Returns the work that it has done. */
+uint64_t walk_run(const struct problem *problem, enum search_pass pass, const struct walk_limit *limit,
+                  struct budget *budget, struct check_counters *counters, struct search_result *result);
 void search_undo(struct search *search, uint32_t trail_mark);
 /* Whether the step can be placed now; `guard` says what is missing when not. */
 enum fit search_try(struct search *search, uint32_t step, struct guard *guard);
-/* Pending observations that `changed` may have made true are placed. */
-void search_absorb(struct search *search, const struct step *changed);
 
 /* ---- choices.c ---- */
 
@@ -121,12 +127,6 @@ void search_absorb(struct search *search, const struct step *changed);
 enum fit choices_find(struct search *search, uint32_t due, struct search_frame *frame);
 
 void choices_add(struct search *search, uint32_t candidate);
-
-/* Calls for each pending step that can make the guard of `step` true, and perhaps for more; with `idle` for
- * those too that are never due. */
-typedef void visit_step(struct search *search, uint32_t step, void *context);
-void choices_visit_makers(struct search *search, uint32_t step, struct guard guard, bool idle,
-                          visit_step *visit, void *context);
 
 /* ---- timely.c ---- */
 
@@ -160,15 +160,5 @@ bool foresight_permits(struct search *search, uint32_t step);
 uint32_t foresight_arrival(struct search *search, uint32_t path);
 /* Whether more speaks for it that an unknown step happened than against it. */
 bool foresight_expects(struct search *search, uint32_t step);
-/* ---- repair.c ---- */
-
-/* Nothing can be placed for the step that is due: changes one thing in the order found so far, such that all
- * that came after still fits and the step, or what stood in its way, can be placed. */
-bool repair(struct search *search);
-/* When all that might help the due step are steps that need not have happened (`frame` has the choices):
- * places it before one that was placed and is in its way, if everything after that still fits. */
-bool repair_by_due_step(struct search *search, const struct search_frame *frame);
-/* Places a step that certainly happened, if it fits. */
-void repair_place_early(struct search *search, uint32_t step);
 
 #endif

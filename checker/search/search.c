@@ -1,584 +1,126 @@
-/* A return-driven ("just-in-time", Lowe 2017) depth-first search.
- *
- * The search walks the events. An invocation makes its step pending. When a step is due and not yet placed,
- * pending steps are placed until it is. What may be tried there is cut down to a stubborn set (Valmari 1990):
- *
- *   start with the due step; then for each member
- *     that cannot be placed now: add the pending steps that can make its false guard true,
- *     that can be placed now:    add the pending steps in conflict with it.
- *
- * Any way to go on contains a first member of that set, which can be placed now and commutes with all that
- * comes before it, so it may as well come first: only members that can be placed now are tried.
- * An observation that fits is placed as soon as it does: whatever comes later stays valid.
- *
- *   frames   one for each choice: what may be tried, what was
- *   trail    what happened since the start: steps invoked and placed; taken back to a frame's mark
- *
- * A failure comes with its reason: what the stubborn sets that led to it read, and what their members would
- * have changed. A step that has nothing to do with either commutes with the whole failed attempt, so the same
- * failure waits behind every other choice in its place: the search jumps back over it (backjumping, exact).
- *
- * Operations of unknown outcome make that set large and its choices bad: each may always have happened
- * already. So two passes come before the exact one, each of which leaves most of them out in its own way: see
- * timely.c and repair.c. What they find is a linearization like any other; when they find none although they
- * left something out, the search goes on.
- */
+/* The timely pass goes first, as long as it keeps up a pace at which it is the quicker one. Then the local
+ * search has its turn. Whenever that is stuck at one place for twice as long as before, there may be no order
+ * at all: a refutation is looked for there, and the exact pass gets as much work as the place has taken. */
+#include <stdlib.h>
+
+#include "checker/local/local.h"
 #include "checker/search/internal.h"
 
-#include <assert.h>
-#include <stdlib.h>
-#include <string.h>
+/* The pace: so many states in any case, which decide small problems, and work as struct search counts it. */
+#define FAR_EVENTS 1000u
+#define FREE_STATES 3000u
+#define PACE_WORK 500000u
+#define PACE_WORK_OF_EVENT 400u
 
-#include "checker/common/hash.h"
-#include "checker/model/facts.h"
-#include "checker/model/footprint.h"
-#include "checker/model/model.h"
-#include "checker/model/tree.h"
-#include "checker/search/memo.h"
+#define TRIES_BETWEEN_LOOKS 2048u           /* at the budget */
+#define WORK_OF_TRY 40u                     /* the exact pass does so much in the time of one */
+#define LOCAL_BYTES_MAX (UINT64_C(1) << 32) /* when the budget names none */
+#define NS_OF_WORK 10u
+/* One place may take so much work for each step before the others get turns: they look at all steps. */
+#define STUCK_WORK_OF_STEP 64u
 
-/* ---- Lists and the trail ---- */
+struct pass_turns {
+  const struct problem *problem;
+  struct budget *budget;
+  struct check_counters *counters;
+  struct search_result *result;
+  struct local_search *local; /* NULL: it has no more turns */
+  struct local_progress progress;
+  uint64_t state_limit;
+  uint64_t walk_work, refuted_work; /* of their latest turns */
+  uint32_t proved;
+};
 
-static enum pending_steps list_of(const struct step *step) {
-  return step->deadline == NONE           ? PENDING_UNKNOWN
-         : step->role == ROLE_OBSERVATION ? PENDING_OBSERVATIONS
-                                          : PENDING_MUTATIONS;
+bool budget_is_spent(struct budget *budget, uint64_t bytes) {
+  budget->bytes_peak = bytes > budget->bytes_peak ? bytes : budget->bytes_peak;
+  return time_monotonic_ns() > budget->deadline_ns ||
+         (budget->memory_limit > 0 && bytes > budget->memory_limit) ||
+         (budget->first_failed != NULL && *budget->first_failed < budget->number);
 }
 
-static void list_append(struct search *search, uint32_t step) {
-  uint32_t head = list_head(search, list_of(&search->problem->steps[step]));
-  struct step_link *links = search->links;
-  links[step] = (struct step_link){.next = head, .previous = links[head].previous};
-  links[links[head].previous].next = step;
-  links[head].previous = step;
+static bool is_over(struct pass_turns *turns) {
+  turns->proved = turns->result->proved > turns->proved ? turns->result->proved : turns->proved;
+  turns->result->proved = turns->proved;
+  return turns->result->end != SEARCH_LIMIT;
 }
 
-static void list_take_out(struct search *search, uint32_t step) {
-  struct step_link *link = &search->links[step];
-  search->links[link->previous].next = link->next;
-  search->links[link->next].previous = link->previous;
+/* Each of the three returns whether the search is over. */
+static bool walk_turn(struct pass_turns *turns, enum search_pass pass, uint64_t work) {
+  const struct walk_limit limit = {turns->state_limit, FREE_STATES, work,
+                                   pass == PASS_TIMELY ? PACE_WORK_OF_EVENT : 0};
+  search_result_free(turns->result);
+  const uint64_t done = walk_run(turns->problem, pass, &limit, turns->budget, turns->counters, turns->result);
+  turns->walk_work = done;
+  return is_over(turns);
 }
 
-static void list_put_back(struct search *search, uint32_t step) {
-  struct step_link *link = &search->links[step];
-  search->links[link->previous].next = step;
-  search->links[link->next].previous = step;
-}
-
-static void trail_add(struct search *search, enum trail_kind kind, uint32_t step) {
-  assert(search->trail_count < search->trail_capacity);
-  search->trail[search->trail_count++] =
-      (struct trail_entry){kind, step, search->event, tree_mark(&search->tree)};
-}
-
-void search_invoke(struct search *search, uint32_t index) {
-  list_append(search, index);
-  trail_add(search, TRAIL_INVOKED, index);
-}
-
-void search_place(struct search *search, uint32_t index) {
-  const struct step *step = &search->problem->steps[index];
-  assert(!search->placed[index]);
-  trail_add(search, TRAIL_PLACED, index);
-  search->placed[index] = true;
-  if (!search->given_up[index]) {
-    list_take_out(search, index);
-  }
-  watch_place(&search->watch, search->problem, step);
-}
-
-void search_give_up(struct search *search, uint32_t index) {
-  if (!search->placed[index] && !search->given_up[index]) {
-    trail_add(search, TRAIL_GIVEN_UP, index);
-    search->given_up[index] = true;
-    list_take_out(search, index);
-    search->left_out = true;
-  }
-}
-
-void search_undo(struct search *search, uint32_t mark) {
-  while (search->trail_count > mark) {
-    const struct trail_entry *entry = &search->trail[--search->trail_count];
-    const struct step *step = &search->problem->steps[entry->step];
-    if (entry->kind == TRAIL_INVOKED) {
-      list_take_out(search, entry->step);
-      continue;
-    }
-    if (entry->kind == TRAIL_GIVEN_UP) {
-      list_put_back(search, entry->step);
-      search->given_up[entry->step] = false;
-      continue;
-    }
-    tree_undo(&search->tree, entry->tree_mark);
-    if (!search->given_up[entry->step]) {
-      list_put_back(search, entry->step);
-    }
-    watch_take_back(&search->watch, search->problem, step);
-    search->placed[entry->step] = false;
-    if (search->trail_count < search->hashed) {
-      search->placed_hash = hash_difference(search->placed_hash, step_key(search->problem, entry->step));
-    }
-  }
-  search->hashed = search->hashed < mark ? search->hashed : mark;
-}
-
-/* ---- Placing ---- */
-
-enum fit search_try(struct search *search, uint32_t index, struct guard *guard) {
-  const struct step *step = &search->problem->steps[index];
-  enum fit fit = model_try(&search->tree, step, search->placed, guard);
-  if (fit != FIT_QUIET || step->role != ROLE_UNKNOWN) {
-    return fit;
-  }
-  /* An unknown step that would change nothing is not worth placing; it may be later. */
-  enum operation_kind kind = step->actions[0].kind;
-  *guard = (struct guard){step->batch               ? GUARD_FOOTPRINT
-                          : kind == OPERATION_MKDIR ? GUARD_ABSENT
-                                                    : GUARD_NEVER,
-                          step->actions[0].path, NONE, NONE};
-  return FIT_NO;
-}
-
-/* ---- What to tell people ---- */
-
-static bool same_obstacle(const struct obstacle *x, const struct obstacle *y) {
-  return x->step == y->step && x->doomed == y->doomed &&
-         (x->doomed ? x->objection.kind == y->objection.kind && x->objection.observer == y->objection.observer
-                    : x->guard.kind == y->guard.kind && x->guard.path == y->guard.path);
-}
-
-static void note_obstacle(struct search *search, struct obstacle obstacle) {
-  struct search_result *result = search->result;
-  if (search->event != search->deepest_event || result->obstacle_count == OBSTACLES_MAX) {
-    return;
-  }
-  for (uint32_t i = 0; i < result->obstacle_count; i++) {
-    if (same_obstacle(&obstacle, &result->obstacles[i])) {
-      return;
-    }
-  }
-  const struct step *step = &search->problem->steps[obstacle.step];
-  obstacle.maker = NONE;
-  if (!obstacle.doomed && obstacle.guard.path != NONE) {
-    uint32_t node = tree_walk(&search->tree, obstacle.guard.path).node;
-    obstacle.maker = node == NONE || node == TREE_ROOT
-                         ? NONE
-                         : search->problem->creator_step[search->tree.nodes[node].creator];
-  }
-  if (!step->batch && step->actions[0].path != NONE) {
-    uint32_t node = tree_walk(&search->tree, step->actions[0].path).node;
-    obstacle.version = node == NONE ? 0 : search->tree.nodes[node].inode.version;
-  }
-  result->obstacles[result->obstacle_count++] = obstacle;
-}
-
-#define PATIENCE_STATES 1500 /* at first */
-
-static void note_depth(struct search *search, uint32_t stuck) {
-  if (search->deepest_stuck == NONE || search->event > search->deepest_event) {
-    search->deepest_event = search->event;
-    search->deepest_stuck = stuck;
-    search->progress = search->states;
-    search->patience = PATIENCE_STATES;
-    search->restarts = 0;
-    search->result->obstacle_count = 0;
-  }
-}
-
-static void absorb(struct search *search, uint32_t index) {
-  struct guard guard;
-  const struct step *step = &search->problem->steps[index];
-  if (model_stays_quiet(step) && model_try(&search->tree, step, search->placed, &guard) == FIT_QUIET) {
-    if (step->role != ROLE_UNKNOWN) {
-      search_place(search, index);
-      search->counters->absorbed++;
-    }
-  }
-}
-
-/* After a change: observations that depend on it may fit now. */
-void search_absorb(struct search *search, const struct step *changed) {
-  const mask writes = footprint_of(search->problem, changed)->writes;
-  uint32_t head = list_head(search, PENDING_OBSERVATIONS);
-  for (uint32_t at = search->links[head].next; at != head;) {
-    uint32_t next = search->links[at].next;
-    if (footprint_of(search->problem, &search->problem->steps[at])->reads & writes) {
-      absorb(search, at);
-    }
-    at = next;
-  }
-}
-
-/* Places a step and what it lets be absorbed. False when that has no future. */
-static bool fire(struct search *search, uint32_t index, enum fit fit) {
-  const struct step *step = &search->problem->steps[index];
-  search->states++;
-  const uint32_t mark = search->trail_count;
-  search_place(search, index);
-  if (fit == FIT_QUIET) {
-    return true;
-  }
-  model_apply(&search->tree, step, search->placed);
-  struct obstacle obstacle = {.step = index, .doomed = true};
-  if (!facts_permit(&search->watch, &search->tree, search->placed, &obstacle.objection)) {
-    note_obstacle(search, obstacle);
-    const struct footprint *footprint = footprint_of(search->problem, step);
-    search->reason = (struct memo_reason){footprint->reads | footprint->dooms, footprint->writes};
-    search_undo(search, mark);
-    if (search->pass == PASS_TIMELY &&
-        search->problem->steps[obstacle.objection.observer].invoke < search->event) {
-      revise_note_misfit(search, obstacle.objection.observer);
-    }
+/* It gets the time of so much work, and no other turn before that has doubled. */
+static bool refutation_turn(struct pass_turns *turns, uint64_t work) {
+  if (turns->budget->refutes == NULL || work < 2 * turns->refuted_work)
     return false;
-  }
-  search_absorb(search, step);
-  return true;
+  const int64_t left_ns = turns->budget->deadline_ns - time_monotonic_ns(),
+                time_ns = (int64_t)(work * NS_OF_WORK);
+  turns->refuted_work = work;
+  if (turns->budget->refutes(turns->problem, turns->result, time_ns < left_ns ? time_ns : left_ns))
+    turns->result->end = SEARCH_REFUTED;
+  return is_over(turns);
 }
 
-/* ---- The walk ---- */
-
-static struct hash configuration(struct search *search) {
-  if (search->memo.count == 0) { /* then it does not matter from where on steps count */
-    search->hashed = search->trail_count;
-  }
-  for (; search->hashed < search->trail_count; search->hashed++) {
-    const struct trail_entry *entry = &search->trail[search->hashed];
-    if (entry->kind == TRAIL_PLACED) {
-      search->placed_hash = hash_sum(search->placed_hash, step_key(search->problem, entry->step));
-    }
-  }
-  const struct hash state = tree_hash(&search->tree);
-  const struct hash key = hash_pair(search->event, state.a);
-  return hash_with(hash_with(hash_with(key, state.b), search->placed_hash.a), search->placed_hash.b);
+/* With the order that it has, as far as that holds. */
+static void report_local(struct pass_turns *turns, enum search_end end) {
+  const size_t size = (turns->problem->step_count + (size_t)1) * sizeof(uint32_t);
+  struct search_result *result = turns->result;
+  result->order = xmalloc(size);
+  result->order_events = xmalloc(size);
+  result->order_count =
+      local_confirm(turns->local, result->order, result->order_events, &result->event, &result->stuck);
+  result->proved = result->event;
+  result->end = result->stuck == NONE ? SEARCH_LINEARIZABLE : end;
 }
 
-static void push_frame(struct search *search, const struct search_frame *frame) {
-  ARRAY_MAKE_ROOM(search->frames, search->frame_count, search->frame_capacity);
-  search->frames[search->frame_count++] = *frame;
+static bool local_turn(struct pass_turns *turns) {
+  enum local_end end = LOCAL_GOES_ON;
+  bool spent = false;
+  while (end == LOCAL_GOES_ON && !spent && turns->progress.tries <= turns->state_limit) {
+    end = local_run(turns->local, TRIES_BETWEEN_LOOKS, &turns->progress);
+    spent = budget_is_spent(turns->budget, turns->problem->bytes + turns->progress.bytes);
+  }
+  search_result_free(turns->result);
+  *turns->result =
+      (struct search_result){.end = SEARCH_LIMIT, .pass = PASS_LOCAL, .stuck = turns->progress.stuck};
+  if (end == LOCAL_STUCK && !spent) {
+    turns->result->event = turns->problem->steps[turns->progress.stuck].invoke;
+  } else { /* also where the model refuses a mended order: that mistake is one that the touches do not show */
+    report_local(turns, spent ? SEARCH_BUDGET : SEARCH_LIMIT);
+    local_free(turns->local);
+    turns->local = NULL;
+  }
+  return is_over(turns);
 }
 
-/* Whether the failure may have to do with the step's being placed; then it is part of the reason. */
-static bool extend_reason(struct search *search, uint32_t step) {
-  const struct footprint *footprint = footprint_of(search->problem, &search->problem->steps[step]);
-  struct memo_reason *reason = &search->reason;
-  if (!(reason->reads & footprint->writes) && !(reason->writes & footprint->reads)) {
-    return false;
+/* False when the local search has no more turns, and nothing is decided. */
+static bool take_turns(struct pass_turns *turns) {
+  const uint64_t memory_limit = turns->budget->memory_limit;
+  turns->local = local_new(turns->problem, memory_limit > 0 ? memory_limit / 2 : LOCAL_BYTES_MAX);
+  while (turns->local != NULL) {
+    if (local_turn(turns))
+      return true;
+    const uint64_t work = WORK_OF_TRY * turns->progress.stuck_tries;
+    if (work > STUCK_WORK_OF_STEP * (uint64_t)turns->problem->step_count &&
+        (refutation_turn(turns, work) || (work > 2 * turns->walk_work && walk_turn(turns, PASS_EXACT, work))))
+      return true;
   }
-  reason->reads |= footprint->reads;
-  reason->writes |= footprint->writes;
-  return true;
-}
-
-/* Takes back what followed the choice of the top frame, so that the reason speaks of the state right after
- * it. Returns whether the choice itself has to do with it. */
-static bool regress(struct search *search, const struct search_frame *frame) {
-  for (uint32_t i = search->trail_count; i-- > frame->trail_mark + 1;) {
-    if (search->trail[i].kind == TRAIL_PLACED) {
-      extend_reason(search, search->trail[i].step);
-    }
-  }
-  const bool relevant = extend_reason(search, search->candidates[frame->first + frame->next - 1]);
-  search_undo(search, frame->trail_mark);
-  search->event = frame->event;
-  return relevant;
-}
-
-/* Nothing of what followed the frame is left. */
-static void pop_frame(struct search *search) {
-  const struct search_frame *frame = &search->frames[--search->frame_count];
-  if (frame->count > 1) {
-    memo_add(&search->memo, configuration(search), search->reason);
-    search->memo_event = frame->event > search->memo_event ? frame->event : search->memo_event;
-  }
-  search->candidate_count = frame->first;
-}
-
-/* After a choice: takes it back when answers that are still to come speak against it. */
-static bool has_future(struct search *search, uint32_t index, uint32_t mark) {
-  if (search->pass != PASS_TIMELY || timely_is_lenient(search) || foresight_permits(search, index)) {
-    return true;
-  }
-  const struct footprint *footprint = footprint_of(search->problem, &search->problem->steps[index]);
-  search->reason = (struct memo_reason){footprint->reads | footprint->dooms, footprint->writes};
-  search->left_out = true;
-  search_undo(search, mark);
-  revise_note_misfit(search, index);
   return false;
 }
 
-/* Tries the next candidate of the top frame. */
-static bool try_next(struct search *search) {
-  struct search_frame *frame = &search->frames[search->frame_count - 1];
-  const uint32_t index = search->candidates[frame->first + frame->next++], mark = search->trail_count;
-  if (frame->next - 1 == frame->leaves) {
-    search_give_up(search, index);
-    return has_future(search, index, mark);
-  }
-  struct guard guard;
-  enum fit fit = search_try(search, index, &guard);
-  assert(fit != FIT_NO);
-  return fire(search, index, fit) && has_future(search, index, mark);
+/* The exact pass alone, to its limit; on the way there refutations have their turns. */
+static void finish(struct pass_turns *turns) {
+  uint64_t work;
+  do
+    work = turns->budget->refutes == NULL ? UINT64_MAX : 4 * turns->walk_work + PACE_WORK;
+  while (!walk_turn(turns, PASS_EXACT, work) && !refutation_turn(turns, turns->walk_work) &&
+         turns->walk_work > work);
 }
-
-/* The latest attempt failed, and search->reason says why: goes back to where another choice may help, and
- * makes it. False when there is none. */
-static bool recover(struct search *search) {
-  const uint32_t event = search->event;
-  bool repaired = search->pass != PASS_REPAIR; /* or tried to */
-  if (search->pass == PASS_TIMELY && search->states > search->progress + search->patience &&
-      timely_start_over(search)) {
-    return true;
-  }
-  while (search->frame_count > 0) {
-    struct search_frame *frame = &search->frames[search->frame_count - 1];
-    if (!repaired && frame->event < event) { /* nothing helps that can be done at this event */
-      repaired = true;
-      if (repair(search)) {
-        return true;
-      }
-    }
-    if (!regress(search, frame)) {
-      pop_frame(search);
-      continue;
-    }
-    frame->reason.reads |= search->reason.reads;
-    frame->reason.writes |= search->reason.writes;
-    if (frame->next == frame->count && frame->repair && repair(search)) {
-      return true;
-    }
-    if (frame->next == frame->count) {
-      search->reason = frame->reason;
-      pop_frame(search);
-    } else if (try_next(search)) {
-      return true;
-    }
-  }
-  return !repaired && repair(search);
-}
-
-/* Makes the first choice of a new frame. False when the search is over. */
-static bool enter(struct search *search, const struct search_frame *frame) {
-  if (frame->count > 1) {
-    const struct memo_reason *known =
-        search->event > search->memo_event ? NULL : memo_find(&search->memo, configuration(search));
-    if (known != NULL) {
-      search->counters->memo_hits++;
-      search->candidate_count = frame->first;
-      search->reason = *known;
-      return recover(search);
-    }
-    search->counters->branches++;
-  }
-  push_frame(search, frame);
-  return try_next(search) || recover(search);
-}
-
-/* A step is due that is not placed. False when the search is over. */
-static bool choose(struct search *search, uint32_t due) {
-  note_depth(search, due);
-  search->due = due;
-  struct search_frame frame = {.event = search->event, .trail_mark = search->trail_count, .leaves = NONE};
-  const enum fit alone = choices_find(search, due, &frame);
-  if (search->pass == PASS_REPAIR && repair_by_due_step(search, &frame)) {
-    return true;
-  }
-  if (search->pass == PASS_TIMELY && alone == FIT_NO) {
-    revise_note_misfit(search, due);
-  }
-  if (frame.count == 0) {
-    struct obstacle obstacle = {.step = due};
-    search_try(search, due, &obstacle.guard);
-    note_obstacle(search, obstacle);
-    if (search->pass == PASS_REPAIR && obstacle.guard.kind == GUARD_INODE && repair(search)) {
-      return true;
-    }
-    search->reason = frame.reason;
-    return recover(search);
-  }
-  if (alone != FIT_NO) {
-    /* It conflicts with nothing: no choice, and no reason but its own. */
-    search->candidate_count = frame.first;
-    return (fire(search, due, alone) && has_future(search, due, frame.trail_mark)) || recover(search);
-  }
-  return enter(search, &frame);
-}
-
-/* A step of unknown outcome whose client waits no longer: it happened by now, perhaps after others that must
- * come first, or never. */
-static bool choose_whether(struct search *search, uint32_t index) {
-  struct search_frame frame = {.event = search->event, .trail_mark = search->trail_count};
-  choices_find(search, index, &frame);
-  frame.leaves = timely_expects(search, index) ? frame.count : 0;
-  frame.count++;
-  choices_add(search, index);
-  for (uint32_t i = frame.count - 1; i > frame.leaves; i--) {
-    search->candidates[frame.first + i] = search->candidates[frame.first + i - 1];
-  }
-  search->candidates[frame.first + frame.leaves] = index;
-  return enter(search, &frame);
-}
-
-static void invoke(struct search *search, uint32_t index) {
-  search_invoke(search, index);
-  if (search->problem->steps[index].role != ROLE_UNKNOWN) {
-    search->event++; /* what is absorbed now stands behind its invocation */
-    absorb(search, index);
-    search->event--;
-  }
-}
-
-/* The client of a step of unknown outcome waits no longer. False when the search is over. */
-static bool give_up(struct search *search, uint32_t index) {
-  const bool seen = search->problem->steps[index].deadline != NONE;
-  if (search->pass == PASS_TIMELY && !seen && !search->given_up[index]) {
-    return choose_whether(search, index);
-  }
-  if (search->pass == PASS_TIMELY && seen && !timely_is_lenient(search)) {
-    search->left_out = true;
-    return choose(search, index);
-  }
-  if (search->pass == PASS_REPAIR && seen) {
-    repair_place_early(search, index);
-  }
-  search->event++;
-  return true;
-}
-
-static uint64_t search_bytes(const struct search *search) {
-  return search->problem->bytes + search->region.bytes + tree_bytes(&search->tree) +
-         memo_bytes(&search->memo) + search->frame_capacity * sizeof *search->frames;
-}
-
-static uint64_t note_bytes(const struct search *search) {
-  struct budget *budget = search->budget;
-  uint64_t bytes = search_bytes(search);
-  if (bytes > budget->bytes_peak) {
-    budget->bytes_peak = bytes;
-  }
-  return bytes;
-}
-
-static bool over_budget(struct search *search) {
-  const struct budget *budget = search->budget;
-  uint64_t bytes = note_bytes(search);
-  bool over = time_monotonic_ns() > budget->deadline_ns ||
-              (budget->memory_limit > 0 && bytes > budget->memory_limit) ||
-              (budget->first_failed != NULL && *budget->first_failed < budget->number);
-  if (over) {
-    search->result->end = SEARCH_BUDGET;
-  }
-  return over;
-}
-
-#define BUDGET_INTERVAL 16384 /* of work between looks at the clock */
-#define WORK_OF_EVENT 16
-
-static void walk(struct search *search) {
-  const struct problem *problem = search->problem;
-  uint64_t next_look = BUDGET_INTERVAL;
-  search->result->end = SEARCH_LINEARIZABLE;
-  while (search->event < problem->event_count) {
-    search->work += WORK_OF_EVENT;
-    if (search->work >= next_look) {
-      next_look = search->work + BUDGET_INTERVAL;
-      if (over_budget(search)) {
-        return;
-      }
-    }
-    const struct event *event = &problem->events[search->event];
-    if (event->kind == EVENT_INVOKE) {
-      invoke(search, event->step);
-      search->event++;
-    } else if (search->placed[event->step]) {
-      search->event++;
-    } else if (search->budget->state_limit > 0 && search->states > search->budget->state_limit) {
-      search->result->end = SEARCH_LIMIT;
-      return;
-    } else if (!(event->kind == EVENT_GIVEN_UP ? give_up : choose)(search, event->step)) {
-      search->result->end = SEARCH_IMPOSSIBLE;
-      return;
-    }
-  }
-}
-
-/* ---- In and out ---- */
-
-static void open_search(struct search *search) {
-  const size_t steps = search->problem->step_count;
-  struct region *region = &search->region;
-  tree_init(&search->tree, search->problem);
-  watch_init(&search->watch, search->problem);
-  search->placed = region_take(region, steps * sizeof *search->placed);
-  search->given_up = region_take(region, steps * sizeof *search->given_up);
-  search->decided = region_take(region, steps * sizeof *search->decided);
-  search->links = region_take(region, (steps + PENDING_LISTS) * sizeof *search->links);
-  for (uint32_t list = 0; list < PENDING_LISTS; list++) {
-    const uint32_t head = list_head(search, (enum pending_steps)list);
-    search->links[head] = (struct step_link){head, head};
-  }
-  search->stubborn = region_take(region, steps * sizeof *search->stubborn);
-  search->stubborn_stamp = region_take(region, steps * sizeof *search->stubborn_stamp);
-  search->class_stamp = region_take(region, steps * sizeof *search->class_stamp);
-  search->stubborn_class_stamp = region_take(region, steps * sizeof *search->stubborn_class_stamp);
-  search->class_best = region_take(region, steps * sizeof *search->class_best);
-  search->trail_capacity = 3 * search->problem->step_count; /* invoked, given up and placed */
-  search->trail = region_take(region, search->trail_capacity * sizeof *search->trail);
-  search->deepest_stuck = NONE;
-  search->patience = PATIENCE_STATES;
-}
-
-static void close_search(struct search *search) {
-  tree_free(&search->tree);
-  watch_free(&search->watch);
-  memo_free(&search->memo);
-  region_free(&search->region);
-  free(search->frames);
-  free(search->candidates);
-  key_table_free(&search->tried);
-}
-
-static void report(struct search *search) {
-  struct search_result *result = search->result;
-  bool whole = result->end == SEARCH_LINEARIZABLE;
-  result->event = whole ? search->problem->event_count : search->deepest_event;
-  result->stuck = whole ? NONE : search->deepest_stuck;
-  result->order = xmalloc((search->trail_count + 1) * sizeof *result->order);
-  result->order_events = xmalloc((search->trail_count + 1) * sizeof *result->order_events);
-  for (uint32_t i = 0; i < search->trail_count; i++) {
-    if (search->trail[i].kind == TRAIL_PLACED) {
-      result->order[result->order_count] = search->trail[i].step;
-      result->order_events[result->order_count++] = search->trail[i].event;
-    }
-  }
-}
-
-/* A pass that takes longer than this for a step will not get there. */
-static const uint64_t states_of_step[] = {[PASS_TIMELY] = 64, [PASS_REPAIR] = 16};
-
-/* Returns whether what was found is final. */
-static bool run(struct search *search, enum search_pass pass) {
-  const struct problem *problem = search->problem;
-  struct budget budget = *search->budget;
-  if (pass != PASS_EXACT) {
-    const uint64_t limit = 1000 + states_of_step[pass] * (uint64_t)problem->step_count;
-    budget.state_limit = budget.state_limit == 0 || budget.state_limit > limit ? limit : budget.state_limit;
-  }
-  struct budget *outer = search->budget;
-  *search->result = (struct search_result){.pass = pass, .stuck = NONE};
-  search->budget = &budget;
-  search->pass = pass;
-  open_search(search);
-  walk(search);
-  note_bytes(search);
-  report(search);
-  search->counters->states += search->states;
-  close_search(search);
-  outer->bytes_peak = budget.bytes_peak;
-  const enum search_end end = search->result->end;
-  return pass == PASS_EXACT || end == SEARCH_LINEARIZABLE || end == SEARCH_BUDGET ||
-         (end == SEARCH_IMPOSSIBLE && !search->left_out);
-}
-
-#define FAR 1000u /* events */
 
 /* Whether most steps name a path that nobody named for long: a contradiction shows too long after what led
  * to it for backtracking to find that. */
@@ -588,7 +130,7 @@ static bool is_sparse(const struct problem *problem) {
   for (uint32_t i = 0; i < problem->step_count; i++) {
     const struct step *step = &problem->steps[i];
     if (step->actions[0].path != NONE) {
-      far += step->invoke > latest[step->actions[0].path] + FAR;
+      far += step->invoke > latest[step->actions[0].path] + FAR_EVENTS;
       latest[step->actions[0].path] = step->invoke;
     }
   }
@@ -605,20 +147,19 @@ void search_run(const struct problem *problem, struct budget *budget, struct che
     result->event = problem->steps[result->stuck].deadline;
     return;
   }
-  const struct search empty = {.problem = problem, .budget = budget, .counters = counters, .result = result};
-  static const enum search_pass passes[][3] = {{PASS_TIMELY, PASS_REPAIR, PASS_EXACT},
-                                               {PASS_REPAIR, PASS_TIMELY, PASS_EXACT}};
-  const enum search_pass *order = passes[is_sparse(problem)];
-  uint32_t proved = 0;
-  for (uint32_t i = 0; i < 3; i++) {
-    struct search search = empty;
-    search_result_free(result);
-    const bool final = run(&search, order[i]);
-    result->proved = proved = result->event > proved ? result->event : proved;
-    if (final) {
-      return;
-    }
-  }
+  struct pass_turns turns = {.problem = problem,
+                             .budget = budget,
+                             .counters = counters,
+                             .result = result,
+                             .state_limit = budget->state_limit > 0 ? budget->state_limit : UINT64_MAX};
+  /* Where outcomes are known, the exact pass often says no with the work with which the timely one has
+   * failed. */
+  const bool is_decided = !is_sparse(problem) && (walk_turn(&turns, PASS_TIMELY, PACE_WORK) ||
+                                                  walk_turn(&turns, PASS_EXACT, turns.walk_work));
+  if (!is_decided && (turns.state_limit <= FREE_STATES || !take_turns(&turns)))
+    finish(&turns);
+  counters->states += turns.progress.tries;
+  local_free(turns.local);
 }
 
 void search_result_free(struct search_result *result) {

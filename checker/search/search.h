@@ -1,4 +1,4 @@
-/* search.h: a return-driven depth-first search with an undo log, over one problem. */
+/* search.h: decides one problem, by passes that take turns. */
 #ifndef ASSAY_CHECKER_SEARCH_SEARCH_H
 #define ASSAY_CHECKER_SEARCH_SEARCH_H
 
@@ -7,19 +7,25 @@
 #include "checker/model/model.h"
 #include "checker/model/step.h"
 
+struct search_result;
+
 struct budget {
   int64_t deadline_ns;   /* monotonic */
-  uint64_t state_limit;  /* of one search; 0: none */
+  uint64_t state_limit;  /* of each pass of one search; 0: none */
   uint64_t memory_limit; /* bytes of one search; 0: none */
   uint64_t bytes_peak;   /* what was held at most, kept up by the searches */
   /* Several search at once, and those behind the first that failed need not go on. NULL: alone. */
   const _Atomic uint32_t *first_failed;
   uint32_t number;
+  /* Asked now and then when no pass comes further: whether the answers near where they are stuck plainly
+   * contradict each other. It has so much time. NULL: nobody is asked. */
+  bool (*refutes)(const struct problem *problem, const struct search_result *found, int64_t time_ns);
 };
 
 enum search_end {
   SEARCH_LINEARIZABLE,
   SEARCH_IMPOSSIBLE, /* every order was tried, or proved as good as one that was */
+  SEARCH_REFUTED,    /* the budget's refutes() said so */
   SEARCH_LIMIT,      /* its state limit */
   SEARCH_BUDGET,     /* time or memory */
 };
@@ -37,17 +43,16 @@ struct obstacle {
 
 #define OBSTACLES_MAX 3
 
-/* A problem is searched up to three times. What the first two find is a linearization like any other; when
- * they find none, that is a no only if nothing was left out. */
+/* What the first two find is a linearization like any other; that they find none says little. */
 enum search_pass {
-  PASS_TIMELY, /* unknown outcomes only while their clients wait; restarts (timely.c) */
-  PASS_REPAIR, /* unknown outcomes only where one is needed; repairs (repair.c) */
-  PASS_EXACT,
+  PASS_TIMELY, /* depth first, with unknown outcomes only while their clients wait (timely.c) */
+  PASS_LOCAL,  /* mends an order that is nearly right (local.h) */
+  PASS_EXACT,  /* depth first, with nothing left out */
 };
 
 struct search_result {
   enum search_end end;
-  enum search_pass pass;                    /* the last one, which decided if any did */
+  enum search_pass pass;                    /* that this is of */
   struct obstacle obstacles[OBSTACLES_MAX]; /* of the furthest event, different ones */
   uint32_t obstacle_count;
   /* The best linearization found, of everything or up to `event`: steps in order, and for each the event of
@@ -56,7 +61,7 @@ struct search_result {
   uint32_t *order_events;
   uint32_t order_count;
   uint32_t event;  /* how far the search came */
-  uint32_t proved; /* the same, or how far an earlier pass of it did: all before this event fits together */
+  uint32_t proved; /* the same, or how far another pass did: all before this event fits together */
   uint32_t stuck;  /* step that could not be placed there, NONE when linearizable */
 };
 

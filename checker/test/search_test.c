@@ -36,9 +36,10 @@ Test(search, unknown_outcomes_on_hot_names_are_decided, .timeout = 120) {
   are_decided("hot:64x10k:5%", 1, 10, "timely", 4);
 }
 
-/* It shows thousands of operations later: repairs. */
+/* It shows thousands of operations later. */
 Test(search, unknown_outcomes_on_many_names_are_decided, .timeout = 120) {
-  are_decided("wide:64x30k:5%", 1, 5, "repair", 4);
+  are_decided("wide:64x30k:5%", 1, 5, "local", 1);
+  are_decided("wide:64x100k:5%", 9, 9, "local", 1);
 }
 
 /* A directory is removed while somebody lists it: the list comes first. */
@@ -46,10 +47,20 @@ Test(search, who_saw_what_goes_comes_before_its_removal, .timeout = 120) {
   are_decided("hot:64x100k:5%", 8, 8, "timely", 4);
 }
 
-/* No repair is enough: what is still to come tells early which decision was wrong, or which to revise. */
-Test(search, unknown_outcomes_are_revised, .timeout = 120) {
-  are_decided("wide:64x100k:5%", 9, 9, "timely", 4);
-  are_decided("wide:64x100k:5%", 42, 42, "timely", 4);
+Test(search, effects_long_after_their_clients_gave_up_are_found, .timeout = 240) {
+  are_decided("nested:4x10k:5%:late", 1, 4, "local", 30);
+  are_decided("nested:64x10k:5%:late", 1, 4, "local", 60);
+  are_decided("nested:16x10k:5%:late:batches", 1, 4, "local", 30);
+}
+
+Test(search, hundreds_of_clients_on_few_names_are_decided, .timeout = 240) {
+  are_decided("hot:256x3k", 1, 4, "local", 60);
+  are_decided("hot:1000x1k", 1, 2, "local", 600);
+}
+
+Test(search, bursts_are_decided, .timeout = 240) {
+  are_decided("nested:64x1280:1%:dirs=1:late:bursts:anonymous", 1, 4, "local", 300);
+  are_decided("nested:16x6400:5%:dirs=1:late:bursts", 1, 4, "local", 30);
 }
 
 /* What the checker is measured against must be right itself. */

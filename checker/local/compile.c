@@ -1,0 +1,165 @@
+#include "base/pages.h"
+#include "checker/local/compiler.h"
+
+#define TOUCHES_OF_STEP 4u /* room at first */
+
+/* ---- Adding touches ---- */
+
+static void take_source(struct compiler *compiler, uint32_t source) {
+  struct touch *touches = compiler->touches->touches;
+  touches[compiler_latest(compiler)].source = source;
+  touches[source].last_user = compiler_latest(compiler);
+}
+
+struct touch *compiler_add(struct compiler *compiler, uint32_t cell, uint8_t wants) {
+  struct all_touches *all = compiler->touches;
+  if (all->count == all->capacity) {
+    const size_t before = all->capacity * sizeof *all->touches;
+    all->capacity *= 2;
+    all->touches = pages_resize(all->touches, before, 2 * before);
+  }
+  const uint32_t index = all->count++;
+  all->touches[index] = (struct touch){.weight = 1,
+                                       .wants = wants & 7u,
+                                       .when = compiler->when & STANDS_WHATEVER,
+                                       .source = index,
+                                       .last_user = index,
+                                       .cell = cell,
+                                       .step = compiler->step};
+  if (compiler->when != STANDS_WHATEVER)
+    take_source(compiler, compiler->source);
+  return &all->touches[index];
+}
+
+struct touch *compiler_write(struct compiler *compiler, uint32_t cell, uint8_t wants,
+                             enum touch_effect effect, uint32_t source) {
+  struct touch *touch = compiler_add(compiler, cell, wants);
+  touch->effect = (uint8_t)effect;
+  touch->given = NOTHING;
+  if (source != NONE)
+    take_source(compiler, source);
+  return touch;
+}
+
+struct touch *compiler_look(struct compiler *compiler, uint32_t cell, uint8_t wants,
+                            const struct expectation *expected) {
+  struct touch *touch = compiler_add(compiler, cell, wants);
+  touch->fields = (uint8_t)((expected->seen & SEEN_CREATOR ? FIELD_CREATOR : 0) |
+                            (expected->seen & SEEN_VERSION ? FIELD_VERSION : 0));
+  touch->given.creator = expected->creator & CREATOR_MASK;
+  touch->given.version = (uint32_t)expected->version;
+  if (wants & cell_at(compiler, cell)->may.standing & STANDS_DIRECTORY)
+    touch->effect = TOUCH_TRUST;
+  return touch;
+}
+
+struct touch *compiler_differ(struct compiler *compiler, uint32_t cell, uint8_t wants, enum field field) {
+  struct touch *touch = compiler_add(compiler, cell, wants);
+  touch->fields = (uint8_t)field;
+  touch->differs = true;
+  return touch;
+}
+
+void compiler_never(struct compiler *compiler) {
+  compiler_add(compiler, PATH_ROOT, STANDS_FILE);
+}
+
+/* ---- Steps ---- */
+
+/* The items before the one that failed take place, and are taken back. */
+static void fail_at_item(struct compiler *compiler, const struct step *step, uint32_t at) {
+  const struct expectation *expected = &step->actions[step->action_count].expected;
+  const uint32_t first = compiler->touches->count;
+  for (uint32_t i = 0; i < at; i++)
+    compile_success(compiler, &step->actions[i]);
+  const uint32_t end = compiler->touches->count;
+  compile_failure(compiler, &step->actions[at], expected);
+  for (uint32_t i = end; i-- > first;)
+    if (touch_writes(&compiler->touches->touches[i]))
+      compiler_write(compiler, compiler->touches->touches[i].cell, STANDS_WHATEVER, TOUCH_MOVE, i);
+}
+
+/* Which item has failed is not always told: then each is a reading, and at first the first one counts. */
+static void compile_failed_batch(struct compiler *compiler, const struct step *step) {
+  const struct expectation *expected = &step->actions[step->action_count].expected;
+  if (expected->seen & SEEN_AT) {
+    if (expected->at < step->action_count)
+      fail_at_item(compiler, step, (uint32_t)expected->at);
+    return;
+  }
+  for (uint32_t at = 0; at < step->action_count && at < READINGS_MAX; at++) {
+    uint32_t index = compiler->touches->count;
+    fail_at_item(compiler, step, at);
+    for (; index < compiler->touches->count; index++) {
+      compiler->touches->touches[index].reading = (at + 1) & READINGS_MAX;
+      compiler->touches->touches[index].weight = at == 0;
+    }
+  }
+}
+
+static void compile_step(struct compiler *compiler, const struct step *step) {
+  const struct expectation *whole = &step->actions[step->batch ? step->action_count : 0].expected;
+  const uint32_t first = compiler->touches->count;
+  if (whole->code == ANSWER_OK)
+    for (uint32_t i = 0; i < step->action_count; i++)
+      compile_success(compiler, &step->actions[i]);
+  else if (step->batch)
+    compile_failed_batch(compiler, step);
+  else
+    compile_failure(compiler, step->actions, whole);
+  if (compiler->touches->count == first)
+    compiler_add(compiler, PATH_ROOT, STANDS_WHATEVER);
+}
+
+/* What nobody looks at need not be counted. */
+static void find_what_counts(struct compiler *compiler) {
+  const struct problem *problem = compiler->problem;
+  for (uint32_t i = 0; i < problem->step_count && !(compiler->versions && compiler->sizes); i++) {
+    const struct step *step = &problem->steps[i];
+    for (uint32_t j = 0; j < step->action_count + step->batch; j++) {
+      const struct action *action = &step->actions[j];
+      const bool of_directory =
+          j == step->action_count || /* stands for the batch */
+          (action->path != NONE && (cell_at(compiler, action->path)->may.standing & STANDS_DIRECTORY));
+      compiler->versions |=
+          of_directory && (action->has_if_version || (action->expected.seen & SEEN_VERSION));
+      compiler->sizes |= of_directory && (action->expected.code == ANSWER_NOT_EMPTY ||
+                                          (action->expected.seen & SEEN_CHILD_COUNT));
+    }
+  }
+}
+
+bool touches_make(struct all_touches *touches, const struct problem *problem, uint64_t bytes_max) {
+  struct compiler compiler = {.problem = problem, .touches = touches, .when = STANDS_WHATEVER, .step = NONE};
+  const uint64_t count_max =
+      bytes_max / sizeof *touches->touches < NONE / 4 ? bytes_max / sizeof *touches->touches : NONE / 4;
+  cells_make(&compiler.cells, problem);
+  *touches = (struct all_touches){.cell_count = compiler.cells.count + problem->block_count};
+  touches->capacity = touches->cell_count + TOUCHES_OF_STEP * problem->step_count;
+  touches->touches = pages_take(touches->capacity * sizeof *touches->touches);
+  touches->first = xmalloc((problem->step_count + (size_t)1) * sizeof *touches->first);
+  compiler.notes = xcalloc(compiler.cells.count, sizeof *compiler.notes);
+  find_what_counts(&compiler);
+  blocks_prepare(&compiler);
+  for (uint32_t cell = 0; cell <= touches->cell_count; cell++)
+    compiler_add(&compiler, cell, STANDS_WHATEVER)->left = NOTHING;
+  touches->touches[PATH_ROOT].left = (struct cell_content){.standing = STANDS_DIRECTORY, .version = 1};
+  for (compiler.step = 0; compiler.step < problem->step_count && touches->count <= count_max;
+       compiler.step++) {
+    touches->first[compiler.step] = touches->count;
+    compile_step(&compiler, &problem->steps[compiler.step]);
+  }
+  touches->first[problem->step_count] = touches->count;
+  free(compiler.notes);
+  groups_free(&compiler.renames);
+  cells_free(&compiler.cells);
+  const bool fits = touches->count <= count_max;
+  if (!fits)
+    touches_free(touches);
+  return fits;
+}
+
+void touches_free(struct all_touches *touches) {
+  pages_free(touches->touches, touches->capacity * sizeof *touches->touches);
+  free(touches->first);
+}

@@ -1,0 +1,358 @@
+#include "checker/local/local.h"
+
+#include <assert.h>
+#include <math.h>
+
+#include "checker/local/guess.h"
+#include "checker/local/moves.h"
+#include "checker/model/model.h"
+
+#define SEED 1u
+#define SWEEP_TOUCHES                                                                                        \
+  30000u /* from the first mistaken one on: later ones wait, and stay out of the cache                       \
+          */
+#define DRAWS_OF_TRY 4u
+
+/* Fitted like the chances of moves.c. Of a turn: */
+#define TRIES 2u
+#define THOROUGH_WEIGHT 4u /* from this on, moves have several steps and are followed up */
+#define FOLLOW_UPS 5u
+#define FOLLOW_UP_TRIES 2u
+#define WEIGH 0.55 /* chance that a touch weighs more after a turn without gain */
+#define WEIGHT_MAX 64u
+/* Costs, in mistakes of weight 1: */
+#define OPTIONAL_COST 1.0  /* of an optional step that takes place */
+#define OPTIONAL_SHARE 0.2 /* and more for each of the weight that it is to mend */
+#define HARM_MAX 7.0       /* a move that costs more is not finished */
+#define HARM_OF_WEIGHT 2.0 /* the same */
+#define MENDS_BONUS 0.1
+#define TEMPERATURE 0.5 /* a move that costs so much is kept with a chance of 1/e */
+/* Of beginning anew: */
+#define REACH_SLOTS 6.0
+#define REACH_SPANS 0.75
+#define PATIENCE 30.0        /* turns for each slot of the reach */
+#define PATIENCE_OF_SPAN 0.5 /* and more for each slot of the span */
+#define ANEW_ALL 0.45        /* chance */
+
+/* Some spans of time, in which all mistakes count as one difficulty. */
+struct trouble_spot {
+  uint32_t turns; /* since it was last begun anew */
+  uint32_t restarts;
+  uint64_t tries;
+};
+
+struct local_search {
+  struct mover mover;
+  double *guessed; /* times, by step */
+  struct trouble_spot *places;
+  uint32_t *heavy, heavy_count, heavy_capacity; /* touches whose weight is more than 1 */
+  uint32_t *unknown, unknown_count;             /* steps: they may stand far from their invocations */
+  uint32_t sweep_end, next;                     /* touches */
+  uint64_t tries;
+};
+
+/* The attempts to mend one touch. */
+struct turn {
+  struct local_search *local;
+  struct draft *draft;
+  uint16_t weight;    /* of that touch */
+  int64_t change_max; /* a move that does more harm is not worth finishing */
+};
+
+/* The best of some moves. */
+struct best_move {
+  struct step_moves move;
+  double cost;
+};
+
+/* ---- Moves ---- */
+
+/* Returns what it costs that optional steps take place: without that they would patch every mistake of order.
+ * INFINITY: the move was not finished. */
+static double make_move(const struct turn *turn, const struct step_moves *move, int64_t change_max) {
+  int more = 0;
+  turn->local->tries++;
+  for (uint32_t i = 0; i < move->count; i++) {
+    more += (move->times[i] != NEVER) - (draft_time(turn->draft, move->steps[i]) != NEVER);
+    if (!draft_move(turn->draft, move->steps[i], move->times[i],
+                    i + 1 < move->count ? INT64_MAX : change_max))
+      return INFINITY;
+  }
+  return more * (OPTIONAL_COST + OPTIONAL_SHARE * turn->weight);
+}
+
+/* False when `*draws` are used up. */
+static bool draw_move(const struct turn *turn, uint32_t touch, uint32_t *draws, struct step_moves *move) {
+  while (*draws > 0) {
+    --*draws;
+    if (moves_draw(&turn->local->mover, touch, turn->weight >= THOROUGH_WEIGHT, move))
+      return true;
+  }
+  return false;
+}
+
+/* One of the touches that the moves in the log have made worse, the heavier the likelier; NONE. */
+static uint32_t draw_spoiled(const struct turn *turn) {
+  const struct draft *draft = turn->draft;
+  uint32_t chosen = NONE;
+  uint64_t sum = 0;
+  for (const struct touch_before *before = draft->log; before < draft->log + draft->log_count; before++) {
+    const struct touch *touch = &draft->all.touches[before->touch];
+    if (before->previous != NONE || touch->mistake <= before->mistake || touch->weight == 0)
+      continue;
+    sum += touch->weight;
+    chosen = random_below(&turn->local->mover.random, sum) < touch->weight ? before->touch : chosen;
+  }
+  return chosen;
+}
+
+static bool is_among(uint32_t step, const uint32_t *steps, uint32_t count) {
+  while (count > 0 && steps[count - 1] != step)
+    count--;
+  return count > 0;
+}
+
+/* A move has mended its touch and spoiled others: one of these is mended, then one that this has spoiled, and
+ * so on (an ejection chain). True when all of them together are a gain. `cost` is what make_move() returned.
+ */
+static bool follow_up(const struct turn *turn, uint32_t step, double cost) {
+  struct draft *draft = turn->draft;
+  uint32_t moved[FOLLOW_UPS + 1] = {step};
+  for (uint32_t depth = 1; depth <= FOLLOW_UPS; depth++) {
+    const uint32_t touch = draw_spoiled(turn), mark = draft->log_count;
+    if (touch == NONE)
+      return false;
+    const uint16_t before = draft->all.touches[touch].mistake;
+    struct best_move best = {.cost = INFINITY};
+    struct step_moves move;
+    for (uint32_t i = 0, draws = DRAWS_OF_TRY * FOLLOW_UP_TRIES;
+         i < FOLLOW_UP_TRIES && draw_move(turn, touch, &draws, &move); i++) {
+      if (is_among(move.steps[0], moved, depth))
+        continue;
+      const double more = make_move(turn, &move, turn->change_max), all = cost + more + (double)draft->change;
+      if (all < 0)
+        return true;
+      if (draft->all.touches[touch].mistake < before && all < best.cost)
+        best = (struct best_move){move, all};
+      draft_take_back(draft, mark);
+    }
+    if (best.cost == INFINITY)
+      return false;
+    cost += make_move(turn, &best.move, INT64_MAX);
+    moved[depth] = best.move.steps[0];
+  }
+  return false;
+}
+
+/* ---- Weights ---- */
+
+/* When one weight has become large, all are halved: what was learned long ago fades. */
+static void weigh_more(struct local_search *local, uint32_t index) {
+  struct touch *touches = local->mover.draft.all.touches;
+  if (touches[index].weight++ == 1) {
+    ARRAY_MAKE_ROOM(local->heavy, local->heavy_count, local->heavy_capacity);
+    local->heavy[local->heavy_count++] = index;
+  }
+  if (touches[index].weight < WEIGHT_MAX)
+    return;
+  uint32_t kept = 0;
+  for (uint32_t i = 0; i < local->heavy_count; i++) {
+    struct touch *touch = &touches[local->heavy[i]];
+    touch->weight = (uint16_t)((touch->weight + 1) / 2);
+    if (touch->weight > 1)
+      local->heavy[kept++] = local->heavy[i];
+  }
+  local->heavy_count = kept;
+}
+
+/* Keeps the first move that is a gain. If there is none: the best, when it costs nothing, and seldom else. */
+static void mend(struct local_search *local, uint32_t index) {
+  struct draft *draft = &local->mover.draft;
+  const struct touch *touch = &draft->all.touches[index];
+  if (touch->reading != 0 && draft_read_anew(draft, touch->step, &local->mover.random))
+    return;
+  const uint16_t before = touch->mistake;
+  const struct turn turn = {local, draft, touch->weight,
+                            (int64_t)(HARM_MAX + HARM_OF_WEIGHT * touch->weight)};
+  struct best_move best = {.cost = INFINITY};
+  struct step_moves move;
+  for (uint32_t i = 0, draws = DRAWS_OF_TRY * TRIES; i < TRIES && draw_move(&turn, index, &draws, &move);
+       i++) {
+    const double more = make_move(&turn, &move, turn.change_max), cost = more + (double)draft->change;
+    const bool mends = touch->mistake < before && cost < INFINITY;
+    if (cost < 0 || (mends && turn.weight >= THOROUGH_WEIGHT && follow_up(&turn, move.steps[0], more))) {
+      draft_keep(draft);
+      return;
+    }
+    if (cost - (mends ? MENDS_BONUS : 0) < best.cost)
+      best = (struct best_move){move, cost - (mends ? MENDS_BONUS : 0)};
+    draft_take_back(draft, 0);
+  }
+  if (best.cost <= 0 || random_unit(&local->mover.random) < exp(-best.cost / TEMPERATURE)) {
+    make_move(&turn, &best.move, INT64_MAX);
+    draft_keep(draft);
+  }
+  if (random_unit(&local->mover.random) < WEIGH)
+    weigh_more(local, index);
+}
+
+/* ---- Beginning anew ---- */
+
+/* In slots: 1, 2, 1, 4, 1, 2, 1, 8, … times a span or so. */
+static double reach_of(const struct local_search *local, const struct trouble_spot *place) {
+  const uint32_t number = place->restarts + 1;
+  return (REACH_SLOTS + REACH_SPANS * local->mover.lookup.span) * (number & -number);
+}
+
+/* In turns. The more steps are pending at once, the longer it takes to mend each. */
+static double patience_of(const struct local_search *local, const struct trouble_spot *place) {
+  return reach_of(local, place) * (PATIENCE + PATIENCE_OF_SPAN * local->mover.lookup.span);
+}
+
+static void put_back(struct local_search *local, uint32_t step, double from, double to) {
+  struct draft *draft = &local->mover.draft;
+  const double time = draft_time(draft, step);
+  if (time == NEVER || time < from || time > to)
+    return;
+  draft_move(draft, step, local->guessed[step], INT64_MAX);
+  draft_keep(draft);
+}
+
+/* The steps around a time are where they were at first; mostly only those of unknown outcome. */
+static void begin_anew(struct local_search *local, double time, double reach) {
+  struct mover *mover = &local->mover;
+  const struct step_window *windows = mover->lookup.windows;
+  reach *= 0.25 + random_unit(&mover->random);
+  const double from = time - reach, to = time + reach / 2;
+  for (uint32_t i = 0; i < local->unknown_count; i++)
+    put_back(local, local->unknown[i], from, to);
+  if (random_unit(&mover->random) < ANEW_ALL) {
+    const uint32_t count = mover->problem->step_count;
+    for (uint32_t step = COUNT_WHILE(i, count, windows[i].invoked < from - 4 * mover->lookup.span);
+         step < count && windows[step].invoked < to; step++)
+      put_back(local, step, from, to);
+  }
+  for (uint32_t i = 0; i < local->heavy_count; i++) {
+    struct touch *touch = &mover->draft.all.touches[local->heavy[i]];
+    touch->weight = fabs(touch->time - time) < 2 * reach && touch->weight > 2 ? 2 : touch->weight;
+  }
+}
+
+/* ---- Turns ---- */
+
+/* The mistaken touches near the first, round and round. */
+static uint32_t next_mistaken(struct local_search *local) {
+  struct draft *draft = &local->mover.draft;
+  uint32_t touch = draft_next_mistaken(draft, local->next, local->sweep_end);
+  if (touch == NONE) {
+    touch = draft->right = draft_next_mistaken(draft, draft->right, draft->all.count);
+    local->sweep_end = draft->all.count - touch > SWEEP_TOUCHES ? touch + SWEEP_TOUCHES : draft->all.count;
+  }
+  local->next = touch + 1;
+  return touch;
+}
+
+static uint32_t place_of(const struct local_search *local, double time) {
+  return (uint32_t)(time / (2 * (local->mover.lookup.span + REACH_SLOTS)));
+}
+
+static uint64_t bytes_of(const struct local_search *local) {
+  const uint64_t of_touch = sizeof(struct touch) + 3 * sizeof(uint32_t);
+  const uint64_t of_step = sizeof(struct step_window) + sizeof(double) + 2 * sizeof(uint32_t);
+  return local->mover.draft.all.count * of_touch + local->mover.problem->step_count * of_step;
+}
+
+enum local_end local_run(struct local_search *local, uint64_t tries, struct local_progress *progress) {
+  const struct draft *draft = &local->mover.draft;
+  enum local_end end = LOCAL_GOES_ON;
+  *progress = (struct local_progress){.bytes = bytes_of(local), .stuck = NONE};
+  for (const uint64_t last = local->tries + tries;
+       draft->mistaken_count > 0 && local->tries < last && end == LOCAL_GOES_ON;) {
+    const uint32_t touch = next_mistaken(local);
+    const double time = draft->all.touches[touch].time;
+    struct trouble_spot *place = &local->places[place_of(local, time)];
+    const uint64_t before = local->tries++; /* a turn counts though no move may be left to try */
+    if (++place->turns > patience_of(local, place)) {
+      progress->stuck = draft->all.touches[touch].step;
+      progress->stuck_tries = place->tries;
+      begin_anew(local, time, reach_of(local, place));
+      place->turns = 0;
+      place->restarts++;
+      end = (place->restarts & (place->restarts - 1)) == 0 ? LOCAL_STUCK : end;
+    } else {
+      mend(local, touch);
+    }
+    place->tries += local->tries - before;
+  }
+  progress->tries = local->tries;
+  return draft->mistaken_count == 0 ? LOCAL_MENDED : end;
+}
+
+/* ---- In and out ---- */
+
+uint32_t local_confirm(const struct local_search *local, uint32_t *order, uint32_t *events, uint32_t *proved,
+                       uint32_t *misfit) {
+  const struct problem *problem = local->mover.problem;
+  double *times = xmalloc((problem->step_count + (size_t)1) * sizeof *times);
+  bool *placed = xcalloc(problem->step_count + (size_t)1, sizeof *placed);
+  for (uint32_t step = 0; step < problem->step_count; step++)
+    times[step] = draft_time(&local->mover.draft, step);
+  uint32_t count, placed_count = 0, *steps = steps_by_time(times, problem->step_count, &count);
+  struct tree tree;
+  tree_init(&tree, problem);
+  *proved = problem->event_count;
+  *misfit = NONE;
+  for (uint32_t i = 0; i < count && *misfit == NONE; i++) {
+    const struct step *step = &problem->steps[steps[i]];
+    const uint32_t event = local->mover.lookup.slot_events[(uint32_t)times[steps[i]]];
+    assert(step->invoke < event && event <= step->deadline);
+    struct guard guard;
+    const enum fit fit = model_try(&tree, step, placed, &guard);
+    if (fit == FIT_NO && step->role != ROLE_UNKNOWN) {
+      *proved = event;
+      *misfit = steps[i];
+    } else if (fit == FIT_CHANGE || step->role != ROLE_UNKNOWN) {
+      placed[steps[i]] = true;
+      order[placed_count] = steps[i];
+      events[placed_count++] = event;
+      if (fit == FIT_CHANGE)
+        model_apply(&tree, step, placed);
+    }
+  }
+  tree_free(&tree);
+  free(steps);
+  free(placed);
+  free(times);
+  return placed_count;
+}
+
+struct local_search *local_new(const struct problem *problem, uint64_t bytes_max) {
+  struct all_touches touches;
+  if (!touches_make(&touches, problem, bytes_max))
+    return NULL;
+  struct local_search *local = xcalloc(1, sizeof *local);
+  struct mover *mover = &local->mover;
+  mover->problem = problem;
+  random_seed(&mover->random, SEED);
+  lookup_make(&mover->lookup, problem, &touches);
+  local->guessed = guess_times(problem, &touches, &mover->lookup, &mover->random);
+  draft_make(&mover->draft, &touches, local->guessed, problem->step_count);
+  local->places = xcalloc(place_of(local, mover->lookup.slot_count) + (size_t)1, sizeof *local->places);
+  local->unknown = xmalloc((problem->mutation_count + (size_t)1) * sizeof *local->unknown);
+  for (uint32_t i = 0; i < problem->mutation_count; i++)
+    if (problem->steps[problem->mutations[i]].role == ROLE_UNKNOWN)
+      local->unknown[local->unknown_count++] = problem->mutations[i];
+  return local;
+}
+
+void local_free(struct local_search *local) {
+  if (local == NULL)
+    return;
+  lookup_free(&local->mover.lookup);
+  draft_free(&local->mover.draft);
+  free(local->guessed);
+  free(local->places);
+  free(local->heavy);
+  free(local->unknown);
+  free(local);
+}

@@ -1,0 +1,48 @@
+/* local.h: a linearization, found by mending an order that is nearly one.
+ *
+ * Every step gets a time at once (guess.h). Answers that do not fit then are mended one after the other, by
+ * moving steps in their windows (moves.h), and by letting steps of unknown outcome take place or not. A move
+ * is kept when it leaves fewer mistakes; those that stay count more and more, until something else gives way
+ * (Morris, "The breakout method for escaping from local minima", 1993). Where that takes too long, the steps
+ * around begin anew.
+ *
+ * No decision is final and none depends on one that is far away, so it hardly matters how many steps are
+ * pending or how late a wrong guess shows. It never proves that there is no order; then it tells where it is
+ * stuck. It draws from a fixed seed: a problem is always searched in the same way. */
+#ifndef ASSAY_CHECKER_LOCAL_LOCAL_H
+#define ASSAY_CHECKER_LOCAL_LOCAL_H
+
+#include "checker/model/step.h"
+
+struct local_search;
+
+/* For a problem that outlives it. NULL when it would take more than `bytes_max`. */
+struct local_search *local_new(const struct problem *problem, uint64_t bytes_max);
+void local_free(struct local_search *local); /* NULL is fine */
+
+enum local_end {
+  LOCAL_GOES_ON,
+  LOCAL_STUCK,  /* one place has been begun anew for the first time, or twice as often as when it last said so
+                 */
+  LOCAL_MENDED, /* no mistake is left */
+};
+
+struct local_progress {
+  uint64_t tries; /* moves, from the beginning */
+  uint64_t bytes;
+  /* LOCAL_STUCK: */
+  uint32_t stuck;       /* a step that is mistaken there */
+  uint64_t stuck_tries; /* of all tries, those for that place */
+};
+
+/* Goes on for about so many tries. */
+enum local_end local_run(struct local_search *local, uint64_t tries, struct local_progress *progress);
+
+/* Executes the steps in their present order on the model, as far as their answers fit. That alone makes it a
+ * linearization: the touches are no proof. Fills `order` with the steps and `events` with the event before
+ * which each is placed; both have room for all steps. Returns how many there are. All before the event
+ * `*proved` is explained by them. `*misfit` is the step that ended it; NONE when all fit. */
+uint32_t local_confirm(const struct local_search *local, uint32_t *order, uint32_t *events, uint32_t *proved,
+                       uint32_t *misfit);
+
+#endif

@@ -1,0 +1,385 @@
+/* A touch has found what it should not. Then it stands at the wrong place, or the writer before it does, or
+ * another writer is missing between the two:
+ *
+ *   … ─ list ─ create ─ stat ─ list ─ list ─ list ─ delete ─ …
+ *              cause           ╰── mistaken ───╯
+ *
+ * Or the cause is right and has passed on what was wrong before it, from another cell if it is a rename. A
+ * directory's counters have many causes: all changes since somebody last saw them.
+ *
+ * The chances below were fitted to generated histories of all kinds (docs/checker-local-search.md). */
+#include "checker/local/moves.h"
+
+#include <math.h>
+
+#define PASSED_MAX 200u /* touches that one walk along a list passes, or writers that are looked at */
+#define OPTIONAL_DRAWS 6u
+#define NEXT_TO 1e-6 /* slots */
+
+/* Chances. Of the kinds of moves: */
+#define ROUTE 0.2
+#define EXCHANGE 0.08
+#define ITSELF 0.35        /* the mistaken touch moves */
+#define CAUSE 0.4          /* else: the cause goes, and no writer comes */
+#define COUNTER_ITSELF 0.2 /* the same two of counters */
+#define COUNTER_CAUSE 0.25
+#define AS_COUNTED 0.85  /* else: a change comes if one is missing, and goes if one is too many */
+#define ALL_OPTIONAL 0.5 /* all optional changes go */
+#define OPTIONAL 0.25    /* the writer that comes is an optional one */
+/* Of where the cause is sought: */
+#define PLACES 0.7         /* for a wrong inode, only among those that put one there or take it away */
+#define UPSTREAM 0.12      /* one writer further back */
+#define EARLIER_COUNTS 0.5 /* the same of counters */
+#define AIMED 0.8          /* only among writers that leave what is wanted */
+/* Of where a step goes: */
+#define ASTRAY 0.15       /* the mistaken touch anywhere, not to where it would fit */
+#define BY_COUNT 0.8      /* as many touches away as changes are missing */
+#define CAUSE_ASTRAY 0.4  /* the cause anywhere */
+#define CAUSE_LATER 0.65  /* else: behind the mistaken ones, not before the writer before it */
+#define LEAVE_OUT 0.5     /* anywhere: an optional one does not take place */
+#define NEARBY 0.3        /* else: a few touches away */
+#define FURTHER 0.3       /* one touch further */
+#define SMALL_TOUCHES 4.0 /* a mutation with more is drawn less often */
+
+/* Where the cause of a mistake is sought. */
+struct stretch {
+  uint32_t touch;      /* what is to find something else */
+  uint32_t begin, end; /* the first and last around it that are mistaken alike */
+  uint32_t cause;      /* the writer before; of counters, who saw them last. May be the cell's own touch */
+  bool aimed;          /* `touch` is the mistaken one, so what it wants is known */
+};
+
+static bool chance(struct mover *mover, double probability) {
+  return random_unit(&mover->random) < probability;
+}
+
+static const struct touch *touch_at(const struct mover *mover, uint32_t index) {
+  return &mover->draft.all.touches[index];
+}
+
+static const struct cell_content *found_by(const struct mover *mover, const struct touch *touch) {
+  return &touch_at(mover, touch->previous)->left;
+}
+
+static const struct step_window *window_of(const struct mover *mover, uint32_t touch) {
+  return &mover->lookup.windows[touch_at(mover, touch)->step];
+}
+
+static bool is_end(const struct mover *mover, uint32_t touch) {
+  return draft_is_end(&mover->draft, touch);
+}
+
+static uint32_t beside(const struct mover *mover, uint32_t touch, bool later) {
+  return later ? touch_at(mover, touch)->next : touch_at(mover, touch)->previous;
+}
+
+/* Whether each of some, as they come, is taken in place of those before: all are then equally likely. */
+static bool takes_over(struct mover *mover, uint32_t *seen) {
+  return random_below(&mover->random, ++*seen) == 0;
+}
+
+/* ---- New times ---- */
+
+/* The step of a touch, to between two times; false when its window is not there. */
+static bool put_between(struct mover *mover, uint32_t touch, double from, double to,
+                        struct step_moves *move) {
+  const struct step_window *window = window_of(mover, touch);
+  from = from > window->earliest ? from : window->earliest;
+  to = to < window->latest ? to : window->latest;
+  const double time = from + (to - from) * random_unit(&mover->random);
+  move_add(move, touch_at(mover, touch)->step, time);
+  return time > from && time < to;
+}
+
+/* Right behind or before another touch. */
+static bool put_beside(struct mover *mover, uint32_t touch, uint32_t other, bool later,
+                       struct step_moves *move) {
+  const double near = touch_at(mover, other)->time, far = touch_at(mover, beside(mover, other, later))->time;
+  return put_between(mover, touch, later ? near : far, later ? far : near, move);
+}
+
+/* The same, or a few touches further. */
+static bool put_beyond(struct mover *mover, uint32_t touch, uint32_t other, bool later,
+                       struct step_moves *move) {
+  if (is_end(mover, other))
+    return false;
+  while (!is_end(mover, beside(mover, other, later)) && chance(mover, FURTHER))
+    other = beside(mover, other, later);
+  return put_beside(mover, touch, other, later, move);
+}
+
+static bool is_in_window(const struct mover *mover, uint32_t touch, uint32_t other) {
+  const double time = touch_at(mover, other)->time;
+  return time > window_of(mover, touch)->earliest && time < window_of(mover, touch)->latest;
+}
+
+/* Past so many touches of its cell and perhaps a few more, or as many as its window has. */
+static bool shift(struct mover *mover, uint32_t touch, bool later, uint32_t count, struct step_moves *move) {
+  uint32_t at = touch;
+  for (uint32_t i = 0;
+       (i < count || chance(mover, FURTHER)) && is_in_window(mover, touch, beside(mover, at, later)); i++)
+    at = beside(mover, at, later);
+  return at != touch && put_beside(mover, touch, at, later, move);
+}
+
+/* Away from where it is. */
+static bool displace(struct mover *mover, uint32_t touch, struct step_moves *move) {
+  const uint32_t step = touch_at(mover, touch)->step;
+  if (window_of(mover, touch)->optional && chance(mover, LEAVE_OUT)) {
+    move_add(move, step, NEVER);
+    return true;
+  }
+  if (mover->problem->steps[step].role == ROLE_UNKNOWN || chance(mover, NEARBY))
+    return shift(mover, touch, chance(mover, 0.5), 1 + (uint32_t)random_below(&mover->random, 3), move);
+  return put_between(mover, touch, NEVER, INFINITY, move);
+}
+
+/* ---- The mistaken touch itself ---- */
+
+/* Whether it has found another inode than it wants, or none. */
+static bool is_misplaced(const struct mover *mover, const struct touch *touch) {
+  const struct cell_content *found = found_by(mover, touch);
+  return !(found->standing & touch->wants) ||
+         ((touch->fields & FIELD_CREATOR) && found->creator != touch->given.creator);
+}
+
+/* Whether it has found the right directory with a wrong version or size. */
+static bool is_miscounted(const struct mover *mover, const struct touch *touch) {
+  const struct cell_content *found = found_by(mover, touch);
+  return found->standing == STANDS_DIRECTORY && !is_misplaced(mover, touch) &&
+         (touch->differs || ((touch->fields & FIELD_VERSION) && found->version != touch->given.version) ||
+          ((touch->fields & FIELD_SIZE) && found->size != touch->given.size));
+}
+
+/* How many changes more than it has found a touch wants; 0 when it does not tell. */
+static int32_t changes_missing(const struct mover *mover, const struct touch *touch) {
+  const bool tells = (touch->fields & FIELD_VERSION) && !touch->differs;
+  return tells ? (int32_t)(touch->given.version - found_by(mover, touch)->version) : 0;
+}
+
+/* To one of the nearest places in one direction where it would find something better. */
+static bool seek_better(struct mover *mover, uint32_t index, bool later, struct step_moves *move) {
+  const struct touch *touch = touch_at(mover, index);
+  uint32_t best = NONE, at = beside(mover, index, later);
+  for (uint32_t i = 0; i < PASSED_MAX && is_in_window(mover, index, at); i++, at = beside(mover, at, later)) {
+    const struct touch *passed = touch_at(mover, at);
+    mover->draft.work++;
+    if (touch_mistake(touch, later ? &passed->left : found_by(mover, passed)) >= touch->mistake)
+      continue;
+    best = at;
+    if (!chance(mover, FURTHER))
+      break;
+  }
+  return best != NONE && put_beside(mover, index, best, later, move);
+}
+
+static bool move_itself(struct mover *mover, uint32_t index, struct step_moves *move) {
+  const struct touch *touch = touch_at(mover, index);
+  if (chance(mover, ASTRAY))
+    return displace(mover, index, move);
+  const int32_t missing = is_miscounted(mover, touch) ? changes_missing(mover, touch) : 0;
+  if (missing != 0 && chance(mover, BY_COUNT)) /* not every touch that it passes is a change */
+    return shift(mover, index, missing > 0,
+                 1 + (uint32_t)(fabs((double)missing) * (0.5 + random_unit(&mover->random))), move);
+  const bool later = chance(mover, 0.5);
+  return seek_better(mover, index, later, move) ||
+         (move->count == 0 && seek_better(mover, index, !later, move));
+}
+
+/* ---- Where the cause is ---- */
+
+/* With `places`, one that puts an inode there or takes it away; else one that changes it, too. */
+static uint32_t writer_before(struct mover *mover, uint32_t index, bool places) {
+  for (uint32_t i = 0; i < PASSED_MAX; i++, mover->draft.work++) {
+    index = touch_at(mover, index)->previous;
+    const enum touch_effect effect = touch_at(mover, index)->effect;
+    if (is_end(mover, index) || effect == TOUCH_PUT || effect == TOUCH_MOVE ||
+        (effect > TOUCH_MOVE && !places))
+      break;
+  }
+  return index;
+}
+
+/* The last of the mistaken touches in one direction, with no writer and few that are right between. */
+static uint32_t end_of_run(struct mover *mover, uint32_t index, bool later) {
+  uint32_t at = beside(mover, index, later);
+  for (uint32_t i = 0; i < PASSED_MAX && !is_end(mover, at) && touch_at(mover, at)->effect <= TOUCH_COUNT;
+       i++) {
+    if (touch_at(mover, at)->mistake > 0)
+      index = at;
+    else if (chance(mover, 0.5))
+      break;
+    at = beside(mover, at, later);
+    mover->draft.work++;
+  }
+  return index;
+}
+
+static struct stretch stretch_of_inode(struct mover *mover, uint32_t index) {
+  const uint32_t source = touch_at(mover, index)->source;
+  struct stretch stretch = {.touch = source != index && chance(mover, 0.5) ? source : index};
+  const bool places = is_misplaced(mover, touch_at(mover, index)) && chance(mover, PLACES);
+  stretch.cause = writer_before(mover, stretch.touch, places);
+  /* What a block's cell holds says little: the cause is at its file. */
+  while (!is_end(mover, stretch.cause) &&
+         chance(mover, touch_at(mover, stretch.cause)->effect >= TOUCH_OWN ? 0.8 : UPSTREAM)) {
+    stretch.touch = chance(mover, 0.7) ? touch_at(mover, stretch.cause)->source : stretch.cause;
+    stretch.cause = writer_before(mover, stretch.touch, places);
+  }
+  stretch.aimed = stretch.touch == index && chance(mover, AIMED);
+  stretch.begin = stretch.aimed ? end_of_run(mover, index, false) : stretch.touch;
+  stretch.end = stretch.aimed && touch_at(mover, index)->effect <= TOUCH_COUNT
+                    ? end_of_run(mover, index, true)
+                    : stretch.touch;
+  return stretch;
+}
+
+/* Back to who saw the counters last, or a few more. */
+static struct stretch stretch_of_counters(struct mover *mover, uint32_t index) {
+  struct stretch stretch = {.touch = index, .begin = index, .end = index, .cause = index};
+  for (uint32_t i = 0; i < PASSED_MAX; i++, mover->draft.work++) {
+    stretch.cause = touch_at(mover, stretch.cause)->previous;
+    const struct touch *cause = touch_at(mover, stretch.cause);
+    const bool counts = cause->effect == TOUCH_COUNT || cause->effect == TOUCH_LOOK;
+    if (is_end(mover, stretch.cause) || (!counts && !chance(mover, EARLIER_COUNTS)))
+      break;
+  }
+  return stretch;
+}
+
+/* ---- A writer comes ---- */
+
+static bool may_help(const struct mover *mover, const struct stretch *stretch, uint32_t index) {
+  const struct touch *touch = touch_at(mover, stretch->touch), *writer = touch_at(mover, index);
+  if (!stretch->aimed || writer->step == touch->step)
+    return writer->step != touch->step;
+  if (writer->effect == TOUCH_COUNT)
+    return false;
+  if (writer->effect == TOUCH_MOVE)
+    return touch->wants != STANDS_NOTHING;
+  const struct cell_content *left = writer->effect == TOUCH_PUT ? &writer->given : found_by(mover, touch);
+  return (left->standing & touch->wants) &&
+         (!(touch->fields & FIELD_CREATOR) || left->creator == touch->given.creator);
+}
+
+/* One that certainly takes place, and may between the two times; NONE. */
+static uint32_t draw_certain(struct mover *mover, const struct stretch *stretch, double from, double to) {
+  struct writer_walk writers = writers_between(&mover->lookup, mover->draft.all.touches,
+                                               touch_at(mover, stretch->touch)->cell, false, from, to);
+  uint32_t chosen = NONE, seen = 0;
+  for (uint32_t i = 0, writer; i < 2 * PASSED_MAX && (writer = writers_next(&writers)) != NONE; i++) {
+    chosen = may_help(mover, stretch, writer) && takes_over(mover, &seen) ? writer : chosen;
+    mover->draft.work++;
+  }
+  return chosen;
+}
+
+/* An optional one that was invoked before that time, the n-th latest with a chance of some 1/n: most take
+ * effect soon, and any may late. NONE. */
+static uint32_t draw_optional(struct mover *mover, const struct stretch *stretch, double to) {
+  const struct writer_walk writers = writers_between(&mover->lookup, mover->draft.all.touches,
+                                                     touch_at(mover, stretch->touch)->cell, true, NEVER, to);
+  const uint32_t count = writers.end - writers.first;
+  for (uint32_t i = 0; i < OPTIONAL_DRAWS && i < count; i++) {
+    const uint32_t back = (uint32_t)pow(count + 1, random_unit(&mover->random));
+    const uint32_t writer = mover->lookup.writers.items[writers.end - (back < count ? back : count)];
+    if (may_help(mover, stretch, writer))
+      return writer;
+  }
+  return NONE;
+}
+
+static bool bring_writer(struct mover *mover, const struct stretch *stretch, struct step_moves *move) {
+  uint32_t first = touch_at(mover, stretch->begin)->previous;
+  while (first != stretch->cause && !is_end(mover, first) && chance(mover, FURTHER))
+    first = touch_at(mover, first)->previous;
+  const bool near = stretch->aimed || chance(mover, 0.5);
+  const double from = touch_at(mover, near ? first : stretch->cause)->time,
+               to = touch_at(mover, stretch->begin)->time;
+  const uint32_t writer =
+      chance(mover, OPTIONAL) ? draw_optional(mover, stretch, to) : draw_certain(mover, stretch, from, to);
+  return writer != NONE && put_between(mover, writer, from, to, move);
+}
+
+/* A touch and a writer of its cell change places, where both can be: neither may reach the other alone. */
+static bool exchange(struct mover *mover, uint32_t index, struct step_moves *move) {
+  if (is_end(mover, index) || window_of(mover, index)->optional)
+    return false;
+  const struct step_window *mine = window_of(mover, index);
+  const uint32_t other = draw_certain(mover, &(struct stretch){.touch = index}, mine->earliest, mine->latest);
+  if (other == NONE ||
+      !put_between(mover, index, window_of(mover, other)->earliest, window_of(mover, other)->latest, move))
+    return false;
+  const double time = move->times[0],
+               step = touch_at(mover, other)->time < touch_at(mover, index)->time ? NEXT_TO : -NEXT_TO;
+  return put_between(mover, other, fmin(time, time + step), fmax(time, time + step), move);
+}
+
+/* ---- A writer goes ---- */
+
+static bool remove_cause(struct mover *mover, const struct stretch *stretch, struct step_moves *move) {
+  if (is_end(mover, stretch->cause))
+    return false;
+  if (chance(mover, CAUSE_ASTRAY))
+    return displace(mover, stretch->cause, move);
+  if (chance(mover, CAUSE_LATER))
+    return put_beyond(mover, stretch->cause, stretch->end, true, move);
+  return put_beyond(mover, stretch->cause, writer_before(mover, stretch->cause, false), false, move);
+}
+
+/* One of the changes that were counted leaves the stretch; or most optional ones at once, for a create and a
+ * delete that nobody needs are wrong only together. */
+static bool remove_change(struct mover *mover, const struct stretch *stretch, struct step_moves *move) {
+  const bool optional = chance(mover, ALL_OPTIONAL);
+  uint32_t chosen = NONE, seen = 0;
+  for (uint32_t at = touch_at(mover, stretch->touch)->previous; at != stretch->cause;
+       at = touch_at(mover, at)->previous) {
+    if (optional && window_of(mover, at)->optional && move->count < MOVE_STEPS_MAX && chance(mover, 0.85))
+      move_add(move, touch_at(mover, at)->step, NEVER);
+    chosen = touch_writes(touch_at(mover, at)) && takes_over(mover, &seen) ? at : chosen;
+  }
+  if (move->count > 0 || chosen == NONE)
+    return move->count > 0;
+  if (window_of(mover, chosen)->optional && chance(mover, 0.5))
+    return displace(mover, chosen, move);
+  const bool later = chance(mover, 0.5);
+  return put_beyond(mover, chosen, later ? stretch->touch : stretch->cause, later, move);
+}
+
+/* ---- Drawing ---- */
+
+static bool draw_for_counters(struct mover *mover, uint32_t index, bool thorough, struct step_moves *move) {
+  if (chance(mover, COUNTER_ITSELF))
+    return move_itself(mover, index, move);
+  const struct stretch stretch = stretch_of_counters(mover, index);
+  if (thorough && chance(mover, EXCHANGE))
+    return exchange(mover, chance(mover, 0.5) ? index : stretch.cause, move);
+  if (chance(mover, COUNTER_CAUSE))
+    return remove_cause(mover, &stretch, move);
+  const int32_t missing = changes_missing(mover, touch_at(mover, index));
+  const bool comes = chance(mover, missing > 0 ? AS_COUNTED : missing < 0 ? 1 - AS_COUNTED : 0.5);
+  return comes ? bring_writer(mover, &stretch, move) : remove_change(mover, &stretch, move);
+}
+
+static bool draw_for_inode(struct mover *mover, uint32_t index, bool thorough, struct step_moves *move) {
+  if (chance(mover, ITSELF))
+    return move_itself(mover, index, move);
+  const struct stretch stretch = stretch_of_inode(mover, index);
+  if (thorough && chance(mover, EXCHANGE))
+    return exchange(mover, chance(mover, 0.5) ? stretch.touch : stretch.cause, move);
+  return chance(mover, CAUSE) ? remove_cause(mover, &stretch, move) : bring_writer(mover, &stretch, move);
+}
+
+bool moves_draw(struct mover *mover, uint32_t touch, bool thorough, struct step_moves *move) {
+  move->count = 0;
+  if (thorough && chance(mover, ROUTE) && moves_route(mover, touch, move))
+    return true;
+  move->count = 0;
+  const bool counters = is_miscounted(mover, touch_at(mover, touch));
+  if (!(counters ? draw_for_counters : draw_for_inode)(mover, touch, thorough, move))
+    return false;
+  /* To move the removal of a whole directory takes long, and is seldom what one of its files needs. */
+  const uint32_t *first = &mover->draft.all.first[move->steps[0]];
+  return mover->problem->steps[move->steps[0]].role == ROLE_OBSERVATION ||
+         chance(mover, SMALL_TOUCHES / (first[1] - first[0]));
+}

@@ -1,0 +1,537 @@
+/* A return-driven ("just-in-time", Lowe 2017) depth-first search.
+ *
+ * The search walks the events. An invocation makes its step pending. When a step is due and not yet placed,
+ * pending steps are placed until it is. What may be tried there is cut down to a stubborn set (Valmari 1990):
+ *
+ *   start with the due step; then for each member
+ *     that cannot be placed now: add the pending steps that can make its false guard true,
+ *     that can be placed now:    add the pending steps in conflict with it.
+ *
+ * Any way to go on contains a first member of that set, which can be placed now and commutes with all that
+ * comes before it, so it may as well come first: only members that can be placed now are tried.
+ * An observation that fits is placed as soon as it does: whatever comes later stays valid.
+ *
+ *   frames   one for each choice: what may be tried, what was
+ *   trail    what happened since the start: steps invoked and placed; taken back to a frame's mark
+ *
+ * A failure comes with its reason: what the stubborn sets that led to it read, and what their members would
+ * have changed. A step that has nothing to do with either commutes with the whole failed attempt, so the same
+ * failure waits behind every other choice in its place: the search jumps back over it (backjumping, exact).
+ *
+ * Operations of unknown outcome make that set large and its choices bad: each may always have happened
+ * already. So the same walk is made in two ways: the timely pass leaves most of them out (timely.c). What it
+ * finds is a linearization like any other; when it finds none although it left something out, nothing is
+ * known.
+ */
+#include "checker/search/internal.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "checker/common/hash.h"
+#include "checker/model/facts.h"
+#include "checker/model/footprint.h"
+#include "checker/model/model.h"
+#include "checker/model/tree.h"
+#include "checker/search/memo.h"
+
+/* ---- Lists and the trail ---- */
+
+static enum pending_steps list_of(const struct step *step) {
+  return step->deadline == NONE           ? PENDING_UNKNOWN
+         : step->role == ROLE_OBSERVATION ? PENDING_OBSERVATIONS
+                                          : PENDING_MUTATIONS;
+}
+
+static void list_append(struct search *search, uint32_t step) {
+  uint32_t head = list_head(search, list_of(&search->problem->steps[step]));
+  struct step_link *links = search->links;
+  links[step] = (struct step_link){.next = head, .previous = links[head].previous};
+  links[links[head].previous].next = step;
+  links[head].previous = step;
+}
+
+static void list_take_out(struct search *search, uint32_t step) {
+  struct step_link *link = &search->links[step];
+  search->links[link->previous].next = link->next;
+  search->links[link->next].previous = link->previous;
+}
+
+static void list_put_back(struct search *search, uint32_t step) {
+  struct step_link *link = &search->links[step];
+  search->links[link->previous].next = step;
+  search->links[link->next].previous = step;
+}
+
+static void trail_add(struct search *search, enum trail_kind kind, uint32_t step) {
+  assert(search->trail_count < search->trail_capacity);
+  search->trail[search->trail_count++] =
+      (struct trail_entry){kind, step, search->event, tree_mark(&search->tree)};
+}
+
+/* Only notes it; the tree is the caller's to change. */
+static void search_place(struct search *search, uint32_t index) {
+  const struct step *step = &search->problem->steps[index];
+  assert(!search->placed[index]);
+  trail_add(search, TRAIL_PLACED, index);
+  search->placed[index] = true;
+  if (!search->given_up[index]) {
+    list_take_out(search, index);
+  }
+  watch_place(&search->watch, search->problem, step);
+}
+
+/* A step of unknown outcome is not reckoned with any more; nothing if it is placed. */
+static void search_give_up(struct search *search, uint32_t index) {
+  if (!search->placed[index] && !search->given_up[index]) {
+    trail_add(search, TRAIL_GIVEN_UP, index);
+    search->given_up[index] = true;
+    list_take_out(search, index);
+    search->left_out = true;
+  }
+}
+
+void search_undo(struct search *search, uint32_t mark) {
+  while (search->trail_count > mark) {
+    const struct trail_entry *entry = &search->trail[--search->trail_count];
+    const struct step *step = &search->problem->steps[entry->step];
+    if (entry->kind == TRAIL_INVOKED) {
+      list_take_out(search, entry->step);
+      continue;
+    }
+    if (entry->kind == TRAIL_GIVEN_UP) {
+      list_put_back(search, entry->step);
+      search->given_up[entry->step] = false;
+      continue;
+    }
+    tree_undo(&search->tree, entry->tree_mark);
+    if (!search->given_up[entry->step]) {
+      list_put_back(search, entry->step);
+    }
+    watch_take_back(&search->watch, search->problem, step);
+    search->placed[entry->step] = false;
+    if (search->trail_count < search->hashed) {
+      search->placed_hash = hash_difference(search->placed_hash, step_key(search->problem, entry->step));
+    }
+  }
+  search->hashed = search->hashed < mark ? search->hashed : mark;
+}
+
+/* ---- Placing ---- */
+
+enum fit search_try(struct search *search, uint32_t index, struct guard *guard) {
+  const struct step *step = &search->problem->steps[index];
+  enum fit fit = model_try(&search->tree, step, search->placed, guard);
+  if (fit != FIT_QUIET || step->role != ROLE_UNKNOWN) {
+    return fit;
+  }
+  /* An unknown step that would change nothing is not worth placing; it may be later. */
+  enum operation_kind kind = step->actions[0].kind;
+  *guard = (struct guard){step->batch               ? GUARD_FOOTPRINT
+                          : kind == OPERATION_MKDIR ? GUARD_ABSENT
+                                                    : GUARD_NEVER,
+                          step->actions[0].path, NONE, NONE};
+  return FIT_NO;
+}
+
+/* ---- What to tell people ---- */
+
+static bool same_obstacle(const struct obstacle *x, const struct obstacle *y) {
+  return x->step == y->step && x->doomed == y->doomed &&
+         (x->doomed ? x->objection.kind == y->objection.kind && x->objection.observer == y->objection.observer
+                    : x->guard.kind == y->guard.kind && x->guard.path == y->guard.path);
+}
+
+static void note_obstacle(struct search *search, struct obstacle obstacle) {
+  struct search_result *result = search->result;
+  if (search->event != search->deepest_event || result->obstacle_count == OBSTACLES_MAX) {
+    return;
+  }
+  for (uint32_t i = 0; i < result->obstacle_count; i++) {
+    if (same_obstacle(&obstacle, &result->obstacles[i])) {
+      return;
+    }
+  }
+  const struct step *step = &search->problem->steps[obstacle.step];
+  obstacle.maker = NONE;
+  if (!obstacle.doomed && obstacle.guard.path != NONE) {
+    uint32_t node = tree_walk(&search->tree, obstacle.guard.path).node;
+    obstacle.maker = node == NONE || node == TREE_ROOT
+                         ? NONE
+                         : search->problem->creator_step[search->tree.nodes[node].creator];
+  }
+  if (!step->batch && step->actions[0].path != NONE) {
+    uint32_t node = tree_walk(&search->tree, step->actions[0].path).node;
+    obstacle.version = node == NONE ? 0 : search->tree.nodes[node].inode.version;
+  }
+  result->obstacles[result->obstacle_count++] = obstacle;
+}
+
+#define PATIENCE_STATES 1500 /* at first */
+
+static void note_depth(struct search *search, uint32_t stuck) {
+  if (search->deepest_stuck == NONE || search->event > search->deepest_event) {
+    search->deepest_event = search->event;
+    search->deepest_stuck = stuck;
+    search->progress = search->states;
+    search->patience = PATIENCE_STATES;
+    search->restarts = 0;
+    search->result->obstacle_count = 0;
+  }
+}
+
+static void absorb(struct search *search, uint32_t index) {
+  struct guard guard;
+  const struct step *step = &search->problem->steps[index];
+  if (model_stays_quiet(step) && model_try(&search->tree, step, search->placed, &guard) == FIT_QUIET) {
+    if (step->role != ROLE_UNKNOWN) {
+      search_place(search, index);
+      search->counters->absorbed++;
+    }
+  }
+}
+
+/* After a change: observations that depend on it may fit now. */
+static void search_absorb(struct search *search, const struct step *changed) {
+  const mask writes = footprint_of(search->problem, changed)->writes;
+  uint32_t head = list_head(search, PENDING_OBSERVATIONS);
+  for (uint32_t at = search->links[head].next; at != head;) {
+    uint32_t next = search->links[at].next;
+    if (footprint_of(search->problem, &search->problem->steps[at])->reads & writes) {
+      absorb(search, at);
+    }
+    at = next;
+  }
+}
+
+/* Places a step and what it lets be absorbed. False when that has no future. */
+static bool fire(struct search *search, uint32_t index, enum fit fit) {
+  const struct step *step = &search->problem->steps[index];
+  search->states++;
+  const uint32_t mark = search->trail_count;
+  search_place(search, index);
+  if (fit == FIT_QUIET) {
+    return true;
+  }
+  model_apply(&search->tree, step, search->placed);
+  struct obstacle obstacle = {.step = index, .doomed = true};
+  if (!facts_permit(&search->watch, &search->tree, search->placed, &obstacle.objection)) {
+    note_obstacle(search, obstacle);
+    const struct footprint *footprint = footprint_of(search->problem, step);
+    search->reason = (struct memo_reason){footprint->reads | footprint->dooms, footprint->writes};
+    search_undo(search, mark);
+    if (search->pass == PASS_TIMELY &&
+        search->problem->steps[obstacle.objection.observer].invoke < search->event) {
+      revise_note_misfit(search, obstacle.objection.observer);
+    }
+    return false;
+  }
+  search_absorb(search, step);
+  return true;
+}
+
+/* ---- The walk ---- */
+
+static struct hash configuration(struct search *search) {
+  if (search->memo.count == 0) { /* then it does not matter from where on steps count */
+    search->hashed = search->trail_count;
+  }
+  for (; search->hashed < search->trail_count; search->hashed++) {
+    const struct trail_entry *entry = &search->trail[search->hashed];
+    if (entry->kind == TRAIL_PLACED) {
+      search->placed_hash = hash_sum(search->placed_hash, step_key(search->problem, entry->step));
+    }
+  }
+  const struct hash state = tree_hash(&search->tree);
+  const struct hash key = hash_pair(search->event, state.a);
+  return hash_with(hash_with(hash_with(key, state.b), search->placed_hash.a), search->placed_hash.b);
+}
+
+static void push_frame(struct search *search, const struct search_frame *frame) {
+  ARRAY_MAKE_ROOM(search->frames, search->frame_count, search->frame_capacity);
+  search->frames[search->frame_count++] = *frame;
+}
+
+/* Whether the failure may have to do with the step's being placed; then it is part of the reason. */
+static bool extend_reason(struct search *search, uint32_t step) {
+  const struct footprint *footprint = footprint_of(search->problem, &search->problem->steps[step]);
+  struct memo_reason *reason = &search->reason;
+  if (!(reason->reads & footprint->writes) && !(reason->writes & footprint->reads)) {
+    return false;
+  }
+  reason->reads |= footprint->reads;
+  reason->writes |= footprint->writes;
+  return true;
+}
+
+/* Takes back what followed the choice of the top frame, so that the reason speaks of the state right after
+ * it. Returns whether the choice itself has to do with it. */
+static bool regress(struct search *search, const struct search_frame *frame) {
+  for (uint32_t i = search->trail_count; i-- > frame->trail_mark + 1;) {
+    if (search->trail[i].kind == TRAIL_PLACED) {
+      extend_reason(search, search->trail[i].step);
+    }
+  }
+  const bool relevant = extend_reason(search, search->candidates[frame->first + frame->next - 1]);
+  search_undo(search, frame->trail_mark);
+  search->event = frame->event;
+  return relevant;
+}
+
+/* Nothing of what followed the frame is left. */
+static void pop_frame(struct search *search) {
+  const struct search_frame *frame = &search->frames[--search->frame_count];
+  if (frame->count > 1) {
+    memo_add(&search->memo, configuration(search), search->reason);
+    search->memo_event = frame->event > search->memo_event ? frame->event : search->memo_event;
+  }
+  search->candidate_count = frame->first;
+}
+
+/* After a choice: takes it back when answers that are still to come speak against it. */
+static bool has_future(struct search *search, uint32_t index, uint32_t mark) {
+  if (search->pass != PASS_TIMELY || timely_is_lenient(search) || foresight_permits(search, index)) {
+    return true;
+  }
+  const struct footprint *footprint = footprint_of(search->problem, &search->problem->steps[index]);
+  search->reason = (struct memo_reason){footprint->reads | footprint->dooms, footprint->writes};
+  search->left_out = true;
+  search_undo(search, mark);
+  revise_note_misfit(search, index);
+  return false;
+}
+
+/* Tries the next candidate of the top frame. */
+static bool try_next(struct search *search) {
+  struct search_frame *frame = &search->frames[search->frame_count - 1];
+  const uint32_t index = search->candidates[frame->first + frame->next++], mark = search->trail_count;
+  if (frame->next - 1 == frame->leaves) {
+    search_give_up(search, index);
+    return has_future(search, index, mark);
+  }
+  struct guard guard;
+  enum fit fit = search_try(search, index, &guard);
+  assert(fit != FIT_NO);
+  return fire(search, index, fit) && has_future(search, index, mark);
+}
+
+/* The latest attempt failed, and search->reason says why: goes back to where another choice may help, and
+ * makes it. False when there is none. */
+static bool recover(struct search *search) {
+  if (search->pass == PASS_TIMELY && search->states > search->progress + search->patience &&
+      timely_start_over(search)) {
+    return true;
+  }
+  while (search->frame_count > 0) {
+    struct search_frame *frame = &search->frames[search->frame_count - 1];
+    if (!regress(search, frame)) {
+      pop_frame(search);
+      continue;
+    }
+    frame->reason.reads |= search->reason.reads;
+    frame->reason.writes |= search->reason.writes;
+    if (frame->next == frame->count) {
+      search->reason = frame->reason;
+      pop_frame(search);
+    } else if (try_next(search)) {
+      return true;
+    }
+  }
+  return false;
+}
+
+/* Makes the first choice of a new frame. False when the search is over. */
+static bool enter(struct search *search, const struct search_frame *frame) {
+  if (frame->count > 1) {
+    const struct memo_reason *known =
+        search->event > search->memo_event ? NULL : memo_find(&search->memo, configuration(search));
+    if (known != NULL) {
+      search->counters->memo_hits++;
+      search->candidate_count = frame->first;
+      search->reason = *known;
+      return recover(search);
+    }
+    search->counters->branches++;
+  }
+  push_frame(search, frame);
+  return try_next(search) || recover(search);
+}
+
+/* A step is due that is not placed. False when the search is over. */
+static bool choose(struct search *search, uint32_t due) {
+  note_depth(search, due);
+  search->due = due;
+  struct search_frame frame = {.event = search->event, .trail_mark = search->trail_count, .leaves = NONE};
+  const enum fit alone = choices_find(search, due, &frame);
+  if (search->pass == PASS_TIMELY && alone == FIT_NO) {
+    revise_note_misfit(search, due);
+  }
+  if (frame.count == 0) {
+    struct obstacle obstacle = {.step = due};
+    search_try(search, due, &obstacle.guard);
+    note_obstacle(search, obstacle);
+    search->reason = frame.reason;
+    return recover(search);
+  }
+  if (alone != FIT_NO) {
+    /* It conflicts with nothing: no choice, and no reason but its own. */
+    search->candidate_count = frame.first;
+    return (fire(search, due, alone) && has_future(search, due, frame.trail_mark)) || recover(search);
+  }
+  return enter(search, &frame);
+}
+
+/* A step of unknown outcome whose client waits no longer: it happened by now, perhaps after others that must
+ * come first, or never. */
+static bool choose_whether(struct search *search, uint32_t index) {
+  struct search_frame frame = {.event = search->event, .trail_mark = search->trail_count};
+  choices_find(search, index, &frame);
+  frame.leaves = timely_expects(search, index) ? frame.count : 0;
+  frame.count++;
+  choices_add(search, index);
+  for (uint32_t i = frame.count - 1; i > frame.leaves; i--) {
+    search->candidates[frame.first + i] = search->candidates[frame.first + i - 1];
+  }
+  search->candidates[frame.first + frame.leaves] = index;
+  return enter(search, &frame);
+}
+
+static void invoke(struct search *search, uint32_t index) {
+  list_append(search, index);
+  trail_add(search, TRAIL_INVOKED, index);
+  if (search->problem->steps[index].role != ROLE_UNKNOWN) {
+    search->event++; /* what is absorbed now stands behind its invocation */
+    absorb(search, index);
+    search->event--;
+  }
+}
+
+/* The client of a step of unknown outcome waits no longer. False when the search is over. */
+static bool give_up(struct search *search, uint32_t index) {
+  const bool seen = search->problem->steps[index].deadline != NONE;
+  if (search->pass == PASS_TIMELY && !seen && !search->given_up[index]) {
+    return choose_whether(search, index);
+  }
+  if (search->pass == PASS_TIMELY && seen && !timely_is_lenient(search)) {
+    search->left_out = true;
+    return choose(search, index);
+  }
+  search->event++;
+  return true;
+}
+
+static uint64_t search_bytes(const struct search *search) {
+  return search->problem->bytes + search->region.bytes + tree_bytes(&search->tree) +
+         memo_bytes(&search->memo) + search->frame_capacity * sizeof *search->frames;
+}
+
+static bool is_over_limit(const struct search *search) {
+  const struct walk_limit *limit = search->limit;
+  return search->states > limit->states ||
+         (search->states > limit->free_states &&
+          search->work > limit->work + limit->work_of_event * search->deepest_event);
+}
+
+#define BUDGET_INTERVAL 16384 /* of work between looks at the clock */
+#define WORK_OF_EVENT 16
+
+static void walk(struct search *search) {
+  const struct problem *problem = search->problem;
+  uint64_t next_look = BUDGET_INTERVAL;
+  search->result->end = SEARCH_LINEARIZABLE;
+  while (search->event < problem->event_count) {
+    search->work += WORK_OF_EVENT;
+    if (search->work >= next_look) {
+      next_look = search->work + BUDGET_INTERVAL;
+      if (budget_is_spent(search->budget, search_bytes(search))) {
+        search->result->end = SEARCH_BUDGET;
+        return;
+      }
+    }
+    const struct event *event = &problem->events[search->event];
+    if (event->kind == EVENT_INVOKE) {
+      invoke(search, event->step);
+      search->event++;
+    } else if (search->placed[event->step]) {
+      search->event++;
+    } else if (is_over_limit(search)) {
+      search->result->end = SEARCH_LIMIT;
+      return;
+    } else if (!(event->kind == EVENT_GIVEN_UP ? give_up : choose)(search, event->step)) {
+      search->result->end = SEARCH_IMPOSSIBLE;
+      return;
+    }
+  }
+}
+
+/* ---- In and out ---- */
+
+static void open_search(struct search *search) {
+  const size_t steps = search->problem->step_count;
+  struct region *region = &search->region;
+  tree_init(&search->tree, search->problem);
+  watch_init(&search->watch, search->problem);
+  search->placed = region_take(region, steps * sizeof *search->placed);
+  search->given_up = region_take(region, steps * sizeof *search->given_up);
+  search->decided = region_take(region, steps * sizeof *search->decided);
+  search->links = region_take(region, (steps + PENDING_LISTS) * sizeof *search->links);
+  for (uint32_t list = 0; list < PENDING_LISTS; list++) {
+    const uint32_t head = list_head(search, (enum pending_steps)list);
+    search->links[head] = (struct step_link){head, head};
+  }
+  search->stubborn = region_take(region, steps * sizeof *search->stubborn);
+  search->stubborn_stamp = region_take(region, steps * sizeof *search->stubborn_stamp);
+  search->class_stamp = region_take(region, steps * sizeof *search->class_stamp);
+  search->stubborn_class_stamp = region_take(region, steps * sizeof *search->stubborn_class_stamp);
+  search->class_best = region_take(region, steps * sizeof *search->class_best);
+  search->trail_capacity = 3 * search->problem->step_count; /* invoked, given up and placed */
+  search->trail = region_take(region, search->trail_capacity * sizeof *search->trail);
+  search->deepest_stuck = NONE;
+  search->patience = PATIENCE_STATES;
+}
+
+static void close_search(struct search *search) {
+  tree_free(&search->tree);
+  watch_free(&search->watch);
+  memo_free(&search->memo);
+  region_free(&search->region);
+  free(search->frames);
+  free(search->candidates);
+  key_table_free(&search->tried);
+}
+
+static void report(struct search *search) {
+  struct search_result *result = search->result;
+  bool whole = result->end == SEARCH_LINEARIZABLE;
+  result->proved = result->event = whole ? search->problem->event_count : search->deepest_event;
+  result->stuck = whole ? NONE : search->deepest_stuck;
+  result->order = xmalloc((search->trail_count + 1) * sizeof *result->order);
+  result->order_events = xmalloc((search->trail_count + 1) * sizeof *result->order_events);
+  for (uint32_t i = 0; i < search->trail_count; i++) {
+    if (search->trail[i].kind == TRAIL_PLACED) {
+      result->order[result->order_count] = search->trail[i].step;
+      result->order_events[result->order_count++] = search->trail[i].event;
+    }
+  }
+}
+
+uint64_t walk_run(const struct problem *problem, enum search_pass pass, const struct walk_limit *limit,
+                  struct budget *budget, struct check_counters *counters, struct search_result *result) {
+  struct search search = {.problem = problem,
+                          .pass = pass,
+                          .limit = limit,
+                          .budget = budget,
+                          .counters = counters,
+                          .result = result};
+  *result = (struct search_result){.pass = pass};
+  open_search(&search);
+  walk(&search);
+  budget_is_spent(budget, search_bytes(&search));
+  report(&search);
+  if (result->end == SEARCH_IMPOSSIBLE && search.left_out)
+    result->end = SEARCH_LIMIT;
+  counters->states += search.states;
+  close_search(&search);
+  return search.work;
+}

@@ -1,0 +1,86 @@
+/* The local search by itself, beside brute force: its touches must tell a linearization from anything else,
+ * or it mends what is right and is content with what is wrong. */
+#include <criterion/criterion.h>
+
+#include "checker/common/events.h"
+#include "checker/local/local.h"
+#include "checker/model/facts.h"
+#include "checker/test/naive.h"
+#include "checker/test/random_history.h"
+
+#define BYTES_MAX (UINT64_C(1) << 30)
+
+enum local_outcome { NOT_MENDED, MENDED_IN_VAIN, CONFIRMED, LOCAL_OUTCOMES };
+
+static struct problem *problem_of(const struct history *history) {
+  uint32_t *positions = xmalloc((history->count + 1) * sizeof *positions);
+  for (uint32_t i = 0; i < history->count; i++)
+    positions[i] = i;
+  struct problem *problem = problem_new(history, positions, (uint32_t)history->count, NULL, true);
+  free(positions);
+  return problem;
+}
+
+/* Whatever it confirms must be a linearization. */
+static enum local_outcome search_locally(const struct history *history, uint64_t tries, uint64_t seed) {
+  struct problem *problem = problem_of(history);
+  struct local_search *local = problem->facts->impossible == NONE ? local_new(problem, BYTES_MAX) : NULL;
+  struct local_progress progress = {0};
+  enum local_end end = LOCAL_GOES_ON;
+  while (local != NULL && end != LOCAL_MENDED && progress.tries < tries)
+    end = local_run(local, tries - progress.tries, &progress);
+  uint32_t order[RANDOM_OPERATIONS_MAX], events[RANDOM_OPERATIONS_MAX], proved, misfit = 0;
+  const uint32_t count = end == LOCAL_MENDED ? local_confirm(local, order, events, &proved, &misfit) : 0;
+  for (uint32_t i = 0; i < count; i++)
+    order[i] = problem->steps[order[i]].operation;
+  cr_assert(misfit != NONE || naive_accepts(history, order, count), "seed %lu", (unsigned long)seed);
+  local_free(local);
+  problem_free(problem);
+  return end != LOCAL_MENDED ? NOT_MENDED : misfit == NONE ? CONFIRMED : MENDED_IN_VAIN;
+}
+
+Test(local, orders_of_small_histories_are_found, .timeout = 120) {
+  uint32_t outcomes[LOCAL_OUTCOMES] = {0};
+  for (uint64_t seed = 1; seed <= 10000; seed++) {
+    struct history *history = random_history(seed);
+    if (naive_linearizable(history))
+      outcomes[search_locally(history, 20000, seed)]++;
+    history_free(history);
+  }
+  cr_assert_gt(outcomes[CONFIRMED], 5000);
+  cr_assert_leq(1000 * (outcomes[NOT_MENDED] + outcomes[MENDED_IN_VAIN]), outcomes[CONFIRMED],
+                "%u not mended, %u in vain", outcomes[NOT_MENDED], outcomes[MENDED_IN_VAIN]);
+}
+
+/* Renames of directories, batches that fail and blocks that move with their files. */
+Test(local, orders_of_tangled_histories_are_found, .timeout = 120) {
+  uint32_t outcomes[LOCAL_OUTCOMES] = {0};
+  for (uint64_t seed = 1; seed <= 2000; seed++) {
+    struct history *history = random_hard_history(seed);
+    outcomes[search_locally(history, 50000, seed)]++;
+    history_free(history);
+  }
+  cr_assert_leq(200 * (outcomes[NOT_MENDED] + outcomes[MENDED_IN_VAIN]), outcomes[CONFIRMED],
+                "%u not mended, %u in vain", outcomes[NOT_MENDED], outcomes[MENDED_IN_VAIN]);
+}
+
+Test(local, where_there_is_no_order_none_is_confirmed, .timeout = 120) {
+  uint32_t outcomes[LOCAL_OUTCOMES] = {0};
+  for (uint64_t seed = 1; seed <= 10000; seed++) {
+    struct history *history = random_faulty_history(seed, (enum random_fault)(seed % RANDOM_FAULTS));
+    if (!naive_linearizable(history))
+      outcomes[search_locally(history, 300, seed)]++;
+    history_free(history);
+  }
+  cr_assert_eq(outcomes[CONFIRMED], 0);
+  cr_assert_gt(outcomes[NOT_MENDED], 300);
+  cr_assert_leq(200 * outcomes[MENDED_IN_VAIN], outcomes[NOT_MENDED], "%u in vain", outcomes[MENDED_IN_VAIN]);
+}
+
+Test(local, what_needs_too_much_memory_is_declined) {
+  struct history *history = random_hard_history(1);
+  struct problem *problem = problem_of(history);
+  cr_assert_null(local_new(problem, 100));
+  problem_free(problem);
+  history_free(history);
+}
