@@ -256,6 +256,36 @@ static uint32_t place_of(const struct local_search *local, double time) {
   return (uint32_t)(time / (2 * (local->mover.lookup.span + REACH_SLOTS)));
 }
 
+static bool is_suspect(const struct local_progress *progress, uint32_t path) {
+  uint32_t i = 0;
+  while (i < progress->suspect_count && progress->suspects[i].path != path)
+    i++;
+  return i < progress->suspect_count;
+}
+
+/* The heaviest touches around a mistaken one. */
+static void name_suspects(const struct local_search *local, uint32_t mistaken,
+                          struct local_progress *progress) {
+  const struct problem *problem = local->mover.problem;
+  const struct touch *touches = local->mover.draft.all.touches;
+  const double near = 2 * (local->mover.lookup.span + REACH_SLOTS);
+  progress->suspect_count = 0;
+  for (const struct touch *worst = &touches[mistaken]; progress->suspect_count < SUSPECTS_MAX; worst = NULL) {
+    for (uint32_t i = 0; i < local->heavy_count; i++) {
+      const struct touch *touch = &touches[local->heavy[i]];
+      if (touch->time != NEVER && fabs(touch->time - touches[mistaken].time) < near &&
+          touch->cell < problem->path_count && (worst == NULL || touch->weight > worst->weight) &&
+          !is_suspect(progress, touch->cell))
+        worst = touch;
+    }
+    if (worst == NULL)
+      return;
+    progress->suspects[progress->suspect_count++] =
+        (struct suspect){worst->step, worst->cell < problem->path_count ? worst->cell : NONE,
+                         problem->creator_step[touches[worst->previous].left.creator]};
+  }
+}
+
 static uint64_t bytes_of(const struct local_search *local) {
   const uint64_t of_touch = sizeof(struct touch) + 3 * sizeof(uint32_t);
   const uint64_t of_step = sizeof(struct step_window) + sizeof(double) + 2 * sizeof(uint32_t);
@@ -265,7 +295,7 @@ static uint64_t bytes_of(const struct local_search *local) {
 enum local_end local_run(struct local_search *local, uint64_t tries, struct local_progress *progress) {
   const struct draft *draft = &local->mover.draft;
   enum local_end end = LOCAL_GOES_ON;
-  *progress = (struct local_progress){.bytes = bytes_of(local), .stuck = NONE};
+  *progress = (struct local_progress){.bytes = bytes_of(local)};
   for (const uint64_t last = local->tries + tries;
        draft->mistaken_count > 0 && local->tries < last && end == LOCAL_GOES_ON;) {
     const uint32_t touch = next_mistaken(local);
@@ -273,7 +303,7 @@ enum local_end local_run(struct local_search *local, uint64_t tries, struct loca
     struct trouble_spot *place = &local->places[place_of(local, time)];
     const uint64_t before = local->tries++; /* a turn counts though no move may be left to try */
     if (++place->turns > patience_of(local, place)) {
-      progress->stuck = draft->all.touches[touch].step;
+      name_suspects(local, touch, progress);
       progress->stuck_tries = place->tries;
       begin_anew(local, time, reach_of(local, place));
       place->turns = 0;

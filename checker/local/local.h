@@ -27,12 +27,23 @@ enum local_end {
   LOCAL_MENDED, /* no mistake is left */
 };
 
+#define SUSPECTS_MAX 3u
+
+/* A step that does not fit at a path. */
+struct suspect {
+  uint32_t step;
+  uint32_t path;  /* NONE: at none that the problem names */
+  uint32_t maker; /* step that made what it finds there; NONE */
+};
+
 struct local_progress {
   uint64_t tries; /* moves, from the beginning */
   uint64_t bytes;
   /* LOCAL_STUCK: */
-  uint32_t stuck;       /* a step that is mistaken there */
-  uint64_t stuck_tries; /* of all tries, those for that place */
+  struct suspect
+      suspects[SUSPECTS_MAX]; /* whose mistakes there have been the most lasting, at different paths */
+  uint32_t suspect_count;     /* at least 1 */
+  uint64_t stuck_tries;       /* of all tries, those for that place */
 };
 
 /* Goes on for about so many tries. */

@@ -13,6 +13,9 @@
 #define PATHS_MAX 64
 /* else at those that the steps of a refutation speak of, so many of a listing. */
 #define ENTRIES_MAX 16
+/* Events before and behind a step that are looked at by themselves. */
+#define NEAR_FIRST 64u
+#define NEAR_LAST 2048u
 #define ALONE_STATES 100000u
 #define FIRST_WINDOW                                                                                         \
   16 /* steps around the stuck one that the second round looks at; then four times as many */
@@ -138,8 +141,7 @@ static void question_refutation(struct blame *blame) {
 
 /* Of all that answers say of who stands at a name, as little as shows a contradiction as small. That may be
  * had where all at once is too much to follow. */
-static bool refute_occupant(struct refuter *refuter, uint32_t path, struct refutation *refutation) {
-  struct subject subject = subject_of_occupant(path, TRAITS);
+static bool refute_occupant(struct refuter *refuter, struct subject subject, struct refutation *refutation) {
   bool refuted = refute(refuter, &subject, refutation);
   if (!refuted && !refuter_was_lost(refuter)) {
     return false;
@@ -176,7 +178,7 @@ static void follow_occupant(struct blame *blame, uint32_t path) {
   }
   blame->occupants[path] = true;
   struct refutation refutation;
-  if (!refute_occupant(blame->refuter, path, &refutation)) {
+  if (!refute_occupant(blame->refuter, subject_of_occupant(path, TRAITS), &refutation)) {
     return;
   }
   if (blame->found && blame->best->count <= refutation.count && (blame->occupied || refutation.count > FEW)) {
@@ -226,6 +228,30 @@ static void prefer_occupants(struct blame *blame, const struct search_result *fo
   free(steps);
 }
 
+/* Who stands at a path around the time of a step, in ever longer stretches: from the beginning of the history
+ * on, unknown outcomes may leave too many views. */
+static void follow_near(struct blame *blame, uint32_t path, uint32_t index) {
+  const struct problem *problem = refuter_problem(blame->refuter);
+  const struct step *step = &problem->steps[index];
+  const uint32_t end = step->role == ROLE_UNKNOWN ? step->invoked_at : step->completed_at;
+  struct subject subject = subject_of_occupant(path, TRAITS);
+  for (uint32_t reach = NEAR_FIRST;
+       reach <= NEAR_LAST && reach < step->invoked_at && path != NONE && !blame->found && !is_over(blame);
+       reach *= 2) {
+    subject.since = step->invoked_at - reach;
+    subject.until = end + reach;
+    blame->found = blame->occupied = refute_occupant(blame->refuter, subject, blame->best);
+  }
+}
+
+static void question_near(struct blame *blame, const struct search_result *found) {
+  for (uint32_t i = 0; i < found->obstacle_count; i++) {
+    if (!found->obstacles[i].doomed) {
+      follow_near(blame, found->obstacles[i].guard.path, found->obstacles[i].step);
+    }
+  }
+}
+
 static void index_makers(struct blame *blame) {
   const struct problem *problem = refuter_problem(blame->refuter);
   blame->latest = region_take(&blame->memory, problem->path_count * sizeof *blame->latest);
@@ -268,6 +294,9 @@ bool blame_find(struct refuter *refuter, const struct search_result *found, stru
   blame.makers = region_take(&blame.memory, problem->step_count * sizeof *blame.makers);
   blame.occupants = region_take(&blame.memory, problem->path_count * sizeof *blame.occupants);
   index_makers(&blame);
+  if (found->pass == PASS_LOCAL) {
+    question_near(&blame, found);
+  }
   question_obstacles(&blame, found);
   question(&blame, found->stuck);
   question_around(&blame, found->stuck);

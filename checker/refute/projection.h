@@ -28,6 +28,8 @@ struct subject {
   uint32_t creator; /* dense; of the inode */
   bool occupant;    /* a name is followed with who stands at it, from any state on */
   enum trait trait; /* occupant: what counts beside its presence; TRAITS: all */
+  /* occupant: only answers between these events of the history count; 0: from the first, to the last */
+  uint32_t since, until;
   bool directory;
   bool shared;          /* other inodes have the same creator */
   bool versions;        /* versions are exact: nothing raises them unseen */

@@ -5,7 +5,8 @@
 
 /* More at once, and the projection says nothing: too much happens to its subject at the same time. */
 #define WORLDS_MAX 512
-#define MANY_WORLDS 32 /* beside which a look at the clock costs nothing */
+#define STRETCH_WORLDS_MAX 4096 /* where only some time is followed */
+#define MANY_WORLDS 32          /* beside which a look at the clock costs nothing */
 /* Whoever stood at a name for so many answers tells no short story. */
 #define LATEST_MAX 256
 #define FEW 2 /* answers that contradict each other; fewer are not looked for */
@@ -22,6 +23,14 @@ struct refute_world {
   mask explained; /* there was a moment at which it could take place with its answer */
   mask changed; /* it did, and changed the view. One that is only explained may still do so later instead. */
   struct projection_view view;
+  uint32_t alike; /* the world before it in its bucket; NONE */
+  bool covered;   /* by a later one: it is developed no further */
+};
+
+/* The worlds of one view; only these can cover each other. */
+struct world_bucket {
+  uint64_t hash;
+  uint32_t last; /* one more */
 };
 
 /* A step between its invocation and its completion. */
@@ -53,8 +62,10 @@ struct refuter {
   uint8_t *parts, *tried; /* by step; of others they say nothing */
   uint32_t *list;
   /* One walk through it. */
-  struct refute_world worlds[WORLDS_MAX];
-  uint32_t count, ended; /* `ended`: before the latest completion */
+  struct refute_world *worlds;
+  uint32_t capacity;
+  struct hash_table buckets; /* struct world_bucket */
+  uint32_t count, ended;     /* `ended`: before the latest completion */
   struct running *running;
   uint32_t running_count, stirring;
   mask bits;     /* in use */
@@ -79,17 +90,39 @@ static bool covers(const struct refuter *refuter, const struct refute_world *x,
          (y->explained & ~x->explained) == 0 && (x->changed & ~y->changed) == 0;
 }
 
-static void add_world(struct refuter *refuter, const struct refute_world *world) {
-  for (uint32_t i = 0; i < refuter->count; i++) {
-    if (covers(refuter, &refuter->worlds[i], world)) {
+static uint64_t hash_of(const struct projection_view *view) {
+  const uint64_t where = hash_word((uint64_t)view->place << 32 | view->creator);
+  return hash_word(where ^ ((uint64_t)view->value << 32 | (uint64_t)view->tenants << 8 | view->completed));
+}
+
+static void add_world(struct refuter *refuter, struct refute_world world) {
+  struct world_bucket *bucket = hash_table_add(&refuter->buckets, sizeof *bucket, hash_of(&world.view));
+  uint32_t first = bucket->last - 1;
+  for (uint32_t *link = &first; *link != NONE;) {
+    struct refute_world *other = &refuter->worlds[*link];
+    if (covers(refuter, other, &world)) {
+      bucket->last = first + 1;
       return;
     }
+    other->covered = covers(refuter, &world, other);
+    if (other->covered) {
+      *link = other->alike;
+    } else {
+      link = &other->alike;
+    }
   }
-  if (refuter->count == WORLDS_MAX) {
-    refuter->overflow = true;
-    return;
+  refuter->overflow |= refuter->count == (refuter->subject->until != 0 ? STRETCH_WORLDS_MAX : WORLDS_MAX);
+  if (!refuter->overflow) {
+    ARRAY_MAKE_ROOM(refuter->worlds, refuter->count, refuter->capacity);
+    world.alike = first;
+    refuter->worlds[refuter->count++] = world;
+    bucket->last = refuter->count;
   }
-  refuter->worlds[refuter->count++] = *world;
+}
+
+static void forget_worlds(struct refuter *refuter) {
+  refuter->count = 0;
+  hash_table_clear(&refuter->buckets, sizeof(struct world_bucket));
 }
 
 /* Gives a step a bit. It was explained, if at all, in the first `explained` worlds. */
@@ -107,7 +140,7 @@ static void take_bit(struct refuter *refuter, struct running *running, uint32_t 
 
 /* Lets a step take place in world `at`, if it can. `explained`: worlds in which one without a bit is. */
 static void let_pass(struct refuter *refuter, uint32_t at, struct running *running, uint32_t explained) {
-  if (refuter->worlds[at].changed & running->bit) {
+  if ((refuter->worlds[at].changed & running->bit) || refuter->worlds[at].covered) {
     return;
   }
   struct projection_view view = refuter->worlds[at].view;
@@ -128,7 +161,7 @@ static void let_pass(struct refuter *refuter, uint32_t at, struct running *runni
     next.view = view;
     next.explained |= running->bit;
     next.changed |= running->bit;
-    add_world(refuter, &next);
+    add_world(refuter, next);
   }
 }
 
@@ -184,13 +217,13 @@ static void end(struct refuter *refuter, uint32_t step) {
   }
   refuter->bits &= ~running.bit;
   refuter->ended = refuter->count;
-  refuter->count = 0;
+  forget_worlds(refuter);
   for (uint32_t i = 0; i < refuter->ended; i++) {
     struct refute_world world = refuter->worlds[i];
-    if (!running.definite || (world.explained & running.bit)) {
+    if (!world.covered && (!running.definite || (world.explained & running.bit))) {
       world.explained &= ~running.bit;
       world.changed &= ~running.bit;
-      add_world(refuter, &world);
+      add_world(refuter, world);
     }
   }
 }
@@ -207,11 +240,11 @@ static bool is_settled(const struct refuter *refuter, uint32_t position) {
  * makes that the end of all walks to come; NONE when some was to the end. `hurried`: or when the time is
  * over. */
 static uint32_t walk_on(struct refuter *refuter, const uint8_t *parts, bool hurried) {
-  refuter->worlds[0] = (struct refute_world){0, 0, subject_begins(refuter->subject)};
-  refuter->count = 1;
   refuter->running_count = refuter->stirring = 0;
   refuter->bits = 0;
   refuter->overflow = false;
+  forget_worlds(refuter);
+  add_world(refuter, (struct refute_world){.view = subject_begins(refuter->subject)});
   for (uint32_t i = 0; i < refuter->order_count && !refuter->overflow && !is_settled(refuter, i); i++) {
     const uint32_t step = refuter->order[i] / 2;
     if (parts[step] == PART_NONE) {
@@ -361,6 +394,20 @@ static bool reduce(struct refuter *refuter, uint32_t culprit, bool observations)
 
 /* ---- Subjects ---- */
 
+/* Who began before the stretch that is followed may have met what ended before it, so his answer says
+ * nothing. */
+static uint8_t part_of(const struct refuter *refuter, const struct subject *subject, uint32_t index) {
+  const struct step *step = &refuter->problem->steps[index];
+  const bool is_outside = (subject->until != 0 && step->invoked_at > subject->until) ||
+                          (step->role != ROLE_UNKNOWN && step->completed_at < subject->since);
+  if (is_outside || !subject_concerns(refuter->problem, subject, index)) {
+    return PART_NONE;
+  }
+  const bool is_inside =
+      step->invoked_at >= subject->since && (subject->until == 0 || step->completed_at <= subject->until);
+  return is_inside && step->role != ROLE_UNKNOWN ? PART_DEFINITE : loosened(refuter, index);
+}
+
 /* Forgets the subject before and takes its share of the history. */
 static void turn_to(struct refuter *refuter, const struct subject *subject) {
   const struct problem *problem = refuter->problem;
@@ -374,9 +421,7 @@ static void turn_to(struct refuter *refuter, const struct subject *subject) {
   refuter->member_count = 0;
   for (uint32_t i = 0; i < problem->step_count; i++) {
     refuter->matters[i] = false;
-    refuter->parts[i] = !subject_concerns(problem, subject, i)   ? PART_NONE
-                        : problem->steps[i].role == ROLE_UNKNOWN ? PART_POSSIBLE
-                                                                 : PART_DEFINITE;
+    refuter->parts[i] = part_of(refuter, subject, i);
     if (refuter->parts[i] != PART_NONE) {
       refuter->members[refuter->member_count++] = i;
     }
@@ -581,6 +626,8 @@ struct refuter *refuter_new(const struct problem *problem, int64_t deadline_ns) 
 
 void refuter_free(struct refuter *refuter) {
   region_free(&refuter->memory);
+  free(refuter->worlds);
+  hash_table_free(&refuter->buckets, sizeof(struct world_bucket));
   free(refuter);
 }
 

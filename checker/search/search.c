@@ -78,6 +78,18 @@ static void report_local(struct pass_turns *turns, enum search_end end) {
   result->end = result->stuck == NONE ? SEARCH_LINEARIZABLE : end;
 }
 
+static void report_suspects(struct pass_turns *turns) {
+  const struct suspect *suspects = turns->progress.suspects;
+  struct search_result *result = turns->result;
+  result->stuck = suspects[0].step;
+  result->event = turns->problem->steps[result->stuck].invoke;
+  for (uint32_t i = 0; i < turns->progress.suspect_count && i < OBSTACLES_MAX; i++)
+    result->obstacles[result->obstacle_count++] =
+        (struct obstacle){.step = suspects[i].step,
+                          .guard = {GUARD_INODE, suspects[i].path, NONE, NONE},
+                          .maker = suspects[i].maker};
+}
+
 static bool local_turn(struct pass_turns *turns) {
   enum local_end end = LOCAL_GOES_ON;
   bool spent = false;
@@ -86,10 +98,9 @@ static bool local_turn(struct pass_turns *turns) {
     spent = budget_is_spent(turns->budget, turns->problem->bytes + turns->progress.bytes);
   }
   search_result_free(turns->result);
-  *turns->result =
-      (struct search_result){.end = SEARCH_LIMIT, .pass = PASS_LOCAL, .stuck = turns->progress.stuck};
+  *turns->result = (struct search_result){.end = SEARCH_LIMIT, .pass = PASS_LOCAL};
   if (end == LOCAL_STUCK && !spent) {
-    turns->result->event = turns->problem->steps[turns->progress.stuck].invoke;
+    report_suspects(turns);
   } else { /* also where the model refuses a mended order: that mistake is one that the touches do not show */
     report_local(turns, spent ? SEARCH_BUDGET : SEARCH_LIMIT);
     local_free(turns->local);
