@@ -27,6 +27,14 @@ int verdict_exit_code(enum verdict verdict) {
   return verdict == VERDICT_VALID ? EXIT_VALID : verdict == VERDICT_INVALID ? EXIT_INVALID : EXIT_UNKNOWN;
 }
 
+const char *method_words(const char *method) {
+  static const char *const words[] = {"by witness", "by replay", "by frontier", "by refutation"};
+  for (size_t i = 0; method != NULL && i < ARRAY_SIZE(words); i++)
+    if (strcmp(words[i] + strlen("by "), method) == 0)
+      return words[i];
+  return method != NULL && strcmp(method, "direct") == 0 ? "without a search" : "by search";
+}
+
 /* ---- What cannot be checked at all ---- */
 
 static int screen_batch(const struct operation *operation, struct error *error) {

@@ -61,7 +61,7 @@ enum reason_role {
 
 struct check_result {
   enum verdict verdict; /* never VERDICT_VACUOUS: that is the harness's to say */
-  const char *method;   /* what decided: "search", "witness", "refutation", …; static */
+  const char *method;   /* what decided: "search", "witness", "direct", "refutation", …; static */
   const char *pass;     /* method "search": the latest of its passes that was needed: "timely", "local" or
                            "exact"; else NULL; static */
   double seconds;       /* of deciding, minimisation not included */
@@ -90,6 +90,9 @@ struct check_result {
   char *hints;
   size_t proved_events; /* unknown: the history's first so many client events are linearizable */
 };
+
+/* Of a result's method, for people: "by replay", "without a search". Static. */
+const char *method_words(const char *method);
 
 /* What a history can be of, for people: "fs, register, …". */
 extern const char check_model_names[];

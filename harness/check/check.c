@@ -56,9 +56,9 @@ static void print_json(const char *path, const struct history *history, const st
 static void print_text(const char *path, const struct history *history, const struct check_result *result,
                        double parse_seconds) {
   char count[COUNT_TEXT_SIZE];
-  printf("%s: %s: %s operations, decided in %.3f s by %s (read in %.3f s)\n", shown(path),
+  printf("%s: %s: %s operations, decided in %.3f s %s (read in %.3f s)\n", shown(path),
          verdict_name(result->verdict), count_text((int64_t)history->count, count), result->seconds,
-         result->method ? result->method : "search", parse_seconds);
+         method_words(result->method), parse_seconds);
   if (result->counterexample) {
     struct bytes operations = {0};
     history_print(result->counterexample, SHOWN_MAX, "; --counterexample OUT writes them", &operations);

@@ -155,8 +155,9 @@ static void print_places(FILE *out, const json_t *result) {
   char path[4096 + 32];
   fputc('\n', out);
   if (json_is_number(json_object_get(result, "check_seconds")))
-    fprintf(out, "check    %.2f s by %s (read in %.2f s)\n", document_number(result, "check_seconds", 0),
-            document_string(result, "method", "search"), document_number(result, "parse_seconds", 0));
+    fprintf(out, "check    %.2f s %s (read in %.2f s)\n", document_number(result, "check_seconds", 0),
+            method_words(document_string(result, "method", "search")),
+            document_number(result, "parse_seconds", 0));
   print_online(out, result);
   fprintf(out, "run      %s\n", shown(run));
   snprintf(path, sizeof path, "%s/report.html", run);
