@@ -115,6 +115,7 @@ static void make_inode(struct compiler *compiler, const struct action *action) {
   compiler_write(compiler, action->path, STANDS_NOTHING | (replaces ? STANDS_FILE : 0), TOUCH_PUT, NONE)
       ->given = new_inode(compiler, directory);
   const uint32_t maker = compiler_latest(compiler);
+  compiler->touches->touches[maker].given.item = (uint32_t)(action - step->actions) & 7u;
   count(compiler, parent, 1, !replaces);
   if (replaces && compiler->sizes) {
     compiler_only_if(compiler, maker, STANDS_NOTHING);

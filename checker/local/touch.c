@@ -57,7 +57,8 @@ static void trust(const struct touch *touch, struct cell_content *found) {
 }
 
 static bool are_one_file(const struct cell_content *x, const struct cell_content *y) {
-  return x->standing == STANDS_FILE && y->standing == STANDS_FILE && x->creator == y->creator;
+  return x->standing == STANDS_FILE && y->standing == STANDS_FILE && x->creator == y->creator &&
+         x->item == y->item;
 }
 
 static void change_inode(const struct touch *touch, struct cell_content *found) {
@@ -109,7 +110,8 @@ void touch_apply(const struct touch *touch, const struct cell_content *of_source
       change_inode(touch, found);
     break;
   case TOUCH_OWN:
-    *found = (struct cell_content){.standing = STANDS_FILE, .creator = of_source->creator};
+    *found = (struct cell_content){
+        .standing = STANDS_FILE, .creator = of_source->creator, .item = of_source->item};
     break;
   case TOUCH_FIND:
     found->version |= are_one_file(of_source, found);

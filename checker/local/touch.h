@@ -17,14 +17,15 @@
 #include "checker/local/cells.h"
 
 #define READINGS_MAX 31u
-#define CREATOR_MASK 0xfffffffu
+#define CREATOR_MASK 0x1ffffffu
 
 /* What a cell holds. Numbers that are larger than their members wrap: that may hide a mistake, until the
  * order is confirmed (local.c). */
 struct cell_content {
   uint32_t standing : 3; /* one of enum cell_standing */
   uint32_t completed : 1;
-  uint32_t creator : 28; /* dense */
+  uint32_t creator : 25; /* dense */
+  uint32_t item : 3;     /* of a batch, which made it: tells the files of one creator apart */
   uint32_t version;
   uint32_t value; /* dense; 0: empty */
   uint32_t size;  /* of a directory its children; of a file its length, or that of its committed blocks */
