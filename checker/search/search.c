@@ -10,7 +10,8 @@
 #define FAR_EVENTS 1000u
 #define FREE_STATES 3000u
 #define PACE_WORK 500000u
-#define PACE_WORK_OF_EVENT 400u
+#define PACE_WORK_OF_EVENT 200u
+#define BRIEF_WORK_MAX 4000000u /* of the exact pass's first turn */
 
 #define TRIES_BETWEEN_LOOKS 2048u           /* at the budget */
 #define WORK_OF_TRY 40u                     /* the exact pass does so much in the time of one */
@@ -149,6 +150,12 @@ static bool is_sparse(const struct problem *problem) {
   return far > problem->step_count / 2;
 }
 
+/* Where outcomes are known, the exact pass says no with about the work with which the timely one has failed.
+ */
+static uint64_t brief_work(const struct pass_turns *turns) {
+  return 2 * turns->walk_work < BRIEF_WORK_MAX ? 2 * turns->walk_work : BRIEF_WORK_MAX;
+}
+
 void search_run(const struct problem *problem, struct budget *budget, struct check_counters *counters,
                 struct search_result *result) {
   *result = (struct search_result){.pass = PASS_EXACT, .stuck = NONE};
@@ -163,10 +170,8 @@ void search_run(const struct problem *problem, struct budget *budget, struct che
                              .counters = counters,
                              .result = result,
                              .state_limit = budget->state_limit > 0 ? budget->state_limit : UINT64_MAX};
-  /* Where outcomes are known, the exact pass often says no with the work with which the timely one has
-   * failed. */
   const bool is_decided = !is_sparse(problem) && (walk_turn(&turns, PASS_TIMELY, PACE_WORK) ||
-                                                  walk_turn(&turns, PASS_EXACT, turns.walk_work));
+                                                  walk_turn(&turns, PASS_EXACT, brief_work(&turns)));
   if (!is_decided && (turns.state_limit <= FREE_STATES || !take_turns(&turns)))
     finish(&turns);
   counters->states += turns.progress.tries;
