@@ -7,12 +7,12 @@
 #include "checker/search/internal.h"
 
 /* The pace: so many states in any case, which decide small problems, and work as struct search counts it. */
-#define FAR_EVENTS 1000u
 #define FREE_STATES 3000u
 #define PACE_WORK 500000u
 #define PACE_WORK_OF_EVENT 200u
 #define BRIEF_WORK_MAX 4000000u /* of the exact pass's first turn */
 
+#define FAR_EVENTS 1000u
 #define TRIES_BETWEEN_LOOKS 2048u           /* at the budget */
 #define WORK_OF_TRY 40u                     /* the exact pass does so much in the time of one */
 #define LOCAL_BYTES_MAX (UINT64_C(1) << 32) /* when the budget names none */
@@ -45,13 +45,12 @@ static bool is_over(struct pass_turns *turns) {
   return turns->result->end != SEARCH_LIMIT;
 }
 
-/* Each of the three returns whether the search is over. */
+/* This and the other turns return whether the search is over. */
 static bool walk_turn(struct pass_turns *turns, enum search_pass pass, uint64_t work) {
   const struct walk_limit limit = {turns->state_limit, FREE_STATES, work,
                                    pass == PASS_TIMELY ? PACE_WORK_OF_EVENT : 0};
   search_result_free(turns->result);
-  const uint64_t done = walk_run(turns->problem, pass, &limit, turns->budget, turns->counters, turns->result);
-  turns->walk_work = done;
+  turns->walk_work = walk_run(turns->problem, pass, &limit, turns->budget, turns->counters, turns->result);
   return is_over(turns);
 }
 
@@ -71,8 +70,8 @@ static bool refutation_turn(struct pass_turns *turns, uint64_t work) {
 static void report_local(struct pass_turns *turns, enum search_end end) {
   const size_t size = (turns->problem->step_count + (size_t)1) * sizeof(uint32_t);
   struct search_result *result = turns->result;
-  result->order = xmalloc(size);
-  result->order_events = xmalloc(size);
+  search_result_free(result);
+  *result = (struct search_result){.pass = PASS_LOCAL, .order = xmalloc(size), .order_events = xmalloc(size)};
   result->order_count =
       local_confirm(turns->local, result->order, result->order_events, &result->event, &result->stuck);
   result->proved = result->event;
@@ -150,8 +149,7 @@ static bool is_sparse(const struct problem *problem) {
   return far > problem->step_count / 2;
 }
 
-/* Where outcomes are known, the exact pass says no with about the work with which the timely one has failed.
- */
+/* Where outcomes are known, the exact pass says no with about as much work as the timely one has taken. */
 static uint64_t brief_work(const struct pass_turns *turns) {
   return 2 * turns->walk_work < BRIEF_WORK_MAX ? 2 * turns->walk_work : BRIEF_WORK_MAX;
 }
@@ -174,6 +172,10 @@ void search_run(const struct problem *problem, struct budget *budget, struct che
                                                   walk_turn(&turns, PASS_EXACT, brief_work(&turns)));
   if (!is_decided && (turns.state_limit <= FREE_STATES || !take_turns(&turns)))
     finish(&turns);
+  if (result->end == SEARCH_BUDGET && turns.local != NULL) { /* it has mostly come further than the others */
+    report_local(&turns, SEARCH_BUDGET);
+    is_over(&turns);
+  }
   counters->states += turns.progress.tries;
   local_free(turns.local);
 }
@@ -181,5 +183,6 @@ void search_run(const struct problem *problem, struct budget *budget, struct che
 void search_result_free(struct search_result *result) {
   free(result->order);
   free(result->order_events);
-  *result = (struct search_result){0};
+  result->order = result->order_events = NULL;
+  result->order_count = 0;
 }
