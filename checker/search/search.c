@@ -71,7 +71,9 @@ static void report_local(struct pass_turns *turns, enum search_end end) {
   const size_t size = (turns->problem->step_count + (size_t)1) * sizeof(uint32_t);
   struct search_result *result = turns->result;
   search_result_free(result);
-  *result = (struct search_result){.pass = PASS_LOCAL, .order = xmalloc(size), .order_events = xmalloc(size)};
+  result->pass = PASS_LOCAL;
+  result->order = xmalloc(size);
+  result->order_events = xmalloc(size);
   result->order_count =
       local_confirm(turns->local, result->order, result->order_events, &result->event, &result->stuck);
   result->proved = result->event;
@@ -98,7 +100,9 @@ static bool local_turn(struct pass_turns *turns) {
     spent = budget_is_spent(turns->budget, turns->problem->bytes + turns->progress.bytes);
   }
   search_result_free(turns->result);
-  *turns->result = (struct search_result){.end = SEARCH_LIMIT, .pass = PASS_LOCAL};
+  turns->result->end = SEARCH_LIMIT;
+  turns->result->pass = PASS_LOCAL;
+  turns->result->obstacle_count = 0;
   if (end == LOCAL_STUCK && !spent) {
     report_suspects(turns);
   } else { /* also where the model refuses a mended order: that mistake is one that the touches do not show */
