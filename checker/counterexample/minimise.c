@@ -330,7 +330,10 @@ static void cut_out(struct minimiser *minimiser, const bool *definite, struct ch
   const struct failure *failure = minimiser->trial.failure;
   bool *keep = xcalloc(failure->history->count + 1, sizeof *keep);
   for (uint32_t i = 0; i < failure->count; i++) {
-    keep[failure->positions[i]] = definite[i] && trial_is_answered(&minimiser->trial, i);
+    /* Without its if_version such an answer would be wrong by itself; it has taken no part. */
+    const bool is_void = !minimiser->trial.versions &&
+                         trial_operation(&minimiser->trial, i)->answer->code == ANSWER_VERSION_MISMATCH;
+    keep[failure->positions[i]] = definite[i] && trial_is_answered(&minimiser->trial, i) && !is_void;
   }
   result->counterexample = history_subset(failure->history, keep, NULL);
   for (size_t i = 0; i < result->counterexample->count && !minimiser->trial.versions; i++) {
