@@ -141,7 +141,7 @@ int check_command(int argc, char **argv) {
        "search, frontier (all possible worlds at once), auto: the first, and the other for what it finds hard",
        0, 0},
       {"time-budget", FLAG_DURATION, &settings.options.time_budget_ns, "TIME",
-       "then the answer is unknown (default 60s)", 1e6, 86400e9},
+       "then the answer is unknown (default 60s); a counterexample may take 10 s more", 1e6, 86400e9},
       {"memory-budget", FLAG_SIZE, &memory_budget, "SIZE", "the same (default: half of the memory)", 1 << 20,
        1e15},
       {"threads", FLAG_INT, &threads, "N",
