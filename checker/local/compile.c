@@ -67,34 +67,39 @@ void compiler_never(struct compiler *compiler) {
 /* ---- Steps ---- */
 
 /* The items before the one that failed take place, and are taken back. */
-static void fail_at_item(struct compiler *compiler, const struct step *step, uint32_t at) {
-  const struct expectation *expected = &step->actions[step->action_count].expected;
+static void fail_at_item(struct compiler *compiler, const struct step *step,
+                         const struct expectation *expected, uint32_t at, uint32_t way) {
   const uint32_t first = compiler->touches->count;
   for (uint32_t i = 0; i < at; i++)
     compile_success(compiler, &step->actions[i]);
   const uint32_t end = compiler->touches->count;
-  compile_failure(compiler, &step->actions[at], expected);
+  compile_failure(compiler, &step->actions[at], expected, way);
   for (uint32_t i = end; i-- > first;)
     if (touch_writes(&compiler->touches->touches[i]))
       compiler_write(compiler, compiler->touches->touches[i].cell, STANDS_WHATEVER, TOUCH_MOVE, i);
 }
 
-/* Which item has failed is not always told: then each is a reading, and at first the first one counts. */
-static void compile_failed_batch(struct compiler *compiler, const struct step *step) {
-  const struct expectation *expected = &step->actions[step->action_count].expected;
-  if (expected->seen & SEEN_AT) {
-    if (expected->at < step->action_count)
-      fail_at_item(compiler, step, (uint32_t)expected->at);
-    return;
-  }
-  for (uint32_t at = 0; at < step->action_count && at < READINGS_MAX; at++) {
-    uint32_t index = compiler->touches->count;
-    fail_at_item(compiler, step, at);
-    for (; index < compiler->touches->count; index++) {
-      compiler->touches->touches[index].reading = (at + 1) & READINGS_MAX;
-      compiler->touches->touches[index].weight = at == 0;
+/* An error may not tell which item of a batch has failed, or on which of its paths. Each possibility is a
+ * reading then, and at first the first one counts. */
+static void compile_failed(struct compiler *compiler, const struct step *step,
+                           const struct expectation *expected) {
+  const bool tells = step->batch && (expected->seen & SEEN_AT);
+  const uint32_t first = compiler->touches->count;
+  uint32_t readings = 0;
+  for (uint32_t at = 0; at < step->action_count; at++) {
+    const uint32_t ways =
+        tells && at != expected->at ? 0 : failure_ways(compiler, &step->actions[at], expected->code);
+    for (uint32_t way = 0; way < ways && readings < READINGS_MAX; way++, readings++) {
+      uint32_t index = compiler->touches->count;
+      fail_at_item(compiler, step, expected, at, way);
+      for (; index < compiler->touches->count; index++) {
+        compiler->touches->touches[index].reading = (readings + 1) & READINGS_MAX;
+        compiler->touches->touches[index].weight = readings == 0;
+      }
     }
   }
+  for (uint32_t index = first; readings == 1 && index < compiler->touches->count; index++)
+    compiler->touches->touches[index].reading = 0;
 }
 
 static void compile_step(struct compiler *compiler, const struct step *step) {
@@ -103,10 +108,8 @@ static void compile_step(struct compiler *compiler, const struct step *step) {
   if (whole->code == ANSWER_OK)
     for (uint32_t i = 0; i < step->action_count; i++)
       compile_success(compiler, &step->actions[i]);
-  else if (step->batch)
-    compile_failed_batch(compiler, step);
   else
-    compile_failure(compiler, step->actions, whole);
+    compile_failed(compiler, step, whole);
   if (compiler->touches->count == first)
     compiler_add(compiler, PATH_ROOT, STANDS_WHATEVER);
 }

@@ -64,8 +64,10 @@ void compiler_never(struct compiler *compiler);
 /* ---- One action ---- */
 
 void compile_success(struct compiler *compiler, const struct action *action);
+/* In one of so many ways in which it may have come to that error, from 0. */
 void compile_failure(struct compiler *compiler, const struct action *action,
-                     const struct expectation *expected);
+                     const struct expectation *expected, uint32_t way);
+uint32_t failure_ways(const struct compiler *compiler, const struct action *action, enum answer_code code);
 
 /* Fills `renames`. */
 void blocks_prepare(struct compiler *compiler);

@@ -39,28 +39,37 @@ static void find_way_blocked(struct compiler *compiler, uint32_t cell) {
     compiler_never(compiler);
 }
 
-/* The way to the source is to blame, or that is there and the way to the destination is. */
-static void fail_on_either_way(struct compiler *compiler, const struct action *action, bool missing) {
+/* Of a rename: the source is missing, or that is there and the destination's directory is. */
+static void find_either_missing(struct compiler *compiler, const struct action *action) {
   compiler_add(compiler, action->path, STANDS_WHATEVER);
   const uint32_t source = compiler_latest(compiler);
   compiler_only_if(compiler, source, STANDS_NOTHING);
-  (missing ? find_way_free : find_way_blocked)(compiler, cell_at(compiler, action->path)->parent);
+  find_way_free(compiler, cell_at(compiler, action->path)->parent);
   compiler_only_if(compiler, source, STANDS_SOMETHING);
-  (missing ? find_missing : find_way_blocked)(compiler, cell_at(compiler, action->destination)->parent);
+  find_missing(compiler, cell_at(compiler, action->destination)->parent);
+}
+
+uint32_t failure_ways(const struct compiler *compiler, const struct action *action, enum answer_code code) {
+  return code == ANSWER_NOT_DIRECTORY && action_moves(compiler->problem, action) ? 2 : 1;
 }
 
 /* not-found when `missing`, else not-directory. */
-static void fail_on_the_way(struct compiler *compiler, const struct action *action, bool missing) {
+static void fail_on_the_way(struct compiler *compiler, const struct action *action, bool missing,
+                            uint32_t way) {
   const bool makes = action->kind == OPERATION_MKDIR || action->kind == OPERATION_CREATE;
   const uint32_t parent = cell_at(compiler, action->path)->parent;
-  if (parent == NONE)
+  if (parent == NONE) {
     compiler_never(compiler);
-  else if (action_moves(compiler->problem, action))
-    fail_on_either_way(compiler, action, missing);
-  else if (missing)
+  } else if (way > 0) { /* a file is in the way to the destination */
+    compiler_add(compiler, action->path, STANDS_SOMETHING);
+    find_way_blocked(compiler, cell_at(compiler, action->destination)->parent);
+  } else if (missing && action_moves(compiler->problem, action)) {
+    find_either_missing(compiler, action);
+  } else if (missing) {
     find_missing(compiler, makes ? parent : action->path);
-  else
+  } else {
     find_way_blocked(compiler, action->kind == OPERATION_LIST ? action->path : parent);
+  }
 }
 
 static void fail_to_complete(struct compiler *compiler, const struct action *action, enum answer_code code) {
@@ -100,12 +109,12 @@ static bool may_answer(const struct action *action, enum answer_code code) {
 }
 
 static void fail_at_path(struct compiler *compiler, const struct action *action,
-                         const struct expectation *expected) {
+                         const struct expectation *expected, uint32_t way) {
   const uint32_t path = action->path;
   switch (expected->code) {
   case ANSWER_NOT_FOUND:
   case ANSWER_NOT_DIRECTORY:
-    fail_on_the_way(compiler, action, expected->code == ANSWER_NOT_FOUND);
+    fail_on_the_way(compiler, action, expected->code == ANSWER_NOT_FOUND, way);
     break;
   case ANSWER_IS_DIRECTORY:
     compiler_add(compiler, path, STANDS_DIRECTORY);
@@ -140,7 +149,7 @@ static void fail_at_path(struct compiler *compiler, const struct action *action,
 }
 
 void compile_failure(struct compiler *compiler, const struct action *action,
-                     const struct expectation *expected) {
+                     const struct expectation *expected, uint32_t way) {
   const enum answer_code code = expected->code;
   const bool is_no_path =
       action->path == NONE || (action->kind == OPERATION_RENAME && action->destination == NONE);
@@ -151,6 +160,6 @@ void compile_failure(struct compiler *compiler, const struct action *action,
   else if (!may_answer(action, code) || (code == ANSWER_INVALID && action_moves(compiler->problem, action)))
     compiler_never(compiler);
   else
-    fail_at_path(compiler, action, expected);
+    fail_at_path(compiler, action, expected, way);
   compiler->when = STANDS_WHATEVER;
 }

@@ -29,6 +29,7 @@
 /* Of where the cause is sought: */
 #define PLACES 0.7         /* for a wrong inode, only among those that put one there or take it away */
 #define UPSTREAM 0.12      /* one writer further back */
+#define PASSED_ON 0.55     /* the same behind a rename, when other moves have failed */
 #define EARLIER_COUNTS 0.5 /* the same of counters */
 #define AIMED 0.8          /* only among writers that leave what is wanted */
 /* Of where a step goes: */
@@ -39,6 +40,7 @@
 #define LEAVE_OUT 0.5     /* anywhere: an optional one does not take place */
 #define NEARBY 0.3        /* else: a few touches away */
 #define FURTHER 0.3       /* one touch further */
+#define LARGE 0.1         /* a large mutation is drawn all the same, when other moves have failed */
 #define SMALL_TOUCHES 4.0 /* a mutation with more is drawn less often */
 
 /* Where the cause of a mistake is sought. */
@@ -215,14 +217,19 @@ static uint32_t end_of_run(struct mover *mover, uint32_t index, bool later) {
   return index;
 }
 
-static struct stretch stretch_of_inode(struct mover *mover, uint32_t index) {
+/* Whether to look behind a cause. What a block's cell holds says little, and a rename only passes on. */
+static bool goes_upstream(struct mover *mover, uint32_t cause, bool thorough) {
+  const enum touch_effect effect = touch_at(mover, cause)->effect;
+  const bool passes_on = effect >= TOUCH_OWN || (effect == TOUCH_MOVE && thorough);
+  return !is_end(mover, cause) && chance(mover, passes_on ? PASSED_ON : UPSTREAM);
+}
+
+static struct stretch stretch_of_inode(struct mover *mover, uint32_t index, bool thorough) {
   const uint32_t source = touch_at(mover, index)->source;
   struct stretch stretch = {.touch = source != index && chance(mover, 0.5) ? source : index};
   const bool places = is_misplaced(mover, touch_at(mover, index)) && chance(mover, PLACES);
   stretch.cause = writer_before(mover, stretch.touch, places);
-  /* What a block's cell holds says little: the cause is at its file. */
-  while (!is_end(mover, stretch.cause) &&
-         chance(mover, touch_at(mover, stretch.cause)->effect >= TOUCH_OWN ? 0.8 : UPSTREAM)) {
+  while (goes_upstream(mover, stretch.cause, thorough)) {
     stretch.touch = chance(mover, 0.7) ? touch_at(mover, stretch.cause)->source : stretch.cause;
     stretch.cause = writer_before(mover, stretch.touch, places);
   }
@@ -351,7 +358,10 @@ static bool remove_change(struct mover *mover, const struct stretch *stretch, st
 static bool draw_for_counters(struct mover *mover, uint32_t index, bool thorough, struct step_moves *move) {
   if (chance(mover, COUNTER_ITSELF))
     return move_itself(mover, index, move);
-  const struct stretch stretch = stretch_of_counters(mover, index);
+  struct stretch stretch = stretch_of_counters(mover, index);
+  while (touch_at(mover, stretch.cause)->effect == TOUCH_MOVE &&
+         goes_upstream(mover, stretch.cause, thorough))
+    stretch = stretch_of_counters(mover, touch_at(mover, stretch.cause)->source);
   if (thorough && chance(mover, EXCHANGE))
     return exchange(mover, chance(mover, 0.5) ? index : stretch.cause, move);
   if (chance(mover, COUNTER_CAUSE))
@@ -364,7 +374,7 @@ static bool draw_for_counters(struct mover *mover, uint32_t index, bool thorough
 static bool draw_for_inode(struct mover *mover, uint32_t index, bool thorough, struct step_moves *move) {
   if (chance(mover, ITSELF))
     return move_itself(mover, index, move);
-  const struct stretch stretch = stretch_of_inode(mover, index);
+  const struct stretch stretch = stretch_of_inode(mover, index, thorough);
   if (thorough && chance(mover, EXCHANGE))
     return exchange(mover, chance(mover, 0.5) ? stretch.touch : stretch.cause, move);
   return chance(mover, CAUSE) ? remove_cause(mover, &stretch, move) : bring_writer(mover, &stretch, move);
@@ -381,5 +391,5 @@ bool moves_draw(struct mover *mover, uint32_t touch, bool thorough, struct step_
   /* To move the removal of a whole directory takes long, and is seldom what one of its files needs. */
   const uint32_t *first = &mover->draft.all.first[move->steps[0]];
   return mover->problem->steps[move->steps[0]].role == ROLE_OBSERVATION ||
-         chance(mover, SMALL_TOUCHES / (first[1] - first[0]));
+         chance(mover, SMALL_TOUCHES / (first[1] - first[0])) || (thorough && chance(mover, LARGE));
 }

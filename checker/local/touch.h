@@ -87,7 +87,7 @@ static inline bool touch_writes(const struct touch *touch) {
 
 /* Of a block (dense) with its place in its file, from 0; or, once more, with its length + 256. */
 static inline uint16_t block_hash_of(uint32_t block, uint32_t number) {
-  return (uint16_t)hash_word((uint64_t)block << 32 | number);
+  return (uint16_t)hash_word(hash_word((uint64_t)block << 32 | number)); /* once is too linear for sums */
 }
 
 #define MISTAKE_INODE                                                                                        \

@@ -2,11 +2,11 @@
  * or it mends what is right and is content with what is wrong. */
 #include <criterion/criterion.h>
 
-#include "checker/common/events.h"
 #include "checker/local/local.h"
 #include "checker/model/facts.h"
 #include "checker/test/naive.h"
 #include "checker/test/random_history.h"
+#include "checker/test/simulator.h"
 
 #define BYTES_MAX (UINT64_C(1) << 30)
 
@@ -75,6 +75,56 @@ Test(local, where_there_is_no_order_none_is_confirmed, .timeout = 120) {
   cr_assert_eq(outcomes[CONFIRMED], 0);
   cr_assert_gt(outcomes[NOT_MENDED], 300);
   cr_assert_leq(200 * outcomes[MENDED_IN_VAIN], outcomes[NOT_MENDED], "%u in vain", outcomes[MENDED_IN_VAIN]);
+}
+
+struct deep_source {
+  struct random random;
+  char paths[2][8];
+};
+
+static struct text draw_deep_path(struct deep_source *source, char *path) {
+  const size_t size = 2 + 2 * random_below(&source->random, 3);
+  for (size_t i = 0; i < size; i += 2) {
+    path[i] = '/';
+    path[i + 1] = (char)('a' + random_below(&source->random, 3));
+  }
+  return text_make(path, size);
+}
+
+static void draw_deep(void *context, size_t client, struct arguments *asked) {
+  static const enum operation_kind kinds[] = {OPERATION_MKDIR,  OPERATION_CREATE, OPERATION_DELETE,
+                                              OPERATION_RENAME, OPERATION_STAT,   OPERATION_LIST};
+  struct deep_source *source = context;
+  const enum operation_kind kind = kinds[random_below(&source->random, ARRAY_SIZE(kinds))];
+  *asked = (struct arguments){.kind = kind, .path = draw_deep_path(source, source->paths[0])};
+  asked->parents = kind <= OPERATION_CREATE && client % 2 == 0;
+  asked->recursive = kind == OPERATION_DELETE && client % 2 == 0;
+  if (kind == OPERATION_RENAME)
+    asked->destination = draw_deep_path(source, source->paths[1]);
+}
+
+/* Three names on each of three levels: files stand where directories were, on the way to a rename's source or
+ * to its destination, and whole trees move. */
+Test(local, trees_in_which_any_name_is_file_or_directory_are_decided, .timeout = 240) {
+  for (uint64_t seed = 1; seed <= 4; seed++) {
+    struct deep_source deep;
+    random_seed(&deep.random, seed);
+    const struct workload_source source = {.context = &deep, .draw = draw_deep};
+    struct history *history = simulate_history(&(struct history_simulation){
+        .seed = seed, .clients = 64, .operations = 2000, .unknown = 0.05, .source = &source});
+    struct problem *problem = problem_of(history);
+    struct local_search *local = local_new(problem, BYTES_MAX);
+    struct local_progress progress = {0};
+    while (local_run(local, 10000, &progress) != LOCAL_MENDED)
+      cr_assert_lt(progress.tries, 2000000, "seed %lu", (unsigned long)seed);
+    uint32_t *order = xmalloc(2 * history->count * sizeof *order), proved, misfit;
+    local_confirm(local, order, order + history->count, &proved, &misfit);
+    cr_assert_eq(misfit, NONE, "seed %lu", (unsigned long)seed);
+    free(order);
+    local_free(local);
+    problem_free(problem);
+    history_free(history);
+  }
 }
 
 Test(local, what_needs_too_much_memory_is_declined) {
