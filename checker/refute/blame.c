@@ -294,11 +294,11 @@ bool blame_find(struct refuter *refuter, const struct search_result *found, stru
   blame.makers = region_take(&blame.memory, problem->step_count * sizeof *blame.makers);
   blame.occupants = region_take(&blame.memory, problem->path_count * sizeof *blame.occupants);
   index_makers(&blame);
+  question_obstacles(&blame, found);
+  question(&blame, found->stuck);
   if (found->pass == PASS_LOCAL) {
     question_near(&blame, found);
   }
-  question_obstacles(&blame, found);
-  question(&blame, found->stuck);
   question_around(&blame, found->stuck);
   question_refutation(&blame);
   prefer_occupants(&blame, found);

@@ -161,7 +161,8 @@ enum passage occupant_passes(const struct problem *problem, const struct subject
   }
   const struct projection_view before = *view;
   view->tenants = (uint8_t)fitting;
-  if (remark.after != 0 && (remark.after != fitting || action->kind == OPERATION_CREATE)) {
+  if (remark.after != 0 &&
+      (remark.after != fitting || (action->kind == OPERATION_CREATE && action->path == path))) {
     replace(step, action, path, view);
     view->tenants = (uint8_t)remark.after;
   }

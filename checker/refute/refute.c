@@ -90,6 +90,16 @@ static bool covers(const struct refuter *refuter, const struct refute_world *x,
          (y->explained & ~x->explained) == 0 && (x->changed & ~y->changed) == 0;
 }
 
+/* The same, or y only knows better than x what kind of occupant there is. */
+static bool includes(const struct refuter *refuter, const struct refute_world *x,
+                     const struct refute_world *y) {
+  const struct projection_view *wide = &x->view;
+  struct refute_world widened = *y;
+  if (refuter->subject->occupant && (y->view.tenants & ~wide->tenants) == 0)
+    widened.view.tenants = wide->tenants;
+  return covers(refuter, x, &widened);
+}
+
 static uint64_t hash_of(const struct projection_view *view) {
   const uint64_t where = hash_word((uint64_t)view->place << 32 | view->creator);
   return hash_word(where ^ ((uint64_t)view->value << 32 | (uint64_t)view->tenants << 8 | view->completed));
@@ -151,15 +161,18 @@ static void let_pass(struct refuter *refuter, uint32_t at, struct running *runni
     return;
   }
   refuter->matters[running->step] = true;
+  struct refute_world next = refuter->worlds[at];
+  next.view = view;
+  if (!running->definite && (passage == PASSAGE_NO || includes(refuter, &refuter->worlds[at], &next))) {
+    return; /* as when it only raises a lower bound: thousands of these may be running, and need no bits */
+  }
   if (passage == PASSAGE_CHANGED || (running->definite && explained <= at)) {
     take_bit(refuter, running, explained);
   }
   if (passage == PASSAGE_CHANGED) {
     refuter->stirring += !running->stirs;
     running->stirs = true;
-    struct refute_world next = refuter->worlds[at];
-    next.view = view;
-    next.explained |= running->bit;
+    next.explained = refuter->worlds[at].explained | running->bit;
     next.changed |= running->bit;
     add_world(refuter, next);
   }
