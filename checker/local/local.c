@@ -18,8 +18,7 @@
 #define THOROUGH_WEIGHT 4u /* from this on, moves have several steps and are followed up */
 #define FOLLOW_UPS 5u
 #define FOLLOW_UP_TRIES 2u
-#define WEIGH 0.55 /* chance that a touch weighs more after a turn without gain */
-#define WEIGHT_MAX 64u
+#define WEIGHT_MAX 1000u
 /* Costs, in mistakes of weight 1: */
 #define OPTIONAL_COST 1.0  /* of an optional step that takes place */
 #define OPTIONAL_SHARE 0.2 /* and more for each of the weight that it is to mend */
@@ -29,10 +28,10 @@
 #define TEMPERATURE 0.5 /* a move that costs so much is kept with a chance of 1/e */
 /* Of beginning anew: */
 #define REACH_SLOTS 6.0
-#define REACH_SPANS 0.75
+#define REACH_SPANS 0.5
 #define PATIENCE 30.0        /* turns for each slot of the reach */
-#define PATIENCE_OF_SPAN 0.5 /* and more for each slot of the span */
-#define ANEW_ALL 0.45        /* chance */
+#define PATIENCE_OF_SPAN 0.1 /* and more for each slot of the span */
+#define ANEW_ALL 0.8         /* chance */
 
 /* Some spans of time, in which all mistakes count as one difficulty. */
 struct trouble_spot {
@@ -192,8 +191,7 @@ static void mend(struct local_search *local, uint32_t index) {
     make_move(&turn, &best.move, INT64_MAX);
     draft_keep(draft);
   }
-  if (random_unit(&local->mover.random) < WEIGH)
-    weigh_more(local, index);
+  weigh_more(local, index);
 }
 
 /* ---- Beginning anew ---- */
@@ -218,7 +216,7 @@ static void put_back(struct local_search *local, uint32_t step, double from, dou
   draft_keep(draft);
 }
 
-/* The steps around a time are where they were at first; mostly only those of unknown outcome. */
+/* The steps around a time are where they were at first; now and then only those of unknown outcome. */
 static void begin_anew(struct local_search *local, double time, double reach) {
   struct mover *mover = &local->mover;
   const struct step_window *windows = mover->lookup.windows;
