@@ -8,9 +8,8 @@
 #include "checker/model/model.h"
 
 #define SEED 1u
-#define SWEEP_TOUCHES                                                                                        \
-  30000u /* from the first mistaken one on: later ones wait, and stay out of the cache                       \
-          */
+/* From the first mistaken one on: later ones wait, and stay out of the cache. */
+#define SWEEP_TOUCHES 30000u
 #define DRAWS_OF_TRY 4u
 
 /* Fitted like the chances of moves.c. Of a turn: */
@@ -20,7 +19,7 @@
 #define FOLLOW_UP_TRIES 2u
 #define WEIGHT_MAX 1000u
 /* Costs, in mistakes of weight 1: */
-#define OPTIONAL_COST 1.0  /* of an optional step that takes place */
+#define OPTIONAL_COST 1.0  /* of an optional step that takes spot */
 #define OPTIONAL_SHARE 0.2 /* and more for each of the weight that it is to mend */
 #define HARM_MAX 7.0       /* a move that costs more is not finished */
 #define HARM_OF_WEIGHT 2.0 /* the same */
@@ -43,7 +42,7 @@ struct trouble_spot {
 struct local_search {
   struct mover mover;
   double *guessed; /* times, by step */
-  struct trouble_spot *places;
+  struct trouble_spot *spots;
   uint32_t *heavy, heavy_count, heavy_capacity; /* touches whose weight is more than 1 */
   uint32_t *unknown, unknown_count;             /* steps: they may stand far from their invocations */
   uint32_t sweep_end, next;                     /* touches */
@@ -66,7 +65,7 @@ struct best_move {
 
 /* ---- Moves ---- */
 
-/* Returns what it costs that optional steps take place: without that they would patch every mistake of order.
+/* Returns what it costs that optional steps take spot: without that they would patch every mistake of order.
  * INFINITY: the move was not finished. */
 static double make_move(const struct turn *turn, const struct step_moves *move, int64_t change_max) {
   int more = 0;
@@ -197,14 +196,14 @@ static void mend(struct local_search *local, uint32_t index) {
 /* ---- Beginning anew ---- */
 
 /* In slots: 1, 2, 1, 4, 1, 2, 1, 8, … times a span or so. */
-static double reach_of(const struct local_search *local, const struct trouble_spot *place) {
-  const uint32_t number = place->restarts + 1;
+static double reach_of(const struct local_search *local, const struct trouble_spot *spot) {
+  const uint32_t number = spot->restarts + 1;
   return (REACH_SLOTS + REACH_SPANS * local->mover.lookup.span) * (number & -number);
 }
 
 /* In turns. The more steps are pending at once, the longer it takes to mend each. */
-static double patience_of(const struct local_search *local, const struct trouble_spot *place) {
-  return reach_of(local, place) * (PATIENCE + PATIENCE_OF_SPAN * local->mover.lookup.span);
+static double patience_of(const struct local_search *local, const struct trouble_spot *spot) {
+  return reach_of(local, spot) * (PATIENCE + PATIENCE_OF_SPAN * local->mover.lookup.span);
 }
 
 static void put_back(struct local_search *local, uint32_t step, double from, double to) {
@@ -250,7 +249,7 @@ static uint32_t next_mistaken(struct local_search *local) {
   return touch;
 }
 
-static uint32_t place_of(const struct local_search *local, double time) {
+static uint32_t spot_of(const struct local_search *local, double time) {
   return (uint32_t)(time / (2 * (local->mover.lookup.span + REACH_SLOTS)));
 }
 
@@ -298,19 +297,19 @@ enum local_end local_run(struct local_search *local, uint64_t tries, struct loca
        draft->mistaken_count > 0 && local->tries < last && end == LOCAL_GOES_ON;) {
     const uint32_t touch = next_mistaken(local);
     const double time = draft->all.touches[touch].time;
-    struct trouble_spot *place = &local->places[place_of(local, time)];
+    struct trouble_spot *spot = &local->spots[spot_of(local, time)];
     const uint64_t before = local->tries++; /* a turn counts though no move may be left to try */
-    if (++place->turns > patience_of(local, place)) {
+    if (++spot->turns > patience_of(local, spot)) {
       name_suspects(local, touch, progress);
-      progress->stuck_tries = place->tries;
-      begin_anew(local, time, reach_of(local, place));
-      place->turns = 0;
-      place->restarts++;
-      end = (place->restarts & (place->restarts - 1)) == 0 ? LOCAL_STUCK : end;
+      progress->stuck_tries = spot->tries;
+      begin_anew(local, time, reach_of(local, spot));
+      spot->turns = 0;
+      spot->restarts++;
+      end = (spot->restarts & (spot->restarts - 1)) == 0 ? LOCAL_STUCK : end;
     } else {
       mend(local, touch);
     }
-    place->tries += local->tries - before;
+    spot->tries += local->tries - before;
   }
   progress->tries = local->tries;
   return draft->mistaken_count == 0 ? LOCAL_MENDED : end;
@@ -365,7 +364,7 @@ struct local_search *local_new(const struct problem *problem, uint64_t bytes_max
   lookup_make(&mover->lookup, problem, &touches);
   local->guessed = guess_times(problem, &touches, &mover->lookup, &mover->random);
   draft_make(&mover->draft, &touches, local->guessed, problem->step_count);
-  local->places = xcalloc(place_of(local, mover->lookup.slot_count) + (size_t)1, sizeof *local->places);
+  local->spots = xcalloc(spot_of(local, mover->lookup.slot_count) + (size_t)1, sizeof *local->spots);
   local->unknown = xmalloc((problem->mutation_count + (size_t)1) * sizeof *local->unknown);
   for (uint32_t i = 0; i < problem->mutation_count; i++)
     if (problem->steps[problem->mutations[i]].role == ROLE_UNKNOWN)
@@ -379,7 +378,7 @@ void local_free(struct local_search *local) {
   lookup_free(&local->mover.lookup);
   draft_free(&local->mover.draft);
   free(local->guessed);
-  free(local->places);
+  free(local->spots);
   free(local->heavy);
   free(local->unknown);
   free(local);

@@ -16,6 +16,7 @@
 
 #include "checker/local/cells.h"
 
+/* What the members of these names hold. */
 #define READINGS_MAX 31u
 #define CREATOR_MASK 0x1ffffffu
 
@@ -90,9 +91,8 @@ static inline uint16_t block_hash_of(uint32_t block, uint32_t number) {
   return (uint16_t)hash_word(hash_word((uint64_t)block << 32 | number)); /* once is too linear for sums */
 }
 
-#define MISTAKE_INODE                                                                                        \
-  2u /* another inode than was wanted, or none; twice that of a wrong version or value                       \
-      */
+/* Another inode than was wanted, or none; a wrong version or value is 1. */
+#define MISTAKE_INODE 2u
 
 /* How wrong the touch would be if it found this; 0 when its test holds. */
 uint16_t touch_mistake(const struct touch *touch, const struct cell_content *found);
