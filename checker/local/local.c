@@ -19,7 +19,7 @@
 #define FOLLOW_UP_TRIES 2u
 #define WEIGHT_MAX 1000u
 /* Costs, in mistakes of weight 1: */
-#define OPTIONAL_COST 1.0  /* of an optional step that takes spot */
+#define OPTIONAL_COST 1.0  /* of an optional step that takes place */
 #define OPTIONAL_SHARE 0.2 /* and more for each of the weight that it is to mend */
 #define HARM_MAX 7.0       /* a move that costs more is not finished */
 #define HARM_OF_WEIGHT 2.0 /* the same */
@@ -65,7 +65,7 @@ struct best_move {
 
 /* ---- Moves ---- */
 
-/* Returns what it costs that optional steps take spot: without that they would patch every mistake of order.
+/* Returns what it costs that optional steps take place: without that they would patch every mistake of order.
  * INFINITY: the move was not finished. */
 static double make_move(const struct turn *turn, const struct step_moves *move, int64_t change_max) {
   int more = 0;
