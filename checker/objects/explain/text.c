@@ -260,7 +260,7 @@ static bool can_begin(const struct text_story *story, uint32_t call) {
     return true;
   const struct text start = text_at(story, story->calls[call].input.atom);
   return is(story, call, "put") && start.size <= story->answer.size &&
-         text_equal(start, text_make(story->answer.data, start.size));
+         (start.size == 0 || text_equal(start, text_make(story->answer.data, start.size)));
 }
 
 /* From this event on nobody can have written the key anew. */
