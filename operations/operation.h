@@ -156,21 +156,24 @@ enum answer_code {
   ANSWER_VERSION_MISMATCH,
   ANSWER_NOT_PRIMARY, /* from here on: fail, unchecked */
   ANSWER_OVERLOADED,
-  ANSWER_REFUSED,     /* the connection was refused before a byte was sent */
-  ANSWER_UNSUPPORTED, /* a system that is not ours has no such operation */
-  ANSWER_TIMEOUT,     /* from here on: info */
+  ANSWER_REFUSED, /* the connection was refused before a byte was sent */
+  ANSWER_TIMEOUT, /* from here on: info */
   ANSWER_CONNECTION_LOST,
   ANSWER_UNAVAILABLE,
   ANSWER_OTHER, /* any code this version does not know */
+  /* Fail, unchecked: a system that is not ours has no such operation. New codes come last, for the
+   * simulator's digests are made of these numbers. */
+  ANSWER_UNSUPPORTED,
   ANSWER_CODES
 };
 
 /* "not-found" */
 static inline const char *answer_name(enum answer_code code) {
   static const char *const names[ANSWER_CODES] = {
-      "ok",        "invalid",           "not-found",         "not-directory",    "is-directory", "exists",
-      "not-empty", "already-completed", "block-uncommitted", "version-mismatch", "not-primary",  "overloaded",
-      "refused",   "unsupported",       "timeout",           "connection-lost",  "unavailable",  "other",
+      "ok",          "invalid",    "not-found",         "not-directory",     "is-directory",
+      "exists",      "not-empty",  "already-completed", "block-uncommitted", "version-mismatch",
+      "not-primary", "overloaded", "refused",           "timeout",           "connection-lost",
+      "unavailable", "other",      "unsupported",
   };
   return (unsigned)code < ANSWER_CODES ? names[code] : "other";
 }
@@ -193,7 +196,7 @@ static inline bool answer_is_observation(enum answer_code code) {
 }
 
 static inline bool answer_is_indefinite(enum answer_code code) {
-  return code >= ANSWER_TIMEOUT;
+  return code >= ANSWER_TIMEOUT && code <= ANSWER_OTHER;
 }
 
 enum inode_kind { INODE_DIRECTORY, INODE_FILE };
