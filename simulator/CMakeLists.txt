@@ -1,18 +1,12 @@
 # assay-simulator: masters, clients, network, disks and clocks on virtual time. It is handed the journal's
 # constructor, so it links none.
-add_library(assay-simulator-world STATIC world/world.c world/queue.c world/clock.c world/network.c world/disk.c world/store.c
-  world/shared_store.c world/zookeeper.c)
-target_link_libraries(assay-simulator-world PUBLIC assay-master-core assay-zookeeper)
+add_subdirectory(world)
 add_library(assay-simulator STATIC
   shrink.c trace.c sequence.c cluster.c membership.c healing.c client.c connection.c sessions.c reports.c invariants.c
   simulation.c
-  plan/plan.c plan/plan_json.c plan/faults.c plan/rot.c)
+  plan/plan.c plan/plan_json.c plan/parameter.c plan/weather.c plan/faults.c plan/rot.c)
 target_link_libraries(assay-simulator PUBLIC assay-master-shared assay-faults assay-simulator-world assay-master-messages assay-workloads assay-check assay-histories
                       PRIVATE PkgConfig::jansson m)
-assay_test(simulator-world test/world_test.c LINK assay-simulator-world)
-assay_test(simulator-disk test/disk_test.c LINK assay-simulator-world)
-assay_test(simulator-store test/store_test.c LINK assay-simulator-world)
-assay_test(simulator-shared-world test/shared_world_test.c LINK assay-simulator-world)
 
 # The Raft journal in this world.
 add_library(simulator-test-replicas STATIC test/replicas.c)

@@ -210,23 +210,13 @@ static bool fewer_operations(struct shrinker *shrinker) {
  * A simplification changes one thing of the candidate to what it is on a good day; false when it is that
  * already. */
 
-#define CALM(member)                                                                                         \
-  static bool calm_##member(struct plan *plan) {                                                             \
-    const struct weather calm = plan_calm_weather();                                                         \
-    const bool changes = plan->weather.member > calm.member;                                                 \
-    if (changes)                                                                                             \
-      plan->weather.member = calm.member;                                                                    \
-    return changes;                                                                                          \
-  }
-CALM(loss)
-CALM(duplication)
-CALM(delay_ns)
-CALM(jitter_ns)
-CALM(slow_frame)
-CALM(disk_ns)
-CALM(disk_jitter_ns)
-CALM(disk_stall)
-CALM(store_ns)
+static bool calm_parameter(struct plan *plan, const struct parameter *parameter) {
+  const struct weather calm = weather_calm();
+  const bool changes = parameter_get(parameter, &plan->weather) > parameter_get(parameter, &calm);
+  if (changes)
+    parameter_set(parameter, &plan->weather, parameter_get(parameter, &calm));
+  return changes;
+}
 
 static bool calm_drift(struct plan *plan) {
   bool changes = false;
@@ -239,15 +229,8 @@ static bool calm_drift(struct plan *plan) {
 
 static bool calm_everything(struct plan *plan) {
   bool changes = calm_drift(plan);
-  changes |= calm_loss(plan);
-  changes |= calm_duplication(plan);
-  changes |= calm_delay_ns(plan);
-  changes |= calm_jitter_ns(plan);
-  changes |= calm_slow_frame(plan);
-  changes |= calm_disk_ns(plan);
-  changes |= calm_disk_jitter_ns(plan);
-  changes |= calm_disk_stall(plan);
-  changes |= calm_store_ns(plan);
+  for (size_t i = 0; i < weather_parameter_count; i++)
+    changes |= calm_parameter(plan, &weather_parameters[i]);
   return changes;
 }
 
@@ -328,17 +311,17 @@ static bool no_reports(struct plan *plan) {
 }
 
 static bool (*const simplifications[])(struct plan *plan) = {
-    three_nodes,     calm_everything, calm_loss,      calm_duplication, calm_slow_frame,     calm_drift,
-    calm_disk_stall, calm_delay_ns,   calm_jitter_ns, calm_disk_ns,     calm_disk_jitter_ns, calm_store_ns,
-    no_snapshots,    large_segments,  large_caches,   large_writes,     no_silence,          think_less,
-    patient,         one_set,         no_reports,
+    three_nodes,  calm_everything, calm_drift, no_snapshots, large_segments, large_caches,
+    large_writes, no_silence,      think_less, patient,      one_set,        no_reports,
 };
 
-static bool simplify(struct shrinker *shrinker, bool (*simplification)(struct plan *plan)) {
+/* By `simplification`; where that is NULL, by calming one parameter of the weather. */
+static bool simplify(struct shrinker *shrinker, bool (*simplification)(struct plan *plan),
+                     const struct parameter *calmed) {
   for (size_t other = 0; other <= shrinker->other_seeds && !spent(shrinker); other++) {
     struct plan candidate = copy_best(shrinker);
     candidate.seed += other;
-    if (!simplification(&candidate)) {
+    if (!(simplification ? simplification(&candidate) : calm_parameter(&candidate, calmed))) {
       plan_free(&candidate);
       return false;
     }
@@ -351,7 +334,9 @@ static bool simplify(struct shrinker *shrinker, bool (*simplification)(struct pl
 static bool simpler(struct shrinker *shrinker) {
   bool better = false;
   for (size_t i = 0; i < ARRAY_SIZE(simplifications) && !spent(shrinker); i++)
-    better |= simplify(shrinker, simplifications[i]);
+    better |= simplify(shrinker, simplifications[i], NULL);
+  for (size_t i = 0; i < weather_parameter_count && !spent(shrinker); i++)
+    better |= simplify(shrinker, NULL, &weather_parameters[i]);
   return better;
 }
 
@@ -432,7 +417,7 @@ static bool by_chance(struct shrinker *shrinker) {
   if (shrinker->best.fault_count > FAULTS_GOAL)
     better |= fewer_faults(shrinker);
   if (shrinker->best.duration_ns > DURATION_GOAL_NS)
-    better |= simplify(shrinker, no_silence) || simplify(shrinker, think_less);
+    better |= simplify(shrinker, no_silence, NULL) || simplify(shrinker, think_less, NULL);
   shrinker->other_seeds = 0;
   return better;
 }

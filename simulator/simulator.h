@@ -21,23 +21,13 @@
 #include "faults/script.h"
 #include "master/raft/raft_journal.h"
 #include "master/shared/shared_journal.h"
+#include "simulator/plan/weather.h"
 
 struct history; /* histories/histories.h, which shares names with the master's core */
 
-#define SIMULATOR_NODES_MAX 5
 #define SIMULATOR_CLIENTS_MAX 16
 
 /* ---- Plans ---- */
-
-struct weather {
-  double loss, duplication;                /* chance of each frame */
-  int64_t delay_ns, jitter_ns;             /* of a frame; jitter reorders */
-  double slow_frame;                       /* chance of a delay of up to a hundred times as much */
-  int64_t disk_ns, disk_jitter_ns;         /* of a write with its sync */
-  double disk_stall;                       /* chance of a request that takes a hundred times as long */
-  int64_t store_ns;                        /* of a write of the row store */
-  double clock_drift[SIMULATOR_NODES_MAX]; /* of each node's clocks, -0.01 … 0.01 */
-};
 
 struct plan {
   uint64_t seed;       /* of everything that happens by chance while it runs */

@@ -82,7 +82,7 @@ static double either(double a, double b) {
 }
 
 static void apply_weather(struct sim_faults *faults) {
-  struct weather weather = faults->healed ? plan_calm_weather() : faults->plan->weather;
+  struct weather weather = faults->healed ? weather_calm() : faults->plan->weather;
   for (size_t i = 0; i < faults->plan->fault_count; i++) {
     const struct running_fault *act = &faults->acts[i];
     if (!act->present || act->planned->kind != FAULT_LINK_MESS)

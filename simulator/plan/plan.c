@@ -8,11 +8,11 @@
  * Each part of a plan has a stream of its own, so that a part given by hand does not shift the others. */
 #include "simulator/plan/plan.h"
 
-#include <assert.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "simulator/plan/draw.h"
 #include "workloads/workloads.h"
 
 #define EVERY_KIND ((1u << FAULT_KINDS_MODELLED) - 1)
@@ -24,14 +24,6 @@ const char *plan_workload(const char *name) {
     if (strcmp(known->name, name) == 0)
       return known->name;
   return NULL;
-}
-
-struct weather plan_calm_weather(void) {
-  return (struct weather){.delay_ns = 500 * NS_PER_US,
-                          .jitter_ns = 200 * NS_PER_US,
-                          .disk_ns = 200 * NS_PER_US,
-                          .disk_jitter_ns = 100 * NS_PER_US,
-                          .store_ns = NS_PER_MS};
 }
 
 void plan_copy(const struct plan *from, struct plan *to) {
@@ -65,59 +57,7 @@ void plan_sort_faults(struct plan *plan) {
   }
 }
 
-/* ---- Numbers that people can read again ---- */
-
-/* Three digits and zeros. */
-static double three_digits(double value) {
-  if (value == 0)
-    return 0;
-  const double scale = pow(10, 2 - floor(log10(fabs(value))));
-  return round(value * scale) / scale;
-}
-
-/* As often between 1 and 2 as between 2 and 4. */
-static double draw_scale(struct random *random, double low, double high) {
-  assert(low > 0 && low <= high);
-  return three_digits(low * pow(high / low, random_unit(random)));
-}
-
-static int64_t draw_time(struct random *random, double low_ns, double high_ns) {
-  return (int64_t)draw_scale(random, low_ns, high_ns);
-}
-
-static uint64_t draw_count(struct random *random, double low, double high) {
-  return (uint64_t)draw_scale(random, low, high);
-}
-
-/* A chance that is 0 as often as not. */
-static double draw_rarity(struct random *random, double low, double high) {
-  const double rarity = draw_scale(random, low, high);
-  return random_chance(random, 0.5) ? rarity : 0;
-}
-
 /* ---- Parts ---- */
-
-/* Three quarters of the runs see an ordinary day: what goes wrong then is the faults' doing. */
-static struct weather draw_weather(struct random *random, size_t nodes) {
-  struct weather weather = plan_calm_weather();
-  const double day = random_unit(random);
-  const bool rough = day > 0.75, awful = day > 0.93;
-  weather.delay_ns = draw_time(random, 0.1e6, awful ? 20e6 : rough ? 10e6 : 2e6);
-  weather.jitter_ns = draw_time(random, 0.05e6, awful ? 30e6 : rough ? 10e6 : 1e6);
-  weather.disk_ns = draw_time(random, 0.05e6, awful ? 10e6 : rough ? 5e6 : 1e6);
-  weather.disk_jitter_ns = draw_time(random, 0.02e6, awful ? 10e6 : rough ? 4e6 : 0.5e6);
-  weather.store_ns = draw_time(random, 0.2e6, awful ? 100e6 : 20e6);
-  if (rough) {
-    weather.loss = draw_rarity(random, 0.001, awful ? 0.1 : 0.02);
-    weather.duplication = draw_rarity(random, 0.001, awful ? 0.1 : 0.02);
-    weather.slow_frame = draw_rarity(random, 0.0003, awful ? 0.01 : 0.003);
-    weather.disk_stall = draw_rarity(random, 0.0003, awful ? 0.01 : 0.003);
-  }
-  if (random_chance(random, 0.3))
-    for (size_t i = 0; i < nodes; i++)
-      weather.clock_drift[i] = three_digits((random_unit(random) - 0.5) * 0.02);
-  return weather;
-}
 
 /* Small everything finds what large defaults hide: segments that hold a few entries, rows that do not fit
  * into the cache, entries that must be fetched from the disk. */
@@ -338,7 +278,7 @@ int plan_draw(uint64_t seed, const struct plan_options *options, struct plan *pl
   const int64_t duration_ns = draw_time(&size, 20e9, dense ? 35e9 : 120e9);
   plan->duration_ns = options->duration_ns ? options->duration_ns : duration_ns;
   draw_master(plan, &master, snapshots);
-  plan->weather = draw_weather(&weather, plan->nodes);
+  plan->weather = weather_draw(&weather, plan->nodes);
   draw_workload(plan, &work, dense, options->workload);
   if (options->told)
     take_told(plan, options->told, options->duration_ns == 0);

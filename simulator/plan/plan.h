@@ -14,9 +14,6 @@
 #define PLAN_REQUEST_TIMEOUT_NS (2 * NS_PER_S)
 #define PLAN_ATTEMPT_TIMEOUT_NS NS_PER_S
 
-/* A good day: nothing is lost, nothing is late, clocks agree. */
-struct weather plan_calm_weather(void);
-
 /* The name as it stands in workload_list(), or NULL. */
 const char *plan_workload(const char *name);
 

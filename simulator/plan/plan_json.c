@@ -19,19 +19,8 @@
 #include "workloads/workloads.h"
 
 #define FORMAT 2 /* in 1, faults were no entries of a schedule, and are read as such */
-#define DAY_NS (INT64_C(86400) * NS_PER_S)
 #define MOST_BYTES 1e12
 #define MOST_COUNT 1e15
-
-enum member_type { MEMBER_U64, MEMBER_I64, MEMBER_UNSIGNED, MEMBER_DOUBLE, MEMBER_BOOL };
-
-struct plan_member {
-  const char *name;
-  enum member_type type;
-  size_t offset;
-  double low, high;
-  bool optional; /* older plans lack it, and have 0 */
-};
 
 _Static_assert(sizeof(size_t) == sizeof(uint64_t), "sizes are read and written as 64 bits");
 
@@ -39,42 +28,28 @@ _Static_assert(sizeof(size_t) == sizeof(uint64_t), "sizes are read and written a
   { #name, type, offsetof(struct plan, name), low, high, false }
 #define PLAN_LATER(name, type, low, high)                                                                    \
   { #name, type, offsetof(struct plan, name), low, high, true }
-static const struct plan_member plan_members[] = {
-    PLAN(nodes, MEMBER_U64, 3, SIMULATOR_NODES_MAX),
-    PLAN(duration_ns, MEMBER_I64, 1, (double)DAY_NS),
-    PLAN(election_timeout_ms, MEMBER_UNSIGNED, 10, 600000),
-    PLAN(heartbeat_ms, MEMBER_UNSIGNED, 1, 300000),
-    PLAN(snapshot_threshold, MEMBER_U64, 1, MOST_COUNT),
-    PLAN(snapshot_trailing, MEMBER_U64, 1, MOST_COUNT),
-    PLAN(segment_size, MEMBER_U64, 1024, MOST_BYTES),
-    PLAN(cache_size, MEMBER_U64, 1, MOST_BYTES),
-    PLAN(row_cache_size, MEMBER_U64, 1, MOST_BYTES),
-    PLAN(write_size, MEMBER_U64, 1, MOST_BYTES),
-    PLAN(clients, MEMBER_U64, 1, SIMULATOR_CLIENTS_MAX),
-    PLAN(think_ns, MEMBER_I64, 1, (double)DAY_NS),
-    PLAN(burst_ns, MEMBER_I64, 1, (double)DAY_NS),
-    PLAN(silence_ns, MEMBER_I64, 0, (double)DAY_NS),
-    PLAN(request_timeout_ns, MEMBER_I64, 1e6, (double)DAY_NS),
-    PLAN(attempt_timeout_ns, MEMBER_I64, 1e6, (double)DAY_NS),
-    PLAN(operations_per_set, MEMBER_U64, 0, MOST_COUNT),
-    PLAN(operations, MEMBER_U64, 0, 1e7),
-    PLAN_LATER(members, MEMBER_U64, 1, SIMULATOR_NODES_MAX),
-    PLAN_LATER(any_readers, MEMBER_U64, 0, SIMULATOR_CLIENTS_MAX),
-    PLAN_LATER(reports, MEMBER_BOOL, 0, 1),
-};
-
-#define WEATHER(name, type, low, high)                                                                       \
-  { #name, type, offsetof(struct weather, name), low, high, false }
-static const struct plan_member weather_members[] = {
-    WEATHER(loss, MEMBER_DOUBLE, 0, 1),
-    WEATHER(duplication, MEMBER_DOUBLE, 0, 1),
-    WEATHER(delay_ns, MEMBER_I64, 0, (double)DAY_NS),
-    WEATHER(jitter_ns, MEMBER_I64, 0, (double)DAY_NS),
-    WEATHER(slow_frame, MEMBER_DOUBLE, 0, 1),
-    WEATHER(disk_ns, MEMBER_I64, 0, (double)DAY_NS),
-    WEATHER(disk_jitter_ns, MEMBER_I64, 0, (double)DAY_NS),
-    WEATHER(disk_stall, MEMBER_DOUBLE, 0, 1),
-    WEATHER(store_ns, MEMBER_I64, 0, (double)DAY_NS),
+static const struct parameter plan_parameters[] = {
+    PLAN(nodes, PARAMETER_U64, 3, SIMULATOR_NODES_MAX),
+    PLAN(duration_ns, PARAMETER_I64, 1, PARAMETER_DAY_NS),
+    PLAN(election_timeout_ms, PARAMETER_UNSIGNED, 10, 600000),
+    PLAN(heartbeat_ms, PARAMETER_UNSIGNED, 1, 300000),
+    PLAN(snapshot_threshold, PARAMETER_U64, 1, MOST_COUNT),
+    PLAN(snapshot_trailing, PARAMETER_U64, 1, MOST_COUNT),
+    PLAN(segment_size, PARAMETER_U64, 1024, MOST_BYTES),
+    PLAN(cache_size, PARAMETER_U64, 1, MOST_BYTES),
+    PLAN(row_cache_size, PARAMETER_U64, 1, MOST_BYTES),
+    PLAN(write_size, PARAMETER_U64, 1, MOST_BYTES),
+    PLAN(clients, PARAMETER_U64, 1, SIMULATOR_CLIENTS_MAX),
+    PLAN(think_ns, PARAMETER_I64, 1, PARAMETER_DAY_NS),
+    PLAN(burst_ns, PARAMETER_I64, 1, PARAMETER_DAY_NS),
+    PLAN(silence_ns, PARAMETER_I64, 0, PARAMETER_DAY_NS),
+    PLAN(request_timeout_ns, PARAMETER_I64, 1e6, PARAMETER_DAY_NS),
+    PLAN(attempt_timeout_ns, PARAMETER_I64, 1e6, PARAMETER_DAY_NS),
+    PLAN(operations_per_set, PARAMETER_U64, 0, MOST_COUNT),
+    PLAN(operations, PARAMETER_U64, 0, 1e7),
+    PLAN_LATER(members, PARAMETER_U64, 1, SIMULATOR_NODES_MAX),
+    PLAN_LATER(any_readers, PARAMETER_U64, 0, SIMULATOR_CLIENTS_MAX),
+    PLAN_LATER(reports, PARAMETER_BOOL, 0, 1),
 };
 
 /* ---- Writing ---- */
@@ -88,21 +63,21 @@ static json_t *whole_number(uint64_t value) {
   return json_string(text);
 }
 
-static void write_members(json_t *object, const void *base, const struct plan_member *members, size_t count) {
+static void write_members(json_t *object, const void *base, const struct parameter *members, size_t count) {
   for (size_t i = 0; i < count; i++) {
     const void *at = (const char *)base + members[i].offset;
     json_t *value;
     switch (members[i].type) {
-    case MEMBER_U64:
+    case PARAMETER_U64:
       value = whole_number(*(const uint64_t *)at);
       break;
-    case MEMBER_I64:
+    case PARAMETER_I64:
       value = json_integer((json_int_t) * (const int64_t *)at);
       break;
-    case MEMBER_BOOL:
+    case PARAMETER_BOOL:
       value = json_integer(*(const bool *)at);
       break;
-    case MEMBER_UNSIGNED:
+    case PARAMETER_UNSIGNED:
       value = json_integer((json_int_t) * (const unsigned *)at);
       break;
     default:
@@ -114,7 +89,7 @@ static void write_members(json_t *object, const void *base, const struct plan_me
 
 static json_t *write_weather(const struct plan *plan) {
   json_t *object = json_object(), *drift = json_array();
-  write_members(object, &plan->weather, weather_members, ARRAY_SIZE(weather_members));
+  write_members(object, &plan->weather, weather_parameters, weather_parameter_count);
   for (size_t i = 0; i < plan->nodes; i++)
     json_array_append_new(drift, json_real(plan->weather.clock_drift[i]));
   json_object_set_new(object, "clock_drift", drift);
@@ -146,7 +121,7 @@ int plan_encode(const struct plan *plan, struct bytes *text, struct error *error
   json_t *object = json_object();
   json_object_set_new(object, "plan", json_integer(FORMAT));
   json_object_set_new(object, "seed", whole_number(plan->seed));
-  write_members(object, plan, plan_members, ARRAY_SIZE(plan_members));
+  write_members(object, plan, plan_parameters, ARRAY_SIZE(plan_parameters));
   json_object_set_new(object, "workload", json_string(plan->workload));
   json_object_set_new(object, "weather", write_weather(plan));
   json_object_set_new(object, "faults", write_faults(plan));
@@ -231,34 +206,20 @@ static uint64_t take_whole_number(struct plan_reader *reader, json_t *object, co
   return number;
 }
 
-static void set_member(const struct plan_member *member, void *base, double real, json_int_t whole) {
-  void *at = (char *)base + member->offset;
-  if (member->type == MEMBER_DOUBLE)
-    *(double *)at = real;
-  else if (member->type == MEMBER_BOOL)
-    *(bool *)at = whole != 0;
-  else if (member->type == MEMBER_U64)
-    *(uint64_t *)at = (uint64_t)whole;
-  else if (member->type == MEMBER_I64)
-    *(int64_t *)at = whole;
-  else
-    *(unsigned *)at = (unsigned)whole;
-}
-
 static void take_members(struct plan_reader *reader, json_t *object, void *base,
-                         const struct plan_member *members, size_t count) {
+                         const struct parameter *members, size_t count) {
   for (size_t i = 0; i < count; i++) {
-    const struct plan_member *member = &members[i];
+    const struct parameter *member = &members[i];
     if (member->optional && !json_object_get(object, member->name))
       continue;
     json_t *value = take(reader, object, member->name);
     const double number = value ? json_number_value(value) : 0;
-    const bool fits = member->type == MEMBER_DOUBLE ? json_is_number(value) : json_is_integer(value);
+    const bool fits = member->type == PARAMETER_DOUBLE ? json_is_number(value) : json_is_integer(value);
     if (value && (!fits || !(number >= member->low && number <= member->high)))
       wrong(reader, member->name, "it must be a %s from %.15g to %.15g",
-            member->type == MEMBER_DOUBLE ? "number" : "whole number", member->low, member->high);
+            member->type == PARAMETER_DOUBLE ? "number" : "whole number", member->low, member->high);
     else if (value)
-      set_member(member, base, number, json_integer_value(value));
+      parameter_set(member, base, number);
     json_decref(value);
   }
 }
@@ -278,7 +239,7 @@ static void read_weather(struct plan_reader *reader, json_t *plan_object, struct
   if (!object)
     return;
   snprintf(reader->place, sizeof reader->place, "weather.");
-  take_members(reader, object, &plan->weather, weather_members, ARRAY_SIZE(weather_members));
+  take_members(reader, object, &plan->weather, weather_parameters, weather_parameter_count);
   json_t *drift = take_part(reader, object, "clock_drift", JSON_ARRAY);
   if (drift && json_array_size(drift) != plan->nodes)
     wrong(reader, "clock_drift", "it must hold a number for each of the %zu nodes", plan->nodes);
@@ -344,7 +305,7 @@ static void read_plan(struct plan_reader *reader, json_t *object, struct plan *p
   if (format < 1 || format > FORMAT)
     wrong(reader, "plan", "it must be 1 or %d, the formats that this program reads", FORMAT);
   plan->seed = take_whole_number(reader, object, "seed");
-  take_members(reader, object, plan, plan_members, ARRAY_SIZE(plan_members));
+  take_members(reader, object, plan, plan_parameters, ARRAY_SIZE(plan_parameters));
   if (plan->members == 0)
     plan->members = plan->nodes;
   if (reader->status == 0 && plan->members > plan->nodes)

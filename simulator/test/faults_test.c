@@ -97,7 +97,7 @@ struct faults_fixture {
 static void open_fixture(struct faults_fixture *fixture, const struct planned_fault *faults, size_t count) {
   *fixture = (struct faults_fixture){.cluster = {.primary = 0}};
   struct plan *plan = &fixture->plan;
-  *plan = (struct plan){.nodes = NODES, .duration_ns = 100 * NS_PER_S, .weather = plan_calm_weather()};
+  *plan = (struct plan){.nodes = NODES, .duration_ns = 100 * NS_PER_S, .weather = weather_calm()};
   plan->faults = xcalloc(count, sizeof *faults);
   plan->fault_count = count;
   memcpy(plan->faults, faults, count * sizeof *faults);

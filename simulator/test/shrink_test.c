@@ -94,7 +94,7 @@ Test(shrink, what_is_left_is_what_is_needed) {
     cr_assert((smaller.weather.loss > 0) == needs.loss);
     cr_assert((smaller.snapshot_threshold < PLAN_THRESHOLD) == needs.snapshots);
     cr_assert(smaller.duration_ns == needs.at_ns + 1, "seed %" PRIu64, seed);
-    cr_assert(smaller.weather.delay_ns <= plan_calm_weather().delay_ns);
+    cr_assert(smaller.weather.delay_ns <= weather_calm().delay_ns);
     for (size_t i = 0; i < smaller.fault_count; i++)
       cr_assert(smaller.faults[i].for_ns < 2 * NS_PER_MS);
     plan_free(&plan);

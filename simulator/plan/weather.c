@@ -1,0 +1,49 @@
+/* weather.c: the weather of a seed, and that of a good day. */
+#include "simulator/plan/weather.h"
+
+#include "simulator/plan/draw.h"
+
+#define WEATHER(name, type, low, high)                                                                       \
+  { #name, type, offsetof(struct weather, name), low, high, false }
+const struct parameter weather_parameters[] = {
+    WEATHER(loss, PARAMETER_DOUBLE, 0, 1),
+    WEATHER(duplication, PARAMETER_DOUBLE, 0, 1),
+    WEATHER(delay_ns, PARAMETER_I64, 0, PARAMETER_DAY_NS),
+    WEATHER(jitter_ns, PARAMETER_I64, 0, PARAMETER_DAY_NS),
+    WEATHER(slow_frame, PARAMETER_DOUBLE, 0, 1),
+    WEATHER(disk_ns, PARAMETER_I64, 0, PARAMETER_DAY_NS),
+    WEATHER(disk_jitter_ns, PARAMETER_I64, 0, PARAMETER_DAY_NS),
+    WEATHER(disk_stall, PARAMETER_DOUBLE, 0, 1),
+    WEATHER(store_ns, PARAMETER_I64, 0, PARAMETER_DAY_NS),
+};
+const size_t weather_parameter_count = ARRAY_SIZE(weather_parameters);
+
+struct weather weather_calm(void) {
+  return (struct weather){.delay_ns = 500 * NS_PER_US,
+                          .jitter_ns = 200 * NS_PER_US,
+                          .disk_ns = 200 * NS_PER_US,
+                          .disk_jitter_ns = 100 * NS_PER_US,
+                          .store_ns = NS_PER_MS};
+}
+
+/* Three quarters of the runs see an ordinary day: what goes wrong then is the faults' doing. */
+struct weather weather_draw(struct random *random, size_t nodes) {
+  struct weather weather = weather_calm();
+  const double day = random_unit(random);
+  const bool rough = day > 0.75, awful = day > 0.93;
+  weather.delay_ns = draw_time(random, 0.1e6, awful ? 20e6 : rough ? 10e6 : 2e6);
+  weather.jitter_ns = draw_time(random, 0.05e6, awful ? 30e6 : rough ? 10e6 : 1e6);
+  weather.disk_ns = draw_time(random, 0.05e6, awful ? 10e6 : rough ? 5e6 : 1e6);
+  weather.disk_jitter_ns = draw_time(random, 0.02e6, awful ? 10e6 : rough ? 4e6 : 0.5e6);
+  weather.store_ns = draw_time(random, 0.2e6, awful ? 100e6 : 20e6);
+  if (rough) {
+    weather.loss = draw_rarity(random, 0.001, awful ? 0.1 : 0.02);
+    weather.duplication = draw_rarity(random, 0.001, awful ? 0.1 : 0.02);
+    weather.slow_frame = draw_rarity(random, 0.0003, awful ? 0.01 : 0.003);
+    weather.disk_stall = draw_rarity(random, 0.0003, awful ? 0.01 : 0.003);
+  }
+  if (random_chance(random, 0.3))
+    for (size_t i = 0; i < nodes; i++)
+      weather.clock_drift[i] = three_digits((random_unit(random) - 0.5) * 0.02);
+  return weather;
+}
