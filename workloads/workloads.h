@@ -11,6 +11,7 @@
 #include "base/base.h"
 #include "histories/histories.h"
 #include "systems/description.h"
+#include "workloads/calm.h"
 
 /* ---- Generators: pure, seeded, no I/O; the simulator uses them too ---- */
 

@@ -1,0 +1,113 @@
+#include "workloads/calm.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+
+const char *calm_promise_name(enum calm_promise promise) {
+  static const char *const names[CALM_PROMISES] = {
+      [CALM_IN_TIME] = "answer-time", [CALM_ERRORS] = "errors", [CALM_HAND_OVER] = "hand-over"};
+  return names[promise];
+}
+
+/* ---- Judging ---- */
+
+static bool is_refusal(const struct operation *operation) {
+  const enum answer_code code = operation->answer->code;
+  return operation->outcome == OUTCOME_FAIL &&
+         (code == ANSWER_NOT_PRIMARY || code == ANSWER_OVERLOADED || code == ANSWER_REFUSED);
+}
+
+static int64_t hand_overs_met(const struct calm_weather *weather, int64_t from_ns, int64_t to_ns) {
+  int64_t met = 0;
+  for (size_t i = 0; i < weather->hand_over_count; i++)
+    met += weather->hand_overs[i].from_ns <= to_ns && from_ns <= weather->hand_overs[i].to_ns;
+  return met;
+}
+
+/* A bound may be INT64_MAX, for none. */
+static int64_t allowed_ns(const struct calm_bounds *bounds, int64_t hand_overs) {
+  int64_t allowed;
+  if (__builtin_mul_overflow(bounds->hand_over_ns, hand_overs, &allowed) ||
+      __builtin_add_overflow(bounds->answer_ns, allowed, &allowed))
+    return INT64_MAX;
+  return allowed;
+}
+
+static void count_against(struct calm_tally *tally, const struct calm_tally *one) {
+  if (tally->count == 0)
+    *tally = *one;
+  tally->count++;
+}
+
+static void judge_operation(const struct operation *operation, size_t position, int64_t period_end_ns,
+                            const struct calm_weather *weather, const struct calm_bounds *bounds,
+                            struct calm_result *result) {
+  const bool ended = operation->complete_event != NO_EVENT && operation->complete_time_ns <= period_end_ns;
+  const int64_t until_ns = ended ? operation->complete_time_ns : period_end_ns;
+  const int64_t waited_ns = until_ns - operation->invoke_time_ns;
+  const bool unknown = ended && operation->outcome == OUTCOME_INFO, refused = ended && is_refusal(operation);
+  result->judged++;
+  result->unknown += unknown;
+  result->refused += refused;
+  if (waited_ns > result->slowest_ns)
+    result->slowest_ns = waited_ns;
+  if (waited_ns <= bounds->answer_ns && !unknown && !refused)
+    return;
+  const int64_t met = hand_overs_met(weather, operation->invoke_time_ns, until_ns);
+  const struct calm_tally one = {
+      .first = position, .waited_ns = waited_ns, .allowed_ns = allowed_ns(bounds, met)};
+  if (waited_ns > one.allowed_ns)
+    count_against(&result->promises[CALM_IN_TIME], &one);
+  if (unknown || refused)
+    count_against(&result->promises[met > 0 ? CALM_HAND_OVER : CALM_ERRORS], &one);
+}
+
+bool calm_judge(const struct history *history, const struct calm_weather *weather,
+                const struct calm_bounds *bounds, struct calm_result *result) {
+  assert(bounds->answer_ns >= 0 && bounds->hand_over_ns >= 0);
+  *result = (struct calm_result){0};
+  size_t position = 0;
+  for (size_t i = 0; i < weather->period_count; i++) {
+    const struct calm_span period = weather->periods[i];
+    assert(i == 0 || weather->periods[i - 1].to_ns <= period.from_ns);
+    for (; position < history->count && history->operations[position].invoke_time_ns <= period.to_ns;
+         position++) {
+      const struct operation *operation = &history->operations[position];
+      if (operation->invoke_time_ns >= period.from_ns &&
+          !(weather->exempt && weather->exempt(weather->context, operation)))
+        judge_operation(operation, position, period.to_ns, weather, bounds, result);
+    }
+  }
+  bool kept = true;
+  for (enum calm_promise promise = 0; promise < CALM_PROMISES; promise++) {
+    struct calm_tally *tally = &result->promises[promise];
+    tally->broken = tally->count > (promise == CALM_ERRORS ? bounds->errors : 0);
+    kept = kept && !tally->broken;
+  }
+  return kept;
+}
+
+/* ---- Saying it ---- */
+
+void calm_say(const struct history *history, const struct calm_bounds *bounds,
+              const struct calm_result *result, enum calm_promise promise, int64_t origin_ns, char *out,
+              size_t size) {
+  const struct calm_tally *tally = &result->promises[promise];
+  assert(tally->broken);
+  const struct operation *first = &history->operations[tally->first];
+  char what[128], printed[CALM_TEXT_SIZE / 2];
+  if (promise == CALM_IN_TIME)
+    snprintf(what, sizeof what, "waited too long");
+  else if (promise == CALM_ERRORS)
+    snprintf(what, sizeof what, "ended unknown or refused, where %" PRIu64 " may", bounds->errors);
+  else
+    snprintf(what, sizeof what, "ended unknown or refused at a planned hand-over");
+  operation_print(first, printed, sizeof printed);
+  snprintf(out, size,
+           "in calm weather %" PRIu64 " of %" PRIu64 " operations %s; the first, asked at %.3f s by process "
+           "%" PRId64 ", waited %.1f ms (bound %.1f ms): %s",
+           tally->count, result->judged, what, (double)(first->invoke_time_ns - origin_ns) / NS_PER_S,
+           first->process, (double)tally->waited_ns / NS_PER_MS, (double)tally->allowed_ns / NS_PER_MS,
+           printed);
+}

@@ -1,0 +1,182 @@
+/* The judge of calm weather, against one that walks along the clock tick by tick. */
+#include <criterion/criterion.h>
+#include <inttypes.h>
+#include <string.h>
+
+#include "workloads/workloads.h"
+
+#define TICKS 60
+#define CLIENTS 5
+#define SPANS_MAX 4
+
+static const struct arguments stat_a = {.kind = OPERATION_STAT, .path = {.data = "/a", .size = 2}};
+
+static const struct ending {
+  enum outcome outcome;
+  enum answer_code code;
+  bool refusal;
+} endings[] = {
+    {OUTCOME_OK, ANSWER_OK, false},
+    {OUTCOME_FAIL, ANSWER_NOT_FOUND, false},
+    {OUTCOME_FAIL, ANSWER_UNSUPPORTED, false},
+    {OUTCOME_FAIL, ANSWER_NOT_PRIMARY, true},
+    {OUTCOME_FAIL, ANSWER_OVERLOADED, true},
+    {OUTCOME_FAIL, ANSWER_REFUSED, true},
+    {OUTCOME_INFO, ANSWER_TIMEOUT, false},
+    {OUTCOME_INFO, ANSWER_UNAVAILABLE, false},
+};
+
+struct drawn {
+  struct history *history;
+  const struct ending *endings[TICKS * CLIENTS]; /* by position; NULL: no completion */
+  struct calm_span periods[SPANS_MAX], hand_overs[SPANS_MAX];
+  struct calm_weather weather;
+  struct calm_bounds bounds;
+};
+
+static bool is_of_client_0(void *context, const struct operation *operation) {
+  (void)context;
+  return operation->process == 0;
+}
+
+static int64_t below(struct random *random, uint64_t bound) {
+  return (int64_t)random_below(random, bound);
+}
+
+static void draw_history(struct random *random, struct drawn *drawn) {
+  size_t open[CLIENTS];
+  bool busy[CLIENTS] = {false};
+  const uint64_t kinds = below(random, 2) ? ARRAY_SIZE(endings) : 3;
+  drawn->history = history_new();
+  for (int64_t tick = 0; tick < TICKS; tick++)
+    for (int64_t client = 0; client < CLIENTS; client++) {
+      if (below(random, 4) != 0)
+        continue;
+      if (busy[client]) {
+        const struct ending *ending = drawn->endings[open[client]] = &endings[below(random, kinds)];
+        history_complete(drawn->history, open[client], ending->outcome,
+                         &(struct answer){.code = ending->code}, tick);
+      } else {
+        open[client] = history_invoke(drawn->history, client, 0, &stat_a, tick);
+      }
+      busy[client] = !busy[client];
+    }
+}
+
+static void draw(uint64_t seed, struct drawn *drawn) {
+  struct random random;
+  random_seed(&random, seed);
+  *drawn = (struct drawn){.weather = {.periods = drawn->periods, .hand_overs = drawn->hand_overs}};
+  draw_history(&random, drawn);
+  struct calm_weather *weather = &drawn->weather;
+  for (int64_t from = below(&random, 20); from < TICKS && weather->period_count < SPANS_MAX;) {
+    const int64_t to = from + below(&random, (uint64_t)(TICKS - from));
+    drawn->periods[weather->period_count++] = (struct calm_span){from, to};
+    from = to + 1 + below(&random, 20);
+  }
+  weather->hand_over_count = random_below(&random, SPANS_MAX);
+  for (size_t i = 0; i < weather->hand_over_count; i++) {
+    const int64_t from = below(&random, TICKS);
+    drawn->hand_overs[i] = (struct calm_span){from, from + below(&random, 5)};
+  }
+  weather->exempt = below(&random, 2) ? is_of_client_0 : NULL;
+  drawn->bounds.answer_ns = below(&random, 16);
+  drawn->bounds.hand_over_ns = below(&random, 4);
+  drawn->bounds.errors = random_below(&random, 6);
+}
+
+static int period_at(const struct drawn *drawn, int64_t tick) {
+  for (size_t i = 0; i < drawn->weather.period_count; i++)
+    if (drawn->periods[i].from_ns <= tick && tick <= drawn->periods[i].to_ns)
+      return (int)i;
+  return -1;
+}
+
+static void expect_against(struct calm_tally *tally, size_t position) {
+  if (tally->count++ == 0)
+    tally->first = position;
+}
+
+static void walk(const struct drawn *drawn, size_t position, struct calm_result *expected) {
+  const struct operation *operation = &drawn->history->operations[position];
+  const struct ending *ending = drawn->endings[position];
+  const int period = period_at(drawn, operation->invoke_time_ns);
+  if (period < 0 || (drawn->weather.exempt && operation->process == 0))
+    return;
+  unsigned met = 0;
+  int64_t waited = -1;
+  bool ended = false;
+  for (int64_t tick = operation->invoke_time_ns; !ended && period_at(drawn, tick) == period; tick++) {
+    waited++;
+    ended = ending && tick == operation->complete_time_ns;
+    for (size_t i = 0; i < drawn->weather.hand_over_count; i++)
+      met |= (unsigned)(drawn->hand_overs[i].from_ns <= tick && tick <= drawn->hand_overs[i].to_ns) << i;
+  }
+  expected->judged++;
+  expected->slowest_ns = waited > expected->slowest_ns ? waited : expected->slowest_ns;
+  if (waited > drawn->bounds.answer_ns + __builtin_popcount(met) * drawn->bounds.hand_over_ns)
+    expect_against(&expected->promises[CALM_IN_TIME], position);
+  if (!ended || (ending->outcome != OUTCOME_INFO && !ending->refusal))
+    return;
+  ++*(ending->refusal ? &expected->refused : &expected->unknown);
+  expect_against(&expected->promises[met ? CALM_HAND_OVER : CALM_ERRORS], position);
+}
+
+static bool agrees(const struct calm_result *result, const struct calm_result *expected) {
+  for (size_t i = 0; i < CALM_PROMISES; i++) {
+    const struct calm_tally *a = &result->promises[i], *b = &expected->promises[i];
+    if (a->count != b->count || a->first != b->first || a->broken != b->broken)
+      return false;
+  }
+  return result->judged == expected->judged && result->unknown == expected->unknown &&
+         result->refused == expected->refused && result->slowest_ns == expected->slowest_ns;
+}
+
+Test(calm, agrees_with_a_walk_along_the_clock) {
+  unsigned seen = 0; /* which sets of promises were broken */
+  for (uint64_t seed = 1; seed <= 5000; seed++) {
+    struct drawn drawn;
+    struct calm_result result, expected = {0};
+    draw(seed, &drawn);
+    for (size_t i = 0; i < drawn.history->count; i++)
+      walk(&drawn, i, &expected);
+    unsigned broken = 0;
+    for (unsigned i = 0; i < CALM_PROMISES; i++) {
+      expected.promises[i].broken = expected.promises[i].count > (i == CALM_ERRORS ? drawn.bounds.errors : 0);
+      broken |= (unsigned)expected.promises[i].broken << i;
+    }
+    const bool kept = calm_judge(drawn.history, &drawn.weather, &drawn.bounds, &result);
+    if (kept != (broken == 0) || !agrees(&result, &expected))
+      cr_assert_fail("seed %" PRIu64, seed);
+    seen |= 1u << broken;
+    history_free(drawn.history);
+  }
+  cr_assert_eq(seen, (1u << (1 << CALM_PROMISES)) - 1);
+}
+
+Test(calm, says_which_promise_was_broken_by_which_operation) {
+  struct history *history = history_new();
+  const struct answer lost = {.code = ANSWER_TIMEOUT}, absent = {.code = ANSWER_NOT_FOUND};
+  history_complete(history, history_invoke(history, 7, 0, &stat_a, 11 * NS_PER_S), OUTCOME_FAIL, &absent,
+                   13 * NS_PER_S);
+  history_complete(history, history_invoke(history, 8, 0, &stat_a, 14 * NS_PER_S), OUTCOME_INFO, &lost,
+                   15 * NS_PER_S);
+  history_complete(history, history_invoke(history, 9, 0, &stat_a, 16 * NS_PER_S), OUTCOME_INFO, &lost,
+                   18 * NS_PER_S);
+  const struct calm_span period = {10 * NS_PER_S, 20 * NS_PER_S}, hand_over = {17 * NS_PER_S, 17 * NS_PER_S};
+  const struct calm_weather weather = {
+      .periods = &period, .period_count = 1, .hand_overs = &hand_over, .hand_over_count = 1};
+  const struct calm_bounds bounds = {.answer_ns = NS_PER_S, .hand_over_ns = INT64_MAX};
+  static const char *const expected[CALM_PROMISES] = {
+      "1 of 3 operations waited too long; the first, asked at 1.000 s by process 7",
+      "1 of 3 operations ended unknown or refused, where 0 may; the first, asked at 4.000 s by process 8",
+      "at a planned hand-over; the first, asked at 6.000 s by process 9"};
+  struct calm_result result;
+  cr_assert_not(calm_judge(history, &weather, &bounds, &result));
+  for (enum calm_promise promise = 0; promise < CALM_PROMISES; promise++) {
+    char text[CALM_TEXT_SIZE];
+    calm_say(history, &bounds, &result, promise, period.from_ns, text, sizeof text);
+    cr_assert(strstr(text, expected[promise]) && strstr(text, "stat /a"), "%s", text);
+  }
+  history_free(history);
+}
