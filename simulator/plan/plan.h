@@ -20,6 +20,18 @@ const char *plan_workload(const char *name);
 /* Puts `plan->faults` in order of time; those of one time keep theirs. */
 void plan_sort_faults(struct plan *plan);
 
+/* -- plan_check.c -- */
+
+/* The numbers that are members of struct plan itself, but for its seed. */
+extern const struct parameter plan_parameters[];
+extern const size_t plan_parameter_count;
+
+/* Whether those are in their ranges and fit together. ERR_BAD_INPUT: the message begins with the member. */
+int plan_check_parameters(const struct plan *plan, struct error *error);
+/* Whether a plan whose numbers were changed can be run, written and read again: the same of all its numbers.
+ * Its faults are not looked at. */
+int plan_check(const struct plan *plan, struct error *error);
+
 /* -- plan_json.c -- */
 
 /* What plan_write and plan_read put into a file and take from one; `path` is for messages. */

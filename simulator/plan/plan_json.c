@@ -19,38 +19,6 @@
 #include "workloads/workloads.h"
 
 #define FORMAT 2 /* in 1, faults were no entries of a schedule, and are read as such */
-#define MOST_BYTES 1e12
-#define MOST_COUNT 1e15
-
-_Static_assert(sizeof(size_t) == sizeof(uint64_t), "sizes are read and written as 64 bits");
-
-#define PLAN(name, type, low, high)                                                                          \
-  { #name, type, offsetof(struct plan, name), low, high, false }
-#define PLAN_LATER(name, type, low, high)                                                                    \
-  { #name, type, offsetof(struct plan, name), low, high, true }
-static const struct parameter plan_parameters[] = {
-    PLAN(nodes, PARAMETER_U64, 3, SIMULATOR_NODES_MAX),
-    PLAN(duration_ns, PARAMETER_I64, 1, PARAMETER_DAY_NS),
-    PLAN(election_timeout_ms, PARAMETER_UNSIGNED, 10, 600000),
-    PLAN(heartbeat_ms, PARAMETER_UNSIGNED, 1, 300000),
-    PLAN(snapshot_threshold, PARAMETER_U64, 1, MOST_COUNT),
-    PLAN(snapshot_trailing, PARAMETER_U64, 1, MOST_COUNT),
-    PLAN(segment_size, PARAMETER_U64, 1024, MOST_BYTES),
-    PLAN(cache_size, PARAMETER_U64, 1, MOST_BYTES),
-    PLAN(row_cache_size, PARAMETER_U64, 1, MOST_BYTES),
-    PLAN(write_size, PARAMETER_U64, 1, MOST_BYTES),
-    PLAN(clients, PARAMETER_U64, 1, SIMULATOR_CLIENTS_MAX),
-    PLAN(think_ns, PARAMETER_I64, 1, PARAMETER_DAY_NS),
-    PLAN(burst_ns, PARAMETER_I64, 1, PARAMETER_DAY_NS),
-    PLAN(silence_ns, PARAMETER_I64, 0, PARAMETER_DAY_NS),
-    PLAN(request_timeout_ns, PARAMETER_I64, 1e6, PARAMETER_DAY_NS),
-    PLAN(attempt_timeout_ns, PARAMETER_I64, 1e6, PARAMETER_DAY_NS),
-    PLAN(operations_per_set, PARAMETER_U64, 0, MOST_COUNT),
-    PLAN(operations, PARAMETER_U64, 0, 1e7),
-    PLAN_LATER(members, PARAMETER_U64, 1, SIMULATOR_NODES_MAX),
-    PLAN_LATER(any_readers, PARAMETER_U64, 0, SIMULATOR_CLIENTS_MAX),
-    PLAN_LATER(reports, PARAMETER_BOOL, 0, 1),
-};
 
 /* ---- Writing ---- */
 
@@ -121,7 +89,7 @@ int plan_encode(const struct plan *plan, struct bytes *text, struct error *error
   json_t *object = json_object();
   json_object_set_new(object, "plan", json_integer(FORMAT));
   json_object_set_new(object, "seed", whole_number(plan->seed));
-  write_members(object, plan, plan_parameters, ARRAY_SIZE(plan_parameters));
+  write_members(object, plan, plan_parameters, plan_parameter_count);
   json_object_set_new(object, "workload", json_string(plan->workload));
   json_object_set_new(object, "weather", write_weather(plan));
   json_object_set_new(object, "faults", write_faults(plan));
@@ -305,17 +273,12 @@ static void read_plan(struct plan_reader *reader, json_t *object, struct plan *p
   if (format < 1 || format > FORMAT)
     wrong(reader, "plan", "it must be 1 or %d, the formats that this program reads", FORMAT);
   plan->seed = take_whole_number(reader, object, "seed");
-  take_members(reader, object, plan, plan_parameters, ARRAY_SIZE(plan_parameters));
+  take_members(reader, object, plan, plan_parameters, plan_parameter_count);
   if (plan->members == 0)
     plan->members = plan->nodes;
-  if (reader->status == 0 && plan->members > plan->nodes)
-    wrong(reader, "members", "it must be from 1 to the number of nodes, %zu", plan->nodes);
-  if (reader->status == 0 && plan->any_readers > plan->clients)
-    wrong(reader, "any_readers", "it must be at most the number of clients, %zu", plan->clients);
-  if (reader->status == 0 && plan->nodes % 2 == 0)
-    wrong(reader, "nodes", "it must be 3 or 5");
-  if (reader->status == 0 && plan->heartbeat_ms * 2 > plan->election_timeout_ms)
-    wrong(reader, "heartbeat_ms", "it must be at most half of election_timeout_ms");
+  struct error why;
+  if (reader->status == 0 && plan_check_parameters(plan, &why) != 0)
+    reader->status = error_set(reader->error, ERR_BAD_INPUT, "%s: %s", reader->path, why.message);
   json_t *workload = take(reader, object, "workload");
   plan->workload = json_is_string(workload) ? plan_workload(json_string_value(workload)) : NULL;
   if (workload && !plan->workload)
