@@ -5,8 +5,9 @@ endforeach()
 
 # `assay sim`, for any journal: it links none.
 add_library(assay-harness-sim STATIC
-  document.c table.c terminal.c live.c journal_flags.c sim/sim.c sim/settings.c sim/pool.c sim/look.c sim/save.c sim/trace.c sim/totals.c stops.c bugs/bugs.c)
-target_link_libraries(assay-harness-sim PUBLIC assay-simulator assay-histories assay-base PkgConfig::jansson m)
+  document.c table.c terminal.c live.c journal_flags.c sim/sim.c sim/settings.c sim/pool.c sim/look.c sim/save.c sim/trace.c sim/totals.c
+  sim/parts.c stops.c bugs/bugs.c)
+target_link_libraries(assay-harness-sim PUBLIC assay-version assay-simulator assay-histories assay-base PkgConfig::jansson m)
 
 # The same for libraft 0.15 (simulator/canonical), where it is there; a program of its own, for the two librafts
 # cannot be in one. Not installed.

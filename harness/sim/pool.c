@@ -211,10 +211,14 @@ static void close_worker(struct seed_worker *worker) {
 
 /* ---- Results, in the order of seeds ---- */
 
+uint64_t pool_fold_digest(uint64_t so_far, uint64_t seed, uint64_t digest) {
+  const uint64_t pair[2] = {seed, digest};
+  return checksum_fold(so_far, pair, sizeof pair);
+}
+
 static void count_record(struct pool_totals *totals, const struct seed_record *record) {
   const size_t kind = kind_of(record);
-  const uint64_t pair[2] = {record->seed, record->digest};
-  totals->digest = checksum_fold(totals->digest, pair, sizeof pair);
+  totals->digest = pool_fold_digest(totals->digest, record->seed, record->digest);
   if (seed_failed(record) && totals->failed++ == 0)
     totals->first_failed = record->seed;
   totals->unknown += kind == KIND_UNKNOWN;

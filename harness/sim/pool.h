@@ -46,6 +46,9 @@ struct pool_totals {
   bool interrupted, out_of_time; /* why not all seeds were run */
 };
 
+/* The totals' digest after one more seed; it begins as 0. */
+uint64_t pool_fold_digest(uint64_t so_far, uint64_t seed, uint64_t digest);
+
 #define POOL_KINDS 8
 const char *pool_kind_name(size_t kind);
 

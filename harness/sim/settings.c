@@ -43,6 +43,9 @@ static int parse_flags(struct sim_settings *s, int argc, char **argv, int *posit
        "wall time after which a seed counts as stuck (default 60s)", 1e9, 86400e9},
       {"stop-at-first", FLAG_BOOL, &s->stop_at_first, NULL, "end with the lowest seed that fails", 0, 0},
       {"progress", FLAG_BOOL, &s->progress, NULL, "tell how far it is (default: on a terminal)", 0, 0},
+      {"part", FLAG_STRING, &s->part_path, "FILE", "write what these seeds came to there, for --merge", 0, 0},
+      {"merge", FLAG_BOOL, &s->merge, NULL,
+       "run nothing, and tell the totals of the parts FILE…; with --seeds, they must be that range", 0, 0},
       {"store", FLAG_STRING, &s->store, "DIR", "where failures are saved, as DIR/sim/SEED/ (default store)",
        0, 0},
       {"details", FLAG_INT, &s->details, "N",
@@ -72,7 +75,7 @@ static int parse_flags(struct sim_settings *s, int argc, char **argv, int *posit
           "Runs whole clusters on virtual time, each from one seed: masters, clients, faults, and what must\n"
           "always hold. Saves and shrinks what fails. Exit codes: 0 nothing was found, 1 a seed failed,\n"
           "2 a seed could not be decided or nothing was done, 3 the harness itself failed, 64 wrong usage.",
-      .positional = "[FILE]",
+      .positional = "[FILE…]",
       .flags = flags,
       .count = ARRAY_SIZE(flags),
   };
@@ -148,6 +151,14 @@ static int check_combinations(const struct sim_settings *s, struct error *error)
     return error_set(error, ERR_BAD_INPUT, "--shrink and --no-shrink exclude each other: give one");
   if ((s->from_text || s->to_text) && !s->trace && !s->sequence_path)
     return error_set(error, ERR_BAD_INPUT, "--from and --to choose a part of --trace and --sequence");
+  if (s->part_path && (s->plan_path || s->stop_at_first || s->merge || sim_looks_at_one(s)))
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "--part keeps a whole range of seeds: leave out --plan, --stop-at-first, --merge and what "
+        "looks at one run");
+  if (s->merge && (s->merged_count == 0 || one))
+    return error_set(error, ERR_BAD_INPUT,
+                     "--merge takes the files that --part wrote, and no --seed or --plan");
   if (s->nodes == 4)
     return error_set(error, ERR_BAD_INPUT, "--nodes takes 3 or 5: an even cluster survives no more faults");
   return 0;
@@ -233,10 +244,12 @@ int sim_settings_parse(struct sim_settings *settings, const struct sim_design *d
     return code;
   struct error error = {0};
   int status = 0;
-  if (positional > 1 || (positional == 1 && !settings->trace))
-    status = error_set(&error, ERR_BAD_INPUT, "'%s' stands alone: only --trace takes a FILE", argv[1]);
-  else
-    settings->trace_path = positional == 1 ? argv[1] : "-";
+  settings->trace_path = positional == 1 ? argv[1] : "-";
+  settings->merged = argv + 1;
+  settings->merged_count = settings->merge ? (size_t)positional : 0;
+  if (!settings->merge && positional > (settings->trace ? 1 : 0))
+    status = error_set(&error, ERR_BAD_INPUT,
+                       "'%s' stands alone: only --trace takes a FILE, and --merge several", argv[1]);
   if (status == 0)
     status = check(settings, &error);
   if (status == 0)
@@ -282,7 +295,33 @@ int sim_plan_of(const struct sim_settings *settings, uint64_t seed, struct plan 
   return plan_draw(seed, &options, plan, error);
 }
 
-/* The flags that a plan depends on, and the defect it was found with. */
+void sim_append_flags(const struct sim_settings *s, struct bytes *text) {
+  if (s->nodes != 0)
+    bytes_append_format(text, " --nodes %" PRId64, s->nodes);
+  if (s->time_ns % NS_PER_MS != 0)
+    bytes_append_format(text, " --time %" PRId64 "ns", s->time_ns);
+  else if (s->time_ns != 0)
+    bytes_append_format(text, " --time %" PRId64 "ms", s->time_ns / NS_PER_MS);
+  if (s->workload)
+    bytes_append_format(text, " --workload %s", shell_word(s->workload));
+  if (s->reads)
+    bytes_append_format(text, " --reads %s", shell_word(s->reads));
+  if (s->schedule_path)
+    bytes_append_format(text, " --schedule %s", shell_word(s->schedule_path));
+  if (s->faults)
+    bytes_append_format(text, " --faults %s", shell_word(s->faults));
+  if (s->journal.kind)
+    bytes_append_format(text, " --journal %s", s->journal.kind);
+  if (s->journal.fence)
+    bytes_append_format(text, " --fence %s", s->journal.fence);
+  if (s->journal.policy)
+    bytes_append_format(text, " --session-policy %s", s->journal.policy);
+  if (s->bug)
+    bytes_append_format(text, " --bug %s", shell_word(s->bug));
+  if (s->no_check)
+    bytes_append_format(text, " --no-check");
+}
+
 const char *sim_again(const struct sim_settings *s, uint64_t seed, char out[SIM_AGAIN_SIZE]) {
   struct bytes text = {0};
   bytes_append_format(&text, "%s", s->design->program);
@@ -290,30 +329,7 @@ const char *sim_again(const struct sim_settings *s, uint64_t seed, char out[SIM_
     bytes_append_format(&text, " --plan %s", shell_word(s->plan_path));
   else
     bytes_append_format(&text, " --seed %" PRIu64, seed);
-  if (s->nodes != 0)
-    bytes_append_format(&text, " --nodes %" PRId64, s->nodes);
-  if (s->time_ns % NS_PER_MS != 0)
-    bytes_append_format(&text, " --time %" PRId64 "ns", s->time_ns);
-  else if (s->time_ns != 0)
-    bytes_append_format(&text, " --time %" PRId64 "ms", s->time_ns / NS_PER_MS);
-  if (s->workload)
-    bytes_append_format(&text, " --workload %s", shell_word(s->workload));
-  if (s->reads)
-    bytes_append_format(&text, " --reads %s", shell_word(s->reads));
-  if (s->schedule_path)
-    bytes_append_format(&text, " --schedule %s", shell_word(s->schedule_path));
-  if (s->faults)
-    bytes_append_format(&text, " --faults %s", shell_word(s->faults));
-  if (s->journal.kind)
-    bytes_append_format(&text, " --journal %s", s->journal.kind);
-  if (s->journal.fence)
-    bytes_append_format(&text, " --fence %s", s->journal.fence);
-  if (s->journal.policy)
-    bytes_append_format(&text, " --session-policy %s", s->journal.policy);
-  if (s->bug)
-    bytes_append_format(&text, " --bug %s", shell_word(s->bug));
-  if (s->no_check)
-    bytes_append_format(&text, " --no-check");
+  sim_append_flags(s, &text);
   snprintf(out, SIM_AGAIN_SIZE, "%.*s", (int)text.size, (const char *)text.data);
   bytes_free(&text);
   return out;

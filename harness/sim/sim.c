@@ -9,22 +9,20 @@
 #include "harness/sim/sim.h"
 #include "harness/stops.h"
 
-/* Failures that are told one by one; all of them count. */
-#define TOLD_MAX 20
-
 struct seed_batch {
   const struct sim_settings *settings;
   FILE *out; /* for people */
   struct live live;
   struct seed_record *failures; /* and those that could not be decided */
   size_t count, capacity;
+  struct sim_part part;
 };
 
 static void tell(struct seed_batch *batch, const struct seed_record *record) {
   char command[SIM_AGAIN_SIZE];
-  if (batch->count > TOLD_MAX)
+  if (batch->count > SIM_TOLD_MAX)
     return;
-  if (batch->count == TOLD_MAX) {
+  if (batch->count == SIM_TOLD_MAX) {
     live_say(&batch->live, "… more is found; the totals count it");
     return;
   }
@@ -35,6 +33,8 @@ static void tell(struct seed_batch *batch, const struct seed_record *record) {
 
 static void on_each(void *context, const struct seed_record *record) {
   struct seed_batch *batch = context;
+  if (batch->settings->part_path)
+    sim_part_add(&batch->part, record);
   if (!seed_failed(record) && record->evidence != EVIDENCE_UNKNOWN)
     return;
   tell(batch, record);
@@ -102,14 +102,16 @@ static int save(struct seed_batch *batch, const struct seed_record *record, size
   char *path = path_join(directory, "result.json");
   status = document_write(path, object, error);
   if (s->json)
-    document_print(object);
+    document_print(json_incref(object));
+  json_array_append_new(batch->part.failures, object);
   free(path);
   free(directory);
   return status;
 }
 
 static int run_seeds(struct sim_settings *settings) {
-  struct seed_batch batch = {.settings = settings, .out = settings->json ? stderr : stdout};
+  struct seed_batch batch = {
+      .settings = settings, .out = settings->json ? stderr : stdout, .part.failures = json_array()};
   struct pool_totals totals;
   struct error error = {0};
   live_open(&batch.live, settings->progress ? stderr : batch.out);
@@ -117,7 +119,11 @@ static int run_seeds(struct sim_settings *settings) {
   int status = run_batch(&batch, &totals, &error);
   for (size_t i = 0; i < batch.count && status == 0; i++)
     status = save(&batch, &batch.failures[i], i, &error);
+  if (status == 0 && settings->part_path)
+    status = sim_part_write(settings, &batch.part, &totals, &error);
   stops_unhear();
+  bytes_free(&batch.part.digests);
+  json_decref(batch.part.failures);
   free(batch.failures);
   if (status != 0) {
     fprintf(stderr, "%s: %s\n", settings->design->program, error.message);
@@ -136,7 +142,9 @@ int sim_main(const struct sim_design *design, int argc, char **argv) {
   const int code = sim_settings_parse(&settings, design, argc, argv);
   if (code >= 0)
     return code;
-  const int exit_code = sim_looks_at_one(&settings) ? sim_look(&settings) : run_seeds(&settings);
+  const int exit_code = settings.merge                ? sim_merge_parts(&settings)
+                        : sim_looks_at_one(&settings) ? sim_look(&settings)
+                                                      : run_seeds(&settings);
   sim_settings_free(&settings);
   return exit_code;
 }

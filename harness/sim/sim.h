@@ -17,6 +17,9 @@ struct sim_design {
   void (*frame_print)(const void *frame, size_t frame_size, char *out, size_t size);
 };
 
+/* Failures that are told one by one; all of them count. */
+#define SIM_TOLD_MAX 20
+
 /* The Raft journal of master/raft (raft.c: only what links that has it). */
 extern const struct sim_design sim_raft;
 
@@ -38,6 +41,11 @@ struct sim_settings {
   /* how */
   int64_t jobs, time_budget_ns, seed_budget_ns;
   bool stop_at_first, progress, json;
+  /* in parts */
+  const char *part_path;
+  bool merge;
+  char **merged; /* what is merged: points into argv */
+  size_t merged_count;
   /* what is kept of what failed */
   const char *store;
   int64_t details, shrink_runs;
@@ -64,6 +72,8 @@ struct plan_options sim_draw_options(const struct sim_settings *settings);
 struct simulation_options sim_run_options(const struct sim_settings *settings);
 /* The plan of a seed, or a copy of the settings' own; 0 or an error. The caller plan_free()s. */
 int sim_plan_of(const struct sim_settings *settings, uint64_t seed, struct plan *plan, struct error *error);
+/* Appends the flags that what a seed does depends on, each with a space before it. */
+void sim_append_flags(const struct sim_settings *settings, struct bytes *text);
 /* The command that runs this one seed again, with its trace; into `out`, which it returns. */
 #define SIM_AGAIN_SIZE 1024
 const char *sim_again(const struct sim_settings *settings, uint64_t seed, char out[SIM_AGAIN_SIZE]);
@@ -120,6 +130,22 @@ int recording_open(struct recording *recording, const struct sim_settings *setti
                    struct error *error);
 int recording_close(struct recording *recording, const struct simulation_result *result, uint64_t seed,
                     struct error *error);
+
+/* ---- A range of seeds in parts (parts.c) ---- */
+
+/* What --part keeps of a range, beside its totals. */
+struct sim_part {
+  struct bytes digests;
+  json_t *failures; /* an array of what sim_record_json makes */
+};
+/* Every seed, in their order. */
+void sim_part_add(struct sim_part *part, const struct seed_record *record);
+/* To settings->part_path, in one step. */
+int sim_part_write(const struct sim_settings *settings, const struct sim_part *part,
+                   const struct pool_totals *totals, struct error *error);
+/* Tells what one process would have told of all the seeds of settings->merged; its exit code, or EXIT_USAGE
+ * (message printed) when they are not one range, each seed once, of one build and the same flags. */
+int sim_merge_parts(const struct sim_settings *settings);
 
 /* ---- Totals, for people and for scripts (totals.c) ---- */
 

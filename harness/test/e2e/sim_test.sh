@@ -34,6 +34,31 @@ for member in simulated_seconds wall_seconds simulated_seconds_per_core_second o
 done
 [ "$(field "$one" 'faults | length')" -ge 10 ] || fail "hardly a fault took hold: $one"
 
+# In parts, they come to the same too; and only whole, each seed once, with the same flags.
+part() { sim --seeds "$2" --part "$scratch/$1" "${@:3}" >/dev/null || fail "no part $*"; }
+merge() { (cd "$scratch" && "$assay" sim --merge "$@"); }
+timeless='del(.jobs, .wall_seconds, .cpu_seconds, .simulated_seconds_per_core_second) | tojson'
+part a 1..13; part b 14..14; part c 15..40 --jobs 2; part across 13..14; part five 14..14 --nodes 5
+merged=$(merge c a b --seeds 1..40 --json 2>/dev/null)
+[ "$(field "$merged" " | $timeless")" = "$(field "$one" " | $timeless")" ] || fail "parts and whole differ: $merged $one"
+expect 64 'no part has the seeds 14..14' merge a c
+expect 64 'no part has the seeds 15..40' merge a b --seeds 1..40
+expect 64 'no part has the seeds 1..13' merge b c --seeds 1..40
+expect 64 'c has seeds outside' merge a b c --seeds 1..39
+expect 64 'both have the seeds 13..13' merge a across
+expect 64 'both have the seeds 14..14' merge a b b
+expect 64 'with the same flags' merge a five
+jq '.build = "0.0.1"' "$scratch/b" >"$scratch/old"
+expect 64 'of 0.0.1: run all parts with one' merge a old
+jq '.digests = "0123456789abcdef"' "$scratch/b" >"$scratch/damaged"
+expect 64 'damaged is damaged' merge a damaged
+echo '{}' >"$scratch/damaged"
+expect 64 'not what --part writes' merge damaged
+part short 1..1000000 --time-budget 10ms
+expect 64 'ended early' merge short
+expect 64 'takes the files' merge
+expect 64 'a whole range' sim --part "$scratch/a" --stop-at-first
+
 # The time that may be spent, and a seed that nobody drew.
 expect 0 'the time is over' sim --seeds 1..1000000 --time-budget 1s
 expect 0 'No violation in 1 seed\.' sim --seed 9223372036854775807
