@@ -1,0 +1,1 @@
+"""What ci/mutate is made of; command.py is where to begin."""

@@ -1,0 +1,119 @@
+"""Defects that somebody wrote, as patches: by which seed does the simulator alone find each?"""
+import json
+import math
+import shutil
+import statistics
+from pathlib import Path
+from typing import Sequence
+
+from . import errors
+from .results import Record, Results
+from .sandbox import Limits
+from .simulator import Simulated, simulate, spelled
+from .workspace import Sources, Workspace, call, digest, lock, say
+
+
+def find(named: Sequence[Path]) -> list[Path]:
+    patches = []
+    for path in named:
+        found = sorted(path.glob("*.patch")) if path.is_dir() else [path] if path.is_file() else []
+        if not found:
+            raise errors.WrongUsage(f"{path} is neither a patch nor a folder with files *.patch")
+        patches += [each.resolve() for each in found]
+    names = [patch.stem for patch in patches]
+    for name in names:
+        if names.count(name) > 1:
+            raise errors.WrongUsage(f"two patches are called {name}: name each once")
+    return patches
+
+
+def apply(patch: Path, tree: Path, *flags: str) -> str | None:
+    """None, or why it does not apply. The ceiling keeps git from taking a copy for a part of the checkout around it."""
+    done = call(["env", f"GIT_CEILING_DIRECTORIES={tree.parent}", "git", "apply", *flags, patch], tree)
+    return None if done.returncode == 0 else done.stderr.strip().splitlines()[0].removeprefix("error: ")
+
+
+def check(patches: Sequence[Path], root: Path) -> int:
+    """Names those that do not apply; builds and changes nothing."""
+    stale = {patch: why for patch in patches if (why := apply(patch, root, "--check"))}
+    for patch, why in stale.items():
+        print(f"{patch} does not apply: {why}")
+    print(f"{len(patches) - len(stale)} of {len(patches)} patches apply")
+    return errors.INCOMPLETE if stale else errors.ALL_CAUGHT
+
+
+def run_seeds(workspace: Workspace, seeds: range) -> Simulated:
+    limit_s = 600 + len(seeds)  # a seed that hangs is ended by the simulator's own budget long before
+    return simulate(workspace.build / "bin/assay", seeds, workspace.folder, Limits(limit_s, limit_s), workspace.jobs)
+
+
+def try_patch(patch: Path, workspace: Workspace, seeds: range, kept: Path | None) -> Record:
+    if why := apply(patch, workspace.tree):
+        return {"outcome": "does-not-apply", "text": why}
+    try:
+        workspace.make(["assay"])
+    except errors.Failure as failure:
+        lines = str(failure).splitlines()
+        return {"outcome": "does-not-compile", "text": next((line for line in lines if "error" in line), lines[-1])}
+    if kept:
+        kept.parent.mkdir(parents=True, exist_ok=True)
+        kept.unlink(missing_ok=True)  # it may be running
+        shutil.copy(workspace.build / "bin/assay", kept)
+    simulated = run_seeds(workspace, seeds)
+    record = {"transitions": simulated.transitions, "cpu_seconds": round(simulated.ending.cpu_s, 2)}
+    if not simulated.finding:
+        return {"outcome": "survived", **record}
+    return {"outcome": "caught", **vars(simulated.finding), **record}
+
+
+def line_of(record: Record, width: int) -> str:
+    if record["outcome"] == "caught":
+        what = f"seed {record['seed'] or '?':<6} {record['evidence']:<22} {record['cpu_seconds']:6.1f} s"
+    elif record["outcome"] == "survived":
+        what = f"{'MISSED':<34} {record['cpu_seconds']:6.1f} s"
+    else:
+        what = f"{record['outcome'].replace('-', ' ').upper()}: {record['text']}"
+    return f"{record['name']:<{width}}  {what}"
+
+
+def totals_of(records: Sequence[Record], seeds: range) -> Record:
+    """The median is of how many seeds it took, and a patch that was missed took more than any."""
+    tried = [record for record in records if record["outcome"] in ("caught", "survived")]
+    took = [record["seed"] - seeds[0] + 1 if record.get("seed") else math.inf for record in tried]
+    median = statistics.median(took) if took else math.inf
+    return {"patches": len(records), "caught": sum(record["outcome"] == "caught" for record in tried),
+            "survived": sum(record["outcome"] == "survived" for record in tried), "not_tried": len(records) - len(tried),
+            "seeds": spelled(seeds), "median_seeds": median if median < math.inf else None}
+
+
+def measure(patches: Sequence[Path], sources: Sources, workspace: Workspace, seeds: range, output: Path,
+            keep: Path | None, as_json: bool) -> int:
+    """Tries each patch that `output` has no result for. `keep`/NAME/assay is then the program with that defect."""
+    records = []
+    with lock(workspace.folder / "lock"):
+        results = Results(output / "patches.jsonl", {"sources": sources.fingerprint, "seeds": spelled(seeds)})
+        say(f"building the healthy program in {workspace.tree}")
+        workspace.copy(sources)
+        workspace.configure()
+        workspace.make(["assay"])
+        for patch in patches:
+            content, kept = digest(patch.read_bytes()), keep / patch.stem / "assay" if keep else None
+            record = results.records.get(patch.stem, {})
+            if record.get("patch") != content or (kept and (record.get("kept") != str(kept) or not kept.exists())):
+                record = {"name": patch.stem, **try_patch(patch, workspace, seeds, kept), "patch": content,
+                          "kept": kept and str(kept)}
+                workspace.copy(sources)
+                if seed := record.get("seed"):
+                    workspace.make(["assay"])
+                    if finding := run_seeds(workspace, range(seed, seed + 1)).finding:
+                        raise errors.Failure(f"seed {seed} fails without any patch ({finding.evidence}: {finding.text}): "
+                                             "mend that first, or name other --seeds")
+                results.add(record)
+            records.append(record)
+            print(json.dumps(record) if as_json else line_of(record, max(len(each.stem) for each in patches)), flush=True)
+    totals = totals_of(records, seeds)
+    median = f"{totals['median_seeds']:g} seeds" if totals["median_seeds"] else "beyond them"
+    print(json.dumps(totals) if as_json else
+          f"\n{totals['caught']} of {totals['patches']} found in seeds {totals['seeds']}; the median: {median}"
+          + (f"; {totals['not_tried']} could not be tried" if totals["not_tried"] else ""))
+    return errors.SURVIVORS if totals["survived"] else errors.INCOMPLETE if totals["not_tried"] else errors.ALL_CAUGHT

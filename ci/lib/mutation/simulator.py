@@ -1,0 +1,41 @@
+"""What ci/mutate asks of `assay sim`, and how it reads the answer."""
+import json
+from dataclasses import dataclass
+from pathlib import Path
+
+from . import sandbox
+
+
+@dataclass(frozen=True)
+class Finding:
+    seed: int | None  # None: the command itself did not come to its end
+    evidence: str  # an invariant's name, or history, liveness, fatal, crash, stuck
+    text: str
+
+
+@dataclass(frozen=True)
+class Simulated:
+    finding: Finding | None
+    digest: str
+    transitions: int
+    ending: sandbox.Ending
+
+
+def spelled(seeds: range) -> str:
+    return f"{seeds[0]}..{seeds[-1]}"
+
+
+def simulate(assay: Path, seeds: range, visible: Path, limits: sandbox.Limits, jobs: int = 1,
+             environment: dict[str, str] = {}) -> Simulated:
+    """Runs `seeds` up to the first that fails. A history that stays undecided is no finding."""
+    ending = sandbox.run([str(assay), "sim", "--seeds", spelled(seeds), "--jobs", str(jobs), "--stop-at-first",
+                          "--details", "0", "--json"], visible, limits, environment)
+    objects = [json.loads(line) for line in ending.output.splitlines() if line.startswith('{"') and line.endswith("}")]
+    totals = next((each for each in objects if "seeds" in each), {})
+    failed = next((each for each in objects if "seed" in each and each["kind"] != "unknown"), None)
+    finding = None
+    if failed:
+        finding = Finding(failed["seed"], failed.get("invariant", failed["kind"]), failed["text"])
+    elif not totals:
+        finding = Finding(None, "stuck" if ending.out_of_time else "crash", ending.output.strip()[-200:])
+    return Simulated(finding, totals.get("digest", ""), totals.get("transitions", 0), ending)

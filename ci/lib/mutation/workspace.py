@@ -1,0 +1,107 @@
+"""A copy of the checkout with a build of its own: all that is changed is changed there."""
+import fcntl
+import hashlib
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+from typing import IO, Sequence
+
+from .errors import Failure
+
+# What no program or test of the master is made of: changes to it leave results as they are.
+NO_SOURCES = ("ci/", ".ci/", "docs/", "simulator/defects/")
+
+
+def say(text: str) -> None:
+    """Tells of progress; stdout is for results."""
+    print(text, file=sys.stderr, flush=True)
+
+
+def digest(*parts: str | bytes) -> str:
+    whole = hashlib.sha256()
+    for part in parts:
+        whole.update(hashlib.sha256(part.encode() if isinstance(part, str) else part).digest())
+    return whole.hexdigest()[:16]
+
+
+def call(command: Sequence[str | Path], folder: Path) -> subprocess.CompletedProcess[str]:
+    """Runs a tool that is trusted to end, and ends it if we are killed."""
+    if not shutil.which(command[0]):
+        raise Failure(f"{command[0]} is missing: run ci/setup")
+    return subprocess.run(["setpriv", "--pdeathsig", "TERM", *command], cwd=folder, stdin=subprocess.DEVNULL,
+                          capture_output=True, text=True, errors="replace")
+
+
+def output_of(command: Sequence[str | Path], folder: Path) -> str:
+    done = call(command, folder)
+    if done.returncode != 0:
+        raise Failure(f"{' '.join(map(str, command[:4]))} failed in {folder}:\n{(done.stdout + done.stderr)[-4000:]}")
+    return done.stdout
+
+
+def write_whole(path: Path, content: bytes) -> None:
+    """Whoever reads `path`, after a kill too, finds all of `content` or what was there before."""
+    path.parent.mkdir(parents=True, exist_ok=True)
+    partial = path.with_name(f".{path.name}.{os.getpid()}")
+    partial.write_bytes(content)
+    partial.replace(path)
+
+
+def lock(path: Path, mode: int = fcntl.LOCK_EX) -> IO[str]:
+    """Holds until the file that is returned is closed, or the process ends."""
+    path.parent.mkdir(parents=True, exist_ok=True)
+    file = path.open("a")
+    try:
+        fcntl.flock(file, mode | fcntl.LOCK_NB)
+    except BlockingIOError:
+        say(f"waiting for another ci/mutate, which holds {path}")
+        fcntl.flock(file, mode)
+    return file
+
+
+class Sources:
+    """The files of a checkout as they are at one moment, committed or not."""
+
+    def __init__(self, root: Path) -> None:
+        names = output_of(["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"], root).split("\0")
+        self.files = {name: (root / name).read_bytes() for name in sorted(names) if (root / name).is_file()}
+        self.executable = {name for name in self.files if os.access(root / name, os.X_OK)}
+        self.fingerprint = digest(*(digest(name, content) for name, content in self.files.items()
+                                    if not name.startswith(NO_SOURCES) and not name.endswith(".md")))
+
+
+class Workspace:
+    """`folder`/tree and its build. Callers lock it."""
+
+    def __init__(self, folder: Path, jobs: int) -> None:
+        self.folder = folder
+        self.tree = folder / "tree"
+        self.build = self.tree / "build" / "release"  # where the preset has it, so that a compiler's cache knows the files
+        self.jobs = jobs
+
+    def copy(self, sources: Sources) -> None:
+        """Makes the tree equal to `sources`, whatever was left in it. Equal files keep their time."""
+        for folder, folders, names in os.walk(self.tree):
+            if Path(folder) == self.tree and "build" in folders:
+                folders.remove("build")
+            for path in (Path(folder, name) for name in names):
+                if str(path.relative_to(self.tree)) not in sources.files:
+                    path.unlink()
+        for name, content in sources.files.items():
+            path = self.tree / name
+            if not path.is_file() or path.read_bytes() != content:
+                write_whole(path, content)
+            if name in sources.executable:
+                path.chmod(0o755)
+
+    def configure(self) -> None:
+        if not shutil.which("ld.lld"):
+            raise Failure("the linker lld is missing: run ci/setup")
+        command = ["cmake", "--preset", "release", "-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=lld"]
+        if call(command, self.tree).returncode != 0:  # as after a move to another folder
+            output_of([*command, "--fresh"], self.tree)
+
+    def make(self, targets: Sequence[str]) -> None:
+        output_of(["ninja", "--quiet", f"-j{self.jobs}", *targets], self.build)
