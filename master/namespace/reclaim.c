@@ -8,13 +8,9 @@
  * Nothing can name these inodes any more, so nothing but these steps changes their rows. */
 #include "master/namespace/namespace_internal.h"
 
-#define STEP_INODES 64 /* detached directories and files of one step, */
-#define STEP_ROWS 512  /* … and edges and blocks, at most; */
-#define STEP_MISSED 8  /* so many may have to be fetched for the next one */
-
 struct reclaim_step {
   struct namespace *space;
-  uint64_t inodes[STEP_INODES];
+  uint64_t inodes[RECLAIM_INODES];
   size_t inode_count;
   size_t left;
   bool cut; /* the inode being emptied has more edges or blocks than were left */
@@ -24,7 +20,7 @@ static bool note_inode(void *context, struct text key, struct text value) {
   (void)value;
   struct reclaim_step *step = context;
   step->inodes[step->inode_count++] = be64_load(key.data + 1);
-  return step->inode_count < STEP_INODES;
+  return step->inode_count < tables_limits(step->space->tables)->reclaim_inodes;
 }
 
 static bool reclaim_edge(void *context, struct text key, struct text value) {
@@ -100,12 +96,13 @@ static bool try_inode(struct reclaim_step *step, uint64_t inode) {
 }
 
 bool namespace_reclaim(struct namespace *space) {
+  const struct master_limits *limits = tables_limits(space->tables);
   const char prefix = DETACHED_PREFIX;
-  struct reclaim_step step = {.space = space, .left = STEP_ROWS};
+  struct reclaim_step step = {.space = space, .left = limits->reclaim_rows};
   if (!tables_scan(space->tables, TABLE_META, text_make(&prefix, 1), (struct text){0}, note_inode, &step))
     return false;
   size_t done = 0, missed = 0;
-  for (size_t i = 0; i < step.inode_count && !step.cut && missed < STEP_MISSED; i++) {
+  for (size_t i = 0; i < step.inode_count && !step.cut && missed < limits->step_misses; i++) {
     if (try_inode(&step, step.inodes[i]))
       done++;
     else

@@ -18,6 +18,7 @@
 #include <stdint.h>
 
 #include "base/base.h"
+#include "master/limits.h"
 
 enum journal_role {
   JOURNAL_FOLLOWER,

@@ -38,7 +38,8 @@ struct primary_options {
   size_t write_size;    /* bytes of changed rows at which the store is written; 0: default */
   size_t dirty_limit;   /* bytes of changed rows above which nothing more is applied; 0: default */
   size_t listing_piece; /* names of a directory that are listed in one turn of the loop; 0: default */
-  int64_t worker_lease_ns; /* a worker that was silent for longer is not told of; 0: default */
+  int64_t worker_lease_ns;            /* a worker that was silent for longer is not told of; 0: default */
+  const struct master_limits *limits; /* not owned; NULL: those of production */
 };
 
 int primary_new(const struct primary_options *options, struct primary **primary, struct error *error);

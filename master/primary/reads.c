@@ -15,8 +15,6 @@
 #include "master/bugs.h"
 #include "master/primary/primary_internal.h"
 
-#define ROUNDS_LIMIT 2 /* confirmations on their way; reads that come meanwhile gather for the next */
-
 /* A read that misses something is evaluated again later. What the tables hold then was committed later than
  * what it had to see. */
 static void answer_read(struct primary *primary, struct pending *read) {
@@ -85,7 +83,7 @@ static void confirmed(void *context, int status, uint64_t read_index) {
 static void start_reads(struct primary *primary) {
   if (bug_any_active() && needs_no_confirmation(primary))
     primary_answer_unconfirmed(primary);
-  if (!primary->reads.first || primary->rounds_unconfirmed >= ROUNDS_LIMIT)
+  if (!primary->reads.first || primary->rounds_unconfirmed >= tables_limits(primary->tables)->read_rounds)
     return;
   const struct pending_list reads = primary->reads;
   primary->reads = (struct pending_list){0};

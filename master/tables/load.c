@@ -28,11 +28,6 @@
 #include "master/namespace/records.h"
 #include "master/tables/tables_internal.h"
 
-#define READS_OPEN 4            /* at one time: what is wanted meanwhile gathers for the next */
-#define READ_WANTED 32          /* of one read, */
-#define READ_BYTES (256u << 10) /* … which ends early beyond this: taking it in must not stall the loop */
-#define SCAN_FIRST_ROWS 1024    /* of a scan that is read in pieces, each twice as large as the one before */
-
 enum wanted_kind { WANT_ROW, WANT_GROUP, WANT_SCAN, WANT_TURN };
 
 struct waiter {
@@ -82,6 +77,7 @@ struct tables_wait {
 
 struct rows_load {
   struct tables *tables;
+  const struct master_limits *limits;
   uint64_t incarnation;
   struct wanted *wanted;
   struct wanted *rest; /* of them, not read */
@@ -237,7 +233,7 @@ struct scan *tables_scanned(struct tables *tables, enum table table, struct text
     if (scan->table == table && text_order(prefix, text_of_bytes(&scan->prefix)) == 0 &&
         text_order(from, text_of_bytes(&scan->from)) == 0)
       return scan;
-  struct scan fresh = {.table = table, .next_rows = SCAN_FIRST_ROWS};
+  struct scan fresh = {.table = table, .next_rows = tables->limits->scan_rows};
   bytes_append(&fresh.prefix, prefix.data, prefix.size);
   if (from.size)
     bytes_append(&fresh.from, from.data, from.size);
@@ -318,7 +314,7 @@ static bool read_group_row(void *context, struct text key, struct text value) {
 
 static void read_group(struct rows_load *load, struct row_store *store, enum table table,
                        struct text prefix) {
-  struct group_read read = {.load = load, .table = table, .left = GROUP_LOAD_LIMIT};
+  struct group_read read = {.load = load, .table = table, .left = load->limits->group_rows};
   const size_t before = load->found.size;
   load->status =
       store->functions->scan(store, table, prefix, (struct text){0}, read_group_row, &read, &load->error);
@@ -386,7 +382,7 @@ static void run_load(void *context, struct row_store *store) {
   struct bytes value = {0};
   for (struct wanted *wanted = load->wanted; wanted && load->status == 0; wanted = wanted->next_queued) {
     const struct text key = key_text(&wanted->key);
-    if (load->found.size > READ_BYTES) {
+    if (load->found.size > load->limits->read_bytes) {
       load->rest = wanted;
       break;
     }
@@ -511,13 +507,14 @@ static void load_done(void *context) {
 
 static void start_loads(struct tables *tables) {
   struct loads *loads = &tables->loads;
-  while (loads->queued && loads->reads_open < READS_OPEN && !loads->closing) {
+  while (loads->queued && loads->reads_open < tables->limits->store_reads && !loads->closing) {
     struct rows_load *load = xcalloc(1, sizeof *load);
     load->tables = tables;
+    load->limits = tables->limits;
     load->incarnation = loads->incarnation;
     load->wanted = loads->queued;
     struct wanted *last = loads->queued;
-    for (size_t count = 1; count < READ_WANTED && last->next_queued; count++)
+    for (size_t count = 1; count < tables->limits->read_wanted && last->next_queued; count++)
       last = last->next_queued;
     loads->queued = last->next_queued;
     last->next_queued = NULL;

@@ -4,8 +4,7 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 
-#define BYTES_PER_BUCKET 128      /* what a row takes, about */
-#define EVICT_BUCKETS (16u << 10) /* passed in one go, at most: it must not stall the loop */
+#define BYTES_PER_BUCKET 128 /* what a row takes, about */
 #define FIRST_BUCKETS 256u
 #define LAST_STEP (16u << 10) /* buckets; then the full size is made at once: few rows are moved */
 
@@ -34,8 +33,11 @@ static size_t power_of_two_above(size_t value) {
 void row_cache_init(struct row_cache *cache, size_t expected_bytes) {
   const size_t full = power_of_two_above(expected_bytes / BYTES_PER_BUCKET);
   const size_t buckets = full < FIRST_BUCKETS ? full : FIRST_BUCKETS;
-  *cache = (struct row_cache){
-      .mask = buckets - 1, .group_mask = buckets / 4 - 1, .full_mask = full - 1, .generation = 2};
+  *cache = (struct row_cache){.limits = master_limits(NULL),
+                              .mask = buckets - 1,
+                              .group_mask = buckets / 4 - 1,
+                              .full_mask = full - 1,
+                              .generation = 2};
   cache->buckets = xcalloc(buckets, sizeof(struct cached_row *));
   cache->groups = xcalloc(buckets / 4, sizeof(struct group *));
 }
@@ -313,7 +315,8 @@ static bool hopeless(const struct row_cache *cache) {
 void row_cache_evict(struct row_cache *cache, size_t bytes) {
   const size_t goal = cache->memory > bytes ? cache->memory - bytes : 0;
   /* Twice around: what is left then was used meanwhile, or cannot go. */
-  const size_t around = 2 * (cache->mask + 1), most = around < EVICT_BUCKETS ? around : EVICT_BUCKETS;
+  const size_t around = 2 * (cache->mask + 1), limit = cache->limits->evict_buckets;
+  const size_t most = around < limit ? around : limit;
   size_t passed = 0;
   if (hopeless(cache))
     return;

@@ -23,6 +23,7 @@
 #ifndef ASSAY_MASTER_TABLES_ROW_CACHE_H
 #define ASSAY_MASTER_TABLES_ROW_CACHE_H
 
+#include "master/limits.h"
 #include "master/tables/store.h"
 #include "operations/request.h"
 
@@ -72,6 +73,8 @@ struct pin {
 };
 
 struct row_cache {
+  const struct master_limits
+      *limits; /* those of production, unless its owner sets others while it is empty */
   struct cached_row **buckets;
   struct group **groups;
   size_t mask, group_mask;

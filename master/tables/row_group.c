@@ -6,7 +6,6 @@
 #include <stdlib.h>
 
 #define LEAF_FIRST 4u
-#define LEAF_ROWS 512u
 
 static size_t leaf_memory(const struct leaf *leaf) {
   return leaf->capacity * sizeof(struct cached_row *);
@@ -122,13 +121,14 @@ static void split(struct row_cache *cache, struct group *group, uint32_t at, uin
 }
 
 static void insert_row(struct row_cache *cache, struct group *group, struct cached_row *row) {
+  const uint32_t full = (uint32_t)cache->limits->leaf_rows;
   if (group->leaf_count == 0)
     insert_leaf(cache, group, 0);
   struct group_place place = group_find(group, row_key_of(row));
-  if (group->leaves[place.leaf]->count == LEAF_ROWS) {
+  if (group->leaves[place.leaf]->count == full) {
     /* Names often come in their order: full leaves stay full then. */
-    const bool last = place.row == LEAF_ROWS;
-    const uint32_t from = last ? LEAF_ROWS : LEAF_ROWS / 2;
+    const bool last = place.row == full;
+    const uint32_t from = last ? full : full / 2;
     split(cache, group, place.leaf, from);
     if (last || place.row > from)
       place = (struct group_place){place.leaf + 1, place.row - from};

@@ -4,8 +4,6 @@
 
 #include "master/tables/tables_internal.h"
 
-#define SETTLE_ROWS 2048 /* brought into order in one go */
-
 /* Of a scan that looks at some rows at a time. */
 struct scan_part {
   struct row_key *at;
@@ -89,7 +87,7 @@ static bool try_scan(struct tables *tables, enum table table, struct text from, 
       return false;
   }
   tables->hits += group->complete;
-  if (!group_settle(&tables->cache, group, SETTLE_ROWS)) {
+  if (!group_settle(&tables->cache, group, (uint32_t)tables->limits->settle_rows)) {
     tables_want_turn(tables, table, merge->prefix.data);
     return false;
   }
@@ -147,7 +145,7 @@ enum scan_piece tables_scan_piece(struct tables *tables, enum table table, struc
     tables_want_group(tables, table, prefix.data);
     return SCAN_MISSED;
   }
-  if (!group_settle(&tables->cache, group, SETTLE_ROWS))
+  if (!group_settle(&tables->cache, group, (uint32_t)tables->limits->settle_rows))
     return SCAN_MORE;
   /* The least key behind `at` is that with a zero byte more. */
   unsigned char from[sizeof at->bytes + 1] = {0};

@@ -18,6 +18,7 @@
 #ifndef ASSAY_MASTER_TABLES_TABLES_H
 #define ASSAY_MASTER_TABLES_TABLES_H
 
+#include "master/limits.h"
 #include "master/namespace/batch.h"
 #include "master/primary/statistics.h"
 #include "master/tables/store.h"
@@ -31,6 +32,7 @@ struct tables_options {
   size_t dirty_limit;      /* bytes of dirty rows above which the tables are full; 0: the default */
   void (*durable_moved)(void *context); /* after a write; may be NULL */
   void *context;
+  const struct master_limits *limits; /* not owned; NULL: those of production */
 };
 
 #define TABLES_CACHE_SIZE_DEFAULT (128u << 20)
@@ -90,6 +92,9 @@ void tables_durable(const struct tables *tables, uint64_t *index, uint64_t *term
 
 /* A hash of all rows and counters, whatever is in memory and whatever is not. Reads everything, blocking. */
 uint64_t tables_hash(struct tables *tables);
+
+/* Those that they were opened with; never NULL. */
+const struct master_limits *tables_limits(const struct tables *tables);
 
 /* Bytes of memory that rows take. */
 size_t tables_memory(const struct tables *tables);

@@ -14,7 +14,6 @@ struct checkpoint_request {
   uint64_t index, term;
 };
 
-#define GROUP_LOAD_LIMIT 4096 /* rows of a group that are fetched to complete it */
 #define WANTED_BUCKETS 1024
 
 struct wanted;
@@ -35,6 +34,7 @@ struct loads {
 };
 
 struct tables {
+  const struct master_limits *limits;
   struct tables_options options;
   struct row_store *store;
   struct row_cache cache;
