@@ -114,6 +114,9 @@ struct transition {
 typedef struct journal *journal_factory(const struct raft_journal_options *options, const struct world *world,
                                         const struct state_machine *state);
 
+struct sim_cluster;
+struct sim_faults;
+
 struct simulation_options {
   journal_factory *journal; /* raft_journal_new, or another design's */
   bool members_fixed;       /* it knows no changes of membership: all nodes are members from the start */
@@ -128,6 +131,9 @@ struct simulation_options {
   bool keep_history;
   void (*trace)(void *context, const struct transition *transition); /* NULL: none */
   void *trace_context;
+  /* For simulator/guide: called once, before the first event. NULL: nobody watches. */
+  void (*watch)(void *context, const struct sim_cluster *cluster, const struct sim_faults *faults);
+  void *watch_context;
   /* Puts a frame of the journal's into words, for the trace; NULL: its size alone is told. */
   void (*frame_print)(const void *frame, size_t frame_size, char *out, size_t size);
 };
