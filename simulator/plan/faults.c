@@ -643,6 +643,13 @@ void sim_faults_heal(struct sim_faults *faults) {
   care_soon(faults);
 }
 
+void sim_faults_present(const struct sim_faults *faults, uint64_t kinds[SIMULATOR_NODES_MAX]) {
+  memset(kinds, 0, SIMULATOR_NODES_MAX * sizeof *kinds);
+  for (const struct running_fault *act = faults->acts; act < faults->acts + faults->plan->fault_count; act++)
+    for (size_t node = 0; act->present && node < faults->plan->nodes; node++)
+      kinds[node] |= (uint64_t)act->targets[node] << act->planned->kind;
+}
+
 void sim_faults_report(const struct sim_faults *faults, struct simulation_result *result) {
   memcpy(result->faults, faults->counts, sizeof result->faults);
 }

@@ -11,6 +11,8 @@ struct sim_faults *sim_faults_new(struct sim_world *world, struct sim_cluster *c
                                   const struct plan *plan);
 /* Undoes whatever is present, calms the weather, starts every node; no fault comes after. */
 void sim_faults_heal(struct sim_faults *faults);
+/* Of each node, a bit for each kind of fault that is present and hits it. */
+void sim_faults_present(const struct sim_faults *faults, uint64_t kinds[SIMULATOR_NODES_MAX]);
 void sim_faults_report(const struct sim_faults *faults, struct simulation_result *result);
 void sim_faults_free(struct sim_faults *faults);
 

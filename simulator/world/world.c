@@ -38,6 +38,13 @@ static void dispatch(struct sim_world *world, struct sim_event *event) {
   world->acting = node;
   event->run(event, !node || (node->alive && (event->life == 0 || event->life == node->life)));
   world->acting = NULL;
+  if (world->happened)
+    world->happened(world->watcher, node ? (int)node->number : -1);
+}
+
+void sim_watch(struct sim_world *world, void (*happened)(void *owner, int node), void *owner) {
+  world->happened = happened;
+  world->watcher = owner;
 }
 
 void sim_after(struct sim_world *world, void (*run)(void *owner, bool happens), void *owner) {

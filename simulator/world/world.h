@@ -41,6 +41,8 @@ void sim_timer_free(struct sim_timer *timer);
 /* Does events until `until_ns`, or until `stop` (may be NULL) becomes true or `options.until` is reached;
  * false in the latter cases. */
 bool sim_run(struct sim_world *world, int64_t until_ns, const bool *stop);
+/* Calls `happened` after each event, with the node whose it was, or -1. It may look, and not touch. */
+void sim_watch(struct sim_world *world, void (*happened)(void *owner, int node), void *owner);
 uint64_t sim_transitions(const struct sim_world *world);
 /* A stream of chance of its own, by name: the same for the same seed and name. */
 void sim_stream(const struct sim_world *world, const char *name, uint64_t number, struct random *random);

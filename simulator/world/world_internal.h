@@ -122,7 +122,9 @@ struct sim_world {
   struct sim_world_options options;
   int64_t now_ns;
   uint64_t transitions, digest, frames;
-  const struct sim_world_node *acting; /* NULL: nobody */
+  const struct sim_world_node *acting;       /* NULL: nobody */
+  void (*happened)(void *watcher, int node); /* NULL: nobody watches */
+  void *watcher;
   struct queue queue;
   struct event_list ready; /* comes before anything in the queue: put off by a pause that is over */
   struct memory_pool pool;
