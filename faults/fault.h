@@ -78,6 +78,7 @@ struct facts {
   bool outside[CLUSTER_NODES_MAX]; /* no member of the journal */
   bool standby[CLUSTER_NODES_MAX]; /* a member without a vote */
   bool last[CLUSTER_NODES_MAX];    /* whom the latest fault hit */
+  bool stepper[CLUSTER_NODES_MAX]; /* who took the step that this one comes on */
   bool drawn;                      /* the planner has drawn the fault: nobody told it */
   bool company;                    /* and others of its faults come beside this one */
   struct node_facts node[CLUSTER_NODES_MAX];

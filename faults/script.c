@@ -11,6 +11,18 @@ const char *counter_name(enum counter counter) {
   return names[counter];
 }
 
+const char *step_name(enum step step) {
+  static const char *const names[] = {"next-election",   "next-term",     "next-append",  "next-change",
+                                      "next-truncation", "next-segment",  "next-install", "next-compaction",
+                                      "next-read",       "previous-fault"};
+  _Static_assert(ARRAY_SIZE(names) == STEPS, "every step has a name");
+  return names[step];
+}
+
+bool planned_fault_follows(const struct planned_fault *entry, const struct planned_fault *before) {
+  return entry->on.next && entry->at_ns == before->at_ns && (before->on.next || !before->on.set);
+}
+
 bool event_reached(const struct script_event *event, const struct observed_counts *seen) {
   return event->set && !event->next && seen->counts[event->counter] >= event->count;
 }
@@ -18,6 +30,11 @@ bool event_reached(const struct script_event *event, const struct observed_count
 void script_free(struct script *script) {
   free(script->entries);
   *script = (struct script){0};
+}
+
+/* It waits for a step that processes do not show, or for the entry before it. */
+static bool waits_for_turn(const struct planned_fault *entry) {
+  return entry->on.set && entry->on.next && entry->on.step != STEP_ELECTION;
 }
 
 static void set_due(const struct script *script, struct planned_fault *entry, int64_t now_ns) {
@@ -42,11 +59,21 @@ static void arm_reached(struct script *script, struct planned_fault *entry, int6
 static void arm_next(struct script *script, int64_t now_ns) {
   for (size_t i = 0; i < script->count; i++) {
     struct planned_fault *entry = &script->entries[i];
-    if (entry->done || !entry->on.set || !entry->on.next || now_ns < script->began_ns + entry->at_ns)
+    if (entry->done || !entry->on.set || !entry->on.next || waits_for_turn(entry) ||
+        now_ns < script->began_ns + entry->at_ns)
       continue;
     arm(entry, now_ns);
     return;
   }
+}
+
+/* A step that cannot be seen counts as taken as soon as it is waited for. */
+static void arm_in_turn(struct script *script, size_t which, int64_t now_ns) {
+  struct planned_fault *entry = &script->entries[which];
+  if (entry->done || !waits_for_turn(entry) || now_ns < script->began_ns + entry->at_ns)
+    return;
+  if (which == 0 || !planned_fault_follows(entry, entry - 1) || entry[-1].done)
+    arm(entry, now_ns);
 }
 
 int script_add(struct script *script, const struct planned_fault *entry, int64_t now_ns, size_t *which,
@@ -83,8 +110,10 @@ void script_observe(struct script *script, const struct observed_counts *seen, i
   for (int i = 0; i < COUNTERS; i++)
     if (seen->counts[i] > script->seen.counts[i])
       script->seen.counts[i] = seen->counts[i];
-  for (size_t i = 0; script->begun && i < script->count; i++)
+  for (size_t i = 0; script->begun && i < script->count; i++) {
     arm_reached(script, &script->entries[i], now_ns);
+    arm_in_turn(script, i, now_ns);
+  }
 }
 
 int64_t script_when(const struct script *script) {
@@ -112,7 +141,9 @@ void script_explain_missed(const struct script *script, const struct planned_fau
   const double end_s = (double)(now_ns - script->began_ns) / 1e9;
   if (entry->give_up_ns != 0)
     error_set(why, ERR_UNAVAILABLE, "it had found nobody to hit when the faults ended");
-  else if (entry->on.next)
+  else if (waits_for_turn(entry))
+    error_set(why, ERR_UNAVAILABLE, "its time, or the fault before it, had not come when the faults ended");
+  else if (entry->on.next && entry->on.step == STEP_ELECTION)
     error_set(why, ERR_UNAVAILABLE, "it waited for an election that did not come");
   else if (entry->on.set)
     error_set(why, ERR_UNAVAILABLE, "it waited for %s %llu, and the count was %llu when the faults ended",
@@ -145,12 +176,12 @@ static int find_listed(const struct planned_fault *entry, const struct facts *fa
   return 0;
 }
 
-/* One that runs and does not lead: the first, or any. */
-static int find_follower(const struct facts *facts, struct random *random, bool first) {
+/* One that runs and does not lead: the first, or any; one that `votes`, or whether it does or not. */
+static int find_follower(const struct facts *facts, struct random *random, bool first, bool votes) {
   int node = -1;
   uint64_t seen = 0;
   for (size_t i = 0; i < facts->nodes; i++)
-    if (facts->free[i] && !facts->outside[i] && (int)i != facts->primary &&
+    if (facts->free[i] && !facts->outside[i] && (int)i != facts->primary && !(votes && facts->standby[i]) &&
         (first ? node < 0 : random_below(random, ++seen) == 0))
       node = (int)i;
   return node;
@@ -164,6 +195,20 @@ static void find_many(const struct facts *facts, struct random *random, size_t c
   random_shuffle(random, order, members, sizeof *order);
   for (size_t i = 0; i < count && i < members; i++)
     targets[order[i]] = true;
+}
+
+/* Beside the primary. */
+static void fill_half(const struct facts *facts, struct random *random, bool *targets) {
+  size_t others[CLUSTER_NODES_MAX], count = 0, voters = 0;
+  for (size_t i = 0; i < facts->nodes; i++) {
+    const bool votes = !facts->outside[i] && !facts->standby[i];
+    voters += votes;
+    if (votes && (int)i != facts->primary && (int)i != facts->old_primary)
+      others[count++] = i;
+  }
+  random_shuffle(random, others, count, sizeof *others);
+  for (size_t i = 0; i < count && i + 1 < voters / 2; i++)
+    targets[others[i]] = true;
 }
 
 int planned_fault_find(const struct planned_fault *entry, const struct facts *facts, struct random *random,
@@ -193,14 +238,23 @@ int planned_fault_find(const struct planned_fault *entry, const struct facts *fa
   case WHOM_OLD_PRIMARY:
     node = facts->old_primary;
     break;
+  case WHOM_HALF:
+    node = facts->primary;
+    if (node >= 0)
+      fill_half(facts, random, targets);
+    break;
   default:
-    node = find_follower(facts, random, entry->whom == WHOM_FIRST_FOLLOWER);
+    if (entry->whom == WHOM_STEPPER && memchr(facts->stepper, true, sizeof facts->stepper)) {
+      memcpy(targets, facts->stepper, sizeof facts->stepper);
+      return 0;
+    }
+    node = find_follower(facts, random, entry->whom == WHOM_FIRST_FOLLOWER, entry->whom == WHOM_VOTER);
   }
   if (node < 0)
     return error_set(error, ERR_UNAVAILABLE, "nobody is known to be %s",
-                     entry->whom == WHOM_PRIMARY       ? "primary"
-                     : entry->whom == WHOM_OLD_PRIMARY ? "old-primary"
-                                                       : "follower");
+                     entry->whom == WHOM_PRIMARY || entry->whom == WHOM_HALF ? "primary"
+                     : entry->whom == WHOM_OLD_PRIMARY                       ? "old-primary"
+                                                                             : "follower");
   targets[node] = true;
   return 0;
 }

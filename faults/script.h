@@ -30,10 +30,29 @@ struct observed_counts {
 /* "operation", "log-index", …; static. */
 const char *counter_name(enum counter counter);
 
-/* An event: a counter has reached a number; or, with `next`, there was an election, whichever. */
+/* What a node does that is over too soon for a clock to hit it. Of processes, only elections are seen. */
+enum step {
+  STEP_ELECTION,   /* it begins to lead */
+  STEP_TERM,       /* it begins to write a term, or a vote */
+  STEP_APPEND,     /* … entries */
+  STEP_CHANGE,     /* … an entry that changes the members */
+  STEP_TRUNCATION, /* … entries in the place of others */
+  STEP_SEGMENT,    /* … the first bytes of a segment of its log */
+  STEP_INSTALL,    /* … that its log begins anew: the last write before a snapshot is installed */
+  STEP_COMPACTION, /* it removes a segment */
+  STEP_READ,       /* it begins to read rows that it has not in memory */
+  STEP_PREVIOUS,   /* no node's: the entry before this one has come */
+  STEPS,
+};
+
+/* "next-election", …, "previous-fault"; static. */
+const char *step_name(enum step step);
+
+/* An event: a counter has reached a number; or, with `next`, some node has taken a step. */
 struct script_event {
   bool set; /* there is one */
   bool next;
+  enum step step;
   enum counter counter;
   uint64_t count;
 };
@@ -51,7 +70,11 @@ enum whom {
   WHOM_MINORITY,
   WHOM_MAJORITY,
   WHOM_ALL,
-  WHOM_LAST, /* whom the latest fault hit */
+  WHOM_LAST,    /* whom the latest fault hit */
+  WHOM_STEPPER, /* who took the step that it, or an entry that it follows, came on; if none is known, a
+                   follower */
+  WHOM_VOTER,   /* any follower that votes */
+  WHOM_HALF,    /* the primary and other voters, not the old primary: half of the voters, or just less */
   WHOMS
 };
 
@@ -65,7 +88,7 @@ struct planned_fault {
   const struct fault *fault; /* NULL: it was drawn by its kind, and fault_named knows it */
   enum fault_kind kind;
   int64_t at_ns; /* since the faults began; -1: not by the clock. With an event too: at the latest, or, if
-                    that is the next election, at the earliest */
+                    that is a step, at the earliest */
   struct script_event on;
   int64_t after_ns;          /* since the event */
   int64_t took_ns;           /* to take hold, when it was recorded; 0: not known */
@@ -99,6 +122,10 @@ struct planned_fault {
   uint64_t number;    /* of the fault it has become; 0: none yet */
   bool done;          /* installed, or skipped */
 };
+
+/* Whether it waits its turn behind `before`, the entry before it: those of one time that come on steps come
+ * in their order. */
+bool planned_fault_follows(const struct planned_fault *entry, const struct planned_fault *before);
 
 #define SCRIPT_ENTRIES_MAX 1024
 
@@ -158,8 +185,10 @@ enum fault_kind fault_kind_modelled(enum fault_kind kind);
 /* Bits of the kinds that a word names: their family in the simulator, a name, or a former name; 0: unknown.
  */
 unsigned fault_kinds_named(const char *word);
-/* Bits of those that only masters with a journal in shared files have. */
-#define FAULT_KINDS_SHARED ((1u << FAULT_KINDS_MODELLED) - (1u << FAULT_STORE_SLOW))
+/* Bits of all that the simulator has, and of those that only masters with a journal in shared files have. */
+#define FAULT_KINDS_ALL (UINT32_MAX >> (32 - FAULT_KINDS_MODELLED))
+#define FAULT_KINDS_SHARED (FAULT_KINDS_ALL >> FAULT_STORE_SLOW << FAULT_STORE_SLOW)
+_Static_assert(FAULT_KINDS_MODELLED <= 32, "each kind has a bit");
 /* All names, comma-separated, for messages; to free(). */
 char *fault_kind_names(void);
 
@@ -172,6 +201,7 @@ struct episodes_options {
   size_t nodes;
   int64_t duration_ns;
   int64_t election_ns; /* an election time-out: what faults' lengths are measured in */
+  int64_t disk_ns;     /* a write of the log in the plan's weather */
   unsigned kinds;      /* that may be drawn: 1 << kind */
   bool shared; /* draws what befalls the store and the ZooKeeper of a shared journal, in place of the rest */
 };

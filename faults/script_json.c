@@ -50,15 +50,14 @@ static int read_time(const struct script_place *place, const json_t *value, cons
   return 0;
 }
 
-#define NEXT_ELECTION "next-election"
-
-/* {"election": 3} */
+/* {"election": 3}, or "next-election" */
 static int read_event(const struct script_place *place, const json_t *value, const char *member,
                       struct script_event *event) {
-  if (json_is_string(value) && strcmp(json_string_value(value), NEXT_ELECTION) == 0 && member[0] == 'o') {
-    *event = (struct script_event){.set = true, .next = true};
-    return 0;
-  }
+  for (int i = 0; i < STEPS && json_is_string(value) && member[0] == 'o'; i++)
+    if (strcmp(json_string_value(value), step_name((enum step)i)) == 0) {
+      *event = (struct script_event){.set = true, .next = true, .step = (enum step)i};
+      return 0;
+    }
   void *iterator = json_object_iter((json_t *)value);
   const char *name = iterator ? json_object_iter_key(iterator) : "";
   const json_t *count = iterator ? json_object_iter_value(iterator) : NULL;
@@ -69,10 +68,13 @@ static int read_event(const struct script_place *place, const json_t *value, con
           .set = true, .counter = (enum counter)i, .count = (uint64_t)json_integer_value(count)};
       return 0;
     }
+  char steps[200] = "";
+  for (int i = 0, used = 0; i < STEPS && member[0] == 'o'; i++)
+    used += snprintf(steps + used, sizeof steps - (size_t)used, ", \"%s\"", step_name((enum step)i));
   return refuse(place,
                 "%s must be one of {\"operation\": N}, {\"log-index\": N}, {\"term\": N}, {\"election\": N}, "
-                "{\"snapshot\": N}, \"" NEXT_ELECTION "\"",
-                member);
+                "{\"snapshot\": N}%s",
+                member, steps);
 }
 
 /* "n2" to 1. */
@@ -108,7 +110,10 @@ static const char *const whoms[WHOMS] = {[WHOM_PRIMARY] = "primary",
                                          [WHOM_MINORITY] = "minority",
                                          [WHOM_MAJORITY] = "majority",
                                          [WHOM_ALL] = "all",
-                                         [WHOM_LAST] = "last"};
+                                         [WHOM_LAST] = "last",
+                                         [WHOM_STEPPER] = "stepper",
+                                         [WHOM_VOTER] = "any-voter",
+                                         [WHOM_HALF] = "half"};
 
 static int read_targets(const struct script_place *place, const json_t *value, struct planned_fault *entry) {
   entry->whom = WHOM_LISTED;
@@ -119,10 +124,11 @@ static int read_targets(const struct script_place *place, const json_t *value, s
       entry->whom = (enum whom)i;
       return 0;
     }
-  return refuse(place,
-                "targets must be a list of nodes, \"primary\", \"old-primary\", \"follower\", "
-                "\"any-follower\", \"minority\", \"majority\", \"all\" or \"last\", not \"%.40s\"",
-                json_string_value(value));
+  return refuse(
+      place,
+      "targets must be a list of nodes, \"primary\", \"old-primary\", \"follower\", "
+      "\"any-follower\", \"any-voter\", \"minority\", \"half\", \"majority\", \"all\", \"last\" or \"stepper\", not \"%.40s\"",
+      json_string_value(value));
 }
 
 /* ---- What plans had before they were schedules ---- */
@@ -402,7 +408,7 @@ void script_write_aim(json_t *object, const struct aim *aim, size_t nodes) {
 }
 
 static json_t *write_event(const struct script_event *event) {
-  return event->next ? json_string(NEXT_ELECTION)
+  return event->next ? json_string(step_name(event->step))
                      : json_pack("{s:I}", counter_name(event->counter), (json_int_t)event->count);
 }
 

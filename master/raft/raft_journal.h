@@ -55,4 +55,15 @@ void raft_journal_encode_beginning(const struct raft_journal_options *options, u
 /* A frame of this journal's in words, for traces: "append term 3, 13/3 after 12/3, commit 12". */
 void raft_frame_print(const void *frame, size_t frame_size, char *out, size_t size);
 
+/* What one write to a segment of this journal's log holds, for whoever looks on. */
+struct raft_write {
+  bool opens;           /* the segment */
+  bool resets;          /* the log begins anew behind a snapshot, which is installed next */
+  bool change;          /* of the members, among the entries */
+  uint64_t term, vote;  /* term 0: it tells none */
+  uint64_t first, last; /* of its entries; 0: it has none */
+};
+/* False when `written`, to the file `name`, is no such write. */
+bool raft_write_read(const char *name, const struct bytes *written, struct raft_write *write);
+
 #endif

@@ -15,6 +15,7 @@ const struct parameter weather_parameters[] = {
     WEATHER(disk_jitter_ns, PARAMETER_I64, 0, PARAMETER_DAY_NS),
     WEATHER(disk_stall, PARAMETER_DOUBLE, 0, 1),
     WEATHER(store_ns, PARAMETER_I64, 0, PARAMETER_DAY_NS),
+    {"page_cache", PARAMETER_BOOL, offsetof(struct weather, page_cache), 0, 1, true},
 };
 const size_t weather_parameter_count = ARRAY_SIZE(weather_parameters);
 

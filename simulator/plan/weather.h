@@ -9,12 +9,13 @@
 #define SIMULATOR_NODES_MAX 5
 
 struct weather {
-  double loss, duplication;                /* chance of each frame */
-  int64_t delay_ns, jitter_ns;             /* of a frame; jitter reorders */
-  double slow_frame;                       /* chance of a delay of up to a hundred times as much */
-  int64_t disk_ns, disk_jitter_ns;         /* of a write with its sync */
-  double disk_stall;                       /* chance of a request that takes a hundred times as long */
-  int64_t store_ns;                        /* of a write of the row store */
+  double loss, duplication;        /* chance of each frame */
+  int64_t delay_ns, jitter_ns;     /* of a frame; jitter reorders */
+  double slow_frame;               /* chance of a delay of up to a hundred times as much */
+  int64_t disk_ns, disk_jitter_ns; /* of a write with its sync */
+  double disk_stall;               /* chance of a request that takes a hundred times as long */
+  int64_t store_ns;                /* of a write of the row store */
+  bool page_cache; /* what is not synced outlives a process; else each crash is a loss of power */
   double clock_drift[SIMULATOR_NODES_MAX]; /* of each node's clocks, -0.01 … 0.01 */
 };
 

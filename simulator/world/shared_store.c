@@ -589,6 +589,7 @@ static void remove_named(void *context, const char *directory, const char *name,
 
 static void write_some(struct shared_file *file, uint64_t offset, const struct iovec *vectors,
                        size_t vector_count, shared_done *done, void *owner) {
+  sim_step(file->node, STEP_APPEND);
   ask(file->node, &(struct sim_shared_request){.kind = REQUEST_WRITE,
                                                .content = file->content,
                                                .offset = offset,

@@ -277,6 +277,18 @@ const struct world *sim_interface(struct sim_world *world, size_t node) {
   return &world->nodes[node].interface;
 }
 
+static void lose_power(struct sim_world_node *node) {
+  sim_clock_lose_power(node);
+  sim_disk_lose_power(node);
+  sim_rows_lose_power(node);
+}
+
+void sim_lose_power(struct sim_world *world, size_t node) {
+  assert(!world->nodes[node].alive);
+  if (world->page_cache)
+    lose_power(&world->nodes[node]);
+}
+
 void sim_crash(struct sim_world *world, size_t number, bool orderly) {
   struct sim_world_node *node = &world->nodes[number];
   assert(node->alive);
@@ -284,8 +296,10 @@ void sim_crash(struct sim_world *world, size_t number, bool orderly) {
   resume(node);
   sim_cancel(world, &node->turn);
   node->received = NULL;
-  sim_clock_crash(node, orderly);
+  sim_clock_crash(node);
   sim_disk_crash(node, orderly);
+  if (!orderly && !world->page_cache)
+    lose_power(node);
   sim_rows_crash(node, orderly);
   sim_shared_crash(node);
 }
@@ -315,6 +329,7 @@ void sim_wipe(struct sim_world *world, size_t number) {
   while (node->disk.file_count > 0)
     sim_drop_file(world, number, node->disk.files[0]->name);
   sim_rows_wipe(node);
+  node->log = (struct written_log){0};
   node->machine++;
 }
 
@@ -340,6 +355,7 @@ struct sim_world *sim_world_new(const struct sim_world_options *options) {
   assert(options->nodes >= 1 && options->nodes <= NODES_MAX);
   struct sim_world *world = xcalloc(1, sizeof *world);
   world->options = *options;
+  world->page_cache = options->weather.page_cache;
   world->node_count = options->nodes;
   for (size_t i = 0; i < options->nodes; i++)
     open_node(world, i);
@@ -381,6 +397,7 @@ void sim_world_free(struct sim_world *world) {
   }
   sim_shared_free(world);
   sim_zookeeper_free(world);
+  bytes_free(&world->listener.written);
   free(world->afters);
   queue_free(&world->queue);
   pool_free(&world->pool);

@@ -62,11 +62,15 @@ void sim_tell(struct sim_world *world, const char *kind, int node, int peer, uin
 /* -- nodes: numbered from 0; their ids are one more -- */
 /* The world as a node sees it, in its present life. */
 const struct world *sim_interface(struct sim_world *world, size_t node);
-/* The power goes: the disk and the store keep what a crash leaves, timers and deferred calls of this life are
- * dead, frames that come while it is down are lost, and its monotonic clock begins anew. Its owner must then
- * free what it holds: requests that are still out are answered with ERR_IO, and deferred calls run, by
- * sim_bury() until `done` says so. `orderly`: everything that was asked of the disk before is done first. */
+/* The process ends: timers and deferred calls of this life are dead, and frames that come while it is down
+ * are lost. Its owner must then free what it holds: requests that are still out are answered with ERR_IO, and
+ * deferred calls run, by sim_bury() until `done` says so. `orderly`: everything that was asked of the disk
+ * before is done first. Else the write under way may be in the page cache; in a weather without one, the
+ * power goes too. */
 void sim_crash(struct sim_world *world, size_t node, bool orderly);
+/* Of a node that is down: the disk and the store keep what is durable and anything of the rest, and the
+ * monotonic clock begins anew. Without a page cache, sim_crash() has done that. */
+void sim_lose_power(struct sim_world *world, size_t node);
 void sim_bury(struct sim_world *world, size_t node, const bool *done);
 /* A new life. */
 void sim_revive(struct sim_world *world, size_t node);
@@ -74,6 +78,11 @@ bool sim_alive(const struct sim_world *world, size_t node);
 /* The process stands still until then: what would happen to it happens at that time, in its order. */
 void sim_pause(struct sim_world *world, size_t node, int64_t until_ns);
 bool sim_paused(const struct sim_world *world, size_t node);
+
+/* Calls `stepped` while a node takes one of the `steps` (1 << step) that its disk and its stores show: all
+ * but elections. What it wants to change it must do later. */
+void sim_on_steps(struct sim_world *world, unsigned steps,
+                  void (*stepped)(void *owner, size_t node, enum step step), void *owner);
 
 /* -- network -- */
 /* A cut loses what is under way in that direction. */
@@ -92,7 +101,8 @@ void sim_client_message(struct sim_world *world, size_t client, size_t node, boo
 
 /* -- disks -- */
 void sim_fill_disk(struct sim_world *world, size_t node, bool full);
-/* The next write's sync fails: of what it wrote, anything may be there. */
+/* The next write's sync fails: of what it wrote, anything may be on the disk. A page cache shows all of it,
+ * and no later sync writes it. */
 void sim_break_sync(struct sim_world *world, size_t node);
 void sim_slow_disk(struct sim_world *world, size_t node, double factor); /* 1: as before */
 /* Files by name: the content may be changed in place; NULL when there is none. */
@@ -129,6 +139,8 @@ void sim_trouble_zookeeper(struct sim_world *world, size_t node, const struct zo
  */
 /* For the node's present life; closed by the node's owner in sim_crash's aftermath. The rows outlive it. */
 struct row_store *sim_store(struct sim_world *world, size_t node);
+/* As long as they hang, no read of rows ends, but for the end of the process; all else goes on. */
+void sim_hang_reads(struct sim_world *world, size_t node, bool hang);
 
 /* -- clocks -- */
 void sim_jump_clock(struct sim_world *world, size_t node, int64_t by_ns); /* wall */

@@ -49,8 +49,10 @@ struct client_link {
 
 struct sim_file {
   char name[64];
-  struct bytes content; /* what is durable */
-  size_t references;    /* the directory, handles, requests */
+  struct bytes content;      /* what is read */
+  struct unsynced *unsynced; /* NULL: all of that is durable */
+  bool unnamed;              /* its name is not */
+  size_t references;         /* the directory, handles, requests */
 };
 
 struct disk_file {
@@ -68,6 +70,20 @@ struct sim_disk {
   double factor;
 };
 
+/* -- steps.c -- */
+
+/* What a node's writes have told of its log. */
+struct written_log {
+  uint64_t term, vote, last;
+};
+
+struct step_listener {
+  unsigned steps; /* 1 << step */
+  void (*stepped)(void *owner, size_t node, enum step step);
+  void *owner;
+  struct bytes written; /* the write that is looked at */
+};
+
 /* -- store.c -- */
 
 struct rows {
@@ -75,6 +91,7 @@ struct rows {
   struct row_store *kept;               /* a memory store: what is durable */
   struct sim_store *open;               /* of this life, or NULL */
   struct row_store_functions functions; /* of `open` */
+  bool reads_hang;
 };
 
 /* -- world.c -- */
@@ -110,6 +127,7 @@ struct sim_world_node {
   struct event_list held; /* frames from it, while it is delayed */
   struct client_link clients;
   struct sim_disk disk;
+  struct written_log log;
   struct rows rows;
 };
 
@@ -120,6 +138,8 @@ struct after {
 
 struct sim_world {
   struct sim_world_options options;
+  bool page_cache; /* as in its first weather */
+  struct step_listener listener;
   int64_t now_ns;
   uint64_t transitions, digest, frames;
   const struct sim_world_node *acting;       /* NULL: nobody */
@@ -163,7 +183,8 @@ static inline bool draw_chance(uint64_t *draw, double probability) {
 /* -- clock.c -- */
 void sim_clock_functions(struct world *interface);
 void sim_clock_open(struct sim_world_node *node);
-void sim_clock_crash(struct sim_world_node *node, bool orderly);
+void sim_clock_crash(struct sim_world_node *node);
+void sim_clock_lose_power(struct sim_world_node *node);
 
 /* -- network.c -- */
 void sim_network_functions(struct world *interface);
@@ -175,7 +196,27 @@ void sim_disk_open(struct sim_world_node *node);
 void sim_disk_crash(struct sim_world_node *node, bool orderly);
 /* Answers the oldest request that a crash left; false when there is none. */
 bool sim_disk_refuse_first(struct sim_world_node *node);
+void sim_disk_lose_power(struct sim_world_node *node);
 void sim_disk_free(struct sim_world_node *node);
+
+/* -- page_cache.c -- */
+/* Durable at once. `data` NULL: zeros. */
+void sim_file_write(struct sim_file *file, uint64_t offset, const void *data, size_t size);
+/* Its name and its dirty bytes become durable. */
+void sim_file_sync(struct sim_file *file);
+/* Of a write whose end nobody knows, nothing, a beginning, or scattered blocks become durable. */
+void sim_file_tear(struct sim_file *file, uint64_t offset, const struct bytes *data, struct random *random);
+/* The same, but all of it is read until the power goes. `dirty`: a later sync writes it. */
+void sim_file_cache(struct sim_file *file, uint64_t offset, const struct bytes *data, bool dirty,
+                    struct random *random);
+/* What is not durable is gone. */
+void sim_file_lose_cache(struct sim_file *file);
+
+/* -- steps.c -- */
+void sim_step(struct sim_world_node *node, enum step step);
+/* Those that a write to a file of its disk is. */
+void sim_step_write(struct sim_world_node *node, const char *name, const struct iovec *vectors,
+                    size_t vector_count);
 
 /* -- shared_store.c; without a shared store all of these do nothing -- */
 void sim_shared_open(struct sim_world *world);
@@ -192,6 +233,7 @@ void sim_zookeeper_free(struct sim_world *world);
 /* -- store.c -- */
 void sim_rows_open(struct sim_world_node *node);
 void sim_rows_crash(struct sim_world_node *node, bool orderly);
+void sim_rows_lose_power(struct sim_world_node *node);
 void sim_rows_have_room(struct sim_world_node *node);
 void sim_rows_wipe(struct sim_world_node *node);
 void sim_rows_free(struct sim_world_node *node);

@@ -1,0 +1,134 @@
+/* timing.c: see timing.h.
+ *
+ *   EARLY ── its time ──▶ BEHIND ── the one before it has come ──▶ WAITING ── a step ──▶ DUE ── after_ns ──▶
+ * CAME
+ *
+ * A step brings one fault, the first that waits for it. What is timed by the clock goes from EARLY to CAME.
+ */
+#include "simulator/plan/timing.h"
+
+#include <stdlib.h>
+
+enum stage { EARLY, BEHIND, WAITING, DUE, CAME };
+
+struct timed_fault {
+  struct sim_timing *timing;
+  const struct planned_fault *planned;
+  enum stage stage;
+  int stepper;
+};
+
+struct sim_timing {
+  struct sim_world *world;
+  struct timed_fault *faults;
+  size_t count;
+  size_t waiting[STEPS];
+  uint64_t elections;
+  void (*come)(void *owner, size_t which, int stepper);
+  void *owner;
+};
+
+static void come_now(void *owner, bool happens);
+
+static void make_due(struct timed_fault *fault, int stepper) {
+  struct sim_world *world = fault->timing->world;
+  fault->stage = DUE;
+  fault->stepper = stepper;
+  sim_at(world, sim_now_ns(world) + fault->planned->after_ns, come_now, fault);
+}
+
+/* It begins to wait, if its time has come and its turn. Those that wait for the same kind of step wait
+ * together: the steps take them in their order. */
+static void take_turn(struct timed_fault *fault) {
+  struct sim_timing *timing = fault->timing;
+  for (; fault < timing->faults + timing->count && fault->stage == BEHIND; fault++) {
+    const enum step step = fault->planned->on.step;
+    const struct timed_fault *before =
+        fault > timing->faults && planned_fault_follows(fault->planned, fault[-1].planned) ? fault - 1 : NULL;
+    if (before && before->stage != CAME &&
+        (step == STEP_PREVIOUS || before->stage < WAITING || before->planned->on.step != step))
+      return;
+    if (step == STEP_PREVIOUS) {
+      make_due(fault, before ? before->stepper : -1);
+      return;
+    }
+    fault->stage = WAITING;
+    timing->waiting[step]++;
+  }
+}
+
+static void come_now(void *owner, bool happens) {
+  if (!happens)
+    return;
+  struct timed_fault *fault = owner;
+  struct sim_timing *timing = fault->timing;
+  const size_t which = (size_t)(fault - timing->faults);
+  fault->stage = CAME;
+  timing->come(timing->owner, which, fault->stepper);
+  if (which + 1 < timing->count)
+    take_turn(fault + 1);
+}
+
+static void time_comes(void *owner, bool happens) {
+  struct timed_fault *fault = owner;
+  if (!happens || fault->stage != EARLY)
+    return;
+  if (fault->planned->on.next) {
+    fault->stage = BEHIND;
+    take_turn(fault);
+  } else {
+    come_now(fault, true);
+  }
+}
+
+static void stepped(struct sim_timing *timing, int node, enum step step) {
+  if (timing->waiting[step] == 0)
+    return;
+  struct timed_fault *fault = timing->faults;
+  while (fault->stage != WAITING || fault->planned->on.step != step)
+    fault++;
+  timing->waiting[step]--;
+  make_due(fault, node);
+}
+
+static void node_stepped(void *owner, size_t node, enum step step) {
+  stepped(owner, (int)node, step);
+}
+
+/* The first election is the cluster's birth, which nobody counts. */
+void sim_timing_elected(struct sim_timing *timing, int node) {
+  timing->elections++;
+  for (struct timed_fault *fault = timing->faults; fault < timing->faults + timing->count; fault++) {
+    const struct script_event *on = &fault->planned->on;
+    if (on->set && !on->next && fault->stage == EARLY && timing->elections > on->count)
+      make_due(fault, node);
+  }
+  stepped(timing, node, STEP_ELECTION);
+}
+
+struct sim_timing *sim_timing_new(struct sim_world *world, const struct plan *plan,
+                                  void (*come)(void *owner, size_t which, int stepper), void *owner) {
+  struct sim_timing *timing = xmalloc(sizeof *timing);
+  unsigned steps = 0;
+  *timing = (struct sim_timing){.world = world,
+                                .faults = xcalloc(plan->fault_count + 1, sizeof *timing->faults),
+                                .count = plan->fault_count,
+                                .come = come,
+                                .owner = owner};
+  for (size_t i = 0; i < plan->fault_count; i++) {
+    const struct planned_fault *planned = &plan->faults[i];
+    timing->faults[i] = (struct timed_fault){.timing = timing, .planned = planned, .stepper = -1};
+    steps |= planned->on.next ? 1u << planned->on.step : 0;
+    /* One that waits for a count comes without it in the end, as real ones do. */
+    const bool late = planned->on.set && !planned->on.next;
+    sim_at(world, planned->at_ns + (late ? EVENT_GRACE_NS : 0), time_comes, &timing->faults[i]);
+  }
+  sim_on_steps(world, steps, node_stepped, timing);
+  return timing;
+}
+
+void sim_timing_free(struct sim_timing *timing) {
+  sim_on_steps(timing->world, 0, NULL, NULL);
+  free(timing->faults);
+  free(timing);
+}

@@ -1,0 +1,55 @@
+/* steps.c: the steps of a node's journal, as its disk and its stores see them.
+ *
+ * The master says nothing of them: what it writes does. Of a log in another format than that of master/raft,
+ * each write counts as an append. */
+#include "simulator/world/world_internal.h"
+
+/* Those that a write must be read for. */
+#define OF_WRITES                                                                                            \
+  (1u << STEP_TERM | 1u << STEP_APPEND | 1u << STEP_CHANGE | 1u << STEP_TRUNCATION | 1u << STEP_SEGMENT |    \
+   1u << STEP_INSTALL)
+
+void sim_on_steps(struct sim_world *world, unsigned steps,
+                  void (*stepped)(void *owner, size_t node, enum step step), void *owner) {
+  world->listener.steps = steps;
+  world->listener.stepped = stepped;
+  world->listener.owner = owner;
+}
+
+void sim_step(struct sim_world_node *node, enum step step) {
+  const struct step_listener *listener = &node->sim->listener;
+  if (node->alive && (listener->steps >> step & 1))
+    listener->stepped(listener->owner, node->number, step);
+}
+
+void sim_step_write(struct sim_world_node *node, const char *name, const struct iovec *vectors,
+                    size_t vector_count) {
+  struct step_listener *listener = &node->sim->listener;
+  struct written_log *log = &node->log;
+  struct raft_write write;
+  if ((listener->steps & OF_WRITES) == 0)
+    return;
+  bytes_clear(&listener->written);
+  for (size_t i = 0; i < vector_count; i++)
+    bytes_append(&listener->written, vectors[i].iov_base, vectors[i].iov_len);
+  if (!raft_write_read(name, &listener->written, &write)) {
+    sim_step(node, STEP_APPEND);
+    return;
+  }
+  /* Each segment begins with the term, also where that is no news. */
+  if (write.term != 0 && (write.term != log->term || write.vote != log->vote)) {
+    log->term = write.term;
+    log->vote = write.vote;
+    sim_step(node, STEP_TERM);
+  }
+  if (write.opens)
+    sim_step(node, write.resets ? STEP_INSTALL : STEP_SEGMENT);
+  if (write.first == 0)
+    return;
+  sim_step(node, STEP_APPEND);
+  if (write.first <= log->last) /* or in the place of what a crash took */
+    sim_step(node, STEP_TRUNCATION);
+  if (write.change)
+    sim_step(node, STEP_CHANGE);
+  log->last = write.last;
+}
