@@ -18,6 +18,10 @@ void event_ready(void) {
   print_event(json_pack("{s:s}", "event", "ready"));
 }
 
+void event_one_node(uint32_t number) {
+  print_event(json_pack("{s:s, s:I}", "event", "one-node", "process", (json_int_t)number));
+}
+
 void event_counts(const struct client_process *process, const char *event) {
   const uint64_t operations = process->ok + process->fail + process->info;
   /* An event is stamped and written in one turn of the loop: nothing of before now is still to come. */

@@ -7,7 +7,6 @@
 
 #include "workloads/process.h"
 
-#define STATS_MS 250
 #define PACE_MS 1
 /* A request ends within its time-out; the loop gets this much longer to say so. */
 #define GRACE_MS 500
@@ -114,7 +113,7 @@ static void start_timers(struct client_process *process) {
     uv_timer_init(&process->loop, timers[i]);
     timers[i]->data = process;
   }
-  uv_timer_start(&process->stats_timer, on_stats, STATS_MS, STATS_MS);
+  uv_timer_start(&process->stats_timer, on_stats, CLIENT_STATS_MS, CLIENT_STATS_MS);
   if (process->options->rate > 0)
     uv_timer_start(&process->pace_timer, on_pace, PACE_MS, PACE_MS);
   if (process->options->time_ns > 0)

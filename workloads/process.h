@@ -117,6 +117,7 @@ struct client_session *session_queue_pop(struct session_queue *queue);
 /* events.c: the JSON lines on standard output. */
 
 void event_ready(void);
+void event_one_node(uint32_t number);
 void event_counts(const struct client_process *process, const char *event);
 void event_error(const char *message);
 

@@ -30,13 +30,6 @@ int64_t process_now_ns(struct client_process *process) {
   return process->last_event_ns;
 }
 
-/* Two clients of each group know one node only, each pair other ones: their operations wait until that node
- * is the primary. The rest find the primary wherever it is. So when a new primary appears some write to it at
- * once, while others still talk to the old one: the moment that shows a split brain. */
-static bool knows_one_node(size_t client) {
-  return client % 8 == 5 || client % 8 == 6;
-}
-
 static int open_session_client(struct client_process *process, size_t client, bool any_node,
                                struct master_client **opened, struct error *error) {
   const struct client_options *options = process->options;
@@ -46,7 +39,7 @@ static int open_session_client(struct client_process *process, size_t client, bo
                                                  .retry = true,
                                                  .any_node = any_node,
                                                  .tls = options->tls};
-  if (knows_one_node(client)) {
+  if (workload_knows_one_node(client)) {
     client_options.addresses +=
         ((size_t)options->shard + client / 8 * 2 + client % 2) % options->address_count;
     client_options.address_count = 1;

@@ -57,7 +57,16 @@ int generator_leave_out(struct generator *generator, const struct arguments *ask
 /* Whether every load of a file system needs this: mkdir, create and stat, without options. */
 bool workload_needs(const struct arguments *operation);
 
+/* Two clients of each group know one node only, each pair other ones: their operations wait until that node
+ * is the primary. The rest find the primary wherever it is. So when a new primary appears some write to it at
+ * once, while others still talk to the old one: the moment that shows a split brain. */
+static inline bool workload_knows_one_node(size_t client) {
+  return client % 8 == 5 || client % 8 == 6;
+}
+
 /* ---- The client process: `assay client` ---- */
+
+#define CLIENT_STATS_MS 250 /* between two of its events "stats" */
 
 struct client_options {
   const struct system_description *system; /* that is asked, by its own client; NULL: our masters */
@@ -81,7 +90,8 @@ struct client_options {
  * for what is outstanding, bounded by the request time-out. Prints one JSON object a line on standard output:
  * {"event": "ready"} once a first operation succeeded, {"event": "stats", "ok": …, "fail": …, "info": …,
  * "operations": …, "last_ok_ns": …} four times a second, {"event": "done", …} at the end; an error as
- * {"event": "error", "message": …}. Returns an exit code. The history is complete on disk when it returns. */
+ * {"event": "error", "message": …}; {"event": "one-node", "process": …} for each number that a client takes
+ * which knows one node only. Returns an exit code. The history is complete on disk when it returns. */
 int client_run(const struct client_options *options);
 
 #endif
