@@ -1,0 +1,166 @@
+/* When a run was calm, what its machine excuses, and how a stall is noticed. */
+#include <criterion/criterion.h>
+#include <dirent.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "harness/calm/promises.h"
+#include "harness/calm/watch.h"
+#include "harness/document.h"
+#include "harness/test/scratch.h"
+
+TestSuite(calm, SCRATCH);
+
+/* Times in milliseconds. The load begins at 1 000, the cluster is live at 20 000, clients finish at 30 000.
+ */
+#define AT(ms) "\"time_ns\":" #ms "000000}\n"
+#define BEGAN(ms) "\"began_ns\":" #ms "000000,"
+#define PRIMARY(term, ms) "{\"event\":\"primary\",\"node\":\"n1\",\"term\":" #term "," AT(ms)
+#define FAULT(name, phase) "{\"event\":\"fault\",\"fault\":\"" name "\",\"phase\":\"" phase "\","
+#define KILL FAULT("kill-one", "installed") AT(3000)
+#define HAND_OVER(from, to) FAULT("membership-transfer", "installed") BEGAN(from) AT(to)
+#define STALL(from, to) "{\"event\":\"stall\",\"of\":\"disk\"," BEGAN(from) AT(to)
+#define BEGINNING PRIMARY(1, 500) "{\"event\":\"phase\",\"phase\":\"running\"," AT(1000)
+#define LIVE "{\"event\":\"live\",\"live\":true," AT(20000)
+#define FINISH(ms) "{\"event\":\"phase\",\"phase\":\"clients finish\"," AT(ms)
+#define RUN(events) BEGINNING events LIVE FINISH(30000)
+#define ONE_NODE(process) "{\"event\":\"one-node\",\"process\":" #process "," AT(900)
+
+struct asked {
+  int64_t from_ms, to_ms;
+  enum outcome outcome;
+};
+
+/* The operations are of processes 0, 1 …, one after the other. */
+static json_t *judge(const char *events, const struct asked *asked, size_t count) {
+  static const struct calm_bounds bounds = {.answer_ns = NS_PER_S, .hand_over_ns = NS_PER_S};
+  const struct arguments stat = {.kind = OPERATION_STAT, .path = text_of("/a")};
+  struct history *history = history_new();
+  for (size_t i = 0; i < count; i++)
+    history_complete(history, history_invoke(history, (int64_t)i, 0, &stat, asked[i].from_ms * NS_PER_MS),
+                     asked[i].outcome,
+                     &(struct answer){.code = asked[i].outcome == OUTCOME_OK ? ANSWER_OK : ANSWER_TIMEOUT},
+                     asked[i].to_ms * NS_PER_MS);
+  struct timeline timeline;
+  char *path = scratch_path("events.jsonl");
+  scratch_write("events.jsonl", events);
+  cr_assert_eq(timeline_read(path, &timeline, NULL), 0);
+  json_t *calm = promises_judge(history, &timeline, &bounds, true);
+  free(path);
+  timeline_free(&timeline);
+  history_free(history);
+  return calm;
+}
+
+Test(calm, an_operation_is_judged_as_the_weather_was) {
+  static const struct {
+    const char *what, *events;
+    struct asked asked;
+    const char *expected; /* the first promise that is broken, else the verdict */
+  } cases[] = {
+      {"in time", RUN(""), {5000, 6000, OUTCOME_OK}, "kept"},
+      {"late", RUN(""), {5000, 6001, OUTCOME_OK}, "answer-time"},
+      {"unknown", RUN(""), {5000, 5001, OUTCOME_INFO}, "errors"},
+      {"while clients begin", RUN(""), {1999, 4000, OUTCOME_INFO}, "not judged"},
+      {"while clients finish", RUN(""), {29999, 31500, OUTCOME_OK}, "answer-time"},
+      {"among faults", RUN(KILL), {10000, 12000, OUTCOME_INFO}, "not judged"},
+      {"just after them", RUN(KILL), {20999, 23000, OUTCOME_INFO}, "not judged"},
+      {"after them", RUN(KILL), {21000, 21001, OUTCOME_INFO}, "errors"},
+      {"a fault half done",
+       RUN(FAULT("kill-one", "skipped") AT(3000)),
+       {5000, 5001, OUTCOME_INFO},
+       "not judged"},
+      {"a fault that cannot be",
+       RUN(FAULT("kill-one", "skipped") "\"lacking\":true," AT(3000)),
+       {5000, 5001, OUTCOME_INFO},
+       "errors"},
+      {"slow at a hand-over", RUN(PRIMARY(2, 5150) HAND_OVER(5100, 5200)), {5000, 7000, OUTCOME_OK}, "kept"},
+      {"unknown at one",
+       RUN(PRIMARY(2, 5150) HAND_OVER(5100, 5200)),
+       {5000, 5101, OUTCOME_INFO},
+       "hand-over"},
+      {"unknown after one",
+       RUN(HAND_OVER(5100, 5200) PRIMARY(2, 5300)),
+       {5400, 5401, OUTCOME_INFO},
+       "errors"},
+      {"at an election", RUN(PRIMARY(2, 5300)), {5000, 7000, OUTCOME_INFO}, "not judged"},
+      {"long after one", RUN(PRIMARY(2, 5300)), {6301, 6302, OUTCOME_INFO}, "errors"},
+      {"in a stall", RUN(STALL(5500, 5700)), {5000, 7000, OUTCOME_INFO}, "not judged"},
+      {"behind one", RUN(STALL(5500, 5700)), {5900, 7000, OUTCOME_INFO}, "not judged"},
+      {"well behind one", RUN(STALL(5500, 5700)), {5901, 7000, OUTCOME_OK}, "answer-time"},
+      {"of one node", RUN(ONE_NODE(9) ONE_NODE(4) ONE_NODE(0)), {5000, 7000, OUTCOME_INFO}, "not judged"},
+      {"of all nodes", RUN(ONE_NODE(9) ONE_NODE(4)), {5000, 7000, OUTCOME_OK}, "answer-time"},
+      {"interrupted", RUN("{\"event\":\"interrupted\"," AT(5500)), {5000, 7000, OUTCOME_INFO}, "kept"},
+      {"never live", BEGINNING FINISH(30000), {5000, 7000, OUTCOME_INFO}, "not judged"},
+      {"a short end", BEGINNING KILL LIVE FINISH(20500), {20400, 22400, OUTCOME_INFO}, "not judged"},
+  };
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    json_t *calm = judge(cases[i].events, &cases[i].asked, 1);
+    const json_t *first = json_array_get(json_object_get(calm, "broken"), 0);
+    const char *found = document_string(first, "promise", document_string(calm, "verdict", ""));
+    cr_expect_str_eq(found, cases[i].expected, "%s: %s", cases[i].what, found);
+    cr_expect_eq(promises_violation(calm) != NULL, first != NULL, "%s", cases[i].what);
+    json_decref(calm);
+  }
+}
+
+Test(calm, stalls_in_any_order_excuse_just_the_operations_that_meet_one) {
+  for (uint64_t seed = 1; seed <= 200; seed++) {
+    struct random random;
+    struct asked asked[100];
+    bool met[ARRAY_SIZE(asked)] = {false};
+    struct bytes events = {0};
+    random_seed(&random, seed);
+    for (int64_t i = 0; i < (int64_t)ARRAY_SIZE(asked); i++)
+      asked[i] =
+          (struct asked){3000 + 20 * i, 3000 + 20 * i + (int64_t)random_below(&random, 20), OUTCOME_OK};
+    bytes_append_format(&events, "%s", RUN(""));
+    for (uint64_t n = random_below(&random, 12); n > 0; n--) {
+      const int from = 3000 + (int)random_below(&random, 2000), length = (int)random_below(&random, 150);
+      bytes_append_format(&events, "{\"event\":\"stall\",\"began_ns\":%d000000,\"time_ns\":%d000000}\n", from,
+                          from + length);
+      for (size_t i = 0; i < ARRAY_SIZE(asked); i++)
+        met[i] = met[i] || (asked[i].from_ms <= from + 2 * length && from <= asked[i].to_ms);
+    }
+    int64_t expected = 0;
+    for (size_t i = 0; i < ARRAY_SIZE(asked); i++)
+      expected += met[i];
+    json_t *calm = judge((const char *)events.data, asked, ARRAY_SIZE(asked));
+    cr_assert_eq(document_integer(calm, "excused", -1), expected, "seed %d", (int)seed);
+    cr_assert_eq(document_integer(calm, "judged", -1), (int64_t)ARRAY_SIZE(asked) - expected);
+    json_decref(calm);
+    bytes_free(&events);
+  }
+}
+
+struct watched {
+  struct watch watch;
+  struct calm_span held; /* while the loop did not run */
+  bool processors;
+};
+
+static void on_stall(void *context, const char *of, int64_t from_ns, int64_t to_ns) {
+  struct watched *watched = context;
+  if (strcmp(of, "disk") == 0)
+    watch_stop(&watched->watch);
+  else if (from_ns <= watched->held.from_ns && to_ns >= watched->held.to_ns)
+    watched->processors = true;
+}
+
+/* Every sync is a stall here, and the first one ends the watch. */
+Test(calm, the_watch_tells_of_a_loop_that_was_held_and_of_the_disk_and_leaves_no_file, .timeout = 30) {
+  uv_loop_t loop;
+  struct watched watched = {0};
+  uv_loop_init(&loop);
+  watch_start(&watched.watch, &loop, scratch, 0, on_stall, &watched);
+  watched.held.from_ns = time_monotonic_ns();
+  uv_sleep(10);
+  watched.held.to_ns = time_monotonic_ns();
+  uv_run(&loop, UV_RUN_DEFAULT);
+  cr_expect(watched.processors);
+  cr_expect_eq(uv_loop_close(&loop), 0);
+  DIR *directory = opendir(scratch);
+  for (const struct dirent *entry; (entry = readdir(directory));)
+    cr_expect_null(strstr(entry->d_name, "watch"));
+  closedir(directory);
+}
