@@ -18,8 +18,9 @@ void event_ready(void) {
   print_event(json_pack("{s:s}", "event", "ready"));
 }
 
-void event_one_node(uint32_t number) {
-  print_event(json_pack("{s:s, s:I}", "event", "one-node", "process", (json_int_t)number));
+void event_one_node(const struct client_session *session) {
+  print_event(json_pack("{s:s, s:I, s:I}", "event", "one-node", "process", (json_int_t)session->number,
+                        "node", (json_int_t)session->only_node));
 }
 
 void event_counts(const struct client_process *process, const char *event) {

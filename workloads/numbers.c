@@ -31,8 +31,8 @@ void numbers_provide(struct client_process *process) {
     struct client_session *session = session_queue_pop(&process->numberless);
     session->number = process->next_number++;
     process->number_count--;
-    if (!process->adapter && workload_knows_one_node(session->index))
-      event_one_node(session->number);
+    if (session->only_node != 0)
+      event_one_node(session);
     session->sequence = 0;
     session->state = SESSION_IDLE;
     session_queue_push(&process->idle, session);

@@ -43,6 +43,7 @@ struct client_session {
   struct client_session *next; /* in the queue of idle or of numberless sessions */
   struct master_client *client;
   struct master_client *reader; /* for reads; NULL: `client` does those too */
+  size_t only_node;             /* from 1: the one node that it knows; 0: it knows all */
   uint32_t number, sequence;    /* number 0: none yet */
   struct request request;       /* the operation under way */
   struct bytes text;            /* what it points into */
@@ -117,7 +118,7 @@ struct client_session *session_queue_pop(struct session_queue *queue);
 /* events.c: the JSON lines on standard output. */
 
 void event_ready(void);
-void event_one_node(uint32_t number);
+void event_one_node(const struct client_session *session);
 void event_counts(const struct client_process *process, const char *event);
 void event_error(const char *message);
 

@@ -40,8 +40,9 @@ static int open_session_client(struct client_process *process, size_t client, bo
                                                  .any_node = any_node,
                                                  .tls = options->tls};
   if (workload_knows_one_node(client)) {
-    client_options.addresses +=
-        ((size_t)options->shard + client / 8 * 2 + client % 2) % options->address_count;
+    const size_t node = ((size_t)options->shard + client / 8 * 2 + client % 2) % options->address_count;
+    process->sessions[client].only_node = node + 1;
+    client_options.addresses += node;
     client_options.address_count = 1;
     client_options.only_given = true;
   } else {

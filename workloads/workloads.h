@@ -90,8 +90,9 @@ struct client_options {
  * for what is outstanding, bounded by the request time-out. Prints one JSON object a line on standard output:
  * {"event": "ready"} once a first operation succeeded, {"event": "stats", "ok": …, "fail": …, "info": …,
  * "operations": …, "last_ok_ns": …} four times a second, {"event": "done", …} at the end; an error as
- * {"event": "error", "message": …}; {"event": "one-node", "process": …} for each number that a client takes
- * which knows one node only. Returns an exit code. The history is complete on disk when it returns. */
+ * {"event": "error", "message": …}; {"event": "one-node", "process": …, "node": …} for each number that a
+ * client takes which knows one node only. Returns an exit code. The history is complete on disk when it
+ * returns. */
 int client_run(const struct client_options *options);
 
 #endif

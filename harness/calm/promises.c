@@ -17,13 +17,14 @@ struct judging {
   const struct calm_bounds *bounds;
   int64_t zero_ns; /* from which people count */
   struct calm_span period;
-  struct spans hand_overs;
-  struct spans excuses;      /* in order and apart */
-  int64_t *one_node_clients; /* sorted */
+  struct spans hand_overs, excuses;
+  struct timeline_client *one_node_clients; /* in order of their numbers */
   uint64_t stalls, elections, excused;
   int64_t longest_stall_ns;
   struct calm_result result;
 };
+
+/* ---- Spans of time ---- */
 
 static void add_span(struct spans *spans, int64_t from_ns, int64_t to_ns) {
   spans->items = xrealloc(spans->items, (spans->count + 1) * sizeof *spans->items);
@@ -32,6 +33,38 @@ static void add_span(struct spans *spans, int64_t from_ns, int64_t to_ns) {
 
 static bool overlap(struct calm_span a, struct calm_span b) {
   return a.from_ns <= b.to_ns && b.from_ns <= a.to_ns;
+}
+
+static int compare_numbers(int64_t a, int64_t b) {
+  return (a > b) - (a < b);
+}
+
+static int compare_beginnings(const void *a, const void *b) {
+  return compare_numbers(((const struct calm_span *)a)->from_ns, ((const struct calm_span *)b)->from_ns);
+}
+
+/* Equal when they overlap. */
+static int compare_spans(const void *a, const void *b) {
+  return overlap(*(const struct calm_span *)a, *(const struct calm_span *)b) ? 0 : compare_beginnings(a, b);
+}
+
+/* Puts them in order, and makes one of those that overlap. */
+static void merge(struct spans *spans) {
+  if (spans->count == 0)
+    return;
+  qsort(spans->items, spans->count, sizeof *spans->items, compare_beginnings);
+  struct calm_span *last = spans->items;
+  for (size_t i = 1; i < spans->count; i++)
+    if (!overlap(*last, spans->items[i]))
+      *++last = spans->items[i];
+    else if (spans->items[i].to_ns > last->to_ns)
+      last->to_ns = spans->items[i].to_ns;
+  spans->count = (size_t)(last - spans->items) + 1;
+}
+
+/* Of spans that were merged. */
+static bool meets(const struct spans *spans, struct calm_span span) {
+  return spans->count > 0 && bsearch(&span, spans->items, spans->count, sizeof span, compare_spans);
 }
 
 /* ---- When it was calm ---- */
@@ -101,10 +134,7 @@ static void excuse_stalls(struct judging *judging) {
 
 /* A new primary is seen a little after it has begun. */
 static bool was_planned(const struct judging *judging, int64_t seen_ns) {
-  for (size_t i = 0; i < judging->hand_overs.count; i++)
-    if (overlap(judging->hand_overs.items[i], (struct calm_span){seen_ns - PROMISES_SETTLE_NS, seen_ns}))
-      return true;
-  return false;
+  return meets(&judging->hand_overs, (struct calm_span){seen_ns - PROMISES_SETTLE_NS, seen_ns});
 }
 
 /* A primary that alone gets no processor for a moment loses its office, and nobody else sees a stall. */
@@ -127,52 +157,45 @@ static void excuse_elections(struct judging *judging) {
   }
 }
 
-static int compare_numbers(const void *a, const void *b) {
-  const int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
-  return (x > y) - (x < y);
-}
-
-static int compare_beginnings(const void *a, const void *b) {
-  return compare_numbers(&((const struct calm_span *)a)->from_ns, &((const struct calm_span *)b)->from_ns);
-}
-
-/* Equal when they overlap. */
-static int compare_spans(const void *a, const void *b) {
-  return overlap(*(const struct calm_span *)a, *(const struct calm_span *)b) ? 0 : compare_beginnings(a, b);
-}
-
-static void merge(struct spans *spans) {
-  if (spans->count == 0)
-    return;
-  qsort(spans->items, spans->count, sizeof *spans->items, compare_beginnings);
-  struct calm_span *last = spans->items;
-  for (size_t i = 1; i < spans->count; i++)
-    if (!overlap(*last, spans->items[i]))
-      *++last = spans->items[i];
-    else if (spans->items[i].to_ns > last->to_ns)
-      last->to_ns = spans->items[i].to_ns;
-  spans->count = (size_t)(last - spans->items) + 1;
+static int compare_clients(const void *a, const void *b) {
+  return compare_numbers(((const struct timeline_client *)a)->process,
+                         ((const struct timeline_client *)b)->process);
 }
 
 static void sort_one_node_clients(struct judging *judging) {
   const size_t count = judging->timeline->one_node_client_count;
-  judging->one_node_clients = xcalloc(count + 1, sizeof(int64_t));
+  judging->one_node_clients = xcalloc(count + 1, sizeof *judging->one_node_clients);
   for (size_t i = 0; i < count; i++)
     judging->one_node_clients[i] = judging->timeline->one_node_clients[i];
-  qsort(judging->one_node_clients, count, sizeof(int64_t), compare_numbers);
+  qsort(judging->one_node_clients, count, sizeof *judging->one_node_clients, compare_clients);
+}
+
+/* Whether it was the primary all the time, and nobody asked it to hand over. */
+static bool led_throughout(const struct judging *judging, const char *node, struct calm_span span) {
+  const struct timeline_primary *primaries = judging->timeline->primaries;
+  size_t low = 0, high = judging->timeline->primary_count; /* in the end: how many were seen by then */
+  while (low < high) {
+    const size_t middle = (low + high) / 2;
+    if (primaries[middle].time_ns <= span.to_ns)
+      low = middle + 1;
+    else
+      high = middle;
+  }
+  return low > 0 && primaries[low - 1].time_ns <= span.from_ns &&
+         strcmp(primaries[low - 1].node, node) == 0 && !meets(&judging->hand_overs, span);
 }
 
 static bool is_exempt(void *context, const struct operation *operation) {
   struct judging *judging = context;
-  if (bsearch(&operation->process, judging->one_node_clients, judging->timeline->one_node_client_count,
-              sizeof(int64_t), compare_numbers))
+  const int64_t end_ns =
+      operation->complete_event == NO_EVENT ? judging->period.to_ns : operation->complete_time_ns;
+  const struct calm_span span = {operation->invoke_time_ns, end_ns};
+  const struct timeline_client key = {.process = operation->process};
+  const struct timeline_client *client = bsearch(
+      &key, judging->one_node_clients, judging->timeline->one_node_client_count, sizeof key, compare_clients);
+  if (client && !led_throughout(judging, client->node, span))
     return true;
-  const struct calm_span span = {operation->invoke_time_ns, operation->complete_event == NO_EVENT
-                                                                ? judging->period.to_ns
-                                                                : operation->complete_time_ns};
-  const bool excused =
-      judging->excuses.count > 0 &&
-      bsearch(&span, judging->excuses.items, judging->excuses.count, sizeof span, compare_spans);
+  const bool excused = meets(&judging->excuses, span);
   judging->excused += excused;
   return excused;
 }
@@ -269,6 +292,7 @@ json_t *promises_judge(const struct history *history, const struct timeline *tim
   if (why_not)
     return calm;
   find_hand_overs(&judging);
+  merge(&judging.hand_overs);
   excuse_stalls(&judging);
   excuse_elections(&judging);
   merge(&judging.excuses);

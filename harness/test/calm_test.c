@@ -24,7 +24,7 @@ TestSuite(calm, SCRATCH);
 #define LIVE "{\"event\":\"live\",\"live\":true," AT(20000)
 #define FINISH(ms) "{\"event\":\"phase\",\"phase\":\"clients finish\"," AT(ms)
 #define RUN(events) BEGINNING events LIVE FINISH(30000)
-#define ONE_NODE(process) "{\"event\":\"one-node\",\"process\":" #process "," AT(900)
+#define ONE_NODE(process, node) "{\"event\":\"one-node\",\"process\":" #process ",\"node\":" #node "," AT(900)
 
 struct asked {
   int64_t from_ms, to_ms;
@@ -88,8 +88,16 @@ Test(calm, an_operation_is_judged_as_the_weather_was) {
       {"in a stall", RUN(STALL(5500, 5700)), {5000, 7000, OUTCOME_INFO}, "not judged"},
       {"behind one", RUN(STALL(5500, 5700)), {5900, 7000, OUTCOME_INFO}, "not judged"},
       {"well behind one", RUN(STALL(5500, 5700)), {5901, 7000, OUTCOME_OK}, "answer-time"},
-      {"of one node", RUN(ONE_NODE(9) ONE_NODE(4) ONE_NODE(0)), {5000, 7000, OUTCOME_INFO}, "not judged"},
-      {"of all nodes", RUN(ONE_NODE(9) ONE_NODE(4)), {5000, 7000, OUTCOME_OK}, "answer-time"},
+      {"of a standby's client",
+       RUN(ONE_NODE(9, 1) ONE_NODE(4, 1) ONE_NODE(0, 2)),
+       {5000, 7000, OUTCOME_INFO},
+       "not judged"},
+      {"of the primary's", RUN(ONE_NODE(0, 1)), {5000, 7000, OUTCOME_OK}, "answer-time"},
+      {"which hands over",
+       RUN(ONE_NODE(0, 1) HAND_OVER(6900, 7100)),
+       {5000, 7000, OUTCOME_INFO},
+       "not judged"},
+      {"of all nodes", RUN(ONE_NODE(9, 2) ONE_NODE(4, 2)), {5000, 7000, OUTCOME_OK}, "answer-time"},
       {"interrupted", RUN("{\"event\":\"interrupted\"," AT(5500)), {5000, 7000, OUTCOME_INFO}, "kept"},
       {"never live", BEGINNING FINISH(30000), {5000, 7000, OUTCOME_INFO}, "not judged"},
       {"a short end", BEGINNING KILL LIVE FINISH(20500), {20400, 22400, OUTCOME_INFO}, "not judged"},
