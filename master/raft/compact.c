@@ -7,14 +7,12 @@
 
 /* The log is cut when it is this large, however few its entries. */
 #define LOG_SIZE_LIMIT (UINT64_C(256) << 20)
-/* Payload kept behind a snapshot at most, for followers that lag a little. */
-#define TRAILING_SIZE_LIMIT (UINT64_C(64) << 20)
 
 static void cut(struct driver *driver, uint64_t index, uint64_t term) {
   uint64_t kept = driver->options.snapshot_trailing < index ? index - driver->options.snapshot_trailing : 0;
   if (kept < wal_base_index(driver->wal))
     kept = wal_base_index(driver->wal);
-  kept = wal_index_within(driver->wal, kept, TRAILING_SIZE_LIMIT);
+  kept = wal_index_within(driver->wal, kept, driver->options.limits->trailing_bytes);
   if (kept > index)
     kept = index;
   uint64_t configuration_index;

@@ -26,10 +26,6 @@
 
 /* Appended and not yet committed, bytes. */
 #define IN_FLIGHT_LIMIT (32u << 20)
-/* Entries optimistically on the way to one follower. */
-#define FOLLOWER_ENTRIES 64
-/* Payload of one AppendEntries frame; more is sent as several. */
-#define APPEND_FRAME_SIZE (1u << 20)
 /* Frames that wait for a term to become durable, bytes in all. */
 #define HELD_LIMIT (1u << 20)
 /* Rejections that tell of a lost disk before a snapshot is taken for it: the first may be a late frame. */

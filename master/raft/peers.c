@@ -69,7 +69,7 @@ uint64_t driver_send_cached(struct driver *driver, uint64_t peer, uint64_t next,
       assert(entry);
       if (entry->size > 0 && !entry->batch)
         break;
-      if (count > 0 && size + entry->size > APPEND_FRAME_SIZE)
+      if (count > 0 && size + entry->size > driver->options.limits->frame_bytes)
         break;
       size += entry->size;
       driver->append_entries[count] = entry;
@@ -103,7 +103,7 @@ static void filled(void *owner) {
 
 static void fill(struct driver_peer *peer) {
   peer->filling = true;
-  wal_fetch(peer->driver->wal, peer->fill_next, APPEND_FRAME_SIZE, filled, peer);
+  wal_fetch(peer->driver->wal, peer->fill_next, peer->driver->options.limits->frame_bytes, filled, peer);
 }
 
 /* A voter that ceases to be one hears of it when it is settled. Were it to have that entry when its leader is

@@ -16,6 +16,7 @@
 #define ASSAY_MASTER_RAFT_WAL_H
 
 #include "base/base.h"
+#include "master/limits.h"
 #include "master/raft/batch.h"
 #include "master/world/world.h"
 
@@ -49,8 +50,9 @@ struct wal_options {
   const struct world *world;
   uint64_t cluster;
   uint64_t node;
-  uint64_t segment_size; /* bytes set aside for a segment */
-  size_t cache_size;     /* bytes of payloads kept in memory */
+  uint64_t segment_size;              /* bytes set aside for a segment */
+  size_t cache_size;                  /* bytes of payloads kept in memory */
+  const struct master_limits *limits; /* not owned; NULL: those of production */
   struct wal_observer observer;
   /* What the state above has in stable storage. */
   uint64_t durable_index;
