@@ -15,7 +15,6 @@
 #include "simulator/plan/draw.h"
 #include "workloads/workloads.h"
 
-#define EVERY_KIND ((1u << FAULT_KINDS_MODELLED) - 1)
 /* What follows the last fault that was told. */
 #define TOLD_REST_NS (5 * NS_PER_S)
 
@@ -141,6 +140,8 @@ static void draw_faults(struct plan *plan, struct random *random, unsigned allow
   const struct episodes_options options = {.nodes = plan->nodes,
                                            .duration_ns = plan->duration_ns,
                                            .election_ns = (int64_t)plan->election_timeout_ms * NS_PER_MS,
+                                           .disk_ns =
+                                               plan->weather.disk_ns + plan->weather.disk_jitter_ns / 2,
                                            .kinds = allowed,
                                            .shared = shared};
   struct planned_fault *drawn;
@@ -172,7 +173,7 @@ static int parse_faults(const char *list, bool shared, unsigned *allowed, bool *
   *snapshots = false;
   for (char *word; status == 0 && (word = strsep(&rest, ","));) {
     const bool all = strcmp(word, "all") == 0, snapshot = strcmp(word, "snapshot") == 0;
-    const unsigned kinds = all ? EVERY_KIND : fault_kinds_named(word);
+    const unsigned kinds = all ? FAULT_KINDS_ALL : fault_kinds_named(word);
     *allowed |= kinds;
     *snapshots |= all || snapshot;
     if (!all && !shared && (kinds & FAULT_KINDS_SHARED) != 0) {
@@ -199,7 +200,7 @@ static int parse_faults(const char *list, bool shared, unsigned *allowed, bool *
 
 static int check_options(const struct plan_options *options, unsigned *allowed, bool *snapshots,
                          struct error *error) {
-  *allowed = EVERY_KIND;
+  *allowed = FAULT_KINDS_ALL;
   *snapshots = true;
   if (options->nodes != 0 && options->nodes != 3 && options->nodes != 5)
     return error_set(error, ERR_BAD_INPUT, "a plan has 3 or 5 nodes, not %zu", options->nodes);
@@ -227,8 +228,8 @@ int plan_read_schedule(const char *path, size_t *nodes, struct script *told,
   for (size_t i = 0; i < told->count; i++) {
     struct planned_fault fault = told->entries[i];
     const char *name = fault.fault->description.name;
-    /* It has no events but elections. */
-    fault.on.set = fault.on.set && fault.on.counter == COUNTER_ELECTION;
+    /* It counts nothing but elections. */
+    fault.on.set = fault.on.set && (fault.on.next || fault.on.counter == COUNTER_ELECTION);
     fault.kind = fault_kind_modelled(fault.kind);
     if (fault.kind < FAULT_KINDS_MODELLED && (fault.on.set || fault.at_ns >= 0))
       told->entries[kept++] = fault;

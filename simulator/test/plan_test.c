@@ -41,8 +41,8 @@ static bool same_faults(const struct plan *a, const struct plan *b) {
     const struct planned_fault *f = &a->faults[i], *g = &b->faults[i];
     same = f->kind == g->kind && f->whom == g->whom &&
            memcmp(f->targets, g->targets, sizeof f->targets) == 0 && f->at_ns == g->at_ns &&
-           f->for_ns == g->for_ns && f->on.next == g->on.next && f->after_ns == g->after_ns &&
-           f->strength == g->strength && f->draw == g->draw;
+           f->for_ns == g->for_ns && f->on.next == g->on.next && f->on.step == g->on.step &&
+           f->after_ns == g->after_ns && f->strength == g->strength && f->draw == g->draw;
   }
   return same;
 }
@@ -51,7 +51,7 @@ static bool same_weather(const struct weather *a, const struct weather *b) {
   bool same = a->loss == b->loss && a->duplication == b->duplication && a->delay_ns == b->delay_ns &&
               a->jitter_ns == b->jitter_ns && a->slow_frame == b->slow_frame && a->disk_ns == b->disk_ns &&
               a->disk_jitter_ns == b->disk_jitter_ns && a->disk_stall == b->disk_stall &&
-              a->store_ns == b->store_ns;
+              a->store_ns == b->store_ns && a->page_cache == b->page_cache;
   for (size_t i = 0; i < SIMULATOR_NODES_MAX; i++)
     same = same && a->clock_drift[i] == b->clock_drift[i];
   return same;
@@ -339,7 +339,7 @@ Test(plan, faults_are_known_by_the_names_of_version_0_1_0_too) {
   for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
     cr_expect_str_eq(fault_kind_former_name(cases[i].kind), cases[i].former);
   cr_assert_eq(fault_kinds_named("two-way"), 0);
-  cr_assert_eq(fault_kinds_named("kill"), 1u << FAULT_POWER_LOSS);
+  cr_assert_eq(fault_kinds_named("kill"), 1u << fault_kind_modelled(FAULT_KILL));
   for (int i = 0; i < FAULT_KINDS_MODELLED; i++) {
     const char *const names[] = {fault_kind_name((enum fault_kind)i),
                                  fault_kind_former_name((enum fault_kind)i)};
@@ -370,7 +370,8 @@ Test(plan, a_schedule_of_processes_takes_the_place_of_drawn_faults) {
   for (uint64_t seed = 1; seed < 30; seed++) {
     cr_assert(plan_draw(seed, &(struct plan_options){.nodes = nodes, .told = &told}, &plan, NULL) == 0);
     cr_assert(plan.fault_count == 2 && plan.duration_ns > 140 * NS_PER_S);
-    cr_assert(plan.faults[0].kind == FAULT_PARTITION && plan.faults[1].kind == FAULT_POWER_LOSS);
+    cr_assert(plan.faults[0].kind == FAULT_PARTITION &&
+              plan.faults[1].kind == fault_kind_modelled(FAULT_KILL));
     check_again(&plan, false);
     plan_free(&plan);
   }
