@@ -90,6 +90,21 @@ static void take_role(struct timeline *timeline, const json_t *event, int64_t ti
   timeline->reigns[timeline->reign_count++] = reign;
 }
 
+static void take_stall(struct timeline *timeline, const json_t *event, int64_t time_ns) {
+  struct timeline_stall stall = {.from_ns = document_integer(event, "began_ns", time_ns), .to_ns = time_ns};
+  snprintf(stall.of, sizeof stall.of, "%s", document_string(event, "of", "?"));
+  timeline->stalls = xrealloc(timeline->stalls, (timeline->stall_count + 1) * sizeof stall);
+  timeline->stalls[timeline->stall_count++] = stall;
+}
+
+static void take_one_node_client(struct timeline *timeline, const json_t *event) {
+  struct timeline_client client = {.process = document_integer(event, "process", -1)};
+  snprintf(client.node, sizeof client.node, "n%d", (int)document_integer(event, "node", 0));
+  timeline->one_node_clients =
+      xrealloc(timeline->one_node_clients, (timeline->one_node_client_count + 1) * sizeof client);
+  timeline->one_node_clients[timeline->one_node_client_count++] = client;
+}
+
 static void take_phase(struct timeline *timeline, const char *phase, int64_t time_ns) {
   if (strcmp(phase, "running") == 0)
     timeline->load_began_ns = time_ns;
@@ -116,6 +131,10 @@ static void take(struct timeline *timeline, json_t *event) {
     take_primary(timeline, event, time_ns);
   else if (strcmp(kind, "role") == 0)
     take_role(timeline, event, time_ns);
+  else if (strcmp(kind, "stall") == 0)
+    take_stall(timeline, event, time_ns);
+  else if (strcmp(kind, "one-node") == 0)
+    take_one_node_client(timeline, event);
   else if (strcmp(kind, "cluster") == 0)
     timeline->node_count = json_array_size(json_object_get(event, "nodes"));
   else if (strcmp(kind, "phase") == 0)
@@ -124,6 +143,7 @@ static void take(struct timeline *timeline, json_t *event) {
     timeline->interrupted_ns = timeline->interrupted_ns ? timeline->interrupted_ns : time_ns;
   else if (strcmp(kind, "live") == 0) {
     timeline->liveness_known = true;
+    timeline->liveness_known_ns = time_ns;
     timeline->live = document_boolean(event, "live", false);
   } else if (strcmp(kind, "members") == 0)
     snprintf(timeline->members, sizeof timeline->members, "%s", document_string(event, "message", "?"));
@@ -248,6 +268,8 @@ void timeline_free(struct timeline *timeline) {
   free(timeline->faults);
   free(timeline->primaries);
   free(timeline->reigns);
+  free(timeline->stalls);
+  free(timeline->one_node_clients);
   json_decref(timeline->replica_nodes);
   json_decref(timeline->followed);
   json_decref(timeline->violation);

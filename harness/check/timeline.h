@@ -36,6 +36,18 @@ struct timeline_reign {
   int64_t gone_ns; /* when it was first heard to say otherwise, or nothing; 0: never */
 };
 
+/* While the harness itself was held up (harness/calm/watch.h). */
+struct timeline_stall {
+  char of[16]; /* "processors", "disk", "client-0" */
+  int64_t from_ns, to_ns;
+};
+
+/* A client that knows one node only. */
+struct timeline_client {
+  int64_t process; /* its number in the history */
+  char node[16];
+};
+
 enum replicas_verdict { REPLICAS_NOT_COMPARED, REPLICAS_NOT_COMPARABLE, REPLICAS_EQUAL, REPLICAS_DIVERGED };
 
 struct timeline {
@@ -45,10 +57,15 @@ struct timeline {
   size_t primary_count;
   struct timeline_reign *reigns; /* in order of their beginnings; none in runs that recorded no roles */
   size_t reign_count;
+  struct timeline_stall *stalls;
+  size_t stall_count;
+  struct timeline_client *one_node_clients;
+  size_t one_node_client_count;
   size_t node_count;                    /* 0: not known */
   int64_t load_began_ns, load_ended_ns; /* faults and load; 0: never came to it */
   int64_t drained_ns;                   /* clients were told to finish */
   bool liveness_known, live;
+  int64_t liveness_known_ns;
   int64_t interrupted_ns; /* when a person ended the run early; 0: nobody did */
   char members[400]; /* why nodes disagree on who the members are; "": they do not, as far as they were asked
                       */
