@@ -3,7 +3,10 @@
 # The rows of docs/gallery.md come from ci/lib/gallery.sh.
 #
 # A cell is a line "NAME SECONDS COMMAND…". The first part of the name is its kind (ci/lib/run.sh reads results by it), the last
-# one of a run is its seed. Nothing here runs anything: the same arguments give the same lines.
+# one of a run is its seed. A name that ends in /I-of-N is a part of one (ci/lib/parts.sh). The command is quoted as for a shell.
+# Nothing here runs anything: the same arguments give the same lines.
+
+word() { printf %q "$1"; }
 
 workloads=(mixed register names moves blocks batches)
 
@@ -25,7 +28,7 @@ plan_runs() {
     [ $((n % 2)) -eq 0 ] || reads=' --reads any'
     seed=$((base * 1000 + n + 1))
     echo "run/$workload/$mix/$seed $((seconds + around_a_run))" \
-      "$bin/assay run --nodes $nodes --time ${seconds}s --workload $workload$reads --nemesis $mix --seed $seed"
+      "$(word "$bin")/assay run --nodes $nodes --time ${seconds}s --workload $workload$reads --nemesis $mix --seed $seed"
   done
 }
 
@@ -34,24 +37,57 @@ plan_corpus() { # SEED
   local file
   for file in nemesis/corpus/*.json; do
     echo "run/mixed/$(basename "$file" .json)/$1 $((60 + around_a_run))" \
-      "$bin/assay run --nodes $(jq .nodes "$file") --time 60s --schedule $file --seed $1"
+      "$(word "$bin")/assay run --nodes $(jq .nodes "$file") --time 60s --schedule $file --seed $1"
   done
 }
 
 # plan_simulator FIRST LAST SECONDS: seeds, of which none is begun after SECONDS.
 plan_simulator() {
-  echo "simulator/$1..$2 $3 $bin/assay sim --seeds $1..$2 --time-budget ${3}s"
+  echo "simulator/$1..$2 $3 $(word "$bin")/assay sim --seeds $1..$2 --time-budget ${3}s"
+}
+
+# plan_seeds FIRST LAST [PARTS]: every one of these seeds, however long it takes.
+seeds_a_part=2000
+plan_seeds() {
+  local count=$(($2 - $1 + 1)) parts part first last assay
+  parts=${3:-$(((count + seeds_a_part - 1) / seeds_a_part))}
+  parts=$((parts > count ? count : parts))
+  assay=$(word "$bin")/assay
+  for ((part = 1; part <= parts; part++)); do
+    first=$(($1 + count * (part - 1) / parts)) last=$(($1 + count * part / parts - 1))
+    echo "seeds/$1..$2/$part-of-$parts $((10 + count / parts / 25)) $assay sim --seeds $first..$last"
+  done
+}
+
+# plan_guided SEED CORPUS SECONDS: guided search, which goes on from what earlier nights have put into the corpus.
+plan_guided() { echo "guided/$1 $3 $(word "$bin")/assay sim --corpus $(word "$2") --seed $1 --time-budget ${3}s"; }
+
+# The defects that were written by hand: the simulator must find each.
+defects_seconds=600
+plan_defects() { echo "defects/written $defects_seconds $(word "$legs")/mutate --patches simulator/defects"; }
+
+# plan_mutants SEED COUNT [PARTS]: so many drawn mutants, or `all` of master/.
+mutants_a_night=30
+mutants_in_all=20000 # about; for the time that a part is given
+mutants_seconds() { echo $((300 + 10 * $1)); } # COUNT
+plan_mutants() {
+  local count=$2 which="--seed $1 --count $2" a_part=$mutants_a_night parts part rest
+  [ "$2" != all ] || count=$mutants_in_all which=--all a_part=100
+  parts=${3:-$(((count + a_part - 1) / a_part))}
+  parts=$((parts > count ? count : parts))
+  rest="$(mutants_seconds $((count / parts))) $(word "$legs")/mutate $which"
+  for ((part = 1; part <= parts; part++)); do echo "mutants/$2/$part-of-$parts $rest --part $part/$parts"; done
 }
 
 # Defects that must be found: all of the catalogue in the simulator, some on processes, where it may take a run or more.
 canaries=(local-reads early-ack no-fsync)
 canary_seconds=45
 plan_canaries() { # SEED
-  echo "canary/simulator $canary_seconds $bugs_bin/assay bugs --where simulator --ranges 1 --seeds 2000 --range-budget 60s"
+  echo "canary/simulator $canary_seconds $(word "$bugs_bin")/assay bugs --where simulator --ranges 1 --seeds 2000 --range-budget 60s"
   local bug
   for bug in "${canaries[@]}"; do
     echo "canary/$bug $canary_seconds" \
-      "$bugs_bin/assay bugs --where processes --bug $bug --tries 1 --minutes 4 --first-seed $1"
+      "$(word "$bugs_bin")/assay bugs --where processes --bug $bug --tries 1 --minutes 4 --first-seed $1"
   done
 }
 
@@ -61,22 +97,22 @@ plan_gallery() { # SEED
   local rows
   mapfile -t rows < <(gallery_rows | cut -f1)
   local row=${rows[$1 % ${#rows[@]}]}
-  echo "gallery/$row $gallery_seconds $legs/gallery $row --runs 3"
+  echo "gallery/$row $gallery_seconds $(word "$legs")/gallery $row --runs 3"
 }
 
 # Proofs that every fault takes hold and is gone after healing; scripts of their own.
 table_seconds=280
-plan_tables() { echo "table/faults $table_seconds $legs/faults"; }
+plan_tables() { echo "table/faults $table_seconds $(word "$legs")/faults"; }
 # A disk that fails at every place in turn.
 places_seconds=900
-plan_places() { echo "table/disk-places $places_seconds $legs/disk-places"; }
+plan_places() { echo "table/disk-places $places_seconds $(word "$legs")/disk-places"; }
 # What takes long: many files, and many minutes.
 long_seconds=3600
 plan_long() {
-  echo "long/scale 1500 $legs/scale 20000000 --fresh"
-  echo "long/soak 2100 $legs/soak --time 30m"
+  echo "long/scale 1500 $(word "$legs")/scale 20000000 --fresh"
+  echo "long/soak 2100 $(word "$legs")/soak --time 30m"
 }
 plan_machines() {
-  echo "vm/faults 900 $legs/faults-vm"
-  echo "vm/vagrant 1200 $legs/vagrant"
+  echo "vm/faults 900 $(word "$legs")/faults-vm"
+  echo "vm/vagrant 1200 $(word "$legs")/vagrant"
 }

@@ -3,7 +3,8 @@
 # For ci/nightly and ci/gate.
 #
 # The exit code is that of the worst cell: 1 a violation (invalid), else 3 the harness failed or missed what it had to find
-# (failed, missed), else 2 a cell that says nothing (vacuous, unknown), or none at all, or not all of them, else 0. In a
+# (failed, missed) or
+# the night could not go on (`trouble`), else 2 a cell that says nothing (vacuous, unknown), or none at all, or not all of them, else 0. In a
 # gate (`strict`) a leg that was skipped says nothing, too.
 
 # What was said by others stays text. Characters that XML does not know, and those that act on a terminal, become "?".
@@ -22,7 +23,7 @@ night_text='
 night_exit_code() { # STRICT
   jq -rs --argjson strict "$1" --slurpfile night "$out/night.json" '
     map(.verdict) as $verdicts | def any_of(names): any($verdicts[]; IN(names[]));
-    if any_of(["invalid"]) then 1 elif any_of(["failed", "missed"]) then 3
+    if any_of(["invalid"]) then 1 elif any_of(["failed", "missed"]) or $night[0].trouble then 3
     elif any_of(["vacuous", "unknown"]) or $night[0].interrupted or ($verdicts - ["skipped"] == [])
       or ($strict and any_of(["skipped"])) then 2
     else 0 end' "$out/results.jsonl"
@@ -39,12 +40,18 @@ write_summary() {
       (if length == 0 then "Nothing was run." else "\(length) cells: \(count)." end)
         + (if $night.not_begun > 0 then " For \($night.not_begun) more there was no time." else "" end)
         + (if $night.interrupted then " It was interrupted: what comes here is all that was run." else "" end),
+      ($night.trouble // empty | "", "It could not go on: \(line | prose)"),
       "",
       "Commit \($night.commit) · seed \($night.seed) · \($night.began) to \($night.ended) · \($night.machine)",
       "",
       "| cell | verdict | operations | faults | seconds | again |",
       "|---|---|--:|--:|--:|---|",
       (.[] | "| \(.cell) | \(if green or .verdict == "skipped" then .verdict else "**\(.verdict)**" end) | \(.operations // "") | \(.faults // "") | \(.seconds | floor) | \(.command | code | gsub("[|]"; "\\|")) |"),
+      ([.[] | select(.note)] as $noted | if $noted == [] then empty else "", "## Figures", "",
+        ($noted[] | "- \(.cell): \(.note | line | prose)", (.survivors // [] | (.[:50][] | "  - survived: \(code)"),
+          (.[50:] | length | select(. > 0) | "  - \(.) more stand in results.jsonl"))) end),
+      ([.[] | select(.lost)] as $lost | if $lost == [] then empty else "", "## Attempts that were lost", "",
+        ($lost[] | "- \(.cell): \(.lost[] | line | prose)") end),
       (if $red == [] then empty else "", "## Not green" end),
       ($red[] | "", "### \(.cell): \(.verdict)", "", (.sentence // "no reason is known" | prose | gsub("\n"; "  \n")), "",
         "    \(.command | line)", "",
@@ -77,15 +84,20 @@ write_junit() {
     "</testsuites>"' "$out/results.jsonl" >"$out/junit.xml"
 }
 
-# write_night TITLE SEED BEGAN: what is told of the night as a whole.
-write_night() {
+commit() {
   local commit
   commit=$(git rev-parse --short HEAD 2>/dev/null || echo unknown)
-  [ -z "$(git status --porcelain --untracked-files=no 2>/dev/null)" ] || commit+=" with changes"
-  jq -n --arg title "$1" --arg seed "$2" --arg began "$3" --arg ended "$(date -u +%Y-%m-%dT%H:%M:%SZ)" --arg commit "$commit" \
-    --arg machine "$(nproc) processors, $(uname -sr)" --argjson interrupted "$interrupted" --argjson not_begun "$not_begun" \
-    '{title: $title, seed: $seed, began: $began, ended: $ended, commit: $commit, machine: $machine, interrupted: $interrupted, not_begun: $not_begun}' \
-    >"$out/night.json"
+  [ -z "$(git --no-optional-locks status --porcelain --untracked-files=no 2>/dev/null)" ] || commit+=" with changes"
+  echo "$commit"
+}
+
+# write_night TITLE SEED BEGAN: what is told of the night as a whole. Of one that ran elsewhere, `commit` and `machines` are set.
+write_night() {
+  jq -n --arg title "$1" --arg seed "$2" --arg began "$3" --arg ended "$(now)" --arg commit "${commit:-$(commit)}" \
+    --arg machine "${machines:-$(nproc) processors, $(uname -sr)}" --argjson interrupted "$interrupted" --argjson not_begun "$not_begun" \
+    --arg trouble "${trouble-}" \
+    '{title: $title, seed: $seed, began: $began, ended: $ended, commit: $commit, machine: $machine, interrupted: $interrupted, not_begun: $not_begun}
+     + if $trouble == "" then {} else {trouble: $trouble} end' >"$out/night.json"
 }
 
 # end_night TITLE SEED BEGAN STRICT: writes everything and ends the script with the exit code of the night.

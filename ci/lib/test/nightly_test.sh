@@ -42,7 +42,7 @@ bugs)
   ;;
 sim)
   [ $verdict = valid ] || printf '{"seed":7,"text":"history at 3 s","command":"assay sim --seed 7 --trace"}\n'
-  printf '{"verdict":"%s","seeds":9,"failed":1,"unknown":0,"simulated_seconds":4.5,"operations":77,"faults":{"crash":2,"clog":3}}\n' $verdict
+  printf '{"verdict":"%s","corpus":{"plans":12,"kept":3},"seeds":9,"failed":1,"unknown":0,"simulated_seconds":4.5,"operations":77,"faults":{"crash":2,"clog":3}}\n' $verdict
   ;;
 run)
   run=${flag[store]}/x/$$
@@ -79,6 +79,8 @@ night 0 ''
 expect_verdict run/ valid
 expect_verdict canary/ found
 expect_verdict simulator/ valid
+expect_verdict guided/ valid
+says summary.md '3 plans were added to the corpus'
 expect_verdict table/ skipped
 expect_verdict gallery/ skipped
 [ "$(jq -r 'select(.cell | startswith("run/")) | .cell | split("/")[2]' "$scratch/out/results.jsonl" | head -n 9 | sort -u | wc -l)" -eq 9 ] ||
@@ -88,7 +90,7 @@ expect_verdict gallery/ skipped
 says summary.md '| run/mixed/standard/42001 | valid | 1234 | 5 |'
 says summary.md "$scratch/legs/faults is not there"
 says summary.md 'For 2 more there was no time'
-[ "$(tests failures)/$(tests errors)/$(tests skipped)" = 0/0/2 ] || fail "junit counts $(tests failures)/$(tests errors)/$(tests skipped)"
+[ "$(tests failures)/$(tests errors)/$(tests skipped)" = 0/0/4 ] || fail "junit counts $(tests failures)/$(tests errors)/$(tests skipped)"
 [ "$(tests tests)" = "$(wc -l <"$scratch/out/results.jsonl")" ] || fail "junit tells of $(tests tests) tests"
 
 # Each verdict with its exit code; what is worst counts.
@@ -141,6 +143,28 @@ says summary.md 'there is no machine yet: run ci/setup vm'
 night 0 '' --minutes 30 --only vm/faults
 expect_verdict vm/faults valid
 
+# A written defect must be found; of a sample of mutants a few may survive, and are told.
+mutate() { # EXIT-CODE OUTPUT
+  printf '%s\n' "$2" >"$scratch/mutate.out"
+  printf '#!/bin/sh\ncat "%s"\necho "no compiler" >&2\nexit %s\n' "$scratch/mutate.out" "$1" >"$scratch/legs/mutate" && chmod +x "$scratch/legs/mutate"
+}
+mutate 0 '{"patches":2,"caught":2,"seeds":"1..4000"}'
+night 0 '' --only 'defects/*'
+expect_verdict defects/ found
+mutate 1 $'{"name":"lost-sync","outcome":"survived"}\n{"patches":2,"caught":1,"seeds":"1..4000"}'
+night 3 '' --only 'defects/*'
+says summary.md '1 of 2 defects were found in seeds 1..4000; lost-sync: survived'
+mutate 1 $'{"name":"wal.c:7","outcome":"survived"}\n{"mutants":30,"caught":25,"survived":5,"missing":0}'
+night 0 '' --only 'mutants/*'
+says summary.md '- survived: `wal.c:7`'
+mutate 1 '{"mutants":30,"caught":24,"survived":6,"missing":0}'
+night 3 '' --only 'mutants/*'
+expect_verdict mutants/ missed
+mutate 3 ''
+night 3 '' --only 'mutants/*'
+says summary.md 'exit code 3: no compiler'
+rm "$scratch/legs/mutate"
+
 # --only and --list; wrong usage.
 night 0 '' --only 'run/*/storage/*' --only canary/simulator
 [ "$(cut -d'"' -f4 "$scratch/out/results.jsonl" | cut -d/ -f1,3 | sort -u | tr '\n' ' ')" = "canary run/storage " ] || fail "--only ran $(cat "$scratch/out/results.jsonl")"
@@ -151,7 +175,8 @@ drawn=$(source ci/lib/gallery.sh; source ci/lib/cells.sh; legs=ci; for seed in $
 [ "$drawn" -eq "$(ci/gallery --list | wc -l)" ] || fail "forty nights take $drawn rows of the gallery"
 pairs=$(ci/nightly --list --minutes 480 | sed -nE 's#^run/([^/]*/(standard|brutal|journal|network|storage|process|time|members|swarm))/.*#\1#p' | sort -u | wc -l)
 [ "$pairs" -eq 54 ] || fail "a long night holds $pairs pairs of workload and mix"
-for wrong in "--minutes 0" "--minutes x" "--only nothing" "--what" "--seed"; do
+for wrong in "--minutes 0" "--minutes x" "--only nothing" "--what" "--seed" "--seeds 5..4" "--seeds 7" "--mutants some" "--parts 2" \
+  "--tries 2" "--plan" "--plan --slurm" "--task 1 --output $scratch/none" "--slurm --sbatch -p" "--slurm --sbatch --array=1-2"; do
   # shellcheck disable=SC2086 # words are wanted
   ci/nightly $wrong >"$scratch/text" 2>&1
   [ $? -eq 64 ] || fail "ci/nightly $wrong: $(cat "$scratch/text")"

@@ -1,0 +1,178 @@
+#!/usr/bin/env bash
+# `ci/nightly --slurm` on a real Slurm (ci/lib/private-slurm.sh), with all that may go wrong but a lost node, which is ci/slurm's.
+# The cases run at once, each with a night of its own.
+#   slurm_test.sh BIN
+set -uo pipefail
+assay=$(realpath "$1/assay")
+self=$(realpath "$0")
+cd "$(dirname "$self")/../../.." || exit 1
+source ci/lib/private-slurm.sh
+require_private_slurm
+enter_namespaces "$self" "${assay%/*}"
+
+# n2 does not see what is shared. The checkout has a blank in its path, and the nights what sbatch takes for a pattern.
+shared=$scratch/shared
+checkout="$shared/a checkout"
+mkdir -p "$checkout/docs" "$shared/bin" "$shared/late"
+cp -r ci nemesis "$checkout" && cp docs/gallery.md "$checkout/docs"
+export ASSAY_BIN=$shared/bin ASSAY_POLL_SECONDS=0.5
+# A task does what BEFORE says, then its work.
+cat >"$shared/bin/assay" <<END
+#!/usr/bin/env bash
+[ -z "\${SLURM_JOB_ID-}" ] || eval "\${BEFORE-}"
+exec ${assay@Q} "\$@"
+END
+# A file system that does not show results.
+printf '#!/bin/sh\ncase $2 in */result.json) exec /bin/mv "$1" "$2.late" ;; esac\nexec /bin/mv "$@"\n' >"$shared/late/mv"
+chmod +x "$shared/bin/assay" "$shared/late/mv"
+start_slurm 2 16 MaxArraySize=3 'PartitionName=team Nodes=n1' 'PartitionName=blind Nodes=n2' 'PartitionName=short Nodes=n1 MaxTime=1' &&
+  start_node n1 && start_node n2 "$shared" || exit 1
+
+fail() { printf 'FAIL: %s: %s\n%s\n' "$case" "$*" "$(cat "$text")" >&2; exit 1; }
+# begin PARTS FLAGS…: a night of a seed a task, in the background.
+begin() {
+  env --default-signal=INT setsid "$checkout/ci/nightly" --slurm --seeds "1..$1" --parts "$1" --only 'seeds/*' --jobs 1 \
+    --sbatch --partition=team "${@:2}" --output "$out" >"$text" 2>&1 &
+  night=$!
+}
+ends() { wait $night; local status=$?; [ $status -eq "$1" ] || fail "it ended $status, not $1"; }
+says() { grep -qE -- "$1" "${2:-$text}" || fail "it does not say /$1/: $(cat "${2:-/dev/null}")"; }
+submitted() { [ "$(wc -l <"$out/slurm/submitted.txt")" -eq "$1" ] || fail "not $1 jobs: $(cat "$out/slurm/submitted.txt")"; }
+jobs_of_night() { squeue --noheader --array --name="assay-$(jq -r .id "$out/plan.json" 2>/dev/null)" "$@"; }
+jobs_are() { [ "$(jobs_of_night --states="$2" | wc -l)" -eq "$1" ]; } # COUNT STATES
+there_is() { compgen -G "$1" >/dev/null; }
+hold='touch "$GO.$SLURM_JOB_ID"; until [ -e "$GO" ]; do sleep 0.2; done'
+
+test_options_and_more_tasks_than_an_array_or_the_queue_holds() {
+  begin 5 --queue 4 --sbatch --account=storage --jobs 2
+  ends 0
+  submitted 5
+  says 'job array [0-9]+: 3 of the tasks'
+  [ "$(grep -c 'job array' "$text")" -eq 3 ] || fail "not 3, 1 and then 1 tasks"
+  says "5 seeds, digest $("$assay" sim --seeds 1..5 --json --store "$out/store" 2>/dev/null | jq -r .digest)" "$out/summary.md"
+  [ "$(jobs_of_night --states=all --format='%P %a %c %l' | sort -u)" = 'team storage 2 11:00' ] ||
+    fail "the jobs are $(jobs_of_night --states=all --format='%P %a %c %l')"
+}
+
+test_ctrl_c_cancels_and_a_later_call_goes_on() {
+  BEFORE='[[ $* == *" 1..1 "* ]] || { '$hold'; }' begin 2
+  await "a result" there_is "$out/tasks/1/*/result.json" && await "a task" there_is "$GO.*" || fail "nothing runs"
+  kill -INT -- -$night
+  ends 2
+  says '1 cells: 1 valid.*interrupted' "$out/summary.md"
+  await "the cancelled job" jobs_are 1 CANCELLED || fail "its job goes on"
+  begin 2
+  ends 0
+  submitted 3
+}
+
+test_the_submitter_dies() {
+  BEFORE=$hold begin 2
+  await "the array" grep -q 'job array' "$text" || fail "nothing is submitted"
+  "$checkout/ci/nightly" --slurm --output "$out" 2>&1 | grep 'another ci/nightly looks after' >"$text.second"
+  [ -s "$text.second" ] || fail "a second call is let in"
+  kill -KILL $night
+  wait $night 2>/dev/null
+  : >"$text"
+  "$checkout/ci/nightly" --slurm --output "$out" >"$text" 2>&1 &
+  night=$!
+  await "the second call" grep -q '0 of 2 tasks' "$text" || fail "it does not go on"
+  touch "$GO"
+  ends 0
+  submitted 2
+}
+
+test_a_task_that_is_always_lost_has_failed() {
+  BEFORE='[[ $* == *" 1..1 "* ]] || { scancel ${SLURM_ARRAY_JOB_ID}_$SLURM_ARRAY_TASK_ID; sleep 100; }' begin 2 --tries 2
+  ends 3
+  submitted 3
+  says 'task 2 was lost: job [0-9_]+ on n1 ended as CANCELLED; job [0-9_]+ on n1 ended as CANCELLED' "$out/junit.xml"
+  says '2 cells: 1 failed, 1 valid' "$out/summary.md"
+}
+
+test_a_result_is_seen_late() {
+  PATH=$shared/late:$PATH begin 1
+  await "the job's end" jobs_are 1 COMPLETED || fail "it does not end"
+  await "a look at the ended job" grep -q 'no result is to be seen yet' "$text" || fail "it does not wait"
+  for late in "$out"/tasks/1/*/result.json.late; do mv "$late" "${late%.late}"; done
+  ends 0
+  submitted 1
+}
+
+test_a_result_is_never_seen() {
+  PATH=$shared/late:$PATH begin 1 --latency-wait 1 --tries 1
+  ends 3
+  says '1 s later no result is to be seen' "$out/summary.md"
+}
+
+test_no_node_sees_the_checkout() {
+  begin 1 --sbatch --partition=blind --latency-wait 1
+  ends 3
+  says 'could not go on: node n2 does not see .*/a checkout' "$out/summary.md"
+}
+
+test_one_node_does_not_see_the_checkout() {
+  BEFORE=$hold begin 1
+  await "a task" there_is "$GO.*" || fail "nothing runs"
+  kill -INT $night
+  ends 2
+  # The next attempt goes to n2, which has the lower weight.
+  begin 1 --sbatch --partition=all --latency-wait 1 --tries 1
+  ends 0
+  says 'node n2 does not see .*, and is left out'
+}
+
+test_the_controller_is_silent_for_a_while() {
+  mkdir "$out.path"
+  printf '#!/bin/sh\n[ ! -e "$GO.silent" ] || { echo "Unable to contact slurm controller" >&2; exit 1; }\nexec /usr/bin/squeue "$@"\n' >"$out.path/squeue"
+  chmod +x "$out.path/squeue"
+  BEFORE='touch "$GO.silent"; '$hold PATH=$out.path:$PATH begin 1
+  await "a failed look" grep -q 'does not answer, and is asked again: Unable' "$text" || fail "it does not notice"
+  rm "$GO.silent" && touch "$GO"
+  ends 0
+  submitted 1
+}
+
+# The job is there, and nobody knows its number.
+test_the_answer_of_sbatch_is_lost() {
+  mkdir "$out.path"
+  printf '#!/bin/sh\nmkdir "$GO.once" 2>/dev/null || exec /usr/bin/sbatch "$@"\n/usr/bin/sbatch "$@"\necho "Socket timed out" >&2\nexit 1\n' >"$out.path/sbatch"
+  chmod +x "$out.path/sbatch"
+  BEFORE=$hold PATH=$out.path:$PATH begin 1
+  await "two jobs of one task" jobs_are 2 RUNNING || fail "it is not submitted again"
+  touch "$GO"
+  ends 0
+  says 'seeds/1..1: 1 seeds' "$out/summary.md"
+}
+
+test_sbatch_refuses() {
+  begin 1 --sbatch --partition=nowhere
+  ends 3
+  says 'sbatch refuses: .*invalid partition specified: nowhere'
+}
+
+test_the_partition_allows_less_time() {
+  begin 1 --sbatch --partition=short
+  ends 3
+  says 'would wait for ever \(Partition'
+  jobs_are 0 PENDING || fail "its job is left"
+}
+
+test_there_is_no_sbatch() {
+  mkdir "$out.path"
+  ln -s /usr/bin/{bash,env,setsid,realpath,dirname,date,sed,awk,cut,jq,basename} "$out.path"
+  PATH=$out.path begin 1
+  ends 3
+  says 'there is no sbatch on the PATH'
+}
+
+scontrol update NodeName=n1 Weight=2
+cases=()
+for case in $(compgen -A function test_); do
+  (out="$shared/$case %j" text=$shared/$case.txt; export GO=$shared/$case.go; "$case"; exit 0) &
+  cases+=($!)
+done
+failures=0
+for pid in "${cases[@]}"; do wait "$pid" || failures=$((failures + 1)); done
+[ $failures -eq 0 ] && echo ok
+exit $((failures > 0))

@@ -1,0 +1,105 @@
+#!/usr/bin/env bash
+# A night as tasks, without a scheduler (ci/lib/tasks.sh, ci/lib/parts.sh): in whatever order and however often they run, what is
+# gathered is what one process finds. The oracle is `assay sim` itself.
+#   tasks_test.sh BIN
+set -uo pipefail
+assay=$(realpath "$1/assay")
+cd "$(dirname "$0")/../../.." || exit 1
+scratch=$(mktemp -d "/tmp/assay tasks-XXXXXX")
+trap 'rm -rf "$scratch"' EXIT
+failures=0
+fail() { printf 'FAIL: %s\n' "$*" >&2; failures=$((failures + 1)); }
+
+mkdir "$scratch/bin" "$scratch/legs"
+export ASSAY_BIN=$scratch/bin ASSAY_LEGS=$scratch/legs
+# With GATE, a task says that it has begun, and waits for a word. VERDICT stands in for a run.
+cat >"$scratch/bin/assay" <<END
+#!/usr/bin/env bash
+[ -z "\${GATE-}" ] || { echo begun >"\$GATE.begun"; read -r _ <"\$GATE.go"; }
+[ "\$1" != run ] || { echo "{\"verdict\":\"\$VERDICT\",\"sentence\":\"so it is\"}"; exit; }
+exec ${assay@Q} "\$@"
+END
+chmod +x "$scratch/bin/assay"
+mkfifo "$scratch/gate."{begun,go}
+
+nightly() { # EXPECTED-CODE FLAGS…
+  ci/nightly "${@:2}" --output "$out" >"$scratch/text" 2>&1
+  local status=$?
+  [ $status -eq "$1" ] || fail "ci/nightly ${*:2} ended $status, not $1: $(cat "$scratch/text")"
+}
+says() { grep -qF -- "$2" "$1" || fail "${1##*/} does not say '$2': $(cat "$1")"; }
+comparable() { jq -cS "$1 | del(.jobs, .wall_seconds, .cpu_seconds, .simulated_seconds_per_core_second)"; }
+seeds=(--seeds 3..25 --parts 3 --only 'seeds/*')
+whole=$("$assay" sim --seeds 3..25 --json --store "$scratch/store" 2>/dev/null | comparable .)
+is_whole() { [ "$(comparable .totals <"$out/results.jsonl")" = "$whole" ] || fail "$1: $(cat "$out/results.jsonl") is not $whole"; }
+
+out=$scratch/here
+nightly 0 "${seeds[@]}"
+is_whole "on one machine"
+
+out=$scratch/tasks
+nightly 0 --plan "${seeds[@]}"
+says "$scratch/text" '[1,2,3]'
+nightly 64 --plan --seeds 3..26 --only 'seeds/*'
+nightly 64 --task 4
+nightly 0 --task 3
+
+# An attempt that is told to end, or killed, leaves no result; what is missing is not green.
+for signal in TERM KILL; do
+  GATE=$scratch/gate ci/nightly --task 1 --output "$out" >"$scratch/text" 2>&1 &
+  read -r _ <"$scratch/gate.begun"
+  kill -$signal $!
+  wait $! 2>/dev/null && fail "after $signal a task ends 0"
+done
+nightly 3 --gather
+says "$out/summary.md" '3 cells: 2 failed, 1 valid'
+says "$out/summary.md" 'task 1 has left no result'
+
+# Twice at once, and again afterwards; and on a machine with a disk of its own.
+GATE=$scratch/gate ci/nightly --task 1 --output "$out" >/dev/null 2>&1 &
+read -r _ <"$scratch/gate.begun"
+nightly 0 --task 1
+echo go >"$scratch/gate.go"
+wait $! || fail "the second attempt of a task has failed"
+nightly 0 --task 1
+[ "$(find "$out/tasks/1" -name result.json | wc -l)" -eq 2 ] || fail "two attempts have not left two results: $(find "$out/tasks/1")"
+mkdir "$scratch/elsewhere" "$out/tasks/2" "$out/tasks/2/half-seen"
+: >"$out/tasks/2/half-seen/result.json"
+cp "$out"/{plan.json,tasks.txt} "$scratch/elsewhere"
+out=$scratch/elsewhere nightly 0 --task 2
+cp -r "$scratch/elsewhere/tasks" "$out" && rm -r "$scratch/elsewhere"
+nightly 0 --gather
+is_whole "as tasks"
+[ "$(xmllint --xpath 'string(/testsuites/@tests)' "$out/junit.xml")" = 1 ] || fail "junit.xml: $(cat "$out/junit.xml")"
+says "$out/logs/seeds-3..25-2-of-3.out" '"seeds":8'
+
+# Of two attempts, the one that found a violation counts, though it ends later.
+out=$scratch/violation
+nightly 0 --plan --seed 1 --only 'run/*/1001'
+VERDICT=invalid GATE=$scratch/gate ci/nightly --task 1 --output "$out" >/dev/null 2>&1 &
+read -r _ <"$scratch/gate.begun"
+VERDICT=valid nightly 0 --task 1
+echo go >"$scratch/gate.go"
+wait $!
+nightly 1 --gather
+says "$out/summary.md" '1 cells: 1 invalid'
+
+if git rev-parse HEAD >/dev/null 2>&1; then
+  out=$scratch/moved-on
+  nightly 0 --plan "${seeds[@]}"
+  sed -i 's/"commit": "/&f00/' "$out/plan.json"
+  nightly 3 --task 1
+  says "$scratch/text" 'was planned at commit f00'
+fi
+
+# Parts are the range, each seed once.
+RANDOM=1
+for _ in $(seq 20); do
+  first=$((RANDOM + 1)) count=$((RANDOM % 50 + 1)) parts=$((RANDOM % 12 + 1))
+  # shellcheck disable=SC2034 # for plan_seeds
+  cut=$(source ci/lib/cells.sh; bin=bin; plan_seeds $first $((first + count - 1)) $parts | sed 's/.* //; s/\.\./ /' | xargs -L1 seq)
+  [ "$cut" = "$(seq $first $((first + count - 1)))" ] || fail "$count seeds from $first in $parts parts are $cut"
+done
+
+[ $failures -eq 0 ] && echo ok
+exit $((failures > 0))
