@@ -1,20 +1,45 @@
 """The command line of ci/mutate."""
 import argparse
+import math
 import os
 import re
+import shutil
 import signal
-import sys
 from pathlib import Path
-from typing import NoReturn, Sequence
+from time import monotonic
+from typing import Mapping, NoReturn, Sequence
 
-from . import errors, patches
-from .workspace import Sources, Workspace, say
+from . import errors, measure, patches, summary
+from .build import Build
+from .mutant import Mutant, draw
+from .results import Record, Results
+from .simulator import spelled
+from .survey import Survey
+from .trial import Trials
+from .workspace import Sources, Workspace, call, digest, say
 
 ROOT = Path(__file__).resolve().parents[3]
+LABELS = ROOT / "ci/equivalent-mutants.txt"
+CORE = ["master/raft", "master/primary", "master/tables", "master/namespace"]
+MUTANT_SEEDS, PATCH_SEEDS = range(1, 2001), range(1, 4001)
+TEST_BUDGET_S = 8
+
+CHOICE = {"names", "all", "count", "seed"}
+EFFORT = {"seeds", "test_budget", "time_budget"}
+# The first of these that is given says what is done, and which flags may stand beside it.
+ALLOWED_WITH: dict[str, set[str]] = {
+    "patches": {"seeds", "check", "keep", "output"}, "summary": set(), "again": EFFORT, "show": CHOICE, "list": CHOICE,
+    **{name: CHOICE | EFFORT | {"part", "output"} for name in ("all", "count", "names")}}
 
 ABOUT = """\
 Puts defects into a copy of the master, one at a time, and says which of them nothing catches (docs/mutation.md).
 
+  ci/mutate --seed N --count 30     a sample of the mutants of the journal, the primary, the tables and the namespace
+  ci/mutate --all                   every mutant of master/; with --count, a sample of them
+  ci/mutate NAME…                   these mutants; for a file or a folder, all of theirs
+  ci/mutate --show NAME…            the same as patches; --list: one a line
+  ci/mutate --again DIR             the survivors of the results in DIR once more, after tests were added
+  ci/mutate --summary DIR…          one summary of results that are there
   ci/mutate --patches DIR|FILE…     defects that somebody wrote: the first seed by which the simulator finds each
 
 A call that was ended, by kill -9 too, goes on where it was when it is repeated."""
@@ -41,6 +66,13 @@ def seed_range(text: str) -> range:
     return range(int(match[1]), int(match[2]) + 1)
 
 
+def part(text: str) -> tuple[int, int]:
+    match = re.fullmatch(r"([0-9]{1,9})/([0-9]{1,9})", text)
+    if not match or not 0 < int(match[1]) <= int(match[2]):
+        raise argparse.ArgumentTypeError(f"'{text}' is no part such as 1/4 or 4/4")
+    return int(match[1]), int(match[2])
+
+
 def absolute(text: str) -> Path:
     return Path(text).resolve()
 
@@ -49,23 +81,128 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
     parser = Parser(prog="ci/mutate", usage=argparse.SUPPRESS, description=ABOUT, epilog=ENDS, allow_abbrev=False,
                     formatter_class=argparse.RawDescriptionHelpFormatter)
     flag = parser.add_argument
-    flag("--patches", nargs="+", type=Path, metavar="PATH", required=True, help="patches for git apply, or folders of them")
+    flag("names", nargs="*", help=argparse.SUPPRESS)
+    for name in ("--all", "--show", "--list"):
+        flag(name, action="store_true", help=argparse.SUPPRESS)
+    flag("--again", type=absolute, help=argparse.SUPPRESS)
+    flag("--summary", nargs="+", type=absolute, help=argparse.SUPPRESS)
+    flag("--patches", nargs="+", type=Path, help=argparse.SUPPRESS)
+    flag("--count", type=positive, metavar="N", help="mutants that are drawn; what does not compile is replaced")
+    flag("--seed", type=positive, metavar="N", help="from which they are drawn (default 1)")
+    flag("--part", type=part, metavar="I/N", help="the Ith of N parts, which together are the whole")
+    flag("--seeds", type=seed_range, metavar="A..B", help="of the simulator (default 1..2000, for patches 1..4000)")
+    flag("--test-budget", type=positive, metavar="S", help=f"seconds of unit tests for a mutant (default {TEST_BUDGET_S})")
+    flag("--time-budget", type=positive, metavar="S", help="seconds after which no mutant is begun")
     flag("--check", action="store_true", help="of patches: only say whether they apply")
     flag("--keep", type=absolute, metavar="DIR", help="of patches: keep each program, as DIR/NAME/assay")
-    flag("--seeds", type=seed_range, metavar="A..B", help="of the simulator (default 1..4000)")
     flag("--jobs", type=positive, metavar="N", default=len(os.sched_getaffinity(0)), help="default: the processors")
-    flag("--output", type=absolute, metavar="DIR", help="where results are kept (default: results in --work)")
+    flag("--output", type=absolute, metavar="DIR", help="where results are kept (default: below results in --work)")
     flag("--work", type=absolute, metavar="DIR", default=ROOT / "build/mutate", help="for the copy (default build/mutate)")
     flag("--json", action="store_true", help="one JSON object a defect, the totals last")
-    return parser.parse_args(arguments)
+    flags = parser.parse_intermixed_args(arguments)
+    given = [name for name in sorted(set(ALLOWED_WITH).union(*ALLOWED_WITH.values())) if getattr(flags, name)]
+    mode = next((name for name in ALLOWED_WITH if name in given), None)
+    if not mode or (mode in ("show", "list") and not {"names", "count", "all"} & set(given)):
+        raise errors.WrongUsage("say which defects: --count N, --all, names, or --patches DIR")
+    for name in given:
+        if name != mode and name not in ALLOWED_WITH[mode]:
+            raise errors.WrongUsage(f"{spelled_flag(name)} does not go with {spelled_flag(mode)}")
+    if flags.seed and not flags.count:
+        raise errors.WrongUsage("--seed draws a sample: say with --count how large (seeds of the simulator: --seeds)")
+    if flags.names and flags.all:
+        raise errors.WrongUsage("--all does not go with names")
+    for folder in (flags.work, flags.output, flags.keep):
+        if folder and folder.is_relative_to(ROOT) and call(["git", "check-ignore", f"{folder}/x"], ROOT).returncode != 0:
+            raise errors.WrongUsage(f"{folder} would be taken for sources: name a folder in build/, or outside the checkout")
+    return flags
+
+
+def spelled_flag(name: str) -> str:
+    return name if name == "names" else "--" + name.replace("_", "-")
+
+
+def named(build: Build, name: str) -> list[Mutant]:
+    """The mutants of a folder, a file, FILE:FUNCTION, or of that very name."""
+    path = name.partition(":")[0].rstrip("/")
+    files = [file for file in build.files(["master"]) if file == path or file.startswith(f"{path}/")]
+    mutants = [mutant for file in files for mutant in build.places(file).mutants
+               if ":" not in name or f"{mutant.name}:".startswith(f"{name}:")]
+    if not mutants:
+        raise errors.WrongUsage(f"{name} names no mutant; " + (f"ci/mutate --list {path} tells those that there are" if files
+                                                               else "a name begins with a C file or a folder of master/"))
+    return mutants
+
+
+def chosen(build: Build, flags: argparse.Namespace) -> list[list[Mutant]]:
+    """Lists of candidates, as draw() has them."""
+    names = flags.names or (["master"] if flags.all else CORE)
+    mutants = list({mutant.name: mutant for name in names for mutant in named(build, name)}.values())
+    return draw(mutants, flags.seed or 1, flags.count) if flags.count else [[mutant] for mutant in mutants]
+
+
+def trials_for(build: Build, lists: Sequence[Sequence[Mutant]], flags: argparse.Namespace) -> Trials:
+    """One survey serves all mutants of the core, and another all of master/."""
+    core = build.files(CORE)
+    files = core if {mutant.file for each in lists for mutant in each} <= set(core) else build.files(["master"])
+    survey = Survey(build, {file: build.places(file) for file in files}, flags.seeds or MUTANT_SEEDS)
+    return Trials(build, survey, flags.test_budget or TEST_BUDGET_S)
+
+
+def try_mutants(build: Build, flags: argparse.Namespace, deadline: float) -> tuple[list[Record], int]:
+    lists, (index, parts) = chosen(build, flags), flags.part or (1, 1)
+    run = {"sources": build.sources.fingerprint, "of": flags.names or (["master"] if flags.all else CORE),
+           "seed": flags.count and (flags.seed or 1), "count": len(lists), "seeds": spelled(flags.seeds or MUTANT_SEEDS),
+           "test_budget": flags.test_budget or TEST_BUDGET_S}
+    folder = f"seed-{run['seed']}" if flags.count else "all" if flags.all else digest(*flags.names)
+    results = Results((flags.output or flags.work / "results" / folder) / f"mutants-{index}-of-{parts}.jsonl", run)
+    own = lists[index - 1::parts]
+    if left := [each for each in own if not measure.is_settled(each, results)]:
+        say(f"{len(left)} of {len(own)} mutants are to be tried; results go to {results.path}")
+        measure.settle(left, trials_for(build, lists, flags).of, results, flags.jobs, deadline)
+    return list(results.records.values()), len(own)
+
+
+def try_again(build: Build, flags: argparse.Namespace, labels: Mapping[str, summary.Label], deadline: float) -> None:
+    for path in summary.result_files([flags.again]):
+        results, mark = Results(path, None), digest(build.sources.fingerprint, str(flags.seeds), str(flags.test_budget))
+        names = [name for name, record in results.records.items()
+                 if summary.class_of(record, labels) == "survived" and record.get("again") != mark]
+        files = {name.partition(":")[0] for name in names} & set(build.compilers)
+        there = {mutant.name: mutant for file in files for mutant in build.places(file).mutants}
+        for name in names:
+            if name not in there:
+                say(f"{name} is there no more: its result stays")
+        if lists := [[there[name]] for name in names if name in there]:
+            measure.settle(lists, trials_for(build, lists, flags).of, results, flags.jobs, deadline, {"again": mark})
 
 
 def dispatch(flags: argparse.Namespace) -> int:
-    found = patches.find(flags.patches)
-    if flags.check:
-        return patches.check(found, ROOT)
-    return patches.measure(found, Sources(ROOT), Workspace(flags.work / "patches", flags.jobs),
-                           flags.seeds or range(1, 4001), flags.output or flags.work / "results", flags.keep, flags.json)
+    deadline = monotonic() + (flags.time_budget or math.inf)
+    if flags.patches:
+        found = patches.find(flags.patches)
+        if flags.check:
+            return patches.check(found, ROOT)
+        return patches.measure(found, Sources(ROOT), Workspace(flags.work / "patches", flags.jobs), flags.seeds or PATCH_SEEDS,
+                               flags.output or flags.work / "results", flags.keep, flags.json)
+    labels = summary.read_labels(LABELS)
+    if flags.summary:
+        return summary.report(*summary.read_parts(flags.summary), labels, flags.json)
+    if flags.again:
+        summary.read_parts([flags.again])  # what is wrong with them is said before anything is built
+    build = Build(Workspace(flags.work / "mutants", flags.jobs), Sources(ROOT))
+    try:
+        if flags.show or flags.list:
+            for mutant, *_ in chosen(build, flags):
+                source = build.sources.files[mutant.file]
+                print(f"{mutant.name}\n{mutant.diff(source)}" if flags.show else
+                      f"{mutant.name}  {mutant.line}: {mutant.change(source)}")
+            return errors.ALL_CAUGHT
+        if flags.again:
+            try_again(build, flags, labels, deadline)
+            return summary.report(*summary.read_parts([flags.again]), labels, flags.json)
+        return summary.report(*try_mutants(build, flags, deadline), labels, flags.json)
+    finally:
+        shutil.rmtree(build.scratch)
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -78,5 +215,5 @@ def main(arguments: Sequence[str]) -> int:
         say(f"mutate: {wrong}\nSee ci/mutate --help.")
         return errors.WRONG_USAGE
     except (errors.Failure, OSError) as failure:
-        print(f"mutate: {failure}", file=sys.stderr)
+        say(f"mutate: {failure}")
         return errors.FAILED

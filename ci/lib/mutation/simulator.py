@@ -2,6 +2,7 @@
 import json
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 from . import sandbox
 
@@ -26,12 +27,12 @@ def spelled(seeds: range) -> str:
 
 
 def simulate(assay: Path, seeds: range, visible: Path, limits: sandbox.Limits, jobs: int = 1,
-             environment: dict[str, str] = {}) -> Simulated:
+             marks: Path | None = None) -> Simulated:
     """Runs `seeds` up to the first that fails. A history that stays undecided is no finding."""
     ending = sandbox.run([str(assay), "sim", "--seeds", spelled(seeds), "--jobs", str(jobs), "--stop-at-first",
-                          "--details", "0", "--json"], visible, limits, environment)
+                          "--details", "0", "--json"], visible, limits, marks=marks)
     objects = [json.loads(line) for line in ending.output.splitlines() if line.startswith('{"') and line.endswith("}")]
-    totals = next((each for each in objects if "seeds" in each), {})
+    totals: dict[str, Any] = next((each for each in objects if "seeds" in each), {})
     failed = next((each for each in objects if "seed" in each and each["kind"] != "unknown"), None)
     finding = None
     if failed:

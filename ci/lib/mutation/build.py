@@ -1,0 +1,143 @@
+"""The healthy build, and programs that differ from it in a few object files.
+
+No build system runs for a mutant: its file is compiled, and its programs are linked, by the commands of the healthy build.
+"""
+import fcntl
+import json
+import shlex
+import shutil
+import tempfile
+from dataclasses import asdict, dataclass
+from functools import cached_property
+from pathlib import Path
+from typing import IO, Any, Mapping, Sequence
+
+from .errors import Failure
+from .mutant import Mutant, Places
+from .workspace import Sources, Workspace, call, digest, lock, output_of, say, write_whole
+
+TESTED_FOLDERS = ("master", "simulator")  # whose tests may catch a mutant
+PROGRAMS = ("bin/assay", "bin/assay-master")  # the simulator, and what tests start
+
+
+@dataclass(frozen=True)
+class Test:
+    name: str  # as ctest has it
+    program: str  # in the build
+    arguments: tuple[str, ...]
+
+    @property
+    def is_criterion(self) -> bool:
+        """Else it is a fuzzer's corpus, which has no cases."""
+        return self.program.startswith("test/")
+
+
+class Build:
+    """Any number of calls may use one workspace at a time while they have the same sources."""
+
+    def __init__(self, workspace: Workspace, sources: Sources) -> None:
+        self.workspace, self.sources = workspace, sources
+        self.cache = workspace.folder / "cache"
+        stamp = workspace.folder / "sources"
+        with self.preparing():
+            if not stamp.exists() or stamp.read_text() != f"{sources.fingerprint} {workspace.folder}":
+                with lock(workspace.folder / "use.lock"):
+                    say(f"copying the checkout to {workspace.tree}")
+                    stamp.unlink(missing_ok=True)
+                    workspace.copy(sources)
+                    workspace.configure()
+                    workspace.make([target for target in self.targets if target.endswith(".pb-c.h")])
+                    write_whole(stamp, f"{sources.fingerprint} {workspace.folder}".encode())
+            self.in_use = lock(workspace.folder / "use.lock", fcntl.LOCK_SH)
+            self.scratch = self.own_scratch()
+        entries = json.loads((workspace.build / "compile_commands.json").read_text())
+        self.compilers = {str(Path(entry["file"]).relative_to(workspace.tree)): shlex.split(entry["command"])
+                          for entry in entries}
+
+    def preparing(self) -> IO[str]:
+        return lock(self.workspace.folder / "prepare.lock")
+
+    def own_scratch(self) -> Path:
+        """A folder for this call; those of calls that have ended go."""
+        folder = self.workspace.folder / "scratch"
+        folder.mkdir(exist_ok=True)
+        for other in folder.iterdir():
+            with (other / "lock").open("a") as file:
+                try:
+                    fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                except BlockingIOError:
+                    continue
+            shutil.rmtree(other, ignore_errors=True)
+        own = Path(tempfile.mkdtemp(dir=folder))
+        self.scratch_in_use = lock(own / "lock")
+        return own
+
+    @cached_property
+    def targets(self) -> set[str]:
+        lines = output_of(["ninja", "-t", "targets", "all"], self.workspace.build).splitlines()
+        return {line.rpartition(": ")[0] for line in lines}
+
+    @cached_property
+    def linkers(self) -> dict[str, list[str]]:
+        entries = json.loads(output_of(["ninja", "-t", "compdb"], self.workspace.build))
+        return {entry["output"]: shlex.split(entry["command"].split(" && ")[1]) for entry in entries
+                if entry["output"].startswith(("bin/", "test/", "fuzz/")) and entry["command"].startswith(": && ")}
+
+    def files(self, folders: Sequence[str]) -> list[str]:
+        """The C files below `folders` that are compiled, and no tests."""
+        return sorted(file for file in self.compilers
+                      if file.startswith(tuple(f"{folder}/" for folder in folders)) and "/test/" not in file)
+
+    def places(self, file: str) -> Places:
+        finder = Path(__file__).with_name("places.py")
+        cached = self.cache / "places" / digest(file, self.sources.files[file], finder.read_bytes())
+        if not cached.exists():
+            try:
+                from . import places
+            except ImportError as missing:
+                raise Failure(f"{missing}: run ci/setup, which installs python3-clang") from None
+            command = self.compilers[file]
+            flags = [word for before, word in zip(command, command[1:])
+                     if word.startswith(("-I", "-D", "-std", "-isystem")) or before == "-isystem"]
+            write_whole(cached, json.dumps(asdict(places.find(self.workspace.tree, file, flags))).encode())
+        stored = json.loads(cached.read_text())
+        return Places([Mutant(**mutant) for mutant in stored["mutants"]], stored["statements"])
+
+    def make_tests(self) -> list[Test]:
+        """Builds the programs, and the tests that are programs. The caller is preparing()."""
+        build = self.workspace.build
+
+        def listed() -> list[dict[str, Any]]:
+            return [test for folder in TESTED_FOLDERS
+                    for test in json.loads(output_of(["ctest", "--show-only=json-v1"], build / folder))["tests"]]
+
+        programs = {test["name"]: program for test in listed()
+                    for program in (f"test/test-{test['name']}", f"fuzz/{test['name']}") if program in self.targets}
+        self.workspace.make([*PROGRAMS, *programs.values()])
+        return [Test(test["name"], programs[test["name"]], tuple(test["command"][1:]))
+                for test in listed() if test["name"] in programs]
+
+    def compile(self, file: str, source: bytes, folder: Path, flags: Sequence[str] = ()) -> Path | None:
+        """`source` in the place of `file`; None if the compiler refuses it. What a mutant leaves unused is no reason."""
+        folder.mkdir(parents=True, exist_ok=True)
+        (folder / "source.c").write_bytes(f'#line 1 "{file}"\n'.encode() + source)
+        command = self.compilers[file]
+        done = call([*command[:command.index("-o")], "-g0", "-pipe", "-Wno-unused", "-Wno-unused-parameter",
+                     "-Wno-unused-but-set-parameter", "-Wno-misleading-indentation", *flags, "-c", "source.c"], folder)
+        if done.returncode != 0 and f"{file}:" not in done.stderr:  # a full disk, say
+            raise Failure(f"the compiler failed in {folder}: {done.stderr.strip()}")
+        return folder / "source.o" if done.returncode == 0 else None
+
+    def link(self, program: str, objects: Mapping[str, Path], folder: Path, flags: Sequence[str] = ()) -> Path:
+        """`folder`/`program`, with `objects` for those of their files. As a library before all others they take their place."""
+        linked = folder / program
+        if not linked.exists():
+            linked.parent.mkdir(parents=True, exist_ok=True)
+            own = {self.compilers[file][self.compilers[file].index("-o") + 1]: str(path)
+                   for file, path in objects.items() if file in self.compilers}
+            compiler, *words = [own.get(word, word) for word in self.linkers[program]]
+            words[words.index("-o") + 1] = str(linked)
+            library = [path for path in objects.values() if str(path) not in words]
+            output_of([compiler, "-Wl,--strip-debug,--threads=1,--build-id=none", *flags,
+                       "-Wl,--start-lib", *library, "-Wl,--end-lib", *words], self.workspace.build)
+        return linked

@@ -1,0 +1,27 @@
+/* Linked into programs whose statements mark that they were reached (survey.py). The marks are a shared mapping of the file
+ * $MUTATION_REACHED/PROGRAM, so that those of a process which forks, crashes or is killed count, too; gcov's would not. */
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+static unsigned char unheard[STATEMENTS];
+unsigned char *mutation_reached = unheard;
+
+__attribute__((constructor(101))) static void map_marks(void) {
+  const char *folder = getenv("MUTATION_REACHED");
+  char program[PATH_MAX] = "", path[PATH_MAX];
+  if (!folder || readlink("/proc/self/exe", program, sizeof program - 1) < 0)
+    return;
+  snprintf(path, sizeof path, "%s%s", folder, strrchr(program, '/'));
+  const int file = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+  if (file < 0 || ftruncate(file, STATEMENTS) != 0)
+    abort();
+  mutation_reached = mmap(NULL, STATEMENTS, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+  if (mutation_reached == MAP_FAILED)
+    abort();
+  close(file);
+}

@@ -1,0 +1,129 @@
+"""The figure of a measurement, and its survivors."""
+import json
+from collections import Counter
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Mapping, Sequence
+
+from . import errors
+from .mutant import KINDS
+from .results import Record, read
+
+# Survivors that nothing could catch, and those that only a clock or a scale could; the latter count as not caught.
+CLASSES = ("equivalent", "speed-only")
+COUNTED = ("caught", "survived")
+
+
+@dataclass(frozen=True)
+class Label:
+    kind: str  # of CLASSES
+    reason: str
+
+
+def read_labels(path: Path) -> dict[str, Label]:
+    labels = {}
+    for number, line in enumerate(path.read_text().splitlines(), 1):
+        words = line.split(maxsplit=2)
+        if not words or line.startswith("#"):
+            continue
+        if len(words) < 3 or words[1] not in CLASSES or words[0] in labels:
+            raise errors.Failure(f"{path}:{number}: a line is a mutant's name (once), {' or '.join(CLASSES)}, and the reason")
+        labels[words[0]] = Label(words[1], words[2])
+    return labels
+
+
+def result_files(folders: Sequence[Path]) -> list[Path]:
+    for folder in folders:
+        if not any(folder.glob("mutants-*.jsonl")):
+            raise errors.WrongUsage(f"{folder} holds no results: name what was given as --output")
+    return sorted({path for folder in folders for path in folder.glob("mutants-*.jsonl")})
+
+
+def read_parts(folders: Sequence[Path]) -> tuple[list[Record], int]:
+    """The last record of each mutant, and how many mutants all parts together were to have."""
+    records: dict[str, Record] = {}
+    run, first = None, None
+    for path in result_files(folders):
+        lines = read(path)
+        if lines and run not in (None, lines[0]["run"]):
+            raise errors.Failure(f"{path} and {first} are of different sources or flags: they make no summary")
+        if lines:
+            run, first = lines[0]["run"], path
+        records |= {record["name"]: record for record in lines[1:]}
+    return list(records.values()), run["count"] if run else 1
+
+
+def class_of(record: Record, labels: Mapping[str, Label]) -> str:
+    label = labels.get(record["name"])
+    return label.kind if label and record["outcome"] == "survived" else str(record["outcome"])
+
+
+def figures(records: Sequence[Record], labels: Mapping[str, Label]) -> Record:
+    classes = Counter(class_of(record, labels) for record in records)
+    mutants = sum(classes[each] for each in (*COUNTED, *CLASSES))
+    different = mutants - classes["equivalent"]
+    return {"mutants": mutants, "caught": classes["caught"], "equivalent": classes["equivalent"],
+            "speed_only": classes["speed-only"], "survived": classes["survived"],
+            "percent": round(100 * classes["caught"] / different, 1) if different else None}
+
+
+def totals_of(records: Sequence[Record], wanted: int, labels: Mapping[str, Label]) -> Record:
+    outcomes = Counter(record["outcome"] for record in records)
+    return {**figures(records, labels), "missing": wanted - sum(record["settles"] for record in records),
+            "does_not_compile": outcomes["does-not-compile"], "same_code": outcomes["same-code"],
+            "caught_by": dict(sorted(Counter(record["by"] for record in records if "by" in record).items())),
+            "caught_when_tried_again": sum(record["outcome"] == "caught" and "again" in record for record in records)}
+
+
+def fate(record: Record) -> str:
+    if record["outcome"] == "survived":
+        if not record["cases"] + record["cases_over_budget"] + record["seeds"]:
+            return "survived: nothing reaches it"
+        return (f"survived {record['cases']} of {record['cases'] + record['cases_over_budget']} test cases that reach it, "
+                f"and {record['seeds']} seeds"
+                + (", which went another way" if record["other_digest"] else ""))
+    if record["outcome"] != "caught":
+        return f"not counted: {record['outcome'].replace('-', ' ')}"
+    if record["by"] == "simulator":
+        return f"caught by seed {record['seed'] or '?'}: {record['evidence']}"
+    return f"caught by {record['test']} {record['case']}" + (" under the sanitizers" if record["by"] == "sanitizer" else "")
+
+
+def print_table(records: Sequence[Record], labels: Mapping[str, Label]) -> None:
+    groups = {folder: [record for record in records if str(Path(record["file"]).parent) == folder]
+              for folder in sorted({str(Path(record["file"]).parent) for record in records})}
+    groups |= {kind: [record for record in records if record["kind"] == kind] for kind in KINDS}
+    print(f"{'':<18}{'mutants':>8}{'caught':>8}{'equivalent':>12}{'speed only':>12}{'survived':>10}{'%':>7}")
+    for name, group in {**groups, "all": records}.items():
+        row = figures(group, labels)
+        if row["mutants"]:
+            print(f"{name:<18}{row['mutants']:>8}{row['caught']:>8}{row['equivalent']:>12}{row['speed_only']:>12}"
+                  f"{row['survived']:>10}{'-' if row['percent'] is None else row['percent']:>7}")
+
+
+def report(records: Sequence[Record], wanted: int, labels: Mapping[str, Label], as_json: bool) -> int:
+    """Prints the survivors and the figure, in an order that tells nothing of parts or jobs; returns the exit code."""
+    records = sorted(records, key=lambda record: (record["file"], record["line"], record["name"]))
+    totals = totals_of(records, wanted, labels)
+    if as_json:
+        for record in records:
+            label = labels.get(record["name"])
+            print(json.dumps(record | ({"label": label.kind, "reason": label.reason} if label else {})))
+        print(json.dumps(totals))
+    else:
+        for kind in (*CLASSES, "survived"):
+            for record in (record for record in records if class_of(record, labels) == kind):
+                why = f"{kind}: {labels[record['name']].reason}" if kind in CLASSES else fate(record)
+                print(f"{record['file']}:{record['line']}: {record['change']}\n    {record['name']}\n    {why}")
+        for record in records:
+            if record["outcome"] == "caught" and record["name"] in labels:
+                print(f"{record['name']} is listed as {labels[record['name']].kind}, and was {fate(record)}")
+        print()
+        print_table(records, labels)
+        print(f"\n{totals['caught']} of {totals['mutants'] - totals['equivalent']} mutants that are not equivalent were caught"
+              + "".join(f"; {count} by {'the simulator' if by == 'simulator' else by + 's'}"
+                        for by, count in totals["caught_by"].items())
+              + (f"; {totals['caught_when_tried_again']} only with --again" if totals["caught_when_tried_again"] else "")
+              + f".\nNot counted: {totals['does_not_compile']} that do not compile, {totals['same_code']} with the same code."
+              + (f"\n{totals['missing']} were not tried: repeat the call, or name the other parts." if totals["missing"] else ""))
+    return errors.SURVIVORS if totals["survived"] else errors.INCOMPLETE if totals["missing"] else errors.ALL_CAUGHT

@@ -1,0 +1,188 @@
+"""What the healthy program does: which statements each test case and each block of seeds reaches, and what it costs."""
+import json
+import re
+import shutil
+import tempfile
+from concurrent.futures import Future, ThreadPoolExecutor
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, Callable, Mapping, Sequence
+
+from . import sandbox
+from .build import PROGRAMS, TESTED_FOLDERS, Build, Test
+from .errors import Failure
+from .mutant import Mutant, Places
+from .simulator import simulate, spelled
+from .workspace import digest, output_of, say, write_whole
+
+SEEDS_A_BLOCK = 50
+HEALTHY_LIMITS = sandbox.Limits(cpu_s=120, wall_s=300)
+SIMULATOR, MASTER = PROGRAMS
+
+
+@dataclass(frozen=True)
+class Check:
+    """What passes on the healthy program."""
+    cpu_s: float
+    wall_s: float
+    reached: Mapping[str, int]  # program -> a bit for each statement
+
+    def reaches(self, statements: int) -> int:
+        """How many of them."""
+        return sum((bits & statements).bit_count() for bits in self.reached.values())
+
+
+@dataclass(frozen=True)
+class Case(Check):
+    test: Test
+    name: str  # SUITE/CASE; empty if the test has no cases
+
+
+@dataclass(frozen=True)
+class Block(Check):
+    seeds: range
+    digest: str
+
+
+def run_cases(build: Build, test: Test, names: Sequence[str], folder: Path, limits: sandbox.Limits,
+              sanitized: bool = False, marks: Path | None = None) -> sandbox.Ending:
+    """Runs cases of the program in `folder`, up to the first that fails."""
+    chosen = ["--verbose", "--fail-fast", "--filter", f"@({'|'.join(names)})"] if test.is_criterion else []
+    return sandbox.run([str(folder / test.program), *test.arguments, *chosen], build.workspace.folder, limits,
+                       {"ASSAY_BIN": str(folder / "bin"), "ASSAY_SOURCE": str(build.workspace.tree)}, sanitized, marks)
+
+
+def with_marks(source: bytes, places: Places, first: int) -> bytes:
+    insertions = []
+    for number, (start, end, in_block) in enumerate(places.statements, first):
+        mark = f"mutation_reached[{number}] = 1; "
+        insertions += [(start, 1, mark)] if in_block else [(start, 1, "{ " + mark), (end, 0, " }")]
+    for offset, _, text in sorted(insertions, reverse=True):
+        source = source[:offset] + text.encode() + source[offset:]
+    return b"extern unsigned char *mutation_reached;\n#line 1\n" + source
+
+
+class Survey:
+    """Each result is kept under the digest of the program that gave it: a new test costs its own time and no more."""
+
+    def __init__(self, build: Build, places: Mapping[str, Places], seeds: range) -> None:
+        self.build, self.places = build, places
+        self.folder = build.scratch / "marked"
+        self.first: dict[str, int] = {}
+        self.statements = 0
+        for file in places:
+            self.first[file] = self.statements
+            self.statements += len(places[file].statements)
+        with build.preparing(), ThreadPoolExecutor(build.workspace.jobs) as pool:
+            say("building the healthy program and its tests")
+            tests = build.make_tests()
+            kept = build.cache / "surveys" / digest(build.sources.fingerprint, json.dumps(self.first), spelled(seeds))
+            blocks = [seeds[at:at + SEEDS_A_BLOCK] for at in range(0, len(seeds), SEEDS_A_BLOCK)]
+            if not kept.exists():
+                say("finding out what each test and each seed reaches")
+                write_whole(kept, json.dumps(self.take(pool, tests, blocks)).encode())
+                shutil.rmtree(self.folder)
+        found = json.loads(kept.read_text())
+        self.cases = [Case(*self.cost_and_reach(result), test, name) for test in tests
+                      for name, result in found["tests"][test.name].items() if self.passed(f"{test.name} {name}", result)]
+        self.blocks = [Block(*self.cost_and_reach(result), block, result["digest"])
+                       for block, result in zip(blocks, found["blocks"]) if self.passed(f"seeds {spelled(block)}", result)]
+        if not self.blocks:
+            raise Failure(f"the healthy program fails in the simulator: see assay sim --seeds {spelled(seeds)}")
+
+    def bit(self, mutant: Mutant) -> int:
+        return 1 << self.first[mutant.file] + mutant.statement
+
+    def bits_beside(self, mutant: Mutant) -> int:
+        """The statements of its folder."""
+        return sum((1 << len(self.places[file].statements)) - 1 << first for file, first in self.first.items()
+                   if Path(file).parent == Path(mutant.file).parent)
+
+    def passed(self, name: str, result: dict[str, Any]) -> bool:
+        if not result["passed"]:
+            say(f"left out, for it fails on the healthy program: {name}")
+        return bool(result["passed"])
+
+    @staticmethod
+    def cost_and_reach(result: dict[str, Any]) -> tuple[float, float, dict[str, int]]:
+        return result["cpu_s"], result["wall_s"], {program: int(bits, 16) for program, bits in result["reached"].items()}
+
+    # -- taking it --
+
+    def take(self, pool: ThreadPoolExecutor, tests: Sequence[Test], blocks: Sequence[range]) -> dict[str, Any]:
+        objects = dict(zip(self.places, pool.map(self.marked_object, self.places)))
+        objects["probe"] = self.folder / "probe.o"
+        self.folder.mkdir(exist_ok=True)
+        output_of(["cc", "-O2", f"-DSTATEMENTS={self.statements}", "-c", Path(__file__).with_name("probe.c")], self.folder)
+        programs = [*PROGRAMS, *(test.program for test in tests)]
+        list(pool.map(lambda program: self.build.link(program, objects, self.folder), programs))
+        simulator = digest((self.folder / SIMULATOR).read_bytes())
+        begun = {test.name: self.of_test(pool, test) for test in tests}
+        return {"blocks": list(pool.map(lambda seeds: self.of_block(simulator, seeds), blocks)),
+                "tests": {test: {name: case.result() for name, case in cases.items()} for test, cases in begun.items()}}
+
+    def marked_object(self, file: str) -> Path:
+        source = with_marks(self.build.sources.files[file], self.places[file], self.first[file])
+        headers = (content for name, content in self.build.sources.files.items()
+                   if name.endswith((".h", ".proto")) and name.startswith(("base/", "operations/", "zookeeper/", "master/"))
+                   and "/test/" not in name)
+        kept = self.build.cache / "marked" / f"{digest(source, *self.build.compilers[file], *headers)}.o"
+        if not kept.exists():
+            compiled = self.build.compile(file, source, self.folder / file, ["-w", "-O1"])
+            if not compiled:
+                raise Failure(f"{self.folder / file}/source.c, which is {file} with marks, does not compile")
+            write_whole(kept, compiled.read_bytes())
+        return kept
+
+    def observed(self, key: str, programs: Sequence[str],
+                 run: Callable[[Path], tuple[sandbox.Ending, dict[str, Any]]]) -> dict[str, Any]:
+        """What fails gets a second try, and is not kept: the machine may have been busy."""
+        kept = self.build.cache / "reached" / key
+        if kept.exists():
+            return dict(json.loads(kept.read_text()))
+        for _ in range(2):
+            with tempfile.TemporaryDirectory(dir=self.folder) as marks:
+                ending, result = run(Path(marks))
+                reached = {program: f"{int(path.read_bytes()[::-1].hex()[1::2], 2):x}" for program in programs
+                           if (path := Path(marks, Path(program).name)).exists()}
+            result |= {"cpu_s": ending.cpu_s, "wall_s": ending.wall_s, "reached": reached}
+            if result["passed"]:
+                write_whole(kept, json.dumps(result).encode())
+                break
+        return result
+
+    def of_block(self, simulator: str, seeds: range) -> dict[str, Any]:
+        def run(marks: Path) -> tuple[sandbox.Ending, dict[str, Any]]:
+            simulated = simulate(self.folder / SIMULATOR, seeds, self.build.workspace.folder, HEALTHY_LIMITS, 1, marks)
+            return simulated.ending, {"passed": not simulated.finding, "digest": simulated.digest}
+
+        return self.observed(digest(simulator, spelled(seeds)), [SIMULATOR], run)
+
+    def of_test(self, pool: ThreadPoolExecutor, test: Test) -> dict[str, Future[dict[str, Any]]]:
+        program = (self.folder / test.program).read_bytes()
+        if b"MUTATION_REACHED" not in program and b"ASSAY_BIN" not in program:  # it has nothing of these files, nor starts it
+            return {}
+        started = (self.folder / MASTER).read_bytes() if b"ASSAY_BIN" in program else b""
+        data = (content for name, content in self.build.sources.files.items()
+                if name.startswith(TESTED_FOLDERS) and name.endswith((".json", ".zst")))
+        key = digest(program, started, *data)
+
+        def of_case(name: str) -> dict[str, Any]:
+            def run(marks: Path) -> tuple[sandbox.Ending, dict[str, Any]]:
+                ending = run_cases(self.build, test, [name], self.folder, HEALTHY_LIMITS, marks=marks)
+                return ending, {"passed": ending.status == 0}
+
+            return self.observed(digest(key, name), [test.program, MASTER], run)
+
+        return {name: pool.submit(of_case, name) for name in self.names_of_cases(test)}
+
+    def names_of_cases(self, test: Test) -> list[str]:
+        if not test.is_criterion:
+            return [""]
+        names, suite = [], ""
+        for line in output_of([self.folder / test.program, "--list", "--ascii"], self.folder).splitlines():
+            if heading := re.match(r"(\w+): ", line):
+                suite = heading[1]
+            elif case := re.fullmatch(r"\W+(\w+)", line):
+                names.append(f"{suite}/{case[1]}")
+        return names

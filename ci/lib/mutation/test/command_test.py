@@ -1,0 +1,135 @@
+"""ci/mutate as a user meets it, in a checkout of a few lines whose every mutant has a known fate."""
+import json
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+from typing import Any
+
+ROOT = Path(__file__).resolve().parents[4]
+FILE = "master/raft/toy.c"
+TOY = {
+    ".gitignore": "/build/\n",
+    "ci/equivalent-mutants.txt": "",
+    "CMakeLists.txt": """cmake_minimum_required(VERSION 3.25)
+project(toy C)
+set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
+set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+enable_testing()
+add_subdirectory(master)
+add_subdirectory(simulator)
+""",
+    "master/CMakeLists.txt": """add_library(core raft/toy.c)
+add_executable(test-master-toy test/toy_test.c)
+target_link_libraries(test-master-toy core criterion)
+set_target_properties(test-master-toy PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
+add_test(NAME master-toy COMMAND test-master-toy --jobs 1)
+""",
+    "simulator/CMakeLists.txt": """foreach(program assay assay-master)
+  add_executable(${program} main.c)
+  target_link_libraries(${program} core)
+endforeach()
+""",
+    FILE: """#include <stdlib.h>
+int tested(int a, int b) { return a < b; }
+int simulated(int a, int b) { return a > b; }
+int only_in_a_failing_test(int a, int b) { return a == b; }
+void release(void *memory) { free(memory); }
+int same(int a) { int unused = 0; return a; }
+""",
+    "master/test/toy_test.c": """#include <criterion/criterion.h>
+#include <stdlib.h>
+int tested(int, int), only_in_a_failing_test(int, int);
+void release(void *);
+Test(toy, passes) { cr_assert(!tested(1, 1)); }
+Test(toy, fails) { cr_assert(only_in_a_failing_test(1, 1) == 2); }
+Test(toy, releases) { for (int i = 0; i < 9; i++) release(malloc(9)); }
+""",
+    "simulator/main.c": r"""#include <stdio.h>
+int simulated(int, int);
+int main(int count, char **words) {
+  int first, last;
+  sscanf(words[3], "%d..%d", &first, &last);
+  if (first <= 170 && last >= 170 && simulated(1, 1))
+    puts("{\"seed\":170,\"kind\":\"history\",\"text\":\"\"}");
+  puts("{\"seeds\":1}");
+}
+""",
+}
+
+
+class CommandTest(unittest.TestCase):
+    root: Path
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.root = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="a checkout ")))
+        shutil.copytree(ROOT / "ci/lib/mutation", cls.root / "ci/lib/mutation")
+        for name in ("ci/mutate", "CMakePresets.json"):
+            shutil.copy(ROOT / name, cls.root / name)
+        for name, text in TOY.items():
+            (cls.root / name).parent.mkdir(parents=True, exist_ok=True)
+            (cls.root / name).write_text(text)
+        subprocess.run(["git", "init", "--quiet"], cwd=cls.root, check=True)
+
+    def tearDown(self) -> None:
+        self.assertEqual((self.root / FILE).read_text(), TOY[FILE])
+        self.assertFalse((self.root / "build/release").exists())
+
+    def mutate(self, code: int, *arguments: str) -> subprocess.CompletedProcess[str]:
+        done = subprocess.run([self.root / "ci/mutate", *arguments], cwd=self.root, capture_output=True, text=True)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done
+
+    def records(self, code: int, *arguments: str) -> list[dict[str, Any]]:
+        return [json.loads(line) for line in self.mutate(code, "--json", *arguments).stdout.splitlines()]
+
+    def test_each_mutant_meets_its_fate_in_parts_after_a_kill_and_again(self) -> None:
+        every = ["--all", "--seeds", "1..200", "--output", "build/parts", "--part"]
+        self.mutate(0, *every, "2/2")
+        self.assertEqual(self.records(2, "--summary", "build/parts")[-1]["missing"], 3)
+        self.mutate(1, *every, "1/2", "--jobs", "1")
+        part = self.root / "build/parts/mutants-1-of-2.jsonl"
+        part.write_bytes(part.read_bytes()[:-9])  # as a kill in the middle of a line leaves it
+        self.assertIn("1 of 3 mutants are to be tried", self.mutate(1, *every, "1/2").stderr)
+        *records, totals = self.records(1, "--summary", "build/parts", "build/parts")
+        self.assertEqual([(record["name"].split(":")[1], record.get("by", record["outcome"])) for record in records],
+                         [("tested", "test"), ("simulated", "simulator"), ("only_in_a_failing_test", "survived"),
+                          ("release", "sanitizer"), ("same", "same-code")])
+        self.assertEqual((totals["mutants"], totals["percent"], totals["missing"]), (4, 75.0, 0))
+
+        labels = self.root / "ci/equivalent-mutants.txt"
+        for label, percent in (("equivalent", 100.0), ("speed-only", 75.0)):
+            labels.write_text(f"{records[2]['name']} {label} for a reason\n")
+            self.assertEqual(self.records(0, "--summary", "build/parts")[-1]["percent"], percent)
+        labels.write_text("")
+
+        test = self.root / "master/test/toy_test.c"
+        test.write_text(test.read_text().replace("== 2", "== 1"))
+        totals = self.records(0, "--again", "build/parts", "--seeds", "1..200")[-1]
+        self.assertEqual((totals["percent"], totals["caught_when_tried_again"]), (100.0, 1))
+        self.mutate(0, f"{FILE}:same", "--seeds", "1..200", "--output", "build/parts")
+        self.assertIn("different sources or flags", self.mutate(3, "--summary", "build/parts").stderr)
+
+    def test_wrong_usage_names_its_cause(self) -> None:
+        for arguments, cause in ((["--part", "3/2", "--all"], "no part"), (["--seed", "3", "--all"], "--count"),
+                                 (["--all", "--keep", "build/x"], "does not go with"), ([f"{FILE}:nobody"], "--list"),
+                                 (["--all", "--work", "master/x"], "taken for sources"), (["--summary", "ci"], "no results"),
+                                 (["--patches", "ci"], "neither a patch"), ([], "say which")):
+            self.assertIn(cause, self.mutate(64, *arguments).stderr)
+
+    def test_a_mutant_that_is_shown_is_a_patch_and_one_that_does_not_apply_is_named(self) -> None:
+        folder = self.root / "build/patches"
+        folder.mkdir(parents=True)
+        for name in ("simulated", "tested"):
+            (folder / f"{name}.patch").write_text(self.mutate(0, "--show", f"{FILE}:{name}").stdout)
+        self.mutate(0, "--patches", str(folder), "--check")
+        (folder / "stale.patch").write_text((folder / "tested.patch").read_text().replace("stdlib", "stdio"))
+        self.assertIn("stale.patch does not apply", self.mutate(2, "--patches", str(folder), "--check").stdout)
+        *records, totals = self.records(1, "--patches", str(folder), "--keep", "build/kept")
+        self.assertEqual([(record["name"], record["outcome"], record.get("seed")) for record in records],
+                         [("simulated", "caught", 170), ("stale", "does-not-apply", None), ("tested", "survived", None)])
+        self.assertEqual((totals["caught"], totals["median_seeds"]), (1, None))
+        kept = subprocess.run([self.root / "build/kept/simulated/assay", "sim", "--seeds", "1..200"], capture_output=True)
+        self.assertIn(b"history", kept.stdout)
