@@ -4,6 +4,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "workloads/generator.h"
+
 const char *calm_promise_name(enum calm_promise promise) {
   static const char *const names[CALM_PROMISES] = {
       [CALM_IN_TIME] = "answer-time", [CALM_ERRORS] = "errors", [CALM_HAND_OVER] = "hand-over"};
@@ -12,10 +14,29 @@ const char *calm_promise_name(enum calm_promise promise) {
 
 /* ---- Judging ---- */
 
+/* Every call that fails has the same code; its error tells whether the object's state explains it. */
+static bool is_answer_of_call(struct text error) {
+  static const char *const answers[] = {"\"mismatch\"", "\"empty\"", LOCK_REFUSED, "\"unsupported\""};
+  for (size_t i = 0; i < ARRAY_SIZE(answers); i++)
+    if (text_equal(error, text_of(answers[i])))
+      return true;
+  return false;
+}
+
 static bool is_refusal(const struct operation *operation) {
   const enum answer_code code = operation->answer->code;
-  return operation->outcome == OUTCOME_FAIL &&
-         (code == ANSWER_NOT_PRIMARY || code == ANSWER_OVERLOADED || code == ANSWER_REFUSED);
+  if (operation->outcome != OUTCOME_FAIL)
+    return false;
+  return operation->arguments->kind == OPERATION_CALL
+             ? !is_answer_of_call(operation->answer->value)
+             : code == ANSWER_NOT_PRIMARY || code == ANSWER_OVERLOADED || code == ANSWER_REFUSED;
+}
+
+/* The lapse of a lock is recorded beside its acquire (leases.h), and nobody waits for it. */
+static bool is_exempt(const struct calm_weather *weather, const struct operation *operation) {
+  const struct arguments *asked = operation->arguments;
+  return (asked->kind == OPERATION_CALL && text_equal(asked->function, text_of("lapse"))) ||
+         (weather->exempt && weather->exempt(weather->context, operation));
 }
 
 static int64_t hand_overs_met(const struct calm_weather *weather, int64_t from_ns, int64_t to_ns) {
@@ -74,8 +95,7 @@ bool calm_judge(const struct history *history, const struct calm_weather *weathe
     for (; position < history->count && history->operations[position].invoke_time_ns <= period.to_ns;
          position++) {
       const struct operation *operation = &history->operations[position];
-      if (operation->invoke_time_ns >= period.from_ns &&
-          !(weather->exempt && weather->exempt(weather->context, operation)))
+      if (operation->invoke_time_ns >= period.from_ns && !is_exempt(weather, operation))
         judge_operation(operation, position, period.to_ns, weather, bounds, result);
     }
   }

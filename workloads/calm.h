@@ -44,7 +44,7 @@ struct calm_bounds {
 };
 
 /* An error is an unknown outcome or a refusal ("not-primary", "overloaded", "refused"). What the state
- * explains ("not-found") is an answer, and so is "unsupported". */
+ * explains ("not-found", "mismatch" of a cas) is an answer, and so is "unsupported". */
 enum calm_promise {
   CALM_IN_TIME,   /* every operation ends within the bound */
   CALM_ERRORS,    /* errors are no more than the bound */

@@ -180,3 +180,25 @@ Test(calm, says_which_promise_was_broken_by_which_operation) {
   }
   history_free(history);
 }
+
+Test(calm, a_call_that_the_state_refuses_is_answered_and_a_lapse_is_nobodys_operation) {
+  static const struct {
+    const char *function, *error;
+    uint64_t judged, refused;
+  } cases[] = {{"cas", "\"mismatch\"", 1, 0}, {"pop", "\"empty\"", 1, 0},
+               {"acquire", "\"held\"", 1, 0}, {"cas", "\"unsupported\"", 1, 0},
+               {"read", "\"timeout\"", 1, 1}, {"read", NULL, 1, 1},
+               {"lapse", NULL, 0, 0}};
+  const struct calm_weather weather = {.periods = &(struct calm_span){0, 10}, .period_count = 1};
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    struct history *history = history_new();
+    const struct arguments call = {.kind = OPERATION_CALL, .function = text_of(cases[i].function)};
+    const struct answer answer = {.code = ANSWER_REFUSED,
+                                  .value = cases[i].error ? text_of(cases[i].error) : (struct text){0}};
+    struct calm_result result;
+    history_complete(history, history_invoke(history, 1, 0, &call, 1), OUTCOME_FAIL, &answer, 2);
+    calm_judge(history, &weather, &(struct calm_bounds){.answer_ns = 5}, &result);
+    cr_expect(result.judged == cases[i].judged && result.refused == cases[i].refused, "case %zu", i);
+    history_free(history);
+  }
+}
