@@ -34,6 +34,7 @@ add_library(assay-harness STATIC
   dispatch.c words.c masters.c secure.c program.c
   run/settings.c run/settings_command.c run/run.c run/conductor.c run/conductor_commands.c run/stacks.c run/diagnose.c
   run/analysis.c run/verdict.c run/statistics.c run/summary.c run/asked.c run/collect.c run/client.c
+  calm/promises.c calm/watch.c
   store/store.c store/find.c store/recover.c store/parts.c store/list.c store/prune.c store/pack.c store/pack_readme.c
   check/story.c check/reigns.c check/timeline.c check/check.c check/checked.c check/explain.c
   check/export.c check/follow.c check/recheck.c
@@ -68,7 +69,7 @@ install(TARGETS assay RUNTIME DESTINATION bin)
 
 add_library(harness-test STATIC test/scratch.c)
 target_link_libraries(harness-test PUBLIC assay-harness)
-foreach(name settings analysis sim live store prune story timeline statistics verdict report history_page members_record program stacks diagnose bench bench_load bench_report)
+foreach(name settings analysis sim live store prune story timeline statistics verdict calm report history_page members_record program stacks diagnose bench bench_load bench_report)
   assay_test(harness-${name} test/${name}_test.c LINK harness-test TIMEOUT 60)
 endforeach()
 
@@ -86,7 +87,7 @@ set_tests_properties(e2e-disk-places PROPERTIES LABELS e2e RUN_SERIAL TRUE TIMEO
   ENVIRONMENT "ASSAY_BIN=${CMAKE_BINARY_DIR}/bin")
 
 # The commands as a person runs them: real masters, real faults; a second or more each, one at a time.
-foreach(name input text sim run violation online tls reads ending diagnostics pack host cluster admin files restore http by_hand membership mount hung_mount nemesis_membership schedule stopping killed full_disk memory room disk ssh ssh_membership snapshot released bench bench_peers shared_journal system questions etcd power foreign)
+foreach(name input text sim run calm violation online tls reads ending diagnostics pack host cluster admin files restore http by_hand membership mount hung_mount nemesis_membership schedule stopping killed full_disk memory room disk ssh ssh_membership snapshot released bench bench_peers shared_journal system questions etcd power foreign)
   add_test(NAME e2e-${name} COMMAND ${ASSAY_TSAN} ${CMAKE_CURRENT_SOURCE_DIR}/test/e2e/${name}_test.sh)
   set_tests_properties(e2e-${name} PROPERTIES LABELS e2e RUN_SERIAL TRUE TIMEOUT 180 SKIP_RETURN_CODE 77
     ENVIRONMENT "ASSAY_BIN=${CMAKE_BINARY_DIR}/bin")

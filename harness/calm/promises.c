@@ -19,7 +19,8 @@ struct judging {
   struct calm_span period;
   struct spans hand_overs, excuses;
   struct timeline_client *one_node_clients; /* in order of their numbers */
-  uint64_t stalls, elections, excused;
+  size_t calm_hand_overs;                   /* those in the period */
+  uint64_t stalls, elections, excused, at_standbys;
   int64_t longest_stall_ns;
   struct calm_result result;
 };
@@ -108,9 +109,10 @@ static void find_hand_overs(struct judging *judging) {
     const struct timeline_fault *fault = &judging->timeline->faults[i];
     const int64_t began_ns =
         document_integer(fault->event, "began_ns", fault->skipped ? 0 : fault->installed_ns);
-    if (is_hand_over(fault) && began_ns != 0 &&
-        overlap((struct calm_span){began_ns, fault->installed_ns}, judging->period))
-      add_span(&judging->hand_overs, began_ns, fault->installed_ns);
+    if (!is_hand_over(fault) || began_ns == 0)
+      continue;
+    add_span(&judging->hand_overs, began_ns, fault->installed_ns);
+    judging->calm_hand_overs += overlap((struct calm_span){began_ns, fault->installed_ns}, judging->period);
   }
 }
 
@@ -193,8 +195,10 @@ static bool is_exempt(void *context, const struct operation *operation) {
   const struct timeline_client key = {.process = operation->process};
   const struct timeline_client *client = bsearch(
       &key, judging->one_node_clients, judging->timeline->one_node_client_count, sizeof key, compare_clients);
-  if (client && !led_throughout(judging, client->node, span))
+  if (client && !led_throughout(judging, client->node, span)) {
+    judging->at_standbys++;
     return true;
+  }
   const bool excused = meets(&judging->excuses, span);
   judging->excused += excused;
   return excused;
@@ -227,13 +231,16 @@ static json_t *sentence_json(const struct judging *judging) {
   struct bytes text = {0};
   bytes_append_format(&text, "%s operation%s", count_text((int64_t)result->judged, count),
                       plural(result->judged));
-  if (judging->hand_overs.count > 0)
-    bytes_append_format(&text, ", %zu hand-over%s", judging->hand_overs.count,
-                        plural(judging->hand_overs.count));
+  if (judging->calm_hand_overs > 0)
+    bytes_append_format(&text, ", %zu hand-over%s", judging->calm_hand_overs,
+                        plural(judging->calm_hand_overs));
   if (result->judged > 0)
     bytes_append_format(&text, " · slowest %s · %s unknown · %s refused",
                         duration_text(result->slowest_ns, time), count_text((int64_t)result->unknown, count),
                         count_text((int64_t)result->refused, other));
+  if (judging->at_standbys > 0)
+    bytes_append_format(&text, " · %s left out, of clients that know a standby only",
+                        count_text((int64_t)judging->at_standbys, count));
   say_excuses(&text, judging);
   json_t *sentence = json_stringn((const char *)text.data, text.size);
   bytes_free(&text);
@@ -267,11 +274,12 @@ static void add_findings(json_t *calm, const struct judging *judging, bool kept)
   json_object_set_new(calm, "broken", broken_json(judging));
   document_set(calm, "from_ns", judging->period.from_ns - judging->zero_ns);
   document_set(calm, "to_ns", judging->period.to_ns - judging->zero_ns);
-  document_set(calm, "hand_overs", judging->hand_overs.count);
+  document_set(calm, "hand_overs", judging->calm_hand_overs);
   document_set(calm, "judged", result->judged);
   document_set(calm, "unknown", result->unknown);
   document_set(calm, "refused", result->refused);
   document_set(calm, "slowest_ns", result->slowest_ns);
+  document_set(calm, "at_standbys", judging->at_standbys);
   document_set(calm, "excused", judging->excused);
   document_set(calm, "stalls", judging->stalls);
   document_set(calm, "longest_stall_ns", judging->longest_stall_ns);

@@ -11,9 +11,10 @@
 #include "harness/report/html.h"
 
 #define POINTS_MAX 20000
-#define SHARES 10000 /* into which the time axis is divided for page.js */
-#define BARS_MAX 500 /* of throughput */
-#define WIDTH 1000.0 /* units of the view box; page.js uses the same margins */
+#define SHARES 10000    /* into which the time axis is divided for page.js */
+#define BARS_MAX 500    /* of throughput */
+#define STALLS_MAX 1000 /* that are drawn */
+#define WIDTH 1000.0    /* units of the view box; page.js uses the same margins */
 #define LEFT 64.0
 #define RIGHT 12.0
 #define LANE_HEIGHT 22.0
@@ -392,13 +393,37 @@ static void append_fault_lane(struct bytes *page, const struct chart *chart, con
   }
 }
 
+/* The period that was judged; on it the machine's stalls, and the first operation that broke each promise. */
+static void append_calm(struct bytes *page, const struct chart *chart, double y) {
+  const json_t *broken = json_object_get(chart->calm, "broken");
+  const size_t stalls = chart->timeline->stall_count;
+  append_lane_name(page, y, stalls > 0 ? "calm weather; grey: this machine stalled" : "calm weather");
+  append_bar(page, chart, chart->began_ns + document_integer(chart->calm, "from_ns", 0),
+             chart->began_ns + document_integer(chart->calm, "to_ns", 0), y + 14, "calm", "",
+             document_string(chart->calm, "sentence", ""));
+  for (size_t i = 0; i < stalls; i += 1 + stalls / STALLS_MAX) {
+    const struct timeline_stall *stall = &chart->timeline->stalls[i];
+    char title[40];
+    snprintf(title, sizeof title, "stall: %s", stall->of);
+    append_bar(page, chart, stall->from_ns, stall->to_ns, y + 14, "fault", "", title);
+  }
+  for (size_t i = 0; i < json_array_size(broken); i++) {
+    const json_t *one = json_array_get(broken, i);
+    const int64_t from_ns = chart->began_ns + document_integer(one, "at_ns", 0);
+    append_bar(page, chart, from_ns, from_ns + document_integer(one, "waited_ns", 0), y + 14, "counter", "",
+               document_string(one, "sentence", ""));
+  }
+}
+
 void chart_append_lanes(struct bytes *page, const struct chart *chart) {
   const struct timeline *timeline = chart->timeline;
   const double pitch = LANE_HEIGHT + 16;
   const size_t outdated = count_outdated(timeline);
+  const bool calm = json_object_get(chart->calm, "from_ns") != NULL;
   size_t lanes = 1;
   lanes += chart->counterexample != NULL;
   lanes += outdated > 0;
+  lanes += calm;
   for (size_t i = 0; i < timeline->fault_count; i++)
     lanes += !timeline->faults[i].skipped && !has_lane(timeline, i);
   const double bottom = (double)lanes * pitch + 4;
@@ -423,5 +448,7 @@ void chart_append_lanes(struct bytes *page, const struct chart *chart) {
     append_fault_lane(page, chart, timeline->faults[i].name, y);
     y += pitch;
   }
+  if (calm)
+    append_calm(page, chart, y);
   html_raw(page, "</svg>\n");
 }

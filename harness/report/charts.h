@@ -12,6 +12,7 @@ struct chart {
   int64_t began_ns, ended_ns;           /* of the time axis */
   const struct history *counterexample; /* its operations are marked; NULL: there is none */
   int64_t violation_ns;                 /* when the answer was given that cannot be right; 0: not known */
+  const json_t *calm;                   /* that member of result.json; NULL: there is none */
 };
 
 struct chart chart_of(const struct history *history, const struct timeline *timeline);
@@ -23,7 +24,8 @@ void chart_append_scatter(struct bytes *page, const struct chart *chart);
 /* Answers a second, stacked by outcome. */
 void chart_append_throughput(struct bytes *page, const struct chart *chart);
 
-/* One lane for the operations of the counterexample, one for who was primary, and one a fault. */
+/* One lane for the operations of the counterexample, one for who was primary, one a fault, and one for calm
+ * weather and the machine's stalls. */
 void chart_append_lanes(struct bytes *page, const struct chart *chart);
 
 #endif

@@ -95,6 +95,7 @@ static void append_charts(struct bytes *page, const struct material *material) {
   if (!material->history || material->history->count == 0)
     return;
   struct chart chart = chart_of(material->history, &material->timeline);
+  chart.calm = json_object_get(material->result, "calm");
   if (material->counterexample && material->counterexample->count > 0) {
     chart.counterexample = material->counterexample;
     chart.violation_ns = violation_ns(material);
@@ -142,6 +143,25 @@ static void append_row(struct bytes *page, const char *label, const json_t *obje
   html_raw(page, "<td class=\"text\">");
   append_value(page, member, value);
   html_raw(page, "</td></tr>\n");
+}
+
+static void append_calm(struct bytes *page, const json_t *calm) {
+  const json_t *bounds = json_object_get(calm, "bounds"), *broken = json_object_get(calm, "broken");
+  if (!calm)
+    return;
+  html_raw(page, "<h2>Promises of calm weather</h2>\n<p><b>");
+  html_text(page, document_string(calm, "verdict", "?"));
+  html_raw(page, "</b>: ");
+  html_text(page, document_string(calm, "sentence", ""));
+  html_raw(page, "</p>\n");
+  for (size_t i = 0; i < json_array_size(broken); i++)
+    html_element(page, "pre", NULL, document_string(json_array_get(broken, i), "sentence", ""));
+  html_raw(page, "<table>\n");
+  append_row(page, "every operation ends within", bounds, "answer_ns");
+  append_row(page, "and later for each hand-over by", bounds, "hand_over_ns");
+  append_row(page, "errors allowed", bounds, "errors");
+  append_row(page, "the verdict depends on them", calm, "required");
+  html_raw(page, "</table>\n");
 }
 
 static void append_cluster(struct bytes *page, const json_t *result) {
@@ -198,6 +218,7 @@ static void append_page(struct bytes *page, const struct material *material) {
   append_head(page, material);
   append_reason(page, material);
   append_charts(page, material);
+  append_calm(page, json_object_get(material->result, "calm"));
   append_table(page, "Operations", summary_operation_columns, ARRAY_SIZE(summary_operation_columns),
                summary_operations(material->result));
   append_table(page, "Faults", summary_fault_columns, ARRAY_SIZE(summary_fault_columns),

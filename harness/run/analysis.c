@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "harness/calm/promises.h"
 #include "harness/check/checked.h"
 #include "harness/document.h"
 #include "harness/replay/recorded_schedule.h"
@@ -43,6 +44,16 @@ static void read_history(struct analysis *analysis, const char *path) {
   statistics_make(analysis->history, &analysis->timeline, &analysis->statistics);
   analysis->evidence.history = analysis->history;
   analysis->evidence.statistics = &analysis->statistics;
+}
+
+static void judge_calm(struct analysis *analysis) {
+  const struct settings *settings = analysis->recorded->settings;
+  const struct calm_bounds bounds = {.answer_ns = settings->calm_answer_ns,
+                                     .hand_over_ns = settings->calm_hand_over_ns,
+                                     .errors = (uint64_t)settings->calm_errors};
+  if (settings->calm != CALM_OFF)
+    analysis->evidence.calm =
+        promises_judge(analysis->history, &analysis->timeline, &bounds, settings->calm == CALM_REQUIRE);
 }
 
 static void check(struct analysis *analysis) {
@@ -108,13 +119,16 @@ static int analyse(const struct recorded_run *recorded) {
     read_history(&analysis, history);
   else if (merged == ERR_NOT_FOUND && recorded->outcome->interrupted)
     analysis.error = (struct error){0}; /* it had not come to that */
-  if (analysis.history)
+  if (analysis.history) {
+    judge_calm(&analysis);
     check(&analysis);
+  }
   if (analysis.evidence.check)
     write_proof(&analysis);
   int status = write_result(&analysis);
   if (status == 0 && report_write(recorded->run, analysis.history, &error) != 0)
     log_warn("no report.html: %s (assay report %s tries again)", error.message, shell_word(recorded->run));
+  json_decref(analysis.evidence.calm);
   check_result_free(&analysis.check);
   statistics_free(&analysis.statistics);
   history_free(analysis.history);

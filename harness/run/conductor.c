@@ -10,6 +10,8 @@
 #include <unistd.h>
 #include <uv.h>
 
+#include "harness/calm/promises.h"
+#include "harness/calm/watch.h"
 #include "harness/cluster/owner.h"
 #include "harness/document.h"
 #include "harness/live.h"
@@ -46,7 +48,7 @@ struct conducted_client {
   struct child child;
   struct conductor *conductor;
   bool ready, done;
-  int64_t ok, fail, info, last_ok_ns;
+  int64_t ok, fail, info, last_ok_ns, written_ns;
 };
 
 struct conductor {
@@ -60,6 +62,7 @@ struct conductor {
   size_t client_count, clients_running;
   FILE *events;
   struct live live;
+  struct watch watch; /* from the start of the load */
   enum run_phase phase;
   bool cluster_ready, settled, interrupted, failed, finished, violated;
   int64_t began_ns, healed_ns, load_began_ns;
@@ -109,6 +112,11 @@ static void fail(struct conductor *conductor, const char *format, ...) {
     enter(conductor, DRAINING);
   else if (conductor->phase == COMPARING)
     enter(conductor, ENDING);
+}
+
+static void note_stall(void *context, const char *of, int64_t from_ns, int64_t to_ns) {
+  note(context, json_pack("{s:s, s:s, s:I, s:I}", "event", "stall", "of", of, "began_ns", (json_int_t)from_ns,
+                          "time_ns", (json_int_t)to_ns));
 }
 
 /* ---- Phases ---- */
@@ -187,6 +195,9 @@ static void enter(struct conductor *conductor, enum run_phase phase) {
     conductor->load_began_ns = now_ns;
     conductor->plan->outcome->ending = CONDUCT_RUNNING;
     child_tell(&conductor->nemesis, "start\n");
+    if (conductor->plan->settings->calm != CALM_OFF)
+      watch_start(&conductor->watch, &conductor->loop, conductor->plan->run,
+                  promises_stall_ns(conductor->plan->settings->calm_answer_ns), note_stall, conductor);
     set_deadline(conductor, conductor->plan->settings->time_ns);
     break;
   case HEALING:
@@ -400,6 +411,7 @@ static void finish(struct conductor *conductor) {
       conductor->finished)
     return;
   conductor->finished = true;
+  watch_stop(&conductor->watch);
   uv_close((uv_handle_t *)&conductor->tick, NULL);
   uv_close((uv_handle_t *)&conductor->deadline, NULL);
   uv_close((uv_handle_t *)&conductor->interrupt, NULL);
@@ -446,6 +458,15 @@ static void tell_follower(struct conductor *conductor, const struct conducted_cl
     child_tell(&conductor->follower, text);
 }
 
+/* A client that is late with its counts has stamped answers late, too. */
+static void hear_written(struct conducted_client *client, int64_t written_ns) {
+  const struct watch *watch = &client->conductor->watch;
+  if (watch->watching && client->written_ns != 0 &&
+      written_ns - client->written_ns > CLIENT_STATS_MS * NS_PER_MS + watch->stall_ns)
+    note_stall(client->conductor, client->child.name, client->written_ns, written_ns);
+  client->written_ns = written_ns;
+}
+
 static void on_client_line(struct child *child, const char *text) {
   struct conducted_client *client = CONTAINER_OF(child, struct conducted_client, child);
   struct conductor *conductor = client->conductor;
@@ -462,7 +483,8 @@ static void on_client_line(struct child *child, const char *text) {
     client->info = document_integer(event, "info", client->info);
     client->last_ok_ns = document_integer(event, "last_ok_ns", client->last_ok_ns);
     tell_operations(conductor);
-    tell_follower(conductor, client, document_integer(event, "written_ns", 0));
+    hear_written(client, document_integer(event, "written_ns", 0));
+    tell_follower(conductor, client, client->written_ns);
   }
   if (strcmp(kind, "ready") == 0)
     client->ready = true;

@@ -28,6 +28,8 @@ static const struct settings defaults = {
     .client_processes = 2,
     .request_timeout_ns = 2 * NS_PER_S,
     .live_within_ns = 30 * NS_PER_S,
+    .calm_answer_ns = NS_PER_S,
+    .calm_hand_over_ns = NS_PER_S,
     .cluster = {CLUSTER_SETTINGS_DEFAULTS},
     .store = "store",
     .vagrant_directory = "vagrant",
@@ -82,6 +84,15 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
        3600e9},
       {"live-within", FLAG_DURATION, &s->live_within_ns, "TIME",
        "after the last fault healed, all nodes and clients must be served (default 30s)", 1e9, 3600e9},
+      {"calm", FLAG_STRING, &s->calm_name, "MODE",
+       "promises of calm weather (docs/calm.md): require, report, off (default: require of our masters here, else report)",
+       0, 0},
+      {"calm-answer", FLAG_DURATION, &s->calm_answer_ns, "TIME",
+       "in calm weather every operation ends within it (default 1s)", 1e6, 3600e9},
+      {"calm-hand-over", FLAG_DURATION, &s->calm_hand_over_ns, "TIME",
+       "and so much later for each planned hand-over that it meets (default 1s)", 0, 3600e9},
+      {"calm-errors", FLAG_INT, &s->calm_errors, "N",
+       "unknown outcomes and refusals that calm weather may have (default 0)", 0, 1e15},
       {"vagrant-directory", FLAG_STRING, &s->vagrant_directory, "DIR",
        "provider vagrant: its folder (default vagrant)", 0, 0},
       {"pcap", FLAG_BOOL, &s->pcap, NULL, "record the cluster's traffic, in traffic.pcap (takes TAP links)",
@@ -172,6 +183,31 @@ static int check_system(struct settings *s, struct error *error) {
   return 0;
 }
 
+const char *calm_mode_name(enum calm_mode mode) {
+  static const char *const names[] = {
+      [CALM_OFF] = "off", [CALM_REPORT] = "report", [CALM_REQUIRE] = "require"};
+  return names[mode];
+}
+
+/* Unasked, promises are required only where the bounds are known to hold: of our masters, on the machine
+ * whose stalls the harness sees, with no more clients than usual and no shorter time-out. */
+static enum calm_mode usual_calm(const struct settings *s) {
+  const bool here = strcmp(s->cluster.provider_name, "ssh") != 0 &&
+                    strcmp(s->cluster.provider_name, "vagrant") != 0 && s->cluster.hosts.hosts.count == 0;
+  return s->cluster.system->ours && here && s->clients <= CLIENTS &&
+                 s->request_timeout_ns >= defaults.request_timeout_ns
+             ? CALM_REQUIRE
+             : CALM_REPORT;
+}
+
+static int choose_calm(struct settings *s, struct error *error) {
+  const char *name = s->calm_name ? s->calm_name : calm_mode_name(usual_calm(s));
+  for (s->calm = CALM_OFF; s->calm <= CALM_REQUIRE; s->calm++)
+    if (strcmp(name, calm_mode_name(s->calm)) == 0)
+      return 0;
+  return error_set(error, ERR_BAD_INPUT, "--calm takes require, report or off, not '%s'", name);
+}
+
 static int check(struct settings *s, struct error *error) {
   int status = s->cluster.system->ours ? settings_check_workload(s->workload, error) : check_system(s, error);
   if (status == 0)
@@ -205,7 +241,7 @@ static int check(struct settings *s, struct error *error) {
   if (s->seed < 0)
     s->seed = (int64_t)(random_seed_from_system() & ((1 << 30) - 1));
   s->cluster_id = (int64_t)(random_seed_from_system() >> 12);
-  return 0;
+  return choose_calm(s, error);
 }
 
 /* An emulated machine is ten times as slow as the one that the other defaults are for. */

@@ -10,6 +10,9 @@
 
 #define CLIENT_PROCESSES_MAX 16
 
+/* What becomes of the promises of calm weather (docs/calm.md). */
+enum calm_mode { CALM_OFF, CALM_REPORT, CALM_REQUIRE };
+
 struct settings {
   const char *name; /* of the test: a directory of the store */
   struct cluster_settings cluster;
@@ -29,8 +32,11 @@ struct settings {
   double rate; /* operations a second over all clients; 0: as fast as they go */
   int64_t operations_per_set;
   int64_t request_timeout_ns;
-  int64_t live_within_ns; /* after the last fault healed */
-  bool pcap;              /* record the traffic */
+  int64_t live_within_ns;                                 /* after the last fault healed */
+  const char *calm_name;                                  /* off, report, require; NULL: as suits the run */
+  enum calm_mode calm;                                    /* what it came to */
+  int64_t calm_answer_ns, calm_hand_over_ns, calm_errors; /* as in struct calm_bounds */
+  bool pcap;                                              /* record the traffic */
   const char *vagrant_directory;
   bool delegated;     /* provider vagrant, outside of its machines: there is nothing to be done but
                          vagrant_delegate() */
@@ -55,7 +61,7 @@ const struct settings *settings_defaults(void);
 int64_t settings_usual_clients(const struct settings *settings);
 
 /* What can be said on the command line, with these settings as targets; returns how many there are. */
-#define SETTINGS_FLAGS_MAX 64
+#define SETTINGS_FLAGS_MAX 72
 size_t settings_flags(struct settings *settings, struct flag out[SETTINGS_FLAGS_MAX]);
 
 /* Every parameter, for test.json. */
@@ -67,6 +73,9 @@ char *settings_command(const struct settings *settings);
 
 /* ERR_BAD_INPUT when there is none of that name. */
 int settings_check_workload(const char *workload, struct error *error);
+
+/* As --calm takes it. */
+const char *calm_mode_name(enum calm_mode mode);
 
 /* "primary" or "any": --reads of several commands. */
 int settings_choose_reads(const char *name, bool *any, struct error *error);

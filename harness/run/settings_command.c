@@ -124,6 +124,7 @@ json_t *settings_to_json(const struct settings *settings) {
   json_object_del(object, "json");
   json_object_set_new(object, "provider", json_string(provider_name(cluster->provider)));
   json_object_set_new(object, "provider_reason", json_string(cluster->provider_reason));
+  json_object_set_new(object, "calm", json_string(calm_mode_name(settings->calm)));
   json_object_set_new(object, "master", json_string(cluster->master_path));
   json_object_set_new(object, "journal", json_string(cluster->journal.is_shared ? "shared" : "raft"));
   if (cluster->old_master)

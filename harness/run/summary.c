@@ -89,6 +89,18 @@ static void print_cluster(FILE *out, const json_t *result) {
   fputc('\n', out);
 }
 
+static void print_calm(FILE *out, const json_t *result) {
+  const json_t *calm = json_object_get(result, "calm"), *broken = json_object_get(calm, "broken");
+  if (!calm || document_integer(result, "operations", 0) == 0)
+    return;
+  fprintf(out, "promises of calm weather %s: %s\n", document_string(calm, "verdict", "?"),
+          document_string(calm, "sentence", ""));
+  for (size_t i = 0; i < json_array_size(broken); i++)
+    fprintf(out, "  %s\n", shown(document_string(json_array_get(broken, i), "sentence", "")));
+  if (json_array_size(broken) > 0 && !document_boolean(calm, "required", false))
+    fprintf(out, "  the verdict does not depend on them; with --calm require it does\n");
+}
+
 /* "at n1 in term 3, 36.196 s to 36.204 s", where the run's story has it; other systems than ours tell no
  * term. */
 static void print_circumstances(FILE *out, const json_t *story, int64_t number) {
@@ -188,6 +200,7 @@ void summary_print(FILE *out, const json_t *result) {
              summary_operations(result));
   print_rows(out, summary_fault_columns, ARRAY_SIZE(summary_fault_columns), summary_faults(result));
   print_cluster(out, result);
+  print_calm(out, result);
   print_places(out, result);
   fflush(out);
 }

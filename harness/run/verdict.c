@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "harness/calm/promises.h"
 #include "harness/check/story.h"
 #include "harness/document.h"
 #include "harness/run/asked.h"
@@ -115,6 +116,14 @@ static void decide_diverged(const struct run_evidence *evidence, struct decision
           : "Without load and without faults they go on storing different things");
 }
 
+/* "The 12 345 operations that were recorded are linearizable, through 1 kill." */
+static void say_what_holds(const struct run_evidence *evidence, struct decision *decision) {
+  char count[COUNT_TEXT_SIZE], faults[300];
+  asked_describe(evidence->timeline, faults, sizeof faults);
+  say(decision, " The %s operations that were recorded are linearizable, through %s.",
+      count_text(evidence->statistics->operations, count), faults);
+}
+
 /* Findings about the cluster that a good history does not show. */
 static bool decide_findings(const struct run_evidence *evidence, struct decision *decision) {
   const struct timeline *timeline = evidence->timeline;
@@ -133,18 +142,15 @@ static bool decide_findings(const struct run_evidence *evidence, struct decision
     conclude(decision, VERDICT_INVALID, VIOLATION_LIVENESS);
     say(decision, "Not live: without load and without faults, some replica did not catch up with the others; "
                   "every answer that clients saw can be explained.");
+  } else if (promises_violation(evidence->calm)) {
+    conclude(decision, VERDICT_INVALID, VIOLATION_CALM);
+    say(decision, "A promise was broken: %s.", promises_violation(evidence->calm));
+    if (evidence->check->verdict == VERDICT_VALID)
+      say_what_holds(evidence, decision);
   } else {
     return false;
   }
   return true;
-}
-
-/* "The 12 345 operations that were recorded are linearizable, through 1 kill." */
-static void say_what_holds(const struct run_evidence *evidence, struct decision *decision) {
-  char count[COUNT_TEXT_SIZE], faults[300];
-  asked_describe(evidence->timeline, faults, sizeof faults);
-  say(decision, " The %s operations that were recorded are linearizable, through %s.",
-      count_text(evidence->statistics->operations, count), faults);
 }
 
 /* How much of the load there was when a person ended it. */
@@ -437,7 +443,7 @@ static const char *liveness_name(const struct run_evidence *evidence) {
 }
 
 static const char *violation_name(enum violation violation) {
-  static const char *const names[] = {NULL, "history", "replicas", "members", "liveness"};
+  static const char *const names[] = {NULL, "history", "replicas", "members", "liveness", "calm"};
   return names[violation];
 }
 
@@ -504,6 +510,8 @@ json_t *verdict_result(const struct run_evidence *evidence) {
   add_statistics(result, evidence);
   add_timeline(result, evidence);
   add_check(result, evidence);
+  if (evidence->calm)
+    json_object_set(result, "calm", evidence->calm);
   if (evidence->check && decision.violation != VIOLATION_NONE)
     add_story(result, evidence);
   json_object_set_new(result, "violation", json_pack("s?", violation_name(decision.violation)));

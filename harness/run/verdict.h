@@ -1,10 +1,10 @@
 /* verdict.h: from everything that is known of a run to its verdict, and to result.json.
  *
  * What weighs more comes first: a history that is proved bad is bad whatever else happened; a harness that
- * failed says nothing of the rest; replicas that diverged, nodes that disagree on who the members are, or a
- * cluster that did not become live again are findings though the history is good; a search that ran out of
- * its budget, and a run that a person ended early, are unknown; a run that tested nothing, or not what was
- * asked for, is vacuous. Only what is left is valid. */
+ * failed says nothing of the rest; replicas that diverged, nodes that disagree on who the members are, a
+ * cluster that did not become live again, or one that broke a required promise of calm weather are findings
+ * though the history is good; a search that ran out of its budget, and a run that a person ended early, are
+ * unknown; a run that tested nothing, or not what was asked for, is vacuous. Only what is left is valid. */
 #ifndef ASSAY_HARNESS_RUN_VERDICT_H
 #define ASSAY_HARNESS_RUN_VERDICT_H
 
@@ -20,7 +20,8 @@ enum violation {
   VIOLATION_HISTORY,
   VIOLATION_REPLICAS,
   VIOLATION_MEMBERS,
-  VIOLATION_LIVENESS
+  VIOLATION_LIVENESS,
+  VIOLATION_CALM
 };
 
 struct run_evidence {
@@ -32,6 +33,7 @@ struct run_evidence {
   const struct history *history;       /* NULL: there is none that could be read */
   const struct statistics *statistics; /* of it */
   const struct check_result *check;    /* NULL: it was not checked */
+  json_t *calm;                        /* as promises_judge() found; NULL: nobody asked */
   double parse_seconds;
   const char *error; /* what failed after the run phase; NULL: nothing */
 };

@@ -101,3 +101,21 @@ Test(settings, what_makes_no_sense_is_wrong_usage) {
     cr_expect_eq(parse(&settings, lines[i]), EXIT_USAGE, "%s", lines[i]);
   }
 }
+
+Test(settings, promises_of_calm_weather_are_required_unasked_only_where_the_bounds_are_known_to_hold,
+     .init = cr_redirect_stderr) {
+  static const struct {
+    const char *line;
+    enum calm_mode mode;
+  } cases[] = {{"run --provider host --master /bin/true", CALM_REQUIRE},
+               {"run --provider host --master /bin/true --calm off", CALM_OFF},
+               {"run --provider host --master /bin/true --clients 65", CALM_REPORT},
+               {"run --provider host --master /bin/true --request-timeout 1s", CALM_REPORT},
+               {"run --provider host --master /bin/true --clients 65 --calm require", CALM_REQUIRE}};
+  struct settings settings;
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    cr_assert_eq(parse(&settings, cases[i].line), -1, "%s", cases[i].line);
+    cr_expect_eq(settings.calm, cases[i].mode, "%s", cases[i].line);
+  }
+  cr_expect_eq(parse(&settings, "run --calm yes"), EXIT_USAGE);
+}

@@ -301,3 +301,16 @@ Test(verdict, a_failure_before_the_analysis_keeps_the_contract) {
   cr_expect_eq(verdict_result_exit_code(result), EXIT_HARNESS);
   json_decref(result);
 }
+
+Test(verdict, a_broken_promise_of_calm_weather_counts_where_it_is_required) {
+  for (int required = 0; required < 2; required++) {
+    struct verdict_scene *scene = scene_new();
+    json_t *calm = json_pack("{s:b, s:[{s:s}]}", "required", required, "broken", "sentence", "it waited");
+    scene->evidence.calm = calm;
+    if (required)
+      expect(scene, "invalid", EXIT_INVALID, "A promise was broken: it waited. The 1 000 operations");
+    else
+      expect(scene, "valid", EXIT_VALID, "Linearizable");
+    json_decref(calm);
+  }
+}
