@@ -91,12 +91,12 @@ record_guided() {
 record_mutants() { # STATUS OUTPUT LOG
   [[ $1 == [012] && $(last_json "$2") != null ]] || { plain failed "exit code $1: $(last_words "$3")"; return; }
   jq -cs --argjson status "$1" '
-    .[-1] as $totals | ($totals.caught + $totals.survived) as $count
+    .[-1] as $totals | ($totals.mutants - $totals.equivalent) as $count
     | "\($totals.caught) of \($count) mutants that are not equivalent were caught" as $note
-    | {verdict: (if $totals.survived > $count * 0.05 + 3 * ($count * 0.05 * 0.95 | sqrt) then "missed"
+    | {verdict: (if $count - $totals.caught > $count * 0.05 + 3 * ($count * 0.05 * 0.95 | sqrt) then "missed"
                  elif $status == 2 or $totals.missing > 0 or $count == 0 then "unknown" else "found" end),
        totals: $totals, sentence: ($note + if $totals.missing > 0 then "; \($totals.missing) were not tried" else "" end), note: $note,
-       survivors: [.[:-1][] | select(.outcome == "survived") | .name]}' "$2"
+       survivors: [.[:-1][] | select(.outcome == "survived" and .label == null) | "\(.file):\(.line): \(.change) (\(.name))"]}' "$2"
 }
 
 record_defects() { # STATUS OUTPUT LOG

@@ -154,10 +154,10 @@ expect_verdict defects/ found
 mutate 1 $'{"name":"lost-sync","outcome":"survived"}\n{"patches":2,"caught":1,"seeds":"1..4000"}'
 night 3 '' --only 'defects/*'
 says summary.md '1 of 2 defects were found in seeds 1..4000; lost-sync: survived'
-mutate 1 $'{"name":"wal.c:7","outcome":"survived"}\n{"mutants":30,"caught":25,"survived":5,"missing":0}'
+mutate 1 $'{"name":"m1","file":"wal.c","line":7,"change":"< to <=","outcome":"survived"}\n{"mutants":32,"equivalent":2,"caught":25,"missing":0}'
 night 0 '' --only 'mutants/*'
-says summary.md '- survived: `wal.c:7`'
-mutate 1 '{"mutants":30,"caught":24,"survived":6,"missing":0}'
+says summary.md '- survived: `wal.c:7: < to <= (m1)`'
+mutate 1 '{"mutants":30,"equivalent":0,"caught":24,"missing":0}'
 night 3 '' --only 'mutants/*'
 expect_verdict mutants/ missed
 mutate 3 ''
