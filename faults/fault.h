@@ -15,6 +15,7 @@ enum fault_kind {
   FAULT_LINK_MESS,
   FAULT_PARTITION_CLIENTS, /* the targets cannot be reached by clients: in the simulator alone */
   FAULT_POWER_LOSS,        /* killed, and what was not synced may be gone */
+  FAULT_KILL,              /* what was not synced stays in the page cache */
   FAULT_PAUSE,
   FAULT_PARTITION_STALLED, /* paused and cut off, continued half-way, still cut off */
   FAULT_STOP,              /* told to end */
@@ -22,6 +23,7 @@ enum fault_kind {
   FAULT_DISK_FULL,
   FAULT_DISK_SLOW,
   FAULT_DISK_ERROR_SYNC,
+  FAULT_DISK_HANG_READS, /* of the row store: in the simulator alone */
   FAULT_DISK_ROT,
   FAULT_CLOCK_JUMP,
   FAULT_CLOCK_DRIFT,
@@ -41,8 +43,7 @@ enum fault_kind {
   FAULT_ZOOKEEPER_PAUSE,
   FAULT_KINDS_MODELLED,
   /* The simulator has none of these. */
-  FAULT_KILL = FAULT_KINDS_MODELLED,
-  FAULT_KILL_ROLLING,
+  FAULT_KILL_ROLLING = FAULT_KINDS_MODELLED,
   FAULT_KILL_LOOP,
   FAULT_OLD_BUILD,
   FAULT_LINK_SHAPE, /* packets are lost, doubled, damaged, held up */

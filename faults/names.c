@@ -17,6 +17,7 @@ static const struct {
     [FAULT_LINK_MESS] = {"link-mess", "network", "storm"},
     [FAULT_PARTITION_CLIENTS] = {"partition-clients", "network", "cut-clients"},
     [FAULT_POWER_LOSS] = {"disk-power-loss", "process", "crash"},
+    [FAULT_KILL] = {"kill", "process", NULL},
     [FAULT_PAUSE] = {"pause", "process", NULL},
     [FAULT_PARTITION_STALLED] = {"partition-stalled", "process", "stalled-partition"},
     [FAULT_STOP] = {"stop", "process", "restart"},
@@ -24,6 +25,7 @@ static const struct {
     [FAULT_DISK_FULL] = {"disk-full", "disk", "full-disk"},
     [FAULT_DISK_SLOW] = {"disk-slow", "disk", "slow-disk"},
     [FAULT_DISK_ERROR_SYNC] = {"disk-error-sync", "disk", "sync-error"},
+    [FAULT_DISK_HANG_READS] = {"disk-hang-reads", "disk", NULL},
     [FAULT_DISK_ROT] = {"disk-rot", "disk", "rot"},
     [FAULT_CLOCK_JUMP] = {"clock-jump", "clock", NULL},
     [FAULT_CLOCK_DRIFT] = {"clock-drift", "clock", NULL},
@@ -57,13 +59,12 @@ static bool is_called(enum fault_kind kind, const char *word) {
 }
 
 enum fault_kind fault_kind_modelled(enum fault_kind kind) {
-  return kind == FAULT_KILL         ? FAULT_POWER_LOSS
-         : kind == FAULT_DISK_QUOTA ? FAULT_DISK_FULL
-                                    : (kind < FAULT_KINDS_MODELLED ? kind : FAULT_KINDS_MODELLED);
+  return kind == FAULT_DISK_QUOTA ? FAULT_DISK_FULL
+                                  : (kind < FAULT_KINDS_MODELLED ? kind : FAULT_KINDS_MODELLED);
 }
 
 unsigned fault_kinds_named(const char *word) {
-  unsigned bits = strcmp(word, "kill") == 0 ? 1u << fault_kind_modelled(FAULT_KILL) : 0;
+  unsigned bits = 0;
   for (int kind = 0; kind < FAULT_KINDS_MODELLED; kind++)
     if (strcmp(names[kind].family, word) == 0 || is_called((enum fault_kind)kind, word))
       bits |= 1u << kind;
@@ -84,6 +85,10 @@ char *fault_kind_names(void) {
 static const struct fault simulated[] = {
     {.description = {"partition-clients", "partition", "a node cannot be reached by clients"},
      .kind = FAULT_PARTITION_CLIENTS,
+     .simulated = true,
+     .aim = aim_at_one},
+    {.description = {"disk-hang-reads", "disk", "no read of a node's rows ends"},
+     .kind = FAULT_DISK_HANG_READS,
      .simulated = true,
      .aim = aim_at_one},
     {.description = {"membership-promote", "membership", "a standby becomes voter"},

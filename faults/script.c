@@ -176,12 +176,13 @@ static int find_listed(const struct planned_fault *entry, const struct facts *fa
   return 0;
 }
 
-/* One that runs and does not lead: the first, or any; one that `votes`, or whether it does or not. */
+/* One that runs and does not lead: the first, or any; with `votes`, a voter that is not the old primary. */
 static int find_follower(const struct facts *facts, struct random *random, bool first, bool votes) {
   int node = -1;
   uint64_t seen = 0;
   for (size_t i = 0; i < facts->nodes; i++)
-    if (facts->free[i] && !facts->outside[i] && (int)i != facts->primary && !(votes && facts->standby[i]) &&
+    if (facts->free[i] && !facts->outside[i] && (int)i != facts->primary &&
+        !(votes && (facts->standby[i] || (int)i == facts->old_primary)) &&
         (first ? node < 0 : random_below(random, ++seen) == 0))
       node = (int)i;
   return node;
@@ -249,6 +250,8 @@ int planned_fault_find(const struct planned_fault *entry, const struct facts *fa
       return 0;
     }
     node = find_follower(facts, random, entry->whom == WHOM_FIRST_FOLLOWER, entry->whom == WHOM_VOTER);
+    if (node < 0 && entry->whom == WHOM_VOTER)
+      node = find_follower(facts, random, false, false);
   }
   if (node < 0)
     return error_set(error, ERR_UNAVAILABLE, "nobody is known to be %s",

@@ -73,7 +73,7 @@ enum whom {
   WHOM_LAST,    /* whom the latest fault hit */
   WHOM_STEPPER, /* who took the step that it, or an entry that it follows, came on; if none is known, a
                    follower */
-  WHOM_VOTER,   /* any follower that votes */
+  WHOM_VOTER,   /* a follower that votes and is not the old primary; if there is none, any follower */
   WHOM_HALF,    /* the primary and other voters, not the old primary: half of the voters, or just less */
   WHOMS
 };
@@ -179,7 +179,7 @@ double aim_strength(const struct aim *aim);
 const char *fault_kind_name(enum fault_kind kind);
 /* What version 0.1.0 called it ("one-way"): the member of a simulation's totals. */
 const char *fault_kind_former_name(enum fault_kind kind);
-/* What the simulator does in its place: it cannot kill a process and keep what was not synced, for example.
+/* What the simulator does in its place: a quota that is spent is a full disk there, for example.
  * FAULT_KINDS_MODELLED: nothing of the kind. */
 enum fault_kind fault_kind_modelled(enum fault_kind kind);
 /* Bits of the kinds that a word names: their family in the simulator, a name, or a former name; 0: unknown.
@@ -197,6 +197,14 @@ const struct fault *fault_named(const char *name, enum whom whom, double strengt
 
 /* ---- Drawn at once ---- */
 
+/* What an episode is wasted without. */
+enum episode_needs {
+  NEEDS_LOAD = 1,      /* clients that are at work whenever it comes */
+  NEEDS_READERS = 2,   /* … and read at any node */
+  NEEDS_SNAPSHOTS = 4, /* a log so short that who falls behind is sent a snapshot */
+  NEEDS_COLD_ROWS = 8, /* rows that must be read from the store */
+};
+
 struct episodes_options {
   size_t nodes;
   int64_t duration_ns;
@@ -204,6 +212,8 @@ struct episodes_options {
   int64_t disk_ns;     /* a write of the log in the plan's weather */
   unsigned kinds;      /* that may be drawn: 1 << kind */
   bool shared; /* draws what befalls the store and the ZooKeeper of a shared journal, in place of the rest */
+  unsigned
+      *needs; /* out, may be NULL: enum episode_needs of the episode that the schedule dwells on, if any */
 };
 
 /* Draws what goes wrong in so long a time: several faults that hurt more together than one by one, some of

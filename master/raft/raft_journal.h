@@ -56,6 +56,13 @@ void raft_journal_encode_beginning(const struct raft_journal_options *options, u
 /* A frame of this journal's in words, for traces: "append term 3, 13/3 after 12/3, commit 12". */
 void raft_frame_print(const void *frame, size_t frame_size, char *out, size_t size);
 
+/* What the sender of one of its own, sound frames vouches for, and so must have made durable before. */
+struct raft_word {
+  uint64_t term;   /* it is in; 0: the frame does not say */
+  uint64_t stored; /* it has its leader's entries up to this one; 0: the frame does not say */
+};
+struct raft_word raft_frame_word(const void *frame, size_t frame_size);
+
 /* What one write to a segment of this journal's log holds, for whoever looks on. */
 struct raft_write {
   bool opens;           /* the segment */

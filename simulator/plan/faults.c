@@ -15,19 +15,21 @@
 #include <stdlib.h>
 
 #include "simulator/plan/plan.h"
+#include "simulator/plan/timing.h"
 
 /* How often nodes are looked after that are down and should not be. */
 #define CARE_NS (200 * NS_PER_MS)
 /* A write that a disk delays may fail so long after the cause is gone. */
 #define EXCUSE_NS (5 * NS_PER_S)
+/* Faults that slow a disk together make it no slower than this, or than the strongest of them. */
 #define SLOWEST 1000.0
 
 struct running_fault {
   struct sim_faults *faults;
   const struct planned_fault *planned;
   struct random random;
-  bool awaits_election, present;
-  bool came; /* its time, or the event that it waited for */
+  bool present;
+  int stepper; /* on whose step it came; -1: nobody's */
   double strength;
   bool targets[CLUSTER_NODES_MAX];
   bool aimed;                                          /* `cuts` is as its aim told */
@@ -50,8 +52,11 @@ struct sim_faults {
   struct fault_node nodes[SIMULATOR_NODES_MAX];
   struct running_fault *acts;   /* one for each planned fault */
   bool last[CLUSTER_NODES_MAX]; /* whom the latest one hit */
-  uint64_t elections;
-  struct error why; /* the latest one was skipped */
+  struct sim_timing *timing;
+  int elected, deposed; /* the latest primary, and the other one before it; -1: none */
+  struct error why;     /* the latest one was skipped */
+  void (*struck)(void *owner, enum fault_kind kind, int64_t for_ns); /* NULL: nobody asks */
+  void *struck_owner;
   bool caring, healed;
   uint64_t counts[FAULT_KINDS_MODELLED];
 };
@@ -155,7 +160,10 @@ static void apply(struct sim_faults *faults, enum fault_kind fault) {
     else if (fault == FAULT_DISK_FULL)
       sim_fill_disk(faults->world, node, faults->nodes[node].full = asked(faults, fault, node));
     else if (fault == FAULT_DISK_SLOW)
-      sim_slow_disk(faults->world, node, fmin(product(faults, fault, node, 0), SLOWEST));
+      sim_slow_disk(faults->world, node,
+                    fmin(product(faults, fault, node, 0), fmax(joined(faults, fault, node, fmax), SLOWEST)));
+    else if (fault == FAULT_DISK_HANG_READS)
+      sim_hang_reads(faults->world, node, asked(faults, fault, node));
     else if (fault == FAULT_CLOCK_DRIFT)
       apply_drift(faults, node);
     else if (is_shared(fault))
@@ -254,10 +262,13 @@ static void keep_down(struct fault_node *node, int64_t for_ns) {
   sim_at(node->faults->world, until_ns, revive, node);
 }
 
-static void take_down(struct fault_node *node, bool orderly, int64_t for_ns) {
+/* `how`: FAULT_STOP, FAULT_KILL or FAULT_POWER_LOSS. */
+static void take_down(struct fault_node *node, enum fault_kind how, int64_t for_ns) {
   struct sim_faults *faults = node->faults;
   if (sim_cluster_up(faults->cluster, node->number))
-    sim_cluster_crash(faults->cluster, node->number, orderly);
+    sim_cluster_crash(faults->cluster, node->number, how == FAULT_STOP);
+  if (how == FAULT_POWER_LOSS)
+    sim_lose_power(faults->world, node->number);
   node->sync_broken = false;
   node->paused_until_ns = 0;
   keep_down(node, for_ns);
@@ -277,7 +288,7 @@ static bool is_change(enum fault_kind fault) {
   return fault >= FAULT_MEMBERSHIP_ADD && fault <= FAULT_MEMBERSHIP_TRANSFER;
 }
 
-/* A node to add, to promote, or to lead, whatever the target. */
+/* A node to add, to promote, or to lead, whatever the target, unless that is who took a step. */
 static int pick_candidate(struct running_fault *act) {
   const struct sim_faults *faults = act->faults;
   const enum fault_kind fault = act->planned->kind;
@@ -290,7 +301,8 @@ static int pick_candidate(struct running_fault *act) {
                       : fault == FAULT_MEMBERSHIP_PROMOTE
                           ? member && !votes
                           : votes && (int)i != sim_cluster_primary(faults->cluster);
-    if (fits && random_below(&act->random, ++seen) == 0)
+    const bool meant = act->planned->whom != WHOM_STEPPER || act->stepper < 0 || act->stepper == (int)i;
+    if (fits && meant && random_below(&act->random, ++seen) == 0)
       picked = (int)i;
   }
   return picked;
@@ -324,13 +336,19 @@ static const char *ask_for_change(struct running_fault *act) {
                             node);
 }
 
-static struct facts facts_now(const struct sim_faults *faults) {
+static struct facts facts_now(const struct running_fault *act) {
+  const struct sim_faults *faults = act->faults;
+  /* Other targets go by who runs, whoever votes. */
+  const bool of_voters = act->planned->whom == WHOM_VOTER || act->planned->whom == WHOM_HALF;
   struct facts facts = {.nodes = faults->plan->nodes,
                         .primary = sim_cluster_primary(faults->cluster),
-                        .old_primary = -1,
+                        .old_primary = of_voters ? faults->deposed : -1,
                         .simulated = true};
-  for (size_t i = 0; i < facts.nodes; i++)
+  for (size_t i = 0; i < facts.nodes; i++) {
     facts.free[i] = sim_cluster_up(faults->cluster, i);
+    facts.standby[i] = of_voters && facts.primary >= 0 && !sim_cluster_votes(faults->cluster, i);
+    facts.stepper[i] = act->stepper == (int)i;
+  }
   memcpy(facts.last, faults->last, sizeof facts.last);
   return facts;
 }
@@ -353,7 +371,7 @@ static int aim_whole(struct running_fault *act, const struct facts *facts) {
 /* NULL, or why nobody can be hit now. */
 static const char *aim(struct running_fault *act) {
   const struct planned_fault *planned = act->planned;
-  const struct facts facts = facts_now(act->faults);
+  const struct facts facts = facts_now(act);
   const bool whole =
       planned->whom == WHOM_DRAWN || planned->has_links || planned->number_count > 0 || planned->primary >= 0;
   if (planned->kind == FAULT_MEMBERSHIP_ADD || planned->kind == FAULT_MEMBERSHIP_PROMOTE ||
@@ -422,6 +440,8 @@ static void break_disk(struct running_fault *act, struct fault_node *node) {
   struct sim_faults *faults = act->faults;
   const struct planned_fault *planned = act->planned;
   if (planned->kind == FAULT_DISK_ERROR_SYNC) {
+    if (!sim_cluster_up(faults->cluster, node->number))
+      return;
     /* The next write may be long in coming; its failure is excused until then. */
     node->sync_broken = true;
     excuse_sync(node);
@@ -430,7 +450,7 @@ static void break_disk(struct running_fault *act, struct fault_node *node) {
     care_soon(faults);
     return;
   }
-  take_down(node, false, planned->for_ns);
+  take_down(node, FAULT_POWER_LOSS, planned->for_ns);
   if (planned->kind == FAULT_WIPE) {
     wipe_node(faults, node->number);
     return;
@@ -442,6 +462,10 @@ static void break_disk(struct running_fault *act, struct fault_node *node) {
 
 /* ---- One fault ---- */
 
+static bool ends_process(enum fault_kind fault) {
+  return fault == FAULT_POWER_LOSS || fault == FAULT_KILL || fault == FAULT_STOP;
+}
+
 static void take_down_all(struct running_fault *act) {
   const struct planned_fault *planned = act->planned;
   bool first = true;
@@ -450,8 +474,7 @@ static void take_down_all(struct running_fault *act) {
       continue;
     /* Those that fall together rise one by one. */
     const double factor = first ? 1 : 0.5 + random_unit(&act->random);
-    take_down(&act->faults->nodes[i], planned->kind == FAULT_STOP,
-              (int64_t)(factor * (double)planned->for_ns));
+    take_down(&act->faults->nodes[i], planned->kind, (int64_t)(factor * (double)planned->for_ns));
     first = false;
   }
 }
@@ -481,7 +504,7 @@ static void hit_each(struct running_fault *act) {
 static void install(struct running_fault *act) {
   const enum fault_kind fault = act->planned->kind;
   act->present = true;
-  if (fault == FAULT_POWER_LOSS || fault == FAULT_STOP)
+  if (ends_process(fault))
     take_down_all(act);
   else if (act->aimed)
     ; /* whoever is cut off from whom is known */
@@ -503,8 +526,8 @@ static const char *obstacle(struct running_fault *act) {
   assert(act->faults == faults); /* clang-tidy believes that aiming may change it */
   if (why)
     return why;
-  const bool of_process = fault == FAULT_POWER_LOSS || fault == FAULT_PAUSE || fault == FAULT_STOP ||
-                          fault == FAULT_DISK_ERROR_SYNC || fault == FAULT_PARTITION_STALLED;
+  const bool of_process = ends_process(fault) || fault == FAULT_PAUSE || fault == FAULT_DISK_ERROR_SYNC ||
+                          fault == FAULT_PARTITION_STALLED;
   if (of_process && !any_up(act))
     return "its targets are down";
   if ((fault == FAULT_WIPE || fault == FAULT_DISK_ROT) &&
@@ -544,6 +567,8 @@ static void strike(struct running_fault *act) {
     return;
   }
   faults->counts[planned->kind]++;
+  if (faults->struck)
+    faults->struck(faults->struck_owner, planned->kind, planned->for_ns);
   memcpy(faults->last, act->targets, sizeof faults->last);
   if (sim_traced(faults->world)) {
     char targets[4 * SIMULATOR_NODES_MAX];
@@ -555,47 +580,19 @@ static void strike(struct running_fault *act) {
   sim_at(faults->world, sim_now_ns(faults->world) + planned->for_ns, leave, act);
 }
 
-static void come_now(void *owner, bool happens) {
-  if (happens)
-    strike(owner);
-}
-
-static void come(void *owner, bool happens) {
-  if (!happens)
-    return;
-  struct running_fault *act = owner;
-  if (act->planned->on.next)
-    act->awaits_election = true;
-  else if (!act->came) {
-    act->came = true;
-    strike(act);
-  }
-}
-
-/* Those that wait for a certain election: the first one is the cluster's birth, which nobody counts. */
-static void come_on_count(struct sim_faults *faults) {
-  for (size_t i = 0; i < faults->plan->fault_count; i++) {
-    struct running_fault *act = &faults->acts[i];
-    const struct script_event *on = &act->planned->on;
-    if (!on->set || on->next || act->came || faults->elections <= on->count)
-      continue;
-    act->came = true;
-    sim_at(faults->world, sim_now_ns(faults->world) + act->planned->after_ns, come_now, act);
-  }
+static void come(void *owner, size_t which, int stepper) {
+  struct sim_faults *faults = owner;
+  faults->acts[which].stepper = stepper;
+  strike(&faults->acts[which]);
 }
 
 static void elected(void *owner) {
   struct sim_faults *faults = owner;
-  faults->elections++;
-  come_on_count(faults);
-  size_t i = 0;
-  while (i < faults->plan->fault_count && !faults->acts[i].awaits_election)
-    i++;
-  if (i == faults->plan->fault_count)
-    return;
-  struct running_fault *act = &faults->acts[i];
-  act->awaits_election = false;
-  sim_at(faults->world, sim_now_ns(faults->world) + act->planned->after_ns, come_now, act);
+  const int primary = sim_cluster_primary(faults->cluster);
+  if (primary != faults->elected)
+    faults->deposed = faults->elected;
+  faults->elected = primary;
+  sim_timing_elected(faults->timing, primary);
 }
 
 /* ---- All of them ---- */
@@ -606,6 +603,7 @@ struct sim_faults *sim_faults_new(struct sim_world *world, struct sim_cluster *c
   faults->world = world;
   faults->cluster = cluster;
   faults->plan = plan;
+  faults->elected = faults->deposed = -1;
   faults->acts = xcalloc(plan->fault_count + 1, sizeof *faults->acts);
   for (size_t i = 0; i < plan->nodes; i++) {
     faults->nodes[i] = (struct fault_node){.faults = faults, .number = i};
@@ -616,10 +614,8 @@ struct sim_faults *sim_faults_new(struct sim_world *world, struct sim_cluster *c
     act->faults = faults;
     act->planned = &plan->faults[i];
     random_seed(&act->random, plan->faults[i].draw);
-    /* One that waits for an event comes without it in the end, as real ones do. */
-    const bool late = plan->faults[i].on.set && !plan->faults[i].on.next;
-    sim_at(world, plan->faults[i].at_ns + (late ? EVENT_GRACE_NS : 0), come, act);
   }
+  faults->timing = sim_timing_new(world, plan, come, faults);
   sim_cluster_on_election(cluster, elected, faults);
   return faults;
 }
@@ -650,11 +646,18 @@ void sim_faults_present(const struct sim_faults *faults, uint64_t kinds[SIMULATO
       kinds[node] |= (uint64_t)act->targets[node] << act->planned->kind;
 }
 
+void sim_faults_on_strike(struct sim_faults *faults,
+                          void (*struck)(void *owner, enum fault_kind kind, int64_t for_ns), void *owner) {
+  faults->struck = struck;
+  faults->struck_owner = owner;
+}
+
 void sim_faults_report(const struct sim_faults *faults, struct simulation_result *result) {
   memcpy(result->faults, faults->counts, sizeof result->faults);
 }
 
 void sim_faults_free(struct sim_faults *faults) {
+  sim_timing_free(faults->timing);
   free(faults->acts);
   free(faults);
 }

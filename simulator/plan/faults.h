@@ -13,6 +13,9 @@ struct sim_faults *sim_faults_new(struct sim_world *world, struct sim_cluster *c
 void sim_faults_heal(struct sim_faults *faults);
 /* Of each node, a bit for each kind of fault that is present and hits it. */
 void sim_faults_present(const struct sim_faults *faults, uint64_t kinds[SIMULATOR_NODES_MAX]);
+/* Calls `struck` whenever a fault takes hold; it lasts `for_ns` from now. */
+void sim_faults_on_strike(struct sim_faults *faults,
+                          void (*struck)(void *owner, enum fault_kind kind, int64_t for_ns), void *owner);
 void sim_faults_report(const struct sim_faults *faults, struct simulation_result *result);
 void sim_faults_free(struct sim_faults *faults);
 

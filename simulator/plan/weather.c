@@ -24,7 +24,8 @@ struct weather weather_calm(void) {
                           .jitter_ns = 200 * NS_PER_US,
                           .disk_ns = 200 * NS_PER_US,
                           .disk_jitter_ns = 100 * NS_PER_US,
-                          .store_ns = NS_PER_MS};
+                          .store_ns = NS_PER_MS,
+                          .page_cache = true};
 }
 
 /* Three quarters of the runs see an ordinary day: what goes wrong then is the faults' doing. */
@@ -46,5 +47,12 @@ struct weather weather_draw(struct random *random, size_t nodes) {
   if (random_chance(random, 0.3))
     for (size_t i = 0; i < nodes; i++)
       weather.clock_drift[i] = three_digits((random_unit(random) - 0.5) * 0.02);
+  /* Disks that are as slow as elections, or slower; a network that says much twice. */
+  if (random_chance(random, 0.04)) {
+    weather.disk_ns = draw_time(random, 20e6, 200e6);
+    weather.disk_jitter_ns = draw_time(random, 20e6, 300e6);
+  }
+  if (random_chance(random, 0.04))
+    weather.duplication = draw_scale(random, 0.1, 0.7);
   return weather;
 }

@@ -19,7 +19,7 @@ struct weather {
   double clock_drift[SIMULATOR_NODES_MAX]; /* of each node's clocks, -0.01 … 0.01 */
 };
 
-/* All of them but `clock_drift`. In each, less is calmer. */
+/* All of them but `clock_drift`. In each, more than a good day has is worse. */
 extern const struct parameter weather_parameters[];
 extern const size_t weather_parameter_count;
 

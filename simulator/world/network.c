@@ -110,6 +110,7 @@ static void send_frame(void *context, uint64_t peer, const struct iovec *vectors
   }
   sim_fold(world, checksum(frame->data, size));
   note_send(world, node->number, to->number, frame->number, frame->data, size);
+  sim_durability_send(node, frame->data, size);
   uint64_t draw = random_next(&link->random);
   const bool lost = draw_chance(&draw, weather->loss), twice = draw_chance(&draw, weather->duplication);
   if (!link->up || lost) {

@@ -4,11 +4,6 @@
  * each write counts as an append. */
 #include "simulator/world/world_internal.h"
 
-/* Those that a write must be read for. */
-#define OF_WRITES                                                                                            \
-  (1u << STEP_TERM | 1u << STEP_APPEND | 1u << STEP_CHANGE | 1u << STEP_TRUNCATION | 1u << STEP_SEGMENT |    \
-   1u << STEP_INSTALL)
-
 void sim_on_steps(struct sim_world *world, unsigned steps,
                   void (*stepped)(void *owner, size_t node, enum step step), void *owner) {
   world->listener.steps = steps;
@@ -27,7 +22,7 @@ void sim_step_write(struct sim_world_node *node, const char *name, const struct 
   struct step_listener *listener = &node->sim->listener;
   struct written_log *log = &node->log;
   struct raft_write write;
-  if ((listener->steps & OF_WRITES) == 0)
+  if (!node->alive)
     return;
   bytes_clear(&listener->written);
   for (size_t i = 0; i < vector_count; i++)
@@ -36,6 +31,8 @@ void sim_step_write(struct sim_world_node *node, const char *name, const struct 
     sim_step(node, STEP_APPEND);
     return;
   }
+  log->known = true;
+  sim_durability_write_begins(node, &write);
   /* Each segment begins with the term, also where that is no news. */
   if (write.term != 0 && (write.term != log->term || write.vote != log->vote)) {
     log->term = write.term;

@@ -297,6 +297,7 @@ void sim_crash(struct sim_world *world, size_t number, bool orderly) {
   sim_cancel(world, &node->turn);
   node->received = NULL;
   sim_clock_crash(node);
+  sim_durability_crash(node);
   sim_disk_crash(node, orderly);
   if (!orderly && !world->page_cache)
     lose_power(node);

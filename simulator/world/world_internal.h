@@ -72,9 +72,13 @@ struct sim_disk {
 
 /* -- steps.c -- */
 
-/* What a node's writes have told of its log. */
+/* What a node's writes have told of its log, whether they came to their end or not. */
 struct written_log {
+  bool known; /* it is one of master/raft */
   uint64_t term, vote, last;
+  /* -- durability.c, in this life -- */
+  uint64_t writing_term, writing_first; /* of the write under way: a new term, the first entry; 0: none */
+  uint64_t said_term, said_stored; /* the highest term that its frames named, and what it stores in that */
 };
 
 struct step_listener {
@@ -140,6 +144,7 @@ struct sim_world {
   struct sim_world_options options;
   bool page_cache; /* as in its first weather */
   struct step_listener listener;
+  struct sim_early_word early;
   int64_t now_ns;
   uint64_t transitions, digest, frames;
   const struct sim_world_node *acting;       /* NULL: nobody */
@@ -214,9 +219,16 @@ void sim_file_lose_cache(struct sim_file *file);
 
 /* -- steps.c -- */
 void sim_step(struct sim_world_node *node, enum step step);
-/* Those that a write to a file of its disk is. */
+/* Those that a write to a file of its disk is, which begins. */
 void sim_step_write(struct sim_world_node *node, const char *name, const struct iovec *vectors,
                     size_t vector_count);
+
+/* -- durability.c -- */
+/* Before `node->log` has taken it in. */
+void sim_durability_write_begins(struct sim_world_node *node, const struct raft_write *write);
+void sim_durability_write_ends(struct sim_world_node *node);
+void sim_durability_send(struct sim_world_node *node, const void *frame, size_t size);
+void sim_durability_crash(struct sim_world_node *node);
 
 /* -- shared_store.c; without a shared store all of these do nothing -- */
 void sim_shared_open(struct sim_world *world);

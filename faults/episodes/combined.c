@@ -1,0 +1,178 @@
+/* combined.c: episodes of several faults that hurt more together than one by one, timed by the clock. */
+#include "faults/episodes/episode.h"
+
+static void crash_all(struct episodes *schedule, int64_t at) {
+  add(schedule, FAULT_POWER_LOSS, chance(schedule, 0.7) ? WHOM_ALL : WHOM_MAJORITY, at,
+      span(schedule, 0.05, 2));
+}
+
+/* The old primary loses power while it is alone, and comes back to a cluster that went on without it. */
+static void cut_and_crash(struct episodes *schedule, int64_t at) {
+  const int64_t cut = span(schedule, 1, 8);
+  add(schedule, FAULT_PARTITION, WHOM_PRIMARY, at, cut);
+  const double when = 0.1 + 0.8 * random_unit(&schedule->random);
+  add(schedule, FAULT_POWER_LOSS, WHOM_LAST, at + whole_us(when * (double)cut), span(schedule, 0.02, 4));
+}
+
+/* A follower falls behind, and when the others send it what it missed, it or the sender loses power. */
+static void lag_and_crash(struct episodes *schedule, int64_t at) {
+  const int64_t lag = span(schedule, 4, 20);
+  const bool off = chance(schedule, 0.4);
+  add(schedule, off ? FAULT_POWER_LOSS : FAULT_PARTITION, WHOM_FOLLOWER, at, lag);
+  at += lag + span(schedule, 0.01, 0.7);
+  const enum whom victim = chance(schedule, 0.65) ? WHOM_LAST : WHOM_PRIMARY;
+  add(schedule, FAULT_POWER_LOSS, victim, at, span(schedule, 0.02, 1));
+  at += span(schedule, 0.1, 2);
+  if (chance(schedule, 0.3))
+    add(schedule, FAULT_POWER_LOSS, WHOM_LAST, at, span(schedule, 0.02, 1));
+}
+
+static void crash_loop(struct episodes *schedule, int64_t at) {
+  const int64_t rounds = random_between(&schedule->random, 3, 6);
+  add(schedule, FAULT_POWER_LOSS, one(schedule), at, span(schedule, 0.02, 0.2));
+  for (int64_t i = 1; i < rounds; i++) {
+    at += span(schedule, 0.2, 1.5);
+    add(schedule, FAULT_POWER_LOSS, WHOM_LAST, at, span(schedule, 0.02, 0.2));
+  }
+}
+
+/* Whoever leads falls, again and again. */
+static void hunt(struct episodes *schedule, int64_t at) {
+  const int64_t rounds = random_between(&schedule->random, 3, 6);
+  const bool kind = chance(schedule, 0.5);
+  for (int64_t i = 0; i < rounds; i++) {
+    const int64_t stay = span(schedule, 0.5, 3);
+    add(schedule, kind ? FAULT_POWER_LOSS : FAULT_PARTITION, WHOM_PRIMARY, at, stay);
+    at += span(schedule, 1.2, 4);
+  }
+}
+
+/* The primary falls, the others vote, and one of them loses power as soon as it has. */
+static void forget_vote(struct episodes *schedule, int64_t at) {
+  const bool cut = chance(schedule, 0.5);
+  add(schedule, cut ? FAULT_PARTITION : FAULT_POWER_LOSS, WHOM_PRIMARY, at, span(schedule, 2, 6));
+  const int64_t rounds = random_between(&schedule->random, 1, 4);
+  at += span(schedule, 0.9, 1.5);
+  for (int64_t i = 0; i < rounds; i++) {
+    add(schedule, FAULT_POWER_LOSS, chance(schedule, 0.5) ? WHOM_FOLLOWER : WHOM_LISTED, at,
+        span(schedule, 0.01, 0.1));
+    at += span(schedule, 0.05, 0.6);
+  }
+}
+
+/* All orderly, one after the other: an upgrade. */
+static void roll(struct episodes *schedule, int64_t at) {
+  for (size_t i = 0; i < schedule->options->nodes; i++) {
+    const int64_t stay = span(schedule, 0.05, 2);
+    add_at(schedule, FAULT_STOP, i, at, stay);
+    at += stay + span(schedule, 0.5, 4);
+  }
+}
+
+static void swizzle(struct episodes *schedule, int64_t at) {
+  const size_t nodes = schedule->options->nodes;
+  const int64_t stay = span(schedule, 0.5, 4);
+  const size_t first = (size_t)random_below(&schedule->random, nodes),
+               count = (size_t)random_between(&schedule->random, 2, (int64_t)nodes);
+  for (size_t i = 0; i < count; i++) {
+    const int64_t begins = span(schedule, 0.02, 1), lasts = stay + span(schedule, 0.02, 1);
+    add_at(schedule, FAULT_LINK_DELAY, (first + i) % nodes, at + begins, lasts);
+  }
+}
+
+static void flap(struct episodes *schedule, int64_t at) {
+  const int64_t rounds = random_between(&schedule->random, 3, 8);
+  const enum whom target = part(schedule);
+  const bool moves = chance(schedule, 0.3);
+  for (int64_t i = 0; i < rounds; i++) {
+    const int64_t stay = span(schedule, 0.1, 1.5);
+    add(schedule, FAULT_PARTITION, i == 0 || moves ? target : WHOM_LAST, at, stay);
+    at += stay + span(schedule, 0.05, 1);
+  }
+}
+
+/* Much waits for the disk, and then the power goes. */
+static void slow_and_crash(struct episodes *schedule, int64_t at) {
+  const int64_t stay = span(schedule, 0.5, 4);
+  add(schedule, FAULT_DISK_SLOW, chance(schedule, 0.5) ? WHOM_ALL : WHOM_MAJORITY, at, stay)->strength =
+      round(scale(&schedule->random, 20, 500));
+  const double when = 0.2 + 0.8 * random_unit(&schedule->random);
+  add(schedule, FAULT_POWER_LOSS, some(schedule), at + whole_us(when * (double)stay),
+      span(schedule, 0.02, 2));
+}
+
+static void full_and_crash(struct episodes *schedule, int64_t at) {
+  const int64_t stay = span(schedule, 1, 6);
+  add(schedule, FAULT_DISK_FULL, chance(schedule, 0.5) ? WHOM_ALL : WHOM_PRIMARY, at, stay);
+  const double when = 0.2 + random_unit(&schedule->random);
+  add(schedule, FAULT_POWER_LOSS, chance(schedule, 0.5) ? WHOM_LAST : some(schedule),
+      at + whole_us(when * (double)stay), span(schedule, 0.02, 2));
+}
+
+/* A primary that is alone and whose clock is wrong: what a lease must not trust. Set back, it makes a lease
+ * that is over valid again; slow, it makes the primary the last to notice that it is alone. */
+static void alone_in_time(struct episodes *schedule, int64_t at) {
+  const int64_t stay = span(schedule, 3, 8);
+  const double seconds = round(scale(&schedule->random, 0.3, 100) * 1000) / 1000;
+  const double slow = round((0.4 + 0.4 * random_unit(&schedule->random)) * 1000) / 1000;
+  const bool stalled = chance(schedule, 0.4), jumps = chance(schedule, 0.8);
+  if (jumps)
+    add(schedule, FAULT_CLOCK_JUMP, WHOM_PRIMARY, at, 0)->strength = -seconds;
+  if (!jumps || !stalled)
+    add(schedule, FAULT_CLOCK_DRIFT, jumps ? WHOM_LAST : WHOM_PRIMARY, at, 2 * stay)->strength = -slow;
+  add(schedule, stalled ? FAULT_PARTITION_STALLED : FAULT_PARTITION, WHOM_LAST,
+      at + span(schedule, 0.01, 0.3), stay);
+}
+
+/* One is cut off, comes back as another one goes: no two have the same idea of the log. */
+static void relay(struct episodes *schedule, int64_t at) {
+  const int64_t rounds = random_between(&schedule->random, 3, 6);
+  for (int64_t i = 0; i < rounds; i++) {
+    const int64_t stay = span(schedule, 1, 4);
+    add(schedule, chance(schedule, 0.75) ? FAULT_PARTITION : FAULT_POWER_LOSS, one(schedule), at, stay);
+    at += stay - whole_us(random_unit(&schedule->random) * 0.4 * (double)stay);
+  }
+}
+
+/* Leaders that come and go, each with entries that it could not replicate. */
+static void take_turns(struct episodes *schedule, int64_t at) {
+  const int64_t rounds = random_between(&schedule->random, 3, 7);
+  const bool crashes = chance(schedule, 0.4);
+  for (int64_t i = 0; i < rounds; i++) {
+    const int64_t stay = span(schedule, 1, 3);
+    const bool crashed = crashes && chance(schedule, 0.5);
+    add(schedule, crashed ? FAULT_POWER_LOSS : FAULT_PARTITION, WHOM_PRIMARY, at, stay);
+    at += stay + span(schedule, 0.02, 1);
+  }
+}
+
+/* A disk fails, the node's process should end with it, and if it has not, the power goes. */
+static void fail_and_crash(struct episodes *schedule, int64_t at) {
+  const int64_t stay = span(schedule, 0.05, 1);
+  const int64_t rounds = random_between(&schedule->random, 1, 3);
+  add(schedule, FAULT_DISK_ERROR_SYNC, one(schedule), at, stay);
+  for (int64_t i = 1; i < rounds; i++)
+    add(schedule, FAULT_DISK_ERROR_SYNC, WHOM_LISTED, at + span(schedule, 0.01, 1), stay);
+  at += span(schedule, 0.5, 5);
+  const bool all = chance(schedule, 0.4);
+  add(schedule, FAULT_POWER_LOSS, all ? WHOM_ALL : WHOM_LAST, at, span(schedule, 0.02, 3));
+}
+
+static const struct episode episodes[] = {
+    {BIT(POWER_LOSS), 1, crash_all},
+    {BIT(PARTITION) | BIT(POWER_LOSS), 1, cut_and_crash},
+    {BIT(PARTITION) | BIT(POWER_LOSS), 1, lag_and_crash},
+    {BIT(POWER_LOSS), 0.7, crash_loop},
+    {BIT(PARTITION) | BIT(POWER_LOSS), 0.7, hunt},
+    {BIT(PARTITION) | BIT(POWER_LOSS), 1, forget_vote},
+    {BIT(STOP), 0.3, roll},
+    {BIT(LINK_DELAY), 0.5, swizzle},
+    {BIT(PARTITION), 0.5, flap},
+    {BIT(DISK_SLOW) | BIT(POWER_LOSS), 0.7, slow_and_crash},
+    {BIT(DISK_FULL) | BIT(POWER_LOSS), 0.5, full_and_crash},
+    {BIT(CLOCK_DRIFT) | BIT(CLOCK_JUMP) | BIT(PARTITION) | BIT(PARTITION_STALLED), 2, alone_in_time},
+    {BIT(PARTITION) | BIT(POWER_LOSS), 0.7, relay},
+    {BIT(PARTITION) | BIT(POWER_LOSS), 0.7, take_turns},
+    {BIT(DISK_ERROR_SYNC) | BIT(POWER_LOSS), 0.7, fail_and_crash},
+};
+const struct episode_table combined_episodes = {episodes, ARRAY_SIZE(episodes)};

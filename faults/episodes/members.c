@@ -1,0 +1,137 @@
+/* members.c: episodes in which the members change, or leadership is handed over. */
+#include "faults/episodes/episode.h"
+
+static void change_at(struct episodes *schedule, int64_t at) {
+  const double draw = random_unit(&schedule->random);
+  const enum fault_kind fault = draw < 0.25   ? FAULT_MEMBERSHIP_REMOVE
+                                : draw < 0.5  ? FAULT_MEMBERSHIP_ADD
+                                : draw < 0.75 ? FAULT_MEMBERSHIP_PROMOTE
+                                : draw < 0.9  ? FAULT_MEMBERSHIP_DEMOTE
+                                              : FAULT_MEMBERSHIP_TRANSFER;
+  add(schedule, fault, chance(schedule, 0.8) ? WHOM_FOLLOWER : WHOM_LISTED, at, 0);
+}
+
+static void churn(struct episodes *schedule, int64_t at) {
+  const int64_t rounds = random_between(&schedule->random, 3, 10);
+  for (int64_t i = 0; i < rounds; i++) {
+    change_at(schedule, at);
+    at += span(schedule, 0.05, 2);
+  }
+}
+
+/* One goes, another one, or the same, comes. */
+static void replace(struct episodes *schedule, int64_t at) {
+  add(schedule, chance(schedule, 0.8) ? FAULT_MEMBERSHIP_REMOVE : FAULT_MEMBERSHIP_DEMOTE, WHOM_FOLLOWER, at,
+      0);
+  if (chance(schedule, 0.3))
+    add(schedule, FAULT_WIPE, WHOM_LAST, at + span(schedule, 0.1, 1), span(schedule, 0.05, 1));
+  at += span(schedule, 0.1, 3);
+  add(schedule, FAULT_MEMBERSHIP_ADD, WHOM_FOLLOWER, at, 0);
+  at += span(schedule, 0.05, 2);
+  add(schedule, FAULT_MEMBERSHIP_PROMOTE, WHOM_FOLLOWER, at, 0);
+}
+
+static void grow(struct episodes *schedule, int64_t at) {
+  for (size_t i = 1; i < schedule->options->nodes; i++) {
+    add(schedule, FAULT_MEMBERSHIP_ADD, WHOM_FOLLOWER, at, 0);
+    at += span(schedule, 0.05, 1);
+    add(schedule, FAULT_MEMBERSHIP_PROMOTE, WHOM_FOLLOWER, at, 0);
+    at += span(schedule, 0.05, 1);
+  }
+}
+
+static void hand_over(struct episodes *schedule, int64_t at) {
+  const int64_t rounds = random_between(&schedule->random, 1, 5);
+  for (int64_t i = 0; i < rounds; i++) {
+    add(schedule, FAULT_MEMBERSHIP_TRANSFER, WHOM_FOLLOWER, at, 0);
+    at += span(schedule, 0.02, 2);
+  }
+}
+
+/* Whoever leads falls, or is cut off, while its change is under way. */
+static void change_and_fall(struct episodes *schedule, int64_t at) {
+  const int64_t rounds = random_between(&schedule->random, 1, 3);
+  for (int64_t i = 0; i < rounds; i++) {
+    change_at(schedule, at);
+    const bool crashes = chance(schedule, 0.5);
+    const int64_t stay = span(schedule, 0.5, 4);
+    add(schedule, crashes ? FAULT_POWER_LOSS : FAULT_PARTITION, WHOM_PRIMARY,
+        at + whole_us(scale(&schedule->random, 0.1e6, 50e6)), stay);
+    at += stay + span(schedule, 0.1, 2);
+  }
+}
+
+/* Two leaders, one of them cut off, change the membership of the same term of office: what the one appended
+ * is cut off when it comes back, and must be forgotten. */
+static void duel(struct episodes *schedule, int64_t at) {
+  const int64_t rounds = random_between(&schedule->random, 1, 3);
+  for (int64_t i = 0; i < rounds; i++) {
+    const int64_t stay = span(schedule, 2, 5);
+    add(schedule, FAULT_PARTITION, chance(schedule, 0.7) ? WHOM_PRIMARY : WHOM_MINORITY, at, stay);
+    const bool shrinks = chance(schedule, 0.7);
+    add(schedule, shrinks ? FAULT_MEMBERSHIP_REMOVE : FAULT_MEMBERSHIP_DEMOTE, WHOM_FOLLOWER,
+        at + span(schedule, 0.02, 0.3), 0);
+    if (chance(schedule, 0.7))
+      change_at(schedule, at + span(schedule, 2, 4));
+    at += stay + span(schedule, 0.02, 0.5);
+    if (chance(schedule, 0.5))
+      add(schedule, FAULT_PARTITION, part(schedule), at, span(schedule, 1, 5));
+    at += span(schedule, 0.5, 2);
+  }
+}
+
+static void take_vote(struct episodes *schedule, int64_t at, int64_t after_ns) {
+  const bool removes = chance(schedule, 0.2);
+  then(add(schedule, removes ? FAULT_MEMBERSHIP_REMOVE : FAULT_MEMBERSHIP_DEMOTE, WHOM_VOTER, at, 0),
+       after_ns);
+}
+
+/* All that are members vote again, as far as two more do. Returns when that is done, after the last of them.
+ */
+static int64_t give_votes(struct episodes *schedule, int64_t at) {
+  const int64_t settled = whole_us(0.3 * (double)schedule->options->election_ns);
+  add(schedule, FAULT_MEMBERSHIP_PROMOTE, WHOM_FOLLOWER, at, 0);
+  then(add(schedule, FAULT_MEMBERSHIP_PROMOTE, WHOM_FOLLOWER, at, 0), settled);
+  return settled;
+}
+
+/* An even number of voters, and a change on either side of an election (Ongaro, "bug in single-server
+ * membership changes", raft-dev 2015): the old leader makes one that nobody hears of, and the new one
+ * another, as soon as it is elected and has half of the voters left. Then the old one meets the other half.
+ */
+static void change_on_both_sides(struct episodes *schedule, int64_t at) {
+  const int64_t settled = give_votes(schedule, at);
+  take_vote(schedule, at, settled);
+  then(add(schedule, FAULT_PARTITION, WHOM_PRIMARY, at, span(schedule, 2.5, 5)),
+       settled + span(schedule, 0.5, 2));
+  take_vote(schedule, at, 0);
+  on(add(schedule, FAULT_PARTITION, WHOM_HALF, at, span(schedule, 6, 12)), STEP_ELECTION, 0);
+  take_vote(schedule, at, 0);
+}
+
+/* A primary whose clock is slow is cut off, and is the last to notice. It changes the members meanwhile, or
+ * is heard again, by some, while it takes itself for the leader still. */
+static void deposed(struct episodes *schedule, int64_t at) {
+  const int64_t settled = give_votes(schedule, at), stay = span(schedule, 2, 7);
+  const double slow = round((0.7 + 0.25 * random_unit(&schedule->random)) * 1000) / 1000;
+  on(add(schedule, FAULT_CLOCK_DRIFT, WHOM_PRIMARY, at, 2 * stay + settled), STEP_APPEND, 0)->strength =
+      -slow;
+  then(add(schedule, FAULT_PARTITION, WHOM_LAST, at, stay), span(schedule, 0.01, 0.3));
+  if (chance(schedule, 0.5))
+    take_vote(schedule, at, span(schedule, 0.01, 0.3));
+  if (chance(schedule, 0.7))
+    on(add(schedule, FAULT_PARTITION_BRIDGE, WHOM_VOTER, at, stay + span(schedule, 1, 5)), STEP_ELECTION, 0);
+}
+
+static const struct episode episodes[] = {
+    {CHANGES, 1, churn},
+    {CHANGES | BIT(WIPE), 1, replace},
+    {BIT(MEMBERSHIP_ADD) | BIT(MEMBERSHIP_PROMOTE), 1, grow},
+    {BIT(MEMBERSHIP_TRANSFER), 0.7, hand_over},
+    {CHANGES | BIT(POWER_LOSS) | BIT(PARTITION), 1.5, change_and_fall},
+    {CHANGES | BIT(PARTITION), 1.5, duel},
+    {CHANGES | BIT(PARTITION), 2, change_on_both_sides, 1},
+    {CHANGES | BIT(PARTITION) | BIT(PARTITION_BRIDGE) | BIT(CLOCK_DRIFT), 2, deposed, 1.5,
+     NEEDS_LOAD | NEEDS_READERS},
+};
+const struct episode_table member_episodes = {episodes, ARRAY_SIZE(episodes)};

@@ -1,0 +1,168 @@
+/* schedule.c: a whole schedule, drawn at once: what goes wrong in a simulation, and when.
+ *
+ * Episodes begin at random (exponentially distributed pauses between them, so they overlap at times). One is
+ * a single fault, or several that hurt more together than one by one: a follower is cut off until it needs a
+ * snapshot and loses power while it installs it; a vote is cast and forgotten; the network of some nodes
+ * is delayed, one after the other, and clears in another order ("swizzle-clogging" of FoundationDB's
+ * testers). Which episodes a plan knows, and how often each comes, is drawn first: see plan.c. */
+#include <assert.h>
+#include <stdlib.h>
+
+#include "faults/episodes/episode.h"
+
+#define EPISODES_MAX 64
+#define FOCUSED 0.3   /* of the plans */
+#define FOCUS_TIMES 4 /* as often as all other episodes */
+
+struct episode_family {
+  unsigned faults;
+  double chance; /* that a plan knows the family at all */
+};
+
+static const struct episode_family raft_families[] = {
+    {BIT(PARTITION) | BIT(PARTITION_ONE_WAY) | BIT(PARTITION_BRIDGE) | BIT(LINK_DELAY) | BIT(LINK_MESS) |
+         BIT(PARTITION_CLIENTS),
+     0.8},
+    {BIT(POWER_LOSS) | BIT(KILL) | BIT(PAUSE) | BIT(PARTITION_STALLED) | BIT(STOP) | BIT(WIPE), 0.85},
+    {BIT(DISK_FULL) | BIT(DISK_SLOW) | BIT(DISK_ERROR_SYNC) | BIT(DISK_HANG_READS) | BIT(DISK_ROT), 0.5},
+    {BIT(CLOCK_JUMP) | BIT(CLOCK_DRIFT), 0.5},
+    {CHANGES, 0.5},
+};
+
+static const struct episode_family shared_families[] = {
+    {BIT(STORE_SLOW) | BIT(STORE_HANG) | BIT(STORE_ERROR) | BIT(STORE_FULL) | BIT(STORE_LATE), 0.8},
+    {BIT(ZOOKEEPER_CUT) | BIT(ZOOKEEPER_KILL) | BIT(ZOOKEEPER_PAUSE), 0.8},
+};
+
+struct repertoire {
+  const struct episode *episodes[EPISODES_MAX];
+  size_t count;
+  const struct episode_family *families;
+  size_t family_count;
+};
+
+static void learn(struct repertoire *all, const struct episode_table *table) {
+  assert(all->count + table->count <= EPISODES_MAX);
+  for (size_t i = 0; i < table->count; i++)
+    all->episodes[all->count++] = &table->episodes[i];
+}
+
+static struct repertoire repertoire_of(bool shared) {
+  struct repertoire all = {.families = shared ? shared_families : raft_families,
+                           .family_count = shared ? ARRAY_SIZE(shared_families) : ARRAY_SIZE(raft_families)};
+  if (shared) {
+    learn(&all, &shared_episodes);
+    return all;
+  }
+  learn(&all, &lone_episodes);
+  learn(&all, &combined_episodes);
+  learn(&all, &step_episodes);
+  learn(&all, &member_episodes);
+  return all;
+}
+
+static bool is_allowed(const struct episode *episode, unsigned allowed) {
+  const bool any_crash = (episode->uses & BIT(KILL)) == 0 && (allowed & BIT(KILL)) != 0;
+  return (episode->uses & ~(allowed | (any_crash ? BIT(POWER_LOSS) : 0))) == 0;
+}
+
+/* The chance that a crash leaves the power on. */
+static double draw_kills(struct random *random, unsigned allowed) {
+  static const double chances[] = {0, 0.2, 0.6};
+  const double kills = chances[random_below(random, ARRAY_SIZE(chances))];
+  return (allowed & BIT(KILL)) == 0 ? 0 : (allowed & BIT(POWER_LOSS)) == 0 ? 1 : kills;
+}
+
+/* How often each episode comes in this plan; false: none can. */
+static bool draw_weights(struct random *random, const struct repertoire *all, unsigned allowed,
+                         double weights[]) {
+  unsigned known = 0;
+  for (size_t i = 0; i < all->family_count; i++)
+    if (random_chance(random, all->families[i].chance))
+      known |= all->families[i].faults;
+  size_t possible = 0, chosen = 0, only = 0;
+  for (size_t i = 0; i < all->count; i++) {
+    const struct episode *episode = all->episodes[i];
+    const bool taken = random_chance(random, 0.4);
+    const double weight = episode->weight * random_exponential(random, 1);
+    const bool fits = is_allowed(episode, allowed);
+    weights[i] = fits && taken && (episode->uses & ~known) == 0 ? weight : 0;
+    chosen += weights[i] > 0;
+    if (fits && random_below(random, ++possible) == 0)
+      only = i;
+  }
+  if (possible > 0 && chosen == 0)
+    weights[only] = 1;
+  return possible > 0;
+}
+
+static size_t choose(struct random *random, size_t count, const double weights[]) {
+  double sum = 0;
+  for (size_t i = 0; i < count; i++)
+    sum += weights[i];
+  double left = random_unit(random) * sum;
+  size_t last = 0;
+  for (size_t i = 0; i < count; i++) {
+    if (weights[i] <= 0)
+      continue;
+    last = i;
+    left -= weights[i];
+    if (left < 0)
+      break;
+  }
+  assert(weights[last] > 0);
+  return last;
+}
+
+/* Some episodes need so much to come together that they are lost among others. A part of the plans dwells on
+ * one of those: it comes more often than all others together. NULL: this plan does not. */
+static const struct episode *draw_focus(struct random *random, const struct repertoire *all, unsigned allowed,
+                                        double weights[]) {
+  double focus[EPISODES_MAX], others = 0, any = 0;
+  for (size_t i = 0; i < all->count; i++) {
+    any += focus[i] = is_allowed(all->episodes[i], allowed) ? all->episodes[i]->focus : 0;
+    others += weights[i];
+  }
+  if (!random_chance(random, FOCUSED) || any == 0)
+    return NULL;
+  size_t chosen = choose(random, all->count, focus);
+  weights[chosen] += FOCUS_TIMES * others;
+  return all->episodes[chosen];
+}
+
+size_t episodes_draw(const struct episodes_options *options, struct random *random,
+                     struct planned_fault **faults) {
+  const struct repertoire all = repertoire_of(options->shared);
+  double weights[EPISODES_MAX];
+  struct episodes schedule = {.options = options, .random = *random};
+  *faults = NULL;
+  schedule.length = scale(&schedule.random, 0.4, 2.5);
+  schedule.kills = draw_kills(&schedule.random, options->kinds);
+  double pause_ns = scale(&schedule.random, 0.7e9, 12e9);
+  const bool quiet = random_chance(&schedule.random, 0.02);
+  if (!draw_weights(&schedule.random, &all, options->kinds, weights) || quiet)
+    return 0;
+  const struct episode *focus = draw_focus(&schedule.random, &all, options->kinds, weights);
+  if (focus)
+    pause_ns = scale(&schedule.random, 6, 15) * (double)options->election_ns;
+  if (focus && options->needs)
+    *options->needs |= focus->needs;
+  *faults = schedule.faults = xcalloc(SCHEDULE_MAX, sizeof *schedule.faults);
+  /* Now and then the first one finds the cluster at its birth. */
+  double at = random_chance(&schedule.random, 0.2) ? 0 : (double)options->election_ns * 3;
+  struct random begins = random_split(&schedule.random);
+  for (at += random_exponential(&begins, pause_ns); at < (double)options->duration_ns;
+       at += random_exponential(&begins, pause_ns)) {
+    schedule.random = random_split(&begins);
+    schedule.times = random_split(&schedule.random);
+    schedule.whom = random_split(&schedule.random);
+    schedule.coins = random_split(&schedule.random);
+    schedule.details = random_split(&schedule.random);
+    const struct episode *episode = all.episodes[choose(&schedule.random, all.count, weights)];
+    if (episode->draw)
+      episode->draw(&schedule, whole_us(at));
+    else
+      episodes_draw_lone(&schedule, (enum fault_kind)__builtin_ctz(episode->uses), whole_us(at));
+  }
+  return schedule.count;
+}

@@ -1,0 +1,122 @@
+/* steps.c: episodes that are timed by steps of the journal: some windows last as long as one write, and no
+ * clock hits them. A slow disk holds such a window open. */
+#include "faults/episodes/episode.h"
+
+/* Figure 8 of Ongaro's and Ousterhout's paper: the first leader is cut off with an entry that nobody else
+ * has, so is the second; the first leads again and falls once more while it brings its entry to a majority;
+ * and the second comes back. Slow disks make "while" last. */
+static void figure_eight(struct episodes *schedule, int64_t at) {
+  const int64_t first = span(schedule, 1.5, 5), second = span(schedule, 3, 8), third = span(schedule, 3, 8);
+  if (chance(schedule, 0.7))
+    add(schedule, FAULT_DISK_SLOW, WHOM_ALL, at, first + second + third)->strength =
+        round(scale(&schedule->random, 10, 200));
+  add(schedule, FAULT_PARTITION, WHOM_PRIMARY, at, first);
+  on(add(schedule, FAULT_PARTITION, WHOM_PRIMARY, at, second), STEP_ELECTION, moment(schedule));
+  on(add(schedule, FAULT_PARTITION, WHOM_PRIMARY, at, third), STEP_ELECTION, moment(schedule));
+}
+
+/* Right after an election somebody falls: the winner, who has told nobody yet, or a voter. */
+static void election_night(struct episodes *schedule, int64_t at) {
+  const bool cut = chance(schedule, 0.5);
+  add(schedule, cut ? FAULT_PARTITION : FAULT_POWER_LOSS, WHOM_PRIMARY, at, span(schedule, 1, 5));
+  for (int64_t rounds = random_between(&schedule->random, 1, 4); rounds > 0; rounds--) {
+    const bool crashes = chance(schedule, 0.6), winner = chance(schedule, 0.5);
+    const int64_t stay = crashes ? span(schedule, 0.02, 3) : span(schedule, 1, 4);
+    on(add(schedule, crashes ? FAULT_POWER_LOSS : FAULT_PARTITION, winner ? WHOM_PRIMARY : WHOM_FOLLOWER, at,
+           stay),
+       STEP_ELECTION, moment(schedule));
+  }
+}
+
+/* A vote is on its way to a slow disk, frames come twice, and at the election voters lose power, and the
+ * winner is cut off: those who are left must know which term is taken. */
+static void vote_and_fall(struct episodes *schedule, int64_t at) {
+  const int64_t stay = span(schedule, 2, 5);
+  add(schedule, FAULT_DISK_SLOW, WHOM_ALL, at, 2 * stay)->strength = slowness(schedule, 0.05, 0.4);
+  if (chance(schedule, 0.8))
+    add(schedule, FAULT_LINK_MESS, WHOM_ALL, at, stay)->strength =
+        round(scale(&schedule->random, 0.15, 0.4) * 100) / 100;
+  add(schedule, FAULT_PARTITION, WHOM_PRIMARY, at, stay);
+  on(add(schedule, FAULT_PARTITION, WHOM_STEPPER, at, span(schedule, 4, 10)), STEP_ELECTION, 0);
+  const enum whom whom = chance(schedule, 0.6) ? WHOM_ALL : WHOM_VOTER;
+  then(add(schedule, FAULT_POWER_LOSS, whom, at, span(schedule, 0.02, 0.5)), 0);
+}
+
+/* A write outlasts its term: who appends is cut off, and comes back to another leader's entries while its own
+ * are still on their way to the disk, or it has no room. */
+static void write_outlasts(struct episodes *schedule, int64_t at) {
+  const int64_t away = span(schedule, 1.5, 5), longer = away + span(schedule, 0.5, 4);
+  on(add(schedule, FAULT_PARTITION, WHOM_STEPPER, at, away), STEP_APPEND, 0);
+  if (chance(schedule, 0.3))
+    then(add(schedule, FAULT_DISK_FULL, WHOM_STEPPER, at, longer), span(schedule, 0.001, 1));
+  else if (chance(schedule, 0.5))
+    then(add(schedule, FAULT_DISK_SLOW, WHOM_STEPPER, at, longer), 0)->strength = slowness(schedule, 5, 50);
+  else
+    then(add(schedule, FAULT_DISK_SLOW, WHOM_ALL, at, longer), away)->strength = slowness(schedule, 0.05, 1);
+}
+
+/* The process is killed between a write and its sync, or ends because the sync fails. The next one reads what
+ * no disk has, and then the power goes. */
+static void trust_the_cache(struct episodes *schedule, int64_t at) {
+  const int64_t down = span(schedule, 0.02, 0.5);
+  const enum fault_kind end = chance(schedule, 0.5) ? FAULT_KILL : FAULT_DISK_ERROR_SYNC;
+  const enum step step = chance(schedule, 0.8) ? STEP_APPEND : STEP_TERM;
+  on(add(schedule, end, chance(schedule, 0.8) ? WHOM_STEPPER : WHOM_ALL, at, down), step, 0);
+  const enum whom whom = chance(schedule, 0.6) ? WHOM_STEPPER : WHOM_ALL;
+  const int64_t after = down + span(schedule, 0.05, 4);
+  then(add_exactly(schedule, FAULT_POWER_LOSS, whom, at, span(schedule, 0.02, 2)), after);
+}
+
+/* Somebody needs a snapshot, and while it installs it, on a slow disk, leadership moves. */
+static void install_outlasts(struct episodes *schedule, int64_t at) {
+  const int64_t stay = span(schedule, 2, 6);
+  on(add(schedule, FAULT_PARTITION, WHOM_FOLLOWER, at, span(schedule, 6, 30)), STEP_APPEND, 0);
+  on(add(schedule, FAULT_DISK_SLOW, WHOM_STEPPER, at, stay), STEP_INSTALL, 0)->strength =
+      slowness(schedule, 1, 20);
+  if (chance(schedule, 0.6))
+    then(add(schedule, FAULT_MEMBERSHIP_TRANSFER, WHOM_FOLLOWER, at, 0), moment(schedule));
+  else
+    then(add(schedule, FAULT_POWER_LOSS, WHOM_PRIMARY, at, span(schedule, 0.02, 3)), moment(schedule));
+}
+
+/* A read of the rows outlasts the node's falling behind, and the snapshot that it catches up by. What it then
+ * has in memory shows when it leads. */
+static void read_outlasts(struct episodes *schedule, int64_t at) {
+  const int64_t away = span(schedule, 6, 30), longer = away + span(schedule, 1, 6);
+  on(add(schedule, FAULT_DISK_HANG_READS, WHOM_STEPPER, at, longer), STEP_READ, 0);
+  then(add(schedule, FAULT_PARTITION, WHOM_STEPPER, at, away), 0);
+  if (chance(schedule, 0.8))
+    then(add(schedule, FAULT_MEMBERSHIP_TRANSFER, WHOM_STEPPER, at, 0), longer - span(schedule, 0.05, 0.5));
+}
+
+/* Any step, and any of the faults that interrupt it or draw it out. */
+static void interrupt(struct episodes *schedule, int64_t at) {
+  static const enum fault_kind kinds[] = {FAULT_POWER_LOSS, FAULT_POWER_LOSS, FAULT_PARTITION,
+                                          FAULT_PAUSE,      FAULT_DISK_FULL,  FAULT_DISK_ERROR_SYNC,
+                                          FAULT_DISK_SLOW};
+  const enum step step = (enum step)random_below(&schedule->random, STEP_PREVIOUS);
+  const int64_t count = random_between(&schedule->random, 1, 3);
+  for (int64_t i = 0; i < count; i++) {
+    const enum fault_kind kind = kinds[random_below(&schedule->random, ARRAY_SIZE(kinds))];
+    const enum whom whom = i == 0 || chance(schedule, 0.7) ? WHOM_STEPPER : WHOM_PRIMARY;
+    const int64_t after = chance(schedule, 0.5) ? 0 : i == 0 ? moment(schedule) : span(schedule, 0.05, 3);
+    struct planned_fault *planned = add(schedule, kind, whom, at, span(schedule, 0.05, 4));
+    on(planned, i == 0 ? step : STEP_PREVIOUS, after);
+    planned->strength = kind == FAULT_DISK_SLOW ? slowness(schedule, 0.1, 10) : 0;
+  }
+}
+
+static const struct episode episodes[] = {
+    {BIT(PARTITION) | BIT(DISK_SLOW), 1.5, figure_eight},
+    {BIT(PARTITION) | BIT(POWER_LOSS), 1, election_night},
+    {BIT(DISK_SLOW) | BIT(LINK_MESS) | BIT(PARTITION) | BIT(POWER_LOSS), 1.5, vote_and_fall},
+    {BIT(PARTITION) | BIT(DISK_SLOW) | BIT(DISK_FULL), 1.5, write_outlasts, 1.5, NEEDS_LOAD | NEEDS_READERS},
+    {BIT(KILL) | BIT(DISK_ERROR_SYNC) | BIT(POWER_LOSS), 1, trust_the_cache},
+    {BIT(PARTITION) | BIT(DISK_SLOW) | BIT(MEMBERSHIP_TRANSFER) | BIT(POWER_LOSS), 2, install_outlasts, 0.7,
+     NEEDS_LOAD | NEEDS_SNAPSHOTS},
+    {BIT(DISK_HANG_READS) | BIT(PARTITION) | BIT(MEMBERSHIP_TRANSFER), 2, read_outlasts, 1.5,
+     NEEDS_LOAD | NEEDS_READERS | NEEDS_SNAPSHOTS | NEEDS_COLD_ROWS},
+    {BIT(POWER_LOSS) | BIT(PARTITION) | BIT(PAUSE) | BIT(DISK_FULL) | BIT(DISK_ERROR_SYNC) | BIT(DISK_SLOW),
+     2, interrupt, 0.7, NEEDS_LOAD | NEEDS_SNAPSHOTS},
+};
+const struct episode_table step_episodes = {episodes, ARRAY_SIZE(episodes)};

@@ -1,0 +1,70 @@
+/* durability.c: the invariant durable-before-sent: what a node's frames say, held against what it writes.
+ *
+ *   begins to write term 5 ────────▶ done          a frame of term 5 leaves here, or not before
+ *   begins to write entries 8…9 ───▶ done          and here one that says "appended up to 8"
+ *
+ * A frame is early when the write of what it speaks of is under way, or begins after it. What is never
+ * written shows after a crash, by the invariants of Raft itself. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "simulator/world/world_internal.h"
+
+static void note_early(const struct sim_world_node *node, const char *what, uint64_t number) {
+  struct sim_world *world = node->sim;
+  struct sim_early_word *early = &world->early;
+  if (early->at > 0)
+    return;
+  early->at = world->transitions;
+  early->at_ns = world->now_ns;
+  snprintf(early->text, sizeof early->text,
+           "node %zu has told a peer of %s %" PRIu64 " before its disk has it", node->number + 1, what,
+           number);
+  sim_tell(world, "noted", -1, -1, 0, SIM_EARLY_WORD_INVARIANT ": %s", early->text);
+}
+
+/* Within one term nothing that a node has accepted from its leader is replaced, so it is not written again.
+ */
+static void compare(const struct sim_world_node *node, uint64_t term_of_write) {
+  const struct written_log *log = &node->log;
+  if (log->writing_term != 0 && log->said_term >= log->writing_term)
+    note_early(node, "term", log->said_term);
+  else if (log->writing_first != 0 && log->said_term == term_of_write &&
+           log->said_stored >= log->writing_first)
+    note_early(node, "entry", log->writing_first);
+}
+
+void sim_durability_write_begins(struct sim_world_node *node, const struct raft_write *write) {
+  struct written_log *log = &node->log;
+  if (write->term > log->term) /* else it is no news, or a write that found no room is tried again */
+    log->writing_term = write->term;
+  log->writing_first = write->first;
+  compare(node, write->term != 0 ? write->term : log->term);
+}
+
+void sim_durability_write_ends(struct sim_world_node *node) {
+  node->log.writing_term = node->log.writing_first = 0;
+}
+
+void sim_durability_send(struct sim_world_node *node, const void *frame, size_t size) {
+  struct written_log *log = &node->log;
+  if (!log->known)
+    return;
+  const struct raft_word word = raft_frame_word(frame, size);
+  if (word.term > log->said_term) {
+    log->said_term = word.term;
+    log->said_stored = 0;
+  }
+  if (word.term == log->said_term && word.stored > log->said_stored)
+    log->said_stored = word.stored;
+  compare(node, log->term);
+}
+
+void sim_durability_crash(struct sim_world_node *node) {
+  sim_durability_write_ends(node);
+  node->log.said_term = node->log.said_stored = 0;
+}
+
+const struct sim_early_word *sim_early_word(const struct sim_world *world) {
+  return &world->early;
+}
