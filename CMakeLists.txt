@@ -10,6 +10,7 @@ set(CMAKE_C_FLAGS_RELEASE "-O2 -g")
 set(CMAKE_C_FLAGS_DEBUG "-O0 -g3")
 
 option(ASSAY_BUGS "Build the named defects of the bug catalogue into the master (never installed)" OFF)
+option(ASSAY_BRANCHES "Count the branches of the master, for assay sim --corpus" OFF)
 set(ASSAY_SANITIZE "" CACHE STRING "Sanitizers for -fsanitize=, comma-separated")
 
 add_compile_options(-Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes
@@ -172,6 +173,7 @@ foreach(folder zookeeper master)
   add_subdirectory(${defective}/${folder} ${folder})
 endforeach()
 add_subdirectory(simulator)
+add_subdirectory(simulator/guide)
 set(ASSAY_TESTS_ALONE TRUE)
 foreach(folder workloads nemesis harness)
   add_subdirectory(${folder})

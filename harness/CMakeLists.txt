@@ -6,8 +6,8 @@ endforeach()
 # `assay sim`, for any journal: it links none.
 add_library(assay-harness-sim STATIC
   document.c table.c terminal.c live.c journal_flags.c sim/sim.c sim/settings.c sim/pool.c sim/look.c sim/save.c sim/trace.c sim/totals.c
-  sim/parts.c stops.c bugs/bugs.c)
-target_link_libraries(assay-harness-sim PUBLIC assay-version assay-simulator assay-histories assay-base PkgConfig::jansson m)
+  sim/parts.c sim/search.c stops.c bugs/bugs.c)
+target_link_libraries(assay-harness-sim PUBLIC assay-version assay-guide assay-simulator assay-histories assay-base PkgConfig::jansson m)
 
 # The same for libraft 0.15 (simulator/canonical), where it is there; a program of its own, for the two librafts
 # cannot be in one. Not installed.
@@ -87,7 +87,7 @@ set_tests_properties(e2e-disk-places PROPERTIES LABELS e2e RUN_SERIAL TRUE TIMEO
   ENVIRONMENT "ASSAY_BIN=${CMAKE_BINARY_DIR}/bin")
 
 # The commands as a person runs them: real masters, real faults; a second or more each, one at a time.
-foreach(name input text sim run calm violation online tls reads ending diagnostics pack host cluster admin files restore http by_hand membership mount hung_mount nemesis_membership schedule stopping killed full_disk memory room disk ssh ssh_membership snapshot released bench bench_peers shared_journal system questions etcd power foreign)
+foreach(name input text sim guided run calm violation online tls reads ending diagnostics pack host cluster admin files restore http by_hand membership mount hung_mount nemesis_membership schedule stopping killed full_disk memory room disk ssh ssh_membership snapshot released bench bench_peers shared_journal system questions etcd power foreign)
   add_test(NAME e2e-${name} COMMAND ${ASSAY_TSAN} ${CMAKE_CURRENT_SOURCE_DIR}/test/e2e/${name}_test.sh)
   set_tests_properties(e2e-${name} PROPERTIES LABELS e2e RUN_SERIAL TRUE TIMEOUT 180 SKIP_RETURN_CODE 77
     ENVIRONMENT "ASSAY_BIN=${CMAKE_BINARY_DIR}/bin")

@@ -226,7 +226,7 @@ static int tell_merged(const struct sim_settings *settings, struct read_part *pa
     for (size_t i = 0; i < json_array_size(part->failures); i++)
       tell_failure(settings, json_array_get(part->failures, i), told++);
   }
-  sim_totals_print(settings->json ? stderr : stdout, &totals);
+  sim_totals_print(settings->json ? stderr : stdout, &totals, "seed");
   if (settings->json)
     document_print(sim_totals_json(&totals, jobs));
   return sim_exit_code(&totals);

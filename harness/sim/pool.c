@@ -132,16 +132,18 @@ static struct seed_record run_seed(const struct seed_pool_options *options, uint
   struct plan drawn = {0};
   struct error error = {0};
   const int64_t began_ns = cpu_now_ns();
-  if (!options->plan && plan_draw(seed, &options->draw, &drawn, &error) != 0) {
+  if (!options->plan && !options->source && plan_draw(seed, &options->draw, &drawn, &error) != 0) {
     fprintf(stderr, "%s\n", error.message);
     _exit(EXIT_HARNESS);
   }
   struct simulation_result result = {0};
-  simulate(options->plan ? options->plan : &drawn, &options->simulation, &result);
+  if (options->source)
+    options->source->run(options->context, seed, &options->simulation, &result);
+  else
+    simulate(options->plan ? options->plan : &drawn, &options->simulation, &result);
   const struct seed_record record = seed_record_of(seed, &result, cpu_now_ns() - began_ns);
   simulation_result_free(&result);
-  if (!options->plan)
-    plan_free(&drawn);
+  plan_free(&drawn);
   return record;
 }
 
@@ -247,7 +249,9 @@ static void commit(struct seed_pool *pool) {
     count_record(pool->totals, record);
     if (options->each)
       options->each(options->context, record);
-    pool->finished = pool->commit == pool->last;
+    const bool spent =
+        options->transition_budget != 0 && pool->totals->transitions >= options->transition_budget;
+    pool->finished = pool->commit == pool->last || spent;
     pool->commit++;
   }
 }
@@ -263,26 +267,44 @@ static void receive_record(struct seed_pool *pool, const struct seed_record *rec
 
 /* ---- The loop ---- */
 
-static bool next_seed(struct seed_pool *pool, uint64_t *seed) {
+/* 1: there is one to give; 0: not now; or an error. */
+static int next_seed(struct seed_pool *pool, uint64_t *seed, struct error *error) {
+  const struct run_source *source = pool->options->source;
   if (pool->again_count > 0) {
     *seed = pool->again[--pool->again_count];
-    return true;
+    return 1;
   }
-  if (pool->next > pool->last || pool->next - pool->commit >= WINDOW)
-    return false;
+  if (pool->next > pool->last || pool->next - pool->commit >= WINDOW ||
+      (source && source->awaits(pool->next) >= pool->commit))
+    return 0;
   *seed = pool->next++;
-  return true;
+  const int status = source ? source->prepare(pool->options->context, *seed, error) : 0;
+  return status == 0 ? 1 : status;
 }
 
-static void feed(struct seed_pool *pool, struct seed_worker *worker) {
-  uint64_t seed;
-  while (worker->pid != 0 && worker->queued < AHEAD && next_seed(pool, &seed)) {
+/* Until it has so many. */
+static int feed(struct seed_pool *pool, struct seed_worker *worker, size_t wanted, struct error *error) {
+  while (worker->pid != 0 && worker->queued < wanted) {
+    uint64_t seed;
+    const int status = next_seed(pool, &seed, error);
+    if (status != 1)
+      return status;
     if (worker->queued == 0)
       worker->began_ns = time_monotonic_ns();
     worker->queue[worker->queued++] = seed;
     /* A worker that is gone is noticed when its socket is read. */
     (void)!send(worker->socket, &seed, sizeof seed, MSG_NOSIGNAL);
   }
+  return 0;
+}
+
+/* Each gets one before any gets two: there may be few. */
+static int feed_all(struct seed_pool *pool, struct error *error) {
+  int status = 0;
+  for (size_t wanted = 1; wanted <= AHEAD; wanted++)
+    for (size_t i = 0; i < pool->options->jobs && status == 0; i++)
+      status = feed(pool, &pool->workers[i], wanted, error);
+  return status;
 }
 
 /* The worker is gone: evidence about the seed it was at; those behind it are given to others. */
@@ -361,11 +383,12 @@ static int loop(struct seed_pool *pool, struct error *error) {
   int status = 0;
   while (status == 0 && !pool->finished) {
     struct pollfd sockets[SIM_JOBS_MAX];
-    for (size_t i = 0; i < options->jobs; i++) {
-      feed(pool, &pool->workers[i]);
+    status = feed_all(pool, error);
+    if (status != 0)
+      break;
+    for (size_t i = 0; i < options->jobs; i++)
       sockets[i] =
           (struct pollfd){.fd = pool->workers[i].pid != 0 ? pool->workers[i].socket : -1, .events = POLLIN};
-    }
     poll(sockets, (nfds_t)options->jobs, TICK_MS);
     for (size_t i = 0; i < options->jobs && status == 0 && !pool->finished; i++)
       if (sockets[i].fd >= 0 && sockets[i].revents != 0)

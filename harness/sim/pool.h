@@ -52,16 +52,30 @@ uint64_t pool_fold_digest(uint64_t so_far, uint64_t seed, uint64_t digest);
 #define POOL_KINDS 8
 const char *pool_kind_name(size_t kind);
 
+/* Where runs come from that are no seeds: they have numbers, from 1, that stand in the place of seeds.
+ * `context` is that of the pool's options. */
+struct run_source {
+  /* The runs up to this one are told to `each` before `run` is prepared. */
+  uint64_t (*awaits)(uint64_t run);
+  /* Once each, in their order, before a worker hears of it; an error ends the pool. */
+  int (*prepare)(void *context, uint64_t run, struct error *error);
+  /* In a worker, which may have been forked before it was prepared. */
+  void (*run)(void *context, uint64_t run, const struct simulation_options *options,
+              struct simulation_result *result);
+};
+
 struct seed_pool_options {
-  uint64_t first, last;     /* seeds, both included */
-  const struct plan *plan;  /* runs this one instead, once; first and last are its seed */
-  struct plan_options draw; /* of the plans */
+  uint64_t first, last;            /* seeds, both included */
+  const struct plan *plan;         /* runs this one instead, once; first and last are its seed */
+  const struct run_source *source; /* runs its runs instead; NULL: none */
+  struct plan_options draw;        /* of the plans */
   struct simulation_options simulation;
   const char *bug; /* switched on in the workers only; NULL: none */
   size_t jobs;
-  int64_t time_budget_ns; /* wall; 0: none. Seeds that have begun are finished */
-  int64_t seed_budget_ns; /* wall, of one seed */
-  bool stop_at_first;     /* after the lowest seed that fails */
+  int64_t time_budget_ns;     /* wall; 0: none. Seeds that have begun are finished */
+  uint64_t transition_budget; /* the seed that spends it is the last; 0: none */
+  int64_t seed_budget_ns;     /* wall, of one seed */
+  bool stop_at_first;         /* after the lowest seed that fails */
   /* In the order of seeds. */
   void (*each)(void *context, const struct seed_record *record);
   /* Ten times a second or so; may be NULL. */

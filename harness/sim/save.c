@@ -293,3 +293,36 @@ json_t *sim_record_json(const struct sim_settings *settings, const struct seed_r
   }
   return object;
 }
+
+static void tell_saved(FILE *out, const char *directory, const struct sim_details *details) {
+  fprintf(out, "%s", shown(directory));
+  if (details->shrunk)
+    fprintf(out, ": shrunk to %zu fault%s and %zu operation%s", details->faults,
+            details->faults == 1 ? "" : "s", details->operations, details->operations == 1 ? "" : "s");
+  if (details->counterexample > 0)
+    fprintf(out, ", counterexample of %zu", details->counterexample);
+  fprintf(out, "%s%s\n%s", details->note[0] ? "; " : "", details->note, details->explanation);
+  fflush(out);
+}
+
+json_t *sim_finish_failure(const struct sim_settings *settings, const struct seed_record *record,
+                           const char *directory, size_t number, FILE *out) {
+  const bool detailed = number < (size_t)settings->details && !record->stuck && stops_count() == 0;
+  struct sim_details details = {0};
+  if (detailed) {
+    sim_save_details(settings, record, directory,
+                     !settings->no_shrink && record->signal == 0 && seed_failed(record), &details);
+    tell_saved(out, directory, &details);
+  } else if (stops_count() > 0) {
+    fprintf(out, "%s\n", shown(directory));
+  }
+  return sim_record_json(settings, record, directory, detailed ? &details : NULL);
+}
+
+int sim_tell_failure(const struct sim_settings *settings, const char *directory, json_t *object,
+                     struct error *error) {
+  const int status = document_write_in(directory, "result.json", object, error);
+  if (settings->json)
+    document_print(json_incref(object));
+  return status;
+}

@@ -12,6 +12,7 @@
 static const struct sim_settings defaults = {
     .seed_budget_ns = 60 * NS_PER_S,
     .store = "store",
+    .runs = -1,
     .details = 3,
     .shrink_runs = 1000,
 };
@@ -19,10 +20,17 @@ static const struct sim_settings defaults = {
 static int parse_flags(struct sim_settings *s, int argc, char **argv, int *positional) {
   const struct flag flags[] = {
       {"seeds", FLAG_STRING, &s->seeds_text, "A..B", "the seeds to run (default 1..1000)", 0, 0},
-      {"seed", FLAG_STRING, &s->seed_text, "N", "one seed", 0, 0},
+      {"seed", FLAG_STRING, &s->seed_text, "N", "one seed; with --corpus, that of the search (default 1)", 0,
+       0},
       {"plan", FLAG_STRING, &s->plan_path, "FILE", "one plan that was saved, instead of seeds", 0, 0},
       {"schedule", FLAG_STRING, &s->schedule_path, "FILE",
        "the faults of this schedule, as assay run records them, in place of drawn ones", 0, 0},
+      {"corpus", FLAG_STRING, &s->corpus, "DIR",
+       "a guided search: replay the plans there, vary them, and add those that reach something new", 0, 0},
+      {"runs", FLAG_INT, &s->runs, "N",
+       "of the search, behind the replay (default: until a budget is spent, else 1000)", 0, 1e15},
+      {"minimise", FLAG_BOOL, &s->minimise, NULL,
+       "no search: remove the plans of the corpus that add nothing", 0, 0},
       {"nodes", FLAG_INT, &s->nodes, "N", "3 or 5 masters (default: drawn)", 3, SIMULATOR_NODES_MAX},
       {"time", FLAG_DURATION, &s->time_ns, "TIME", "simulated time of load and faults (default: drawn)", 1e6,
        86400e9},
@@ -39,13 +47,16 @@ static int parse_flags(struct sim_settings *s, int argc, char **argv, int *posit
       {"jobs", FLAG_INT, &s->jobs, "N", "processes (default: as many as processors)", 1, SIM_JOBS_MAX},
       {"time-budget", FLAG_DURATION, &s->time_budget_ns, "TIME", "wall time after which no seed is begun",
        1e6, 30 * 86400e9},
+      {"transition-budget", FLAG_INT, &s->transition_budget, "N",
+       "end with the seed that brings the transitions of all to so many", 1, 9e15},
       {"seed-budget", FLAG_DURATION, &s->seed_budget_ns, "TIME",
        "wall time after which a seed counts as stuck (default 60s)", 1e9, 86400e9},
       {"stop-at-first", FLAG_BOOL, &s->stop_at_first, NULL, "end with the lowest seed that fails", 0, 0},
       {"progress", FLAG_BOOL, &s->progress, NULL, "tell how far it is (default: on a terminal)", 0, 0},
       {"part", FLAG_STRING, &s->part_path, "FILE", "write what these seeds came to there, for --merge", 0, 0},
       {"merge", FLAG_BOOL, &s->merge, NULL,
-       "run nothing, and tell the totals of the parts FILE…; with --seeds, they must be that range", 0, 0},
+       "run nothing, and tell the totals of the parts FILE…; with --seeds, they must be that range. With --corpus: take what adds to it from the corpora FILE…",
+       0, 0},
       {"store", FLAG_STRING, &s->store, "DIR", "where failures are saved, as DIR/sim/SEED/ (default store)",
        0, 0},
       {"details", FLAG_INT, &s->details, "N",
@@ -136,6 +147,26 @@ bool sim_looks_at_one(const struct sim_settings *s) {
   return s->trace || s->sequence_path || s->until != 0 || s->break_at != 0 || s->digest;
 }
 
+static int check_search(const struct sim_settings *s, struct error *error) {
+  if (!s->corpus)
+    return s->runs >= 0 || s->minimise
+               ? error_set(error, ERR_BAD_INPUT,
+                           "--runs and --minimise are about a corpus: give --corpus DIR")
+               : 0;
+  if (s->corpus[0] == '\0')
+    return error_set(error, ERR_BAD_INPUT, "--corpus takes a directory, and its name is empty");
+  if (s->seeds_text)
+    return error_set(error, ERR_BAD_INPUT,
+                     "--corpus makes plans of its own, and no range of seeds: give --seed N and --runs N");
+  if (s->plan_path || s->schedule_path || s->part_path || sim_looks_at_one(s))
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "--corpus makes plans of its own: leave out --plan, --schedule, --part and what looks at one run");
+  if (s->merge + s->minimise + (s->runs >= 0) > 1)
+    return error_set(error, ERR_BAD_INPUT, "--merge, --minimise and --runs exclude each other: give one");
+  return 0;
+}
+
 static int check_combinations(const struct sim_settings *s, struct error *error) {
   const bool one = s->seed_text || s->plan_path;
   if (sim_looks_at_one(s) && !one)
@@ -157,8 +188,9 @@ static int check_combinations(const struct sim_settings *s, struct error *error)
         "--part keeps a whole range of seeds: leave out --plan, --stop-at-first, --merge and what "
         "looks at one run");
   if (s->merge && (s->merged_count == 0 || one))
-    return error_set(error, ERR_BAD_INPUT,
-                     "--merge takes the files that --part wrote, and no --seed or --plan");
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "--merge takes the files that --part wrote, or with --corpus other corpora, and no --seed or --plan");
   if (s->nodes == 4)
     return error_set(error, ERR_BAD_INPUT, "--nodes takes 3 or 5: an even cluster survives no more faults");
   return 0;
@@ -224,6 +256,8 @@ static int check(struct sim_settings *s, struct error *error) {
   if (status == 0)
     status = parse_when("to", s->to_text, &s->to, &s->to_ns, error);
   if (status == 0)
+    status = check_search(s, error);
+  if (status == 0)
     status = check_combinations(s, error);
   if (status == 0 && s->schedule_path)
     status = read_schedule(s, error);
@@ -264,6 +298,31 @@ void sim_settings_free(struct sim_settings *settings) {
   if (settings->plan_path)
     plan_free(&settings->plan);
   script_free(&settings->told);
+}
+
+struct sim_settings sim_settings_for_plan(const struct sim_settings *settings, const struct plan *plan,
+                                          const char *path) {
+  struct sim_settings one = *settings;
+  one.plan_path = path;
+  plan_copy(plan, &one.plan);
+  one.nodes = one.time_ns = 0;
+  one.workload = one.reads = one.faults = one.schedule_path = NULL;
+  one.told = (struct script){0};
+  return one;
+}
+
+struct seed_pool_options sim_pool_options(const struct sim_settings *s) {
+  return (struct seed_pool_options){.first = s->first,
+                                    .last = s->last,
+                                    .plan = s->plan_path ? &s->plan : NULL,
+                                    .draw = sim_draw_options(s),
+                                    .simulation = sim_run_options(s),
+                                    .bug = s->bug,
+                                    .jobs = (size_t)s->jobs,
+                                    .time_budget_ns = s->time_budget_ns,
+                                    .transition_budget = (uint64_t)s->transition_budget,
+                                    .seed_budget_ns = s->seed_budget_ns,
+                                    .stop_at_first = s->stop_at_first};
 }
 
 struct plan_options sim_draw_options(const struct sim_settings *settings) {

@@ -51,34 +51,13 @@ static void on_tick(void *context, const struct pool_totals *totals) {
 
 static int run_batch(struct seed_batch *batch, struct pool_totals *totals, struct error *error) {
   const struct sim_settings *s = batch->settings;
-  const struct seed_pool_options options = {.first = s->first,
-                                            .last = s->last,
-                                            .plan = s->plan_path ? &s->plan : NULL,
-                                            .draw = sim_draw_options(s),
-                                            .simulation = sim_run_options(s),
-                                            .bug = s->bug,
-                                            .jobs = (size_t)s->jobs,
-                                            .time_budget_ns = s->time_budget_ns,
-                                            .seed_budget_ns = s->seed_budget_ns,
-                                            .stop_at_first = s->stop_at_first,
-                                            .each = on_each,
-                                            .tick = s->progress ? on_tick : NULL,
-                                            .context = batch};
+  struct seed_pool_options options = sim_pool_options(s);
+  options.each = on_each;
+  options.tick = s->progress ? on_tick : NULL;
+  options.context = batch;
   const int status = pool_run(&options, totals, error);
   live_close(&batch->live);
   return status;
-}
-
-static void tell_saved(const struct seed_batch *batch, const char *directory,
-                       const struct sim_details *details) {
-  fprintf(batch->out, "%s", shown(directory));
-  if (details->shrunk)
-    fprintf(batch->out, ": shrunk to %zu fault%s and %zu operation%s", details->faults,
-            details->faults == 1 ? "" : "s", details->operations, details->operations == 1 ? "" : "s");
-  if (details->counterexample > 0)
-    fprintf(batch->out, ", counterexample of %zu", details->counterexample);
-  fprintf(batch->out, "%s%s\n%s", details->note[0] ? "; " : "", details->note, details->explanation);
-  fflush(batch->out);
 }
 
 /* Saves one failure and tells scripts about it. */
@@ -89,22 +68,9 @@ static int save(struct seed_batch *batch, const struct seed_record *record, size
   int status = sim_save(s, record, &directory, error);
   if (status != 0)
     return status;
-  const bool detailed = number < (size_t)s->details && !record->stuck && stops_count() == 0;
-  struct sim_details details = {0};
-  if (detailed) {
-    sim_save_details(s, record, directory, !s->no_shrink && record->signal == 0 && seed_failed(record),
-                     &details);
-    tell_saved(batch, directory, &details);
-  } else if (stops_count() > 0) {
-    fprintf(batch->out, "%s\n", shown(directory));
-  }
-  json_t *object = sim_record_json(s, record, directory, detailed ? &details : NULL);
-  char *path = path_join(directory, "result.json");
-  status = document_write(path, object, error);
-  if (s->json)
-    document_print(json_incref(object));
+  json_t *object = sim_finish_failure(s, record, directory, number, batch->out);
+  status = sim_tell_failure(s, directory, object, error);
   json_array_append_new(batch->part.failures, object);
-  free(path);
   free(directory);
   return status;
 }
@@ -129,7 +95,7 @@ static int run_seeds(struct sim_settings *settings) {
     fprintf(stderr, "%s: %s\n", settings->design->program, error.message);
     return EXIT_HARNESS;
   }
-  sim_totals_print(batch.out, &totals);
+  sim_totals_print(batch.out, &totals, "seed");
   if (settings->json) {
     json_t *object = sim_totals_json(&totals, (size_t)settings->jobs);
     document_print(object);
@@ -142,7 +108,8 @@ int sim_main(const struct sim_design *design, int argc, char **argv) {
   const int code = sim_settings_parse(&settings, design, argc, argv);
   if (code >= 0)
     return code;
-  const int exit_code = settings.merge                ? sim_merge_parts(&settings)
+  const int exit_code = settings.corpus               ? sim_search(&settings)
+                        : settings.merge              ? sim_merge_parts(&settings)
                         : sim_looks_at_one(&settings) ? sim_look(&settings)
                                                       : run_seeds(&settings);
   sim_settings_free(&settings);

@@ -39,8 +39,12 @@ struct sim_settings {
   struct shared_journal_options shared; /* what they come to */
   bool no_check;
   /* how */
-  int64_t jobs, time_budget_ns, seed_budget_ns;
+  int64_t jobs, time_budget_ns, transition_budget, seed_budget_ns;
   bool stop_at_first, progress, json;
+  /* guided */
+  const char *corpus;
+  int64_t runs; /* -1: not given */
+  bool minimise;
   /* in parts */
   const char *part_path;
   bool merge;
@@ -67,6 +71,13 @@ int sim_choose_journal(struct sim_settings *settings, struct error *error);
 /* Whether a flag was given that looks at one run, in this process. */
 bool sim_looks_at_one(const struct sim_settings *settings);
 
+/* The same, had `--plan path` been given in the place of all that draws; with a copy of the plan, to be
+ * sim_settings_free()d. */
+struct sim_settings sim_settings_for_plan(const struct sim_settings *settings, const struct plan *plan,
+                                          const char *path);
+
+/* But for whom it tells. */
+struct seed_pool_options sim_pool_options(const struct sim_settings *settings);
 struct plan_options sim_draw_options(const struct sim_settings *settings);
 /* Of a run that only counts: nothing is kept, no counterexample is made small. */
 struct simulation_options sim_run_options(const struct sim_settings *settings);
@@ -81,6 +92,10 @@ const char *sim_again(const struct sim_settings *settings, uint64_t seed, char o
 /* ---- One seed, in this process: for a person, and for a debugger ---- */
 
 int sim_look(struct sim_settings *settings);
+
+/* ---- A guided search (search.c); an exit code ---- */
+
+int sim_search(const struct sim_settings *settings);
 
 /* ---- What is saved of a seed that failed (save.c) ---- */
 
@@ -106,6 +121,14 @@ void sim_save_details(const struct sim_settings *settings, const struct seed_rec
 /* One object about a seed that failed, as `assay sim --json` prints it. */
 json_t *sim_record_json(const struct sim_settings *settings, const struct seed_record *record,
                         const char *directory, const struct sim_details *details);
+
+/* Of the failure whose plan is in `directory`, which so many come before: saves the details if it is one of
+ * the first, and tells people so. Returns sim_record_json. */
+json_t *sim_finish_failure(const struct sim_settings *settings, const struct seed_record *record,
+                           const char *directory, size_t number, FILE *out);
+/* Writes that as result.json, and prints it if --json says so. */
+int sim_tell_failure(const struct sim_settings *settings, const char *directory, json_t *object,
+                     struct error *error);
 
 /* ---- Traces as files (trace.c) ---- */
 
@@ -153,7 +176,8 @@ int sim_merge_parts(const struct sim_settings *settings);
 void sim_explain(const struct simulation_result *result, char *out, size_t size);
 
 json_t *sim_totals_json(const struct pool_totals *totals, size_t jobs);
-void sim_totals_print(FILE *out, const struct pool_totals *totals);
+/* `unit` is what was run: "seed" or "run". */
+void sim_totals_print(FILE *out, const struct pool_totals *totals, const char *unit);
 /* "1 234 of 5 000 seeds, 9 800 s/s, found 2: invariant 1, crash 1" */
 void sim_progress_text(const struct pool_totals *totals, uint64_t seeds, char *out, size_t size);
 int sim_exit_code(const struct pool_totals *totals);

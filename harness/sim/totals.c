@@ -99,30 +99,30 @@ static void print_faults(FILE *out, const struct pool_totals *totals) {
   }
 }
 
-static void print_sentence(FILE *out, const struct pool_totals *totals) {
+static void print_sentence(FILE *out, const struct pool_totals *totals, const char *unit) {
   char seeds[COUNT_TEXT_SIZE], kinds[200] = "";
   count_text((int64_t)totals->seeds, seeds);
   append_kinds(totals, kinds, sizeof kinds);
   if (totals->failed > 0)
-    fprintf(out, "%" PRIu64 " of %s seed%s failed: %s.", totals->failed, seeds, totals->seeds == 1 ? "" : "s",
-            kinds);
+    fprintf(out, "%" PRIu64 " of %s %s%s failed: %s.", totals->failed, seeds, unit,
+            totals->seeds == 1 ? "" : "s", kinds);
   else if (totals->unknown > 0)
-    fprintf(out, "Unknown: no violation in %s seeds, but the history of %" PRIu64 " could not be decided.",
-            seeds, totals->unknown);
+    fprintf(out, "Unknown: no violation in %s %ss, but the history of %" PRIu64 " could not be decided.",
+            seeds, unit, totals->unknown);
   else if (totals->ok == 0)
-    fprintf(out, "Vacuous: no operation of %s seeds succeeded.", seeds);
+    fprintf(out, "Vacuous: no operation of %s %ss succeeded.", seeds, unit);
   else
-    fprintf(out, "No violation in %s seed%s.", seeds, totals->seeds == 1 ? "" : "s");
+    fprintf(out, "No violation in %s %s%s.", seeds, unit, totals->seeds == 1 ? "" : "s");
   if (totals->interrupted || totals->out_of_time)
     fprintf(out, " Not all were run: %s.", totals->interrupted ? "interrupted" : "the time is over");
 }
 
-void sim_totals_print(FILE *out, const struct pool_totals *totals) {
+void sim_totals_print(FILE *out, const struct pool_totals *totals, const char *unit) {
   char simulated[COUNT_TEXT_SIZE], transitions[COUNT_TEXT_SIZE], operations[COUNT_TEXT_SIZE];
   char ok[COUNT_TEXT_SIZE], fail[COUNT_TEXT_SIZE], info[COUNT_TEXT_SIZE], rate[COUNT_TEXT_SIZE];
   char elections[COUNT_TEXT_SIZE], crashes[COUNT_TEXT_SIZE], snapshots[COUNT_TEXT_SIZE];
   fputc('\n', out);
-  print_sentence(out, totals);
+  print_sentence(out, totals, unit);
   fprintf(out, "\n\nclients  %s operations: ok %s, fail %s, info %s",
           count_text((int64_t)totals->operations, operations), count_text((int64_t)totals->ok, ok),
           count_text((int64_t)totals->fail, fail), count_text((int64_t)totals->info, info));

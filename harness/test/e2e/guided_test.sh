@@ -1,0 +1,83 @@
+#!/usr/bin/env bash
+# A guided search as a night uses it: a corpus that grows, whatever the jobs; that is killed, damaged, shared, merged and
+# minimised. In a build with defects also that one is found, and found again by what is saved.
+source "$(dirname "$0")/lib.sh"
+cd "$scratch" || exit 3
+sim() { "$assay" sim "$@" --store "$store"; }
+totals() { sim --corpus "$@" --json 2>/dev/null </dev/null | tail -n 1; }
+plans() { find "$1" -name '*.json' | wc -l; }
+holds() { jq -e "$2" <<<"$1" >/dev/null || fail "not $2: $1"; } # JSON CONDITION
+
+expect 64 'give --seed N and --runs N' sim --corpus a --seeds 1..9
+expect 64 'give --corpus DIR' sim --runs 9
+expect 64 'leave out --plan' sim --corpus a --seed 1 --trace
+expect 64 'exclude each other' sim --corpus a --minimise --runs 9
+expect 64 'its name is empty' sim --corpus ''
+expect 64 'cannot read the corpus nowhere' sim --corpus nowhere --minimise
+expect 64 'cannot read the corpus nowhere' sim --corpus a --merge nowhere
+touch file
+expect 64 'cannot make directory file' sim --corpus file
+
+# Whatever the jobs, from nothing and from a corpus; another seed is another search.
+same() { # RUNS
+  one=$(totals a --runs "$1" --jobs 1)
+  holds "$(totals b --runs "$1" --jobs 3)" "[.digest, .corpus] == ($one | [.digest, .corpus])"
+  diff -r a b >/dev/null || fail "one job and three keep other plans"
+}
+same 40
+holds "$one" ".seeds == 40 and .failed == 0 and .corpus.kept > 5 and .corpus.plans == $(plans a) and .corpus.new_states == .corpus.states"
+first=$one
+other=$(totals other --runs 40 --seed 2)
+holds "$other" ".digest != $first.digest"
+same 20
+holds "$one" ".corpus.replayed == $first.corpus.plans and .seeds == .corpus.replayed + 20 and .corpus.new_states > 0"
+holds "$one" ".corpus.states - .corpus.new_states >= $first.corpus.states"
+holds "$(totals spent --transition-budget 20000 --jobs 3)" ".digest == $(totals spent-too --transition-budget 20000 --jobs 1).digest"
+expect 0 'No violation in 1 seed' sim --plan "a/$(head -n 1 a/order.txt)"
+
+# Merged and minimised, it reaches what it reached. What a person has put there stays.
+before=$(totals a --runs 0)
+merged=$(totals a --merge other)
+holds "$merged" ".corpus.kept > 0 and .corpus.kept <= $other.corpus.plans and .corpus.states > $before.corpus.states"
+holds "$(totals a --merge other)" '.corpus.kept == 0'
+for name in mine.json ffffffffffffffff.json; do cp "a/$(head -n 1 a/order.txt)" "a/$name"; done
+expect 2 'a is as it was' sim --corpus a --minimise --transition-budget 1
+expect 3 'by another process' flock a "$assay" sim --corpus a --minimise
+holds "$(totals a --minimise)" '.corpus.removed > 0'
+holds "$(totals a --runs 0)" ".corpus.states == $merged.corpus.states and .corpus.plans == $(plans a)"
+[ -e a/mine.json ] && [ ! -e a/ffffffffffffffff.json ] || fail "of two copies of a plan, not just mine.json is left"
+
+# What is no plan is named, passed over, and left.
+head -c 100 a/mine.json >spent/torn.json
+mkfifo spent/pipe.json
+head -c 1000 /dev/urandom >spent/order.txt
+expect 0 'passed over: spent/torn.json: line' sim --corpus spent --minimise
+holds "$(totals spent --runs 1)" '.corpus.damaged == 2'
+
+# Two at once, and one of them is killed.
+"$assay" sim --corpus shared --seed 1 --time-budget 1m --jobs 2 --store "$store" >/dev/null &
+night=$!
+await_text 'shared/*.json' '"faults"' $night
+holds "$(totals shared --seed 2 --runs 20)" '.verdict == "valid" and .corpus.damaged == 0'
+{ kill -9 $night; wait $night; } 2>/dev/null
+expect_nothing_left "a search that was killed"
+holds "$(totals shared --runs 0)" ".verdict == \"valid\" and .corpus.damaged == 0 and .corpus.replayed == $(plans shared)"
+expect 0 'the time is over' sim --corpus shared --time-budget 200ms
+[ ! -e "$store/sim" ] || fail "the healthy master left something: $(ls "$store/sim")"
+
+"$assay" bugs --help | grep -q -- --where || finish
+
+# A defect: its plan is saved and shrunk, and the command that is told repeats it, without what it was drawn with.
+output=$(sim --corpus defect --bug no-parent-lock --nodes 3 --stop-at-first --shrink-runs 60 --json 2>/dev/null </dev/null)
+[ $? -eq 1 ] || fail "no-parent-lock was not found: $output"
+found=$(head -n 1 <<<"$output")
+holds "$found" ".shrunk and .run == $(tail -n 1 <<<"$output").seeds"
+read -ra command <<<"$(field "$found" command)"
+expect 1 "$(field "$found" digest)" "$assay" "${command[@]:1}" --digest
+expect 1 "$(field "$found" kind)" sim --plan "$(field "$found" plan)" --bug no-parent-lock --no-shrink
+# A plan of the corpus that fails is a finding, is not minimised away, and is the first next time.
+cp "$(field "$found" plan)" other/eeeeeeeeeeeeeeee.json
+expect 1 '' sim --corpus other --minimise --bug no-parent-lock --details 0
+[ -e other/eeeeeeeeeeeeeeee.json ] || fail "a plan that fails was removed"
+expect 1 '^run 1: ' sim --corpus other --bug no-parent-lock --details 0 --stop-at-first
+finish

@@ -1,0 +1,40 @@
+/* branches.c: a branch is a pair of basic blocks, one run after the other, hashed into a table as in AFL
+ * (Zalewski, "Technical whitepaper for afl-fuzz"). Two branches may share a place. */
+#include "simulator/guide/branches.h"
+
+#define PLACE_BITS 18
+#define PLACES (1U << PLACE_BITS)
+
+static bool taken[PLACES];
+static uint32_t in_order[PLACES];
+static uint32_t count, told, previous;
+
+/* The compiler calls it in each basic block. Addresses count from its own, so that they are the same wherever
+ * the program is loaded. */
+void __sanitizer_cov_trace_pc(void);  // NOLINT(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
+void __sanitizer_cov_trace_pc(void) { // NOLINT(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
+  const uint32_t offset = (uint32_t)((uintptr_t)__builtin_return_address(0) - (uintptr_t)branches_forget);
+  const uint32_t block = offset * 0x9E3779B1U >> (32 - PLACE_BITS), branch = block ^ previous;
+  previous = block >> 1;
+  if (taken[branch])
+    return;
+  taken[branch] = true;
+  in_order[count++ % PLACES] = branch; /* threads of a real master come here too, and nobody listens */
+}
+
+void branches_forget(void) {
+  for (uint32_t i = 0; i < count; i++)
+    taken[in_order[i]] = false;
+  count = told = previous = 0;
+}
+
+bool branches_next(uint32_t *branch) {
+  if (told == count)
+    return false;
+  *branch = in_order[told++];
+  return true;
+}
+
+void branches_break(void) {
+  previous = 0;
+}

@@ -1,0 +1,86 @@
+/* Which plans are kept, and which of them are needed. Features are the bits of a word here. */
+#include <criterion/criterion.h>
+
+#include "simulator/guide/kept.h"
+
+#define PLANS 30
+
+static struct sightings sightings;
+
+/* Bit n is reached after n seconds. */
+static const struct sightings *sightings_of(uint64_t bits) {
+  sightings.count = 0;
+  for (uint64_t bit = 0; bit < 64; bit++)
+    if (bits >> bit & 1)
+      sightings.items[sightings.count++] = (struct sighting){bit, (int64_t)bit * NS_PER_S};
+  return &sightings;
+}
+
+static void add(struct kept *kept, uint64_t bits, uint64_t transitions) {
+  kept_count(kept, sightings_of(bits), transitions);
+  kept_add(kept, &(struct plan){0}, &sightings, INT64_MAX, transitions);
+}
+
+Test(kept, news_is_what_nobody_reaches_or_only_at_a_far_higher_cost) {
+  struct kept kept = {0};
+  add(&kept, 0x0b, 1000);
+  cr_expect_eq(kept_count(&kept, sightings_of(0x03), 1000), -1);
+  cr_expect_eq(kept_count(&kept, sightings_of(0x03), 900), -1);
+  cr_expect_eq(kept_count(&kept, sightings_of(0x03), 100), 1 * NS_PER_S);
+  cr_expect_eq(kept_count(&kept, sightings_of(0x0f), 5000), 2 * NS_PER_S);
+  kept_free(&kept);
+}
+
+Test(kept, what_reaches_rare_things_is_chosen_with_their_time) {
+  struct kept kept = {0};
+  struct random random;
+  size_t rare = 0;
+  random_seed(&random, 1);
+  add(&kept, 0x0f, 1000);
+  add(&kept, 0x11, 1000);
+  for (size_t i = 0; i < 1000; i++)
+    kept_count(&kept, sightings_of(0x0f), 1000);
+  for (size_t i = 0; i < 100; i++) {
+    int64_t focus_ns;
+    rare += kept_choose(&kept, &random, &focus_ns) == &kept.plans[1] && focus_ns == 4 * NS_PER_S;
+  }
+  cr_expect_geq(rare, 70);
+  kept_free(&kept);
+}
+
+static double gain(uint64_t bits, uint64_t reached, uint64_t transitions) {
+  return __builtin_popcountll(bits & ~reached) / (double)transitions;
+}
+
+Test(kept, the_needed_reach_all_and_the_best_come_first) {
+  for (uint64_t seed = 1; seed <= 200; seed++) {
+    struct kept kept = {0};
+    struct random random;
+    uint64_t bits[PLANS], all = 0, reached = 0, listed = 0;
+    size_t order[PLANS];
+    random_seed(&random, seed);
+    const size_t count = (size_t)random_below(&random, PLANS + 1),
+                 given = (size_t)random_below(&random, count / 4 + 1);
+    for (size_t i = 0; i < count; i++) {
+      bits[i] = UINT64_MAX;
+      for (size_t k = 0; k < 3; k++)
+        bits[i] &= random_next(&random);
+      add(&kept, bits[i], 1 + random_below(&random, 100));
+      all |= bits[i];
+      reached |= i < given ? bits[i] : 0;
+    }
+    const size_t needed = kept_rank(&kept, given, order);
+    for (size_t i = 0; i < needed; i++) {
+      const double best = gain(bits[order[i]], reached, kept.plans[order[i]].transitions);
+      cr_assert_gt(best, 0);
+      for (size_t k = 0; k < count; k++)
+        cr_assert_leq(gain(bits[k], reached, kept.plans[k].transitions), best);
+      reached |= bits[order[i]];
+    }
+    cr_assert_eq(reached, all);
+    for (size_t i = 0; i < count; i++)
+      listed |= UINT64_C(1) << order[i];
+    cr_assert_eq(listed, (UINT64_C(1) << count) - 1);
+    kept_free(&kept);
+  }
+}
