@@ -183,11 +183,7 @@ add_test(NAME refuses-old-libraft COMMAND ${CMAKE_SOURCE_DIR}/ci/refuses-old-lib
 
 # The scripts of ci/: the same in every build.
 if(NOT ASSAY_SANITIZE)
-  add_test(NAME ci-nightly COMMAND ${CMAKE_SOURCE_DIR}/ci/lib/test/nightly_test.sh)
-  add_test(NAME ci-scripts COMMAND ${CMAKE_SOURCE_DIR}/ci/lib/test/scripts_test.sh)
-  add_test(NAME ci-links COMMAND ${CMAKE_SOURCE_DIR}/ci/docs --links)
-  add_test(NAME ci-packages COMMAND ${CMAKE_SOURCE_DIR}/ci/lib/test/packages_test.sh ${CMAKE_BINARY_DIR}/bin)
-  set_tests_properties(ci-nightly ci-scripts ci-links ci-packages PROPERTIES LABELS ci RUN_SERIAL TRUE TIMEOUT 300 SKIP_RETURN_CODE 77)
+  add_subdirectory(ci)
 endif()
 
 # All that is installed, without the tests.
