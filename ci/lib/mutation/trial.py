@@ -2,6 +2,7 @@
 import re
 import tempfile
 import threading
+from itertools import zip_longest
 from pathlib import Path
 from typing import Iterator, Sequence
 
@@ -34,6 +35,18 @@ def first_within(cases: Sequence[Case], budget_s: float) -> list[Case]:
             budget_s -= price_s(case)
             chosen.append(case)
     return chosen
+
+
+def by_test(cases: Sequence[Case]) -> dict[Test, list[Case]]:
+    of_test: dict[Test, list[Case]] = {}
+    for case in cases:
+        of_test.setdefault(case.test, []).append(case)
+    return of_test
+
+
+def in_turns(cases: Sequence[Case]) -> list[Case]:
+    """The cheapest of each test, then the next of each: only a test that makes a thing can leak it."""
+    return [case for turn in zip_longest(*by_test(sorted(cases, key=price_s)).values()) for case in turn if case]
 
 
 def failed(ending: Ending) -> bool:
@@ -129,8 +142,7 @@ class Trial:
         yield from self.by_seeds(plain, self.blocks[:2])
         yield from self.by_tests(plain, self.next_cases(0.25))
         yield from self.by_seeds(plain, self.blocks[2:6])
-        few = first_within([case for case in self.cases if MASTER not in case.reached],
-                           self.trials.test_budget_s / 2 / SANITIZED_SLOWER)
+        few = first_within(in_turns([case for case in self.cases if MASTER not in case.reached]), self.trials.test_budget_s / 4)
         if few and (sanitized := self.variant(sanitized=True)):
             yield from self.by_tests(sanitized, few)
         yield from self.by_tests(plain, self.next_cases(1))
@@ -147,10 +159,7 @@ class Trial:
                 yield {"by": "simulator", "seed": found.seed, "evidence": found.evidence, "text": found.text}
 
     def by_tests(self, variant: Variant, cases: Sequence[Case]) -> Iterator[Record]:
-        of_test: dict[Test, list[Case]] = {}
-        for case in cases:
-            of_test.setdefault(case.test, []).append(case)
-        for test, left in of_test.items():
+        for test, left in by_test(cases).items():
             while left and failed(ending := self.counted(variant.run(left))):
                 suspect = self.suspect(left, ending)
                 if self.is_catch(variant, suspect):
