@@ -36,6 +36,7 @@ assay_test(master-standby-reads primary/test/standby_reads_test.c primary/test/a
 assay_test(master-primary-cases primary/test/primary_cases_test.c primary/test/asks.c primary/test/fake_cluster.c tables/test/delayed_reads.c LINK assay-master-core THREADS)
 assay_test(master-primary-workers primary/test/primary_workers_test.c primary/test/asks.c primary/test/fake_cluster.c tables/test/delayed_reads.c LINK assay-master-core THREADS)
 
+assay_test(master-cold-listing primary/test/cold_listing_test.c primary/test/asks.c primary/test/fake_cluster.c tables/test/delayed_reads.c LINK assay-master-core)
 assay_test(master-mounts primary/test/mounts_test.c primary/test/asks.c primary/test/fake_cluster.c tables/test/delayed_reads.c LINK assay-master-core)
 assay_test(master-bugs primary/test/bugs_test.c primary/test/asks.c primary/test/fake_cluster.c tables/test/delayed_reads.c LINK assay-master-core assay-master-client)
 

@@ -145,8 +145,11 @@ enum scan_piece tables_scan_piece(struct tables *tables, enum table table, struc
     tables_want_group(tables, table, prefix.data);
     return SCAN_MISSED;
   }
-  if (!group_settle(&tables->cache, group, (uint32_t)tables->limits->settle_rows))
-    return SCAN_MORE;
+  if (!group_settle(&tables->cache, group, (uint32_t)tables->limits->settle_rows)) {
+    /* A miss keeps the pin: else a group that was fetched could be evicted before it is in order, for ever. */
+    tables_want_turn(tables, table, prefix.data);
+    return SCAN_MISSED;
+  }
   /* The least key behind `at` is that with a zero byte more. */
   unsigned char from[sizeof at->bytes + 1] = {0};
   memcpy(from, at->bytes, at->size);

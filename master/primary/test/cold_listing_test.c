@@ -1,0 +1,29 @@
+/* A directory that is not in memory, and more than the cache holds, with the limits of production. */
+#include <criterion/criterion.h>
+#include <stdio.h>
+
+#include "asks.h"
+
+#define TURNS 100 /* a listing takes a few */
+
+/* More names than are brought into order in one turn, and few enough to be fetched as one group. */
+Test(cold_listing, ends_though_the_cache_keeps_nothing_between_turns) {
+  const size_t names = (master_limits(NULL)->settle_rows + master_limits(NULL)->group_rows) / 2;
+  cluster = fake_cluster_new(NULL, 1, 1);
+  lead(0);
+  for (size_t i = 0; i < names; i++) {
+    char path[32];
+    snprintf(path, sizeof path, "/%zu", i);
+    const struct request create = {.asked = {.kind = OPERATION_CREATE, .path = text_of(path)}};
+    cr_assert_eq(ask_whole(0, create).status, ANSWER_OK);
+  }
+  struct fake_answer got;
+  ask(0, (struct request){.asked = {.kind = OPERATION_LIST, .path = text_of("/")}}, &got);
+  for (size_t turn = 0; turn < TURNS && !got.answered; turn++) {
+    fake_run(&cluster->nodes[0]);
+    fake_confirm(&cluster->nodes[0]);
+  }
+  cr_assert(got.answered, "the directory is fetched and evicted over and over");
+  cr_assert_eq(got.status, ANSWER_OK);
+  fake_cluster_free(cluster);
+}
