@@ -3,8 +3,9 @@
 add_subdirectory(world)
 add_library(assay-simulator STATIC
   shrink.c trace.c sequence.c cluster.c membership.c healing.c client.c connection.c sessions.c reports.c invariants.c
-  simulation.c
-  plan/plan.c plan/plan_check.c plan/plan_json.c plan/parameter.c plan/weather.c plan/faults.c plan/rot.c plan/timing.c)
+  promises.c simulation.c
+  plan/plan.c plan/plan_check.c plan/limits.c plan/plan_json.c plan/parameter.c plan/weather.c plan/faults.c plan/rot.c
+  plan/timing.c)
 target_link_libraries(assay-simulator PUBLIC assay-master-shared assay-faults assay-simulator-world assay-master-messages assay-workloads assay-check assay-histories
                       PRIVATE PkgConfig::jansson m)
 
@@ -29,6 +30,8 @@ assay_test(simulator-client test/client_test.c client.c connection.c LINK assay-
 assay_test(simulator-invariants test/invariants_test.c LINK assay-simulator)
 assay_test(simulator-simulation test/simulation_test.c test/lying_journal.c
            LINK assay-simulator assay-master-raft TIMEOUT 120)
+assay_test(simulator-troubles test/troubles_test.c LINK assay-simulator assay-master-raft)
+assay_test(simulator-promises test/promises_test.c test/lying_journal.c LINK assay-simulator assay-master-raft)
 assay_test(simulator-faults test/faults_test.c LINK assay-simulator)
 assay_test(simulator-shrink test/shrink_test.c LINK assay-simulator TIMEOUT 60)
 assay_test(simulator-corpus test/corpus_test.c LINK assay-simulator assay-master-raft)

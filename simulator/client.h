@@ -15,6 +15,11 @@ struct sim_client_options {
 /* To be closed before the cluster is freed; its memory goes with the world. */
 struct master_client *sim_client_open(struct sim_cluster *cluster, const struct sim_client_options *options);
 
+/* The longest that a late message is held: longer than its client waits for it. */
+static inline int64_t sim_latest_message_ns(const struct plan *plan) {
+  return plan->request_timeout_ns * 3 / 2;
+}
+
 /* The process of a node is gone: connections to it break, or are silent. */
 void sim_connections_break(struct sim_cluster *cluster, size_t node);
 

@@ -10,6 +10,7 @@ struct sim_client {
   struct sim_cluster *cluster;
   size_t number;
   struct random random;
+  struct random troubles; /* which messages are late, which answers lost */
   struct master_client *client;
   bool open;         /* else the cluster may be gone: what still comes finds nobody */
   size_t references; /* the client's, until it closes, and those of events and connections */

@@ -7,6 +7,7 @@
 #include "simulator/cluster.h"
 #include "simulator/invariants.h"
 
+struct operation;
 struct primary;
 struct sessions;
 
@@ -21,8 +22,10 @@ struct sim_node {
   struct row_store *store;
   struct primary *primary;
   struct journal *journal;
-  struct state_machine machine;      /* the journal's: it observes, and passes on to … */
-  const struct state_machine *inner; /* … the primary's */
+  struct journal_functions refusing;         /* the journal's, if it refuses batches, with … */
+  const struct journal_functions *functions; /* … its own behind them */
+  struct state_machine machine;              /* the journal's: it observes, and passes on to … */
+  const struct state_machine *inner;         /* … the primary's */
   enum journal_role role;
   uint64_t term, leader;
   uint64_t receiving_index, receiving_term; /* of the snapshot that is being received */
@@ -36,6 +39,9 @@ struct sim_cluster {
   struct sim_world *world;
   const struct plan *plan;
   const struct simulation_options *options;
+  struct master_limits limits; /* in force */
+  struct random refusals;
+  bool healed;
   struct sim_node nodes[SIMULATOR_NODES_MAX];
   struct invariants *invariants;
   struct sessions *sessions;
@@ -48,6 +54,8 @@ struct sim_cluster {
   int64_t violated_ns;
   void (*elected)(void *owner); /* NULL: nobody asks */
   void *elected_owner;
+  void (*offered)(void *owner); /* a node takes a snapshot for another one; NULL: nobody asks */
+  void *offered_owner;
   bool changed;         /* a change of membership was asked for */
   size_t changes_asked; /* … and has not ended */
   uint64_t crashes, snapshots_installed, client_messages;
@@ -86,6 +94,11 @@ void sim_sessions_free(struct sessions *sessions);
 /* From now on clients do not rest, until each has been answered once; nothing is omitted. */
 void sessions_healed(struct sessions *sessions);
 void sessions_stop(struct sessions *sessions);
+/* They have stopped. Some of them ask once more, from `at_ns` on and within `within_ns`. */
+void sessions_volley(struct sessions *sessions, int64_t at_ns, int64_t within_ns, struct random *random);
+bool sessions_in_volley(const struct sessions *sessions); /* one of those has no answer yet */
+/* Whether the client of an operation of their history waits for one node to lead. */
+bool sessions_knew_one_node(const struct sessions *sessions, const struct operation *operation);
 /* The clients that nobody answered since the heal; those that know one node only do not count. */
 size_t sessions_waiting(const struct sessions *sessions, char *names, size_t size);
 /* -- healing.c: everybody is up and has applied the same -- */

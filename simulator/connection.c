@@ -103,6 +103,31 @@ static void free_message(struct sim_client_message *message) {
   free(message);
 }
 
+static bool has_trouble(struct sim_client *client, double chance) {
+  return chance > 0 && !client->cluster->healed && random_chance(&client->troubles, chance);
+}
+
+static void send_late(void *owner, bool happens) {
+  struct sim_client_message *message = owner;
+  if (happens && message->connection->client->open)
+    send_message(message);
+  else
+    free_message(message);
+}
+
+/* Others overtake a late one, as they do a request that waits at its node for a cold row. */
+static void send_or_hold(struct sim_client_message *message) {
+  struct sim_client *client = message->connection->client;
+  const struct sim_cluster *cluster = client->cluster;
+  if (!has_trouble(client, cluster->plan->late_messages)) {
+    send_message(message);
+    return;
+  }
+  note(message, "hold", !goes_to_node(message));
+  const int64_t held_ns = random_between(&client->troubles, 0, sim_latest_message_ns(cluster->plan));
+  sim_at(cluster->world, sim_now_ns(cluster->world) + held_ns, send_late, message);
+}
+
 /* -- at the client -------------------------------------------------------------------------------------- */
 
 static const char *address_of_leader(uint64_t leader) {
@@ -154,7 +179,10 @@ static void answered(void *context, const struct reply *reply) {
     rpc_arena_reset(&client->arena);
     message_append_answer(&client->packed, &client->arena, &client->entries, asked->id, reply,
                           address_of_leader(reply->leader));
-    send_message(new_message(connection, MESSAGE_ANSWER, &client->packed));
+    if (has_trouble(client, client->cluster->plan->lost_answers))
+      reset(connection);
+    else
+      send_or_hold(new_message(connection, MESSAGE_ANSWER, &client->packed));
     bytes_clear(&client->packed);
   }
   release(connection);
@@ -213,7 +241,7 @@ static void arrive_at_node(void *owner, bool happens) {
 
 static void flush(struct connection *base) {
   struct sim_connection *connection = CONTAINER_OF(base, struct sim_connection, base);
-  send_message(new_message(connection, MESSAGE_REQUEST, base->output));
+  send_or_hold(new_message(connection, MESSAGE_REQUEST, base->output));
   bytes_clear(base->output);
 }
 

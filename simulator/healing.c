@@ -7,6 +7,7 @@
 #include "simulator/cluster_internal.h"
 
 void sim_cluster_healed(struct sim_cluster *cluster) {
+  cluster->healed = true;
   sessions_healed(cluster->sessions);
 }
 

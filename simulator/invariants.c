@@ -29,7 +29,14 @@ struct observed_membership {
 };
 
 struct committed_operation {
-  uint64_t op_id, index;
+  uint64_t op_id;
+  uint64_t index;     /* of the entry that shows its answer or its effects; 0: none does */
+  uint64_t forgotten; /* of the entry in which its client's floor rose above it; 0: it has not */
+};
+
+struct committed_client {
+  uint64_t base;  /* its op id of sequence 0 */
+  uint64_t below; /* the last sequence below its floor */
 };
 
 struct invariants {
@@ -45,6 +52,7 @@ struct invariants {
   uint64_t elections;
   uint64_t inodes_given;        /* the highest id in a committed entry */
   struct hash_table operations; /* struct committed_operation */
+  struct hash_table clients;    /* struct committed_client */
   struct observed_membership *memberships;
   size_t membership_count;
 };
@@ -59,6 +67,7 @@ struct invariants *invariants_new(size_t nodes, invariant_violated *violated, vo
 }
 
 void invariants_free(struct invariants *invariants) {
+  hash_table_free(&invariants->clients, sizeof(struct committed_client));
   hash_table_free(&invariants->operations, sizeof(struct committed_operation));
   free(invariants->memberships);
   free(invariants->slots);
@@ -178,6 +187,21 @@ static void note_operation(struct invariants *invariants, uint64_t op_id, uint64
             op_id >> 32, op_id & UINT32_MAX, operation->index, index);
 }
 
+/* An operation whose client's floor rises above it in its own entry leaves no answer there: whatever lies
+ * between the floors and has no entry yet may have this one. */
+static void note_floor(struct invariants *invariants, const struct batch_row *row, uint64_t index) {
+  struct client_record record;
+  const uint64_t base = be64_load(row->key.data);
+  if (!client_decode(row->value, &record))
+    return;
+  struct committed_client *client = hash_table_add(&invariants->clients, sizeof *client, base);
+  for (; client->below + 1 < record.floor; client->below++) {
+    struct committed_operation *operation =
+        hash_table_add(&invariants->operations, sizeof *operation, base | (client->below + 1));
+    operation->forgotten = index;
+  }
+}
+
 static void note_new_inode(struct invariants *invariants, const struct batch_row *row, uint64_t given_before,
                            uint64_t index) {
   struct inode_record record;
@@ -209,6 +233,8 @@ static void read_batch(struct invariants *invariants, uint64_t index, uint64_t t
       continue;
     if (row.table == TABLE_OPERATIONS && (uint32_t)be64_load(row.key.data) != 0)
       note_operation(invariants, be64_load(row.key.data), index);
+    else if (row.table == TABLE_OPERATIONS)
+      note_floor(invariants, &row, index);
     else if (row.table == TABLE_INODES && row.change != ROW_PUT)
       note_new_inode(invariants, &row, given_before, index);
   }
@@ -291,7 +317,7 @@ void invariants_state(struct invariants *invariants, size_t node, uint64_t hash)
 void invariants_answered(struct invariants *invariants, size_t node, uint64_t op_id, uint64_t index) {
   const struct committed_operation *operation =
       hash_table_find(&invariants->operations, sizeof *operation, op_id);
-  const uint64_t committed = operation ? operation->index : 0;
+  const uint64_t committed = !operation ? 0 : operation->index ? operation->index : operation->forgotten;
   if (committed == 0 || (index != 0 && index != committed)) {
     violate(invariants, "answered-committed",
             "node %zu answers operation %" PRIu64 "-%" PRIu64 " as of index %" PRIu64

@@ -81,7 +81,7 @@ static bool begins(const char *text, const char *with) {
 
 /* Of most transitions a picture would say too much: timers, disks, single commits. */
 static bool is_drawn(const struct transition *transition) {
-  static const char *const silent[] = {"timer", "disk", "commit", "log"};
+  static const char *const silent[] = {"timer", "disk", "commit", "log", "hold"};
   for (size_t i = 0; i < ARRAY_SIZE(silent); i++)
     if (is_kind(transition, silent[i]))
       return false;

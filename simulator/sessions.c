@@ -3,7 +3,11 @@
  *   RESTING --think, draw, record--> BUSY --answer, record--> RESTING, or NUMBERLESS after an info
  *
  * All clients work in bursts with silences in between, the same for all: in a burst they meet at the same
- * names, and silence costs nothing to simulate. */
+ * names, and silence costs nothing to simulate.
+ *
+ * Each is a process of the history, with one operation at a time. Those of a team are threads of one program:
+ * they share the client library and the number in their op ids, which so has several operations outstanding.
+ */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -15,24 +19,36 @@
 #include "workloads/workloads.h"
 
 #define NUMBERS_SPARE 4 /* for clients that meet an info */
+#define VOLLEY_DRAWS 16 /* for an operation of the kind that a volley is made of */
 #define RETRY_NS (50 * NS_PER_MS)
 #define THINK_LIMIT_NS NS_PER_S /* when everything has healed, and the cluster's liveness is checked */
 #define THINK_HEALED_NS (500 * NS_PER_MS) /* at most, on average: liveness is not to wait for it */
 
 enum sim_session_state { SESSION_NUMBERLESS, SESSION_RESTING, SESSION_BUSY, SESSION_STOPPED };
 
+/* What a volley is made of. */
+enum volley { VOLLEY_ANY, VOLLEY_READS, VOLLEY_MUTATIONS, VOLLEYS };
+
+struct team {
+  struct master_client *client, *reader; /* reader: for reads, at any node; NULL: none */
+  uint32_t number, sequence;             /* of op ids: the number that one of them got last */
+  bool knows_one_node;
+};
+
 struct sim_session {
   struct sessions *all;
   size_t index;
   enum sim_session_state state;
-  struct master_client *client, *reader; /* reader: for reads, at any node; NULL: none */
+  struct team *team;
   struct random random;
-  uint32_t number, sequence; /* number 0: none yet */
-  uint64_t rest;             /* counts them: the end of an earlier one is void */
-  struct request request;    /* the operation under way */
-  struct bytes text;         /* what it points into */
-  size_t position;           /* in the history */
-  bool answered;             /* since the heal */
+  uint32_t number;        /* of its process; 0: none yet */
+  uint64_t rest;          /* counts them: the end of an earlier one is void */
+  struct request request; /* the operation under way */
+  struct bytes text;      /* what it points into */
+  size_t position;        /* in the history */
+  bool answered;          /* since the heal */
+  bool in_doubt;          /* of its last operation: its process can have no other */
+  bool in_volley;         /* until it is answered */
 };
 
 struct sessions {
@@ -41,9 +57,14 @@ struct sessions {
   struct history *history;
   struct sim_session *sessions;
   size_t count;
+  struct team *teams;
+  size_t team_count;
+  struct bytes one_node; /* for each operation of the history: whether its client knows one node only */
+  enum volley volley;
   struct master_client *control; /* asks for client numbers */
   uint32_t next_number, number_count;
   bool reserving;
+  int64_t reserved_ns;
   uint64_t drawn;
   size_t next_omitted; /* in the plan */
   bool healed, stopped, ended;
@@ -112,7 +133,7 @@ static int64_t in_burst(struct sessions *all, int64_t at_ns) {
 static bool is_done(const struct sim_session *session) {
   const struct sessions *all = session->all;
   if (all->stopped)
-    return true;
+    return !session->in_volley;
   return all->healed ? session->answered : all->drawn >= all->cluster->plan->operations;
 }
 
@@ -144,6 +165,7 @@ static void reserved(void *context, const struct reply *reply) {
     return;
   }
   all->reserving = false;
+  all->reserved_ns = sim_now_ns(all->cluster->world);
   all->next_number = reply->first_client;
   all->number_count = block_size(all);
   provide_numbers(all);
@@ -159,8 +181,9 @@ static void provide_numbers(struct sessions *all) {
     if (all->number_count == 0)
       break;
     all->number_count--;
-    session->number = all->next_number++;
-    session->sequence = 0;
+    session->number = session->team->number = all->next_number++;
+    session->team->sequence = 0;
+    session->in_doubt = false;
     rest(session);
     wanted = false;
   }
@@ -171,9 +194,13 @@ static void provide_numbers(struct sessions *all) {
 }
 
 static void await_number(struct sim_session *session) {
+  struct sessions *all = session->all;
+  const int64_t idle_ns = (int64_t)all->cluster->plan->limits.client_idle_s * NS_PER_S;
   session->state = SESSION_NUMBERLESS;
-  if (!session->all->reserving)
-    provide_numbers(session->all);
+  if (idle_ns > 0 && sim_now_ns(all->cluster->world) - all->reserved_ns > idle_ns / 2)
+    all->number_count = 0; /* the master is about to forget them */
+  if (!all->reserving)
+    provide_numbers(all);
 }
 
 /* -- an operation --------------------------------------------------------------------------------------- */
@@ -210,8 +237,9 @@ static void tell(struct sim_session *session, const char *kind, const struct ope
     operation_print(operation, text, sizeof text);
   else
     arguments_print(&session->request.asked, text, sizeof text);
-  sim_tell(world, kind, -2 - (int)session->index, -1, 0, "%" PRIu32 "-%" PRIu32 " %s", session->number,
-           (uint32_t)session->request.op_id, text);
+  const uint64_t op_id = session->request.op_id;
+  sim_tell(world, kind, -2 - (int)session->index, -1, 0, "%" PRIu32 "-%" PRIu32 " %s",
+           op_id ? (uint32_t)(op_id >> 32) : session->number, (uint32_t)op_id, text);
 }
 
 static void count(struct sessions *all, enum outcome outcome) {
@@ -245,6 +273,8 @@ static void answered(void *context, const struct reply *reply) {
   generator_learn(all->generator, session->index, asked, outcome, &reply->answer);
   if (outcome == OUTCOME_OK || answer_is_observation(reply->answer.code))
     session->answered = true;
+  session->in_doubt = outcome == OUTCOME_INFO;
+  session->in_volley = false;
   if (outcome == OUTCOME_INFO && !is_done(session))
     await_number(session);
   else
@@ -261,8 +291,17 @@ static bool is_omitted(struct sessions *all) {
          plan->omitted[all->next_omitted] == number;
 }
 
+static void draw_operation(struct sim_session *session, struct arguments *drawn) {
+  struct sessions *all = session->all;
+  unsigned left = session->in_volley && all->volley != VOLLEY_ANY ? VOLLEY_DRAWS : 1;
+  do
+    generator_next(all->generator, session->index, drawn);
+  while (--left > 0 && operation_is_mutation(drawn->kind) != (all->volley == VOLLEY_MUTATIONS));
+}
+
 static void start(struct sim_session *session) {
   struct sessions *all = session->all;
+  struct team *team = session->team;
   struct sim_world *world = all->cluster->world;
   struct arguments drawn;
   if (session->state != SESSION_RESTING)
@@ -271,42 +310,49 @@ static void start(struct sim_session *session) {
     session->state = SESSION_STOPPED;
     return;
   }
-  generator_next(all->generator, session->index, &drawn);
+  draw_operation(session, &drawn);
   if (is_omitted(all)) {
     rest(session);
     return;
   }
   struct request *request = &session->request;
   const bool reads = !operation_is_mutation(drawn.kind);
-  request->op_id = reads ? 0 : (uint64_t)session->number << 32 | ++session->sequence;
+  request->op_id = reads ? 0 : (uint64_t)team->number << 32 | ++team->sequence;
   arguments_keep(&drawn, bytes_reserve(&session->text, arguments_size(&drawn)), &request->asked);
   session->position =
       history_invoke(all->history, session->number, request->op_id, &request->asked, sim_now_ns(world));
+  bytes_append_u8(&all->one_node, team->knows_one_node);
   sim_fold(world, request->op_id << 8 | (uint64_t)drawn.kind);
   fold_text(world, request->asked.path);
   tell(session, "invoke", NULL);
   session->state = SESSION_BUSY;
-  master_client_submit(reads && session->reader ? session->reader : session->client, request, answered,
-                       session);
+  const bool anywhere = reads && session->index < all->cluster->plan->any_readers;
+  master_client_submit(anywhere ? team->reader : team->client, request, answered, session);
 }
 
 /* -- life ----------------------------------------------------------------------------------------------- */
 
-/* As workloads/session.c has it: two clients of each group know one node only, each pair other ones, and
- * neighbours prefer different nodes. */
-static bool knows_one_node(size_t client) {
-  return client % 8 == 5 || client % 8 == 6;
+/* `index`: of its first session. As workloads/session.c has it, neighbours prefer different nodes. */
+static void open_team(struct sessions *all, size_t index) {
+  const size_t number = all->team_count++;
+  struct team *team = &all->teams[number];
+  const size_t first = workload_knows_one_node(number) ? number / 8 * 2 + number % 2 : number;
+  struct sim_client_options options = {.number = index,
+                                       .first = first % all->cluster->plan->nodes,
+                                       .only_first = workload_knows_one_node(number)};
+  *team =
+      (struct team){.client = sim_client_open(all->cluster, &options), .knows_one_node = options.only_first};
+  options.any_node = true;
+  if (index < all->cluster->plan->any_readers)
+    team->reader = sim_client_open(all->cluster, &options);
 }
 
 static void open_session(struct sessions *all, size_t index) {
-  const size_t first = knows_one_node(index) ? index / 8 * 2 + index % 2 : index;
-  struct sim_client_options options = {
-      .number = index, .first = first % all->cluster->plan->nodes, .only_first = knows_one_node(index)};
+  const size_t outstanding = all->cluster->plan->outstanding;
+  if (outstanding == 0 || index % outstanding == 0)
+    open_team(all, index);
   all->sessions[index] =
-      (struct sim_session){.all = all, .index = index, .client = sim_client_open(all->cluster, &options)};
-  options.any_node = true;
-  if (index < all->cluster->plan->any_readers)
-    all->sessions[index].reader = sim_client_open(all->cluster, &options);
+      (struct sim_session){.all = all, .index = index, .team = &all->teams[all->team_count - 1]};
   sim_stream(all->cluster->world, "session", index, &all->sessions[index].random);
 }
 
@@ -326,6 +372,7 @@ struct sessions *sessions_new(struct sim_cluster *cluster) {
   const int status = generator_new(&options, &all->generator, &error);
   assert(status == 0 && "a plan's workload is one that there is");
   all->sessions = xcalloc(all->count, sizeof *all->sessions);
+  all->teams = xcalloc(all->count, sizeof *all->teams);
   for (size_t i = 0; i < all->count; i++)
     open_session(all, i);
   all->control = sim_client_open(cluster, &(struct sim_client_options){.number = all->count});
@@ -340,15 +387,18 @@ void sim_sessions_free(struct sessions *all) {
     next = at->next;
     *at = (struct appointment){0};
   }
-  for (size_t i = 0; i < all->count; i++) {
-    master_client_close(all->sessions[i].client, NULL, NULL);
-    if (all->sessions[i].reader)
-      master_client_close(all->sessions[i].reader, NULL, NULL);
-    bytes_free(&all->sessions[i].text);
+  for (size_t i = 0; i < all->team_count; i++) {
+    master_client_close(all->teams[i].client, NULL, NULL);
+    if (all->teams[i].reader)
+      master_client_close(all->teams[i].reader, NULL, NULL);
   }
+  for (size_t i = 0; i < all->count; i++)
+    bytes_free(&all->sessions[i].text);
   master_client_close(all->control, NULL, NULL);
   generator_free(all->generator);
   history_free(all->history);
+  bytes_free(&all->one_node);
+  free(all->teams);
   free(all->sessions);
   free(all);
 }
@@ -369,12 +419,39 @@ void sessions_stop(struct sessions *all) {
   all->stopped = true;
 }
 
+void sessions_volley(struct sessions *all, int64_t at_ns, int64_t within_ns, struct random *random) {
+  assert(all->stopped);
+  const double share = 0.3 + 0.7 * random_unit(random);
+  all->volley = (enum volley)random_below(random, VOLLEYS);
+  for (size_t i = 0; i < all->count; i++) {
+    struct sim_session *session = &all->sessions[i];
+    if (session->state != SESSION_STOPPED || session->in_doubt || session->team->knows_one_node ||
+        !random_chance(random, share))
+      continue;
+    session->in_volley = true;
+    session->state = SESSION_RESTING;
+    session->rest++;
+    appoint(all, session, at_ns + random_between(random, 0, within_ns));
+  }
+}
+
+bool sessions_in_volley(const struct sessions *all) {
+  for (size_t i = 0; i < all->count; i++)
+    if (all->sessions[i].in_volley)
+      return true;
+  return false;
+}
+
+bool sessions_knew_one_node(const struct sessions *all, const struct operation *operation) {
+  return all->one_node.data[operation - all->history->operations];
+}
+
 size_t sessions_waiting(const struct sessions *all, char *names, size_t size) {
   size_t waiting = 0, length = 0;
   if (size > 0)
     *names = '\0';
   for (size_t i = 0; i < all->count; i++) {
-    if (all->sessions[i].answered || knows_one_node(i))
+    if (all->sessions[i].answered || all->sessions[i].team->knows_one_node)
       continue;
     waiting++;
     if (length < size)

@@ -304,15 +304,16 @@ static bool think_less(struct plan *plan) {
   return changes;
 }
 
-static bool no_reports(struct plan *plan) {
-  const bool changes = plan->reports;
-  plan->reports = false;
+static bool no_limits(struct plan *plan) {
+  const struct master_limits none = {0};
+  const bool changes = memcmp(&plan->limits, &none, sizeof none) != 0;
+  plan->limits = none;
   return changes;
 }
 
 static bool (*const simplifications[])(struct plan *plan) = {
     three_nodes,  calm_everything, calm_drift, no_snapshots, large_segments, large_caches,
-    large_writes, no_silence,      think_less, patient,      one_set,        no_reports,
+    large_writes, no_silence,      think_less, patient,      one_set, no_limits,
 };
 
 /* By `simplification`; where that is NULL, by calming one parameter of the weather. */
@@ -329,6 +330,36 @@ static bool simplify(struct shrinker *shrinker, bool (*simplification)(struct pl
       return true;
   }
   return false;
+}
+
+/* Of a number that is off when it is 0, and lies at `offset` in a plan. */
+static bool switch_off(struct shrinker *shrinker, const struct parameter *parameter, size_t offset) {
+  if (parameter_get(parameter, (const char *)&shrinker->best + offset) == 0)
+    return false;
+  struct plan candidate = copy_best(shrinker);
+  parameter_set(parameter, (char *)&candidate + offset, 0);
+  return attempt(shrinker, &candidate);
+}
+
+static bool fewer_volleys(struct shrinker *shrinker) {
+  for (size_t volleys = 1; volleys < shrinker->best.volleys && !spent(shrinker); volleys *= 2) {
+    struct plan candidate = copy_best(shrinker);
+    candidate.volleys = volleys;
+    if (attempt(shrinker, &candidate))
+      return true;
+  }
+  return false;
+}
+
+/* Whatever a plan may lack; without `members` it would not be the same cluster. */
+static bool fewer_options(struct shrinker *shrinker) {
+  bool better = false;
+  for (size_t i = 0; i < plan_parameter_count && !spent(shrinker); i++)
+    if (plan_parameters[i].optional && plan_parameters[i].low == 0)
+      better |= switch_off(shrinker, &plan_parameters[i], 0);
+  for (size_t i = 0; i < limit_parameter_count && !spent(shrinker); i++)
+    better |= switch_off(shrinker, &limit_parameters[i], offsetof(struct plan, limits));
+  return fewer_volleys(shrinker) || better;
 }
 
 static bool simpler(struct shrinker *shrinker) {
@@ -434,6 +465,7 @@ static void shrink(struct shrinker *shrinker) {
     better |= fewer_any_readers(shrinker);
     better |= fewer_operations(shrinker);
     better |= simpler(shrinker);
+    better |= fewer_options(shrinker);
     better |= smaller_faults(shrinker);
     if (!better)
       better = by_chance(shrinker);

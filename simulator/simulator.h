@@ -41,17 +41,30 @@ struct plan {
   size_t cache_size;     /* of the journal */
   size_t row_cache_size; /* of the primary */
   size_t write_size;     /* of the primary */
+  struct master_limits limits; /* each 0: that of production */
+  size_t queue_limit;    /* requests at a primary, beyond which it is overloaded; 0: that of production */
+  size_t listing_piece;  /* names that a primary lists in one turn; 0: 2 */
+  size_t snapshot_piece; /* bytes of a snapshot in one frame; 0: 48 */
   struct weather weather;
+  /* chances, until everything heals */
+  double refused_batches; /* that the journal does not take a batch */
+  double lost_answers;    /* that a client's connection breaks in the place of an answer */
+  double late_messages;   /* that a request or an answer is held, for up to 1.5 request time-outs */
   /* of the clients */
   const char *workload; /* static */
   size_t clients;
   size_t any_readers; /* so many of them, the first, read at any node, and not at the primary alone */
+  size_t outstanding; /* so many of them share a connection and a client number; 0: 1 */
   bool reports;       /* workers report blocks to each node */
   int64_t think_ns;   /* mean time between an answer and the client's next operation, in a burst */
   int64_t burst_ns, silence_ns; /* mean lengths of the times when clients work and when they rest */
   int64_t request_timeout_ns, attempt_timeout_ns;
   uint64_t operations_per_set;
   uint64_t operations;          /* the clients stop after so many in all */
+  /* of calm weather */
+  bool promises;     /* what it promises is judged */
+  size_t volleys;    /* after healing: so often some clients ask at one moment, */
+  size_t hand_overs; /* … and so often the primary hands over meanwhile */
   struct planned_fault *faults; /* in order of at_ns */
   size_t fault_count;
   /* Operations (by number, from 0, in the order they are drawn) that are drawn but not done: what the
@@ -148,6 +161,7 @@ struct simulation_result {
   uint64_t transitions;
   int64_t simulated_ns;
   uint64_t operations, ok, fail, info;
+  uint64_t promised; /* operations that were held to the promises of calm weather */
   uint64_t elections, snapshots_sent, crashes;
   uint64_t faults[FAULT_KINDS_MODELLED]; /* that took hold */
   size_t counterexample_count;           /* operations; EVIDENCE_HISTORY with options.minimise */

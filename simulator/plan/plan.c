@@ -15,6 +15,8 @@
 #include "simulator/plan/draw.h"
 #include "workloads/workloads.h"
 
+/* Of all plans: a good day, on which nothing happens but that primaries hand over. */
+#define CALM_SHARE 0.04
 /* What follows the last fault that was told. */
 #define TOLD_REST_NS (5 * NS_PER_S)
 
@@ -80,6 +82,34 @@ static void draw_master(struct plan *plan, struct random *random, bool snapshots
   if (random_chance(random, 0.4))
     plan->row_cache_size = next_to_nothing[random_below(random, ARRAY_SIZE(next_to_nothing))];
   plan->write_size = random_chance(random, 0.7) ? write : PLAN_WRITE;
+}
+
+static void draw_limits(struct plan *plan, struct random *random) {
+  const size_t queue = (size_t)draw_count(random, 1, 32), piece = (size_t)draw_count(random, 16, 1024);
+  plan->limits = limits_draw(random);
+  plan->queue_limit = random_chance(random, 0.05) ? queue : 0;
+  plan->listing_piece = (size_t)draw_count(random, 1, 32);
+  plan->snapshot_piece = random_chance(random, 0.3) ? piece : 0;
+}
+
+static double draw_trouble(struct random *random, double share, double low, double high) {
+  const double chance = draw_scale(random, low, high);
+  return random_chance(random, share) ? chance : 0;
+}
+
+/* What goes wrong with single batches and messages, all through a run. */
+static void draw_troubles(struct plan *plan, struct random *random) {
+  plan->refused_batches = draw_trouble(random, 0.25, 0.03, 0.5);
+  plan->lost_answers = draw_trouble(random, 0.2, 0.01, 0.3);
+  plan->late_messages = draw_trouble(random, 0.15, 0.02, 0.4);
+}
+
+static void draw_calm(struct plan *plan, struct random *random) {
+  const size_t volleys = (size_t)draw_count(random, 4, 24), hand_overs = (size_t)random_below(random, 3);
+  const bool some = random_chance(random, 0.4);
+  plan->promises = true;
+  plan->volleys = some ? volleys : 0;
+  plan->hand_overs = some ? hand_overs : 0;
 }
 
 /* All ways to work come to a few operations a second, or, in the short plans, to some dozens: in bursts,
@@ -272,6 +302,8 @@ int plan_draw(uint64_t seed, const struct plan_options *options, struct plan *pl
                 work = random_split(&root), faults = random_split(&root);
   struct random members = random_split(&root), readers = random_split(&root), reports = random_split(&root),
                 shared = random_split(&root);
+  struct random limits = random_split(&root), troubles = random_split(&root), calm = random_split(&root),
+                teams = random_split(&root);
   plan->seed = seed;
   const size_t nodes = random_chance(&size, 0.75) ? 3 : 5;
   plan->nodes = options->nodes ? options->nodes : nodes;
@@ -281,6 +313,16 @@ int plan_draw(uint64_t seed, const struct plan_options *options, struct plan *pl
   draw_master(plan, &master, snapshots);
   plan->weather = weather_draw(&weather, plan->nodes);
   draw_workload(plan, &work, dense, options->workload);
+  draw_limits(plan, &limits);
+  draw_calm(plan, &calm);
+  /* Who names the faults gets no others. */
+  const bool unbound = !options->faults && !options->told;
+  if (unbound && random_chance(&calm, CALM_SHARE)) {
+    plan->weather = weather_calm();
+    allowed &= FAULT_KINDS_SHARED | 1u << FAULT_MEMBERSHIP_TRANSFER;
+  } else if (unbound) {
+    draw_troubles(plan, &troubles);
+  }
   if (options->told)
     take_told(plan, options->told, options->duration_ns == 0);
   else
@@ -290,5 +332,6 @@ int plan_draw(uint64_t seed, const struct plan_options *options, struct plan *pl
   plan->members = draw_members(plan, &members);
   plan->any_readers = draw_any_readers(plan, &readers, options->reads);
   plan->reports = random_chance(&reports, 0.3);
+  plan->outstanding = random_chance(&teams, 0.3) ? (size_t)random_between(&teams, 2, 8) : 0;
   return 0;
 }

@@ -32,6 +32,17 @@ int plan_check_parameters(const struct plan *plan, struct error *error);
  * Its faults are not looked at. */
 int plan_check(const struct plan *plan, struct error *error);
 
+/* -- limits.c -- */
+
+/* The members of a plan's `limits`. Each may be 0 too. */
+extern const struct parameter limit_parameters[];
+extern const size_t limit_parameter_count;
+
+/* Those of a seed. */
+struct master_limits limits_draw(struct random *random);
+/* What a master is given: the numbers of production where the plan has 0. */
+struct master_limits limits_in_force(const struct master_limits *planned);
+
 /* -- plan_json.c -- */
 
 /* What plan_write and plan_read put into a file and take from one; `path` is for messages. */

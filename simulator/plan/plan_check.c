@@ -5,6 +5,7 @@
 
 #define MOST_BYTES 1e12
 #define MOST_COUNT 1e15
+#define MOST_VOLLEYS 1e4
 
 _Static_assert(sizeof(size_t) == sizeof(uint64_t), "sizes are read and written as 64 bits");
 
@@ -34,6 +35,16 @@ const struct parameter plan_parameters[] = {
     PLAN_LATER(members, PARAMETER_U64, 1, SIMULATOR_NODES_MAX),
     PLAN_LATER(any_readers, PARAMETER_U64, 0, SIMULATOR_CLIENTS_MAX),
     PLAN_LATER(reports, PARAMETER_BOOL, 0, 1),
+    PLAN_LATER(queue_limit, PARAMETER_U64, 0, MOST_COUNT),
+    PLAN_LATER(listing_piece, PARAMETER_U64, 0, MOST_COUNT),
+    PLAN_LATER(snapshot_piece, PARAMETER_U64, 0, SNAPSHOT_CHUNK),
+    PLAN_LATER(refused_batches, PARAMETER_DOUBLE, 0, 1),
+    PLAN_LATER(lost_answers, PARAMETER_DOUBLE, 0, 1),
+    PLAN_LATER(late_messages, PARAMETER_DOUBLE, 0, 1),
+    PLAN_LATER(outstanding, PARAMETER_U64, 0, SIMULATOR_CLIENTS_MAX),
+    PLAN_LATER(promises, PARAMETER_BOOL, 0, 1),
+    PLAN_LATER(volleys, PARAMETER_U64, 0, MOST_VOLLEYS),
+    PLAN_LATER(hand_overs, PARAMETER_U64, 0, MOST_VOLLEYS),
 };
 const size_t plan_parameter_count = ARRAY_SIZE(plan_parameters);
 
@@ -41,7 +52,7 @@ static int check_ranges(const char *place, const void *base, const struct parame
                         struct error *error) {
   for (const struct parameter *parameter = parameters; parameter < parameters + count; parameter++) {
     const double value = parameter_get(parameter, base);
-    if (!(value >= parameter->low && value <= parameter->high))
+    if (!(parameter->optional && value == 0) && !(value >= parameter->low && value <= parameter->high))
       return error_set(error, ERR_BAD_INPUT, "%s%s: it must be from %.15g to %.15g", place, parameter->name,
                        parameter->low, parameter->high);
   }
@@ -49,7 +60,7 @@ static int check_ranges(const char *place, const void *base, const struct parame
 }
 
 int plan_check_parameters(const struct plan *plan, struct error *error) {
-  if (plan->members > plan->nodes)
+  if (plan->members == 0 || plan->members > plan->nodes)
     return error_set(error, ERR_BAD_INPUT, "members: it must be from 1 to the number of nodes, %zu",
                      plan->nodes);
   if (plan->any_readers > plan->clients)
@@ -66,6 +77,8 @@ int plan_check(const struct plan *plan, struct error *error) {
   int status = plan_check_parameters(plan, error);
   if (status == 0)
     status = check_ranges("weather.", &plan->weather, weather_parameters, weather_parameter_count, error);
+  if (status == 0)
+    status = check_ranges("limits.", &plan->limits, limit_parameters, limit_parameter_count, error);
   if (status == 0 && plan->omitted_count > 0 && plan->omitted[plan->omitted_count - 1] >= plan->operations)
     status = error_set(error, ERR_BAD_INPUT, "omitted: its numbers must be below %" PRIu64 ", the operations",
                        plan->operations);

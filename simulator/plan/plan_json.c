@@ -5,7 +5,7 @@
  * 2000000000, "draw": 1}, …], "omitted": [0, [3, 17], …]}
  *
  * Faults are the entries of a schedule (faults/script.h). Other members are named as those of struct plan.
- * All must be there, none may be unknown, and each is checked: a plan that was read can be run. A range of
+ * All must be there but those that older plans lack, none may be unknown, and each is checked: a plan that was read can be run. A range of
  * omitted operations is its first and its last number. */
 #include <errno.h>
 #include <inttypes.h>
@@ -64,6 +64,15 @@ static json_t *write_weather(const struct plan *plan) {
   return object;
 }
 
+/* Those that are not as in production. */
+static json_t *write_limits(const struct plan *plan) {
+  json_t *object = json_object();
+  for (size_t i = 0; i < limit_parameter_count; i++)
+    if (parameter_get(&limit_parameters[i], &plan->limits) != 0)
+      write_members(object, &plan->limits, &limit_parameters[i], 1);
+  return object;
+}
+
 static json_t *write_faults(const struct plan *plan) {
   json_t *faults = json_array();
   for (size_t i = 0; i < plan->fault_count; i++)
@@ -91,6 +100,7 @@ int plan_encode(const struct plan *plan, struct bytes *text, struct error *error
   json_object_set_new(object, "seed", whole_number(plan->seed));
   write_members(object, plan, plan_parameters, plan_parameter_count);
   json_object_set_new(object, "workload", json_string(plan->workload));
+  json_object_set_new(object, "limits", write_limits(plan));
   json_object_set_new(object, "weather", write_weather(plan));
   json_object_set_new(object, "faults", write_faults(plan));
   json_object_set_new(object, "omitted", write_omitted(plan));
@@ -223,6 +233,17 @@ static void read_weather(struct plan_reader *reader, json_t *plan_object, struct
   reader->place[0] = '\0';
 }
 
+static void read_limits(struct plan_reader *reader, json_t *plan_object, struct plan *plan) {
+  json_t *object = take_part(reader, plan_object, "limits", JSON_OBJECT);
+  if (!object)
+    return;
+  snprintf(reader->place, sizeof reader->place, "limits.");
+  take_members(reader, object, &plan->limits, limit_parameters, limit_parameter_count);
+  nothing_left(reader, object);
+  json_decref(object);
+  reader->place[0] = '\0';
+}
+
 static void read_faults(struct plan_reader *reader, json_t *plan_object, struct plan *plan) {
   json_t *list = take_part(reader, plan_object, "faults", JSON_ARRAY);
   struct script script = {0};
@@ -284,6 +305,8 @@ static void read_plan(struct plan_reader *reader, json_t *object, struct plan *p
   if (workload && !plan->workload)
     wrong(reader, "workload", "it must be one of %s", workload_list_names());
   json_decref(workload);
+  if (reader->status == 0 && json_object_get(object, "limits"))
+    read_limits(reader, object, plan);
   if (reader->status == 0)
     read_weather(reader, object, plan);
   if (reader->status == 0)

@@ -222,6 +222,23 @@ Test(invariants, an_answer_leaves_before_its_commit) {
   EXPECT("answered-committed");
 }
 
+/* Its row is made and deleted in one entry, which shows nothing of it but the floor above it. */
+Test(invariants, an_answer_is_forgotten_in_its_own_entry) {
+  struct bytes batch = entry(1, SECOND, 2), value = {0};
+  const struct row_key client = client_key((uint32_t)(FIRST >> 32));
+  client_encode(&value, &(struct client_record){.floor = (uint32_t)SECOND});
+  batch_append(&batch, &(struct batch_row){.table = TABLE_OPERATIONS,
+                                           .key = key_text(&client),
+                                           .value = text_of_bytes(&value)});
+  invariants_committed(invariants, 0, 1, 1, batch.data, batch.size);
+  bytes_free(&batch);
+  bytes_free(&value);
+  invariants_answered(invariants, 0, FIRST, 1);
+  EXPECT("");
+  invariants_answered(invariants, 0, SECOND + 1, 1);
+  EXPECT("answered-committed");
+}
+
 Test(invariants, an_answer_names_another_index) {
   commit(0, 1, 1, FIRST, 2);
   invariants_answered(invariants, 0, FIRST, 2);

@@ -18,6 +18,7 @@ struct lying_node {
 };
 
 static enum lie present;
+static bool transferred;
 static struct lying_node nodes[SIMULATOR_NODES_MAX];
 /* The honest functions, which are the same at all nodes. */
 static struct state_machine told;
@@ -25,6 +26,7 @@ static const struct journal_functions *asked;
 
 void lying_journal_lie(enum lie lie) {
   present = lie;
+  transferred = false;
 }
 
 /* ---- What the state machine hears ---- */
@@ -64,26 +66,41 @@ static void committed(void *context, uint64_t index, uint64_t term, const void *
 struct lying_confirmation {
   void (*done)(void *context, int status, uint64_t read_index);
   void *context;
+  int status;
   uint64_t index;
 };
 
 static void confirmed(void *owner) {
   const struct lying_confirmation confirmation = *(struct lying_confirmation *)owner;
   free(owner);
-  confirmation.done(confirmation.context, 0, confirmation.index);
+  confirmation.done(confirmation.context, confirmation.status, confirmation.index);
+}
+
+static bool doubts(const struct lying_node *node) {
+  const int64_t phase_ns = node->world->now_ns(node->world->context) % (4 * NS_PER_S);
+  return (present == LIE_DOUBTS_BRIEFLY && phase_ns < NS_PER_S) ||
+         (present == LIE_DOUBTS_LONG && phase_ns < 3 * NS_PER_S) ||
+         (present == LIE_DOUBTS_AFTER_TRANSFER && transferred);
+}
+
+static int transfer(struct journal *journal, uint64_t id, journal_changed *changed, void *context,
+                    struct error *error) {
+  transferred = true;
+  return asked->transfer(journal, id, changed, context, error);
 }
 
 static void confirm(struct journal *journal, void (*done)(void *context, int status, uint64_t read_index),
                     void *context) {
-  if (present != LIE_CONFIRMS) {
-    asked->confirm(journal, done, context);
-    return;
-  }
   const struct lying_node *node = nodes;
   while (node->journal != journal)
     node++;
+  if (present != LIE_CONFIRMS && !doubts(node)) {
+    asked->confirm(journal, done, context);
+    return;
+  }
   struct lying_confirmation *confirmation = xmalloc(sizeof *confirmation);
-  *confirmation = (struct lying_confirmation){done, context, asked->status(journal).commit_index};
+  *confirmation = (struct lying_confirmation){done, context, doubts(node) ? ERR_NOT_PRIMARY : 0,
+                                              asked->status(journal).commit_index};
   node->world->defer(node->world->context, confirmed, confirmation);
 }
 
@@ -98,18 +115,23 @@ struct journal *lying_journal_new(const struct raft_journal_options *options, co
                                   const struct state_machine *state) {
   static struct journal_functions functions;
   struct lying_node *node = &nodes[options->id - 1];
-  if (options->id != LIAR && present != LIE_CONFIRMS && present != LIE_NEVER_LEADS)
+  const bool all_lie = present == LIE_CONFIRMS || present == LIE_NEVER_LEADS || present >= LIE_DOUBTS_BRIEFLY;
+  if (options->id != LIAR && !all_lie)
     return raft_journal_new(options, world, state);
   told = *state;
   *node = (struct lying_node){.world = world, .machine = *state};
   node->machine.role = role;
   node->machine.committed = committed;
   struct journal *journal = raft_journal_new(options, world, &node->machine);
+  for (size_t i = 0; i < SIMULATOR_NODES_MAX; i++)
+    if (nodes[i].journal == journal)
+      nodes[i].journal = NULL; /* of a node that has ended */
   node->journal = journal;
   asked = journal->functions;
   functions = *asked;
   functions.confirm = confirm;
   functions.status = status;
+  functions.transfer = transfer;
   journal->functions = &functions;
   return journal;
 }

@@ -13,6 +13,10 @@ enum lie {
   LIE_CONFIRMS,    /* everybody confirms leadership without asking anybody */
   LIE_NEVER_LEADS, /* nobody hears that it leads */
   LIE_FATAL,       /* node 2 cannot go on */
+  /* Nobody confirms leadership, though all is well: */
+  LIE_DOUBTS_BRIEFLY, /* now and then, for less time than clients wait */
+  LIE_DOUBTS_LONG,    /* … and for more */
+  LIE_DOUBTS_AFTER_TRANSFER,
 };
 
 /* What journals made from now on do. */

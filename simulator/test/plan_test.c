@@ -59,6 +59,11 @@ static bool same_weather(const struct weather *a, const struct weather *b) {
 
 static bool same(const struct plan *a, const struct plan *b) {
   return a->seed == b->seed && a->nodes == b->nodes && a->duration_ns == b->duration_ns &&
+         memcmp(&a->limits, &b->limits, sizeof a->limits) == 0 && a->queue_limit == b->queue_limit &&
+         a->listing_piece == b->listing_piece && a->snapshot_piece == b->snapshot_piece &&
+         a->refused_batches == b->refused_batches && a->lost_answers == b->lost_answers &&
+         a->late_messages == b->late_messages && a->outstanding == b->outstanding &&
+         a->promises == b->promises && a->volleys == b->volleys && a->hand_overs == b->hand_overs &&
          a->election_timeout_ms == b->election_timeout_ms && a->heartbeat_ms == b->heartbeat_ms &&
          a->snapshot_threshold == b->snapshot_threshold && a->snapshot_trailing == b->snapshot_trailing &&
          a->segment_size == b->segment_size && a->cache_size == b->cache_size &&
@@ -126,7 +131,7 @@ Test(plan, a_seed_draws_one_plan_and_a_copy_is_like_it) {
 Test(plan, a_plan_stays_within_its_bounds) {
   for (uint64_t seed = 0; seed < 3000; seed++) {
     const struct plan plan = draw_shared(seed);
-    cr_assert(plan.nodes == 3 || plan.nodes == 5);
+    cr_assert_eq(plan_check(&plan, NULL), 0);
     cr_assert(plan.duration_ns >= 20 * NS_PER_S && plan.duration_ns <= 120 * NS_PER_S);
     cr_assert(plan.heartbeat_ms * 2 <= plan.election_timeout_ms);
     cr_assert(plan.weather.delay_ns + plan.weather.jitter_ns < plan.election_timeout_ms * NS_PER_MS / 2);
@@ -167,6 +172,45 @@ Test(plan, every_fault_is_in_many_plans_and_missing_in_many) {
   cr_assert(large > SEEDS / 6 && large < SEEDS / 3);
   cr_assert(readers > SEEDS / 3 && readers < SEEDS * 2 / 3, "any nodes are read in %zu", readers);
   cr_assert(all_read > SEEDS / 8 && readers > all_read + SEEDS / 8, "by all in %zu", all_read);
+}
+
+Test(plan, every_limit_and_trouble_is_in_many_plans_and_missing_in_many) {
+  enum { SEEDS = 2000 };
+  const size_t count = limit_parameter_count + plan_parameter_count;
+  size_t *plans = xcalloc(count, sizeof *plans);
+  for (uint64_t seed = 0; seed < SEEDS; seed++) {
+    struct plan plan = draw(seed);
+    for (size_t i = 0; i < limit_parameter_count; i++)
+      plans[i] += parameter_get(&limit_parameters[i], &plan.limits) != 0;
+    for (size_t i = 0; i < plan_parameter_count; i++)
+      plans[limit_parameter_count + i] += parameter_get(&plan_parameters[i], &plan) != 0;
+    plan_free(&plan);
+  }
+  for (size_t i = 0; i < count; i++) {
+    const bool limit = i < limit_parameter_count;
+    const struct parameter *parameter =
+        limit ? &limit_parameters[i] : &plan_parameters[i - limit_parameter_count];
+    const bool hurts = limit || parameter->type == PARAMETER_DOUBLE;
+    cr_assert(plans[i] > SEEDS / 50 && (!hurts || plans[i] < SEEDS * 2 / 3), "%s is in %zu plans",
+              parameter->name, plans[i]);
+  }
+  free(plans);
+}
+
+Test(plan, numbers_that_were_changed_are_checked) {
+  struct plan plan = draw(1), wrong[] = {plan, plan, plan, plan};
+  static const char *const named[] = {
+      "any_readers: ", "limits.leaf_rows: ", "weather.loss: ", "late_messages: "};
+  wrong[0].any_readers = plan.clients + 1;
+  wrong[1].limits.leaf_rows = 1;
+  wrong[2].weather.loss = 2;
+  wrong[3].late_messages = NAN;
+  for (size_t i = 0; i < ARRAY_SIZE(wrong); i++) {
+    struct error error;
+    cr_assert_eq(plan_check(&wrong[i], &error), ERR_BAD_INPUT);
+    cr_assert(strstr(error.message, named[i]), "%s", error.message);
+  }
+  plan_free(&plan);
 }
 
 /* So a seed of Raft stays what it was, whatever else a shared journal must bear. */
@@ -238,6 +282,8 @@ static char *changed(const char *old, const char *new) {
   struct plan plan = {0};
   const struct plan_options options = {.nodes = 3, .faults = "partition,slow-disk"};
   cr_assert(plan_draw(3, &options, &plan, NULL) == 0);
+  plan.limits = (struct master_limits){0};
+  plan.weather = weather_calm();
   free(plan.faults);
   plan.faults = xcalloc(1, sizeof *plan.faults);
   plan.fault_count = 1;
@@ -274,6 +320,8 @@ Test(plan, what_is_wrong_is_named) {
       {"\"seed\": 3", "\"seed\": -3", "seed: "},
       {"\"seed\": 3", "\"seed\": 3, \"sead\": 4", "sead: "},
       {"\"weather\": {", "\"weather\": {\"wind\": 4, ", "weather.wind: "},
+      {"\"limits\": {", "\"limits\": {\"flights\": 99", "limits.flights: "},
+      {"\"limits\": {", "\"limits\": {\"fights\": 2", "limits.fights: "},
       {"\"loss\": 0.0", "\"loss\": 1.5", "weather.loss: "},
       {"\"disk-slow-one\"", "\"disk-slaw\"", "fault 1: unknown fault 'disk-slaw'"},
       {"\"disk-slow-one\"", "\"link-rate\"", "fault 1: the simulator has no link-rate"},

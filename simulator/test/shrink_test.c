@@ -14,7 +14,7 @@ struct needs {
   size_t operation_count;
   int64_t at_ns;
   size_t clients, nodes;
-  bool loss, snapshots;
+  bool loss, snapshots, large_groups, refusals, teams;
   size_t runs;
 };
 
@@ -38,7 +38,9 @@ static void run(void *context, const struct plan *plan, bool last, struct simula
   needs->runs++;
   bool shown = plan->duration_ns > needs->at_ns && plan->clients >= needs->clients &&
                plan->nodes >= needs->nodes && (!needs->loss || plan->weather.loss > 0) &&
-               (!needs->snapshots || plan->snapshot_threshold < PLAN_THRESHOLD);
+               (!needs->snapshots || plan->snapshot_threshold < PLAN_THRESHOLD) &&
+               (!needs->large_groups || plan->limits.group_rows > 0) &&
+               (!needs->refusals || plan->refused_batches > 0) && (!needs->teams || plan->outstanding > 0);
   for (size_t i = 0; i < needs->fault_count; i++)
     shown = shown && has_fault(plan, needs->fault_draws[i]);
   for (size_t i = 0; i < needs->operation_count; i++)
@@ -55,6 +57,9 @@ static struct needs draw_needs(struct random *random, const struct plan *plan) {
                         .nodes = random_chance(random, 0.5) ? 3 : plan->nodes,
                         .loss = plan->weather.loss > 0 && random_chance(random, 0.5),
                         .snapshots = plan->snapshot_threshold < PLAN_THRESHOLD && random_chance(random, 0.5)};
+  needs.large_groups = plan->limits.group_rows > 0 && random_chance(random, 0.5);
+  needs.refusals = plan->refused_batches > 0 && random_chance(random, 0.5);
+  needs.teams = plan->outstanding > 0 && random_chance(random, 0.5);
   for (size_t i = 0; i < plan->fault_count && needs.fault_count < 5; i++)
     if (random_chance(random, 0.1)) {
       needs.fault_draws[needs.fault_count++] = plan->faults[i].draw;
@@ -93,6 +98,11 @@ Test(shrink, what_is_left_is_what_is_needed) {
     cr_assert(smaller.clients == needs.clients && smaller.nodes == needs.nodes);
     cr_assert((smaller.weather.loss > 0) == needs.loss);
     cr_assert((smaller.snapshot_threshold < PLAN_THRESHOLD) == needs.snapshots);
+    const struct master_limits limits = {.group_rows = needs.large_groups ? plan.limits.group_rows : 0};
+    cr_assert(memcmp(&smaller.limits, &limits, sizeof limits) == 0);
+    cr_assert((smaller.refused_batches > 0) == needs.refusals && (smaller.outstanding > 0) == needs.teams);
+    cr_assert(smaller.lost_answers == 0 && smaller.late_messages == 0 && smaller.queue_limit == 0);
+    cr_assert(!smaller.promises && smaller.volleys == 0 && smaller.hand_overs == 0 && !smaller.reports);
     cr_assert(smaller.duration_ns == needs.at_ns + 1, "seed %" PRIu64, seed);
     cr_assert(smaller.weather.delay_ns <= weather_calm().delay_ns);
     for (size_t i = 0; i < smaller.fault_count; i++)

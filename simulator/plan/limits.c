@@ -1,0 +1,74 @@
+/* limits.c: the limits of the masters (master/limits.h) as numbers of a plan. In a plan, 0 stands for the
+ * number of production. */
+#include "simulator/plan/draw.h"
+#include "simulator/plan/plan.h"
+
+#define MOST 1e9
+
+/* Each with what a plan may say, and the number below which it is drawn: as much as the few names and clients
+ * of a simulation reach. */
+#define LIMITS(LIMIT)                                                                                        \
+  LIMIT(group_rows, 1, MOST, 6)                                                                              \
+  LIMIT(group_misses, 1, 255, 4)                                                                             \
+  LIMIT(scan_rows, 1, MOST, 3)                                                                               \
+  LIMIT(settle_rows, 1, MOST, 6)                                                                             \
+  LIMIT(leaf_rows, 2, MOST, 6)                                                                               \
+  LIMIT(evict_buckets, 1, MOST, 256)                                                                         \
+  LIMIT(store_reads, 1, MOST, 3)                                                                             \
+  LIMIT(read_wanted, 1, MOST, 4)                                                                             \
+  LIMIT(read_bytes, 1, MOST, 512)                                                                            \
+  LIMIT(replay_bytes, 1, MOST, 4096)                                                                         \
+  LIMIT(reclaim_inodes, 1, RECLAIM_INODES, 4)                                                                \
+  LIMIT(reclaim_rows, 1, MOST, 5)                                                                            \
+  LIMIT(expire_clients, 1, MOST, 16)                                                                         \
+  LIMIT(step_misses, 1, MOST, 3)                                                                             \
+  LIMIT(floor_steps, 1, MOST, 4)                                                                             \
+  LIMIT(retry_window, 1, MOST, 8)                                                                            \
+  LIMIT(client_idle_s, 3, MOST, 20)                                                                          \
+  LIMIT(batch_bytes, 1, 1 << 20, 1024)                                                                       \
+  LIMIT(flights, 1, 32, 4)                                                                                   \
+  LIMIT(flight_bytes, 1, MOST, 2048)                                                                         \
+  LIMIT(read_rounds, 1, MOST, 4)                                                                             \
+  LIMIT(follower_entries, 1, MOST, 8)                                                                        \
+  LIMIT(frame_bytes, 1, 1 << 20, 1024)                                                                       \
+  LIMIT(fetch_bytes, 1, MOST, 1024)                                                                          \
+  LIMIT(log_write_bytes, 1, MOST, 1024)                                                                      \
+  LIMIT(trailing_bytes, 1, MOST, 4096)                                                                       \
+  LIMIT(confirm_rounds, 1, MOST, 4)
+
+#define AS_PARAMETER(name, low, high, small)                                                                 \
+  {#name, PARAMETER_U64, offsetof(struct master_limits, name), low, high, true},
+#define AS_SMALL(name, low, high, small) small,
+
+const struct parameter limit_parameters[] = {LIMITS(AS_PARAMETER)};
+const size_t limit_parameter_count = ARRAY_SIZE(limit_parameters);
+_Static_assert(ARRAY_SIZE(limit_parameters) == sizeof(struct master_limits) / sizeof(size_t),
+               "every limit of the master is a number of a plan");
+
+/* A boundary may lie behind several others, as the later pieces of a scan lie behind a group that is large:
+ * so some plans have a few small limits, some nearly all, and in some each is as small as it can be. */
+struct master_limits limits_draw(struct random *random) {
+  static const double small[] = {LIMITS(AS_SMALL)};
+  static const double shares[] = {0, 0.2, 0.5, 0.9};
+  const double share = shares[random_below(random, ARRAY_SIZE(shares))];
+  const double least = random_chance(random, 0.5) ? 0.7 : 0;
+  struct master_limits limits = {0};
+  for (size_t i = 0; i < limit_parameter_count; i++) {
+    const struct parameter *limit = &limit_parameters[i];
+    const double drawn = draw_scale(random, limit->low, small[i]);
+    if (random_chance(random, share))
+      parameter_set(limit, &limits, random_chance(random, least) ? limit->low : drawn);
+  }
+  /* A master that forgets its clients leaves them little to be told for certain. */
+  if (!random_chance(random, 0.25))
+    limits.client_idle_s = limits.retry_window = 0;
+  return limits;
+}
+
+struct master_limits limits_in_force(const struct master_limits *planned) {
+  struct master_limits limits = *master_limits(NULL);
+  for (size_t i = 0; i < limit_parameter_count; i++)
+    if (parameter_get(&limit_parameters[i], planned) != 0)
+      parameter_set(&limit_parameters[i], &limits, parameter_get(&limit_parameters[i], planned));
+  return limits;
+}

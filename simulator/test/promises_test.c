@@ -1,0 +1,77 @@
+/* What calm weather promises: when it is judged, and that each promise can be broken. */
+#include <criterion/criterion.h>
+
+#include "simulator/test/good_day.h"
+#include "simulator/test/lying_journal.h"
+
+static struct plan promising_day(void) {
+  struct plan plan = good_day();
+  plan.promises = true;
+  return plan;
+}
+
+/* Nothing is asked but after healing. */
+static struct plan day_of_volleys(size_t hand_overs) {
+  struct plan plan = promising_day();
+  plan.operations = 0;
+  plan.volleys = 20;
+  plan.hand_overs = hand_overs;
+  return plan;
+}
+
+static struct simulation_result expect(const struct plan *plan, enum lie lie, const char *broken) {
+  struct simulation_result result;
+  lying_journal_lie(lie);
+  simulate(plan, &(struct simulation_options){.journal = lying_journal_new, .check = true}, &result);
+  cr_assert_str_eq(result.invariant, broken, "%s: %s", result.invariant, result.text);
+  cr_assert_eq(result.evidence, *broken ? EVIDENCE_INVARIANT : EVIDENCE_NONE, "%s", result.text);
+  return result;
+}
+
+static uint64_t promised(const struct plan *plan) {
+  return expect(plan, LIE_NONE, "").promised;
+}
+
+Test(promises, are_kept_on_a_good_day_and_through_hand_overs) {
+  const struct plan steady = promising_day(), volleys = day_of_volleys(3);
+  const struct simulation_result day = expect(&steady, LIE_NONE, ""), after = expect(&volleys, LIE_NONE, "");
+  cr_assert_gt(day.promised, day.operations * 3 / 4);
+  cr_assert_gt(after.promised, volleys.volleys);
+  cr_assert_eq(after.elections, 1 + volleys.hand_overs);
+}
+
+Test(promises, each_is_broken_under_its_own_name) {
+  const struct plan steady = promising_day(), volleys = day_of_volleys(3);
+  expect(&steady, LIE_DOUBTS_BRIEFLY, "calm-answer-time");
+  expect(&steady, LIE_DOUBTS_LONG, "calm-errors");
+  expect(&volleys, LIE_DOUBTS_AFTER_TRANSFER, "calm-hand-over");
+}
+
+Test(promises, are_not_made_by_a_plan_that_lacks_them) {
+  const struct plan plan = good_day();
+  cr_assert_eq(expect(&plan, LIE_DOUBTS_LONG, "").promised, 0);
+}
+
+Test(promises, wait_for_the_healing_where_something_is_lost_or_slow) {
+  struct plan plans[] = {promising_day(), promising_day(), promising_day()};
+  plans[0].weather.loss = 0.01;
+  plans[1].weather.disk_ns = 50 * NS_PER_MS;
+  plans[2].late_messages = 0.1;
+  for (size_t i = 0; i < ARRAY_SIZE(plans); i++) {
+    cr_assert_eq(promised(&plans[i]), 0, "plan %zu", i);
+    plans[i].volleys = 10;
+    cr_assert_gt(promised(&plans[i]), 0, "plan %zu", i);
+  }
+}
+
+Test(promises, rest_while_a_fault_lasts_and_come_back) {
+  struct plan plan = promising_day();
+  const uint64_t all_day = promised(&plan);
+  struct planned_fault pause = {
+      .kind = FAULT_PAUSE, .whom = WHOM_ALL, .at_ns = NS_PER_S, .for_ns = 8 * NS_PER_S, .primary = -1};
+  plan.faults = &pause;
+  plan.fault_count = 1;
+  const struct simulation_result result = expect(&plan, LIE_NONE, "");
+  cr_assert_gt(result.info, 0);
+  cr_assert(result.promised > all_day / 4 && result.promised < all_day * 3 / 4);
+}

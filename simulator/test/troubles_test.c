@@ -1,0 +1,140 @@
+/* Small limits, refused batches, lost and late messages, shared client numbers: each does what it says, and a
+ * sound cluster comes through it. */
+#include <criterion/criterion.h>
+
+#include "histories/histories.h"
+#include "simulator/test/good_day.h"
+
+struct seen {
+  struct simulation_result result;
+  bool healed;
+  size_t refusals, resets, holds, after_healing;
+};
+
+static void see(void *context, const struct transition *transition) {
+  struct seen *seen = context;
+  const bool refusal = strstr(transition->text, "the journal refuses"),
+             hold = strcmp(transition->kind, "hold") == 0;
+  seen->healed |= strcmp(transition->text, "everything heals") == 0;
+  seen->refusals += refusal;
+  seen->holds += hold;
+  seen->resets +=
+      !seen->healed && strcmp(transition->kind, "send") == 0 && strcmp(transition->text, "reset") == 0;
+  seen->after_healing += seen->healed && (refusal || hold);
+}
+
+static struct seen come_through(const struct plan *plan) {
+  struct seen seen = {0};
+  struct error error;
+  const struct simulation_options options = {
+      .journal = raft_journal_new, .check = true, .keep_history = true, .trace = see, .trace_context = &seen};
+  cr_assert_eq(plan_check(plan, &error), 0, "%s", error.message);
+  simulate(plan, &options, &seen.result);
+  cr_assert_eq(seen.result.evidence, EVIDENCE_NONE, "%s: %s", seen.result.invariant, seen.result.text);
+  cr_assert_gt(seen.result.ok, 20);
+  cr_assert_eq(seen.after_healing, 0);
+  return seen;
+}
+
+static struct seen counts_of(const struct plan *plan) {
+  struct seen seen = come_through(plan);
+  history_free(seen.result.history);
+  seen.result.history = NULL;
+  return seen;
+}
+
+Test(troubles, a_good_day_has_none) {
+  const struct plan plan = good_day();
+  const struct seen seen = counts_of(&plan);
+  cr_assert_eq(seen.refusals + seen.resets + seen.holds + seen.result.info, 0);
+}
+
+Test(troubles, batches_are_refused_and_asked_for_again) {
+  struct plan plan = good_day();
+  plan.refused_batches = 0.3;
+  const struct seen seen = counts_of(&plan);
+  cr_assert_gt(seen.refusals, 50);
+  cr_assert_eq(seen.result.info, 0);
+}
+
+Test(troubles, lost_answers_are_asked_for_again) {
+  struct plan plan = good_day();
+  plan.lost_answers = 0.2;
+  cr_assert_gt(counts_of(&plan).resets, 50);
+}
+
+Test(troubles, some_messages_come_when_their_client_has_given_up) {
+  struct plan plan = good_day();
+  plan.late_messages = 0.3;
+  plan.outstanding = 4;
+  const struct seen seen = counts_of(&plan);
+  cr_assert_gt(seen.holds, 20);
+  cr_assert_gt(seen.result.info, 0);
+}
+
+/* The most mutations of one client number that were outstanding at one time. */
+static size_t most_outstanding(size_t outstanding) {
+  struct plan plan = good_day();
+  plan.think_ns = NS_PER_US;
+  plan.outstanding = outstanding;
+  struct seen seen = come_through(&plan);
+  const struct history *history = seen.result.history;
+  size_t most = 0;
+  for (size_t i = 0; i < history->count; i++) {
+    const struct operation *last = &history->operations[i];
+    size_t open = 1;
+    for (const struct operation *other = history->operations; other < last && last->op_id != 0; other++) {
+      if (other->op_id >> 32 != last->op_id >> 32 || other->complete_time_ns <= last->invoke_time_ns)
+        continue;
+      cr_assert_neq(other->process, last->process, "a process has one operation at a time");
+      open++;
+    }
+    most = open > most ? open : most;
+  }
+  simulation_result_free(&seen.result);
+  return most;
+}
+
+Test(troubles, a_client_number_has_as_many_operations_outstanding_as_planned) {
+  cr_assert_eq(most_outstanding(0), 1);
+  cr_assert_eq(most_outstanding(2), 2);
+  cr_assert_eq(most_outstanding(3), 3);
+}
+
+/* Busy clients, cold rows, snapshots: all that a limit could hold up. */
+static struct plan busy_day(void) {
+  struct plan plan = good_day();
+  plan.clients = 5;
+  plan.any_readers = 2;
+  plan.think_ns = NS_PER_MS;
+  plan.operations = 300;
+  plan.duration_ns = 3 * NS_PER_S;
+  plan.row_cache_size = plan.cache_size = 1;
+  plan.write_size = 512;
+  plan.snapshot_threshold = 40;
+  plan.snapshot_trailing = 16;
+  return plan;
+}
+
+Test(troubles, the_master_is_correct_with_each_limit_at_its_least_and_with_all) {
+  struct plan all = busy_day();
+  const uint64_t ordinary = counts_of(&all).result.digest;
+  size_t felt = 0;
+  for (size_t i = 0; i < limit_parameter_count; i++) {
+    struct plan plan = busy_day();
+    parameter_set(&limit_parameters[i], &plan.limits, limit_parameters[i].low);
+    parameter_set(&limit_parameters[i], &all.limits, limit_parameters[i].low);
+    felt += counts_of(&plan).result.digest != ordinary;
+  }
+  counts_of(&all);
+  cr_assert_gt(felt, limit_parameter_count / 2, "%zu limits change the run", felt);
+}
+
+Test(troubles, clients_that_rest_too_long_are_forgotten_and_take_other_numbers) {
+  struct plan plan = good_day();
+  plan.duration_ns = 200 * NS_PER_S;
+  plan.silence_ns = 10 * NS_PER_S;
+  cr_assert_eq(counts_of(&plan).result.info, 0);
+  plan.limits.client_idle_s = 3;
+  cr_assert_gt(counts_of(&plan).result.info, 0);
+}
