@@ -13,6 +13,7 @@
 #include <stdlib.h>
 
 #include "simulator/plan/draw.h"
+#include "simulator/plan/focus.h"
 #include "workloads/workloads.h"
 
 /* Of all plans: a good day, on which nothing happens but that primaries hand over. */
@@ -165,15 +166,17 @@ static size_t draw_any_readers(const struct plan *plan, struct random *random, c
   return !some ? 0 : all ? plan->clients : count;
 }
 
-/* Beside those that are there. */
-static void draw_faults(struct plan *plan, struct random *random, unsigned allowed, bool shared) {
+/* Beside those that are there. Returns what they need: enum episode_needs. */
+static unsigned draw_faults(struct plan *plan, struct random *random, unsigned allowed, bool shared) {
+  unsigned needs = 0;
   const struct episodes_options options = {.nodes = plan->nodes,
                                            .duration_ns = plan->duration_ns,
                                            .election_ns = (int64_t)plan->election_timeout_ms * NS_PER_MS,
                                            .disk_ns =
                                                plan->weather.disk_ns + plan->weather.disk_jitter_ns / 2,
                                            .kinds = allowed,
-                                           .shared = shared};
+                                           .shared = shared,
+                                           .needs = &needs};
   struct planned_fault *drawn;
   const size_t count = episodes_draw(&options, random, &drawn);
   plan->faults = xrealloc(plan->faults, (plan->fault_count + count + 1) * sizeof *drawn);
@@ -182,6 +185,7 @@ static void draw_faults(struct plan *plan, struct random *random, unsigned allow
   plan->fault_count += count;
   free(drawn);
   plan_sort_faults(plan);
+  return needs;
 }
 
 /* Where nodes are added, some may begin outside. */
@@ -323,15 +327,18 @@ int plan_draw(uint64_t seed, const struct plan_options *options, struct plan *pl
   } else if (unbound) {
     draw_troubles(plan, &troubles);
   }
+  unsigned needs = 0;
   if (options->told)
     take_told(plan, options->told, options->duration_ns == 0);
   else
-    draw_faults(plan, &faults, allowed, false);
+    needs = draw_faults(plan, &faults, allowed, false);
   if (!options->told && options->shared)
     draw_faults(plan, &shared, allowed, true);
   plan->members = draw_members(plan, &members);
   plan->any_readers = draw_any_readers(plan, &readers, options->reads);
   plan->reports = random_chance(&reports, 0.3);
   plan->outstanding = random_chance(&teams, 0.3) ? (size_t)random_between(&teams, 2, 8) : 0;
+  needs &= ~((options->reads ? NEEDS_READERS : 0u) | (snapshots ? 0u : NEEDS_SNAPSHOTS));
+  plan_focus(plan, needs, &work);
   return 0;
 }
