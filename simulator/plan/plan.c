@@ -67,7 +67,7 @@ static void draw_master(struct plan *plan, struct random *random, bool snapshots
   plan->election_timeout_ms = (unsigned)draw_count(random, 150, 1500);
   plan->heartbeat_ms = (unsigned)(plan->election_timeout_ms / draw_scale(random, 2, 6));
   const uint64_t threshold = draw_count(random, 4, 120), trailing = draw_count(random, 1, 16),
-                 segment = draw_count(random, 1 << 10, 8 << 10),
+                 segment = draw_count(random, 1100, 8 << 10),
                  larger_segment = draw_count(random, 4 << 10, PLAN_SEGMENT);
   const bool often = snapshots && random_chance(random, 0.7);
   plan->snapshot_threshold = often ? threshold : PLAN_THRESHOLD;

@@ -131,7 +131,6 @@ Test(plan, a_seed_draws_one_plan_and_a_copy_is_like_it) {
 Test(plan, a_plan_stays_within_its_bounds) {
   for (uint64_t seed = 0; seed < 3000; seed++) {
     const struct plan plan = draw_shared(seed);
-    cr_assert_eq(plan_check(&plan, NULL), 0);
     cr_assert(plan.duration_ns >= 20 * NS_PER_S && plan.duration_ns <= 120 * NS_PER_S);
     cr_assert(plan.heartbeat_ms * 2 <= plan.election_timeout_ms);
     cr_assert(plan.weather.delay_ns + plan.weather.jitter_ns < plan.election_timeout_ms * NS_PER_MS / 2);
@@ -145,6 +144,16 @@ Test(plan, a_plan_stays_within_its_bounds) {
       cr_assert(!isnan(plan.faults[i].strength));
     }
     plan_free((struct plan *)&plan);
+  }
+}
+
+Test(plan, what_is_drawn_can_be_saved) {
+  for (uint64_t seed = 0; seed < 30000; seed++) {
+    struct plan plan = draw(seed);
+    struct error error;
+    if (plan_check(&plan, &error) != 0)
+      cr_assert_fail("seed %" PRIu64 ": %s", seed, error.message);
+    plan_free(&plan);
   }
 }
 
