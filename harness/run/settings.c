@@ -190,11 +190,12 @@ const char *calm_mode_name(enum calm_mode mode) {
 }
 
 /* Unasked, promises are required only where the bounds are known to hold: of our masters, on the machine
- * whose stalls the harness sees, with no more clients than usual and no shorter time-out. */
+ * whose stalls the harness sees, with no more clients than usual and no shorter time-out. With TLS, the
+ * handshakes of all clients at a new primary take seconds on a busy machine. */
 static enum calm_mode usual_calm(const struct settings *s) {
   const bool here = strcmp(s->cluster.provider_name, "ssh") != 0 &&
                     strcmp(s->cluster.provider_name, "vagrant") != 0 && s->cluster.hosts.hosts.count == 0;
-  return s->cluster.system->ours && here && s->clients <= CLIENTS &&
+  return s->cluster.system->ours && here && !s->tls && s->clients <= CLIENTS &&
                  s->request_timeout_ns >= defaults.request_timeout_ns
              ? CALM_REQUIRE
              : CALM_REPORT;

@@ -109,6 +109,7 @@ Test(settings, promises_of_calm_weather_are_required_unasked_only_where_the_boun
     enum calm_mode mode;
   } cases[] = {{"run --provider host --master /bin/true", CALM_REQUIRE},
                {"run --provider host --master /bin/true --calm off", CALM_OFF},
+               {"run --provider host --master /bin/true --tls", CALM_REPORT},
                {"run --provider host --master /bin/true --clients 65", CALM_REPORT},
                {"run --provider host --master /bin/true --request-timeout 1s", CALM_REPORT},
                {"run --provider host --master /bin/true --clients 65 --calm require", CALM_REQUIRE}};
