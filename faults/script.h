@@ -93,7 +93,7 @@ struct planned_fault {
   int64_t after_ns;          /* since the event */
   int64_t took_ns;           /* to take hold, when it was recorded; 0: not known */
   int64_t for_ns;            /* DURATION_UNTIL_END: until the end, or until it is healed by hand */
-  struct script_event until; /* heals it earlier */
+  struct script_event until; /* heals it earlier; the next election does in the simulator only */
   uint64_t draw;             /* seeds what is drawn of its aim */
   bool optional;             /* nobody minds if it does not come */
   /* Whom it hits; what is not told is drawn as the fault would. */
@@ -199,10 +199,10 @@ const struct fault *fault_named(const char *name, enum whom whom, double strengt
 
 /* What an episode is wasted without. */
 enum episode_needs {
-  NEEDS_LOAD = 1,      /* clients that are at work whenever it comes */
-  NEEDS_READERS = 2,   /* … and read at any node */
-  NEEDS_SNAPSHOTS = 4, /* a log so short that who falls behind is sent a snapshot */
-  NEEDS_COLD_ROWS = 8, /* rows that must be read from the store */
+  NEEDS_LOAD = 1,         /* clients that are at work whenever it comes */
+  NEEDS_READERS = 2,      /* … and read at any node */
+  NEEDS_SNAPSHOTS = 4,    /* a log so short that who falls behind is sent a snapshot */
+  NEEDS_SMALL_CACHES = 8, /* rows and entries that must be read from the disk */
 };
 
 struct episodes_options {

@@ -53,7 +53,8 @@ static int read_time(const struct script_place *place, const json_t *value, cons
 /* {"election": 3}, or "next-election" */
 static int read_event(const struct script_place *place, const json_t *value, const char *member,
                       struct script_event *event) {
-  for (int i = 0; i < STEPS && json_is_string(value) && member[0] == 'o'; i++)
+  const int steps = member[0] == 'o' ? STEPS : STEP_ELECTION + 1; /* of the others, none ends a fault */
+  for (int i = 0; i < steps && json_is_string(value); i++)
     if (strcmp(json_string_value(value), step_name((enum step)i)) == 0) {
       *event = (struct script_event){.set = true, .next = true, .step = (enum step)i};
       return 0;
@@ -68,13 +69,13 @@ static int read_event(const struct script_place *place, const json_t *value, con
           .set = true, .counter = (enum counter)i, .count = (uint64_t)json_integer_value(count)};
       return 0;
     }
-  char steps[200] = "";
-  for (int i = 0, used = 0; i < STEPS && member[0] == 'o'; i++)
-    used += snprintf(steps + used, sizeof steps - (size_t)used, ", \"%s\"", step_name((enum step)i));
+  char names[200] = "";
+  for (int i = 0, used = 0; i < steps; i++)
+    used += snprintf(names + used, sizeof names - (size_t)used, ", \"%s\"", step_name((enum step)i));
   return refuse(place,
                 "%s must be one of {\"operation\": N}, {\"log-index\": N}, {\"term\": N}, {\"election\": N}, "
                 "{\"snapshot\": N}%s",
-                member, steps);
+                member, names);
 }
 
 /* "n2" to 1. */

@@ -34,8 +34,9 @@ struct episode {
   unsigned uses; /* kinds of faults. BIT(POWER_LOSS) without BIT(KILL): either of them will do */
   double weight;
   void (*draw)(struct episodes *schedule, int64_t at); /* NULL: the fault alone, by episodes_draw_lone() */
-  double focus;   /* its weight among those that a whole plan may dwell on; 0: none does */
-  unsigned needs; /* enum episode_needs, of such a plan */
+  double focus;     /* its weight among those that a whole plan may dwell on; 0: none does */
+  unsigned needs;   /* enum episode_needs, of such a plan */
+  size_t nodes_min; /* of such a plan */
 };
 
 struct episode_table {

@@ -130,7 +130,7 @@ static const struct episode episodes[] = {
     {BIT(MEMBERSHIP_TRANSFER), 0.7, hand_over},
     {CHANGES | BIT(POWER_LOSS) | BIT(PARTITION), 1.5, change_and_fall},
     {CHANGES | BIT(PARTITION), 1.5, duel},
-    {CHANGES | BIT(PARTITION), 2, change_on_both_sides, 1},
+    {CHANGES | BIT(PARTITION), 2, change_on_both_sides, 3, 0, 5},
     {CHANGES | BIT(PARTITION) | BIT(PARTITION_BRIDGE) | BIT(CLOCK_DRIFT), 2, deposed, 1.5,
      NEEDS_LOAD | NEEDS_READERS},
 };

@@ -116,16 +116,19 @@ static size_t choose(struct random *random, size_t count, const double weights[]
 
 /* Some episodes need so much to come together that they are lost among others. A part of the plans dwells on
  * one of those: it comes more often than all others together. NULL: this plan does not. */
-static const struct episode *draw_focus(struct random *random, const struct repertoire *all, unsigned allowed,
-                                        double weights[]) {
+static const struct episode *draw_focus(struct random *random, const struct repertoire *all,
+                                        const struct episodes_options *options, double weights[]) {
   double focus[EPISODES_MAX], others = 0, any = 0;
   for (size_t i = 0; i < all->count; i++) {
-    any += focus[i] = is_allowed(all->episodes[i], allowed) ? all->episodes[i]->focus : 0;
+    const struct episode *episode = all->episodes[i];
+    focus[i] =
+        is_allowed(episode, options->kinds) && options->nodes >= episode->nodes_min ? episode->focus : 0;
+    any += focus[i];
     others += weights[i];
   }
   if (!random_chance(random, FOCUSED) || any == 0)
     return NULL;
-  size_t chosen = choose(random, all->count, focus);
+  const size_t chosen = choose(random, all->count, focus);
   weights[chosen] += FOCUS_TIMES * others;
   return all->episodes[chosen];
 }
@@ -142,7 +145,7 @@ size_t episodes_draw(const struct episodes_options *options, struct random *rand
   const bool quiet = random_chance(&schedule.random, 0.02);
   if (!draw_weights(&schedule.random, &all, options->kinds, weights) || quiet)
     return 0;
-  const struct episode *focus = draw_focus(&schedule.random, &all, options->kinds, weights);
+  const struct episode *focus = draw_focus(&schedule.random, &all, options, weights);
   if (focus)
     pause_ns = scale(&schedule.random, 6, 15) * (double)options->election_ns;
   if (focus && options->needs)

@@ -42,17 +42,19 @@ static void vote_and_fall(struct episodes *schedule, int64_t at) {
   then(add(schedule, FAULT_POWER_LOSS, whom, at, span(schedule, 0.02, 0.5)), 0);
 }
 
-/* A write outlasts its term: who appends is cut off, and comes back to another leader's entries while its own
- * are still on their way to the disk, or it has no room. */
+/* Writes outlast their term: who appends is cut off, and comes back to another leader while its own entries
+ * are still on their way to a disk that is slow, or full. Where that leader has no clients, its log stays the
+ * shorter one. */
 static void write_outlasts(struct episodes *schedule, int64_t at) {
-  const int64_t away = span(schedule, 1.5, 5), longer = away + span(schedule, 0.5, 4);
-  on(add(schedule, FAULT_PARTITION, WHOM_STEPPER, at, away), STEP_APPEND, 0);
-  if (chance(schedule, 0.3))
-    then(add(schedule, FAULT_DISK_FULL, WHOM_STEPPER, at, longer), span(schedule, 0.001, 1));
-  else if (chance(schedule, 0.5))
-    then(add(schedule, FAULT_DISK_SLOW, WHOM_STEPPER, at, longer), 0)->strength = slowness(schedule, 5, 50);
+  const int64_t away = span(schedule, 3, 6), longer = away + span(schedule, 0.2, 2);
+  struct planned_fault *cut = on(add(schedule, FAULT_PARTITION, WHOM_STEPPER, at, away), STEP_APPEND, 0);
+  cut->until.set = cut->until.next = chance(schedule, 0.7);
+  if (chance(schedule, 0.5))
+    then(add(schedule, FAULT_DISK_FULL, WHOM_STEPPER, at, longer), 0);
   else
-    then(add(schedule, FAULT_DISK_SLOW, WHOM_ALL, at, longer), away)->strength = slowness(schedule, 0.05, 1);
+    then(add(schedule, FAULT_DISK_SLOW, WHOM_STEPPER, at, longer), 0)->strength = slowness(schedule, 0.6, 2);
+  if (chance(schedule, 0.7))
+    on(add(schedule, FAULT_PARTITION_CLIENTS, WHOM_STEPPER, at, longer), STEP_ELECTION, 0);
 }
 
 /* The process is killed between a write and its sync, or ends because the sync fails. The next one reads what
@@ -110,12 +112,13 @@ static const struct episode episodes[] = {
     {BIT(PARTITION) | BIT(DISK_SLOW), 1.5, figure_eight},
     {BIT(PARTITION) | BIT(POWER_LOSS), 1, election_night},
     {BIT(DISK_SLOW) | BIT(LINK_MESS) | BIT(PARTITION) | BIT(POWER_LOSS), 1.5, vote_and_fall},
-    {BIT(PARTITION) | BIT(DISK_SLOW) | BIT(DISK_FULL), 1.5, write_outlasts, 1.5, NEEDS_LOAD | NEEDS_READERS},
+    {BIT(PARTITION) | BIT(PARTITION_CLIENTS) | BIT(DISK_SLOW) | BIT(DISK_FULL), 1.5, write_outlasts, 2.5,
+     NEEDS_LOAD | NEEDS_READERS | NEEDS_SMALL_CACHES},
     {BIT(KILL) | BIT(DISK_ERROR_SYNC) | BIT(POWER_LOSS), 1, trust_the_cache},
     {BIT(PARTITION) | BIT(DISK_SLOW) | BIT(MEMBERSHIP_TRANSFER) | BIT(POWER_LOSS), 2, install_outlasts, 0.7,
      NEEDS_LOAD | NEEDS_SNAPSHOTS},
-    {BIT(DISK_HANG_READS) | BIT(PARTITION) | BIT(MEMBERSHIP_TRANSFER), 2, read_outlasts, 1.5,
-     NEEDS_LOAD | NEEDS_READERS | NEEDS_SNAPSHOTS | NEEDS_COLD_ROWS},
+    {BIT(DISK_HANG_READS) | BIT(PARTITION) | BIT(MEMBERSHIP_TRANSFER), 2, read_outlasts, 1.2,
+     NEEDS_LOAD | NEEDS_READERS | NEEDS_SNAPSHOTS | NEEDS_SMALL_CACHES},
     {BIT(POWER_LOSS) | BIT(PARTITION) | BIT(PAUSE) | BIT(DISK_FULL) | BIT(DISK_ERROR_SYNC) | BIT(DISK_SLOW),
      2, interrupt, 0.7, NEEDS_LOAD | NEEDS_SNAPSHOTS},
 };

@@ -592,6 +592,9 @@ static void elected(void *owner) {
   if (primary != faults->elected)
     faults->deposed = faults->elected;
   faults->elected = primary;
+  for (struct running_fault *act = faults->acts; act < faults->acts + faults->plan->fault_count; act++)
+    if (act->present && act->planned->until.next)
+      sim_after(faults->world, leave, act);
   sim_timing_elected(faults->timing, primary);
 }
 

@@ -20,6 +20,8 @@ void plan_focus(struct plan *plan, unsigned needs, struct random *random) {
     plan->snapshot_threshold = draw_count(random, 2, 10);
     plan->snapshot_trailing = draw_count(random, 1, 4);
   }
-  if (needs & NEEDS_COLD_ROWS)
+  if (needs & NEEDS_SMALL_CACHES) {
     plan->row_cache_size = (size_t)draw_count(random, 200, 8 << 10);
+    plan->cache_size = (size_t)draw_count(random, 16, 512);
+  }
 }
