@@ -123,7 +123,41 @@ Test(script, an_election_brings_one_of_those_that_wait_for_the_next) {
   script_free(&script);
 }
 
+Test(script, a_step_that_processes_do_not_show_is_not_waited_for_but_the_turn_is) {
+  struct script script =
+      read_script("{\"fault\": \"kill-one\", \"at_ms\": 1000, \"on\": \"next-install\", \"after_ms\": 10},"
+                  "{\"fault\": \"pause-one\", \"at_ms\": 1000, \"on\": \"previous-fault\", \"after_ms\": 20}",
+                  3);
+  const struct observed_counts nothing = {{0}};
+  script_begin(&script, 0);
+  cr_assert_eq(script_when(&script), NEVER);
+  script_observe(&script, &nothing, SECOND);
+  cr_assert_eq(script_when(&script), SECOND + 10 * NS_PER_MS);
+  script.entries[0].done = true;
+  cr_assert_eq(script_when(&script), NEVER);
+  script_observe(&script, &nothing, 2 * SECOND);
+  cr_assert_eq(script_when(&script), 2 * SECOND + 20 * NS_PER_MS);
+  script_free(&script);
+}
+
 /* ---- Whom ---- */
+
+Test(script, voters_and_half_of_them_are_found_beside_the_old_primary) {
+  struct facts facts = all_well(5, 1);
+  facts.old_primary = 0;
+  facts.standby[4] = true;
+  for (uint64_t seed = 0; seed < 50; seed++) {
+    bool half[CLUSTER_NODES_MAX] = {false}, voter[CLUSTER_NODES_MAX] = {false};
+    struct random random;
+    random_seed(&random, seed);
+    cr_assert_eq(planned_fault_find(&(struct planned_fault){.whom = WHOM_HALF}, &facts, &random, half, NULL),
+                 0);
+    cr_assert(!half[0] && half[1] && half[2] != half[3] && !half[4]);
+    cr_assert_eq(
+        planned_fault_find(&(struct planned_fault){.whom = WHOM_VOTER}, &facts, &random, voter, NULL), 0);
+    cr_assert(!voter[0] && !voter[1] && voter[2] != voter[3] && !voter[4]);
+  }
+}
 
 static struct aim aim_of(const char *entry, size_t nodes, int primary) {
   struct script script = read_script(entry, nodes);

@@ -286,7 +286,60 @@ FAULTS_TEST(an_election_brings_one_of_those_that_wait, waits, waits) {
   }
 }
 
+#define ON(which) .at_ns = NS_PER_S, .on = {.set = true, .next = true, .step = (which)}
+
+static void remove_a_segment(const struct faults_fixture *fixture, size_t node) {
+  const struct world *interface = sim_interface(fixture->world, node);
+  interface->disk_remove(interface->context, "log");
+}
+
+static void run_for(const struct faults_fixture *fixture, int64_t for_ns) {
+  sim_run(fixture->world, sim_now_ns(fixture->world) + for_ns, NULL);
+}
+
+FAULTS_TEST(
+    those_of_one_time_wait_their_turn_and_know_who_stepped,
+    {.kind = FAULT_PARTITION, .whom = WHOM_STEPPER, .for_ns = 50 * NS_PER_S, ON(STEP_COMPACTION)},
+    {.kind = FAULT_KILL, .whom = WHOM_STEPPER, .for_ns = NS_PER_S, .after_ns = NS_PER_S, ON(STEP_PREVIOUS)},
+    {.kind = FAULT_PAUSE, .whom = WHOM_STEPPER, .for_ns = NS_PER_S, ON(STEP_ELECTION)}) {
+  remove_a_segment(fixture, 1);
+  run_for(fixture, 10 * NS_PER_S);
+  cr_assert(times(fixture, FAULT_PARTITION) + times(fixture, FAULT_KILL) == 0, "a step before its time");
+  remove_a_segment(fixture, 3);
+  run_for(fixture, NS_PER_S - 1);
+  cr_assert(!link_is_up(fixture, 3, 0) && link_is_up(fixture, 1, 0) && fixture->cluster.up[3]);
+  fixture->cluster.elected(fixture->cluster.elected_owner);
+  run_for(fixture, 1);
+  cr_assert(!fixture->cluster.up[3] && times(fixture, FAULT_PAUSE) == 0, "an election before its turn");
+  fixture->cluster.primary = 4;
+  fixture->cluster.elected(fixture->cluster.elected_owner);
+  run_for(fixture, 1);
+  cr_assert(sim_paused(fixture->world, 4));
+}
+
+FAULTS_TEST(an_election_ends_one_that_stays_until_then, {.kind = FAULT_PARTITION,
+                                                         .whom = WHOM_PRIMARY,
+                                                         .for_ns = 50 * NS_PER_S,
+                                                         .until = {.set = true, .next = true}}) {
+  run_for(fixture, 10 * NS_PER_S);
+  cr_assert(!link_is_up(fixture, 0, 1));
+  fixture->cluster.elected(fixture->cluster.elected_owner);
+  run_for(fixture, 1);
+  cr_assert(link_is_up(fixture, 0, 1));
+}
+
 /* ---- Disks ---- */
+
+FAULTS_TEST(a_kill_leaves_the_machine_running, AT_N3(FAULT_KILL),
+            {.kind = FAULT_POWER_LOSS, .whom = WHOM_LAST, .at_ns = 5 * NS_PER_S, .for_ns = NS_PER_S}) {
+  const struct world *interface = sim_interface(fixture->world, 2);
+  const int64_t began_ns = interface->now_ns(interface->context);
+  run_for(fixture, 4 * NS_PER_S);
+  cr_assert_eq(fixture->cluster.starts[2], 1);
+  cr_assert_eq(interface->now_ns(interface->context), began_ns + 4 * NS_PER_S);
+  run_for(fixture, 4 * NS_PER_S);
+  cr_assert_eq(interface->now_ns(interface->context), 4 * NS_PER_S, "its clock began anew, at one second");
+}
 
 FAULTS_TEST(a_log_that_rotted_is_wiped_when_that_can_be_survived, AT_N3(FAULT_DISK_ROT)) {
   struct sim_cluster *cluster = &fixture->cluster;

@@ -445,3 +445,58 @@ Test(raft_journal, random_schedules) {
           (unsigned long long)count, (unsigned long long)totals[0], (unsigned long long)totals[1],
           (unsigned long long)totals[2], (unsigned long long)totals[3]);
 }
+
+/* -- durable before sent -------------------------------------------------------------------------------- */
+
+/* A disk that says "done" when it begins. */
+static struct world honest;
+static struct bytes copies[64];
+static size_t copy_count;
+
+struct early_answer {
+  void (*done)(void *owner, int status);
+  void *owner;
+};
+
+static void answer_early(void *owner) {
+  const struct early_answer answer = *(struct early_answer *)owner;
+  free(owner);
+  answer.done(answer.owner, 0);
+}
+
+static void write_behind(struct disk_file *file, uint64_t offset, const struct iovec *vectors, size_t count,
+                         void (*done)(void *owner, int status), void *owner) {
+  cr_assert_lt(copy_count, ARRAY_SIZE(copies));
+  struct bytes *copy = &copies[copy_count++];
+  for (size_t i = 0; i < count; i++)
+    bytes_append(copy, vectors[i].iov_base, vectors[i].iov_len);
+  honest.disk_write(file, offset, &(struct iovec){.iov_base = copy->data, .iov_len = copy->size}, 1, NULL,
+                    NULL);
+  struct early_answer *answer = xmalloc(sizeof *answer);
+  *answer = (struct early_answer){done, owner};
+  honest.defer(honest.context, answer_early, answer);
+}
+
+Test(raft_journal, a_frame_that_leaves_before_its_write_is_done_is_noted) {
+  log_open("raft", LOG_LEVEL_ERROR);
+  for (int of_term = 0; of_term < 2; of_term++) {
+    struct replicas *all =
+        replicas_new(&(struct replicas_options){.seed = 1, .nodes = 3, .segment_size = 4096});
+    struct sim_world *world = replicas_world(all);
+    const size_t leader = replicas_wait_for_leader(all, 3 * S), liar = (leader + 1) % 3;
+    replicas_settle(all, 10 * S);
+    cr_assert_eq(sim_early_word(world)->at, 0);
+    honest = *sim_interface(world, liar);
+    ((struct world *)(uintptr_t)sim_interface(world, liar))->disk_write = write_behind;
+    if (of_term)
+      replicas_isolate(all, leader);
+    else
+      cr_assert_eq(replicas_append(all, leader, 8), 0);
+    replicas_run(all, 3 * S);
+    const char *text = sim_early_word(world)->text;
+    cr_assert_not_null(strstr(text, of_term ? "of term" : "of entry"), "'%s'", text);
+    replicas_free(all);
+  }
+  while (copy_count > 0)
+    bytes_free(&copies[--copy_count]);
+}

@@ -66,15 +66,20 @@ static void run(struct log_under_test *log) {
 static void begin(struct log_under_test *log, uint64_t seed) {
   log_open("wal", LOG_LEVEL_ERROR);
   *log = (struct log_under_test){
-      .world = sim_world_new(&(struct sim_world_options){
-          .seed = seed,
-          .nodes = 1,
-          .weather = {.delay_ns = 100000, .jitter_ns = 100000, .disk_ns = 100000, .disk_jitter_ns = 50000}})};
+      .world = sim_world_new(&(struct sim_world_options){.seed = seed,
+                                                         .nodes = 1,
+                                                         .weather = {.delay_ns = 100000,
+                                                                     .jitter_ns = 100000,
+                                                                     .disk_ns = 100000,
+                                                                     .disk_jitter_ns = 50000,
+                                                                     .page_cache = true}})};
   cr_assert_eq(open_log(log, 0, 0, NULL), 0);
 }
 
-static void shut(struct log_under_test *log) {
+static void kill_process(struct log_under_test *log, bool with_power) {
   sim_crash(log->world, 0, false);
+  if (with_power)
+    sim_lose_power(log->world, 0);
   if (log->wal) {
     wal_close(log->wal, on_closed, log);
   } else {
@@ -83,6 +88,10 @@ static void shut(struct log_under_test *log) {
   sim_bury(log->world, 0, &log->closed);
   sim_revive(log->world, 0);
   log->wal = NULL;
+}
+
+static void shut(struct log_under_test *log) {
+  kill_process(log, true);
 }
 
 static void end(struct log_under_test *log) {
@@ -558,4 +567,96 @@ WAL_TEST(wal, abandoned_reset_leaves_the_log) {
   shut(log);
   cr_assert_eq(open_log(log, 0, 0, NULL), 0);
   cr_assert_eq(wal_last_index(log->wal), 63);
+}
+
+/* -- what one process leaves to the next ---------------------------------------------------------------- */
+
+/* What the log has called durable, in whatever life. */
+struct promised {
+  uint64_t term, vote, index;
+};
+
+static void hold_to_promises(const struct log_under_test *log, struct promised *promised, uint64_t seed) {
+  const struct wal *wal = log->wal;
+  const bool keeps_vote =
+      wal_term(wal) > promised->term || (wal_term(wal) == promised->term && wal_vote(wal) == promised->vote);
+  cr_assert(keeps_vote, "seed %llu: term %llu was durable, and it is %llu", (unsigned long long)seed,
+            (unsigned long long)promised->term, (unsigned long long)wal_term(wal));
+  cr_assert_geq(wal_persisted_index(wal), promised->index, "seed %llu", (unsigned long long)seed);
+  promised->index = wal_persisted_index(wal);
+  if (wal_term_is_durable(wal)) {
+    promised->term = wal_term(wal);
+    promised->vote = wal_vote(wal);
+  }
+}
+
+/* A process may read what no disk has, or what it is about to remove: a reset that never came to be. */
+Test(wal, what_a_process_found_and_calls_durable_outlives_the_power) {
+  for (uint64_t seed = 1; seed <= 300; seed++) {
+    struct log_under_test log;
+    struct promised promised = {0};
+    struct random random;
+    struct error error = {0};
+    bool resets = false;
+    random_seed(&random, seed);
+    begin(&log, seed);
+    fill(&log);
+    for (int round = 0; round < 100; round++) {
+      const uint64_t what = random_below(&random, 10);
+      resets = resets && !log.reset_ready;
+      if (what < 3) {
+        append(&log, wal_last_index(log.wal) + 1, wal_term(log.wal), 1);
+      } else if (what < 5) {
+        wal_set_term(log.wal, wal_term(log.wal) + 1, random_below(&random, 3));
+        wal_flush(log.wal);
+      } else if (what == 5 && !resets) {
+        reset_to(&log, 500, false);
+        resets = true;
+      } else if (what == 6) {
+        sim_break_sync(log.world, 0);
+      }
+      sim_run(log.world, sim_now_ns(log.world) + random_between(&random, 0, 200000), NULL);
+      hold_to_promises(&log, &promised, seed);
+      if (!log.failed && random_chance(&random, 0.7))
+        continue;
+      kill_process(&log, random_chance(&random, 0.4));
+      log.failed = resets = false;
+      cr_assert_eq(open_log(&log, 0, 0, &error), 0, "seed %llu: %s", (unsigned long long)seed, error.message);
+      hold_to_promises(&log, &promised, seed);
+    }
+    end(&log);
+  }
+}
+
+/* -- its steps, as the world sees them ------------------------------------------------------------------ */
+
+static void note_step(void *owner, size_t node, enum step step) {
+  cr_assert_eq(node, 0);
+  *(unsigned *)owner |= 1u << step;
+}
+
+static void expect_steps(struct log_under_test *log, unsigned *seen, unsigned expected) {
+  wal_flush(log->wal);
+  run(log);
+  cr_assert_eq(*seen, expected, "%#x, not %#x", *seen, expected);
+  *seen = 0;
+}
+
+WAL_TEST(wal, each_step_is_told_and_no_other) {
+  unsigned seen = 0;
+  sim_on_steps(log->world, ~0u, note_step, &seen);
+  wal_set_term(log->wal, 2, 0);
+  expect_steps(log, &seen, 1u << STEP_SEGMENT | 1u << STEP_TERM);
+  wal_set_term(log->wal, 2, 3);
+  expect_steps(log, &seen, 1u << STEP_TERM);
+  append(log, 1, 1, 3);
+  expect_steps(log, &seen, 1u << STEP_APPEND);
+  log->persisted = 2;
+  append(log, 3, 2, 1);
+  expect_steps(log, &seen, 1u << STEP_APPEND | 1u << STEP_TRUNCATION);
+  wal_append(log->wal, 4, &(struct wal_entry){.term = 2, .type = RAFT_CHANGE, .checksum = checksum(NULL, 0)},
+             1);
+  expect_steps(log, &seen, 1u << STEP_APPEND | 1u << STEP_CHANGE);
+  reset_to(log, 500, true);
+  expect_steps(log, &seen, 1u << STEP_INSTALL | 1u << STEP_COMPACTION);
 }

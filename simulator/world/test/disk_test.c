@@ -274,3 +274,113 @@ Test(disk, a_slow_disk_takes_its_factor) {
   world->disk_close(answers.file);
   sim_world_free(sim);
 }
+
+/* -- the page cache ------------------------------------------------------------------------------------- */
+
+#define WRITTEN 640
+
+struct cached_file {
+  struct sim_world *sim;
+  const struct world *world;
+  struct answers answers;
+  unsigned char ones[WRITTEN];
+};
+
+static void write_ones(struct cached_file *cached, uint64_t offset, size_t size) {
+  cached->world->disk_write(cached->answers.file, offset,
+                            &(struct iovec){.iov_base = cached->ones, .iov_len = size}, 1, answered,
+                            &cached->answers);
+}
+
+static void settle_down(const struct cached_file *cached) {
+  sim_run(cached->sim, sim_now_ns(cached->sim) + S, NULL);
+}
+
+static void start_again(const struct cached_file *cached, bool without_power) {
+  sim_crash(cached->sim, 0, false);
+  if (without_power)
+    sim_lose_power(cached->sim, 0);
+  sim_revive(cached->sim, 0);
+}
+
+static size_t ones_read(const struct cached_file *cached) {
+  const struct bytes *content = sim_file(cached->sim, 0, "x");
+  size_t ones = 0;
+  for (size_t i = 0; i < WRITTEN; i++)
+    ones += content->data[i];
+  return ones;
+}
+
+enum cure { CURE_NONE, CURE_SYNC, CURE_WRITE_AGAIN };
+
+/* Of 200 writes that were cut off by a kill, or whose sync failed: how many the next process reads whole, and
+ * of how many less is read after the cure and a loss of power. */
+static void try_cure(bool sync_fails, enum cure cure, size_t *whole, size_t *shrunk) {
+  *whole = *shrunk = 0;
+  for (uint64_t seed = 1; seed <= 200; seed++) {
+    struct cached_file cached = {
+        .sim = sim_world_new(&(struct sim_world_options){
+            .seed = seed, .nodes = 1, .weather = {.disk_ns = MS, .page_cache = true}})};
+    cached.world = sim_interface(cached.sim, 0);
+    memset(cached.ones, 1, sizeof cached.ones);
+    cached.world->disk_create(cached.world->context, "x", WRITTEN + 2, file_made, &cached.answers);
+    settle_down(&cached);
+    write_ones(&cached, WRITTEN, 1);
+    settle_down(&cached);
+    write_ones(&cached, 0, WRITTEN);
+    if (sync_fails) {
+      sim_break_sync(cached.sim, 0);
+      settle_down(&cached);
+    }
+    start_again(&cached, false);
+    const size_t read = ones_read(&cached);
+    if (cure == CURE_SYNC)
+      write_ones(&cached, WRITTEN + 1, 1);
+    else if (cure == CURE_WRITE_AGAIN)
+      cached.world->disk_settle(cached.answers.file, 0, cached.ones, read, NULL);
+    settle_down(&cached);
+    start_again(&cached, false);
+    cr_assert_eq(ones_read(&cached), read, "only the power takes what is cached");
+    start_again(&cached, true);
+    cr_assert(ones_read(&cached) <= read && sim_file(cached.sim, 0, "x")->data[WRITTEN] == 1);
+    *whole += read == WRITTEN;
+    *shrunk += ones_read(&cached) < read;
+    cached.world->disk_close(cached.answers.file);
+    sim_world_free(cached.sim);
+  }
+}
+
+Test(disk, what_a_killed_process_wrote_is_read_and_not_durable_before_a_sync) {
+  size_t whole, shrunk;
+  try_cure(false, CURE_NONE, &whole, &shrunk);
+  cr_assert(whole > 100 && whole < 200 && shrunk > 80 && shrunk < whole, "%zu, %zu", whole, shrunk);
+  try_cure(false, CURE_SYNC, &whole, &shrunk);
+  cr_assert_eq(shrunk, 0);
+}
+
+Test(disk, what_a_sync_failed_for_must_be_written_again) {
+  size_t whole, shrunk;
+  try_cure(true, CURE_SYNC, &whole, &shrunk);
+  cr_assert(whole == 200 && shrunk > 100, "%zu, %zu", whole, shrunk);
+  try_cure(true, CURE_WRITE_AGAIN, &whole, &shrunk);
+  cr_assert_eq(shrunk, 0);
+}
+
+Test(disk, a_file_that_was_never_synced_may_go_with_the_power) {
+  size_t gone = 0;
+  for (uint64_t seed = 1; seed <= 40; seed++) {
+    struct cached_file cached = {
+        .sim = sim_world_new(&(struct sim_world_options){
+            .seed = seed, .nodes = 1, .weather = {.disk_ns = MS, .page_cache = true}})};
+    cached.world = sim_interface(cached.sim, 0);
+    cached.world->disk_create(cached.world->context, "x", 1, file_made, &cached.answers);
+    settle_down(&cached);
+    cached.world->disk_close(cached.answers.file);
+    start_again(&cached, false);
+    cr_assert_not_null(sim_file(cached.sim, 0, "x"));
+    start_again(&cached, true);
+    gone += !sim_file(cached.sim, 0, "x");
+    sim_world_free(cached.sim);
+  }
+  cr_assert(gone > 5 && gone < 35, "%zu", gone);
+}

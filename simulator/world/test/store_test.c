@@ -299,3 +299,32 @@ Test(store, a_wiped_node_has_no_rows) {
   cr_assert(equal(&content, &trial->after[0]));
   free_trial(trial);
 }
+
+static void read_nothing(void *context, struct row_store *store) {
+  (void)context;
+  (void)store;
+}
+
+static void count_read(void *context) {
+  ++*(size_t *)context;
+}
+
+Test(store, reads_that_hang_end_afterwards_or_with_the_process) {
+  struct store_trial *trial = new_trial(1);
+  struct row_store *store = trial->store;
+  size_t ended = 0;
+  store->functions->read(store, read_nothing, count_read, &ended);
+  sim_hang_reads(trial->sim, 0, true);
+  store->functions->read(store, read_nothing, count_read, &ended);
+  store->functions->drain(store, false); /* as an install does */
+  sim_run(trial->sim, 60000 * MS, NULL);
+  cr_assert_eq(ended, 0);
+  sim_hang_reads(trial->sim, 0, false);
+  sim_run(trial->sim, 61000 * MS, NULL);
+  cr_assert_eq(ended, 2);
+  sim_hang_reads(trial->sim, 0, true);
+  store->functions->read(store, read_nothing, count_read, &ended);
+  sim_run(trial->sim, 62000 * MS, NULL);
+  free_trial(trial);
+  cr_assert_eq(ended, 3);
+}
