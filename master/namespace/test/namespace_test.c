@@ -61,6 +61,8 @@ static struct namespace_outcome evaluate(struct request request) {
     request.retry_floor = request.op_id;
   namespace_evaluate(&f.space, &request, &outcome);
   cr_assert_null(tables_failed(f.tables));
+  if (outcome.status != ANSWER_OK)
+    cr_assert(!outcome.creator && !outcome.block && !outcome.detached, "what fails has made nothing");
   return outcome;
 }
 
@@ -297,6 +299,12 @@ Test(namespace, client_numbers_are_given_once) {
   cr_assert_eq(reserve(1), 6);
   EXPECT(ANSWER_OK, OPERATION_CREATE, "/f", .op_id = op(9, 1)); /* took its number itself */
   cr_assert_eq(reserve(3), 10);
+  EXPECT(ANSWER_OK, OPERATION_CREATE, "/g", .op_id = op(15, 1));
+  cr_assert_eq(reserve(2), 13, "a gap that just fits");
+  cr_assert_eq(reserve(RESERVE_LIMIT), 16);
+  f.space.counters.next_client = UINT32_MAX - 2;
+  cr_assert_eq(EVALUATE(OPERATION_RESERVE_CLIENTS, "", .count = 3).status, ANSWER_INVALID);
+  cr_assert_eq(reserve(2), UINT32_MAX - 2);
   cr_assert_eq(EVALUATE(OPERATION_RESERVE_CLIENTS, "", .count = 0).status, ANSWER_INVALID);
   cr_assert_eq(EVALUATE(OPERATION_RESERVE_CLIENTS, "", .count = RESERVE_LIMIT + 1).status, ANSWER_INVALID);
 }

@@ -36,6 +36,47 @@ Test(path, invalid_ones) {
   cr_assert(!path_valid(text_make("/\0", 2)));
 }
 
+/* RFC 3629 by its definition: each character in the shortest form, no surrogate, none above U+10FFFF. */
+static bool is_utf8(const unsigned char *bytes, size_t size) {
+  static const uint32_t lowest[] = {0, 0, 0x80, 0x800, 0x10000};
+  for (size_t at = 0; at < size;) {
+    size_t ones = 0;
+    while (bytes[at] << ones & 0x80)
+      ones++;
+    if (ones == 1 || ones > 4 || at + ones > size)
+      return false;
+    uint32_t character = bytes[at++] & 0x7fu >> ones;
+    for (size_t i = 1; i < ones; i++, at++) {
+      if (bytes[at] >> 6 != 2)
+        return false;
+      character = character << 6 | (bytes[at] & 0x3fu);
+    }
+    if (character < lowest[ones] || character > 0x10ffff || (character >= 0xd800 && character <= 0xdfff))
+      return false;
+  }
+  return true;
+}
+
+/* Behind each name stands what would continue it, and is no part of it. */
+Test(path, names_are_utf8) {
+  static const unsigned char edges[] = {'a', 0x7f, 0x80, 0xbf, 0xc0};
+  for (unsigned two = 0; two < 1u << 16; two++)
+    for (size_t rest = 0; rest < sizeof edges * sizeof edges; rest++) {
+      const unsigned char path[] = {'/',
+                                    'x',
+                                    (unsigned char)(two >> 8),
+                                    (unsigned char)two,
+                                    edges[rest / sizeof edges],
+                                    edges[rest % sizeof edges],
+                                    0x80};
+      if (memchr(path + 2, '/', 2) || memchr(path + 2, 0, 2))
+        continue;
+      for (size_t size = 3; size < sizeof path; size++)
+        if (path_valid(text_make(path, size)) != is_utf8(path, size))
+          cr_assert_fail("%zu bytes of %02x %02x %02x %02x", size - 2, path[2], path[3], path[4], path[5]);
+    }
+}
+
 Test(path, lengths) {
   char path[PATH_SIZE_LIMIT + 2];
   memset(path, 'x', sizeof path);
