@@ -1,5 +1,6 @@
 /* Frames: what is encoded is decoded again; whatever else comes is refused, and costs nothing but the frame.
  */
+#include "master/raft/raft_journal.h"
 #include "master/raft/wire.h"
 
 #include <criterion/criterion.h>
@@ -243,4 +244,251 @@ Test(wire, memberships_are_checked_before_raft_sees_them) {
     free(copy);
   }
   raft_free(encoded.base);
+}
+
+/* -- what is sound, up to its limits -- */
+
+/* Whether its frame is taken; what is taken is encoded to the same bytes again. */
+static bool is_taken(const struct wire_message *message, struct wal_entry *const *entries) {
+  struct bytes frame = whole_frame(message, entries);
+  struct wire_scratch scratch = {0};
+  struct wire_message decoded;
+  const int status = wire_decode(frame.data, frame.size, CLUSTER, &scratch, &decoded);
+  if (status == 0) {
+    const unsigned count = decoded.type == WIRE_APPEND ? decoded.raft.append_entries.n_entries : 0;
+    struct wal_entry *pointers[WIRE_ENTRIES];
+    for (unsigned i = 0; i < count; i++)
+      pointers[i] = &decoded.entries[i];
+    struct bytes again = whole_frame(&decoded, pointers);
+    if (!text_equal(text_of_bytes(&frame), text_of_bytes(&again)))
+      cr_assert_fail("a frame of type %d has changed on its way", message->type);
+    bytes_free(&again);
+    if (count > 0)
+      batch_drop(decoded.entries[0].batch);
+    wire_release(&decoded);
+  }
+  free_all(&frame, 1, &scratch);
+  return status == 0;
+}
+
+/* The next digit of a number that counts through all cases. */
+static unsigned digit(unsigned *number, unsigned base) {
+  const unsigned lowest = *number % base;
+  *number /= base;
+  return lowest;
+}
+
+Test(wire, entries_are_taken_if_their_terms_ascend_up_to_the_leaders) {
+  for (unsigned each = 0; each < 3 * 3 * 3 * 3 * 3 * 3 * 5; each++) {
+    unsigned n = each;
+    struct wire_message message = {.type = WIRE_APPEND, .sender = 1};
+    struct raft_append_entries *append = &message.raft.append_entries;
+    append->term = digit(&n, 3);
+    append->prev_log_index = digit(&n, 3);
+    append->prev_log_term = digit(&n, 3);
+    append->n_entries = digit(&n, 3);
+    struct wal_entry first = make_entry(digit(&n, 3), RAFT_COMMAND, "a", 1);
+    struct wal_entry second = make_entry(digit(&n, 3), 0, "bc", 2);
+    second.type = (uint8_t)digit(&n, 5);
+    struct wal_entry *entries[] = {&first, &second};
+    bool sound = append->term > 0 && (append->prev_log_index > 0) == (append->prev_log_term > 0);
+    uint64_t term = append->prev_log_term;
+    for (unsigned i = 0; i < append->n_entries; term = entries[i++]->term)
+      sound &= entries[i]->term > 0 && entries[i]->term >= term &&
+               (entries[i]->type == RAFT_COMMAND || entries[i]->type == RAFT_BARRIER);
+    if (is_taken(&message, entries) != (sound && term <= append->term))
+      cr_assert_fail("case %u", each);
+  }
+}
+
+Test(wire, a_snapshot_is_offered_with_what_a_log_can_have) {
+  const struct raft_buffer encoded = membership();
+  for (unsigned each = 0; each < 3 * 3 * 3 * 3 * 2; each++) {
+    unsigned n = each;
+    struct wire_message message = {.type = WIRE_MANIFEST, .sender = 1};
+    struct wire_manifest *manifest = &message.manifest;
+    manifest->term = digit(&n, 3);
+    manifest->index = digit(&n, 3);
+    manifest->index_term = digit(&n, 3);
+    manifest->configuration_index = digit(&n, 3);
+    manifest->configuration = encoded.base;
+    manifest->configuration_size = digit(&n, 2) * encoded.len;
+    cr_assert_eq(is_taken(&message, NULL),
+                 manifest->index > 0 && manifest->index_term > 0 && manifest->index_term <= manifest->term &&
+                     manifest->configuration_index <= manifest->index && manifest->configuration_size > 0,
+                 "case %u", each);
+  }
+  raft_free(encoded.base);
+}
+
+Test(wire, limits_are_the_last_that_is_taken) {
+  const struct raft_buffer encoded = membership();
+  struct wal_entry entry = make_entry(1, RAFT_COMMAND, "a", 1), *entries[WIRE_ENTRIES + 1];
+  struct snapshot_file *files = xcalloc(WIRE_FILES + 1, sizeof *files);
+  unsigned char *data = xcalloc(SNAPSHOT_CHUNK + 1, 1);
+  for (size_t i = 0; i < ARRAY_SIZE(entries); i++)
+    entries[i] = &entry;
+  for (size_t i = 0; i <= WIRE_FILES; i++)
+    files[i].name[0] = 'f';
+  for (unsigned more = 0; more <= 1; more++) {
+    const struct wire_message messages[] = {
+        {WIRE_APPEND, 1, .raft.append_entries = {.term = 1, .n_entries = WIRE_ENTRIES + more}},
+        {WIRE_MANIFEST, 1, .manifest = {1, 1, 1, 1, 1, encoded.base, encoded.len, files, WIRE_FILES + more}},
+        {WIRE_PIECE, 1, .piece = {.data = data, .size = SNAPSHOT_CHUNK + more}},
+        {WIRE_VOTE, 1, .raft.request_vote = {.candidate_id = 1 + more}},
+        {WIRE_TERM_QUERY, 1 - more}};
+    for (size_t i = 0; i < ARRAY_SIZE(messages); i++)
+      cr_assert_eq(is_taken(&messages[i], entries), !more, "message %zu", i);
+  }
+  free(data);
+  free(files);
+  raft_free(encoded.base);
+}
+
+/* They become files of the receiver. */
+Test(wire, the_files_of_a_snapshot_have_plain_names) {
+  static const char longest[sizeof((struct snapshot_file *)0)->name + 1] =
+      "0123456789012345678901234567890123456789012345678901234567890123";
+  const struct {
+    struct text name;
+    bool plain;
+  } cases[] = {{TEXT("a"), true},   {TEXT("a.b"), true},  {{longest, sizeof longest - 2}, true},
+               {TEXT(""), false},   {TEXT(".."), false},  {{longest, sizeof longest - 1}, false},
+               {TEXT(".a"), false}, {TEXT("a/b"), false}, {TEXT("a\0b"), false}};
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    struct bytes encoded = {0};
+    bytes_append_string(&encoded, cases[i].name.data, cases[i].name.size);
+    bytes_append(&encoded, (uint64_t[2]){0}, 16);
+    struct reader reader = reader_make(encoded.data, encoded.size);
+    struct snapshot_file *files = snapshot_files_decode(&reader, 1);
+    cr_expect(cases[i].plain ? files && text_equal(text_of(files->name), cases[i].name)
+                             : !files && reader.failed,
+              "case %zu", i);
+    free(files);
+    bytes_free(&encoded);
+  }
+}
+
+/* With a checksum that is right. */
+Test(wire, a_head_or_payload_of_another_size_and_an_unknown_type_are_refused) {
+  struct bytes frames[16], changed = {0};
+  const size_t count = samples(frames);
+  struct wire_scratch scratch = {0};
+  struct wire_message message;
+  enum { LONGER_HEAD, SHORTER_HEAD, LONGER_PAYLOAD, TYPE_BELOW, TYPE_ABOVE, VERSION, CHANGES };
+  for (size_t i = 0; i < count * CHANGES; i++) {
+    const struct bytes *frame = &frames[i / CHANGES];
+    const size_t change = i % CHANGES, head = le32_load(frame->data + 28);
+    bytes_clear(&changed);
+    bytes_append(&changed, frame->data, head - (change == SHORTER_HEAD));
+    if (change == LONGER_HEAD)
+      bytes_append_u8(&changed, 0);
+    changed.data[24] = WIRE_VERSION + (change == VERSION);
+    if (change == TYPE_BELOW || change == TYPE_ABOVE)
+      changed.data[25] = change == TYPE_BELOW ? 0 : WIRE_READ_REPLY + 1;
+    le32_store(changed.data + 28, (uint32_t)changed.size);
+    le64_store(changed.data, checksum(changed.data + 8, changed.size - 8));
+    bytes_append(&changed, frame->data + head, frame->size - head);
+    if (change == LONGER_PAYLOAD)
+      bytes_append_u8(&changed, 0);
+    cr_assert_eq(decode(changed.data, changed.size, &scratch, &message),
+                 change < TYPE_BELOW ? ERR_CORRUPT : ERR_BAD_INPUT, "frame %zu, change %zu", i / CHANGES,
+                 change);
+  }
+  bytes_free(&changed);
+  free_all(frames, count, &scratch);
+}
+
+Test(wire, a_membership_has_1_to_64_members_with_an_id_and_a_role) {
+  for (unsigned each = 0; each < 66 * 2 * 4 * 9; each++) {
+    unsigned n = each;
+    const unsigned count = digit(&n, 66), first_id = digit(&n, 2), role = digit(&n, 4),
+                   padding = digit(&n, 9);
+    struct bytes encoded = {0};
+    bytes_append_u8(&encoded, 1);
+    bytes_append_le64(&encoded, count);
+    for (unsigned i = 0; i < count; i++) {
+      bytes_append_le64(&encoded, first_id + i);
+      bytes_append(&encoded, "host", 5);
+      bytes_append_u8(&encoded, (uint8_t)role);
+    }
+    bytes_append(&encoded, &(uint64_t){0}, padding);
+    if (wire_configuration_is_sound(encoded.data, encoded.size) !=
+        (count >= 1 && count <= 64 && first_id > 0 && role <= RAFT_SPARE && padding < 8))
+      cr_assert_fail("case %u", each);
+    bytes_free(&encoded);
+  }
+}
+
+/* -- for whoever looks on -- */
+
+static void expect_words(const struct bytes *frame, const char *words, uint64_t term, uint64_t stored) {
+  char text[200] = "";
+  raft_frame_print(frame->data, frame->size, text, sizeof text);
+  cr_expect_str_eq(text, words);
+  const struct raft_word word = raft_frame_word(frame->data, frame->size);
+  cr_expect(word.term == term && word.stored == stored, "%s", words);
+}
+
+Test(wire, every_frame_is_told_in_words) {
+  static const struct {
+    const char *words;
+    uint64_t term;
+  } told[] = {{"append term 5, 11…13/5 after 10/3, commit 9", 5},
+              {"heartbeat term 5, after 10/3, commit 9", 5},
+              {"refuses append at 7, term 5, last 6", 5},
+              {"pre-vote term 5? log ends 6/4"},
+              {"vote granted, term 5", 5},
+              {"time-out now, term 5", 5},
+              {"snapshot 100/4 offered, term 5, 2 files"},
+              {"wants file 2 from 3 again"},
+              {"file 1 at 4, 5 bytes"},
+              {"which term? round 8, mine 5"},
+              {"term 5, round 8"},
+              {"what is committed? round 8, term 5"},
+              {"read index 70, round 8, term 5"}};
+  struct bytes frames[16];
+  cr_assert_eq(samples(frames), ARRAY_SIZE(told));
+  for (size_t i = 0; i < ARRAY_SIZE(told); i++)
+    expect_words(&frames[i], told[i].words, told[i].term, 0);
+  char text[200] = "";
+  raft_frame_print(frames[0].data, WIRE_HEADER - 1, text, sizeof text);
+  cr_expect_str_eq(text, "not understood");
+  free_all(frames, ARRAY_SIZE(told), &(struct wire_scratch){0});
+
+  static const struct {
+    struct wire_message message;
+    const char *words;
+    uint64_t term, stored;
+  } others[] = {{{WIRE_APPEND, 2, .raft.append_entries = {.term = 5, .n_entries = 1}},
+                 "append term 5, 1/4 after 0/0, commit 0",
+                 5},
+                {{WIRE_APPEND_RESULT, 2, .raft.append_entries_result = {.term = 5, .last_log_index = 6}},
+                 "appended up to 6, term 5",
+                 5,
+                 6},
+                {{WIRE_VOTE, 2, .raft.request_vote = {.term = 5, .candidate_id = 2, .disrupt_leader = true}},
+                 "vote term 5? log ends 0/0, disrupts",
+                 5},
+                {{WIRE_VOTE_RESULT, 2, .raft.request_vote_result = {.term = 5, .pre_vote = true}},
+                 "pre-vote refused, term 5"},
+                {{WIRE_PIECES, 2}, "wants file 0 from 0"}};
+  struct wal_entry entry = make_entry(4, RAFT_COMMAND, "a", 1), *entries = &entry;
+  for (size_t i = 0; i < ARRAY_SIZE(others); i++) {
+    struct bytes frame = whole_frame(&others[i].message, &entries);
+    expect_words(&frame, others[i].words, others[i].term, others[i].stored);
+    bytes_free(&frame);
+  }
+}
+
+/* Masters of two versions run side by side while a cluster is upgraded. */
+Test(wire, frames_have_the_bytes_of_their_version) {
+  struct bytes frames[16];
+  const size_t count = samples(frames);
+  uint64_t sum = 0;
+  for (size_t i = 0; i < count; i++)
+    sum = checksum_fold(sum, frames[i].data, frames[i].size);
+  cr_assert(WIRE_VERSION == 3 && sum == 0xb48f2407e9ce3feb,
+            "another format needs another WIRE_VERSION: %#llx", (unsigned long long)sum);
+  free_all(frames, count, &(struct wire_scratch){0});
 }

@@ -1,0 +1,376 @@
+/* What a node that does not lead answers to each frame: votes, entries, read indexes, snapshots. */
+#include "lone_node.h"
+
+#define APPEND(...) ((struct raft_append_entries){__VA_ARGS__})
+
+/* Node 2 leads in term 3; the log has the members, then entries 2 and 3 of term 2, which are committed. */
+static void follow(void) {
+  lone_new();
+  lone_start();
+  lone_hear_append(2, APPEND(.term = 3, .prev_log_index = 1, .prev_log_term = 1, .leader_commit = 3), "22");
+  TOLD(1, "applies 3/2, 7 bytes\n");
+  lone_forget();
+}
+
+TestSuite(follower, .init = follow, .fini = lone_free);
+
+static void hear_vote(uint64_t peer, struct raft_request_vote vote) {
+  lone_forget();
+  vote.candidate_id = peer;
+  lone_hear(peer, (struct wire_message){WIRE_VOTE, .raft.request_vote = vote});
+}
+#define VOTE(peer, ...) hear_vote(peer, (struct raft_request_vote){__VA_ARGS__})
+#define LOG(index, of_term) .last_log_index = index, .last_log_term = of_term
+
+Test(follower, a_pre_vote_of_an_old_term_is_refused_with_the_true_one) {
+  VOTE(3, .term = 2, LOG(9, 2), .pre_vote = true);
+  TOLD(1, "to 3: pre-vote refused, term 3\n");
+  lone_run(600);
+  VOTE(3, .term = 2, LOG(9, 2), .pre_vote = true);
+  TOLD(1, "to 3: pre-vote refused, term 3\n");
+  VOTE(3, .term = 7, LOG(1, 1), .pre_vote = true);
+  TOLD(1, "to 3: pre-vote refused, term 7\n");
+}
+
+Test(follower, nothing_leaves_before_the_term_is_durable) {
+  lone.disk_waits = true;
+  VOTE(3, .term = 4, LOG(3, 2), .disrupt_leader = true);
+  lone_hear(2, (struct wire_message){WIRE_TERM_QUERY, .query = {.round = 9}});
+  TOLD(1, "writes term 4, vote 3, entries 0 to 0\n");
+  TOLD(0, "to 3");
+  TOLD(0, "to 2");
+  lone.disk_waits = false;
+  lone_run(0);
+  TOLD(1, "to 3: vote granted, term 4\nto 2: term 4, round 9\n");
+  lone_stop();
+  lone_start();
+  VOTE(2, .term = 4, LOG(3, 2), .disrupt_leader = true);
+  TOLD(1, "to 2: vote refused, term 4\n");
+}
+
+Test(follower, what_waits_for_the_term_is_bounded) {
+  struct bytes reply = {0};
+  wire_encode(&reply, LONE_CLUSTER, &(struct wire_message){WIRE_TERM_REPLY}, NULL);
+  lone.disk_waits = true;
+  lone_hear_append(3, APPEND(.term = 4, .prev_log_index = 3, .prev_log_term = 2), "");
+  for (int i = 0; i < 20000; i++)
+    lone_hear(2, (struct wire_message){WIRE_TERM_QUERY});
+  lone.disk_waits = false;
+  lone_run(0);
+  const size_t held = lone_count("to 2: term 4");
+  cr_assert(held > 10000 && held * (16 + reply.size) <= 1 << 20, "%zu", held);
+  bytes_free(&reply);
+}
+
+static void hear_vote_result(uint64_t peer, uint64_t term, bool granted, bool pre_vote) {
+  lone_hear(peer, (struct wire_message){WIRE_VOTE_RESULT,
+                                        .raft.request_vote_result = {
+                                            .term = term, .vote_granted = granted, .pre_vote = pre_vote}});
+}
+
+Test(follower, the_answer_to_a_pre_vote_that_is_over_changes_nothing) {
+  hear_vote_result(3, 4, true, true);
+  TOLD(0, "\n");
+  while (lone_count("pre-vote") == 0)
+    lone_run(10);
+  hear_vote_result(2, 4, true, true);
+  TOLD(1, "to 2: vote term 4?");
+  lone_forget();
+  hear_vote_result(3, 4, true, true);
+  hear_vote_result(3, 5, true, true);
+  TOLD(0, "\n");
+  hear_vote_result(3, 4, true, false);
+  TOLD(1, "leader of term 4");
+}
+
+Test(follower, a_leader_that_contradicts_what_is_committed_is_the_end) {
+  lone_hear_append(2, APPEND(.term = 3, .prev_log_index = 1, .prev_log_term = 1), "3");
+  TOLD(1, "fatal: raft stopped");
+  lone_forget();
+  lone_hear(2, (struct wire_message){WIRE_TERM_QUERY});
+  lone_run(1000);
+  TOLD(0, "\n");
+}
+
+Test(follower, a_leader_of_an_old_term_is_told_the_term_and_no_success) {
+  lone_hear_append(3, APPEND(.term = 2), "v1");
+  TOLD(1, "to 3: refuses append at 1, term 3, last 0\n");
+  lone_hear_append(3, APPEND(.term = 2, .prev_log_index = 3, .prev_log_term = 2), "2");
+  TOLD(1, "to 3: refuses append at 3, term 3, last 0\n");
+  TOLD(2, "\n");
+}
+
+Test(follower, frames_of_unclear_origin_are_dropped) {
+  lone_hear(2, (struct wire_message){WIRE_TERM_QUERY, .sender = 3});
+  lone_hear_append(1, APPEND(.term = 3, .prev_log_index = 3, .prev_log_term = 2), "3");
+  TOLD(2, "and is dropped");
+  lone_hear_bytes(2, &(struct bytes){0});
+  TOLD(1, "is not understood");
+  TOLD(3, "\n");
+  for (uint64_t stranger = 10; stranger < 300; stranger++)
+    lone_hear(stranger, (struct wire_message){WIRE_TERM_QUERY});
+  lone_hear(3, (struct wire_message){WIRE_TERM_QUERY});
+  TOLD(256 - 2 + 1, ": term 3, round 0");
+}
+
+Test(follower, entries_from_before_its_snapshot_are_taken_from_there_on) {
+  lone_stop();
+  lone.options.snapshot_trailing = 1;
+  lone_start();
+  lone_hear_append(2, APPEND(.term = 3, .prev_log_index = 3, .prev_log_term = 2, .leader_commit = 5), "33");
+  lone_make_durable();
+  LONE(cut);
+  lone_run(0);
+  cr_assert(LONE(status).snapshot_index == 5 && LONE(status).first_index == 5);
+  lone_forget();
+  lone_hear_append(2, APPEND(.term = 3, .prev_log_index = 1, .prev_log_term = 1), "2233");
+  TOLD(1, "to 2: appended up to 5, term 3\n");
+  lone_hear_append(2, APPEND(.term = 3, .prev_log_index = 2, .prev_log_term = 2, .leader_commit = 6), "2333");
+  TOLD(1, "to 2: appended up to 6, term 3\n");
+  TOLD(1, "applies 6/3");
+  TOLD(0, "refuses");
+}
+
+static enum journal_member_role own_role(void) {
+  struct journal_membership membership;
+  LONE(membership, &membership);
+  return membership.members[0].role;
+}
+
+Test(follower, of_two_changes_in_one_frame_the_second_alone_can_be_cut_off) {
+  lone_hear_append(2, APPEND(.term = 3, .prev_log_index = 3, .prev_log_term = 2), "3s33v33");
+  cr_assert(LONE(status).last_index == 8 && own_role() == MEMBER_VOTER);
+  lone_hear_append(3, APPEND(.term = 4, .prev_log_index = 6, .prev_log_term = 3), "4");
+  cr_assert(LONE(status).last_index == 7 && own_role() == MEMBER_STANDBY);
+  lone_forget();
+  lone_hear_append(3, APPEND(.term = 4, .prev_log_index = 9, .prev_log_term = 3), "4v44");
+  TOLD(1, "refuses append");
+}
+
+Test(follower, a_standby_votes_as_a_voter_would) {
+  lone_hear_append(2, APPEND(.term = 3, .prev_log_index = 3, .prev_log_term = 2, .leader_commit = 4), "s3");
+  lone_run(299);
+  VOTE(3, .term = 4, LOG(4, 3), .pre_vote = true);
+  TOLD(0, "granted");
+  lone_run(1);
+  VOTE(3, .term = 4, LOG(4, 3), .pre_vote = true);
+  TOLD(1, "to 3: pre-vote granted, term 4\n");
+  TOLD(1, "\n");
+  VOTE(3, .term = 4, LOG(3, 3));
+  TOLD(1, "to 3: vote refused, term 4\n");
+  VOTE(3, .term = 4, LOG(9, 2));
+  TOLD(1, "to 3: vote refused, term 4\n");
+  VOTE(3, .term = 3, LOG(9, 3));
+  TOLD(0, "granted");
+  VOTE(3, .term = 4, LOG(1, 4));
+  TOLD(1, "writes term 4, vote 3, entries 0 to 0\nto 3: vote granted, term 4\n");
+  TOLD(1, "to 3");
+  VOTE(3, .term = 4, LOG(4, 3));
+  TOLD(1, "granted");
+  TOLD(0, "writes");
+  VOTE(2, .term = 4, LOG(4, 3));
+  TOLD(1, "to 2: vote refused, term 4\n");
+  lone_hear_append(3, APPEND(.term = 4, .prev_log_index = 4, .prev_log_term = 3), "");
+  VOTE(2, .term = 5, LOG(4, 3), .disrupt_leader = true);
+  TOLD(1, "to 2: vote granted, term 5\n");
+}
+
+Test(follower, a_standby_forgets_a_leader_that_is_silent) {
+  lone_hear_append(2, APPEND(.term = 3, .prev_log_index = 3, .prev_log_term = 2, .leader_commit = 4), "s3");
+  lone_run(600);
+  cr_assert_eq(LONE(status).leader, 2);
+  lone_run(1200);
+  TOLD(1, "follower of term 3, leader 0\n");
+  TOLD(0, "vote term");
+}
+
+/* -- read indexes -- */
+
+static void hear_read_reply(uint64_t peer, uint64_t round, uint64_t term, uint64_t index,
+                            uint64_t index_term) {
+  lone_hear(peer, (struct wire_message){WIRE_READ_REPLY, .read = {round, term, index, index_term}});
+}
+
+static uint64_t confirm(void) {
+  LONE(confirm, lone_confirmed, NULL);
+  lone_run(0);
+  return lone.round;
+}
+
+Test(follower, a_read_index_is_its_leaders_reply_to_that_round_or_a_later_one) {
+  lone_hear_append(2, APPEND(.term = 3, .prev_log_index = 3, .prev_log_term = 2, .leader_commit = 3), "33");
+  lone_forget();
+  const uint64_t round = confirm();
+  cr_assert_eq(confirm(), round + 1);
+  hear_read_reply(3, round, 3, 3, 2);
+  hear_read_reply(2, round, 2, 3, 2);
+  hear_read_reply(2, round - 1, 3, 3, 2);
+  hear_read_reply(2, round + 2, 3, 3, 2);
+  TOLD(0, "confirmed");
+  hear_read_reply(2, round, 3, 4, 2);
+  TOLD(1, "confirmed 4\n");
+  TOLD(0, "applies");
+  hear_read_reply(2, round + 1, 3, 5, 3);
+  TOLD(1, "applies 5/3, 7 bytes\nconfirmed 5\n");
+  TOLD(0, "appended");
+  hear_read_reply(2, confirm(), 3, 0, 0);
+  TOLD(1, "unconfirmed");
+}
+
+Test(follower, a_query_is_repeated_each_heartbeat_for_an_election_time_out) {
+  confirm();
+  lone_run(299);
+  TOLD(6, "to 2: what is committed?");
+  TOLD(0, "unconfirmed");
+  lone_run(1);
+  TOLD(1, "unconfirmed");
+  lone_hear(3, (struct wire_message){WIRE_READ_QUERY, .read = {.round = 5, .term = 3}});
+  TOLD(1, "to 3: read index 0, round 5, term 3\n");
+}
+
+/* -- snapshots -- */
+
+static void hear_manifest(uint64_t peer, uint64_t transfer, uint64_t term, uint64_t index,
+                          uint64_t index_term) {
+  struct bytes members = lone_members(RAFT_VOTER);
+  lone_hear(peer, (struct wire_message){WIRE_MANIFEST,
+                                        .manifest = {transfer, term, index, index_term, 1, members.data,
+                                                     members.size, lone.snapshot_files, LONE_FILES}});
+  bytes_free(&members);
+}
+
+static void offer(uint64_t transfer) {
+  hear_manifest(2, transfer, 3, 50, 3);
+}
+
+static void hear_piece(uint64_t peer, uint64_t transfer, uint64_t file, uint64_t offset, size_t size) {
+  static const unsigned char data[30];
+  lone_hear(peer, (struct wire_message){WIRE_PIECE, .piece = {transfer, file, offset, data, size}});
+}
+
+static void hear_all_pieces(uint64_t transfer) {
+  hear_piece(2, transfer, 1, 0, 24);
+  hear_piece(2, transfer, 1, 24, 1);
+  hear_piece(2, transfer, 3, 0, 10);
+}
+
+Test(follower, a_snapshot_is_taken_piece_by_piece_and_installed_behind_a_reset) {
+  offer(7);
+  offer(7);
+  TOLD(1, "receive_begin");
+  TOLD(1, "to 2: wants file 1 from 0 again\n");
+  cr_assert(LONE(status).snapshots.installing && LONE(status).snapshots.begun == 1);
+  hear_piece(3, 7, 1, 0, 10);
+  hear_piece(2, 8, 1, 0, 10);
+  hear_piece(2, 7, 3, 0, 10);
+  hear_piece(2, 7, 1, 1, 10);
+  hear_piece(2, 7, 1, 0, 0);
+  hear_piece(2, 7, 1, 0, 26);
+  TOLD(0, "receive_write");
+  lone_forget();
+  lone.state_waits = true;
+  hear_all_pieces(7);
+  TOLD(3, "receive_write");
+  lone.state_waits = false;
+  lone_run(0);
+  TOLD(1,
+       "to 2: wants file 1 from 24\nto 2: wants file 3 from 0\nreceive_prepare\nwrites opening reset term 3");
+  TOLD(1, "receive_install\nremoves log-0000000000000001\n");
+  TOLD(1, "to 2: appended up to 50, term 3\n");
+  TOLD(1, "to 2: wants file 4 from 0\n");
+  const struct journal_status status = LONE(status);
+  cr_assert(status.last_index == 50 && status.commit_index == 50 && status.snapshot_index == 50 &&
+            status.first_index == 51);
+  cr_assert(!status.snapshots.installing && status.snapshots.installed == 1);
+  lone_hear_append(2, APPEND(.term = 3, .prev_log_index = 50, .prev_log_term = 3, .leader_commit = 51), "3");
+  TOLD(1, "applies 51/3");
+  lone_stop();
+  lone_start();
+  cr_assert_eq(LONE(status).last_index, 51);
+}
+
+Test(follower, a_snapshot_that_takes_it_no_further_is_answered_at_once) {
+  lone_hear_append(2, APPEND(.term = 3, .prev_log_index = 3, .prev_log_term = 2), "33");
+  lone_forget();
+  hear_manifest(2, 7, 3, 3, 2);
+  hear_manifest(2, 7, 3, 5, 3);
+  TOLD(2, "to 2: appended");
+  hear_manifest(3, 7, 2, 50, 2);
+  TOLD(1, "to 3: refuses append at 50, term 3");
+  TOLD(0, "receive_begin");
+}
+
+Test(follower, pieces_that_do_not_come_are_asked_for_again_for_ten_seconds) {
+  offer(7);
+  lone_run(100);
+  hear_piece(2, 7, 1, 0, 10);
+  lone_forget();
+  lone_run(299);
+  TOLD(0, "wants");
+  lone_run(1);
+  TOLD(1, "to 2: wants file 1 from 10 again\n");
+  lone_run(9700);
+  cr_assert(LONE(status).snapshots.installing);
+  lone_run(200);
+  TOLD(1, "nothing came for a while");
+  TOLD(49, "wants");
+  cr_assert_not(LONE(status).snapshots.installing);
+}
+
+Test(follower, while_its_state_machine_works_it_stays_in_touch) {
+  lone.state_waits = true;
+  offer(7);
+  hear_piece(2, 7, 0, 0, 1);
+  lone_run(20000);
+  TOLD(101, "to 2: wants file 0 from 0\n");
+  offer(8);
+  lone_forget();
+  lone.state_waits = false;
+  lone_run(0);
+  TOLD(1, "wants");
+  hear_all_pieces(8);
+  TOLD(1, "receive_install");
+}
+
+Test(follower, after_a_failure_of_its_state_machine_it_waits_a_second) {
+  static const char *const calls[] = {"receive_begin", "receive_write", "receive_prepare", "receive_install",
+                                      NULL};
+  for (size_t i = 0; i < ARRAY_SIZE(calls); i++) {
+    lone_forget();
+    lone.failing_state_call = calls[i];
+    offer(i);
+    hear_all_pieces(i);
+    cr_assert_eq(LONE(status).last_index, calls[i] ? 3 : 50);
+    cr_assert_not(LONE(status).snapshots.installing);
+    TOLD(calls[i] != NULL, "is given up");
+    lone_run(999);
+    offer(i);
+    TOLD(1, "receive_begin");
+    lone_run(1);
+  }
+}
+
+Test(follower, a_snapshot_that_is_overtaken_is_not_installed) {
+  for (uint64_t term = 3; term <= 4; term++) {
+    bool *waits = term == 3 ? &lone.state_waits : &lone.disk_waits;
+    hear_manifest(2, term, term, 50, 3);
+    hear_piece(2, term, 1, 0, 25);
+    *waits = true;
+    hear_piece(2, term, 3, 0, 10);
+    lone_hear_append(3, APPEND(.term = term + 1, .prev_log_index = 3, .prev_log_term = 2), "");
+    *waits = false;
+    lone_run(0);
+    TOLD(term - 3, "writes opening reset");
+    TOLD(term - 3, "removes");
+    TOLD(0, "receive_install");
+    cr_assert(!LONE(status).snapshots.installing && LONE(status).last_index == 3);
+  }
+}
+
+Test(follower, it_ends_only_when_its_state_machine_has_answered) {
+  offer(7);
+  lone.state_waits = true;
+  hear_all_pieces(7);
+  lone_stop();
+  TOLD(0, "receive_prepare");
+}

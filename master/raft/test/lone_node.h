@@ -1,0 +1,83 @@
+/* lone_node.h: one Raft journal, node 1, whose clock, disk, state machine and peers are the test.
+ *
+ * Whatever the journal does to others becomes a line of a transcript: "to 2: vote term 2? log ends 1/1",
+ * "leader of term 2", "snapshot_open". Every frame that it sends must be one that a peer understands, and at
+ * the end it must have given back every file, timer and snapshot. */
+#ifndef ASSAY_MASTER_RAFT_TEST_LONE_NODE_H
+#define ASSAY_MASTER_RAFT_TEST_LONE_NODE_H
+
+#include <criterion/criterion.h>
+
+#include "master/raft/raft_journal.h"
+#include "master/raft/wire.h"
+
+#define LONE_CLUSTER 42
+#define LONE_SEGMENT_SIZE 4096
+#define LONE_PIECE_SIZE 10
+#define LONE_FILES 4
+
+struct lone_file {
+  char name[32]; /* empty: there is none in this place */
+  struct bytes content;
+};
+
+extern struct lone_node {
+  struct raft_journal_options options; /* for the next start: voters 1, 2 and 3 */
+  struct master_limits limits;
+  struct journal *journal; /* NULL while it is stopped */
+  int64_t now_ns;
+  struct lone_file files[64];
+  struct snapshot_file snapshot_files[LONE_FILES]; /* of every snapshot; two are empty */
+  uint64_t applied, applied_term, durable, durable_term;
+  bool disk_waits, state_waits; /* callbacks of theirs do not come */
+  unsigned disk_calls;
+  unsigned failing_disk_call; /* counted from 1; 0: none */
+  int disk_status;            /* of that call */
+  const char *failing_state_call;
+  unsigned acknowledging; /* a bit for each peer that stores whatever it is sent, and says so */
+  uint64_t transfer;      /* of the last manifest that was sent */
+  uint64_t round;         /* of the last query that was sent */
+} lone;
+
+/* For TestSuite's init and fini. */
+void lone_new(void);
+void lone_free(void);
+
+/* Returns what the journal's start() does; its error is in the transcript. */
+int lone_try_start(void);
+void lone_start(void);
+void lone_stop(void);
+/* Time passes; all that is due happens. */
+void lone_run(int64_t ms);
+/* The journal's function of that name. */
+#define LONE(function, ...) lone.journal->functions->function(lone.journal, ##__VA_ARGS__)
+/* The file of that name, which is made if there is none. */
+struct bytes *lone_file(const char *name);
+
+/* A frame comes. An append has an entry for each digit of `terms`; with v or s before the digit it is a
+ * membership in which node 1 is a voter or a standby. */
+void lone_hear(uint64_t peer, struct wire_message message);
+void lone_hear_bytes(uint64_t peer, const struct bytes *frame);
+void lone_hear_append(uint64_t peer, struct raft_append_entries append, const char *terms);
+void lone_hear_result(uint64_t peer, uint64_t rejected, uint64_t last);
+/* Waits for the election time-out, and is given the votes of node 2. */
+void lone_elect(void);
+void lone_append(unsigned count, size_t size);
+/* What is applied becomes durable. */
+void lone_make_durable(void);
+/* Members 1, 2 and 3 as raft encodes them; the others vote. */
+struct bytes lone_members(int own_role);
+
+/* Callbacks for the journal that write to the transcript: "changed STATUS: MESSAGE", "confirmed INDEX",
+ * "unconfirmed". */
+void lone_changed(void *context, int status, const struct error *error);
+void lone_confirmed(void *context, int status, uint64_t read_index);
+
+/* How often the transcript has this text. A line ends with \n. */
+size_t lone_count(const char *text);
+const char *lone_transcript(void);
+void lone_forget(void);
+#define TOLD(times, text)                                                                                    \
+  cr_assert_eq(lone_count(text), times, "not %d times \"%s\" in:\n%s", (int)(times), text, lone_transcript())
+
+#endif

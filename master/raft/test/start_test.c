@@ -1,0 +1,259 @@
+/* What a journal starts from: logs that make no sense below their checksums, a disk that fails at any call, a
+ * state that was made elsewhere, and members that are lost. */
+#include "lone_node.h"
+#include "master/raft/wal_format.h"
+
+TestSuite(start, .init = lone_new, .fini = lone_free);
+
+static void begin_anew(void) {
+  lone_free();
+  lone_new();
+}
+
+/* -- logs, record by record -- */
+
+/* Each is a frame of its own. */
+struct step {
+  enum { END, OPEN, RESET, TERM, ENTRY, SKIP_FRAME, STRAY, SPARE, SHORT_SPARE } what;
+  uint64_t index, term;    /* OPEN, RESET: of the base; TERM: the vote, and the term */
+  uint64_t own_term, vote; /* OPEN, RESET */
+};
+
+static void write_log(const struct step *steps) {
+  struct bytes members = lone_members(RAFT_VOTER), *file = NULL;
+  struct wal_frame frame = {.record_count = 1};
+  uint64_t offset = 0;
+  for (const struct step *step = steps; step->what != END; step++, frame.number++) {
+    struct bytes payload = {0};
+    struct wal_record record = {WAL_ENTRY, RAFT_BARRIER, .index = step->index, .term = step->term};
+    if (step->what == OPEN || step->what == RESET || step->what >= SPARE) {
+      char name[WAL_NAME_SIZE];
+      frame.segment += 1 + (step->what == SPARE ? step->index : 0);
+      wal_segment_name(frame.segment, name);
+      file = lone_file(name);
+      memset(bytes_reserve(file, LONE_SEGMENT_SIZE), 0, LONE_SEGMENT_SIZE);
+      file->size = LONE_SEGMENT_SIZE - (step->what == SHORT_SPARE);
+      offset = frame.number = 0;
+    }
+    if (step->what == SKIP_FRAME || step->what >= SPARE)
+      continue;
+    if (step->what == TERM) {
+      record.type = WAL_TERM;
+    } else if (step->what != ENTRY) {
+      record.type = WAL_SEGMENT;
+      wal_encode_opening(&payload,
+                         &(struct wal_opening){step->what == RESET, LONE_CLUSTER, 1, LONE_SEGMENT_SIZE,
+                                               step->index, step->term, step->own_term, step->vote, false, 1,
+                                               members.data, members.size});
+    }
+    record.size = (uint32_t)payload.size;
+    record.checksum = checksum(payload.data, payload.size);
+    frame.size = WAL_FRAME_HEADER + wal_record_size(payload.size);
+    unsigned char *at = file->data + offset + WAL_FRAME_HEADER;
+    wal_encode_record(at, &record);
+    if (payload.size > 0)
+      memcpy(at + WAL_RECORD_HEADER, payload.data, payload.size);
+    wal_encode_frame(file->data + offset, &frame, checksum_fold(0, at, WAL_RECORD_HEADER));
+    offset += frame.size;
+    bytes_free(&payload);
+  }
+  bytes_free(&members);
+}
+
+/* Begins behind entry 5 of term 2, in term 3 with a vote for node 2. */
+#define FIRST                                                                                                \
+  { OPEN, 5, 2, 3, 2 }
+
+Test(start, a_log_that_makes_no_sense_is_refused_with_the_reason) {
+  static const struct {
+    struct step steps[6];
+    const char *reason;
+  } logs[] = {{{FIRST, {TERM, 0, 2}}, "the term goes back"},
+              {{FIRST, {OPEN, 5, 2, 2, 0}}, "the term goes back"},
+              {{FIRST, {TERM, 3, 3}}, "two votes"},
+              {{FIRST, {RESET, 9, 3, 3, 3}}, "two votes"},
+              {{FIRST, {ENTRY, 7, 3}}, "an entry is missing"},
+              {{FIRST, {ENTRY, 5, 3}}, "an entry is missing"},
+              {{FIRST, {ENTRY, 6, 3}, {ENTRY, 6, 3}}, "one of the same term"},
+              {{FIRST, {ENTRY, 6, 1}}, "out of order"},
+              {{FIRST, {ENTRY, 6, 4}}, "out of order"},
+              {{FIRST, {STRAY}}, "does not belong there"},
+              {{FIRST, {SKIP_FRAME}, {ENTRY, 6, 3}}, "a frame is missing"},
+              {{FIRST, {OPEN, 6, 2, 3, 2}}, "does not continue"},
+              {{FIRST, {OPEN, 5, 3, 3, 2}}, "does not continue"},
+              {{FIRST, {SPARE}, {OPEN, 5, 2, 3, 2}}, "another segment follows"},
+              {{FIRST, {SHORT_SPARE}, {SPARE}}, "another segment follows"},
+              {{FIRST, {RESET, 9, 3, 3, 2}, {ENTRY, 10, 3}}, "that the state does not hold"},
+              {{{OPEN, 6, 2, 3, 2}}, "the log begins behind 6"},
+              {{{OPEN, 4, 2, 3, 2}}, "durable entries were lost"},
+              {{{OPEN, 5, 1, 3, 2}}, "of term 2 in the state and of term 1"}};
+  for (size_t i = 0; i < ARRAY_SIZE(logs); i++, begin_anew()) {
+    write_log(logs[i].steps);
+    lone.durable = 5;
+    lone.durable_term = 2;
+    cr_assert_eq(lone_try_start(), ERR_CORRUPT, "log %zu", i);
+    TOLD(1, logs[i].reason);
+    TOLD(1, "wipe this node's data directory");
+  }
+}
+
+Test(start, a_log_that_a_crash_can_leave_is_taken) {
+  static const struct {
+    struct step steps[6];
+    uint64_t last, term, vote;
+    size_t removed, warnings;
+  } logs[] = {{{FIRST, {TERM, 2, 3}, {ENTRY, 6, 2}, {ENTRY, 7, 2}, {ENTRY, 6, 3}}, 6, 3, 2},
+              {{FIRST, {TERM, 0, 4}, {TERM, 3, 4}}, 5, 4, 3},
+              {{FIRST, {ENTRY, 6, 2}, {ENTRY, 7, 2}, {OPEN, 6, 2, 3, 2}}, 6, 3, 2},
+              {{FIRST, {OPEN, 4, 2, 3, 2}, {ENTRY, 5, 2}}, 5, 3, 2, .removed = 1},
+              {{{OPEN, 5, 2, 3, 0}, {RESET, 9, 3, 3, 3}}, 5, 3, 3, .removed = 1},
+              {{FIRST, {RESET, 9, 3, 2, 0}}, 5, 3, 2, .removed = 1},
+              {{FIRST, {ENTRY, 6, 2}, {RESET, 5, 2, 4, 3}}, 6, 4, 3, .removed = 1},
+              {{{OPEN, 2, 1, 3, 2}, {RESET, 5, 2, 3, 2}, {ENTRY, 6, 3}}, 6, 3, 2, .removed = 1},
+              {{FIRST, {SPARE}}, 5, 3, 2},
+              {{FIRST, {SPARE}, {SPARE}}, 5, 3, 2, .removed = 1},
+              {{FIRST, {SHORT_SPARE}}, 5, 3, 2, .removed = 1},
+              {{FIRST, {SPARE, 1}}, 5, 3, 2, .warnings = 1}};
+  for (size_t i = 0; i < ARRAY_SIZE(logs); i++, begin_anew()) {
+    write_log(logs[i].steps);
+    bytes_append_u8(lone_file("log-000000000000000g"), 1);
+    bytes_append_u8(lone_file("notes"), 1);
+    lone.durable = 5;
+    lone.durable_term = 2;
+    lone_start();
+    cr_assert(LONE(status).last_index == logs[i].last && LONE(status).term == logs[i].term, "log %zu", i);
+    TOLD(logs[i].removed, "removes");
+    TOLD(logs[i].warnings, "warns: the log has no log-0000000000000002");
+    const uint64_t other = 5 - logs[i].vote;
+    lone_hear(other, (struct wire_message){WIRE_VOTE, .raft.request_vote = {.term = logs[i].term,
+                                                                            .candidate_id = other,
+                                                                            .last_log_index = 99,
+                                                                            .last_log_term = 3}});
+    TOLD(1, "vote refused");
+  }
+}
+
+Test(start, a_file_that_was_cut_or_is_of_another_format_is_refused) {
+  write_log((struct step[]){FIRST, {END}});
+  lone_file(RAFT_JOURNAL_FIRST_FILE)->size--;
+  cr_assert_eq(lone_try_start(), ERR_CORRUPT);
+  TOLD(1, "the file was cut short");
+  struct bytes opening = {0};
+  wal_encode_opening(&opening, &(struct wal_opening){.reset = true, .joins = true});
+  cr_assert_eq(wal_decode_opening(opening.data, opening.size, &(struct wal_opening){0}), 0);
+  cr_assert_eq(wal_decode_opening(opening.data, opening.size - 1, &(struct wal_opening){0}), ERR_CORRUPT);
+  for (size_t field = 0; field <= 4; field += 4) {
+    opening.data[field]++;
+    cr_assert_eq(wal_decode_opening(opening.data, opening.size, &(struct wal_opening){0}), ERR_CORRUPT);
+    opening.data[field]--;
+  }
+  bytes_free(&opening);
+}
+
+/* -- a disk that fails -- */
+
+/* The only voter appends over several segments, and starts again with its log out of memory. */
+static void live_twice(void) {
+  lone.options.members = &lone.options.id;
+  lone.options.member_count = 1;
+  lone.options.cache_size = 1;
+  for (int life = 0; life < 2 && lone_try_start() == 0; life++) {
+    for (int i = 0; i < 8; i++) {
+      lone_run(200);
+      LONE(append, (char[700]){0}, 700, &lone);
+    }
+    lone_run(200);
+    lone_stop();
+    if (lone_count("fatal") > 0)
+      return;
+  }
+}
+
+Test(start, any_call_of_the_disk_that_fails_is_the_end_and_is_told_once) {
+  live_twice();
+  TOLD(16, "its own");
+  for (unsigned call = lone.disk_calls; call > 0; call--) {
+    begin_anew();
+    lone.failing_disk_call = call;
+    live_twice();
+    cr_assert_eq(lone_count("refuses: the disk is broken") + lone_count("fatal: "), 1, "call %u:\n%s", call,
+                 lone_transcript());
+    const char *after = strstr(lone_transcript(), "fatal: ");
+    cr_assert(!after || (!strstr(after, "writes") && !strstr(after, "applies")), "call %u:\n%s", call,
+              lone_transcript());
+    const size_t acknowledged = lone_count("its own");
+    lone_forget();
+    lone_start();
+    lone_append(1, 1);
+    cr_assert_geq(lone_count("700 bytes"), acknowledged);
+  }
+}
+
+Test(start, a_disk_that_is_full_once_is_asked_again) {
+  live_twice();
+  for (unsigned call = lone.disk_calls; call > 0; call--) {
+    begin_anew();
+    lone.failing_disk_call = call;
+    lone.disk_status = ERR_NO_SPACE;
+    live_twice();
+    if (lone_count("refuses") + lone_count("could not be read back") == 0) {
+      TOLD(16, "its own");
+      TOLD(1, "the disk of the log is full");
+    }
+  }
+}
+
+/* -- other beginnings -- */
+
+Test(start, a_state_from_elsewhere_gets_a_log_that_goes_on_behind_it) {
+  raft_journal_encode_beginning(&lone.options, 70, 4, lone_file(RAFT_JOURNAL_FIRST_FILE));
+  lone.durable = 70;
+  lone.durable_term = 4;
+  lone.acknowledging = 1 << 2;
+  lone_start();
+  struct journal_membership membership;
+  LONE(membership, &membership);
+  cr_assert(membership.index == 70 && membership.count == 3 && membership.members[0].id == 1 &&
+            membership.committed);
+  TOLD(0, "warns");
+  lone_elect();
+  lone_append(1, 9);
+  TOLD(1, "applies 71/5, 9 bytes");
+}
+
+static void note_recovery(void *context, const struct journal_recovery *recovery) {
+  struct journal_recovery *noted = context;
+  cr_assert_eq(noted->last_index, 0, "it is told once");
+  *noted = *recovery;
+}
+
+Test(start, a_node_whose_voters_are_lost_goes_on_alone) {
+  struct journal_recovery noted = {0};
+  lone.options.recovered = note_recovery;
+  lone.options.recovered_context = &noted;
+  lone.options.recovery = RECOVERY_LOOK;
+  cr_assert_eq(lone_try_start(), ERR_BAD_INPUT);
+  TOLD(1, "nothing to recover");
+  write_log((struct step[]){FIRST, {ENTRY, 6, 3}, {END}});
+  lone.durable = 5;
+  lone.durable_term = 2;
+  lone.options.members = &lone.options.id;
+  lone.options.member_count = 1;
+  for (; lone.options.recovery <= RECOVERY_WRITE; lone.options.recovery++) {
+    noted = (struct journal_recovery){0};
+    lone_forget();
+    lone_start();
+    lone_run(1000);
+    cr_assert(noted.last_index == 6 && noted.last_term == 3 && noted.applied_index == 5);
+    cr_assert(noted.member_count == 3 && noted.members[0] == 1 && noted.members[2] == 3);
+    cr_assert_str_eq(lone_transcript(), lone.options.recovery == RECOVERY_LOOK
+                                            ? ""
+                                            : "writes change term 4, vote 0, entries 7 to 7\n");
+    lone_stop();
+  }
+  lone.options.recovery = RECOVERY_NONE;
+  lone_start();
+  lone_append(1, 9);
+  TOLD(1, "applies 6/3");
+  TOLD(1, "/5, 9 bytes");
+}
