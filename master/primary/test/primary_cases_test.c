@@ -284,7 +284,7 @@ static int failing_get(struct row_store *store, enum table table, struct text ke
 }
 
 static void note_fatal(void *context, const struct error *error) {
-  cr_assert_eq(error->code, ERR_IO);
+  cr_assert(error->code == ERR_IO || error->code == ERR_CORRUPT);
   *(bool *)context = true;
 }
 
@@ -303,4 +303,65 @@ Test(primary_cases, store_that_fails_is_fatal_and_answers_nothing) {
   node->delayed.functions.get = node->delayed.own->get;
   fake_crash(node);
   cr_assert_eq(got.status, ANSWER_UNAVAILABLE);
+}
+
+Test(primary_cases, an_entry_that_is_no_batch_is_fatal_and_nothing_follows_it) {
+  bool fatal = false;
+  lead(0);
+  struct fake_node *node = &cluster->nodes[1];
+  const struct state_machine *machine = node->machine;
+  primary_on_fatal(node->primary, note_fatal, &fatal);
+  machine->committed(machine->context, node->applied + 1, cluster->term, "?", 1, NULL);
+  cr_assert(fatal);
+  fatal = false;
+  machine->committed(machine->context, node->applied + 1, cluster->term, NULL, 0, NULL);
+  machine->role(machine->context, JOURNAL_LEADER, cluster->term + 1, 2);
+  machine->fatal(machine->context, &(struct error){ERR_IO, "again"});
+  const struct primary_status status = primary_status(node->primary);
+  cr_assert(!fatal && status.role == ROLE_STEPPING_DOWN && status.applied_index == node->applied);
+}
+
+Test(primary_cases, what_happens_is_counted) {
+  struct fake_answer got;
+  lead(1);
+  lead(0);
+  create_and_settle(0, "/f", op(1, 1), &got);
+  cluster->now_ns += 3 * NS_PER_MS;
+  fake_quiesce(cluster);
+  cr_assert_eq(created("/f", op(1, 2)), ANSWER_EXISTS);
+  exists(0, "/f", &got);
+  fake_settle(cluster);
+  cluster->now_ns += 5 * NS_PER_MS;
+  fake_quiesce(cluster);
+  cluster->nodes[0].append_status = ERR_NO_SPACE;
+  cr_assert_eq(created("/g", op(1, 3)), ANSWER_OVERLOADED);
+  ask_whole(1, (struct request){.asked.kind = OPERATION_EXISTS, .asked.path = TEXT("/f"), .any = true});
+
+  const struct primary_statistics *counted = primary_statistics(cluster->nodes[0].primary);
+  const uint64_t *creates = counted->answers[OPERATION_CREATE];
+  cr_assert(creates[ANSWER_OK] == 1 && creates[ANSWER_EXISTS] == 1 && creates[ANSWER_OVERLOADED] == 1);
+  cr_assert(counted->mutations.sum_ns == 3 * NS_PER_MS && counted->mutations.counts[0] == 1);
+  cr_assert_eq(counted->reads.sum_ns, 5 * NS_PER_MS);
+  cr_assert(counted->terms == 1 && counted->promotions == 1 && counted->no_space == 1);
+  uint64_t bytes = 0;
+  for (size_t i = 1; i < cluster->count; i++)
+    bytes += cluster->entries[i].data.size;
+  cr_assert(counted->batches == 3 && counted->batch_bytes == bytes);
+  cr_assert(counted->standby_reads == 0 && primary_statistics(cluster->nodes[1].primary)->standby_reads == 1);
+}
+
+static void count_answer(void *context, const struct reply *reply) {
+  ((size_t *)context)[reply->answer.code]++;
+}
+
+Test(primary_cases, requests_that_wait_are_bounded_in_number) {
+  enum { LIMIT = 65536 };
+  static size_t answers[ANSWER_CODES];
+  lead(0);
+  for (size_t i = 0; i <= LIMIT; i++)
+    primary_submit(cluster->nodes[0].primary,
+                   &(struct request){.asked.kind = OPERATION_EXISTS, .asked.path = TEXT("/")}, count_answer,
+                   answers);
+  fake_quiesce(cluster);
+  cr_assert(answers[ANSWER_OK] == LIMIT && answers[ANSWER_OVERLOADED] == 1);
 }

@@ -159,3 +159,68 @@ Test(standby_reads, an_end_answers_everything) {
   cr_assert(waiting.answered && waiting.status == ANSWER_UNAVAILABLE);
   cr_assert(unconfirmed.answered && unconfirmed.status == ANSWER_UNAVAILABLE);
 }
+
+/* -- directories that are listed in pieces -- */
+
+/* No other node has a turn meanwhile. */
+static void do_at_leader_only(struct arguments asked) {
+  struct fake_answer got;
+  ask(0, (struct request){.asked = asked}, &got);
+  while (!got.answered) {
+    fake_run(&cluster->nodes[0]);
+    cluster->commit = cluster->count;
+    fake_deliver(&cluster->nodes[0]);
+  }
+  cr_assert_eq(got.status, ANSWER_OK);
+}
+
+static void fill_at_leader_only(const char *directory, int files) {
+  for (int i = 0; i < files; i++) {
+    char path[32];
+    snprintf(path, sizeof path, "%s/f%d", directory, i);
+    do_at_leader_only((struct arguments){.kind = OPERATION_CREATE, .path = text_of(path), .parents = true});
+  }
+}
+
+/* Node 1 has listed some of the 200 names of /d, of which it takes two in a turn. */
+static void begin_listing(struct fake_answer *read) {
+  fake_listing_piece = 2;
+  end();
+  begin();
+  lead(0);
+  fill_at_leader_only("/d", 200);
+  fill_at_leader_only("/other", 5);
+  fake_quiesce(cluster);
+  ask(1, (struct request){.asked.kind = OPERATION_LIST, .asked.path = TEXT("/d"), .any = true}, read);
+  fake_settle(cluster);
+  fake_confirm(&cluster->nodes[1]);
+  for (int turns = 0; turns < 3; turns++)
+    fake_run(&cluster->nodes[1]);
+  cr_assert(!read->answered);
+}
+
+Test(standby_reads, a_listing_begins_anew_when_a_snapshot_is_installed) {
+  struct fake_answer read;
+  begin_listing(&read);
+  do_at_leader_only((struct arguments){.kind = OPERATION_CREATE, .path = TEXT("/d/a")});
+  struct fake_node *standby = &cluster->nodes[1];
+  cr_assert_eq(standby->deferred_count, 1);
+  const struct fake_deferred turn = standby->deferred[--standby->deferred_count]; /* waits for the snapshot */
+  fake_transfer(&cluster->nodes[0], standby, SNAPSHOT_CHUNK);
+  cr_assert(!read.answered);
+  turn.run(turn.owner);
+  fake_settle(cluster);
+  cr_assert(read.status == ANSWER_OK && read.entry_count == 201);
+}
+
+Test(standby_reads, a_listing_is_of_the_directory_that_has_the_name_at_its_end) {
+  struct fake_answer read;
+  begin_listing(&read);
+  do_at_leader_only(
+      (struct arguments){.kind = OPERATION_RENAME, .path = TEXT("/d"), .destination = TEXT("/old")});
+  do_at_leader_only(
+      (struct arguments){.kind = OPERATION_RENAME, .path = TEXT("/other"), .destination = TEXT("/d")});
+  cr_assert(fake_deliver(&cluster->nodes[1]) && fake_deliver(&cluster->nodes[1]));
+  fake_settle(cluster);
+  cr_assert(read.status == ANSWER_OK && read.entry_count == 5);
+}

@@ -139,3 +139,21 @@ Test(worker_registry, a_million_blocks_take_little_memory) {
     cr_assert_eq(worker_registry_find(registry, (i / 1000 + 1) << 32 | (i % 1000 + 1), 0, found, 2), 1);
   worker_registry_free(registry);
 }
+
+Test(worker_registry, workers_are_bounded_and_the_place_of_a_silent_one_is_taken) {
+  struct worker_registry *registry = with(10, 0);
+  for (uint64_t id = 1; id <= WORKERS_LIMIT; id++) {
+    cr_assert(worker_registry_register(registry, id, 1, text_of("a:1"), 0));
+    cr_assert(worker_registry_heard(registry, id, 1, 2, 3, id == 1 ? 0 : 1000000));
+    worker_registry_add(registry, id, 55);
+  }
+  cr_assert_not(worker_registry_register(registry, 9999, 1, text_of("b:1"), 0));
+  cr_assert(worker_registry_register(registry, 9999, 1, text_of("b:1"), 1000000));
+  cr_assert_not(worker_registry_register(registry, 1, 1, text_of("a:1"), 1000000));
+  const struct worker_registry_statistics counted = worker_registry_statistics(registry, 1000000);
+  cr_assert(counted.live == WORKERS_LIMIT && counted.lost == 0 && counted.places == WORKERS_LIMIT - 1);
+  cr_assert(counted.free_bytes == 2 * (WORKERS_LIMIT - 1) && counted.stored_bytes == 3 * (WORKERS_LIMIT - 1));
+  worker_registry_clear(registry);
+  cr_assert_eq(worker_registry_statistics(registry, 1000000).places, 0);
+  worker_registry_free(registry);
+}

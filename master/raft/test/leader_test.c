@@ -228,6 +228,21 @@ Test(leader, pieces_in_flight_grow_to_16_while_none_waits_and_are_halved_when_on
   }
 }
 
+Test(leader, the_pace_is_taken_from_the_first_piece_sent_and_anew_after_a_loss) {
+  lone.snapshot_files[1].size = 100000;
+  lead_and_offer();
+  want(1, 0, LONE_FILES, false);
+  lone_run(1);
+  want(1, 10, LONE_FILES, false);
+  TOLD(2, "to 3: file");
+  lone_run(200);
+  want(1, 10, LONE_FILES, true);
+  TOLD(1, "to 3: file");
+  lone_run(1);
+  want(1, 20, LONE_FILES, false);
+  TOLD(2, "to 3: file");
+}
+
 Test(leader, an_offer_is_closed_after_a_second_unheard) {
   lead_and_offer();
   lone_run(900);
@@ -341,6 +356,7 @@ Test(leader, a_voter_is_told_the_read_index_at_once_and_another_node_after_a_rou
   lone_hear(3, (struct wire_message){WIRE_READ_QUERY, .read = {.round = 5, .term = 2}});
   lone_hear(3, (struct wire_message){WIRE_READ_QUERY, .read = {.round = 6, .term = 1}});
   TOLD(1, "to 3: read index 11, round 5, term 2\nto 3: read index 0, round 6, term 2\n");
+  TOLD(2, "\n");
   for (size_t times = 1; times <= 2; times++) {
     for (int i = 0; i < 10; i++)
       lone_hear(9, (struct wire_message){WIRE_READ_QUERY, .read = {.round = 7, .term = 2}});
@@ -525,4 +541,18 @@ Test(leader, a_transfer_says_how_it_has_ended) {
   LONE(confirm, lone_confirmed, NULL);
   lone_stop();
   TOLD(1, "unconfirmed\nchanged unknown: node 2 was told to lead; this one stops");
+}
+
+/* In the term that it has, it may have had entries that are lost. */
+Test(leader, the_only_voter_leads_again_in_a_term_of_its_own) {
+  lone.options.members = &lone.options.id;
+  lone.options.member_count = 1;
+  lone_start();
+  TOLD(1, "leader of term 2,");
+  hear_new_term(9, 5);
+  lone_run(600);
+  TOLD(1, "leader of term 6,");
+  TOLD(2, "leader of term");
+  REFUSED(transfer(0), ERR_OVERLOADED, "elected just now");
+  REFUSED(transfer(0), ERR_BAD_INPUT, "no other voter");
 }

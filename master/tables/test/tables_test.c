@@ -399,3 +399,223 @@ Test(tables, entry_that_is_no_batch_is_corrupt) {
   tables_close(tables);
   row_store_close(store);
 }
+
+/* -- a few rows, and a store that does what a test says -- */
+
+static struct {
+  struct row_store *store;
+  const struct row_store_functions *own;
+  struct row_store_functions functions;
+  struct master_limits limits;
+  struct tables *tables;
+  unsigned reads, failing_read; /* get() and scan(), counted from 1 */
+} few;
+
+static int failing_get(struct row_store *store, enum table table, struct text key, struct bytes *value,
+                       struct error *error) {
+  if (++few.reads == few.failing_read)
+    return error_set(error, ERR_IO, "the store is broken");
+  return few.own->get(store, table, key, value, error);
+}
+
+static int failing_scan(struct row_store *store, enum table table, struct text prefix, struct text from,
+                        store_row_found *each, void *context, struct error *error) {
+  if (++few.reads == few.failing_read)
+    return error_set(error, ERR_IO, "the store is broken");
+  return few.own->scan(store, table, prefix, from, each, context, error);
+}
+
+static void begin_few(void) {
+  few.store = memory_store_new(NULL);
+  few.own = few.store->functions;
+  few.functions = *few.own;
+  few.functions.get = failing_get;
+  few.functions.scan = failing_scan;
+  few.store->functions = &few.functions;
+  few.limits = *master_limits(NULL);
+}
+
+static void close_few(void) {
+  if (few.tables)
+    tables_close(few.tables);
+  few.tables = NULL;
+}
+
+static void end_few(void) {
+  close_few();
+  row_store_close(few.store);
+}
+
+TestSuite(few_rows, .init = begin_few, .fini = end_few);
+
+static int open_few(size_t write_size, size_t dirty_limit) {
+  close_few();
+  const struct tables_options options = {.store = few.store,
+                                         .cache_size = 1 << 20,
+                                         .write_size = write_size,
+                                         .dirty_limit = dirty_limit,
+                                         .limits = &few.limits};
+  return tables_open(&options, &few.tables, &(struct error){0});
+}
+
+/* Returns the bytes of the entry. The store is not polled. */
+static size_t put_one(uint64_t group, unsigned number) {
+  struct bytes batch = new_batch();
+  add_change(&batch, group, number, 1);
+  cr_assert_eq(
+      tables_apply(few.tables, tables_applied(few.tables)->index + 1, 1, batch.data, batch.size, NULL), 0);
+  const size_t size = batch.size;
+  bytes_free(&batch);
+  return size;
+}
+
+/* Group 0 has two rows, and group 1 more than are fetched at once; none is in memory. */
+static void store_two_groups(void) {
+  few.limits.group_rows = 4;
+  few.limits.group_misses = 2;
+  few.limits.scan_rows = 2;
+  open_few(0, 0);
+  for (unsigned i = 0; i < 11; i++)
+    put_one(i >= 2, i);
+  tables_make_durable(few.tables);
+  row_store_poll(few.store);
+  open_few(0, 0);
+}
+
+static bool has(enum table table, struct row_key key) {
+  return tables_get(few.tables, table, &key, &(struct text){0});
+}
+
+static bool count_one(void *context, struct text key, struct text value) {
+  (void)key;
+  (void)value;
+  ++*(size_t *)context;
+  return true;
+}
+
+/* The rows that it finds. */
+static size_t look(unsigned how) {
+  const struct row_key first = make_key(how % 2, 0);
+  size_t rows = 0;
+  if (how < 2)
+    return has(TABLE_EDGES, first);
+  if (how == 2)
+    return has(TABLE_OPERATIONS, operation_key(1));
+  tables_scan(few.tables, TABLE_EDGES, text_make(first.bytes, 8), (struct text){0}, count_one, &rows);
+  return rows;
+}
+
+static size_t look_in_tries(unsigned how) {
+  size_t rows;
+  struct tables_wait *wait = NULL;
+  do {
+    tables_try(few.tables, wait);
+    rows = look(how);
+    wait = tables_tried(few.tables, nothing, NULL);
+    row_store_poll(few.store);
+  } while (wait && !tables_failed(few.tables));
+  tables_give_up(few.tables, wait);
+  return rows;
+}
+
+Test(few_rows, any_read_of_the_store_that_fails_fails_the_tables) {
+  static const size_t rows[] = {1, 0, 0, 9, 2};
+  store_two_groups();
+  for (unsigned each = 0; each <= 2 * ARRAY_SIZE(rows); each++) {
+    const unsigned how = each / 2;
+    for (unsigned failing = 1;; failing++) {
+      few.reads = 0;
+      few.failing_read = failing;
+      const int status = open_few(0, 0);
+      cr_assert_eq(status, failing == 1 ? ERR_IO : 0);
+      if (status != 0)
+        continue;
+      const size_t found_rows = how == ARRAY_SIZE(rows) ? tables_hash(few.tables)
+                                : each % 2              ? look_in_tries(how)
+                                                        : look(how);
+      const struct error *failed = tables_failed(few.tables);
+      cr_assert_eq(failed != NULL, few.reads >= failing, "way %u, read %u", each, failing);
+      if (!failed) {
+        cr_assert(failing > 2 && (how == ARRAY_SIZE(rows) || found_rows == rows[how]), "way %u", each);
+        break;
+      }
+      tables_fail(few.tables, &(struct error){ERR_CORRUPT, "later"});
+      cr_assert_str_eq(failed->message, "the store is broken");
+    }
+  }
+}
+
+static void expect_reads(unsigned reads, uint64_t hits) {
+  const struct tables_statistics counted = tables_statistics(few.tables);
+  cr_assert(few.reads == reads && counted.misses == reads && counted.hits == hits,
+            "%u reads, %d misses, %d hits", few.reads, (int)counted.misses, (int)counted.hits);
+}
+
+/* A directory is fetched whole once names were missed in it; the answers of a client are at once. */
+Test(few_rows, what_was_read_once_is_not_read_again) {
+  store_two_groups();
+  few.reads = 0;
+  cr_assert(has(TABLE_EDGES, make_key(0, 0)) && has(TABLE_EDGES, make_key(0, 0)));
+  expect_reads(1, 1);
+  cr_assert(!has(TABLE_EDGES, make_key(0, 7)) && !has(TABLE_EDGES, make_key(0, 7)));
+  expect_reads(2, 2);
+  cr_assert(!has(TABLE_EDGES, make_key(0, 8)));
+  expect_reads(3, 2);
+  cr_assert(!has(TABLE_EDGES, make_key(0, 9)) && has(TABLE_EDGES, make_key(0, 1)) && look(4) == 2);
+  expect_reads(3, 5);
+  cr_assert(!has(TABLE_OPERATIONS, operation_key(1)) && !has(TABLE_OPERATIONS, operation_key(2)));
+  expect_reads(4, 6);
+  cr_assert(look_in_tries(2) == 0 && look_in_tries(4) == 2);
+  expect_reads(4, 8);
+}
+
+Test(few_rows, rows_are_written_when_so_many_bytes_are_dirty_or_would_be_replayed) {
+  open_few(0, 0);
+  const size_t entry = put_one(0, 0), dirty = tables_statistics(few.tables).dirty_bytes;
+  for (size_t more = 2; more-- > 0;) {
+    open_few(dirty + more, 0);
+    put_one(0, 0);
+    const struct tables_statistics counted = tables_statistics(few.tables);
+    cr_assert(counted.writes == !more && counted.written_rows == (more ? 0 : 3),
+              "the root, the row and the index");
+    cr_assert(more ? counted.dirty_bytes == dirty : counted.dirty_bytes == 0 && counted.frozen_bytes > dirty);
+  }
+  few.limits.replay_bytes = 3 * entry;
+  open_few(0, 0);
+  for (uint64_t applied = 1; applied <= 7; applied++) {
+    put_one(0, 0);
+    row_store_poll(few.store);
+    const struct tables_statistics counted = tables_statistics(few.tables);
+    cr_assert(counted.writes == applied / 3 && counted.durable_index == 1 + applied / 3 * 3 &&
+              counted.frozen_bytes == 0);
+  }
+}
+
+Test(few_rows, they_are_behind_above_half_their_limit_and_full_above_it) {
+  open_few(1, 0);
+  put_one(0, 0);
+  put_one(0, 1);
+  const size_t row = tables_statistics(few.tables).dirty_bytes;
+  open_few(1, 4 * row);
+  for (unsigned dirty = 0; dirty <= 5; dirty++) {
+    put_one(1, dirty);
+    cr_assert(tables_behind(few.tables) == (dirty > 2) && tables_full(few.tables) == (dirty > 4), "%u",
+              dirty);
+  }
+  row_store_poll(few.store);
+  cr_assert(!tables_behind(few.tables) && !tables_full(few.tables));
+}
+
+static void note_written(void *context, int status, const struct error *error) {
+  cr_assert(!context && status == 0, "%s", error ? error->message : "");
+}
+
+Test(few_rows, a_store_that_does_not_say_how_far_it_is_is_refused) {
+  struct store_row *row = xcalloc(1, sizeof *row + 1);
+  *row = (struct store_row){.table = TABLE_META, .key_size = 1};
+  row->bytes[0] = APPLIED_PREFIX;
+  few.own->write(few.store, (const struct store_row *[]){row}, 1, note_written, NULL);
+  few.own->drain(few.store, false);
+  free(row);
+  cr_assert_eq(open_few(0, 0), ERR_CORRUPT);
+}
