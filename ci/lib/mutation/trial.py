@@ -145,7 +145,7 @@ class Trial:
         few = first_within(in_turns([case for case in self.cases if MASTER not in case.reached]), self.trials.test_budget_s / 4)
         if few and (sanitized := self.variant(sanitized=True)):
             yield from self.by_tests(sanitized, few)
-        yield from self.by_tests(plain, self.next_cases(1))
+        yield from self.by_tests(plain, self.next_cases(1 if self.blocks else 3))  # the time of the seeds, too
         yield from self.by_seeds(plain, self.blocks[6:])
 
     def by_seeds(self, variant: Variant, blocks: Sequence[Block]) -> Iterator[Record]:
