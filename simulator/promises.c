@@ -119,7 +119,8 @@ static struct season season_of(const struct sim_cluster *cluster, const struct w
 }
 
 static bool troubles_clients(const struct plan *plan) {
-  return plan->refused_batches > 0 || plan->lost_answers > 0 || plan->late_messages > 0;
+  return plan->refused_batches > 0 || plan->lost_answers > 0 || plan->late_messages > 0 ||
+         plan->subtree_deletes > 0;
 }
 
 static void offered(void *owner);

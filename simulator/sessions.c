@@ -46,6 +46,7 @@ struct sim_session {
   struct request request; /* the operation under way */
   struct bytes text;      /* what it points into */
   size_t position;        /* in the history */
+  bool foreign;           /* the workload has not drawn it */
   bool answered;          /* since the heal */
   bool in_doubt;          /* of its last operation: its process can have no other */
   bool in_volley;         /* until it is answered */
@@ -270,7 +271,8 @@ static void answered(void *context, const struct reply *reply) {
   count(all, outcome);
   if (all->cluster->reports && outcome == OUTCOME_OK && asked->kind == OPERATION_ADD_BLOCK)
     reports_learn(all->cluster->reports, reply->answer.block);
-  generator_learn(all->generator, session->index, asked, outcome, &reply->answer);
+  if (!session->foreign)
+    generator_learn(all->generator, session->index, asked, outcome, &reply->answer);
   if (outcome == OUTCOME_OK || answer_is_observation(reply->answer.code))
     session->answered = true;
   session->in_doubt = outcome == OUTCOME_INFO;
@@ -299,6 +301,24 @@ static void draw_operation(struct sim_session *session, struct arguments *drawn)
   while (--left > 0 && operation_is_mutation(drawn->kind) != (all->volley == VOLLEY_MUTATIONS));
 }
 
+/* The workloads seldom delete more than a name or two. This takes a whole subtree from under the others'
+ * feet, whatever the workload: what they know of it they go on to use while it is reclaimed. */
+static bool delete_above(struct sim_session *session, struct arguments *drawn) {
+  const struct sim_cluster *cluster = session->all->cluster;
+  const double chance = cluster->plan->subtree_deletes;
+  if (chance == 0 || cluster->healed || !operation_is_mutation(drawn->kind) ||
+      !random_chance(&session->random, chance))
+    return false;
+  size_t size = 0, above = 0;
+  for (size_t i = 1; i < drawn->path.size; i++)
+    if (drawn->path.data[i] == '/' && random_below(&session->random, ++above) == 0)
+      size = i;
+  if (size > 0)
+    *drawn = (struct arguments){
+        .kind = OPERATION_DELETE, .path = text_make(drawn->path.data, size), .recursive = true};
+  return size > 0;
+}
+
 static void start(struct sim_session *session) {
   struct sessions *all = session->all;
   struct team *team = session->team;
@@ -311,6 +331,7 @@ static void start(struct sim_session *session) {
     return;
   }
   draw_operation(session, &drawn);
+  session->foreign = delete_above(session, &drawn);
   if (is_omitted(all)) {
     rest(session);
     return;

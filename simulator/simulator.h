@@ -38,9 +38,9 @@ struct plan {
   unsigned election_timeout_ms, heartbeat_ms;
   uint64_t snapshot_threshold, snapshot_trailing;
   uint64_t segment_size;
-  size_t cache_size;     /* of the journal */
-  size_t row_cache_size; /* of the primary */
-  size_t write_size;     /* of the primary */
+  size_t cache_size;           /* of the journal */
+  size_t row_cache_size;       /* of the primary */
+  size_t write_size;           /* of the primary */
   struct master_limits limits; /* each 0: that of production */
   size_t queue_limit;    /* requests at a primary, beyond which it is overloaded; 0: that of production */
   size_t listing_piece;  /* names that a primary lists in one turn; 0: 2 */
@@ -50,6 +50,7 @@ struct plan {
   double refused_batches; /* that the journal does not take a batch */
   double lost_answers;    /* that a client's connection breaks in the place of an answer */
   double late_messages;   /* that a request or an answer is held, for up to 1.5 request time-outs */
+  double subtree_deletes; /* that in the place of a mutation, a directory above its path is deleted */
   /* of the clients */
   const char *workload; /* static */
   size_t clients;
@@ -60,11 +61,11 @@ struct plan {
   int64_t burst_ns, silence_ns; /* mean lengths of the times when clients work and when they rest */
   int64_t request_timeout_ns, attempt_timeout_ns;
   uint64_t operations_per_set;
-  uint64_t operations;          /* the clients stop after so many in all */
+  uint64_t operations; /* the clients stop after so many in all */
   /* of calm weather */
-  bool promises;     /* what it promises is judged */
-  size_t volleys;    /* after healing: so often some clients ask at one moment, */
-  size_t hand_overs; /* … and so often the primary hands over meanwhile */
+  bool promises;                /* what it promises is judged */
+  size_t volleys;               /* after healing: so often some clients ask at one moment, */
+  size_t hand_overs;            /* … and so often the primary hands over meanwhile */
   struct planned_fault *faults; /* in order of at_ns */
   size_t fault_count;
   /* Operations (by number, from 0, in the order they are drawn) that are drawn but not done: what the

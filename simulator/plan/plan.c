@@ -116,10 +116,10 @@ static void draw_calm(struct plan *plan, struct random *random) {
 /* All ways to work come to a few operations a second, or, in the short plans, to some dozens: in bursts,
  * where clients run into each other and which faults miss or meet; for seconds, with as long a rest; or
  * evenly, so that whatever a fault does, somebody asks meanwhile. */
-static void draw_pace(struct plan *plan, struct random *random, bool dense) {
+static void draw_pace(struct plan *plan, struct random *random, bool dense, bool bursts) {
   const double rate = dense ? draw_scale(random, 5, 25) : draw_scale(random, 1, 5), answer_ns = 5e6,
                clients = (double)plan->clients;
-  const double mode = random_unit(random);
+  const double mode = bursts ? 0 : random_unit(random);
   double burst_ns = 1e9;
   if (mode < 0.4) {
     plan->think_ns = draw_time(random, 0.1e6, 20e6);
@@ -144,7 +144,7 @@ static void draw_workload(struct plan *plan, struct random *random, bool dense, 
   if (given)
     plan->workload = plan_workload(given);
   plan->clients = (size_t)random_between(random, 2, 8);
-  draw_pace(plan, random, dense);
+  draw_pace(plan, random, dense, false);
   const uint64_t per_set = draw_count(random, 20, 400);
   plan->operations_per_set = random_chance(random, 0.6) ? per_set : 0;
   const bool impatient = random_chance(random, 0.3);
@@ -155,6 +155,19 @@ static void draw_workload(struct plan *plan, struct random *random, bool dense, 
     plan->request_timeout_ns = (int64_t)(patience * 2e9);
     plan->attempt_timeout_ns = (int64_t)(patience * draw_scale(random, 0.2, 1) * 1e9);
   }
+}
+
+/* What is deleted is reclaimed within a few commits: mostly, those are many, and clients are quick enough to
+ * come between them. They do not make again what is gone, so they soon go on to other directories. */
+static void draw_subtree_deletes(struct plan *plan, struct random *random, bool dense) {
+  plan->subtree_deletes = draw_trouble(random, 0.2, 0.05, 0.2);
+  if (plan->subtree_deletes == 0)
+    return;
+  plan->operations_per_set = (uint64_t)(4 / plan->subtree_deletes);
+  if (random_chance(random, 0.7))
+    plan->limits.reclaim_rows = 1;
+  if (random_chance(random, 0.7))
+    draw_pace(plan, random, dense, true);
 }
 
 /* Some of the clients, so that what they are told can be held against what the primary says; or all. */
@@ -326,6 +339,7 @@ int plan_draw(uint64_t seed, const struct plan_options *options, struct plan *pl
     allowed &= FAULT_KINDS_SHARED | 1u << FAULT_MEMBERSHIP_TRANSFER;
   } else if (unbound) {
     draw_troubles(plan, &troubles);
+    draw_subtree_deletes(plan, &troubles, dense);
   }
   unsigned needs = 0;
   if (options->told)

@@ -41,6 +41,7 @@ const struct parameter plan_parameters[] = {
     PLAN_LATER(refused_batches, PARAMETER_DOUBLE, 0, 1),
     PLAN_LATER(lost_answers, PARAMETER_DOUBLE, 0, 1),
     PLAN_LATER(late_messages, PARAMETER_DOUBLE, 0, 1),
+    PLAN_LATER(subtree_deletes, PARAMETER_DOUBLE, 0, 1),
     PLAN_LATER(outstanding, PARAMETER_U64, 0, SIMULATOR_CLIENTS_MAX),
     PLAN_LATER(promises, PARAMETER_BOOL, 0, 1),
     PLAN_LATER(volleys, PARAMETER_U64, 0, MOST_VOLLEYS),

@@ -72,6 +72,26 @@ Test(troubles, some_messages_come_when_their_client_has_given_up) {
   cr_assert_gt(seen.result.info, 0);
 }
 
+static size_t deleted_subtrees(double chance) {
+  struct plan plan = good_day();
+  plan.workload = plan_workload("moves"); /* which deletes nothing */
+  plan.operations_per_set = 30;
+  plan.subtree_deletes = chance;
+  struct seen seen = come_through(&plan);
+  size_t deleted = 0;
+  for (size_t i = 0; i < seen.result.history->count; i++) {
+    const struct operation *operation = &seen.result.history->operations[i];
+    deleted += operation->arguments->kind == OPERATION_DELETE && operation->outcome == OUTCOME_OK;
+  }
+  simulation_result_free(&seen.result);
+  return deleted;
+}
+
+Test(troubles, subtrees_are_deleted_under_any_workload) {
+  cr_assert_eq(deleted_subtrees(0), 0);
+  cr_assert_gt(deleted_subtrees(0.1), 10);
+}
+
 /* The most mutations of one client number that were outstanding at one time. */
 static size_t most_outstanding(size_t outstanding) {
   struct plan plan = good_day();
