@@ -68,7 +68,7 @@ plan_defects() { echo "defects/written $defects_seconds $(word "$legs")/mutate -
 
 # plan_mutants SEED COUNT [PARTS]: so many drawn mutants, or `all` of master/.
 mutants_a_night=30
-mutants_in_all=20000 # about; for the time that a part is given
+mutants_in_all=26000 # about; for the time that a part is given
 mutants_seconds() { echo $((300 + 10 * $1)); } # COUNT
 plan_mutants() {
   local count=$2 which="--seed $1 --count $2" a_part=$mutants_a_night parts part rest
