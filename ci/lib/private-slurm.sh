@@ -84,12 +84,13 @@ END
   await slurmctld grep -q 'Running as primary' /run/slurm/slurmctld.log
 }
 
-# start_node NAME [DIRECTORY]: its slurmd, with processes of its own; it does not see what is in DIRECTORY.
+# start_node NAME [DIRECTORY]: its slurmd, with processes of its own; it does not see what is in DIRECTORY. Its jobs have no
+# capabilities, as on any node.
 start_node() {
   mkdir -p "/run/slurm/$1"
   # shellcheck disable=SC2016 # for the inner shell
-  unshare --pid --kill-child --mount-proc bash -c '[ -z "$2" ] || mount -t tmpfs tmpfs "$2"; slurmd -D -N "$1" & sleep infinity; :' node "$1" "${2-}" \
-    >"/run/slurm/$1.log" 2>&1 &
+  unshare --pid --kill-child --mount-proc bash -c '[ -z "$2" ] || mount -t tmpfs tmpfs "$2"
+    setpriv --ambient-caps=-all --inh-caps=-all slurmd -D -N "$1" & sleep infinity; :' node "$1" "${2-}" >"/run/slurm/$1.log" 2>&1 &
   node_process[$1]=$!
   disown
   await "the node $1" is_up "$1"
