@@ -83,7 +83,8 @@ record_simulator() { # STATUS OUTPUT LOG
 record_seeds() { record_simulator "$@" | jq -c 'if .totals then .note = "\(.totals.seeds) seeds, digest \(.totals.digest)" else . end'; }
 record_guided() {
   record_simulator "$@" |
-    jq -c 'if .totals.corpus then .note = (.totals | "\(.seeds) runs; \(.corpus.kept) plans were added to the corpus, which has \(.corpus.plans)") else . end'
+    jq -c 'if .totals.corpus then .note = (.totals
+      | "\(.seeds) runs, \(.corpus.replayed) of them replays; \(.corpus.kept) plans were added to the corpus, which has \(.corpus.plans)") else . end'
 }
 
 # A sample has its survivors, which are there to be read. The tests have missed something when these are more than chance explains

@@ -42,7 +42,7 @@ bugs)
   ;;
 sim)
   [ $verdict = valid ] || printf '{"seed":7,"text":"history at 3 s","command":"assay sim --seed 7 --trace"}\n'
-  printf '{"verdict":"%s","corpus":{"plans":12,"kept":3},"seeds":9,"failed":1,"unknown":0,"simulated_seconds":4.5,"operations":77,"faults":{"crash":2,"clog":3}}\n' $verdict
+  printf '{"verdict":"%s","corpus":{"plans":12,"replayed":9,"kept":3},"seeds":9,"failed":1,"unknown":0,"simulated_seconds":4.5,"operations":77,"faults":{"crash":2,"clog":3}}\n' $verdict
   ;;
 run)
   run=${flag[store]}/x/$$
