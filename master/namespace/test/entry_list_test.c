@@ -116,3 +116,24 @@ Test(entry_list, is_in_memory_once_however_many_share_it) {
   cr_assert_eq(memory->bytes, 0);
   entry_memory_release(memory);
 }
+
+/* Under the address sanitizer this tells of a chunk too many that is moved. */
+Test(entry_list, is_emptied_from_any_number_of_chunks) {
+  struct entry_memory *memory = entry_memory_new();
+  for (size_t chunks = 0; chunks <= 9; chunks++) {
+    struct entry_list *list = entry_list_new(memory);
+    char name[201];
+    int names = 0;
+    for (; list->chunk_count < chunks; names++)
+      entry_list_append(
+          list, &(struct list_entry){.name = text_make(name, (size_t)sprintf(name, "%0200d", names))});
+    entry_list_remove(list, text_of("absent"));
+    cr_assert_eq(list->count, (size_t)names);
+    for (int i = 0; i < names; i++)
+      entry_list_remove(list, text_make(name, (size_t)sprintf(name, "%0200d", i)));
+    cr_assert(list->count == 0 && list->size == 0 && list->chunk_count == 0);
+    entry_list_release(list);
+    cr_assert_eq(memory->bytes, 0);
+  }
+  entry_memory_release(memory);
+}

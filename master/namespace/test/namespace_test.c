@@ -594,3 +594,19 @@ Test(namespace, large_directory_is_reclaimed_in_steps) {
   cr_assert_gt(steps, 10);
   cr_assert_eq(f.space.counters.inodes, 1);
 }
+
+/* Its row is written again once a sixtieth of the idle limit has passed, though its floor stays. */
+Test(namespace, a_client_is_idle_from_when_it_was_last_noted) {
+  const uint64_t idle_s = tables_limits(f.tables)->client_idle_s, grain_s = (idle_s + 59) / 60;
+  const uint32_t first = (uint32_t)reserve(2);
+  for (uint32_t i = 0; i < 2; i++) {
+    f.space.counters.clock_ns = (grain_s - 1 + i) * NS_PER_S;
+    EXPECT(ANSWER_EXISTS, OPERATION_MKDIR, "/", .op_id = op(first + i, 1));
+  }
+  commit();
+  f.space.counters.clock_ns = (grain_s + idle_s) * NS_PER_S;
+  namespace_expire(&f.space);
+  commit();
+  cr_assert_neq(EVALUATE(OPERATION_MKDIR, "/", .op_id = op(first, 2)).status, ANSWER_EXISTS);
+  EXPECT(ANSWER_EXISTS, OPERATION_MKDIR, "/", .op_id = op(first + 1, 2));
+}

@@ -193,6 +193,18 @@ Test(store_faults, nothing_durable_is_lost_and_every_start_succeeds) {
   printf("%llu places tried\n", (unsigned long long)tried);
 }
 
+Test(store_faults, a_disk_that_is_full_for_more_than_a_second_is_waited_for) {
+  char directory[] = "/tmp/assay-store-faults-XXXXXX";
+  cr_assert(mkdtemp(directory));
+  struct row_store *store = open_store(directory, &(struct error){0});
+  cr_assert(write_round(store, 1));
+  failing_files_begin(&(struct failing_files){directory, CALL_CREATE, 1, ENOSPC, 8 * FULL_NS});
+  cr_assert(write_round(store, 2) && write_round(store, 3));
+  row_store_close(store);
+  cr_assert_eq(check_content(directory, "full"), 3);
+  cr_assert_eq(directory_remove(directory, NULL), 0);
+}
+
 /* Another program takes the room between the look at it and the opening. */
 Test(store_faults, a_disk_that_is_full_again_when_the_tables_are_opened_again_ends_nobody) {
   uint64_t counts[FILE_CALLS];
@@ -214,4 +226,111 @@ Test(store_faults, a_disk_that_is_full_again_when_the_tables_are_opened_again_en
     struct error error;
     cr_assert_eq(directory_remove(directory, &error), 0, "%s", error.message);
   }
+}
+
+/* -- a snapshot comes in -- */
+
+enum { INSTALLED = 0, NOT_INSTALLED = 1 };
+
+static struct {
+  int status; /* 1: it is to come */
+  struct snapshot_range missing;
+  struct store_checkpoint *checkpoint;
+} reply;
+
+static void was_taken(void *context, struct store_checkpoint *checkpoint, const struct error *error) {
+  (void)context;
+  reply.checkpoint = checkpoint;
+  reply.status = error ? error->code : 0;
+}
+
+static void was_read(void *owner, int status, const struct error *error) {
+  (void)owner;
+  (void)error;
+  reply.status = status;
+}
+
+static void was_received(void *owner, int status, const struct snapshot_range *missing,
+                         const struct error *error) {
+  reply.missing = *missing;
+  was_read(owner, status, error);
+}
+
+static bool went_well(struct row_store *store) {
+  for (reply.status = 1; reply.status == 1;)
+    store->functions->drain(store, true);
+  return reply.status == 0;
+}
+
+/* The store in the directory has round 1, and is given the snapshot of one with round 2. Failures begin then.
+ */
+static _Noreturn void install(const struct failing_files *failing, const char *sender, int to) {
+  static unsigned char piece[SNAPSHOT_CHUNK];
+  struct error error;
+  struct row_store *from = open_store(sender, &error), *store = open_store(failing->directory, &error);
+  from->functions->checkpoint(from, was_taken, NULL);
+  if (!went_well(from) || !write_round(store, 1))
+    _exit(99);
+  const struct store_checkpoint *checkpoint = reply.checkpoint;
+  failing_files_begin(failing);
+  store->functions->receive_begin(store, 1, checkpoint->files, checkpoint->file_count, was_received, NULL);
+  bool well = went_well(store);
+  while (well && reply.missing.file < checkpoint->file_count) {
+    const uint64_t file = reply.missing.file, at = reply.missing.offset,
+                   left = checkpoint->files[file].size - at;
+    const size_t size = left < sizeof piece ? left : sizeof piece;
+    from->functions->checkpoint_read(from, reply.checkpoint, file, at, piece, size, was_read, NULL);
+    went_well(from);
+    store->functions->receive_write(store, file, at, piece, size, was_received, NULL);
+    well = went_well(store);
+  }
+  if (well)
+    store->functions->receive_prepare(store, was_received, NULL);
+  well = well && went_well(store) && store->functions->receive_install(store, &error) == 0;
+  const uint64_t calls_made = failing_files_count(failing->call);
+  _exit(write(to, &calls_made, sizeof calls_made) < 0 ? 99 : well ? INSTALLED : NOT_INSTALLED);
+}
+
+/* False when there were not so many calls. */
+static bool try_install(const char *sender, enum file_call call, uint64_t at, int64_t for_ns) {
+  char directory[] = "/tmp/assay-store-faults-XXXXXX", what[100];
+  int ends[2], status;
+  uint64_t calls_made = at;
+  cr_assert(mkdtemp(directory) && pipe(ends) == 0);
+  snprintf(what, sizeof what, "%s %llu%s", calls[call], (unsigned long long)at, for_ns ? ", full" : "");
+  const pid_t child = fork();
+  if (child == 0)
+    install(&(struct failing_files){directory, call, at, for_ns ? ENOSPC : EIO, for_ns}, sender, ends[1]);
+  close(ends[1]);
+  const bool told = read(ends[0], &calls_made, sizeof calls_made) > 0;
+  close(ends[0]);
+  cr_assert(waitpid(child, &status, 0) == child && WIFEXITED(status), "%s", what);
+  const uint64_t round = check_content(directory, what);
+  if (told)
+    cr_assert_eq(round, WEXITSTATUS(status) == INSTALLED ? 2 : 1, "%s", what);
+  else
+    cr_assert(for_ns > 0 && WEXITSTATUS(status) == EXIT_HARNESS && round > 0, "%s", what);
+  cr_assert(calls_made >= at || round == 2, "%s", what);
+  cr_assert_eq(directory_remove(directory, NULL), 0);
+  return calls_made >= at;
+}
+
+Test(store_faults, a_restart_finds_a_snapshot_if_and_only_if_it_was_said_to_be_installed) {
+  char sender[] = "/tmp/assay-store-faults-XXXXXX";
+  cr_assert(mkdtemp(sender));
+  const pid_t child = fork();
+  if (child == 0) {
+    struct row_store *store = open_store(sender, &(struct error){0});
+    _exit(!write_round(store, 1) || !write_round(store, 2));
+  }
+  int status;
+  cr_assert(waitpid(child, &status, 0) == child && status == 0);
+  uint64_t syncs = 0;
+  while (try_install(sender, CALL_SYNC, syncs + 1, 0))
+    syncs++;
+  for (uint64_t at = syncs - 2; at <= syncs; at++) /* of the step itself, which then cannot be taken back */
+    try_install(sender, CALL_SYNC, at, 100 * NS_PER_S);
+  for (uint64_t at = 1; try_install(sender, CALL_RENAME, at, 0); at++)
+    continue;
+  cr_assert_eq(directory_remove(sender, NULL), 0);
 }

@@ -619,3 +619,43 @@ Test(few_rows, a_store_that_does_not_say_how_far_it_is_is_refused) {
   free(row);
   cr_assert_eq(open_few(0, 0), ERR_CORRUPT);
 }
+
+static struct {
+  struct store_checkpoint *checkpoint;
+  uint64_t index;
+  struct snapshot_range missing;
+} told;
+
+static void note_checkpoint(void *context, struct store_checkpoint *checkpoint, uint64_t index, uint64_t term,
+                            const struct error *error) {
+  cr_assert(!context && !error && term == 1);
+  told.checkpoint = checkpoint;
+  told.index = index;
+}
+
+static void note_missing(void *owner, int status, const struct snapshot_range *missing,
+                         const struct error *error) {
+  note_written(owner, status, error);
+  told.missing = *missing;
+}
+
+Test(few_rows, a_checkpoint_that_waits_while_a_snapshot_is_installed_is_of_that_snapshot) {
+  open_few(0, 0);
+  put_one(0, 0);
+  tables_checkpoint(few.tables, note_checkpoint, NULL);
+  few.own->drain(few.store, true);
+  few.own->receive_begin(few.store, 1, told.checkpoint->files, told.checkpoint->file_count, note_missing,
+                         NULL);
+  few.own->receive_prepare(few.store, note_missing, NULL);
+  few.own->drain(few.store, true);
+  cr_assert_eq(told.missing.file, told.checkpoint->file_count, "it has all of its own");
+  few.own->checkpoint_close(few.store, told.checkpoint);
+  put_one(0, 1);
+  tables_make_durable(few.tables);
+  tables_checkpoint(few.tables, note_checkpoint, NULL);
+  told.index = 0;
+  cr_assert_eq(tables_install(few.tables, &(struct error){0}), 0);
+  few.own->drain(few.store, true);
+  cr_assert(told.index == 1 && look(4) == 1);
+  few.own->checkpoint_close(few.store, told.checkpoint);
+}
