@@ -7,7 +7,7 @@ import shutil
 import signal
 from pathlib import Path
 from time import monotonic
-from typing import Mapping, NoReturn, Sequence
+from typing import Iterable, Mapping, NoReturn, Sequence
 
 from . import errors, measure, patches, summary
 from .build import Build
@@ -140,6 +140,17 @@ def chosen(build: Build, flags: argparse.Namespace) -> list[list[Mutant]]:
     return draw(mutants, flags.seed or 1, flags.count) if flags.count else [[mutant] for mutant in mutants]
 
 
+def tell_stale_labels(build: Build, labels: Mapping[str, summary.Label]) -> None:
+    for name in sorted(labels.keys() - still_there(build, labels).keys()):
+        say(f"{name} is there no more: take it out of {LABELS.relative_to(ROOT)}")
+
+
+def still_there(build: Build, names: Iterable[str]) -> dict[str, Mutant]:
+    wanted = set(names)
+    files = {name.partition(":")[0] for name in wanted} & set(build.compilers)
+    return {mutant.name: mutant for file in files for mutant in build.places(file).mutants if mutant.name in wanted}
+
+
 def trials_for(build: Build, lists: Sequence[Sequence[Mutant]], flags: argparse.Namespace) -> Trials:
     """One survey serves all mutants of the core, and another all of master/."""
     core = build.files(CORE)
@@ -167,8 +178,7 @@ def try_again(build: Build, flags: argparse.Namespace, labels: Mapping[str, summ
         results, mark = Results(path, None), digest(build.sources.fingerprint, str(flags.seeds), str(flags.test_budget))
         names = [name for name, record in results.records.items()
                  if summary.class_of(record, labels) == "survived" and record.get("again") != mark]
-        files = {name.partition(":")[0] for name in names} & set(build.compilers)
-        there = {mutant.name: mutant for file in files for mutant in build.places(file).mutants}
+        there = still_there(build, names)
         for name in names:
             if name not in there:
                 say(f"{name} is there no more: its result stays")
@@ -197,6 +207,7 @@ def dispatch(flags: argparse.Namespace) -> int:
                 print(f"{mutant.name}\n{mutant.diff(source)}" if flags.show else
                       f"{mutant.name}  {mutant.line}: {mutant.change(source)}")
             return errors.ALL_CAUGHT
+        tell_stale_labels(build, labels)
         if flags.again:
             try_again(build, flags, labels, deadline)
             return summary.report(*summary.read_parts([flags.again]), labels, flags.json)
