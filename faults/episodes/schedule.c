@@ -150,7 +150,7 @@ size_t episodes_draw(const struct episodes_options *options, struct random *rand
     pause_ns = scale(&schedule.random, 6, 15) * (double)options->election_ns;
   if (focus && options->needs)
     *options->needs |= focus->needs;
-  *faults = schedule.faults = xcalloc(SCHEDULE_MAX, sizeof *schedule.faults);
+  *faults = schedule.faults = xmalloc(SCHEDULE_MAX * sizeof *schedule.faults);
   /* Now and then the first one finds the cluster at its birth. */
   double at = random_chance(&schedule.random, 0.2) ? 0 : (double)options->election_ns * 3;
   struct random begins = random_split(&schedule.random);

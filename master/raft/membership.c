@@ -147,7 +147,7 @@ static enum journal_member_role role_of(const struct driver *driver, const struc
 static void describe_member(struct driver *driver, const struct raft_server *server,
                             struct journal_member *member) {
   *member = (struct journal_member){.id = server->id, .role = role_of(driver, server), .heard_ns = -1};
-  snprintf(member->address, sizeof member->address, "%s", server->address);
+  memcpy(member->address, server->address, strnlen(server->address, sizeof member->address - 1));
   raft_index match = 0;
   if (!driver_leads(driver))
     return;

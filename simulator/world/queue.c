@@ -8,8 +8,13 @@
 
 #define CHILDREN 4
 
+/* One number, so that comparing takes no branch: no processor predicts which event is next. */
+static __int128 rank(const struct queued *item) {
+  return (__int128)item->at_ns * ((__int128)1 << 64) + item->sequence;
+}
+
 static bool earlier(const struct queued *left, const struct queued *right) {
-  return left->at_ns != right->at_ns ? left->at_ns < right->at_ns : left->sequence < right->sequence;
+  return rank(left) < rank(right);
 }
 
 static void put(struct queue *queue, size_t at, const struct queued *item) {
@@ -36,8 +41,7 @@ static void sink(struct queue *queue, size_t at, const struct queued *item) {
     const size_t end = begin + CHILDREN < queue->count ? begin + CHILDREN : queue->count;
     size_t least = begin;
     for (size_t child = begin + 1; child < end; child++)
-      if (earlier(&queue->heap[child], &queue->heap[least]))
-        least = child;
+      least += (child - least) * earlier(&queue->heap[child], &queue->heap[least]);
     if (!earlier(&queue->heap[least], item))
       break;
     put(queue, at, &queue->heap[least]);
