@@ -170,6 +170,11 @@ static void draw_subtree_deletes(struct plan *plan, struct random *random, bool 
     draw_pace(plan, random, dense, true);
 }
 
+/* Else workers would have nothing to report, ten times a second. */
+static bool adds_blocks(const char *workload) {
+  return strcmp(workload, "blocks") == 0 || strcmp(workload, "mixed") == 0;
+}
+
 /* Some of the clients, so that what they are told can be held against what the primary says; or all. */
 static size_t draw_any_readers(const struct plan *plan, struct random *random, const char *given) {
   const bool some = random_chance(random, 0.5), all = random_chance(random, 0.4);
@@ -350,7 +355,7 @@ int plan_draw(uint64_t seed, const struct plan_options *options, struct plan *pl
     draw_faults(plan, &shared, allowed, true);
   plan->members = draw_members(plan, &members);
   plan->any_readers = draw_any_readers(plan, &readers, options->reads);
-  plan->reports = random_chance(&reports, 0.3);
+  plan->reports = random_chance(&reports, 0.5) && adds_blocks(plan->workload);
   plan->outstanding = random_chance(&teams, 0.3) ? (size_t)random_between(&teams, 2, 8) : 0;
   needs &= ~((options->reads ? NEEDS_READERS : 0u) | (snapshots ? 0u : NEEDS_SNAPSHOTS));
   plan_focus(plan, needs, &work);
