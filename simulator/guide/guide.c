@@ -17,7 +17,10 @@
 
 #define AHEAD_MAX 256       /* runs that are prepared and not learned from */
 #define TEXT_MAX (1U << 20) /* of a plan; pages that are not written cost nothing */
-#define DRAWN_SHARE 0.15
+#define TRIES 100           /* to make a plan that plan_check accepts */
+#define DRAWN_SHARE 0.15    /* of all runs, once much is kept */
+#define FEW_KEPT 20.0       /* while there are so many, half of the runs more are drawn */
+#define CONDENSED_SHARE 0.9 /* of the drawn */
 
 struct slot {
   size_t size;
@@ -180,22 +183,34 @@ uint64_t guide_awaits(uint64_t run) {
 static void draw(const struct guide *guide, struct random *random, struct plan *plan) {
   const int status = plan_draw(random_next(random) >> 32, &guide->options.draw, plan, NULL);
   assert(status == 0 && "its options were tried");
+  if (random_chance(random, CONDENSED_SHARE))
+    plan_condense(plan, random);
 }
 
-static void make_plan(struct guide *guide, uint64_t run, struct plan *plan) {
+static void draw_or_vary(struct guide *guide, struct random *random, struct plan *plan) {
   struct kept *kept = &guide->kept;
+  if (kept->count == 0 || random_chance(random, DRAWN_SHARE + FEW_KEPT / (FEW_KEPT + (double)kept->count))) {
+    draw(guide, random, plan);
+    return;
+  }
+  int64_t focus_ns, unused_ns;
+  plan_copy(&kept_choose(kept, random, &focus_ns)->plan, plan);
+  const struct plan *other = &kept_choose(kept, random, &unused_ns)->plan;
+  plan_vary(plan, focus_ns, other, &guide->options.draw, random);
+}
+
+/* In the place of the one that is there. It is one that a file can hold, or an error. */
+static int make_plan(struct guide *guide, uint64_t run, struct plan *plan, struct error *error) {
   struct random random;
   const uint64_t stream[] = {guide->options.seed, run, guide_replays(guide)};
   random_seed(&random, checksum(stream, sizeof stream));
-  if (kept->count == 0 || random_chance(&random, DRAWN_SHARE + 20 / (20 + (double)kept->count))) {
-    draw(guide, &random, plan);
-    if (random_chance(&random, 0.9))
-      plan_condense(plan, &random);
-    return;
+  int status = ERR_BAD_INPUT;
+  for (size_t i = 0; i < TRIES && status != 0; i++) {
+    plan_free(plan);
+    draw_or_vary(guide, &random, plan);
+    status = plan_check(plan, error);
   }
-  int64_t focus_ns, unused;
-  plan_copy(&kept_choose(kept, &random, &focus_ns)->plan, plan);
-  plan_vary(plan, focus_ns, &kept_choose(kept, &random, &unused)->plan, &guide->options.draw, &random);
+  return status;
 }
 
 int guide_prepare(struct guide *guide, uint64_t run, struct error *error) {
@@ -209,9 +224,9 @@ int guide_prepare(struct guide *guide, uint64_t run, struct error *error) {
   if (status != 0 || run <= guide_replays(guide))
     return status;
   struct bytes text = {0};
-  plan_free(plan);
-  make_plan(guide, run, plan);
-  status = plan_encode(plan, &text, error);
+  status = make_plan(guide, run, plan, error);
+  if (status == 0)
+    status = plan_encode(plan, &text, error);
   if (status == 0 && text.size > TEXT_MAX)
     status = error_set(error, ERR_BAD_INPUT, "%s has a plan that is too large to be varied: take it out",
                        guide->options.directory);

@@ -5,8 +5,8 @@
 #include <math.h>
 #include <stdlib.h>
 
-#define CHEAPER 3 /* times: a plan is kept for nothing else */
-#define CONTESTANTS 8
+#define CHEAPER 3 /* so many times, than any other that reaches a feature: a plan is kept for that alone */
+#define CONTESTANTS 24 /* for each choice */
 
 struct numbered {
   uint64_t feature;
@@ -67,6 +67,8 @@ static double rarity_of_plan(const struct kept *kept, const struct kept_plan *pl
   return sum;
 }
 
+/* Runs go where few have gone, as in AFLFast (Böhme, Pham, Roychoudhury; CCS 2016). What was rare by luck,
+ * and stays so however often its plan is varied, loses its draw. */
 const struct kept_plan *kept_choose(struct kept *kept, struct random *random, int64_t *focus_ns) {
   assert(kept->count > 0);
   struct kept_plan *best = kept->plans;

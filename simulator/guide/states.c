@@ -2,9 +2,9 @@
  *
  * After each event the node that it happened to is looked at. What has changed are its *steps*: it appended,
  * cut its log, began to install a snapshot, … A state is a step, the node's role, and one thing beside them:
- * what else the node is busy with, a fault that hits it or another one, the step before, or how many vote
- * and run. Answers to clients are paired in the same way. All of these things at once would make every run
- * new; pairs are few enough to be reached. */
+ * what else the node is busy with, a fault that hits it or another one, the step before, the roles of the
+ * others, or how many vote and run. Answers to clients are paired in the same way. All of these things at
+ * once would make every run new; pairs are few enough to be reached. */
 #include <stdlib.h>
 
 #include "histories/histories.h"
@@ -48,10 +48,12 @@ enum pairing {
   WITH_OTHER_FAULT,
   WITH_STEP_BEFORE,
   WITH_MEMBERS,
+  WITH_ROLES,
   ANSWER_WITH_CODE,
   ANSWER_WITH_CONDITION,
   ANSWER_WITH_FAULT,
   ANSWER_WITH_MEMBERS,
+  ANSWER_WITH_ROLES,
   ANSWER_WITH_OPERATION,
 };
 
@@ -148,14 +150,27 @@ static uint32_t steps_between(const struct node_view *was, const struct node_vie
   return bits_of(steps, NODE_STEPS);
 }
 
+static bool is_overtaken(const struct watcher *watcher, size_t node) {
+  for (size_t i = 0; i < watcher->cluster->plan->nodes; i++)
+    if (watcher->views[i].status.journal.term > watcher->views[node].status.journal.term)
+      return true;
+  return false;
+}
+
+/* Which roles the others have, each in the latest term or in a former one. */
+static uint32_t roles_beside(const struct watcher *watcher, size_t node) {
+  uint32_t roles = 0;
+  for (size_t i = 0; i < watcher->cluster->plan->nodes; i++)
+    if (i != node && watcher->views[i].up)
+      roles |= 1U << (2 * watcher->views[i].status.role + is_overtaken(watcher, i));
+  return roles;
+}
+
 /* What a node is busy with, and what it does not know. */
 static uint32_t condition_of(const struct watcher *watcher, size_t node) {
   const struct node_view *view = &watcher->views[node];
   const struct journal_status *journal = &view->status.journal;
-  bool overtaken = false;
-  for (size_t i = 0; i < watcher->cluster->plan->nodes; i++)
-    overtaken |= watcher->views[i].status.journal.term > journal->term;
-  const bool flags[] = {overtaken,
+  const bool flags[] = {is_overtaken(watcher, node),
                         journal->leader == 0,
                         journal->last_index > journal->commit_index,
                         journal->commit_index > view->status.applied_index,
@@ -184,13 +199,15 @@ static void faults_around(const struct watcher *watcher, size_t node, uint64_t *
 }
 
 static void see_steps(struct watcher *watcher, size_t node, uint32_t steps) {
-  const uint32_t condition = condition_of(watcher, node), members = members_of(watcher, node);
+  const uint32_t condition = condition_of(watcher, node), members = members_of(watcher, node),
+                 roles = roles_beside(watcher, node);
   uint64_t own, others;
   faults_around(watcher, node, &own, &others);
   for (uint32_t left = steps; left != 0; left &= left - 1) {
     const uint32_t step = (uint32_t)__builtin_ctz(left), what = step << 4 | watcher->views[node].status.role;
     see_pair(watcher, WITH_CONDITION, what, condition);
     see_pair(watcher, WITH_MEMBERS, what, members);
+    see_pair(watcher, WITH_ROLES, what, roles);
     see_each(watcher, WITH_OWN_FAULT, what, own);
     see_each(watcher, WITH_OTHER_FAULT, what, others);
     see_each(watcher, WITH_STEP_BEFORE, what, watcher->rare_before[node]);
@@ -254,6 +271,7 @@ static void see_answer(struct watcher *watcher, const struct operation *operatio
   see_pair(watcher, ANSWER_WITH_CODE, (uint32_t)kind << 12 | what, operation->answer->code);
   see_each(watcher, ANSWER_WITH_FAULT, what, own);
   see_each(watcher, ANSWER_WITH_FAULT, 1U << 12 | what, others);
+  see_pair(watcher, ANSWER_WITH_ROLES, (uint32_t)kind << 12 | what, roles_beside(watcher, node));
   if (answered) {
     see_pair(watcher, ANSWER_WITH_CONDITION, what, condition_of(watcher, node));
     see_pair(watcher, ANSWER_WITH_MEMBERS, what, members_of(watcher, node));

@@ -1,8 +1,8 @@
 /* vary.c: see vary.h.
  *
- * Nothing here knows a parameter or a kind of fault by what it means. Values, and faults with their targets
- * and strengths, come from a *donor*, a plan that was drawn or kept: so what plan_draw learns is varied too,
- * and no number is one that it would not draw. Times alone are made up, in election time-outs. */
+ * Nothing here knows a kind of fault, nor a parameter but those of time and pace. Values, and faults with
+ * their targets and strengths, come from a *donor*, a plan that was drawn or kept: so what plan_draw learns
+ * is varied too, and no number is one that it would not draw. Times and pace alone are made up. */
 #include "simulator/guide/vary.h"
 
 #include <assert.h>
@@ -14,10 +14,10 @@
 #define PLAN_FAULTS_MAX 200
 #define LONGEST_NS (120 * NS_PER_S) /* no plan grows beyond that */
 #define FAULT_LONGEST_NS (20 * NS_PER_S)
-#define HURRIED_NS (100 * NS_PER_MS)
-#define OPERATIONS_MAX 1000
-#define BIRTH 3 /* election time-outs until a cluster serves */
-#define TAIL 2  /* … until what happened shows */
+#define HURRIED_NS (100 * NS_PER_MS) /* no shorter rest is shortened */
+#define OPERATIONS_MAX 1000          /* that hurrying makes: longer histories take the checker longer */
+#define BIRTH 3                      /* election time-outs until a cluster serves */
+#define TAIL 2                       /* … until what happened shows */
 
 struct variation {
   struct plan *plan;
@@ -81,6 +81,10 @@ static void take_parameters(struct variation *v) {
 
 static void take_weather(struct variation *v) {
   take_some(v, weather_parameters, weather_parameter_count, offsetof(struct plan, weather));
+}
+
+static void take_limits(struct variation *v) {
+  take_some(v, limit_parameters, limit_parameter_count, offsetof(struct plan, limits));
 }
 
 static void take_workload(struct variation *v) {
@@ -203,7 +207,7 @@ static void squeeze(struct variation *v) {
   plan->duration_ns -= saved_ns;
 }
 
-/* Clients rest less, and so meet what is over soon. Faster than that they only wait for their answers. */
+/* Clients rest less, and so meet what is over soon. */
 static void hurry(struct variation *v) {
   struct plan *plan = v->plan;
   const double factor = draw_scale(v->random, 0.1, 0.7);
@@ -219,13 +223,14 @@ static void hurry(struct variation *v) {
 
 /* ---- Together ---- */
 
+static const struct {
+  void (*vary)(struct variation *v);
+  double weight;
+} ways[] = {{take_parameters, 4}, {take_weather, 1}, {take_limits, 2},   {take_workload, 1.5},
+            {move_fault, 2},      {drop_fault, 1},   {splice_faults, 4}, {replace_faults, 1},
+            {shorten, 2},         {squeeze, 2},      {hurry, 2}};
+
 static void vary_once(struct variation *v) {
-  const struct {
-    void (*vary)(struct variation *v);
-    double weight;
-  } ways[] = {{take_parameters, 4}, {take_weather, 1},  {take_workload, 1.5}, {move_fault, 2},
-              {drop_fault, 1},      {splice_faults, 4}, {replace_faults, 1},  {shorten, 2},
-              {squeeze, 2},         {hurry, 2}};
   double sum = 0;
   for (size_t i = 0; i < ARRAY_SIZE(ways); i++)
     sum += ways[i].weight;

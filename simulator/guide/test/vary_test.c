@@ -62,22 +62,35 @@ Test(vary, what_may_not_be_drawn_does_not_come) {
                   is_restricted);
 }
 
-/* Of both tables, one behind the other. */
+/* Of all tables, one behind the other. */
+static const struct parameter *parameter_of(const struct plan *plan, size_t i, const void **base) {
+  *base = plan;
+  if (i < plan_parameter_count)
+    return &plan_parameters[i];
+  i -= plan_parameter_count;
+  *base = &plan->weather;
+  if (i < weather_parameter_count)
+    return &weather_parameters[i];
+  *base = &plan->limits;
+  return &limit_parameters[i - weather_parameter_count];
+}
+#define PARAMETERS (plan_parameter_count + weather_parameter_count + limit_parameter_count)
+
 static double value_of(const struct plan *plan, size_t i) {
-  return i < plan_parameter_count
-             ? parameter_get(&plan_parameters[i], plan)
-             : parameter_get(&weather_parameters[i - plan_parameter_count], &plan->weather);
+  const void *base;
+  const struct parameter *parameter = parameter_of(plan, i, &base);
+  return parameter_get(parameter, base);
 }
 
 static bool changed[256];
 
 static void note_changes(const struct plan *before, const struct plan *after) {
-  for (size_t i = 0; i < plan_parameter_count + weather_parameter_count; i++)
+  for (size_t i = 0; i < PARAMETERS; i++)
     changed[i] |= value_of(before, i) != value_of(after, i);
 }
 
 Test(vary, each_parameter_that_is_drawn_is_varied) {
-  const size_t count = plan_parameter_count + weather_parameter_count;
+  const size_t count = PARAMETERS;
   const struct plan_options draw = {.nodes = 3};
   size_t differs[ARRAY_SIZE(changed)] = {0};
   cr_assert_leq(count, ARRAY_SIZE(changed));
@@ -91,8 +104,9 @@ Test(vary, each_parameter_that_is_drawn_is_varied) {
     plan_free(&other);
   }
   each_generation(&draw, note_changes);
-  for (size_t i = 0; i < count; i++)
+  for (size_t i = 0; i < count; i++) {
+    const void *base;
     cr_expect(changed[i] || differs[i] < 25, "%s is never varied",
-              i < plan_parameter_count ? plan_parameters[i].name
-                                       : weather_parameters[i - plan_parameter_count].name);
+              parameter_of(&(struct plan){0}, i, &base)->name);
+  }
 }
