@@ -52,7 +52,7 @@ static void write_outlasts(struct episodes *schedule, int64_t at) {
   if (chance(schedule, 0.5))
     then(add(schedule, FAULT_DISK_FULL, WHOM_STEPPER, at, longer), 0);
   else
-    then(add(schedule, FAULT_DISK_SLOW, WHOM_STEPPER, at, longer), 0)->strength = slowness(schedule, 0.6, 2);
+    then(add(schedule, FAULT_DISK_SLOW, WHOM_STEPPER, at, longer), 0)->strength = slowness(schedule, 1, 8);
   if (chance(schedule, 0.7))
     on(add(schedule, FAULT_PARTITION_CLIENTS, WHOM_STEPPER, at, longer), STEP_ELECTION, 0);
 }
@@ -109,7 +109,7 @@ static void interrupt(struct episodes *schedule, int64_t at) {
 }
 
 static const struct episode episodes[] = {
-    {BIT(PARTITION) | BIT(DISK_SLOW), 1.5, figure_eight},
+    {BIT(PARTITION) | BIT(DISK_SLOW), 1.5, figure_eight, 0.7, NEEDS_LOAD},
     {BIT(PARTITION) | BIT(POWER_LOSS), 1, election_night},
     {BIT(DISK_SLOW) | BIT(LINK_MESS) | BIT(PARTITION) | BIT(POWER_LOSS), 1.5, vote_and_fall},
     {BIT(PARTITION) | BIT(PARTITION_CLIENTS) | BIT(DISK_SLOW) | BIT(DISK_FULL), 1.5, write_outlasts, 2.5,

@@ -3,17 +3,28 @@
 
 #include "simulator/plan/draw.h"
 
-/* Without rests, and so that some operations fall into each election time-out. */
-static void work_evenly(struct plan *plan, struct random *random) {
-  const double rate = fmin(draw_scale(random, 1.5, 5) * 1e3 / plan->election_timeout_ms, 12);
-  plan->think_ns = (int64_t)three_digits((double)plan->clients / rate * 1e9);
-  plan->silence_ns = 0;
+#define ANSWER_NS 5e6 /* what an operation takes, roughly */
+
+/* So that some operations fall into each election time-out: one by one, or in bursts of a few, in which
+ * clients still run into each other. */
+static void work_throughout(struct plan *plan, struct random *random) {
+  const double rate = fmin(draw_scale(random, 1.5, 5) * 1e3 / plan->election_timeout_ms, 12),
+               clients = (double)plan->clients;
   plan->operations = (uint64_t)fmax(20, rate * 1.5 * (double)plan->duration_ns / 1e9);
+  if (random_chance(random, 0.35)) {
+    plan->think_ns = (int64_t)three_digits(clients / rate * 1e9);
+    plan->silence_ns = 0;
+    return;
+  }
+  const double each = draw_scale(random, 1, 2); /* operations of a client in a burst */
+  plan->think_ns = draw_time(random, 0.1e6, 3e6);
+  plan->burst_ns = (int64_t)three_digits((each - 0.5) * ((double)plan->think_ns + ANSWER_NS));
+  plan->silence_ns = (int64_t)three_digits(each * clients / rate * 1e9);
 }
 
 void plan_focus(struct plan *plan, unsigned needs, struct random *random) {
   if (needs & NEEDS_LOAD)
-    work_evenly(plan, random);
+    work_throughout(plan, random);
   if ((needs & NEEDS_READERS) && plan->any_readers == 0 && random_chance(random, 0.7))
     plan->any_readers = plan->clients;
   if (needs & NEEDS_SNAPSHOTS) {
