@@ -5,6 +5,7 @@ add_library(assay-check STATIC
   replay/fs.c replay/guesses.c replay/outlook.c replay/reach.c replay/replay.c replay/rivals.c
   local/blocks.c local/cells.c local/compile.c local/fail.c local/guess.c local/local.c local/lookup.c local/moves.c local/route.c
   local/succeed.c local/draft.c local/touch.c
+  solver/closure.c solver/learn.c solver/origins.c solver/sat.c solver/stretch.c solver/versions.c
   search/choices.c search/foresight.c search/memo.c search/revise.c search/search.c search/timely.c search/walk.c
   frontier/act.c frontier/acts.c frontier/check.c frontier/factor.c frontier/frontier.c frontier/image.c frontier/model.c
   frontier/world.c
@@ -36,6 +37,8 @@ assay_test(checker-certificate test/certificate_test.c objects/test/small_calls.
 assay_test(checker-shapes test/shapes_test.c LINK assay-check-bench TIMEOUT 300)
 assay_test(checker-search test/search_test.c LINK assay-check-bench TIMEOUT 300)
 assay_test(checker-local test/local_test.c LINK assay-check-bench TIMEOUT 300)
+assay_test(checker-sat solver/test/sat_test.c LINK assay-check)
+assay_test(checker-solver solver/test/stretch_test.c LINK assay-check-bench TIMEOUT 300)
 assay_test(checker-reason test/reason_test.c LINK assay-check-bench TIMEOUT 300)
 assay_test(checker-frontier test/frontier_test.c LINK assay-check-bench TIMEOUT 300)
 assay_test(checker-commit_order test/commit_order_test.c LINK assay-check-bench TIMEOUT 300)

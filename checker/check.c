@@ -148,7 +148,7 @@ static void conclude(struct check *check, const struct components *components,
     const struct failure failure = {check->history, components->positions + first, count, found->failed_event,
                                     strcmp(found->method, "frontier") == 0 ? NULL : &found->found};
     minimise(&failure, check->options, result, &check->claim);
-    if (check->options->minimise) {
+    if (check->options->minimise && check->claim.kind != CLAIM_STRETCH) {
       make_self_contained(&failure, result, &check->claim);
     }
     result->roles = roles_of(result->counterexample, check->claim.contradicted);
@@ -226,6 +226,7 @@ static void decide_by_components(struct check *check) {
     free(check->result->hints);
     check->result->hints = NULL;
   }
+  search_result_free(&found.found);
   components_free(&components);
 }
 

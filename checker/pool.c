@@ -8,7 +8,6 @@
 #include "base/base.h"
 #include "checker/common/intern.h"
 #include "checker/common/placement.h"
-#include "checker/counterexample/counterexample.h"
 #include "checker/frontier/frontier.h"
 #include "checker/model/step.h"
 #include "checker/refute/refute.h"
@@ -16,7 +15,7 @@
 
 /* States that each component may take before the others have had their turn: so many, and so many for each of
  * its operations. */
-#define FIRST_PASS_STATES REFUTE_AFTER_STATES
+#define FIRST_PASS_STATES 200000u
 #define FIRST_PASS_FACTOR 16
 
 /* There is time for more of them than while a test runs. */
@@ -106,6 +105,7 @@ static enum component_state search_component(struct component_pool *pool, struct
     batch->method = found.end == SEARCH_REFUTED ? "refutation" : "search";
     batch->found = found;
     batch->found.order = batch->found.order_events = NULL;
+    found.core = NULL;
     state = COMPONENT_FAILED;
   }
   if (state != COMPONENT_LEFT) {
@@ -261,6 +261,9 @@ static void run_pass(struct component_pool *pool, enum component_state state, ui
     verdict->failed = batch->failed;
     verdict->found = batch->found;
   }
+  for (uint32_t i = 0; i < pool->batch_count; i++)
+    if (pool->batches[i].failed != verdict->failed)
+      search_result_free(&pool->batches[i].found);
   const uint64_t held = bytes_held(pool, threads);
   verdict->peak_bytes = held > verdict->peak_bytes ? held : verdict->peak_bytes;
   free(pool->batches);

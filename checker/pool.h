@@ -24,7 +24,8 @@ struct component_pool_options {
 struct pool_verdict {
   uint32_t failed;       /* the first component that is not linearizable, NONE: all that were decided are */
   uint32_t failed_event; /* of the history: how far it can be explained */
-  struct search_result found; /* how its search ended, without the order; all zero when the frontier did */
+  struct search_result found; /* how its search ended, without the order; all zero when the frontier did. The
+                                 caller search_result_free()s it */
   uint32_t undecided;         /* components */
   uint32_t proved_events;     /* of the history, from the first: they can be explained together */
   const char *method;         /* what decided; static */

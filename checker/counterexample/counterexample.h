@@ -16,9 +16,6 @@
 #include "checker/checker.h"
 #include "checker/refute/refute.h"
 
-/* What a search may take before a refutation is looked for. */
-#define REFUTE_AFTER_STATES 200000u
-
 struct failure {
   const struct history *history;
   const uint32_t *positions; /* of a component that is not linearizable */
@@ -31,7 +28,7 @@ struct failure {
 
 /* What an explanation speaks of, in terms that other parts of the history share. */
 struct claim {
-  enum { CLAIM_OTHER, CLAIM_NAME, CLAIM_OCCUPANT, CLAIM_INODE } kind;
+  enum { CLAIM_OTHER, CLAIM_NAME, CLAIM_OCCUPANT, CLAIM_INODE, CLAIM_STRETCH } kind;
   char *path;            /* name, occupant; owned */
   enum trait trait;      /* occupant */
   uint64_t maker;        /* inode: index of the invocation that made it */
@@ -57,7 +54,7 @@ void minimise(const struct failure *failure, const struct check_options *options
  * What comes out is what the check of the counterexample gives: the same operations, the same reason. */
 
 /* Replaces an invalid result's counterexample and explanation, and the claim, by ones that stand on their
- * own. */
+ * own. Not for CLAIM_STRETCH: its reason speaks of mutations that no part of the history shows. */
 void make_self_contained(const struct failure *failure, struct check_result *result, struct claim *claim);
 
 /* Whether what a claim says of the answers in `part` is known to be true of all of the failure, whatever

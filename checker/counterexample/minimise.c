@@ -9,6 +9,7 @@
 #include "checker/model/facts.h"
 #include "checker/model/step.h"
 #include "checker/refute/refute.h"
+#include "checker/solver/stretch.h"
 
 /* Time by the length of the history, on the clock of the wall: a second in all for 10 000 operations, not
  * more than ten. */
@@ -21,7 +22,8 @@
  * stays. */
 #define TRY_STATES 3000u
 #define SURE_STATES 100000u
-#define SMALL 8 /* operations of a counterexample that needs no other */
+#define FIND_PLACE_STATES 200000u /* of a search for where it fails, when the frontier has said no */
+#define SMALL 8                   /* operations of a counterexample that needs no other */
 #define CULPRITS_MAX 16
 
 struct minimiser {
@@ -213,39 +215,94 @@ static bool was_refuted(const struct failure *failure) {
   return failure->found != NULL && failure->found->end == SEARCH_REFUTED;
 }
 
+static void keep_steps(struct minimiser *minimiser, const struct problem *problem, const uint32_t *steps,
+                       uint32_t count) {
+  memset(minimiser->definite, false, count_of(minimiser) * sizeof *minimiser->definite);
+  for (uint32_t i = 0; i < count; i++) {
+    minimiser->definite[index_of(minimiser, problem, steps[i])] = true;
+  }
+}
+
 /* One inode or one name may have a story that contradicts itself. Then its answers are kept, and the reason
- * goes to the result. What was refuted before is again, from where the search had ended. */
-static bool keep_refuted(struct minimiser *minimiser, struct check_result *result, struct claim *claim) {
-  const struct failure *failure = minimiser->trial.failure;
-  struct search_result found;
-  struct problem *problem;
-  if (failure->found != NULL) {
-    found = *failure->found;
-    problem = problem_new(failure->history, failure->positions, failure->count, NULL, true);
-  } else {
-    minimiser->trial.budget.deadline_ns = INT64_MAX;
-    trial_run(&minimiser->trial, minimiser->treatments, REFUTE_AFTER_STATES, &found, &problem);
-  }
-  allow_time(minimiser, WEAKEN_TIME_MAX_NS);
-  struct refuter *refuter = refuter_new(problem, minimiser->trial.budget.deadline_ns);
+ * goes to the result. */
+static bool keep_story(struct minimiser *minimiser, const struct problem *problem,
+                       const struct search_result *found, int64_t deadline_ns, struct check_result *result,
+                       struct claim *claim) {
+  struct refuter *refuter = refuter_new(problem, deadline_ns);
   struct refutation refutation;
-  bool refuted = blame_find(refuter, &found, &refutation);
-  if (!refuted && was_refuted(failure)) {
-    refuter_free(refuter);
-    refuter = refuter_new(problem, INT64_MAX);
-    refuted = blame_find(refuter, &found, &refutation);
-  }
+  const bool refuted = blame_find(refuter, found, &refutation);
   if (refuted) {
-    memset(minimiser->definite, false, count_of(minimiser) * sizeof *minimiser->definite);
-    for (uint32_t i = 0; i < refutation.count; i++) {
-      minimiser->definite[index_of(minimiser, problem, refutation.steps[i])] = true;
-    }
+    keep_steps(minimiser, problem, refutation.steps, refutation.count);
     result->explanation = refutation_explain(problem, &refutation);
     *claim = claim_of(problem, &refutation);
     refutation_free(&refutation);
   }
   refuter_free(refuter);
-  search_result_free(&found);
+  return refuted;
+}
+
+/* The one that the search could not place, or else the last to return. */
+static uint32_t culprit_of(const struct problem *problem, const struct core *core,
+                           const struct search_result *found) {
+  uint32_t culprit = core->steps[0];
+  for (uint32_t i = 1; i < core->count && culprit != found->stuck; i++) {
+    const uint32_t step = core->steps[i];
+    if (step == found->stuck || problem->steps[step].deadline > problem->steps[culprit].deadline) {
+      culprit = step;
+    }
+  }
+  return culprit;
+}
+
+/* Keeps answers that the solver has found to contradict each other. The clauses rest on what the whole
+ * history allows at each path, so the answers alone might have an order: then all is kept. */
+static void keep_core(struct minimiser *minimiser, const struct problem *problem, const struct core *core,
+                      struct check_result *result, struct claim *claim) {
+  const uint32_t culprit = culprit_of(problem, core, minimiser->trial.failure->found);
+  if (steps_fail_alone(problem, core->steps, core->count)) {
+    keep_steps(minimiser, problem, core->steps, core->count);
+  }
+  result->explanation = explain_core(problem, core->steps, core->count, culprit);
+  *claim = (struct claim){.kind = CLAIM_STRETCH, .contradicted = index_of_step(problem, culprit)};
+}
+
+/* What the solver has refuted is told as a story if there is one, for that says more. */
+static void keep_solved(struct minimiser *minimiser, const struct problem *problem,
+                        const struct search_result *found, bool thoroughly, struct check_result *result,
+                        struct claim *claim) {
+  if (!thoroughly) {
+    keep_core(minimiser, problem, found->core, result, claim);
+  } else if (!keep_story(minimiser, problem, found, minimiser->trial.budget.deadline_ns, result, claim)) {
+    const int64_t time_ns = minimiser->time_is_set ? minimiser->time_ns : CULPRIT_TIME_MAX_NS;
+    struct core *core = core_minimise(problem, found->core, time_monotonic_ns() + time_ns);
+    keep_core(minimiser, problem, core, result, claim);
+    free(core);
+  }
+}
+
+/* Whether a refutation is found, and kept. What was refuted before is again, from where the search had ended.
+ */
+static bool keep_refuted(struct minimiser *minimiser, bool thoroughly, struct check_result *result,
+                         struct claim *claim) {
+  const struct failure *failure = minimiser->trial.failure;
+  struct search_result own = {0};
+  const struct search_result *found = failure->found != NULL ? failure->found : &own;
+  struct problem *problem;
+  if (failure->found != NULL) {
+    problem = problem_new(failure->history, failure->positions, failure->count, NULL, true);
+  } else {
+    minimiser->trial.budget.deadline_ns = INT64_MAX;
+    trial_run(&minimiser->trial, minimiser->treatments, FIND_PLACE_STATES, &own, &problem);
+  }
+  allow_time(minimiser, WEAKEN_TIME_MAX_NS);
+  if (found->core != NULL) {
+    keep_solved(minimiser, problem, found, thoroughly, result, claim);
+  }
+  const bool refuted =
+      found->core != NULL ||
+      keep_story(minimiser, problem, found, minimiser->trial.budget.deadline_ns, result, claim) ||
+      (was_refuted(failure) && keep_story(minimiser, problem, found, INT64_MAX, result, claim));
+  search_result_free(&own);
   problem_free(problem);
   return refuted;
 }
@@ -473,7 +530,8 @@ void minimise(const struct failure *failure, const struct check_options *options
   minimiser.treatments = region_take(&minimiser.memory, failure->count);
   memset(minimiser.definite, true, failure->count * sizeof *minimiser.definite);
   memset(minimiser.treatments, TREAT_KEEP, failure->count);
-  if ((options->minimise || was_refuted(failure)) && keep_refuted(&minimiser, result, claim)) {
+  if ((options->minimise || was_refuted(failure)) &&
+      keep_refuted(&minimiser, options->minimise, result, claim)) {
     cut_out(&minimiser, minimiser.definite, result);
   } else if (options->minimise) {
     conclude(&minimiser, minimise_thoroughly(&minimiser), result);

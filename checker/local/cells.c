@@ -66,6 +66,7 @@ static bool carry(struct path_cells *cells, uint32_t from, uint32_t to, struct a
     uint32_t target = cells_child(cells, to, name);
     if (target == NONE && depth <= cells->depth_max && cells->count < cells->count_max)
       target = *key_table_place(&cells->carried, pair_of(to, name)) = add_cell(cells, to, name, depth);
+    cells->is_cut |= target == NONE;
     if (target != NONE)
       news |= carry(cells, child, target, when);
   }

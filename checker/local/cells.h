@@ -34,6 +34,7 @@ struct path_cells {
   struct path_cell *cells;
   uint32_t count, capacity;
   uint32_t depth_max, count_max; /* renames may carry a directory deeper and deeper: no further than this */
+  bool is_cut;                   /* they would */
   struct key_table carried;      /* (parent, name) to those that the problem does not name */
 };
 

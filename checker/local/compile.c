@@ -138,6 +138,7 @@ bool touches_make(struct all_touches *touches, const struct problem *problem, ui
       bytes_max / sizeof *touches->touches < NONE / 4 ? bytes_max / sizeof *touches->touches : NONE / 4;
   cells_make(&compiler.cells, problem);
   *touches = (struct all_touches){.cell_count = compiler.cells.count + problem->block_count};
+  touches->complete = !compiler.cells.is_cut && problem->creator_count <= CREATOR_MASK;
   touches->capacity = touches->cell_count + TOUCHES_OF_STEP * problem->step_count;
   touches->touches = pages_take(touches->capacity * sizeof *touches->touches);
   touches->first = xmalloc((problem->step_count + (size_t)1) * sizeof *touches->first);

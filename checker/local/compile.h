@@ -11,6 +11,7 @@ struct all_touches {
   uint32_t count, capacity;
   uint32_t cell_count; /* paths, then blocks */
   uint32_t *first;     /* by step, and one more */
+  bool complete; /* each path at which something may stand has a cell, and each creator a number of its own */
 };
 
 /* False, with nothing to free, when they take more than `bytes_max`. */

@@ -4,8 +4,8 @@
 #ifndef ASSAY_CHECKER_LOCAL_COMPILER_H
 #define ASSAY_CHECKER_LOCAL_COMPILER_H
 
+#include "checker/common/groups.h"
 #include "checker/local/compile.h"
-#include "checker/local/groups.h"
 
 /* What is known of a cell while the steps are gone through in the order of their invocations. */
 struct cell_note {

@@ -8,8 +8,8 @@
 #ifndef ASSAY_CHECKER_LOCAL_DRAFT_H
 #define ASSAY_CHECKER_LOCAL_DRAFT_H
 
+#include "checker/common/groups.h"
 #include "checker/local/compile.h"
-#include "checker/local/groups.h"
 
 /* The time of a step that does not take place. Others are not negative (lookup.h). */
 #define NEVER (-1.0)

@@ -47,6 +47,7 @@ struct local_search {
   uint32_t *unknown, unknown_count;             /* steps: they may stand far from their invocations */
   uint32_t sweep_end, next;                     /* touches */
   uint64_t tries;
+  double stuck_time, stuck_reach; /* where it is to begin anew when it goes on; reach 0: nowhere */
 };
 
 /* The attempts to mend one touch. */
@@ -295,6 +296,11 @@ enum local_end local_run(struct local_search *local, uint64_t tries, struct loca
   *progress = (struct local_progress){.bytes = bytes_of(local)};
   for (const uint64_t last = local->tries + tries;
        draft->mistaken_count > 0 && local->tries < last && end == LOCAL_GOES_ON;) {
+    if (local->stuck_reach > 0) { /* not sooner: who is told of the place sees the best that was found */
+      begin_anew(local, local->stuck_time, local->stuck_reach);
+      local->stuck_reach = 0;
+      continue;
+    }
     const uint32_t touch = next_mistaken(local);
     const double time = draft->all.touches[touch].time;
     struct trouble_spot *spot = &local->spots[spot_of(local, time)];
@@ -302,7 +308,8 @@ enum local_end local_run(struct local_search *local, uint64_t tries, struct loca
     if (++spot->turns > patience_of(local, spot)) {
       name_suspects(local, touch, progress);
       progress->stuck_tries = spot->tries;
-      begin_anew(local, time, reach_of(local, spot));
+      local->stuck_time = time;
+      local->stuck_reach = reach_of(local, spot);
       spot->turns = 0;
       spot->restarts++;
       end = (spot->restarts & (spot->restarts - 1)) == 0 ? LOCAL_STUCK : end;
@@ -316,6 +323,10 @@ enum local_end local_run(struct local_search *local, uint64_t tries, struct loca
 }
 
 /* ---- In and out ---- */
+
+const struct all_touches *local_touches(const struct local_search *local) {
+  return &local->mover.draft.all;
+}
 
 uint32_t local_confirm(const struct local_search *local, uint32_t *order, uint32_t *events, uint32_t *proved,
                        uint32_t *misfit) {

@@ -12,7 +12,7 @@
 #ifndef ASSAY_CHECKER_LOCAL_LOCAL_H
 #define ASSAY_CHECKER_LOCAL_LOCAL_H
 
-#include "checker/model/step.h"
+#include "checker/local/compile.h"
 
 struct local_search;
 
@@ -48,6 +48,9 @@ struct local_progress {
 
 /* Goes on for about so many tries. */
 enum local_end local_run(struct local_search *local, uint64_t tries, struct local_progress *progress);
+
+/* Those of its problem, with the times that they have now. They stay its own. */
+const struct all_touches *local_touches(const struct local_search *local);
 
 /* Executes the steps in their present order on the model, as far as their answers fit. That alone makes it a
  * linearization: the touches are no proof. Fills `order` with the steps and `events` with the event before

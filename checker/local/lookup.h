@@ -9,8 +9,8 @@
 #ifndef ASSAY_CHECKER_LOCAL_LOOKUP_H
 #define ASSAY_CHECKER_LOCAL_LOOKUP_H
 
+#include "checker/common/groups.h"
 #include "checker/local/compile.h"
-#include "checker/local/groups.h"
 
 /* A step may stand behind `earliest` and before `latest`. */
 struct step_window {

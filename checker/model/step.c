@@ -461,6 +461,16 @@ struct problem *problem_new(const struct history *history, const uint32_t *posit
   return problem;
 }
 
+struct problem *problem_of_history(const struct history *history) {
+  uint32_t *positions = xmalloc((history->count + 1) * sizeof *positions);
+  for (uint32_t i = 0; i < history->count; i++) {
+    positions[i] = i;
+  }
+  struct problem *problem = problem_new(history, positions, (uint32_t)history->count, NULL, true);
+  free(positions);
+  return problem;
+}
+
 void problem_free(struct problem *problem) {
   if (problem == NULL) {
     return;

@@ -228,6 +228,8 @@ enum treatment {
  * fails: the history was screened before (check.c). */
 struct problem *problem_new(const struct history *history, const uint32_t *positions, uint32_t count,
                             const uint8_t *treatments, bool versions);
+/* The same of all operations as they are. */
+struct problem *problem_of_history(const struct history *history);
 void problem_free(struct problem *problem);
 
 #endif

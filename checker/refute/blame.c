@@ -306,14 +306,12 @@ bool blame_find(struct refuter *refuter, const struct search_result *found, stru
   return blame.found;
 }
 
-/* The definite answers alone: a refutation that the whole specification can explain would be a mistake. */
-static bool fails_alone(const struct problem *problem, const struct refutation *refutation) {
-  uint32_t *positions = xmalloc((refutation->count + (size_t)1) * sizeof *positions);
-  for (uint32_t i = 0; i < refutation->count; i++) {
-    positions[i] = problem->steps[refutation->steps[i]].operation;
+bool steps_fail_alone(const struct problem *problem, const uint32_t *steps, uint32_t count) {
+  uint32_t *positions = xmalloc((count + (size_t)1) * sizeof *positions);
+  for (uint32_t i = 0; i < count; i++) {
+    positions[i] = problem->steps[steps[i]].operation;
   }
-  struct problem *alone =
-      problem_new(problem->history, positions, refutation->count, NULL, problem->versions);
+  struct problem *alone = problem_new(problem->history, positions, count, NULL, problem->versions);
   struct budget budget = {.deadline_ns = INT64_MAX, .state_limit = ALONE_STATES};
   struct check_counters counters = {0};
   struct search_result found;
@@ -330,7 +328,8 @@ bool refute_single_inode(const struct problem *problem, const struct search_resu
   struct refutation refutation;
   bool refuted = false;
   if (blame_find(refuter, found, &refutation)) {
-    refuted = fails_alone(problem, &refutation);
+    /* A refutation that the whole specification can explain would be a mistake. */
+    refuted = steps_fail_alone(problem, refutation.steps, refutation.count);
     refutation_free(&refutation);
   }
   refuter_free(refuter);

@@ -67,6 +67,28 @@ void explain_others(struct bytes *text, const struct problem *problem, const uin
   }
 }
 
+char *explain_core(const struct problem *problem, const uint32_t *steps, uint32_t count, uint32_t culprit) {
+  struct bytes text = {0};
+  explain_name(&text, problem, culprit);
+  bytes_append_format(&text, " answered ");
+  explain_answer(&text, problem, culprit);
+  bytes_append_format(&text, ", but no order explains that");
+  if (count - 1 > OTHERS_MAX) {
+    bytes_append_format(&text, " together with the %u other answers", count - 1);
+  }
+  for (uint32_t i = 0, named = 0; i < count && count - 1 <= OTHERS_MAX; i++) {
+    if (steps[i] != culprit) {
+      named++;
+      bytes_append_format(&text, named == 1 ? " together with " : named < count - 1 ? ", " : " and ");
+      explain_name(&text, problem, steps[i]);
+    }
+  }
+  bytes_append_format(
+      &text, ", whichever of the history's other mutations took effect, those of unknown outcome too");
+  bytes_append_u8(&text, 0);
+  return (char *)text.data;
+}
+
 static void add_maker(struct bytes *text, const struct problem *problem, uint32_t maker, uint32_t step) {
   if (maker == NONE) {
     return;

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "checker/common/groups.h"
+
 /* More at once, and the projection says nothing: too much happens to its subject at the same time. */
 #define WORLDS_MAX 512
 #define STRETCH_WORLDS_MAX 4096 /* where only some time is followed */
@@ -48,9 +50,7 @@ struct refuter {
   /* The history: invocations (2 * step) and completions (2 * step + 1) in the order of events. */
   uint32_t *events;
   uint32_t event_count;
-  /* By dense creator: the steps whose answers show it, sighted[sighted_first[c] … sighted_first[c + 1] - 1].
-   */
-  uint32_t *sighted, *sighted_first;
+  struct groups sighted; /* by dense creator: the steps whose answers show it */
   /* The subject's part of it. */
   const struct subject *subject;
   bool *mentions; /* by step */
@@ -426,9 +426,9 @@ static void turn_to(struct refuter *refuter, const struct subject *subject) {
   const struct problem *problem = refuter->problem;
   memset(refuter->mentions, false, problem->step_count * sizeof *refuter->mentions);
   if (subject->maker != NONE) {
-    for (uint32_t i = refuter->sighted_first[subject->creator];
-         i < refuter->sighted_first[subject->creator + 1]; i++) {
-      refuter->mentions[refuter->sighted[i]] = true;
+    for (uint32_t i = refuter->sighted.first[subject->creator];
+         i < refuter->sighted.first[subject->creator + 1]; i++) {
+      refuter->mentions[refuter->sighted.items[i]] = true;
     }
   }
   refuter->member_count = 0;
@@ -576,16 +576,7 @@ static void order_events(struct refuter *refuter) {
   }
 }
 
-/* Notes that `step` shows `creator`: counts at first, places later. */
-static void sight(struct refuter *refuter, uint32_t creator, uint32_t step, bool places) {
-  if (places) {
-    refuter->sighted[refuter->sighted_first[creator + 1]++] = step;
-  } else {
-    refuter->sighted_first[creator + 2]++;
-  }
-}
-
-static void sight_all(struct refuter *refuter, bool places) {
+static void sight_all(struct refuter *refuter) {
   const struct problem *problem = refuter->problem;
   for (uint32_t i = 0; i < problem->step_count; i++) {
     for (uint32_t j = 0; j < problem->steps[i].action_count; j++) {
@@ -595,28 +586,15 @@ static void sight_all(struct refuter *refuter, bool places) {
         continue;
       }
       if (expected->seen & SEEN_CREATOR) {
-        sight(refuter, expected->creator, i, places);
+        groups_add(&refuter->sighted, expected->creator, i);
       }
       for (uint32_t k = 0; k < expected->entry_count; k++) {
         if (expected->entries[k].has_creator) {
-          sight(refuter, expected->entries[k].creator, i, places);
+          groups_add(&refuter->sighted, expected->entries[k].creator, i);
         }
       }
     }
   }
-}
-
-static void index_sightings(struct refuter *refuter) {
-  const uint32_t creators = refuter->problem->creator_count;
-  refuter->sighted_first =
-      region_take(&refuter->memory, (creators + (size_t)2) * sizeof *refuter->sighted_first);
-  sight_all(refuter, false);
-  for (uint32_t i = 2; i < creators + 2; i++) {
-    refuter->sighted_first[i] += refuter->sighted_first[i - 1];
-  }
-  refuter->sighted =
-      region_take(&refuter->memory, refuter->sighted_first[creators + 1] * sizeof *refuter->sighted);
-  sight_all(refuter, true);
 }
 
 struct refuter *refuter_new(const struct problem *problem, int64_t deadline_ns) {
@@ -625,7 +603,9 @@ struct refuter *refuter_new(const struct problem *problem, int64_t deadline_ns) 
   refuter->problem = problem;
   refuter->deadline_ns = deadline_ns;
   order_events(refuter);
-  index_sightings(refuter);
+  for (groups_begin(&refuter->sighted, problem->creator_count); groups_next_pass(&refuter->sighted);) {
+    sight_all(refuter);
+  }
   refuter->order = region_take(&refuter->memory, refuter->event_count * sizeof *refuter->order);
   refuter->mentions = region_take(&refuter->memory, steps * sizeof *refuter->mentions);
   refuter->matters = region_take(&refuter->memory, steps * sizeof *refuter->matters);
@@ -639,6 +619,7 @@ struct refuter *refuter_new(const struct problem *problem, int64_t deadline_ns) 
 
 void refuter_free(struct refuter *refuter) {
   region_free(&refuter->memory);
+  groups_free(&refuter->sighted);
   free(refuter->worlds);
   hash_table_free(&refuter->buckets, sizeof(struct world_bucket));
   free(refuter);

@@ -62,6 +62,9 @@ char *refutation_explain(const struct problem *problem, const struct refutation 
  * goes to `refutation`, freed by the caller. False when there is none, or the refuter's time is over. */
 bool blame_find(struct refuter *refuter, const struct search_result *found, struct refutation *refutation);
 
+/* Whether a brief search finds that these steps, ascending, have no order when they are all that happens. */
+bool steps_fail_alone(const struct problem *problem, const uint32_t *steps, uint32_t count);
+
 /* Whether a search that gave up had run into a contradiction that one inode or one name shows. Takes
  * `time_ns` at most. */
 bool refute_single_inode(const struct problem *problem, const struct search_result *found, int64_t time_ns);
@@ -70,6 +73,9 @@ bool refute_single_inode(const struct problem *problem, const struct search_resu
 
 /* Names operations by the index of their invocation. To be freed. */
 char *explain(const struct problem *problem, const struct search_result *result);
+
+/* The same of answers that the solver has found to contradict each other; `culprit` is one of the `steps`. */
+char *explain_core(const struct problem *problem, const uint32_t *steps, uint32_t count, uint32_t culprit);
 
 /* Pieces of sentences, appended: "list /d1 (index 42)", what it answered, "/d1/f7". */
 void explain_name(struct bytes *text, const struct problem *problem, uint32_t step);

@@ -1,10 +1,12 @@
 /* The timely pass goes first, as long as it keeps up a pace at which it is the quicker one. Then the local
  * search has its turn. Whenever that is stuck at one place for twice as long as before, there may be no order
- * at all: a refutation is looked for there, and the exact pass gets as much work as the place has taken. */
+ * at all: the solver and a refutation have their turns there, and the exact pass gets as much work as the
+ * place has taken. */
 #include <stdlib.h>
 
 #include "checker/local/local.h"
 #include "checker/search/internal.h"
+#include "checker/solver/stretch.h"
 
 /* The pace: so many states in any case, which decide small problems, and work as struct search counts it. */
 #define FREE_STATES 3000u
@@ -19,6 +21,7 @@
 #define NS_OF_WORK 10u
 /* One place may take so much work for each step before the others get turns: they look at all steps. */
 #define STUCK_WORK_OF_STEP 64u
+#define SOLVER_WORK_OF_WORK 8u
 
 struct pass_turns {
   const struct problem *problem;
@@ -28,7 +31,8 @@ struct pass_turns {
   struct local_search *local; /* NULL: it has no more turns */
   struct local_progress progress;
   uint64_t state_limit;
-  uint64_t walk_work, refuted_work; /* of their latest turns */
+  uint64_t walk_work, refuted_work, solved_work; /* of their latest turns */
+  struct stretch possible;                       /* for the solver */
   uint32_t proved;
 };
 
@@ -63,6 +67,21 @@ static bool refutation_turn(struct pass_turns *turns, uint64_t work) {
   turns->refuted_work = work;
   if (turns->budget->refutes(turns->problem, turns->result, time_ns < left_ns ? time_ns : left_ns))
     turns->result->end = SEARCH_REFUTED;
+  return is_over(turns);
+}
+
+/* Where the local search is stuck. It has no other turn before its work has grown by half. */
+static bool solver_turn(struct pass_turns *turns, uint64_t work) {
+  const struct budget *budget = turns->budget;
+  if (budget->refutes == NULL || work < STRETCH_WORK_MIN || work < 3 * turns->solved_work / 2)
+    return false;
+  turns->solved_work = work;
+  const struct solver_limit limit = {work, budget->deadline_ns,
+                                     budget->memory_limit > 0 ? budget->memory_limit / 2 : LOCAL_BYTES_MAX};
+  struct search_result *result = turns->result;
+  result->core = stretch_refute_around(turns->problem, local_touches(turns->local), result->stuck, limit,
+                                       &turns->possible);
+  result->end = result->core != NULL ? SEARCH_REFUTED : result->end;
   return is_over(turns);
 }
 
@@ -122,7 +141,8 @@ static bool take_turns(struct pass_turns *turns) {
       return true;
     const uint64_t work = WORK_OF_TRY * turns->progress.stuck_tries;
     if (work > STUCK_WORK_OF_STEP * (uint64_t)turns->problem->step_count &&
-        (refutation_turn(turns, work) || (work > 2 * turns->walk_work && walk_turn(turns, PASS_EXACT, work))))
+        (solver_turn(turns, SOLVER_WORK_OF_WORK * work) || refutation_turn(turns, work) ||
+         (work > 2 * turns->walk_work && walk_turn(turns, PASS_EXACT, work))))
       return true;
   }
   return false;
@@ -187,6 +207,8 @@ void search_run(const struct problem *problem, struct budget *budget, struct che
 void search_result_free(struct search_result *result) {
   free(result->order);
   free(result->order_events);
+  free(result->core);
   result->order = result->order_events = NULL;
+  result->core = NULL;
   result->order_count = 0;
 }

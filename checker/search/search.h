@@ -7,6 +7,7 @@
 #include "checker/model/model.h"
 #include "checker/model/step.h"
 
+struct core;
 struct search_result;
 
 struct budget {
@@ -18,14 +19,14 @@ struct budget {
   const _Atomic uint32_t *first_failed;
   uint32_t number;
   /* Asked now and then when no pass comes further: whether the answers near where they are stuck plainly
-   * contradict each other. It has so much time. NULL: nobody is asked. */
+   * contradict each other. It has so much time. NULL: nobody is asked, nor is the solver. */
   bool (*refutes)(const struct problem *problem, const struct search_result *found, int64_t time_ns);
 };
 
 enum search_end {
   SEARCH_LINEARIZABLE,
   SEARCH_IMPOSSIBLE, /* every order was tried, or proved as good as one that was */
-  SEARCH_REFUTED,    /* the budget's refutes() said so */
+  SEARCH_REFUTED,    /* the budget's refutes() said so, or the solver */
   SEARCH_LIMIT,      /* its state limit */
   SEARCH_BUDGET,     /* time or memory */
 };
@@ -60,9 +61,10 @@ struct search_result {
   uint32_t *order;
   uint32_t *order_events;
   uint32_t order_count;
-  uint32_t event;  /* how far the search came */
-  uint32_t proved; /* the same, or how far another pass did: all before this event fits together */
-  uint32_t stuck;  /* step that could not be placed there, NONE when linearizable */
+  uint32_t event;    /* how far the search came */
+  uint32_t proved;   /* the same, or how far another pass did: all before this event fits together */
+  uint32_t stuck;    /* step that could not be placed there, NONE when linearizable */
+  struct core *core; /* what the solver has refuted (solver/stretch.h); else NULL. Owned. */
 };
 
 void search_run(const struct problem *problem, struct budget *budget, struct check_counters *counters,

@@ -15,6 +15,7 @@
 #include "checker/checker.h"
 #include "checker/frontier/frontier.h"
 #include "checker/refute/refute.h"
+#include "checker/solver/stretch.h"
 #include "checker/test/naive.h"
 #include "checker/test/random_history.h"
 
@@ -26,7 +27,8 @@ struct brute_settings {
 };
 
 struct brute_tally {
-  uint64_t valid, invalid, undecided, refuted, witnessed, replayed, wrong, states, memo_hits, promoted;
+  uint64_t valid, invalid, undecided, refuted, solved, witnessed, replayed, wrong, states, memo_hits,
+      promoted;
 };
 
 struct examination {
@@ -77,11 +79,7 @@ static bool refutation_holds(const struct problem *problem, const struct refutat
 
 /* Follows every inode and every name: a story that contradicts itself must be impossible. */
 static void examine_refuter(struct examination *examination) {
-  const struct history *history = examination->history;
-  uint32_t positions[RANDOM_OPERATIONS_MAX];
-  for (uint32_t i = 0; i < history->count; i++)
-    positions[i] = i;
-  struct problem *problem = problem_new(history, positions, (uint32_t)history->count, NULL, true);
+  struct problem *problem = problem_of_history(examination->history);
   struct refuter *refuter = refuter_new(problem, INT64_MAX);
   bool refuted = false, holds = true;
   for (uint32_t i = 1; i < problem->step_count + 2 * problem->path_count; i++) {
@@ -102,6 +100,28 @@ static void examine_refuter(struct examination *examination) {
   examination->tally->refuted += refuted;
   if (!holds)
     complain(examination, "refuter", "what it refutes can be explained");
+}
+
+/* The whole history as a stretch, and a drawn one. */
+static void examine_solver(struct examination *examination) {
+  struct problem *problem = problem_of_history(examination->history);
+  struct all_touches touches;
+  struct random random;
+  random_seed(&random, examination->seed);
+  touches_make(&touches, problem, UINT64_MAX);
+  const uint32_t events = problem->event_count, since = (uint32_t)random_below(&random, events / 2 + 1);
+  const struct stretch stretches[] = {{0, events, 0},
+                                      {since, (uint32_t)random_between(&random, since, events), since}};
+  for (size_t i = 0; i < ARRAY_SIZE(stretches); i++) {
+    struct solver_limit limit = {UINT64_MAX, INT64_MAX, UINT64_MAX};
+    struct core *core = stretch_solve(problem, &touches, stretches[i], NULL, &limit).core;
+    examination->tally->solved += core != NULL && i == 0;
+    if (core != NULL && examination->expected)
+      complain(examination, "solver", "says no to a linearizable history");
+    free(core);
+  }
+  touches_free(&touches);
+  problem_free(problem);
 }
 
 /* ---- The frontier with hardly any worlds ---- */
@@ -162,6 +182,7 @@ static void examine_seed(const struct brute_settings *settings, uint64_t seed, s
   tally->promoted += result.counters.unknown_promoted;
   check_result_free(&result);
   examine_refuter(&examination);
+  examine_solver(&examination);
   examine_witness(&examination);
   history_free(examination.history);
 }
@@ -220,10 +241,10 @@ int main(int argc, char **argv) {
   struct brute_tally tally = {0};
   const bool all = work_in_processes(&settings, &tally);
   printf("%" PRIu64 " linearizable (%" PRIu64 " witnessed, %" PRIu64 " without a search), %" PRIu64
-         " not (%" PRIu64 " refuted), %" PRIu64 " undecided, %" PRIu64 " wrong; %" PRIu64 " states, %" PRIu64
-         " memo hits, %" PRIu64 " promoted\n",
-         tally.valid, tally.witnessed, tally.replayed, tally.invalid, tally.refuted, tally.undecided,
-         tally.wrong, tally.states, tally.memo_hits, tally.promoted);
+         " not (%" PRIu64 " refuted, %" PRIu64 " by the solver), %" PRIu64 " undecided, %" PRIu64
+         " wrong; %" PRIu64 " states, %" PRIu64 " memo hits, %" PRIu64 " promoted\n",
+         tally.valid, tally.witnessed, tally.replayed, tally.invalid, tally.refuted, tally.solved,
+         tally.undecided, tally.wrong, tally.states, tally.memo_hits, tally.promoted);
   if (!all)
     fprintf(stderr, "brute: a job did not end well\n");
   return tally.wrong > 0 || !all;

@@ -12,18 +12,9 @@
 
 enum local_outcome { NOT_MENDED, MENDED_IN_VAIN, CONFIRMED, LOCAL_OUTCOMES };
 
-static struct problem *problem_of(const struct history *history) {
-  uint32_t *positions = xmalloc((history->count + 1) * sizeof *positions);
-  for (uint32_t i = 0; i < history->count; i++)
-    positions[i] = i;
-  struct problem *problem = problem_new(history, positions, (uint32_t)history->count, NULL, true);
-  free(positions);
-  return problem;
-}
-
 /* Whatever it confirms must be a linearization. */
 static enum local_outcome search_locally(const struct history *history, uint64_t tries, uint64_t seed) {
-  struct problem *problem = problem_of(history);
+  struct problem *problem = problem_of_history(history);
   struct local_search *local = problem->facts->impossible == NONE ? local_new(problem, BYTES_MAX) : NULL;
   struct local_progress progress = {0};
   enum local_end end = LOCAL_GOES_ON;
@@ -112,7 +103,7 @@ Test(local, trees_in_which_any_name_is_file_or_directory_are_decided, .timeout =
     const struct workload_source source = {.context = &deep, .draw = draw_deep};
     struct history *history = simulate_history(&(struct history_simulation){
         .seed = seed, .clients = 64, .operations = 2000, .unknown = 0.05, .source = &source});
-    struct problem *problem = problem_of(history);
+    struct problem *problem = problem_of_history(history);
     struct local_search *local = local_new(problem, BYTES_MAX);
     struct local_progress progress = {0};
     while (local_run(local, 10000, &progress) != LOCAL_MENDED)
@@ -129,7 +120,7 @@ Test(local, trees_in_which_any_name_is_file_or_directory_are_decided, .timeout =
 
 Test(local, what_needs_too_much_memory_is_declined) {
   struct history *history = random_hard_history(1);
-  struct problem *problem = problem_of(history);
+  struct problem *problem = problem_of_history(history);
   cr_assert_null(local_new(problem, 100));
   problem_free(problem);
   history_free(history);

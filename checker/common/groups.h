@@ -5,8 +5,8 @@
  *     for each pair
  *       groups_add(&groups, key, number);
  */
-#ifndef ASSAY_CHECKER_LOCAL_GROUPS_H
-#define ASSAY_CHECKER_LOCAL_GROUPS_H
+#ifndef ASSAY_CHECKER_COMMON_GROUPS_H
+#define ASSAY_CHECKER_COMMON_GROUPS_H
 
 #include <stdlib.h>
 

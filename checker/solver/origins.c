@@ -1,0 +1,283 @@
+/* What a touch finds, and where that comes from. Only what somebody asks for gets a variable, from the tests
+ * backwards. */
+#include "checker/solver/formula.h"
+
+enum property {
+  PROPERTY_STANDING, /* one of a set of enum cell_standing */
+  PROPERTY_CREATOR,
+  PROPERTY_VERSION, /* this one and those below are changed by more than what replaces */
+  PROPERTY_VALUE,
+  PROPERTY_COMPLETED,
+  PROPERTY_PLACE, /* of a creator */
+};
+
+/* That a touch finds a property to have a value. */
+struct finding {
+  uint32_t touch;
+  enum property property;
+  uint32_t value;
+  literal holds;
+};
+
+struct origins {
+  struct formula *formula;
+  struct sat *sat;
+  uint32_t since;
+  struct groups
+      writers; /* of touches: at 2 * cell those that replace, behind that those and all that change */
+  /* Literals: by key_of() of a touch, of a cell, and the latest of the ladder of a cell or creator; by reader
+   * and writer. */
+  struct key_table findings, initial, ladders, origins;
+  struct finding *open; /* whose clauses are still to be made */
+  uint32_t open_count, open_capacity;
+  literal *clause; /* room for all writers of a cell, and three more */
+};
+
+static uint64_t key_of(uint32_t owner, enum property property, uint32_t value) {
+  return (uint64_t)owner << 35 | (uint64_t)property << 32 | value;
+}
+
+static literal constant(bool value) {
+  return value ? LITERAL_TRUE : LITERAL_FALSE;
+}
+
+static const struct node_touch *touch_at(const struct origins *origins, uint32_t index) {
+  return &origins->formula->touches[index];
+}
+
+static bool content_has(const struct cell_content *content, enum property property, uint32_t value) {
+  const uint32_t values[] = {[PROPERTY_CREATOR] = content->creator,
+                             [PROPERTY_VERSION] = content->version,
+                             [PROPERTY_VALUE] = content->value,
+                             [PROPERTY_COMPLETED] = content->completed};
+  return property == PROPERTY_STANDING ? (content->standing & value) != 0
+                                       : content->standing != STANDS_NOTHING && values[property] == value;
+}
+
+/* ---- When the stretch begins ---- */
+
+/* Of all literals under one key at most one is true, but for those with their `unless` (Sinz, 2005). */
+static void add_to_ladder(struct origins *origins, uint64_t key, literal one, literal unless) {
+  const literal so_far = sat_variable(origins->sat, 0);
+  literal *before = key_table_place(&origins->ladders, key);
+  SAT_ADD(origins->sat, negated(one), unless, so_far);
+  if (*before != NONE) {
+    SAT_ADD(origins->sat, negated(one), unless, negated(*before));
+    SAT_ADD(origins->sat, negated(*before), so_far);
+  }
+  *before = so_far;
+}
+
+static literal stands_at_first(struct origins *origins, uint32_t cell, uint32_t standings) {
+  literal *place = key_table_place(&origins->initial, key_of(cell, PROPERTY_STANDING, 0));
+  if (*place == NONE) {
+    const literal nothing = *place = sat_variable(origins->sat, 0), file = sat_variable(origins->sat, 0),
+                  directory = sat_variable(origins->sat, 0);
+    SAT_ADD(origins->sat, nothing, file, directory);
+    SAT_ADD(origins->sat, negated(nothing), negated(file));
+    SAT_ADD(origins->sat, negated(nothing), negated(directory));
+    SAT_ADD(origins->sat, negated(file), negated(directory));
+  }
+  const bool is_one = __builtin_popcount(standings) == 1;
+  const literal one = *place + 2 * (uint32_t)__builtin_ctz(is_one ? standings : ~standings);
+  return is_one ? one : negated(one);
+}
+
+/* A step makes one file, unless it is a batch; and one directory, unless it makes parents too. */
+static void stand_at_one_place(struct origins *origins, uint32_t cell, const struct step *maker,
+                               literal stands) {
+  if (!maker->batch)
+    add_to_ladder(origins, key_of(maker->creator, PROPERTY_PLACE, 0), stands,
+                  maker->actions[0].parents ? stands_at_first(origins, cell, STANDS_DIRECTORY)
+                                            : LITERAL_FALSE);
+}
+
+static literal holds_at_first(struct origins *origins, uint32_t cell, enum property property,
+                              uint32_t value) {
+  const struct problem *problem = origins->formula->problem;
+  const struct cell_content empty_tree = {.standing = cell == PATH_ROOT ? STANDS_DIRECTORY : STANDS_NOTHING,
+                                          .version = 1};
+  if (origins->since == 0)
+    return constant(content_has(&empty_tree, property, value));
+  if (property == PROPERTY_STANDING)
+    return stands_at_first(origins, cell, value);
+  const uint32_t maker = property == PROPERTY_CREATOR ? problem->creator_step[value] : NONE;
+  if (maker != NONE && problem->steps[maker].invoke >= origins->since)
+    return LITERAL_FALSE;
+  literal *place = key_table_place(&origins->initial, key_of(cell, property, value));
+  if (*place != NONE)
+    return *place;
+  const literal holds = *place = sat_variable(origins->sat, 0);
+  add_to_ladder(origins, key_of(cell, property, 0), holds, LITERAL_FALSE);
+  SAT_ADD(origins->sat, negated(holds), stands_at_first(origins, cell, STANDS_SOMETHING));
+  if (maker != NONE)
+    stand_at_one_place(origins, cell, &problem->steps[maker], holds);
+  return holds;
+}
+
+/* ---- Findings ---- */
+
+static uint32_t writers_key(uint32_t cell, enum property property) {
+  return 2 * cell + (property >= PROPERTY_VERSION);
+}
+
+static literal finds(struct origins *origins, uint32_t touch, enum property property, uint32_t value) {
+  const uint32_t cell = touch_at(origins, touch)->touch->cell;
+  if (property == PROPERTY_STANDING && (value == 0 || value == STANDS_WHATEVER))
+    return constant(value != 0);
+  if (property == PROPERTY_VERSION && origins->formula->counted[cell])
+    return LITERAL_TRUE;
+  if (groups_count(&origins->writers, writers_key(cell, property)) == 0)
+    return holds_at_first(origins, cell, property, value);
+  literal *place = key_table_place(&origins->findings, key_of(touch, property, value));
+  if (*place == NONE) {
+    *place = sat_variable(origins->sat, 0);
+    ARRAY_MAKE_ROOM(origins->open, origins->open_count, origins->open_capacity);
+    origins->open[origins->open_count++] = (struct finding){touch, property, value, *place};
+  }
+  return *place;
+}
+
+static literal leaves(struct origins *origins, uint32_t writer, enum property property, uint32_t value) {
+  const struct touch *touch = touch_at(origins, writer)->touch;
+  if (touch->effect == TOUCH_PUT)
+    return constant(content_has(&touch->given, property, value));
+  if (touch->effect == TOUCH_MOVE)
+    return finds(origins, touch_at(origins, writer)->source, property, value);
+  if (property == PROPERTY_VERSION && (touch->fields & FIELD_VERSION))
+    return constant(touch->given.version + 1 == value);
+  if (property == PROPERTY_VERSION)
+    return value > 1 ? finds(origins, writer, property, value - 1) : LITERAL_FALSE;
+  if (property == PROPERTY_VALUE && touch->effect == TOUCH_SET)
+    return constant(touch->given.value == value);
+  if (property == PROPERTY_COMPLETED && touch->effect == TOUCH_COMPLETE)
+    return constant(value != 0);
+  return finds(origins, writer, property, value);
+}
+
+/* That `writer` is the last of those under `key` before `reader`; NONE: that none is before it. */
+static literal is_origin(struct origins *origins, uint32_t key, uint32_t writer, uint32_t reader) {
+  literal *place = key_table_place(&origins->origins, (uint64_t)(2 * reader + key % 2) << 32 | writer);
+  if (*place != NONE)
+    return *place;
+  const struct formula *formula = origins->formula;
+  const literal is = *place = sat_variable(origins->sat, 0);
+  const struct node_touch *from = writer == NONE ? NULL : touch_at(origins, writer),
+                          *to = touch_at(origins, reader);
+  if (from != NULL) {
+    SAT_ADD(origins->sat, negated(is), from->active);
+    SAT_ADD(origins->sat, negated(is), touch_before(formula, from, to));
+  }
+  for (uint32_t i = origins->writers.first[key]; i < origins->writers.first[key + 1]; i++) {
+    const struct node_touch *other = touch_at(origins, origins->writers.items[i]);
+    if (other != from && other != to && !is_surely_before(to, other) &&
+        (from == NULL || !is_surely_before(other, from)))
+      SAT_ADD(origins->sat, negated(is), negated(other->active),
+              from == NULL ? LITERAL_FALSE : touch_before(formula, other, from),
+              touch_before(formula, to, other));
+  }
+  return is;
+}
+
+/* The latest writer that is certain to come before a touch, and so hides all before itself; NULL. */
+static const struct node_touch *find_screen(const struct origins *origins, uint32_t key,
+                                            const struct node_touch *reader) {
+  for (uint32_t i = origins->writers.first[key + 1]; i-- > origins->writers.first[key];) {
+    const struct node_touch *writer = touch_at(origins, origins->writers.items[i]);
+    if (writer->certain && is_surely_before(writer, reader))
+      return writer;
+  }
+  return NULL;
+}
+
+/* One possible origin of a finding, which leaves what is found if `left` is true. */
+static literal offer(struct origins *origins, struct finding finding, uint32_t writer, literal left) {
+  if (left == LITERAL_FALSE)
+    return LITERAL_FALSE;
+  const uint32_t key = writers_key(touch_at(origins, finding.touch)->touch->cell, finding.property);
+  const literal is = is_origin(origins, key, writer, finding.touch);
+  SAT_ADD(origins->sat, negated(finding.holds), negated(is), left);
+  return is;
+}
+
+static void trace_back(struct origins *origins, struct finding finding) {
+  const struct node_touch *reader = touch_at(origins, finding.touch);
+  const uint32_t cell = reader->touch->cell, key = writers_key(cell, finding.property);
+  const struct node_touch *screen = find_screen(origins, key, reader);
+  uint32_t count = 0;
+  origins->clause[count++] = negated(finding.holds);
+  origins->clause[count++] =
+      screen != NULL
+          ? negated(screen->active)
+          : offer(origins, finding, NONE, holds_at_first(origins, cell, finding.property, finding.value));
+  for (uint32_t i = origins->writers.first[key]; i < origins->writers.first[key + 1]; i++) {
+    const uint32_t index = origins->writers.items[i];
+    const struct node_touch *writer = touch_at(origins, index);
+    if (writer != reader && !is_surely_before(reader, writer) &&
+        (screen == NULL || !is_surely_before(writer, screen)))
+      origins->clause[count++] =
+          offer(origins, finding, index, leaves(origins, index, finding.property, finding.value));
+  }
+  sat_add(origins->sat, origins->clause, count);
+}
+
+/* ---- Tests ---- */
+
+/* Such a touch takes place just when its source has found one of some standings. */
+static void add_condition(struct origins *origins, struct node_touch *touch) {
+  const literal node = touch->active, active = sat_variable(origins->sat, 0);
+  const uint32_t when = touch->touch->when;
+  SAT_ADD(origins->sat, negated(active), node);
+  SAT_ADD(origins->sat, negated(active), finds(origins, touch->source, PROPERTY_STANDING, when));
+  SAT_ADD(origins->sat, active, negated(node),
+          finds(origins, touch->source, PROPERTY_STANDING, when ^ STANDS_WHATEVER));
+  touch->active = active;
+}
+
+static void add_tests(struct origins *origins, uint32_t index) {
+  const struct touch *touch = touch_at(origins, index)->touch;
+  const literal idle = negated(touch_at(origins, index)->active);
+  const unsigned fields = touch->differs ? 0 : touch->fields;
+  SAT_ADD(origins->sat, idle, finds(origins, index, PROPERTY_STANDING, touch->wants));
+  if (fields & FIELD_CREATOR)
+    SAT_ADD(origins->sat, idle, finds(origins, index, PROPERTY_CREATOR, touch->given.creator));
+  if (tests_version(origins->formula, touch))
+    SAT_ADD(origins->sat, idle, finds(origins, index, PROPERTY_VERSION, touch->given.version));
+  if (fields & FIELD_VALUE)
+    SAT_ADD(origins->sat, idle, finds(origins, index, PROPERTY_VALUE, touch->given.value));
+  if (fields & FIELD_COMPLETED)
+    SAT_ADD(origins->sat, idle, finds(origins, index, PROPERTY_COMPLETED, touch->given.completed));
+}
+
+static void file_writers(struct origins *origins) {
+  const struct formula *formula = origins->formula;
+  for (groups_begin(&origins->writers, 2 * formula->at_cell.key_count); groups_next_pass(&origins->writers);)
+    for (uint32_t i = 0; i < formula->touch_count; i++) {
+      const struct touch *touch = formula->touches[i].touch;
+      if (touch_replaces(touch))
+        groups_add(&origins->writers, 2 * touch->cell, i);
+      if (touch_replaces(touch) || touch_changes(touch))
+        groups_add(&origins->writers, 2 * touch->cell + 1, i);
+    }
+}
+
+bool formula_add_origins(struct formula *formula, uint32_t since, uint64_t work_max) {
+  struct origins origins = {.formula = formula, .sat = formula->sat, .since = since};
+  file_writers(&origins);
+  origins.clause = xmalloc((formula->touch_count + (size_t)2) * sizeof *origins.clause);
+  for (uint32_t i = 0; i < formula->touch_count; i++) {
+    if (formula->touches[i].touch->when != STANDS_WHATEVER)
+      add_condition(&origins, &formula->touches[i]);
+    add_tests(&origins, i);
+  }
+  while (origins.open_count > 0 && sat_work(formula->sat) <= work_max)
+    trace_back(&origins, origins.open[--origins.open_count]);
+  groups_free(&origins.writers);
+  key_table_free(&origins.findings);
+  key_table_free(&origins.initial);
+  key_table_free(&origins.ladders);
+  key_table_free(&origins.origins);
+  free(origins.open);
+  free(origins.clause);
+  return origins.open_count == 0;
+}
