@@ -2,6 +2,7 @@
 #include <criterion/criterion.h>
 
 #include <inttypes.h>
+#include <math.h>
 
 #include "checker/solver/sat.h"
 
@@ -114,7 +115,7 @@ static struct sat *pose(const struct puzzle *puzzle, struct random *random) {
   struct sat *sat = sat_new(puzzle->begins, puzzle->ends, NODES);
   literal variables[VARIABLES];
   for (uint32_t i = 0; i < NODES; i++) {
-    sat_expect(sat, i, random_chance(random, 0.5), random_unit(random), 0.5);
+    sat_expect(sat, i, random_chance(random, 0.5) ? random_unit(random) : INFINITY, 0.5);
     if (puzzle->required[i])
       sat_require(sat, i);
   }
@@ -160,7 +161,7 @@ static enum sat_end house_pigeons(uint32_t pigeons, uint32_t holes, bool *needed
   struct sat *sat = sat_new(times, times, pigeons);
   literal in[16][16];
   for (uint32_t pigeon = 0; pigeon < pigeons; pigeon++) {
-    sat_expect(sat, pigeon, true, 0, 0);
+    sat_expect(sat, pigeon, 0, 0);
     sat_require(sat, pigeon);
     for (uint32_t hole = 0; hole < holes; hole++) {
       in[pigeon][hole] = sat_variable(sat, 0);
