@@ -62,6 +62,9 @@ struct master_limits limits_draw(struct random *random) {
   /* A master that forgets its clients leaves them little to be told for certain. */
   if (!random_chance(random, 0.25))
     limits.client_idle_s = limits.retry_window = 0;
+  /* With one entry in flight, all that can go wrong between several goes untried. */
+  if (!random_chance(random, 0.3))
+    limits.flights = limits.flight_bytes = 0;
   return limits;
 }
 
