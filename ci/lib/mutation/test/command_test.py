@@ -116,7 +116,7 @@ class CommandTest(unittest.TestCase):
         for arguments, cause in ((["--part", "3/2", "--all"], "no part"), (["--seed", "3", "--all"], "--count"),
                                  (["--all", "--keep", "build/x"], "does not go with"), ([f"{FILE}:nobody"], "--list"),
                                  (["--all", "--work", "master/x"], "taken for sources"), (["--summary", "ci"], "no results"),
-                                 (["--patches", "ci"], "neither a patch"), ([], "say which")):
+                                 (["--patches", "ci"], "neither a patch"), (["--json"], "say which")):
             self.assertIn(cause, self.mutate(64, *arguments).stderr)
 
     def test_a_mutant_that_is_shown_is_a_patch_and_one_that_does_not_apply_is_named(self) -> None:
