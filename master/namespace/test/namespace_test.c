@@ -610,3 +610,12 @@ Test(namespace, a_client_is_idle_from_when_it_was_last_noted) {
   cr_assert_neq(EVALUATE(OPERATION_MKDIR, "/", .op_id = op(first, 2)).status, ANSWER_EXISTS);
   EXPECT(ANSWER_EXISTS, OPERATION_MKDIR, "/", .op_id = op(first + 1, 2));
 }
+
+Test(namespace, a_reset_forgets_every_row_that_is_not_committed) {
+  for (uint64_t inode = 2; inode < 100000; inode++) {
+    const struct row_key key = inode_key(inode);
+    overlay_put(f.overlay, TABLE_INODES, &key, ROW_PUT, (struct text){0});
+  }
+  namespace_reset(&f.space);
+  cr_assert(overlay_is_empty(f.overlay));
+}

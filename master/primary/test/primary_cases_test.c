@@ -365,3 +365,40 @@ Test(primary_cases, requests_that_wait_are_bounded_in_number) {
   fake_quiesce(cluster);
   cr_assert(answers[ANSWER_OK] == LIMIT && answers[ANSWER_OVERLOADED] == 1);
 }
+
+/* -- what a cold path costs -- */
+
+static unsigned store_reads;
+
+static void counted_read(struct row_store *store, store_read_run *run, store_read_done *done, void *context) {
+  store_reads++;
+  cluster->nodes[0].delayed.own->read(store, run, done, context);
+}
+
+static void ignore_snapshot(void *context, struct snapshot *snapshot, uint64_t index,
+                            const struct error *error) {
+  cr_assert(!context && index > 0 && !error);
+  cluster->nodes[0].machine->snapshot_close(snapshot);
+}
+
+/* However long it is, and however many ask for it at once. */
+Test(primary_cases, a_cold_path_is_fetched_by_one_read_of_the_store) {
+  static const enum operation_kind kinds[] = {OPERATION_STAT, OPERATION_LIST};
+  lead(0);
+  ask_whole(
+      0, (struct request){.asked = {.kind = OPERATION_CREATE, .path = TEXT("/a/b/c/d/f"), .parents = true}});
+  primary_checkpoint(cluster->nodes[0].primary, false, ignore_snapshot, NULL);
+  fake_quiesce(cluster);
+  for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
+    struct fake_answer got[3];
+    fake_crash(&cluster->nodes[0]);
+    lead(0);
+    cluster->nodes[0].delayed.functions.read = counted_read;
+    store_reads = 0;
+    for (size_t k = 0; k < ARRAY_SIZE(got); k++)
+      ask(0, (struct request){.asked.kind = kinds[i], .asked.path = TEXT("/a/b/c/d")}, &got[k]);
+    fake_quiesce(cluster);
+    cr_assert(got[2].answered && got[2].status == ANSWER_OK);
+    cr_assert_eq(store_reads, 1);
+  }
+}

@@ -157,3 +157,13 @@ Test(worker_registry, workers_are_bounded_and_the_place_of_a_silent_one_is_taken
   cr_assert_eq(worker_registry_statistics(registry, 1000000).places, 0);
   worker_registry_free(registry);
 }
+
+Test(worker_registry, memory_is_told_as_ten_bytes_a_slot) {
+  struct worker_registry *registry = with(10, 0);
+  worker_registry_register(registry, 7, 1, text_of("a:1"), 0);
+  const uint64_t before = worker_registry_statistics(registry, 0).memory_bytes;
+  worker_registry_add(registry, 7, 55);
+  const uint64_t table = worker_registry_statistics(registry, 0).memory_bytes - before;
+  cr_assert(table % 10 == 0 && __builtin_popcountll(table / 10) == 1);
+  worker_registry_free(registry);
+}

@@ -56,6 +56,13 @@ Test(leader, entries_that_come_during_a_fetch_follow_it) {
   TOLD(1, "to 3: append term 2, 6…12/2 after 5/2");
 }
 
+Test(leader, the_last_entry_is_fetched_as_any_other) {
+  lone.options.cache_size = 1;
+  lead();
+  lone_hear_result(3, 0, 10);
+  TOLD(1, "fetches\nto 3: append term 2, 11/2 after 10/2");
+}
+
 Test(leader, a_fetch_begins_anew_for_a_peer_that_lacks_what_is_before_it) {
   lone.options.cache_size = 1;
   lead();
@@ -100,6 +107,33 @@ Test(leader, a_peer_that_lost_what_it_acknowledged_is_sent_it_again_each_heartbe
   lone_hear_result(3, 11, 0);
   TOLD(1, "to 3: append term 2, 1…11/2 after 0/0");
   TOLD(1, "its disk was lost");
+}
+
+Test(leader, many_entries_that_were_lost_are_sent_again_frame_after_frame) {
+  lone.options.segment_size = 1 << 17;
+  lead();
+  lone_append(WIRE_ENTRIES, 1);
+  lone_hear_result(3, 0, 1035);
+  lone_forget();
+  lone_hear_result(3, 1035, 1);
+  lone_hear_result(3, 0, 1024);
+  TOLD(1, "to 3: append term 2, 2…1025/2 after 1/1");
+  TOLD(1, "to 3");
+  lone_hear_result(3, 0, 1025);
+  TOLD(1, "to 3: append term 2, 1026…1035/2 after 1025/2");
+}
+
+Test(leader, a_peer_that_lost_what_is_cut_off_is_offered_a_snapshot_the_third_time) {
+  lone.options.snapshot_trailing = 2;
+  lead();
+  lone_append(10, 1000);
+  lone_hear_result(3, 0, 21);
+  cut();
+  for (size_t times = 1; times <= 3; times++) {
+    lone_hear_result(3, 21, 0);
+    lone_run(50);
+    TOLD(times == 3, "snapshot_open");
+  }
 }
 
 Test(leader, what_a_peer_rejects_does_not_count_as_stored) {

@@ -14,7 +14,7 @@ static void begin_anew(void) {
 
 /* Each is a frame of its own. */
 struct step {
-  enum { END, OPEN, RESET, TERM, ENTRY, SKIP_FRAME, STRAY, SPARE, SHORT_SPARE } what;
+  enum { END, OPEN, RESET, TERM, ENTRY, TORN, SKIP_FRAME, STRAY, SPARE, SHORT_SPARE } what;
   uint64_t index, term;    /* OPEN, RESET: of the base; TERM: the vote, and the term */
   uint64_t own_term, vote; /* OPEN, RESET */
 };
@@ -39,7 +39,7 @@ static void write_log(const struct step *steps) {
       continue;
     if (step->what == TERM) {
       record.type = WAL_TERM;
-    } else if (step->what != ENTRY) {
+    } else if (step->what != ENTRY && step->what != TORN) {
       record.type = WAL_SEGMENT;
       wal_encode_opening(&payload,
                          &(struct wal_opening){step->what == RESET, LONE_CLUSTER, 1, LONE_SEGMENT_SIZE,
@@ -54,6 +54,7 @@ static void write_log(const struct step *steps) {
     if (payload.size > 0)
       memcpy(at + WAL_RECORD_HEADER, payload.data, payload.size);
     wal_encode_frame(file->data + offset, &frame, checksum_fold(0, at, WAL_RECORD_HEADER));
+    *at ^= step->what == TORN;
     offset += frame.size;
     bytes_free(&payload);
   }
@@ -77,6 +78,8 @@ Test(start, a_log_that_makes_no_sense_is_refused_with_the_reason) {
               {{FIRST, {ENTRY, 6, 3}, {ENTRY, 6, 3}}, "one of the same term"},
               {{FIRST, {ENTRY, 6, 1}}, "out of order"},
               {{FIRST, {ENTRY, 6, 4}}, "out of order"},
+              {{FIRST, {TORN, 6, 3}, {ENTRY, 7, 3}}, "sound ones stand behind it"},
+              {{FIRST, {TORN, 6, 3}, {OPEN, 5, 2, 3, 2}}, "a frame is broken and another segment follows"},
               {{FIRST, {STRAY}}, "does not belong there"},
               {{FIRST, {SKIP_FRAME}, {ENTRY, 6, 3}}, "a frame is missing"},
               {{FIRST, {OPEN, 6, 2, 3, 2}}, "does not continue"},
@@ -101,20 +104,23 @@ Test(start, a_log_that_a_crash_can_leave_is_taken) {
   static const struct {
     struct step steps[6];
     uint64_t last, term, vote;
-    size_t removed, warnings;
-  } logs[] = {{{FIRST, {TERM, 2, 3}, {ENTRY, 6, 2}, {ENTRY, 7, 2}, {ENTRY, 6, 3}}, 6, 3, 2},
-              {{FIRST, {TERM, 0, 4}, {TERM, 3, 4}}, 5, 4, 3},
-              {{FIRST, {ENTRY, 6, 2}, {ENTRY, 7, 2}, {OPEN, 6, 2, 3, 2}}, 6, 3, 2},
-              {{FIRST, {OPEN, 4, 2, 3, 2}, {ENTRY, 5, 2}}, 5, 3, 2, .removed = 1},
-              {{FIRST, {RESET, 9, 3, 4, 3}}, 5, 3, 2, .removed = 1},
-              {{{OPEN, 2, 1, 3, 2}, {RESET, 5, 2, 4, 3}}, 5, 4, 3, .removed = 1},
-              {{FIRST, {RESET, 9, 3, 2, 0}}, 5, 3, 2, .removed = 1},
-              {{FIRST, {ENTRY, 6, 2}, {RESET, 5, 2, 4, 3}}, 6, 3, 2, .removed = 1},
-              {{{OPEN, 2, 1, 3, 2}, {RESET, 5, 2, 3, 2}, {ENTRY, 6, 3}}, 6, 3, 2, .removed = 1},
-              {{FIRST, {SPARE}}, 5, 3, 2},
-              {{FIRST, {SPARE}, {SPARE}}, 5, 3, 2, .removed = 1},
-              {{FIRST, {SHORT_SPARE}}, 5, 3, 2, .removed = 1},
-              {{FIRST, {SPARE, 1}}, 5, 3, 2, .warnings = 1}};
+    size_t removed;
+    const char *warning;
+  } logs[] = {
+      {{FIRST, {TERM, 2, 3}, {ENTRY, 6, 2}, {ENTRY, 7, 2}, {ENTRY, 6, 3}}, 6, 3, 2},
+      {{FIRST, {TERM, 0, 4}, {TERM, 3, 4}}, 5, 4, 3},
+      {{FIRST, {ENTRY, 6, 2}, {ENTRY, 7, 2}, {OPEN, 6, 2, 3, 2}}, 6, 3, 2},
+      {{FIRST, {OPEN, 4, 2, 3, 2}, {ENTRY, 5, 2}}, 5, 3, 2, .removed = 1},
+      {{FIRST, {RESET, 9, 3, 4, 3}}, 5, 3, 2, .removed = 1},
+      {{{OPEN, 2, 1, 3, 2}, {RESET, 5, 2, 4, 3}}, 5, 4, 3, .removed = 1},
+      {{FIRST, {RESET, 9, 3, 2, 0}}, 5, 3, 2, .removed = 1},
+      {{FIRST, {ENTRY, 6, 2}, {RESET, 5, 2, 4, 3}}, 6, 3, 2, .removed = 1},
+      {{{OPEN, 2, 1, 3, 2}, {RESET, 5, 2, 3, 2}, {ENTRY, 6, 3}}, 6, 3, 2, .removed = 1},
+      {{FIRST, {SPARE}}, 5, 3, 2},
+      {{FIRST, {SPARE}, {SPARE}}, 5, 3, 2, .removed = 1},
+      {{FIRST, {SHORT_SPARE}}, 5, 3, 2, .removed = 1},
+      {{FIRST, {SPARE, 1}}, 5, 3, 2, .warning = "the log has no log-0000000000000002"},
+      {{FIRST, {ENTRY, 6, 3}, {TORN, 7, 3}, {SPARE}}, 6, 3, 2, .warning = "was cut short by a crash"}};
   for (size_t i = 0; i < ARRAY_SIZE(logs); i++, begin_anew()) {
     write_log(logs[i].steps);
     bytes_append_u8(lone_file("log-000000000000000g"), 1);
@@ -124,7 +130,7 @@ Test(start, a_log_that_a_crash_can_leave_is_taken) {
     lone_start();
     cr_assert(LONE(status).last_index == logs[i].last && LONE(status).term == logs[i].term, "log %zu", i);
     TOLD(logs[i].removed, "removes");
-    TOLD(logs[i].warnings, "warns: the log has no log-0000000000000002");
+    TOLD(logs[i].warning != NULL, logs[i].warning ? logs[i].warning : "warns");
     const uint64_t other = 5 - logs[i].vote;
     lone_hear(other, (struct wire_message){WIRE_VOTE, .raft.request_vote = {.term = logs[i].term,
                                                                             .candidate_id = other,

@@ -339,7 +339,7 @@ Test(reception, a_checkpoint_is_read_within_its_files_as_long_as_they_are_whole)
 }
 
 /* Else rot would get a checksum that fits it, and be handed on. */
-Test(reception, a_table_keeps_its_first_checksum_over_restarts) {
+Test(reception, a_table_that_has_rotted_keeps_its_first_checksum_and_cannot_be_read) {
   const size_t table = take_large_table();
   const uint64_t first = f.checkpoint->files[table].checksum;
   FILE *file = fopen(path_in_checkpoint(table), "r+");
@@ -352,6 +352,10 @@ Test(reception, a_table_keeps_its_first_checksum_over_restarts) {
   cr_assert_eq(take(), 0);
   cr_assert_eq(f.checkpoint->files[table].checksum, first);
   close_checkpoint();
+  struct error error;
+  const struct text key = text_make(f.content, 1), all = {0};
+  cr_assert_eq(f.store->functions->get(f.store, TABLE_INODES, key, &(struct bytes){0}, &error), ERR_IO);
+  cr_assert_eq(f.store->functions->scan(f.store, TABLE_INODES, all, all, NULL, NULL, &error), ERR_IO);
   end();
 }
 

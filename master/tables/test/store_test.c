@@ -289,6 +289,7 @@ static struct store_call copy(struct store_checkpoint *checkpoint, const struct 
 static void install(void) {
   struct error error;
   cr_assert_eq(f.other->functions->receive_install(f.other, &error), 0, "%s", error.message);
+  cr_assert_eq(f.other->functions->receive_install(f.other, &error), ERR_BAD_INPUT, "it is installed once");
 }
 
 /* Copies all that is missing, and lets `other` have it. */
@@ -574,4 +575,21 @@ Test(store, unreadable_pointer_is_told) {
   f.store = open_store("one");
   free(one);
   free(current);
+}
+
+/* The simulator relies on it to hurt. */
+Test(store_in_memory, a_power_loss_takes_or_spoils_the_end_of_what_is_received) {
+  write_some();
+  struct store_checkpoint *checkpoint = take(f.store);
+  unsigned shortened = 0, spoilt = 0;
+  for (int i = 0; i < 40; i++) {
+    uint64_t copied;
+    const uint64_t before = copy(checkpoint, checkpoint->files, 8, 8, &copied).missing.offset;
+    memory_store_lose_power(f.other, &f.random);
+    shortened += copy(checkpoint, checkpoint->files, 8, 0, &copied).missing.offset < before;
+    spoilt += copy(checkpoint, checkpoint->files, SNAPSHOT_CHUNK, UINT64_MAX, &copied).status == ERR_CORRUPT;
+    f.other->functions->receive_forget(f.other, 1);
+  }
+  cr_assert(shortened > 20 && spoilt > 0 && spoilt < 30, "%u, %u", shortened, spoilt);
+  f.store->functions->checkpoint_close(f.store, checkpoint);
 }
