@@ -31,8 +31,8 @@ struct pass_turns {
   struct local_search *local; /* NULL: it has no more turns */
   struct local_progress progress;
   uint64_t state_limit;
-  uint64_t walk_work, refuted_work, solved_work; /* of their latest turns */
-  struct stretch possible;                       /* for the solver */
+  uint64_t walk_work, refuted_work;   /* of their latest turns */
+  struct possible_stretches possible; /* for the solver */
   uint32_t proved;
 };
 
@@ -70,12 +70,11 @@ static bool refutation_turn(struct pass_turns *turns, uint64_t work) {
   return is_over(turns);
 }
 
-/* Where the local search is stuck. It has no other turn before its work has grown by half. */
+/* Where the local search is stuck. */
 static bool solver_turn(struct pass_turns *turns, uint64_t work) {
   const struct budget *budget = turns->budget;
-  if (budget->refutes == NULL || work < STRETCH_WORK_MIN || work < 3 * turns->solved_work / 2)
+  if (budget->refutes == NULL || work < STRETCH_WORK_MIN)
     return false;
-  turns->solved_work = work;
   const struct solver_limit limit = {work, budget->deadline_ns,
                                      budget->memory_limit > 0 ? budget->memory_limit / 2 : LOCAL_BYTES_MAX};
   struct search_result *result = turns->result;

@@ -186,35 +186,83 @@ static uint64_t usual_length(const struct problem *problem) {
   return events / count;
 }
 
-/* Whether the one reaches hardly further than the other, if at all. */
-static bool is_inside(struct stretch stretch, struct stretch other) {
-  const uint32_t margin = (other.until - other.since) / 8;
-  return stretch.since + margin >= other.since && stretch.until <= other.until + margin;
+struct attempts {
+  const struct problem *problem;
+  const struct all_touches *touches;
+  struct solver_limit limit;
+  struct possible_stretches *possible;
+};
+
+/* The i-th latest. */
+static const struct stretch *possible_at(const struct possible_stretches *possible, uint32_t i) {
+  const size_t room = ARRAY_SIZE(possible->items);
+  return i < possible->count && i < room ? &possible->items[(possible->count - 1 - i) % room] : NULL;
+}
+
+/* Whether it reaches hardly further than one of them, if at all. */
+static bool is_inside(struct stretch stretch, const struct possible_stretches *possible) {
+  const uint32_t margin = (stretch.until - stretch.since) / 8;
+  const struct stretch *other;
+  for (uint32_t i = 0; (other = possible_at(possible, i)) != NULL; i++)
+    if (stretch.since + margin >= other->since && stretch.until <= other->until + margin)
+      return true;
+  return false;
+}
+
+static struct core *attempt(struct attempts *attempts, struct stretch stretch) {
+  struct solver_limit *limit = &attempts->limit;
+  struct possible_stretches *possible = attempts->possible;
+  if (limit->work < STRETCH_WORK_MIN || is_inside(stretch, possible))
+    return NULL;
+  /* A solution is often harder to find than the contradiction of a longer stretch, so some is kept for that.
+   */
+  const uint64_t kept = limit->work >= 3 * STRETCH_WORK_MIN ? limit->work / 3 : 0;
+  limit->work -= kept;
+  const struct stretch_result result =
+      stretch_solve(attempts->problem, attempts->touches, stretch, NULL, limit);
+  limit->work += kept;
+  if (result.possible)
+    possible->items[possible->count++ % ARRAY_SIZE(possible->items)] = stretch;
+  return result.core;
+}
+
+static struct stretch stretch_around(const struct problem *problem, uint32_t first, uint32_t last,
+                                     uint32_t focus, uint64_t reach) {
+  return (struct stretch){first - (uint32_t)least(reach, first),
+                          (uint32_t)least(last + reach / 2, problem->event_count), focus};
+}
+
+/* Two places that are possible by themselves may need the same operation of unknown outcome: the local search
+ * is then stuck now at the one, now at the other. */
+static struct core *attempt_two_places(struct attempts *attempts, struct stretch near, uint64_t reach) {
+  const struct stretch *other;
+  for (uint32_t i = 0;
+       is_inside(near, attempts->possible) && (other = possible_at(attempts->possible, i)) != NULL; i++)
+    if (other->focus < near.since)
+      return attempt(attempts,
+                     stretch_around(attempts->problem, other->focus, near.focus, near.focus, reach));
+    else if (other->focus > near.until)
+      return attempt(attempts,
+                     stretch_around(attempts->problem, near.focus, other->focus, near.focus, reach));
+  return NULL;
 }
 
 struct core *stretch_refute_around(const struct problem *problem, const struct all_touches *touches,
-                                   uint32_t step, struct solver_limit limit, struct stretch *possible) {
+                                   uint32_t step, struct solver_limit limit,
+                                   struct possible_stretches *possible) {
+  struct attempts attempts = {problem, touches, limit, possible};
   const struct step *middle = &problem->steps[step];
-  const uint32_t end = middle->role == ROLE_UNKNOWN ? middle->invoke : middle->deadline;
+  const uint32_t first = middle->invoke, last = middle->role == ROLE_UNKNOWN ? first : middle->deadline;
   uint64_t reach = REACH_EVENTS + REACH_LENGTHS * usual_length(problem);
-  for (bool is_all = false; !is_all && limit.work >= STRETCH_WORK_MIN; reach *= 2) {
-    const struct stretch stretch = {.since = middle->invoke - (uint32_t)least(reach, middle->invoke),
-                                    .until = (uint32_t)least(end + reach / 2, problem->event_count),
-                                    .focus = middle->invoke + (end - middle->invoke) / 2};
-    is_all = stretch.since == 0 && stretch.until == problem->event_count;
-    if (is_inside(stretch, *possible))
-      continue;
-    /* A solution is often harder to find than the contradiction of a longer stretch, so some is kept for
-     * that. */
-    const uint64_t kept = limit.work >= 3 * STRETCH_WORK_MIN ? limit.work / 3 : 0;
-    limit.work -= kept;
-    const struct stretch_result result = stretch_solve(problem, touches, stretch, NULL, &limit);
-    if (result.core != NULL)
-      return result.core;
-    *possible = result.possible ? stretch : *possible;
-    limit.work += kept;
+  struct stretch stretch = stretch_around(problem, first, last, first + (last - first) / 2, reach);
+  struct core *core = attempt(&attempts, stretch);
+  core = core != NULL ? core : attempt_two_places(&attempts, stretch, reach);
+  while (core == NULL && (stretch.since > 0 || stretch.until < problem->event_count)) {
+    reach *= 2;
+    stretch = stretch_around(problem, first, last, stretch.focus, reach);
+    core = attempt(&attempts, stretch);
   }
-  return NULL;
+  return core;
 }
 
 /* ---- Fewer answers ---- */

@@ -39,10 +39,17 @@ struct stretch_result {
 struct stretch_result stretch_solve(const struct problem *problem, const struct all_touches *touches,
                                     struct stretch stretch, const bool *required, struct solver_limit *limit);
 
-/* The same for ever longer stretches around a step. NULL when none is refuted. `*possible` is the latest
- * stretch that was found possible, at first all zero: what lies inside it is not tried again. */
+/* The latest stretches that were found possible; all zero at first. */
+struct possible_stretches {
+  struct stretch items[16];
+  uint32_t count; /* ever; they go round */
+};
+
+/* The same for ever longer stretches around a step, but for those inside one that is `possible`, which is
+ * kept up. NULL when none is refuted. */
 struct core *stretch_refute_around(const struct problem *problem, const struct all_touches *touches,
-                                   uint32_t step, struct solver_limit limit, struct stretch *possible);
+                                   uint32_t step, struct solver_limit limit,
+                                   struct possible_stretches *possible);
 
 /* A part of a core, of which no answer can be left out unless the monotonic clock has passed `deadline_ns`.
  */

@@ -128,8 +128,8 @@ Test(stretch, no_answer_of_a_minimised_core_can_be_left_out, .timeout = 280) {
     struct all_touches touches;
     cr_assert(touches_make(&touches, problem, UINT64_MAX));
     const struct solver_limit limit = {STRETCH_WORK_MIN, INT64_MAX, UINT64_MAX};
-    struct core *core =
-        stretch_refute_around(problem, &touches, problem->step_count * 6 / 10, limit, &(struct stretch){0});
+    struct core *core = stretch_refute_around(problem, &touches, problem->step_count * 6 / 10, limit,
+                                              &(struct possible_stretches){0});
     struct core *smallest = core != NULL ? core_minimise(problem, core, INT64_MAX) : NULL;
     bool *required = xcalloc(problem->step_count, sizeof *required);
     for (uint32_t i = 0; smallest != NULL && i < smallest->count; i++)
