@@ -1,7 +1,13 @@
+# The bytes of its log and its frames. They need libraft's header alone, so the simulator's world can read them in a
+# program that holds another libraft.
+add_library(assay-master-raft-formats STATIC wal_format.c onlooker/read.c)
+target_include_directories(assay-master-raft-formats PRIVATE $<TARGET_PROPERTY:PkgConfig::raft,INTERFACE_INCLUDE_DIRECTORIES>)
+target_link_libraries(assay-master-raft-formats PUBLIC assay-master-core)
+
 add_library(assay-master-raft STATIC
-  apply.c beginning.c change.c compact.c confirm.c driver.c frame_print.c membership.c peers.c receive.c snapshot_receive.c snapshot_send.c step.c
-  wal.c wal_format.c wal_recover.c wal_write.c wire.c)
-target_link_libraries(assay-master-raft PUBLIC assay-master-core PkgConfig::raft)
+  apply.c beginning.c change.c compact.c confirm.c driver.c onlooker/frame_print.c membership.c peers.c receive.c snapshot_receive.c snapshot_send.c step.c
+  wal.c wal_recover.c wal_write.c wire.c)
+target_link_libraries(assay-master-raft PUBLIC assay-master-raft-formats PkgConfig::raft)
 
 assay_test(master-raft-wire test/wire_test.c LINK assay-master-raft)
 foreach(name follower leader start)

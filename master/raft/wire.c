@@ -4,10 +4,8 @@
 #include <stdlib.h>
 
 #include "base/base.h"
-#include "master/raft/raft_journal.h"
 
-enum { TYPE_OFFSET = 25, ENTRY_HEAD = 24 };
-enum { VOTE_DISRUPT = 1, VOTE_PRE = 2, VOTE_GRANTED = 4 };
+enum { ENTRY_HEAD = 24 };
 enum { MESSAGE_VERSION = 2 }; /* of raft's vote messages: pre-votes are told apart since 2 */
 
 /* -- numbers -------------------------------------------------------------------------------------------- */
@@ -68,17 +66,6 @@ static void decode_numbers(struct reader *head, struct wire_message *message) {
     else
       memcpy(at, &(uint16_t){(uint16_t)reader_le32(head)}, sizeof(uint16_t));
   }
-}
-
-/* The messages of raft itself begin with the term; a pre-vote names one that nobody is in yet. */
-struct raft_word raft_frame_word(const void *frame, size_t frame_size) {
-  const unsigned char *bytes = frame, *body = bytes + WIRE_HEADER;
-  const unsigned type = bytes[TYPE_OFFSET];
-  const bool of_vote = type == WIRE_VOTE || type == WIRE_VOTE_RESULT;
-  if (type > WIRE_TIMEOUT_NOW || (of_vote && (bytes[frame_size - 1] & VOTE_PRE)))
-    return (struct raft_word){0};
-  const bool accepts = type == WIRE_APPEND_RESULT && le64_load(body + 8) == 0;
-  return (struct raft_word){.term = le64_load(body), .stored = accepts ? le64_load(body + 16) : 0};
 }
 
 /* -- encoding ------------------------------------------------------------------------------------------- */

@@ -36,6 +36,9 @@ enum wire_type {
   WIRE_READ_REPLY,
 };
 
+/* The last byte of a request for a vote, and of its answer. */
+enum { VOTE_DISRUPT = 1, VOTE_PRE = 2, VOTE_GRANTED = 4 };
+
 /* The most a frame may hold of each: what is above is refused by sender and receiver. */
 #define WIRE_ENTRIES 1024
 #define WIRE_FILES 65536

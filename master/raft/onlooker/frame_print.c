@@ -1,10 +1,9 @@
-/* frame_print.c: frames between journals in words, and what a frame of the log holds, for whoever looks on.
+/* frame_print.c: frames between journals in words, for whoever looks on.
  */
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "master/raft/raft_journal.h"
-#include "master/raft/wal_format.h"
 #include "master/raft/wire.h"
 
 #define CLUSTER_OFFSET 8 /* of the header: behind the checksum */
@@ -104,28 +103,4 @@ void raft_frame_print(const void *frame, size_t frame_size, char *out, size_t si
     wire_release(&message);
   }
   wire_scratch_free(&scratch);
-}
-
-bool raft_write_read(const char *name, const struct bytes *written, struct raft_write *write) {
-  struct wal_frame frame;
-  struct wal_opening opening;
-  uint64_t segment, at = WAL_FRAME_HEADER;
-  *write = (struct raft_write){0};
-  if (!wal_parse_name(name, &segment) || !wal_read_frame(written, 0, segment, &frame))
-    return false;
-  for (uint32_t i = 0; i < frame.record_count; i++) {
-    const struct wal_record record = wal_read_record(written, &at);
-    if (record.type == WAL_ENTRY) {
-      write->first = write->first ? write->first : record.index;
-      write->last = record.index;
-      write->change |= record.entry_type == RAFT_CHANGE;
-    } else if (record.type == WAL_TERM) {
-      write->term = record.term;
-      write->vote = record.index;
-    } else if (wal_decode_opening(record.payload, record.size, &opening) == 0) {
-      *write = (struct raft_write){
-          .opens = true, .resets = opening.reset, .term = opening.term, .vote = opening.vote};
-    }
-  }
-  return true;
 }

@@ -1,0 +1,41 @@
+/* read.c: what a frame to a peer vouches for, and what a write of the log holds. Calls nothing of libraft. */
+#include "master/raft/raft_journal.h"
+#include "master/raft/wal_format.h"
+#include "master/raft/wire.h"
+
+#define TYPE_OFFSET 25 /* in the header of a frame */
+
+/* The messages of raft itself begin with the term; a pre-vote names one that nobody is in yet. */
+struct raft_word raft_frame_word(const void *frame, size_t frame_size) {
+  const unsigned char *bytes = frame, *body = bytes + WIRE_HEADER;
+  const unsigned type = bytes[TYPE_OFFSET];
+  const bool of_vote = type == WIRE_VOTE || type == WIRE_VOTE_RESULT;
+  if (type > WIRE_TIMEOUT_NOW || (of_vote && (bytes[frame_size - 1] & VOTE_PRE)))
+    return (struct raft_word){0};
+  const bool accepts = type == WIRE_APPEND_RESULT && le64_load(body + 8) == 0;
+  return (struct raft_word){.term = le64_load(body), .stored = accepts ? le64_load(body + 16) : 0};
+}
+
+bool raft_write_read(const char *name, const struct bytes *written, struct raft_write *write) {
+  struct wal_frame frame;
+  struct wal_opening opening;
+  uint64_t segment, at = WAL_FRAME_HEADER;
+  *write = (struct raft_write){0};
+  if (!wal_parse_name(name, &segment) || !wal_read_frame(written, 0, segment, &frame))
+    return false;
+  for (uint32_t i = 0; i < frame.record_count; i++) {
+    const struct wal_record record = wal_read_record(written, &at);
+    if (record.type == WAL_ENTRY) {
+      write->first = write->first ? write->first : record.index;
+      write->last = record.index;
+      write->change |= record.entry_type == RAFT_CHANGE;
+    } else if (record.type == WAL_TERM) {
+      write->term = record.term;
+      write->vote = record.index;
+    } else if (wal_decode_opening(record.payload, record.size, &opening) == 0) {
+      *write = (struct raft_write){
+          .opens = true, .resets = opening.reset, .term = opening.term, .vote = opening.vote};
+    }
+  }
+  return true;
+}
