@@ -50,7 +50,20 @@ static void skip_cut_off(struct driver *driver, struct wire_message *message) {
   drop_entries(message);
 }
 
-/* Sends a peer again what follows its last entry, up to what it acknowledged. */
+/* How many of (last, end] go into one frame; one at least, if there is one. */
+static uint64_t entries_of_a_frame(struct driver *driver, uint64_t last, uint64_t end) {
+  uint64_t count = 0, size = 0;
+  while (last + count < end && count < WIRE_ENTRIES) {
+    size += wal_entry(driver->wal, last + count + 1)->size;
+    if (count > 0 && size > driver->options.limits->frame_bytes)
+      break;
+    count++;
+  }
+  return count;
+}
+
+/* Sends a peer again what follows its last entry, up to what it acknowledged. One frame at a time: of
+ * several, one may overtake another and be rejected, and then nothing more would be sent for a heartbeat. */
 static void resend(struct driver *driver, struct driver_peer *peer, uint64_t last, uint64_t match) {
   peer->resend_not_before_ns = driver_now_ns(driver) + (int64_t)driver->options.heartbeat_ms * 1000000;
   if (last < wal_base_index(driver->wal)) {
@@ -58,7 +71,7 @@ static void resend(struct driver *driver, struct driver_peer *peer, uint64_t las
       driver_offer_snapshot(driver, peer->id);
     return;
   }
-  const uint64_t count = match - last < WIRE_ENTRIES ? match - last : WIRE_ENTRIES;
+  const uint64_t count = entries_of_a_frame(driver, last, match);
   const struct raft_append_entries append = {
       .term = raft_current_term(&driver->raft), .prev_log_index = last, .n_entries = (unsigned)count};
   peer->resent_end = last + count;
