@@ -524,6 +524,9 @@ static int open_file(struct disk_log *log, uint64_t cluster, uint64_t node, stru
     status = world->disk_open(world->context, FILE_NAME, &log->file, error);
   if (status == 0 && file.size > log->offset)
     status = world->disk_settle(log->file, log->offset, NULL, file.size - log->offset, error);
+  /* What was read may be in the page cache alone; that is not to be held against the library. */
+  if (status == 0)
+    status = world->disk_settle(log->file, 0, file.data, log->offset, error);
   bytes_free(&file);
   return status;
 }
