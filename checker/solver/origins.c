@@ -164,16 +164,16 @@ static literal is_origin(struct origins *origins, uint32_t key, uint32_t writer,
   const literal is = *place = sat_variable(origins->sat, 0);
   const struct node_touch *from = writer == NONE ? NULL : touch_at(origins, writer),
                           *to = touch_at(origins, reader);
-  if (from != NULL) {
+  if (writer != NONE) {
     SAT_ADD(origins->sat, negated(is), from->active);
     SAT_ADD(origins->sat, negated(is), touch_before(formula, from, to));
   }
   for (uint32_t i = origins->writers.first[key]; i < origins->writers.first[key + 1]; i++) {
     const struct node_touch *other = touch_at(origins, origins->writers.items[i]);
     if (other != from && other != to && !is_surely_before(to, other) &&
-        (from == NULL || !is_surely_before(other, from)))
+        (writer == NONE || !is_surely_before(other, from)))
       SAT_ADD(origins->sat, negated(is), negated(other->active),
-              from == NULL ? LITERAL_FALSE : touch_before(formula, other, from),
+              writer == NONE ? LITERAL_FALSE : touch_before(formula, other, from),
               touch_before(formula, to, other));
   }
   return is;

@@ -141,7 +141,7 @@ Test(stretch, no_answer_of_a_minimised_core_can_be_left_out, .timeout = 280) {
       required[smallest->steps[i]] = true;
     }
     refuted += core != NULL;
-    shrunk += core != NULL && smallest->count < core->count;
+    shrunk += smallest != NULL && smallest->count < core->count;
     free(required);
     free(smallest);
     free(core);
