@@ -121,8 +121,6 @@ static void walk(struct audit *audit, bool counts) {
 
 static int audit_tables(struct audit *audit) {
   const uint64_t inodes = tables_applied(audit->tables)->counters.inodes;
-  if (inodes == 0)
-    return 0; /* nothing was ever applied */
   note(audit, ROOT_INODE);
   walk_later(audit, ROOT_INODE, 0);
   walk(audit, true);

@@ -112,11 +112,19 @@ void namespace_read_report(struct tables *tables, const struct worker_report *re
 
 /* -- who there is -- */
 
+struct workers_read {
+  struct tables *tables;
+  struct listing *listing;
+};
+
 static bool add_worker(void *context, struct text key, struct text value) {
-  struct listing *listing = context;
+  const struct workers_read *read = context;
+  struct listing *listing = read->listing;
   struct worker_record record;
-  if (key.size != 9 || !worker_decode(value, &record))
+  if (key.size != 9 || !worker_decode(value, &record)) {
+    namespace_corrupt(read->tables, "a worker");
     return false;
+  }
   ARRAY_MAKE_ROOM(listing->workers, listing->worker_count, listing->worker_capacity);
   listing->workers[listing->worker_count++] = (struct listed_worker){.id = be64_load(key.data + 1),
                                                                      .epoch = record.epoch,
@@ -131,7 +139,8 @@ void namespace_read_workers(struct tables *tables, struct reply *reply, struct l
   const char prefix = WORKER_PREFIX;
   listing->worker_count = 0;
   bytes_clear(&listing->names);
-  tables_scan(tables, TABLE_WORKERS, text_make(&prefix, 1), (struct text){0}, add_worker, listing);
+  tables_scan(tables, TABLE_WORKERS, text_make(&prefix, 1), (struct text){0}, add_worker,
+              &(struct workers_read){tables, listing});
   if (tables_missed(tables) > 0)
     return;
   const char *address = (const char *)listing->names.data;

@@ -41,6 +41,7 @@ static const struct request questions[] = {
     {AT(LIST, "/d")},
     {AT(BLOCKS, "/d/f")},
     {.asked.kind = OPERATION_MOUNTS},
+    {.asked.kind = OPERATION_WORKERS},
     {.asked.kind = OPERATION_WORKER_REPORT, .report = {.held = held, .held_count = 3}},
     {.asked.kind = OPERATION_REGISTER_WORKER, .registration = {2, TEXT("worker:1"), 1000, 77}},
     {AT(CREATE, "/d/f"), .op_id = OP(3)},
@@ -157,9 +158,9 @@ static uint64_t answer_to(size_t question) {
   const struct answer *answer = &reply.answer;
   const uint64_t told[] = {answer->code,      answer->exists,      answer->creator,
                            answer->version,   answer->entry_count, answer->block_entry_count,
-                           reply.mount_count, reply.gone_count,    outcome.status,
-                           outcome.creator,   outcome.version,     numbers[0],
-                           numbers[1]};
+                           reply.mount_count, reply.worker_count,  reply.gone_count,
+                           outcome.status,    outcome.creator,     outcome.version,
+                           numbers[0],        numbers[1]};
   struct bytes effects = {0};
   bytes_append(&effects, told, sizeof told);
   overlay_seal(s.overlay, &effects);
