@@ -164,9 +164,11 @@ static void live_twice(void) {
   lone.options.members = &lone.options.id;
   lone.options.member_count = 1;
   lone.options.cache_size = 1;
+  lone.limits.log_write_bytes = 1; /* so that entries wait when a call fails */
   for (int life = 0; life < 2 && lone_try_start() == 0; life++) {
     for (int i = 0; i < 8; i++) {
-      lone_run(200);
+      if (i % 4 == 0)
+        lone_run(200);
       LONE(append, (char[700]){0}, 700, &lone);
     }
     lone_run(200);

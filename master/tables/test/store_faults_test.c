@@ -205,6 +205,36 @@ Test(store_faults, a_disk_that_is_full_for_more_than_a_second_is_waited_for) {
   cr_assert_eq(directory_remove(directory, NULL), 0);
 }
 
+/* Many new rows get a file of their own, and the others of neighbouring tables share one. */
+Test(store_faults, rows_are_all_there_whichever_tables_have_many_new_ones) {
+  static const enum table tables[] = {TABLE_INODES, TABLE_EDGES, TABLE_BLOCKS};
+  static const struct store_row *rows[ARRAY_SIZE(tables) * (NEW_ROWS + 1)];
+  char directory[] = "/tmp/assay-store-faults-XXXXXX";
+  uint64_t last[ARRAY_SIZE(tables)] = {0};
+  struct error error;
+  cr_assert(mkdtemp(directory));
+  struct row_store *store = open_store(directory, &error);
+  for (uint64_t round = 0; round < 1 << ARRAY_SIZE(tables); round++) {
+    size_t count = 0;
+    for (size_t i = 0; i < ARRAY_SIZE(tables); i++) {
+      rows[count++] = make_row(tables[i], 0, round);
+      for (size_t left = round >> i & 1 ? NEW_ROWS : 1; left > 0; left--)
+        rows[count++] = make_row(tables[i], ++last[i], round);
+    }
+    store->functions->write(store, rows, count, written, &(int){0});
+    store->functions->drain(store, false);
+    for (size_t i = 0; i < ARRAY_SIZE(tables); i++) {
+      uint64_t seen[2] = {0};
+      store->functions->scan(store, tables[i], (struct text){0}, (struct text){0}, last_row, seen, &error);
+      cr_assert(seen[0] == last[i] + 1 && seen[1] == round);
+    }
+    while (count > 0)
+      free((void *)(uintptr_t)rows[--count]);
+  }
+  row_store_close(store);
+  cr_assert_eq(directory_remove(directory, NULL), 0);
+}
+
 /* Another program takes the room between the look at it and the opening. */
 Test(store_faults, a_disk_that_is_full_again_when_the_tables_are_opened_again_ends_nobody) {
   uint64_t counts[FILE_CALLS];
