@@ -371,6 +371,7 @@ static int aim_whole(struct running_fault *act, const struct facts *facts) {
 /* NULL, or why nobody can be hit now. */
 static const char *aim(struct running_fault *act) {
   const struct planned_fault *planned = act->planned;
+  struct error *why = &act->faults->why;
   const struct facts facts = facts_now(act);
   const bool whole =
       planned->whom == WHOM_DRAWN || planned->has_links || planned->number_count > 0 || planned->primary >= 0;
@@ -383,10 +384,9 @@ static const char *aim(struct running_fault *act) {
     return NULL;
   }
   act->strength = planned->strength;
-  const int status = whole
-                         ? aim_whole(act, &facts)
-                         : planned_fault_find(planned, &facts, &act->random, act->targets, &act->faults->why);
-  return status == 0 ? NULL : act->faults->why.message;
+  const int status =
+      whole ? aim_whole(act, &facts) : planned_fault_find(planned, &facts, &act->random, act->targets, why);
+  return status == 0 ? NULL : why->message;
 }
 
 static bool any_up(const struct running_fault *act) {
@@ -523,7 +523,6 @@ static const char *obstacle(struct running_fault *act) {
   if (is_shared(fault) && !sim_interface(faults->world, 0)->shared_store)
     return "the masters share nothing";
   const char *why = aim(act);
-  assert(act->faults == faults); /* clang-tidy believes that aiming may change it */
   if (why)
     return why;
   const bool of_process = ends_process(fault) || fault == FAULT_PAUSE || fault == FAULT_DISK_ERROR_SYNC ||
