@@ -69,8 +69,9 @@ void driver_raise_term(struct driver *driver) {
  *
  * Who begins with nothing reads of members that are long gone. A node that was once alone, was removed, lost
  * its disk and came back under its number would elect itself while it reads of that time (found by seed
- * 138860 of the simulator). So raft takes it for a standby until it has an entry that its leader committed in
- * its own term: the members are then those of that entry or later ones. */
+ * 138860 of the simulator). So raft takes it for a standby until it has an entry of its leader's term and all
+ * that this leader knows to be committed: the members are then the committed ones or later ones. That entry
+ * need not be committed: it may take this node's vote, or its longer log, to elect whoever commits it. */
 
 static void set_own_role(const struct driver *driver, struct raft_configuration *configuration, int role) {
   struct raft_server *own = driver_find(configuration, driver->options.id);
@@ -99,11 +100,12 @@ static int own_role_at(const struct driver *driver, uint64_t index) {
 
 void driver_see_caught_up(struct driver *driver, uint64_t leader_commit) {
   struct raft *raft = &driver->raft;
-  if (leader_commit == 0 || wal_term_at(driver->wal, leader_commit) != raft_current_term(raft))
+  const uint64_t last = wal_last_index(driver->wal);
+  if (leader_commit == 0 || last < leader_commit || wal_term_at(driver->wal, last) != raft_current_term(raft))
     return;
   wal_set_joins(driver->wal, false);
   driver_flush_soon(driver);
-  set_own_role(driver, &raft->configuration, own_role_at(driver, wal_last_index(driver->wal)));
+  set_own_role(driver, &raft->configuration, own_role_at(driver, last));
   set_own_role(driver, &raft->configuration_committed,
                own_role_at(driver, raft->configuration_committed_index));
 }
