@@ -619,3 +619,14 @@ Test(namespace, a_reset_forgets_every_row_that_is_not_committed) {
   namespace_reset(&f.space);
   cr_assert(overlay_is_empty(f.overlay));
 }
+
+Test(namespace, floor_that_jumps_over_any_distance_forgets_all_below) {
+  for (uint32_t sequence = 0xff; sequence < UINT32_MAX; sequence = sequence << 8 | 0xff) {
+    EXPECT(ANSWER_EXISTS, OPERATION_MKDIR, "/", .op_id = op(7, sequence), .retry_floor = op(7, 1));
+    EXPECT(ANSWER_EXISTS, OPERATION_MKDIR, "/", .op_id = op(7, sequence + 1), .retry_floor = op(7, 1));
+    commit();
+  }
+  EXPECT(ANSWER_EXISTS, OPERATION_MKDIR, "/", .op_id = op(7, UINT32_MAX));
+  commit();
+  cr_assert_eq(count_operations(7), 1);
+}

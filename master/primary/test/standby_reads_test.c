@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "asks.h"
+#include "master/namespace/batch.h"
 
 static void begin(void) {
   cluster = fake_cluster_new(NULL, 0, 0);
@@ -223,4 +224,36 @@ Test(standby_reads, a_listing_is_of_the_directory_that_has_the_name_at_its_end) 
   cr_assert(fake_deliver(&cluster->nodes[1]) && fake_deliver(&cluster->nodes[1]));
   fake_settle(cluster);
   cr_assert(read.status == ANSWER_OK && read.entry_count == 5);
+}
+
+static void count_fatal(void *context, const struct error *error) {
+  cr_assert_eq(error->code, ERR_CORRUPT);
+  ++*(unsigned *)context;
+}
+
+/* Whether it is listed at once or in pieces. */
+Test(standby_reads, a_directory_that_lacks_a_name_is_fatal_and_not_listed) {
+  for (fake_listing_piece = 2; fake_listing_piece <= 20; fake_listing_piece *= 10) {
+    struct fake_answer read;
+    struct bytes entry = {0};
+    unsigned fatal = 0;
+    end();
+    begin();
+    lead(0);
+    fill_at_leader_only("", 5);
+    fake_quiesce(cluster);
+    struct fake_node *standby = &cluster->nodes[1];
+    const struct row_key key = edge_key(ROOT_INODE, text_of("f3"));
+    batch_begin(&entry, &(struct batch_header){.term = cluster->term});
+    batch_append(&entry, &(struct batch_row){ROW_DELETE, TABLE_EDGES, key_text(&key)});
+    standby->machine->committed(standby->machine->context, standby->applied + 1, cluster->term, entry.data,
+                                entry.size, NULL);
+    bytes_free(&entry);
+    primary_on_fatal(standby->primary, count_fatal, &fatal);
+    ask(1, (struct request){.asked.kind = OPERATION_LIST, .asked.path = TEXT("/"), .any = true}, &read);
+    confirm(1);
+    cr_assert_eq(fatal, 1);
+    fake_crash(standby);
+    cr_assert_eq(read.status, ANSWER_UNAVAILABLE);
+  }
 }

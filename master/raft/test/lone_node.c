@@ -630,8 +630,8 @@ void lone_stop(void) {
   lone_run(1000);
   lone.disk_waits = lone.state_waits = false;
   lone_run(0);
-  cr_assert(!lone.journal && !own.receive && own.held == 0, "it has not given back all:\n%s",
-            lone_transcript());
+  /* Not Criterion's assertion, which counts for nothing in a suite's fini. */
+  assert(!lone.journal && !own.receive && own.held == 0 && "it has ended, and given back all");
 }
 
 void lone_free(void) {

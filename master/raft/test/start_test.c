@@ -157,6 +157,20 @@ Test(start, a_file_that_was_cut_or_is_of_another_format_is_refused) {
   bytes_free(&opening);
 }
 
+/* With checksums that are right. */
+Test(start, a_frame_is_as_large_as_its_records) {
+  for (uint32_t each = 0; each < 3 * 3 * 2; each++) {
+    const uint32_t records = each % 3, room = each / 3 % 3, payload = each / 9 * 8;
+    unsigned char bytes[WAL_FRAME_HEADER + 3 * WAL_RECORD_HEADER] = {0}, *record = bytes + WAL_FRAME_HEADER;
+    struct wal_frame frame = {1, 0, records, WAL_FRAME_HEADER + room * WAL_RECORD_HEADER};
+    wal_encode_record(record,
+                      &(struct wal_record){WAL_TERM, .size = payload, .checksum = checksum(bytes, payload)});
+    wal_encode_frame(bytes, &frame, records > 0 ? checksum_fold(0, record, WAL_RECORD_HEADER) : 0);
+    cr_assert_eq(wal_read_frame(&(struct bytes){.data = bytes, .size = sizeof bytes}, 0, 1, &frame),
+                 records == room && (records == 0 || (records == 1 && payload == 0)), "case %u", each);
+  }
+}
+
 /* -- a disk that fails -- */
 
 /* The only voter appends over several segments, and starts again with its log out of memory. */

@@ -69,6 +69,10 @@ static void live(const struct failing_files *failing, uint64_t round, int to) {
   failing_files_begin(failing);
   struct row_store *store = open_store(failing->directory, &error);
   bool well = store;
+  if (store) { /* who has read must not keep the database from being opened again */
+    store->functions->scan(store, TABLE_META, (struct text){0}, (struct text){0}, NULL, NULL, &error);
+    store->functions->get(store, TABLE_META, text_of("none"), &(struct bytes){0}, &error);
+  }
   for (uint64_t last = round + ROUNDS; well && round < last;) {
     well = write_round(store, ++round);
     told.round = round;
