@@ -56,7 +56,7 @@ Test(kept, the_needed_reach_all_and_the_best_come_first) {
   for (uint64_t seed = 1; seed <= 200; seed++) {
     struct kept kept = {0};
     struct random random;
-    uint64_t bits[PLANS], all = 0, reached = 0, listed = 0;
+    uint64_t bits[PLANS] = {0}, costs[PLANS] = {0}, all = 0, reached = 0, listed = 0;
     size_t order[PLANS];
     random_seed(&random, seed);
     const size_t count = (size_t)random_below(&random, PLANS + 1),
@@ -65,16 +65,17 @@ Test(kept, the_needed_reach_all_and_the_best_come_first) {
       bits[i] = UINT64_MAX;
       for (size_t k = 0; k < 3; k++)
         bits[i] &= random_next(&random);
-      add(&kept, bits[i], 1 + random_below(&random, 100));
+      costs[i] = 1 + random_below(&random, 100);
+      add(&kept, bits[i], costs[i]);
       all |= bits[i];
       reached |= i < given ? bits[i] : 0;
     }
     const size_t needed = kept_rank(&kept, given, order);
     for (size_t i = 0; i < needed; i++) {
-      const double best = gain(bits[order[i]], reached, kept.plans[order[i]].transitions);
+      const double best = gain(bits[order[i]], reached, costs[order[i]]);
       cr_assert_gt(best, 0);
       for (size_t k = 0; k < count; k++)
-        cr_assert_leq(gain(bits[k], reached, kept.plans[k].transitions), best);
+        cr_assert_leq(gain(bits[k], reached, costs[k]), best);
       reached |= bits[order[i]];
     }
     cr_assert_eq(reached, all);
