@@ -37,12 +37,19 @@ static const char *verdict_of(const struct pool_totals *totals) {
   return totals->ok == 0 ? "vacuous" : "valid";
 }
 
-json_t *sim_totals_json(const struct pool_totals *totals, size_t jobs) {
-  json_t *faults = json_object(), *kinds = json_object();
-  for (size_t i = 0; i < FAULT_KINDS_MODELLED; i++)
+/* Scripts read kills and losses of power together, as "crash". */
+static json_t *faults_json(const struct pool_totals *totals) {
+  json_t *faults = json_object();
+  for (size_t i = 0; i < FAULT_KINDS_MODELLED; i++) {
+    const char *name = fault_kind_former_name(i == FAULT_KILL ? FAULT_POWER_LOSS : (enum fault_kind)i);
     if (totals->faults[i] > 0)
-      json_object_set_new(faults, fault_kind_former_name((enum fault_kind)i),
-                          json_integer((json_int_t)totals->faults[i]));
+      document_set(faults, name, (uint64_t)document_integer(faults, name, 0) + totals->faults[i]);
+  }
+  return faults;
+}
+
+json_t *sim_totals_json(const struct pool_totals *totals, size_t jobs) {
+  json_t *faults = faults_json(totals), *kinds = json_object();
   for (size_t i = 1; i < POOL_KINDS; i++)
     if (totals->kinds[i] > 0)
       json_object_set_new(kinds, pool_kind_name(i), json_integer((json_int_t)totals->kinds[i]));
@@ -64,6 +71,7 @@ json_t *sim_totals_json(const struct pool_totals *totals, size_t jobs) {
                 "faults", faults, "interrupted", totals->interrupted, "out_of_time", totals->out_of_time);
   json_object_update(object, rest);
   json_decref(rest);
+  document_set(object, "kills", totals->faults[FAULT_KILL]);
   return object;
 }
 

@@ -88,7 +88,7 @@ cat >"$scratch/told.json" <<'END'
 END
 expect 0 'has no link-rate: left out' sim --seed 1 --schedule "$scratch/told.json"
 told=$(totals --seeds 1..20 --schedule "$scratch/told.json")
-[ "$(field "$told" 'faults | "\(.partition) \(.kill)"')" = "20 20" ] || fail "not each seed had the faults that were told: $told"
+[ "$(field "$told" 'faults | "\(.partition) \(.crash)"')" = "20 20" ] || fail "not each seed had the faults that were told: $told"
 expect 64 'give one' sim --schedule "$scratch/told.json" --faults disk
 expect 64 'give --nodes 5' sim --schedule "$scratch/told.json" --nodes 3
 
