@@ -20,7 +20,7 @@ static void hear_vote(uint64_t peer, struct raft_request_vote vote) {
   lone_hear(peer, (struct wire_message){WIRE_VOTE, .raft.request_vote = vote});
 }
 #define VOTE(peer, ...) hear_vote(peer, (struct raft_request_vote){__VA_ARGS__})
-#define LOG(index, of_term) .last_log_index = index, .last_log_term = of_term
+#define LOG(index, of_term) .last_log_index = (index), .last_log_term = (of_term)
 
 Test(follower, a_pre_vote_of_an_old_term_is_refused_with_the_true_one) {
   VOTE(3, .term = 2, LOG(9, 2), .pre_vote = true);
