@@ -137,3 +137,19 @@ Test(entry_list, is_emptied_from_any_number_of_chunks) {
   }
   entry_memory_release(memory);
 }
+
+/* Each name goes to the front, so it is the first chunk that is split. */
+Test(entry_list, keeps_its_order_when_chunks_are_split_before_others) {
+  struct entry_memory *memory = entry_memory_new();
+  struct entry_list *list = entry_list_new(memory);
+  char name[201];
+  for (int i = 500; i-- > 0;)
+    entry_list_put(list, &(struct list_entry){.name = text_make(name, (size_t)sprintf(name, "%0200d", i))});
+  cr_assert_gt(list->chunk_count, 3);
+  struct list_entry *entries = entry_list_unpack(list);
+  for (int i = 0; i < 500; i++)
+    cr_assert(text_equal(entries[i].name, text_make(name, (size_t)sprintf(name, "%0200d", i))));
+  free(entries);
+  entry_list_release(list);
+  entry_memory_release(memory);
+}

@@ -630,3 +630,9 @@ Test(namespace, floor_that_jumps_over_any_distance_forgets_all_below) {
   commit();
   cr_assert_eq(count_operations(7), 1);
 }
+
+Test(namespace, no_mounts_and_no_workers_are_empty_lists) {
+  const struct reply mounts = read_at(OPERATION_MOUNTS, ""), workers = read_at(OPERATION_WORKERS, "");
+  cr_assert(mounts.answer.code == ANSWER_OK && mounts.mount_count == 0);
+  cr_assert(workers.answer.code == ANSWER_OK && workers.worker_count == 0);
+}

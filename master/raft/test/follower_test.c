@@ -131,6 +131,15 @@ Test(follower, entries_from_before_its_snapshot_are_taken_from_there_on) {
   TOLD(0, "refuses");
 }
 
+Test(follower, a_log_that_is_cut_off_whole_still_ends_with_its_term) {
+  lone.limits.trailing_bytes = 1;
+  lone_make_durable();
+  LONE(cut);
+  lone_run(600);
+  cr_assert_eq(LONE(status).first_index, 4);
+  cr_assert_gt(lone_count("to 3: pre-vote term 4? log ends 3/2\n"), 0, "%s", lone_transcript());
+}
+
 static enum journal_member_role own_role(void) {
   struct journal_membership membership;
   LONE(membership, &membership);
