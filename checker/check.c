@@ -131,6 +131,20 @@ static void explain_unknown(struct check *check, const struct pool_verdict *foun
   check->result->explanation = (char *)text.data;
 }
 
+/* It is to stand on its own; where that leaves it doubtful or large, the solver may have a better one. */
+static void improve_counterexample(struct check *check, const struct failure *failure) {
+  const bool holds = make_self_contained(failure, check->result, &check->claim);
+  const int64_t time_ns =
+      check->options->minimise_time_ns > 0 ? check->options->minimise_time_ns : CORE_TIME_NS;
+  if (failure->found != NULL && check->claim.kind != CLAIM_STRETCH &&
+      (!holds || check->result->counterexample->count > COUNTEREXAMPLE_LARGE)) {
+    ask_solver(failure, time_monotonic_ns() + time_ns, check->result, &check->claim);
+    if (check->claim.kind == CLAIM_STRETCH) {
+      make_self_contained(failure, check->result, &check->claim);
+    }
+  }
+}
+
 static void conclude(struct check *check, const struct components *components,
                      const struct pool_verdict *found) {
   struct check_result *result = check->result;
@@ -148,8 +162,8 @@ static void conclude(struct check *check, const struct components *components,
     const struct failure failure = {check->history, components->positions + first, count, found->failed_event,
                                     strcmp(found->method, "frontier") == 0 ? NULL : &found->found};
     minimise(&failure, check->options, result, &check->claim);
-    if (check->options->minimise && check->claim.kind != CLAIM_STRETCH) {
-      make_self_contained(&failure, result, &check->claim);
+    if (check->options->minimise) {
+      improve_counterexample(check, &failure);
     }
     result->roles = roles_of(result->counterexample, check->claim.contradicted);
     result->minimise_seconds = seconds_since(check->start_ns) - result->seconds;

@@ -108,8 +108,9 @@ static enum component_state search_component(struct component_pool *pool, struct
     found.core = NULL;
     state = COMPONENT_FAILED;
   }
-  if (state != COMPONENT_LEFT) {
+  if (found.end != SEARCH_LIMIT)
     batch->pass = found.pass > batch->pass ? found.pass : batch->pass;
+  if (state != COMPONENT_LEFT) {
     batch->counters.unknown_dropped += problem->dropped;
     batch->counters.unknown_promoted += problem->promoted;
   }

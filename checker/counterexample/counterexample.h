@@ -28,7 +28,7 @@ struct failure {
 
 /* What an explanation speaks of, in terms that other parts of the history share. */
 struct claim {
-  enum { CLAIM_OTHER, CLAIM_NAME, CLAIM_OCCUPANT, CLAIM_INODE, CLAIM_STRETCH } kind;
+  enum { CLAIM_OTHER, CLAIM_NAME, CLAIM_OCCUPANT, CLAIM_INODE, CLAIM_VERSION, CLAIM_STRETCH } kind;
   char *path;            /* name, occupant; owned */
   enum trait trait;      /* occupant */
   uint64_t maker;        /* inode: index of the invocation that made it */
@@ -39,6 +39,21 @@ struct claim {
  * options->minimise: the component as it stands. */
 void minimise(const struct failure *failure, const struct check_options *options, struct check_result *result,
               struct claim *claim);
+
+/* ---- From the solver (core.c) ---- */
+
+#define COUNTEREXAMPLE_LARGE 50u    /* operations */
+#define CORE_TIME_NS (4 * NS_PER_S) /* to make a core small */
+
+/* Replaces the result's counterexample and explanation, and the claim, by those of a core of the problem,
+ * made smaller until the monotonic clock has passed `deadline_ns`; unless that confirms them. `stuck` is the
+ * step that the search could not place. */
+void tell_core(const struct problem *problem, const struct core *found, uint32_t stuck, int64_t deadline_ns,
+               struct check_result *result, struct claim *claim);
+
+/* The same if the solver finds a core where the search of the failure has ended. */
+void ask_solver(const struct failure *failure, int64_t deadline_ns, struct check_result *result,
+                struct claim *claim);
 
 /* ---- Standing alone ---- */
 
@@ -54,8 +69,9 @@ void minimise(const struct failure *failure, const struct check_options *options
  * What comes out is what the check of the counterexample gives: the same operations, the same reason. */
 
 /* Replaces an invalid result's counterexample and explanation, and the claim, by ones that stand on their
- * own. Not for CLAIM_STRETCH: its reason speaks of mutations that no part of the history shows. */
-void make_self_contained(const struct failure *failure, struct check_result *result, struct claim *claim);
+ * own; but not a refutation by what may be untrue of the whole history. False when what is there afterwards
+ * may be. */
+bool make_self_contained(const struct failure *failure, struct check_result *result, struct claim *claim);
 
 /* Whether what a claim says of the answers in `part` is known to be true of all of the failure, whatever
  * other mutations took effect. */

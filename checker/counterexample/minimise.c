@@ -9,7 +9,6 @@
 #include "checker/model/facts.h"
 #include "checker/model/step.h"
 #include "checker/refute/refute.h"
-#include "checker/solver/stretch.h"
 
 /* Time by the length of the history, on the clock of the wall: a second in all for 10 000 operations, not
  * more than ten. */
@@ -215,6 +214,24 @@ static bool was_refuted(const struct failure *failure) {
   return failure->found != NULL && failure->found->end == SEARCH_REFUTED;
 }
 
+/* The definite operations; without their versions when the contradiction needs none. */
+static void cut_out(struct minimiser *minimiser, const bool *definite, struct check_result *result) {
+  const struct failure *failure = minimiser->trial.failure;
+  bool *keep = xcalloc(failure->history->count + 1, sizeof *keep);
+  for (uint32_t i = 0; i < failure->count; i++) {
+    /* Without its if_version such an answer would be wrong by itself; it has taken no part. */
+    const bool is_void = !minimiser->trial.versions &&
+                         trial_operation(&minimiser->trial, i)->answer->code == ANSWER_VERSION_MISMATCH;
+    keep[failure->positions[i]] = definite[i] && trial_is_answered(&minimiser->trial, i) && !is_void;
+  }
+  result->counterexample = history_subset(failure->history, keep, NULL);
+  for (size_t i = 0; i < result->counterexample->count && !minimiser->trial.versions; i++) {
+    history_change_answer(result->counterexample, i)->seen &= ~(unsigned)SEEN_VERSION;
+    history_change_arguments(result->counterexample, i)->has_if_version = false;
+  }
+  free(keep);
+}
+
 static void keep_steps(struct minimiser *minimiser, const struct problem *problem, const uint32_t *steps,
                        uint32_t count) {
   memset(minimiser->definite, false, count_of(minimiser) * sizeof *minimiser->definite);
@@ -241,47 +258,36 @@ static bool keep_story(struct minimiser *minimiser, const struct problem *proble
   return refuted;
 }
 
-/* The one that the search could not place, or else the last to return. */
-static uint32_t culprit_of(const struct problem *problem, const struct core *core,
-                           const struct search_result *found) {
-  uint32_t culprit = core->steps[0];
-  for (uint32_t i = 1; i < core->count && culprit != found->stuck; i++) {
-    const uint32_t step = core->steps[i];
-    if (step == found->stuck || problem->steps[step].deadline > problem->steps[culprit].deadline) {
-      culprit = step;
-    }
+/* An answer that no state gives needs no other. */
+static bool keep_impossible(struct minimiser *minimiser, const struct problem *problem,
+                            struct check_result *result, struct claim *claim) {
+  const uint32_t step = problem->facts->impossible;
+  result->explanation = step != NONE ? explain_impossible_answer(problem, step) : NULL;
+  if (result->explanation != NULL) {
+    keep_steps(minimiser, problem, &step, 1);
+    claim->contradicted = index_of_step(problem, step);
   }
-  return culprit;
+  return result->explanation != NULL;
 }
 
-/* Keeps answers that the solver has found to contradict each other. The clauses rest on what the whole
- * history allows at each path, so the answers alone might have an order: then all is kept. */
-static void keep_core(struct minimiser *minimiser, const struct problem *problem, const struct core *core,
-                      struct check_result *result, struct claim *claim) {
-  const uint32_t culprit = culprit_of(problem, core, minimiser->trial.failure->found);
-  if (steps_fail_alone(problem, core->steps, core->count)) {
-    keep_steps(minimiser, problem, core->steps, core->count);
+/* Two answers about one version that no order reconciles, where the inode's story is too much to follow. */
+static bool keep_witnessed(struct minimiser *minimiser, const struct problem *problem,
+                           const struct search_result *found, struct check_result *result,
+                           struct claim *claim) {
+  const uint32_t step = problem->facts->impossible, witness = problem->facts->witness;
+  const uint32_t both[] = {step < witness ? step : witness, step < witness ? witness : step};
+  if (step == NONE || witness == NONE || step == witness ||
+      !steps_fail_alone(problem, both, ARRAY_SIZE(both))) {
+    return false;
   }
-  result->explanation = explain_core(problem, core->steps, core->count, culprit);
-  *claim = (struct claim){.kind = CLAIM_STRETCH, .contradicted = index_of_step(problem, culprit)};
+  keep_steps(minimiser, problem, both, ARRAY_SIZE(both));
+  result->explanation = explain(problem, found);
+  *claim = (struct claim){.kind = CLAIM_VERSION, .contradicted = index_of_step(problem, step)};
+  return true;
 }
 
-/* What the solver has refuted is told as a story if there is one, for that says more. */
-static void keep_solved(struct minimiser *minimiser, const struct problem *problem,
-                        const struct search_result *found, bool thoroughly, struct check_result *result,
-                        struct claim *claim) {
-  if (!thoroughly) {
-    keep_core(minimiser, problem, found->core, result, claim);
-  } else if (!keep_story(minimiser, problem, found, minimiser->trial.budget.deadline_ns, result, claim)) {
-    const int64_t time_ns = minimiser->time_is_set ? minimiser->time_ns : CULPRIT_TIME_MAX_NS;
-    struct core *core = core_minimise(problem, found->core, time_monotonic_ns() + time_ns);
-    keep_core(minimiser, problem, core, result, claim);
-    free(core);
-  }
-}
-
-/* Whether a refutation is found, and kept. What was refuted before is again, from where the search had ended.
- */
+/* Whether a refutation is found; it goes to the result. What was refuted before is again, from where the
+ * search had ended. What the solver has refuted is told as a story if there is one, for that says more. */
 static bool keep_refuted(struct minimiser *minimiser, bool thoroughly, struct check_result *result,
                          struct claim *claim) {
   const struct failure *failure = minimiser->trial.failure;
@@ -295,16 +301,24 @@ static bool keep_refuted(struct minimiser *minimiser, bool thoroughly, struct ch
     trial_run(&minimiser->trial, minimiser->treatments, FIND_PLACE_STATES, &own, &problem);
   }
   allow_time(minimiser, WEAKEN_TIME_MAX_NS);
-  if (found->core != NULL) {
-    keep_solved(minimiser, problem, found, thoroughly, result, claim);
+  const bool is_solved = found->core != NULL;
+  const bool is_told =
+      keep_impossible(minimiser, problem, result, claim) ||
+      ((thoroughly || !is_solved) &&
+       keep_story(minimiser, problem, found, minimiser->trial.budget.deadline_ns, result, claim)) ||
+      (was_refuted(failure) && !is_solved &&
+       keep_story(minimiser, problem, found, INT64_MAX, result, claim)) ||
+      keep_witnessed(minimiser, problem, found, result, claim);
+  if (is_told) {
+    cut_out(minimiser, minimiser->definite, result);
+  } else if (is_solved) {
+    const int64_t time_ns = minimiser->time_is_set ? minimiser->time_ns : CORE_TIME_NS;
+    tell_core(problem, found->core, found->stuck, thoroughly ? time_monotonic_ns() + time_ns : 0, result,
+              claim);
   }
-  const bool refuted =
-      found->core != NULL ||
-      keep_story(minimiser, problem, found, minimiser->trial.budget.deadline_ns, result, claim) ||
-      (was_refuted(failure) && keep_story(minimiser, problem, found, INT64_MAX, result, claim));
   search_result_free(&own);
   problem_free(problem);
-  return refuted;
+  return is_told || is_solved;
 }
 
 /* ---- Culprits ---- */
@@ -380,24 +394,6 @@ static void explain_rest(struct minimiser *minimiser, const struct check_options
   claim->contradicted = index_of_step(problem, impossible != NONE ? impossible : found.stuck);
   search_result_free(&found);
   problem_free(problem);
-}
-
-/* The definite operations; without their versions when the contradiction needs none. */
-static void cut_out(struct minimiser *minimiser, const bool *definite, struct check_result *result) {
-  const struct failure *failure = minimiser->trial.failure;
-  bool *keep = xcalloc(failure->history->count + 1, sizeof *keep);
-  for (uint32_t i = 0; i < failure->count; i++) {
-    /* Without its if_version such an answer would be wrong by itself; it has taken no part. */
-    const bool is_void = !minimiser->trial.versions &&
-                         trial_operation(&minimiser->trial, i)->answer->code == ANSWER_VERSION_MISMATCH;
-    keep[failure->positions[i]] = definite[i] && trial_is_answered(&minimiser->trial, i) && !is_void;
-  }
-  result->counterexample = history_subset(failure->history, keep, NULL);
-  for (size_t i = 0; i < result->counterexample->count && !minimiser->trial.versions; i++) {
-    history_change_answer(result->counterexample, i)->seen &= ~(unsigned)SEEN_VERSION;
-    history_change_arguments(result->counterexample, i)->has_if_version = false;
-  }
-  free(keep);
 }
 
 static void cut_out_component(const struct failure *failure, struct check_result *result) {
@@ -530,12 +526,11 @@ void minimise(const struct failure *failure, const struct check_options *options
   minimiser.treatments = region_take(&minimiser.memory, failure->count);
   memset(minimiser.definite, true, failure->count * sizeof *minimiser.definite);
   memset(minimiser.treatments, TREAT_KEEP, failure->count);
-  if ((options->minimise || was_refuted(failure)) &&
-      keep_refuted(&minimiser, options->minimise, result, claim)) {
-    cut_out(&minimiser, minimiser.definite, result);
-  } else if (options->minimise) {
+  const bool refuted = (options->minimise || was_refuted(failure)) &&
+                       keep_refuted(&minimiser, options->minimise, result, claim);
+  if (!refuted && options->minimise) {
     conclude(&minimiser, minimise_thoroughly(&minimiser), result);
-  } else {
+  } else if (!refuted) {
     cut_out_component(failure, result);
   }
   if (result->explanation == NULL) {

@@ -22,6 +22,7 @@ struct extract {
   struct problem *problem;
   struct refuter *refuter;
   bool *definite, *helpers; /* by step */
+  bool doubted;             /* a search for what speaks against the latest claim has come to no end */
 };
 
 static const struct operation *operation_of(const struct problem *problem, const struct step *step) {
@@ -105,7 +106,7 @@ static bool find_subject(const struct problem *problem, const struct claim *clai
   if (claim->kind == CLAIM_INODE) {
     return subject_of_maker(problem, find_step(problem, claim->maker), subject);
   }
-  const uint32_t path = claim->kind == CLAIM_OTHER ? NONE : find_path(problem, claim->path);
+  const uint32_t path = claim->path == NULL ? NONE : find_path(problem, claim->path);
   *subject = claim->kind == CLAIM_NAME ? subject_of_name(path) : subject_of_occupant(path, claim->trait);
   return path != NONE;
 }
@@ -174,7 +175,7 @@ static bool is_in_time(const struct problem *problem, const struct search_result
 
 /* Whether an order explains what is claimed when the mutations that are allowed may have taken effect. Leaves
  * allowed only those that did in that order. */
-static bool is_explained(const struct extract *extract, struct trial *trial, bool in_time, bool *allowed) {
+static bool is_explained(struct extract *extract, struct trial *trial, bool in_time, bool *allowed) {
   const struct failure *failure = extract->failure;
   uint8_t *treatments = xmalloc(failure->count + (size_t)1);
   for (uint32_t i = 0; i < failure->count; i++) {
@@ -187,6 +188,7 @@ static bool is_explained(const struct extract *extract, struct trial *trial, boo
   struct problem *problem;
   const bool explained = trial_run(trial, treatments, STATES_MAX, &found, &problem) == SEARCH_LINEARIZABLE &&
                          (!in_time || is_in_time(problem, &found));
+  extract->doubted |= found.end != SEARCH_LINEARIZABLE && found.end != SEARCH_IMPOSSIBLE;
   if (explained) {
     memset(allowed, false, failure->history->count * sizeof *allowed);
     for (uint32_t i = 0; i < found.order_count; i++) {
@@ -232,6 +234,7 @@ static bool keep_explanation(struct extract *extract, bool in_time) {
 }
 
 static void take_claim(struct extract *extract, const struct history *part) {
+  extract->doubted = false;
   memset(extract->claimed, false, history_of(extract)->count * sizeof *extract->claimed);
   mark(history_of(extract), part, extract->claimed);
 }
@@ -247,7 +250,8 @@ static bool is_disputed(struct extract *extract, const struct history *part, con
 static bool is_certain(struct extract *extract, const struct history *part, const struct claim *claim) {
   take_claim(extract, part);
   memcpy(extract->kept, extract->claimed, history_of(extract)->count * sizeof *extract->kept);
-  return is_refuted(extract, claim) || (claim->kind == CLAIM_OTHER && !keep_explanation(extract, true));
+  return is_refuted(extract, claim) ||
+         ((claim->kind == CLAIM_OTHER || claim->kind == CLAIM_VERSION) && !keep_explanation(extract, true));
 }
 
 /* ---- In and out ---- */
@@ -346,23 +350,50 @@ static bool find_part(struct extract *extract, struct check_result *result, stru
     if (!fails) {
       return true;
     }
-    if (is_proved(result, claim, &alone, &its) || !is_disputed(extract, alone.counterexample, &its)) {
+    const bool proved = is_proved(result, claim, &alone, &its);
+    const bool settled = proved || !is_disputed(extract, alone.counterexample, &its);
+    extract->doubted = !proved && (extract->doubted || !settled);
+    if (settled && (!extract->doubted || claim->kind == CLAIM_OTHER)) {
       replace(result, claim, &alone, &its);
       return true;
     }
     check_result_free(&alone);
     free(its.path);
-    if (round == ROUNDS_MAX) {
+    if (settled || round == ROUNDS_MAX) {
       return true;
     }
   }
 }
 
-void make_self_contained(const struct failure *failure, struct check_result *result, struct claim *claim) {
+/* A small core may tell a story by itself that needs all its answers and nothing of what was there before. */
+static void retell_core(const struct failure *failure, struct check_result *result, struct claim *claim) {
+  const size_t count = result->counterexample->count;
+  struct check_result alone;
+  struct claim its;
+  if (count > SMALL || count == failure->history->count ||
+      !check_alone(result->counterexample, &alone, &its)) {
+    return;
+  }
+  if (its.kind == CLAIM_OCCUPANT && alone.counterexample->count == count) {
+    replace(result, claim, &alone, &its);
+  } else {
+    check_result_free(&alone);
+    free(its.path);
+  }
+}
+
+bool make_self_contained(const struct failure *failure, struct check_result *result, struct claim *claim) {
+  if (claim->kind == CLAIM_STRETCH) {
+    retell_core(failure, result, claim);
+    return true;
+  }
   struct extract extract = begin(failure);
-  if (!find_part(&extract, result, claim) && result->counterexample->count > SMALLEST &&
-      result->counterexample->count <= SMALL) {
+  const bool is_refutation = claim->kind != CLAIM_OTHER;
+  const bool is_part = find_part(&extract, result, claim);
+  const bool holds = is_refutation || !is_part || !extract.doubted;
+  if (!is_part && result->counterexample->count > SMALLEST && result->counterexample->count <= SMALL) {
     leave_one_out(&extract, result, claim);
   }
   end(&extract);
+  return holds;
 }

@@ -144,6 +144,8 @@ static void compile_expectation(struct problem *problem, struct action *action, 
     expected->block_count = (uint32_t)answer->block_count;
     expected->child_count = (uint32_t)answer->child_count;
     expected->impossible = answer->block_count > UINT32_MAX || answer->child_count > UINT32_MAX;
+  } else if (action->kind == OPERATION_SET && (expected->seen & SEEN_VERSION)) {
+    expected->impossible = action->has_if_version && answer->version != action->if_version + 1;
   } else if (expected->seen & SEEN_ENTRIES) {
     compile_entries(problem, action->path, answer, expected);
   } else if (expected->seen & SEEN_BLOCKS) {

@@ -67,6 +67,28 @@ void explain_others(struct bytes *text, const struct problem *problem, const uin
   }
 }
 
+char *explain_impossible_answer(const struct problem *problem, uint32_t step) {
+  const struct step *whole = &problem->steps[step];
+  uint32_t i = 0;
+  while (i < whole->action_count && !whole->actions[i].expected.impossible) {
+    i++;
+  }
+  if (i == whole->action_count) {
+    return NULL;
+  }
+  const enum operation_kind kind = whole->actions[i].kind;
+  struct bytes text = {0};
+  explain_name(&text, problem, step);
+  bytes_append_format(&text, " answered ");
+  explain_answer(&text, problem, step);
+  bytes_append_format(&text, ", which cannot be whatever happened: %s",
+                      kind == OPERATION_SET    ? "a set raises the version that it asks for by one"
+                      : kind == OPERATION_LIST ? "a list shows each name once, in byte order"
+                                               : "no inode has so many");
+  bytes_append_u8(&text, 0);
+  return (char *)text.data;
+}
+
 char *explain_core(const struct problem *problem, const uint32_t *steps, uint32_t count, uint32_t culprit) {
   struct bytes text = {0};
   explain_name(&text, problem, culprit);

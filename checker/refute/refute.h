@@ -74,6 +74,9 @@ bool refute_single_inode(const struct problem *problem, const struct search_resu
 /* Names operations by the index of their invocation. To be freed. */
 char *explain(const struct problem *problem, const struct search_result *result);
 
+/* The same when the step has an answer that no state gives; else NULL. */
+char *explain_impossible_answer(const struct problem *problem, uint32_t step);
+
 /* The same of answers that the solver has found to contradict each other; `culprit` is one of the `steps`. */
 char *explain_core(const struct problem *problem, const uint32_t *steps, uint32_t count, uint32_t culprit);
 

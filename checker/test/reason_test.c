@@ -192,6 +192,27 @@ static size_t do_one(struct history *history, uint64_t op_id, const struct argum
 
 #define PATH(text) history_text(history, text, strlen(text))
 
+Test(reason, an_answer_that_no_state_gives_stands_alone) {
+  static const char text[] =
+      "{\"history\":1,\"model\":\"fs\"}\n"
+      "{\"time\":0,\"process\":0,\"type\":\"invoke\",\"f\":\"create\",\"value\":{\"path\":\"/f\"}}\n"
+      "{\"time\":1,\"process\":0,\"type\":\"ok\",\"f\":\"create\",\"value\":{}}\n"
+      "{\"time\":2,\"process\":0,\"type\":\"invoke\",\"f\":\"set\",\"value\":{\"path\":\"/f\",\"value\":\"x\",\"if_version\":1}}\n"
+      "{\"time\":3,\"process\":0,\"type\":\"ok\",\"f\":\"set\",\"value\":{\"version\":3}}\n";
+  struct history *history;
+  struct check_result result;
+  struct error warning, error;
+  cr_assert_eq(history_parse("set", text, sizeof text - 1, &history, &warning, &error), 0, "%s",
+               error.message);
+  cr_assert_eq(check_history(history, &(struct check_options){.minimise = true}, &result, &error), 0);
+  cr_assert_eq(result.verdict, VERDICT_INVALID);
+  cr_assert_eq(result.counterexample->count, 1);
+  cr_assert(strstr(result.explanation, "raises the version that it asks for by one"), "%s",
+            result.explanation);
+  check_result_free(&result);
+  history_free(history);
+}
+
 Test(reason, names_the_refusal_that_would_explain_it) {
   static const struct answer fine = {.code = ANSWER_OK}, refused = {.code = ANSWER_REFUSED},
                              lacking = {.code = ANSWER_NOT_FOUND};

@@ -1,0 +1,80 @@
+/* Counterexamples from the solver: the answers that its proof rests on. */
+#include <stdlib.h>
+
+#include "checker/counterexample/counterexample.h"
+#include "checker/solver/stretch.h"
+
+#define SOLVER_WORK 100000000u
+#define SOLVER_BYTES (UINT64_C(1) << 29)
+
+/* The one that the search could not place, or else the last to return. */
+static uint32_t culprit_of(const struct problem *problem, const struct core *core, uint32_t stuck) {
+  uint32_t culprit = core->steps[0];
+  for (uint32_t i = 1; i < core->count && culprit != stuck; i++) {
+    const uint32_t step = core->steps[i];
+    if (step == stuck || problem->steps[step].deadline > problem->steps[culprit].deadline) {
+      culprit = step;
+    }
+  }
+  return culprit;
+}
+
+static uint64_t index_of(const struct problem *problem, uint32_t step) {
+  return problem->history->operations[problem->steps[step].operation].invoke_index;
+}
+
+/* Whether a counterexample that is not large has all of the core: then it is true of the whole history. */
+static bool confirms(const struct problem *problem, const struct core *core,
+                     const struct history *counterexample) {
+  uint32_t found = 0;
+  for (size_t i = 0; i < counterexample->count && found < core->count; i++) {
+    found += counterexample->operations[i].invoke_index == index_of(problem, core->steps[found]);
+  }
+  return found == core->count && counterexample->count <= COUNTEREXAMPLE_LARGE;
+}
+
+static void take_core(const struct problem *problem, const struct core *core, uint32_t stuck,
+                      struct check_result *result, struct claim *claim) {
+  const uint32_t culprit = culprit_of(problem, core, stuck);
+  /* The clauses rest on what the whole history allows at each path, so the answers alone might have an order.
+   */
+  const bool is_enough = steps_fail_alone(problem, core->steps, core->count);
+  bool *keep = xcalloc(problem->history->count + 1, sizeof *keep);
+  for (uint32_t i = 0; i < (is_enough ? core->count : problem->step_count); i++) {
+    keep[problem->steps[is_enough ? core->steps[i] : i].operation] = true;
+  }
+  history_free(result->counterexample);
+  free(result->explanation);
+  free(claim->path);
+  result->counterexample = history_subset(problem->history, keep, NULL);
+  result->explanation = explain_core(problem, core->steps, core->count, culprit);
+  *claim = (struct claim){.kind = CLAIM_STRETCH, .contradicted = index_of(problem, culprit)};
+  free(keep);
+}
+
+void tell_core(const struct problem *problem, const struct core *found, uint32_t stuck, int64_t deadline_ns,
+               struct check_result *result, struct claim *claim) {
+  struct core *core = core_minimise(problem, found, deadline_ns);
+  if (result->counterexample == NULL || !confirms(problem, core, result->counterexample)) {
+    take_core(problem, core, stuck, result, claim);
+  }
+  free(core);
+}
+
+void ask_solver(const struct failure *failure, int64_t deadline_ns, struct check_result *result,
+                struct claim *claim) {
+  struct problem *problem = problem_new(failure->history, failure->positions, failure->count, NULL, true);
+  struct all_touches touches;
+  if (touches_make(&touches, problem, SOLVER_BYTES)) {
+    const uint32_t stuck = failure->found->stuck;
+    struct core *core = stretch_refute_around(problem, &touches, stuck,
+                                              (struct solver_limit){SOLVER_WORK, deadline_ns, SOLVER_BYTES},
+                                              &(struct possible_stretches){0});
+    touches_free(&touches);
+    if (core != NULL) {
+      tell_core(problem, core, stuck, deadline_ns, result, claim);
+    }
+    free(core);
+  }
+  problem_free(problem);
+}
