@@ -19,16 +19,12 @@ static uint32_t culprit_of(const struct problem *problem, const struct core *cor
   return culprit;
 }
 
-static uint64_t index_of(const struct problem *problem, uint32_t step) {
-  return problem->history->operations[problem->steps[step].operation].invoke_index;
-}
-
 /* Whether a counterexample that is not large has all of the core: then it is true of the whole history. */
 static bool confirms(const struct problem *problem, const struct core *core,
                      const struct history *counterexample) {
   uint32_t found = 0;
   for (size_t i = 0; i < counterexample->count && found < core->count; i++) {
-    found += counterexample->operations[i].invoke_index == index_of(problem, core->steps[found]);
+    found += counterexample->operations[i].invoke_index == index_of_step(problem, core->steps[found]);
   }
   return found == core->count && counterexample->count <= COUNTEREXAMPLE_LARGE;
 }
@@ -48,7 +44,7 @@ static void take_core(const struct problem *problem, const struct core *core, ui
   free(claim->path);
   result->counterexample = history_subset(problem->history, keep, NULL);
   result->explanation = explain_core(problem, core->steps, core->count, culprit);
-  *claim = (struct claim){.kind = CLAIM_STRETCH, .contradicted = index_of(problem, culprit)};
+  *claim = (struct claim){.kind = CLAIM_STRETCH, .contradicted = index_of_step(problem, culprit)};
   free(keep);
 }
 

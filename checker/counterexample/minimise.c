@@ -189,10 +189,6 @@ static uint32_t index_of(const struct minimiser *minimiser, const struct problem
 
 /* ---- Refutations ---- */
 
-static uint64_t index_of_step(const struct problem *problem, uint32_t step) {
-  return problem->history->operations[problem->steps[step].operation].invoke_index;
-}
-
 static struct claim claim_of(const struct problem *problem, const struct refutation *refutation) {
   const struct subject *subject = &refutation->subject;
   struct claim claim = {.contradicted = index_of_step(problem, refutation->culprit)};

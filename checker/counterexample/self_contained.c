@@ -96,7 +96,7 @@ static uint32_t find_path(const struct problem *problem, const char *text) {
 
 static uint32_t find_step(const struct problem *problem, uint64_t index) {
   uint32_t step = 0;
-  while (problem->history->operations[problem->steps[step].operation].invoke_index != index) {
+  while (index_of_step(problem, step) != index) {
     step++;
   }
   return step;

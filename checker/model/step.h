@@ -207,6 +207,11 @@ static inline bool step_moves_names(const struct step *step) {
           kind == OPERATION_RENAME);
 }
 
+/* The index of its invocation, by which people are told of it. */
+static inline uint64_t index_of_step(const struct problem *problem, uint32_t step) {
+  return problem->history->operations[problem->steps[step].operation].invoke_index;
+}
+
 /* What a step adds to the hash of a set of steps. */
 static inline struct hash step_key(const struct problem *problem, uint32_t step) {
   return hash_pair(step + HASH_B, problem->steps[step].operation + HASH_A);
