@@ -313,7 +313,7 @@ static bool no_limits(struct plan *plan) {
 
 static bool (*const simplifications[])(struct plan *plan) = {
     three_nodes,  calm_everything, calm_drift, no_snapshots, large_segments, large_caches,
-    large_writes, no_silence,      think_less, patient,      one_set, no_limits,
+    large_writes, no_silence,      think_less, patient,      one_set,        no_limits,
 };
 
 /* By `simplification`; where that is NULL, by calming one parameter of the weather. */

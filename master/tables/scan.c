@@ -146,7 +146,8 @@ enum scan_piece tables_scan_piece(struct tables *tables, enum table table, struc
     return SCAN_MISSED;
   }
   if (!group_settle(&tables->cache, group, (uint32_t)tables->limits->settle_rows)) {
-    /* A miss keeps the pin: else a group that was fetched could be evicted before it is in order, for ever. */
+    /* A miss keeps the pin: else a group that was fetched could be evicted before it is in order, for ever.
+     */
     tables_want_turn(tables, table, prefix.data);
     return SCAN_MISSED;
   }

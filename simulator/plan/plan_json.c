@@ -5,8 +5,8 @@
  * 2000000000, "draw": 1}, …], "omitted": [0, [3, 17], …]}
  *
  * Faults are the entries of a schedule (faults/script.h). Other members are named as those of struct plan.
- * All must be there but those that older plans lack, none may be unknown, and each is checked: a plan that was read can be run. A range of
- * omitted operations is its first and its last number. */
+ * All must be there but those that older plans lack, none may be unknown, and each is checked: a plan that
+ * was read can be run. A range of omitted operations is its first and its last number. */
 #include <errno.h>
 #include <inttypes.h>
 #include <jansson.h>

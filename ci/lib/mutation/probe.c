@@ -1,5 +1,6 @@
-/* Linked into programs whose statements mark that they were reached (survey.py). The marks are a shared mapping of the file
- * $MUTATION_REACHED/PROGRAM, so that those of a process which forks, crashes or is killed count, too; gcov's would not. */
+/* Linked into programs whose statements mark that they were reached (survey.py). The marks are a shared
+ * mapping of the file $MUTATION_REACHED/PROGRAM, so that those of a process which forks, crashes or is killed
+ * count, too; gcov's would not. */
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
