@@ -385,20 +385,31 @@ Test(leader, a_read_index_takes_a_majority_of_its_term_and_round) {
   TOLD(98, "confirmed 12\n");
 }
 
-Test(leader, a_voter_is_told_the_read_index_at_once_and_another_node_after_a_round) {
+Test(leader, a_voter_is_told_the_read_index_at_once_and_a_standby_after_a_round) {
   lead();
   lone_hear(3, (struct wire_message){WIRE_READ_QUERY, .read = {.round = 5, .term = 2}});
   lone_hear(3, (struct wire_message){WIRE_READ_QUERY, .read = {.round = 6, .term = 1}});
   TOLD(1, "to 3: read index 11, round 5, term 2\nto 3: read index 0, round 6, term 2\n");
   TOLD(2, "\n");
+  cr_assert_eq(
+      LONE(change, &(struct journal_change){CHANGE_ADD, 9, "9"}, lone_changed, NULL, &(struct error){0}), 0);
+  lone_run(0);
+  lone_forget();
   for (size_t times = 1; times <= 2; times++) {
     for (int i = 0; i < 10; i++)
       lone_hear(9, (struct wire_message){WIRE_READ_QUERY, .read = {.round = 7, .term = 2}});
     TOLD(8 * (times - 1), "to 9");
     for (int i = 0; i < 3; i++)
       lone_hear(2, (struct wire_message){WIRE_TERM_REPLY, .query = {lone.round, 2}});
-    TOLD(8 * times, "to 9: read index 11, round 7, term 2\n");
+    TOLD(8 * times, "to 9: read index 12, round 7, term 2\n");
   }
+}
+
+Test(leader, who_is_no_member_is_refused_a_read_index) {
+  lead();
+  lone_hear(9, (struct wire_message){WIRE_READ_QUERY, .read = {.round = 7, .term = 2}});
+  TOLD(1, "to 9: read index 0, round 7, term 2\n");
+  TOLD(1, "\n");
 }
 
 /* -- changes -- */
