@@ -2,6 +2,7 @@
 # ASSAY_BIN names the directory of the programs.
 set -uo pipefail
 : "${ASSAY_BIN:?names the directory of the programs}"
+ASSAY_BIN=$(cd "$ASSAY_BIN" && pwd) # tests change their directory
 assay=$ASSAY_BIN/assay
 PATH=$PATH:/usr/sbin # where sshd, nft and tc are, and an ordinary user does not look
 scratch=$(mktemp -d /tmp/assay-e2e-XXXXXX)
