@@ -63,6 +63,8 @@ if(NOT CRITERION_LIBRARY)
   message(FATAL_ERROR "libcriterion-dev is missing: run ci/setup")
 endif()
 
+add_library(test-late-failures OBJECT EXCLUDE_FROM_ALL base/test/late_failures.c)
+
 # Under the thread sanitizer Criterion does not run: the tests of code that has threads are built with a stand-in, the
 # others not at all, and ASSAY_TSAN runs them and checks the reports.
 if(ASSAY_SANITIZE MATCHES thread)
@@ -82,7 +84,7 @@ function(assay_test name)
     target_include_directories(test-${name} BEFORE PRIVATE ${CMAKE_SOURCE_DIR}/ci/tsan)
     target_link_libraries(test-${name} PRIVATE ${arg_LINK})
   else()
-    target_link_libraries(test-${name} PRIVATE ${arg_LINK} ${CRITERION_LIBRARY})
+    target_link_libraries(test-${name} PRIVATE test-late-failures ${arg_LINK} ${CRITERION_LIBRARY})
   endif()
   set_target_properties(test-${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
   add_test(NAME ${name} COMMAND ${ASSAY_TSAN} $<TARGET_FILE:test-${name}> --jobs 1)

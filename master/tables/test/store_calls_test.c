@@ -1,0 +1,653 @@
+/* The RocksDB store, call by call: whichever of its calls fails, that is told, nothing is left open, and the
+ * same succeeds afterwards; steps on disk come in their order; and no work is done twice. */
+#include <criterion/criterion.h>
+#include <errno.h>
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "master/tables/rocksdb_store.h"
+#include "watched_calls.h"
+#include "watched_locks.h"
+
+#define MANY 2048 /* new rows that are worth a file of their own */
+#define VALUE_SIZE 100
+
+static struct {
+  char top[40], directory[50];
+  struct row_store *store;
+  size_t descriptors;
+  int status; /* of the last call; 1: it is to come */
+  struct error error;
+  struct snapshot_range missing;
+  struct store_checkpoint *checkpoint;
+  struct snapshot_file files[RECEIVED_MAX + 2]; /* that are offered */
+  struct bytes contents[RECEIVED_MAX + 2];
+  size_t count;
+} f;
+
+#define CALLED(times, text)                                                                                  \
+  cr_assert_eq(watched_count(text), times, "not %d times \"%s\" in:\n%s", (int)(times), text,                \
+               watched_transcript())
+#define IN_ORDER(...) expect_order((const char *[]){__VA_ARGS__, NULL})
+
+static void expect_order(const char *const *texts) {
+  for (const char *at = watched_transcript(); *texts; at += strlen(*texts++)) {
+    at = strstr(at, *texts);
+    cr_assert(at, "no \"%s\" in its place in:\n%s", *texts, watched_transcript());
+  }
+}
+
+static void watch(void) {
+  watched_begin(f.directory);
+}
+
+static size_t matches_in(const char *directory, const char *pattern) {
+  char *path = path_join(directory, pattern);
+  glob_t found = {0};
+  glob(path, 0, NULL, &found);
+  const size_t count = found.gl_pathc;
+  globfree(&found);
+  free(path);
+  return count;
+}
+
+static size_t matches(const char *pattern) {
+  return matches_in(f.directory, pattern);
+}
+
+static size_t open_descriptors(void) {
+  return matches_in("/proc/self/fd", "*");
+}
+
+static int open_store(void) {
+  return rocksdb_store_open(f.directory, NULL, &f.store, &f.error);
+}
+
+static void close_store(void) {
+  if (f.store)
+    row_store_close(f.store);
+  f.store = NULL;
+  cr_assert(watched_locks.open == 0 && watched_calls.databases == 0 && open_descriptors() == f.descriptors,
+            "something stays open after:\n%s", watched_transcript());
+}
+
+static void reopen(void) {
+  close_store();
+  watch();
+  cr_assert_eq(open_store(), 0, "%s", f.error.message);
+}
+
+static void begin_empty(void) {
+  close_store();
+  watch();
+  cr_assert_eq(directory_clear(f.directory, NULL), 0);
+}
+
+static void begin(void) {
+  snprintf(f.top, sizeof f.top, "/dev/shm/assay-store-calls-XXXXXX"); /* a thousand syncs */
+  cr_assert(mkdtemp(f.top));
+  snprintf(f.directory, sizeof f.directory, "%s/store", f.top);
+  cr_assert_eq(directory_make(f.directory, NULL), 0);
+  f.descriptors = open_descriptors();
+  watched_locks.pauses_end_at_once = true;
+  reopen();
+}
+
+static void end(void) {
+  watch();
+  close_store();
+  for (size_t i = 0; i < f.count; i++)
+    bytes_free(&f.contents[i]);
+  cr_assert_eq(directory_remove(f.top, NULL), 0);
+}
+
+TestSuite(store_calls, .init = begin, .fini = end);
+
+/* -- calls of the store, to their end -- */
+
+static void ended(void *owner, int status, const struct error *error) {
+  (void)owner;
+  f.status = status;
+  f.error = status != 0 ? *error : (struct error){0};
+}
+
+static void taken(void *context, struct store_checkpoint *checkpoint, const struct error *error) {
+  f.checkpoint = checkpoint;
+  ended(context, checkpoint ? 0 : error->code, error);
+}
+
+static void received(void *owner, int status, const struct snapshot_range *missing,
+                     const struct error *error) {
+  f.missing = *missing;
+  ended(owner, status, error);
+}
+
+/* And to the end of what they leave to do. */
+static int await(void) {
+  f.status = 1;
+  f.store->functions->drain(f.store, true);
+  cr_assert_neq(f.status, 1);
+  return f.status;
+}
+
+/* Inodes from `first` on, and with `old` inode 0. Their values compress well. */
+static int write_rows(uint64_t first, size_t count, bool old) {
+  const struct store_row **rows = xcalloc(count + 1, sizeof *rows);
+  for (size_t i = 0; i < count + old; i++) {
+    struct store_row *row = xcalloc(1, sizeof *row + 8 + VALUE_SIZE);
+    *row = (struct store_row){.table = TABLE_INODES, .key_size = 8, .value_size = VALUE_SIZE};
+    be64_store(row->bytes, i < count ? first + count - 1 - i : 0);
+    rows[i] = row;
+  }
+  f.status = 1;
+  f.store->functions->write(f.store, rows, count + old, ended, NULL);
+  f.store->functions->drain(f.store, false);
+  for (size_t i = 0; i < count + old; i++)
+    free((void *)(uintptr_t)rows[i]);
+  free((void *)rows);
+  return f.status;
+}
+
+static bool has_row(uint64_t inode) {
+  unsigned char key[8];
+  struct bytes value = {0};
+  be64_store(key, inode);
+  const int status = f.store->functions->get(f.store, TABLE_INODES, text_make(key, 8), &value, NULL);
+  bytes_free(&value);
+  return status == 0;
+}
+
+static uint64_t sum_of(const struct bytes *content) {
+  uint64_t sum = 0;
+  for (size_t at = 0; at < content->size; at += SNAPSHOT_CHUNK)
+    sum = checksum_fold(sum, content->data + at,
+                        content->size - at < SNAPSHOT_CHUNK ? content->size - at : SNAPSHOT_CHUNK);
+  return sum;
+}
+
+/* Takes a checkpoint, reads each file of it in two pieces as what is offered from now on, and closes it. */
+static int copy_snapshot(void) {
+  f.store->functions->checkpoint(f.store, taken, NULL);
+  int status = await();
+  if (status != 0)
+    return status;
+  for (; f.count > 0; f.count--)
+    bytes_free(&f.contents[f.count - 1]);
+  for (size_t i = 0; i < f.checkpoint->file_count && status == 0; i++) {
+    f.files[i] = f.checkpoint->files[i];
+    struct bytes *content = &f.contents[f.count++];
+    bytes_reserve(content, f.files[i].size + 1);
+    for (uint64_t halves = 1; halves <= 2 && status == 0; halves++) {
+      const size_t size = f.files[i].size * halves / 2 - content->size;
+      f.store->functions->checkpoint_read(f.store, f.checkpoint, i, content->size,
+                                          content->data + content->size, size, ended, NULL);
+      content->size += size;
+      status = await();
+    }
+    cr_assert(status != 0 || sum_of(content) == f.files[i].checksum, "%s", watched_transcript());
+  }
+  f.store->functions->checkpoint_close(f.store, f.checkpoint);
+  f.store->functions->drain(f.store, true);
+  return status;
+}
+
+static void make_file(size_t size) {
+  struct bytes *content = &f.contents[f.count];
+  memset(bytes_reserve(content, size + 1), 1 + (int)f.count, size);
+  content->size = size;
+  f.files[f.count] = (struct snapshot_file){.size = size, .checksum = sum_of(content)};
+  snprintf(f.files[f.count].name, sizeof f.files->name, "%zu.sst", f.count + 1);
+  f.count++;
+}
+
+static int offer(void) {
+  f.store->functions->receive_begin(f.store, 9, f.files, f.count, received, NULL);
+  return await();
+}
+
+static int give_piece(void) {
+  const struct bytes *content = &f.contents[f.missing.file];
+  const size_t left = content->size - f.missing.offset;
+  f.store->functions->receive_write(f.store, f.missing.file, f.missing.offset,
+                                    content->data + f.missing.offset,
+                                    left < SNAPSHOT_CHUNK ? left : SNAPSHOT_CHUNK, received, NULL);
+  return await();
+}
+
+static int receive(void) {
+  int status = offer();
+  while (status == 0 && f.missing.file < f.count)
+    status = give_piece();
+  return status;
+}
+
+static int prepare(void) {
+  f.store->functions->receive_prepare(f.store, received, NULL);
+  return await();
+}
+
+static int install(void) {
+  int status = prepare();
+  if (status == 0)
+    status = f.store->functions->receive_install(f.store, &f.error);
+  f.store->functions->drain(f.store, true);
+  return status;
+}
+
+static void forget(void) {
+  f.store->functions->receive_forget(f.store, 9);
+  f.store->functions->drain(f.store, true);
+}
+
+static void expect_received(void) {
+  for (size_t i = 0; i < f.count; i++) {
+    char path[200];
+    struct bytes content = {0};
+    snprintf(path, sizeof path, "%s/rows-2/%.60s", f.directory, f.files[i].name);
+    cr_assert(file_read(path, &content, NULL) == 0 && sum_of(&content) == f.files[i].checksum, "%s", path);
+    bytes_free(&content);
+  }
+}
+
+/* The store is a new one with inode 7; a snapshot of inodes 1 and 2 is offered. */
+static void meet_snapshot(void) {
+  if (f.count == 0)
+    cr_assert(write_rows(1, 2, false) == 0 && copy_snapshot() == 0);
+  begin_empty();
+  cr_assert(open_store() == 0 && write_rows(7, 1, false) == 0);
+}
+
+/* -- each call fails -- */
+
+/* Without these the store comes to the same end, with more work. */
+static bool is_shortcut(const char *call) {
+  static const char *const shortcuts[] = {"hint: ", "link ", "pread rows-2/", "open sums", "open incoming"};
+  bool is = false;
+  for (size_t i = 0; i < ARRAY_SIZE(shortcuts); i++)
+    is = is || text_begins(text_of(call), text_of(shortcuts[i]));
+  return is;
+}
+
+/* `after` gets the status of `act`, and no call fails any more. */
+static void fail_each_call(void (*before)(void), int (*act)(void), void (*after)(int status)) {
+  for (unsigned call = 1, more = true; more; call++) {
+    before();
+    watch();
+    watched_calls.failing = call;
+    const int status = act();
+    const char *failed = watched_calls.failed;
+    more = failed[0] != '\0';
+    if (!more || is_shortcut(failed))
+      cr_assert(status == 0 && call > 1 && watched_count("warns") == 0, "%s", watched_transcript());
+    else if (status != 0)
+      cr_assert(status == ERR_IO && strstr(f.error.message, strerror(EIO)), "%s: %s", failed,
+                f.error.message);
+    else
+      cr_assert(watched_count(strerror(EIO)) == 1, "nobody hears of \"%s\" in:\n%s", failed,
+                watched_transcript());
+    watch();
+    after(status);
+  }
+}
+
+static void expect_new_store(int status) {
+  cr_assert_eq(matches("current") > 0 || status != 0, true);
+  reopen();
+  cr_assert(write_rows(1, 1, false) == 0 && matches("rows-*") == 1);
+}
+
+Test(store_calls, each_fails_while_a_store_is_made) {
+  fail_each_call(begin_empty, open_store, expect_new_store);
+}
+
+static void leave_leftovers(void) {
+  close_store();
+  char *path = path_join(f.directory, "checkpoint-5/x");
+  cr_assert_eq(directory_make(path, NULL), 0);
+  free(path);
+}
+
+static void expect_old_store(int status) {
+  if (status != 0)
+    reopen();
+  cr_assert(has_row(1) && matches("checkpoint-*") == 0);
+}
+
+Test(store_calls, each_fails_while_a_store_is_opened_again) {
+  cr_assert_eq(write_rows(1, 1, false), 0);
+  fail_each_call(leave_leftovers, open_store, expect_old_store);
+}
+
+Test(store_calls, each_thread_cannot_be_started) {
+  close_store();
+  int thread = 0, status;
+  do {
+    close_store();
+    watched_locks.failing_thread = ++thread;
+    status = open_store();
+    cr_assert_eq(status, watched_locks.failing_thread == 0 ? ERR_NO_MEMORY : 0);
+    cr_assert(status == 0 || strstr(f.error.message, strerror(EAGAIN)), "%s", f.error.message);
+  } while (status != 0);
+  cr_assert_eq(thread - 1, 3 + READERS, "the writer, the summer, the carrier, and the readers");
+}
+
+static void forget_sums(void) {
+  rocksdb_known_forget(rocksdb_store_of(f.store));
+}
+
+static void expect_snapshot(int status) {
+  cr_assert(status == 0 || (copy_snapshot() == 0 && matches("checkpoint-*") == 0));
+  if (matches("checkpoint-*") > 0)
+    reopen();
+}
+
+Test(store_calls, each_fails_while_a_snapshot_is_taken_and_read) {
+  cr_assert_eq(write_rows(1, 1, false), 0);
+  fail_each_call(forget_sums, copy_snapshot, expect_snapshot);
+}
+
+/* Of another offer: a file that is whole and does not stay; of this one: a beginning. */
+static void leave_parts(void) {
+  forget();
+  f.files[0].name[0] = '9';
+  cr_assert(offer() == 0 && give_piece() == 0 && give_piece() == 0);
+  f.files[0].name[0] = '1';
+}
+
+static void expect_reception(int status) {
+  cr_assert(status == 0 || receive() == 0, "%s", f.error.message);
+  expect_received();
+  cr_assert_eq(matches("rows-2/*"), f.count);
+}
+
+Test(store_calls, each_fails_while_a_snapshot_is_received) {
+  make_file(5);
+  make_file(SNAPSHOT_CHUNK + 1);
+  make_file(0);
+  make_file(1);
+  fail_each_call(leave_parts, receive, expect_reception);
+}
+
+static int drop(void) {
+  forget();
+  return 0;
+}
+
+static void expect_dropped(int status) {
+  (void)status;
+  reopen();
+  cr_assert_eq(matches("rows-2") + matches("incoming"), 0);
+}
+
+Test(store_calls, each_fails_while_a_reception_is_forgotten) {
+  make_file(5);
+  make_file(SNAPSHOT_CHUNK + 1);
+  fail_each_call(leave_parts, drop, expect_dropped);
+}
+
+static void receive_snapshot(void) {
+  meet_snapshot();
+  cr_assert_eq(receive(), 0);
+}
+
+static void expect_installed(int status) {
+  cr_assert(has_row(1) == (status == 0) && has_row(7) == (status != 0));
+  cr_assert(status == 0 || install() == 0, "%s", f.error.message);
+  reopen();
+  cr_assert(has_row(1) && !has_row(7) && matches("rows-*") == 1 && matches("incoming") == 0);
+}
+
+Test(store_calls, each_fails_while_a_snapshot_is_installed) {
+  fail_each_call(receive_snapshot, install, expect_installed);
+}
+
+static int write_two_files(void) {
+  static uint64_t first = 1;
+  first += MANY;
+  return write_rows(first, MANY, true);
+}
+
+static void write_old_row(void) {
+  cr_assert_eq(write_rows(0, 1, false), 0);
+}
+
+static void expect_all_or_nothing(int status) {
+  static uint64_t first = 1;
+  first += MANY;
+  cr_assert_eq(has_row(first), status == 0);
+}
+
+Test(store_calls, each_fails_while_rows_are_written) {
+  fail_each_call(write_old_row, write_two_files, expect_all_or_nothing);
+}
+
+/* -- a full disk -- */
+
+static void fail_times(const char *call, unsigned times, int error) {
+  watch();
+  watched_calls.only = call;
+  watched_calls.failing = 1;
+  watched_calls.again = times - 1;
+  watched_calls.error = error;
+  watched_locks.pauses = 0;
+}
+
+Test(store_calls, a_full_disk_is_waited_for_and_told_once) {
+  fail_times("table", 3, EDQUOT);
+  cr_assert(write_rows(1, 1, false) == 0 && watched_locks.pauses == 3);
+  CALLED(1, "warns");
+  CALLED(0, "database");
+  fail_times("ingest", 2, ENOSPC);
+  cr_assert(write_rows(2, 1, false) == 0 && watched_locks.pauses == 2 && has_row(1) && has_row(2));
+  CALLED(1, "warns");
+  CALLED(2, "database");
+  fail_times("ingest", 1, ENOSPC);
+  watched_calls.failing_opens = 2;
+  watched_calls.open_error = ENOSPC;
+  cr_assert(write_rows(3, 1, false) == 0 && has_row(3));
+  CALLED(1, "; trying again\n");
+}
+
+Test(store_calls, a_store_that_ends_waits_for_nothing) {
+  f.store->functions->drain(f.store, true);
+  fail_times("table", 1, ENOSPC);
+  cr_assert(write_rows(1, 1, false) == ERR_NO_SPACE && watched_locks.pauses == 0);
+  watched_calls.level0 = 100;
+  cr_assert(write_rows(1, 1, false) == 0 && watched_calls.level0 == 99);
+}
+
+Test(store_calls, a_database_that_cannot_be_opened_again_ends_the_process) {
+  int status;
+  close_store();
+  const pid_t child = fork();
+  if (child == 0) {
+    open_store();
+    fail_times("ingest", 1, ENOSPC);
+    watched_calls.failing_opens = 1;
+    watched_calls.open_error = EIO;
+    _exit(write_rows(1, 1, false) == 0);
+  }
+  cr_assert(waitpid(child, &status, 0) == child && WIFEXITED(status) && WEXITSTATUS(status) == EXIT_HARNESS);
+}
+
+Test(store_calls, a_database_that_cannot_be_opened_is_told_with_its_first_reason_and_the_cure) {
+  close_store();
+  watched_calls.failing_opens = 2;
+  watched_calls.open_error = ENOENT;
+  cr_assert(open_store() == ERR_IO &&
+            strstr(f.error.message, "No such file or directory; if the disk is sound"));
+  watched_calls.failing_opens = 1;
+  watched_calls.open_error = ENOSPC;
+  cr_assert(open_store() == ERR_NO_SPACE && !strstr(f.error.message, "restore"));
+  watched_calls.failing_opens = 1;
+  watched_calls.open_error = EIO;
+  cr_assert_eq(rocksdb_store_open(f.directory, NULL, &f.store, NULL), ERR_IO);
+}
+
+Test(store_calls, a_piece_that_finds_no_room_says_so) {
+  make_file(10);
+  cr_assert_eq(offer(), 0);
+  static const int errors[] = {ENOSPC, EIO, 0 /* cut short */};
+  for (size_t i = 0; i < ARRAY_SIZE(errors); i++) {
+    fail_times("pwrite", 1, errors[i]);
+    cr_assert_eq(give_piece(), errors[i] == EIO ? ERR_IO : ERR_NO_SPACE);
+  }
+  cr_assert_eq(give_piece(), 0);
+  expect_received();
+}
+
+/* -- the order of steps on disk -- */
+
+Test(store_calls, a_database_is_named_when_it_is_durable_and_the_old_one_goes_after_that) {
+  IN_ORDER("create lock", "open current", "fsync .\n", "database rows-1", "rename current", "fsync .\n");
+  reopen();
+  IN_ORDER("create lock", "open current", "fsync .\n", "opendir .", "database rows-1");
+  CALLED(0, "rename");
+  meet_snapshot();
+  watch();
+  cr_assert(receive() == 0 && install() == 0);
+  IN_ORDER("opendir rows-2", "rename incoming", "create rows-2/", "fsync rows-2\n", "fsync .\n",
+           "database rows-2", "rename current", "fsync .\n", "remove rows-1\n");
+  for (size_t i = 0; i < f.count; i++) {
+    char written[100], synced[100], named[100];
+    snprintf(written, sizeof written, "hint: write back rows-2/%.60s", f.files[i].name);
+    snprintf(synced, sizeof synced, "fsync rows-2/%.60s", f.files[i].name);
+    snprintf(named, sizeof named, "rename rows-2/%.60s", f.files[i].name);
+    if (f.files[i].size > 0)
+      IN_ORDER(written, synced, named, "fsync rows-2\n");
+  }
+  cr_assert_eq(matches("incoming"), 0);
+}
+
+/* Its pages may be gone, and the next sync would call that a success. */
+Test(store_calls, a_file_whose_sync_has_failed_begins_anew) {
+  make_file(SNAPSHOT_CHUNK + 1);
+  make_file(SNAPSHOT_CHUNK + 2);
+  fail_times("fsync rows-2/1.sst", 1, EIO);
+  cr_assert_eq(receive(), ERR_IO);
+  CALLED(0, "rename rows-2");
+  cr_assert(offer() == 0 && f.missing.file == 0 && f.missing.offset == 0 && f.missing.end_file == 2);
+}
+
+Test(store_calls, a_snapshot_that_is_ready_and_not_installed_is_closed) {
+  receive_snapshot();
+  watch();
+  cr_assert(prepare() == 0 && prepare() == 0 && watched_calls.databases == 2);
+  cr_assert(receive() == 0 && watched_calls.databases == 1 && prepare() == 0);
+  forget();
+  cr_assert(watched_calls.databases == 1 && f.store->functions->receive_install(f.store, NULL) != 0);
+  cr_assert(receive() == 0 && prepare() == 0);
+}
+
+/* -- work -- */
+
+Test(store_calls, a_table_file_is_summed_once_and_opened_once_for_its_pieces) {
+  cr_assert_eq(write_rows(1, 1, false), 0);
+  for (size_t round = 0; round < 5; round++) {
+    const size_t fresh = round == 0 || round == 3, tables = round < 3 ? 1 : 2;
+    if (round == 2)
+      reopen();
+    if (round == 3)
+      cr_assert_eq(write_rows(2, 1, false), 0);
+    if (round == 4)
+      cr_assert(receive() == 0 && install() == 0 && watched_count("link rows-2/") == tables);
+    if (round == 4)
+      reopen();
+    watch();
+    cr_assert_eq(copy_snapshot(), 0);
+    CALLED(fresh * 2 + tables * 5, ".sst\n"); /* open, read; open, hint, two pieces, remove */
+    CALLED(f.count, "hint: read ahead checkpoint-");
+    CALLED(fresh, "rename sums");
+  }
+}
+
+Test(store_calls, received_files_are_made_durable_many_at_a_time) {
+  while (f.count < ARRAY_SIZE(f.files))
+    make_file(1);
+  cr_assert_eq(offer(), 0);
+  for (size_t files = 1; files <= f.count; files++) {
+    cr_assert_eq(give_piece(), 0);
+    CALLED(files == f.count ? files : files / RECEIVED_MAX * RECEIVED_MAX, "fsync rows-2/");
+  }
+  expect_received();
+}
+
+static size_t files_of_write(uint64_t first, size_t count) {
+  watch();
+  cr_assert_eq(write_rows(first, count, true), 0);
+  return watched_count("table write-");
+}
+
+Test(store_calls, rows_get_a_file_of_their_own_if_they_are_many_and_behind_all_others) {
+  write_old_row();
+  cr_assert_eq(files_of_write(1, MANY - 1), 1);
+  cr_assert_eq(files_of_write(MANY, MANY), 2);
+  write_old_row();
+  cr_assert_eq(files_of_write(2 * MANY - 1, MANY), 1, "one of them is not new");
+  cr_assert_eq(files_of_write(3 * MANY - 2, MANY + 1), 2);
+  for (size_t more = 0; more < 2; more++) { /* at most 8192 such files hold all rows */
+    watch();
+    watched_calls.rows = UINT64_C(8192) * 3000;
+    cr_assert_eq(write_rows(100000 * (more + 1), 2999 + more, true), 0);
+    CALLED(1 + more, "table write-");
+  }
+  cr_assert_eq(matches("write-*"), 0, "files are moved into the database, not copied");
+}
+
+static uint64_t property(const char *name) {
+  uint64_t value = 0;
+  cr_assert_eq(rocksdb_property_int(rocksdb_store_of(f.store)->database, name, &value), 0);
+  return value;
+}
+
+Test(store_calls, what_is_written_once_is_compressed_and_what_will_be_merged_is_not) {
+  const uint64_t plain = MANY * VALUE_SIZE;
+  cr_assert_eq(write_rows(1, MANY, false), 0);
+  cr_assert_lt(property("rocksdb.total-sst-files-size"), plain / 2);
+  cr_assert_eq(write_rows(1, MANY, false), 0);
+  cr_assert_gt(property("rocksdb.total-sst-files-size"), plain);
+}
+
+Test(store_calls, the_writer_waits_for_compaction_above_64_files) {
+  watched_calls.level0 = 67;
+  cr_assert(write_rows(1, 1, false) == 0 && watched_locks.pauses == 3 && watched_calls.level0 == 63);
+}
+
+/* As RocksDB has written it down. */
+static const char *option(const char *name) {
+  static char value[200];
+  char *pattern = path_join(f.directory, "rows-1/OPTIONS-*"), key[100];
+  struct bytes content = {0};
+  glob_t found;
+  cr_assert(glob(pattern, 0, NULL, &found) == 0 && file_read(found.gl_pathv[0], &content, NULL) == 0);
+  bytes_append_u8(&content, 0);
+  snprintf(key, sizeof key, " %s=", name);
+  const char *at = strstr((const char *)content.data, key);
+  cr_assert(at && sscanf(at + strlen(key), "%199s", value) == 1, "%s", name);
+  bytes_free(&content);
+  globfree(&found);
+  free(pattern);
+  return value;
+}
+
+static long number(const char *name) {
+  return strtol(option(name), NULL, 10);
+}
+
+Test(store_calls, the_database_is_set_up_for_files_that_are_taken_in) {
+  cr_assert(!strstr(option("compression"), "LZ4"), "it dies when memory is short");
+  cr_assert(strstr(option("compression_per_level"), "kNoCompression:kNoCompression:kSnappy") ==
+                option("compression_per_level"),
+            "levels 0 and 1 are merged again soon, the others are not");
+  cr_assert(strstr(option("filter_policy"), "loom"), "a name that is not there costs no block");
+  cr_assert(number("max_open_files") > 0 && number("max_open_files") <= 512, "half of the usual limit");
+  cr_assert_str_eq(option("info_log_level"), "HEADER_LEVEL");
+  cr_assert_leq(number("keep_log_file_num"), 2);
+  cr_assert_geq(number("level0_file_num_compaction_trigger"), 4 * 3, "four writes are merged at once");
+  cr_assert_leq(number("max_bytes_for_level_base"), 32 << 20);
+  cr_assert_geq(number("max_background_jobs"), 4, "three of them merge");
+  cr_assert_geq(property("rocksdb.block-cache-capacity"), 32 << 20);
+}
