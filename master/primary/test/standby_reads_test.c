@@ -91,6 +91,19 @@ Test(standby_reads, are_refused_where_nobody_confirms) {
   cr_assert(read.answered && read.status == ANSWER_NOT_PRIMARY, "another one leads by now");
 }
 
+Test(standby_reads, wait_no_longer_when_the_leader_is_lost) {
+  struct fake_answer read;
+  lead(0);
+  have_at_leader_only("/f", 1);
+  look(1, "/f", &read);
+  confirm(1);
+  cr_assert(!read.answered);
+  const struct state_machine *removed = cluster->nodes[1].machine;
+  removed->role(removed->context, JOURNAL_FOLLOWER, cluster->term, 0);
+  fake_settle(cluster);
+  cr_assert(read.answered && read.status == ANSWER_NOT_PRIMARY);
+}
+
 Test(standby_reads, those_that_come_later_need_a_round_of_their_own) {
   struct fake_answer early, late;
   lead(0);

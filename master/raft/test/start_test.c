@@ -116,6 +116,9 @@ Test(start, a_log_that_a_crash_can_leave_is_taken) {
       {{FIRST, {RESET, 9, 3, 2, 0}}, 5, 3, 2, .removed = 1},
       {{FIRST, {ENTRY, 6, 2}, {RESET, 5, 2, 4, 3}}, 6, 3, 2, .removed = 1},
       {{{OPEN, 2, 1, 3, 2}, {RESET, 5, 2, 3, 2}, {ENTRY, 6, 3}}, 6, 3, 2, .removed = 1},
+      {{{OPEN, 5, 1, 3, 2}, {ENTRY, 6, 1}, {RESET, 5, 2, 3, 2}}, 5, 3, 2, .removed = 1},
+      {{{OPEN, 7, 1, 3, 2}, {RESET, 5, 2, 3, 2}}, 5, 3, 2, .removed = 1},
+      {{FIRST, {ENTRY, 6, 2}, {RESET, 4, 2, 3, 2}}, 6, 3, 2, .removed = 1},
       {{FIRST, {SPARE}}, 5, 3, 2},
       {{FIRST, {SPARE}, {SPARE}}, 5, 3, 2, .removed = 1},
       {{FIRST, {SHORT_SPARE}}, 5, 3, 2, .removed = 1},
@@ -242,6 +245,22 @@ Test(start, a_state_from_elsewhere_gets_a_log_that_goes_on_behind_it) {
   lone_elect();
   lone_append(1, 9);
   TOLD(1, "applies 71/5, 9 bytes");
+}
+
+Test(start, the_only_voter_leads_when_its_term_is_durable) {
+  lone.options.members = &lone.options.id;
+  lone.options.member_count = 1;
+  lone_start();
+  lone_stop();
+  lone_forget();
+  lone.disk_waits = true;
+  lone_start();
+  lone_run(1000);
+  TOLD(0, "leader of term");
+  cr_assert(LONE(status).role == JOURNAL_FOLLOWER && LONE(status).leader == 0);
+  lone.disk_waits = false;
+  lone_run(0);
+  TOLD(1, "leader of term 3");
 }
 
 static void note_recovery(void *context, const struct journal_recovery *recovery) {
