@@ -10,7 +10,7 @@ add_library(assay-master-raft STATIC
 target_link_libraries(assay-master-raft PUBLIC assay-master-raft-formats PkgConfig::raft)
 
 assay_test(master-raft-wire test/wire_test.c LINK assay-master-raft)
-foreach(name follower leader start)
+foreach(name follower leader start work ends log)
   assay_test(master-raft-${name} test/${name}_test.c test/lone_node.c LINK assay-master-raft)
 endforeach()
 assay_fuzz(frame LINK assay-master-raft)

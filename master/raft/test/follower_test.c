@@ -284,7 +284,10 @@ Test(follower, a_snapshot_is_taken_piece_by_piece_and_installed_behind_a_reset) 
   lone_run(0);
   TOLD(1,
        "to 2: wants file 1 from 24\nto 2: wants file 3 from 0\nreceive_prepare\nwrites opening reset term 3");
-  TOLD(1, "receive_install\nremoves log-0000000000000001\n");
+  TOLD(
+      1,
+      "receive_install\nsays: installed the snapshot at index 50 from node 2: 35 bytes, 35 of them received");
+  TOLD(1, " ms\nremoves log-0000000000000001\n");
   TOLD(1, "to 2: appended up to 50, term 3\n");
   TOLD(1, "to 2: wants file 4 from 0\n");
   const struct journal_status status = LONE(status);

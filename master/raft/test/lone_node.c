@@ -81,6 +81,8 @@ static void logged(void *context, enum log_level level, const char *text) {
   (void)context;
   if (level >= LOG_LEVEL_WARN)
     tell("warns: %s", text);
+  else if (strstr(text, "installed"))
+    tell("says: %s", text);
 }
 
 void lone_changed(void *context, int status, const struct error *error) {
@@ -182,6 +184,7 @@ static struct timer *timer_new(void *context, void (*fired)(void *owner), void *
 }
 
 static void timer_set(struct timer *timer, int64_t at_ns) {
+  lone.timers_set++;
   timer->at_ns = at_ns;
 }
 
@@ -196,6 +199,7 @@ static void timer_free(struct timer *timer) {
 
 static void defer(void *context, void (*run)(void *owner), void *owner) {
   (void)context;
+  lone.turns++;
   later((struct call){.run = run, .owner = owner});
 }
 
@@ -214,7 +218,7 @@ struct bytes *lone_file(const char *name) {
 }
 
 static int disk_status(struct error *error) {
-  if (++lone.disk_calls != lone.failing_disk_call)
+  if (++lone.disk_calls != lone.failing_disk_call && !lone.disk_fails)
     return 0;
   return error_set(error, (enum error_code)lone.disk_status, "the disk is broken");
 }
@@ -272,7 +276,7 @@ static int disk_settle(struct disk_file *file, uint64_t offset, const void *data
 static void disk_create(void *context, const char *name, uint64_t reserve,
                         void (*done)(void *owner, int status, struct disk_file *file), void *owner) {
   (void)context;
-  const int status = disk_status(NULL);
+  const int status = disk_status(NULL) ?: lone.no_new_files ? ERR_NO_SPACE : 0;
   struct disk_file *file = status == 0 ? handle_of(name) : NULL;
   if (file) {
     cr_assert_eq(file->content->size, 0, "%s is there already", name);
@@ -302,6 +306,7 @@ static void disk_fetch(struct disk_file *file, uint64_t offset, void *buffer, si
                        void (*done)(void *owner, int status), void *owner) {
   assert(offset + size <= file->content->size);
   memcpy(buffer, file->content->data + offset, size);
+  lone.fetched = size;
   tell("fetches");
   later((struct call){&lone.disk_waits, owner, disk_status(NULL), .done = done});
 }
@@ -356,7 +361,7 @@ static void meet(void *context, uint64_t peer, const char *address) {
 
 static bool peer_ready(void *context, uint64_t peer) {
   (void)context;
-  return peer != 0;
+  return peer != lone.unready_peer;
 }
 
 static void receive(void *context,
@@ -433,13 +438,21 @@ void lone_hear_result(uint64_t peer, uint64_t rejected, uint64_t last) {
 
 static int state_status(const char *call) {
   tell("%s", call);
+  lone.state_waits |= lone.waiting_state_call && strcmp(call, lone.waiting_state_call) == 0;
   return lone.failing_state_call && strcmp(call, lone.failing_state_call) == 0 ? ERR_IO : 0;
 }
 
 static void durable(void *context, uint64_t *index, uint64_t *term) {
   (void)context;
+  lone.state_asked++;
   *index = lone.durable;
   *term = lone.durable_term;
+}
+
+static bool is_full(void *context) {
+  (void)context;
+  lone.state_asked++;
+  return lone.state_is_full;
 }
 
 static void committed(void *context, uint64_t index, uint64_t term, const void *data, size_t size,
@@ -567,30 +580,34 @@ void lone_new(void) {
   log_divert(&sink);
 }
 
+const struct world lone_world = {
+    .now_ns = now_ns,
+    .wall_ns = now_ns,
+    .random = draw,
+    .timer_new = timer_new,
+    .timer_set = timer_set,
+    .timer_clear = timer_clear,
+    .timer_free = timer_free,
+    .defer = defer,
+    .disk_list = disk_list,
+    .disk_read = disk_read,
+    .disk_open = disk_open,
+    .disk_settle = disk_settle,
+    .disk_create = disk_create,
+    .disk_write = disk_write,
+    .disk_fetch = disk_fetch,
+    .disk_remove = disk_remove,
+    .disk_close = disk_close,
+    .send = send_frame,
+    .meet = meet,
+    .peer_ready = peer_ready,
+    .receive = receive,
+};
+
 int lone_try_start(void) {
-  static const struct world world = {.now_ns = now_ns,
-                                     .wall_ns = now_ns,
-                                     .random = draw,
-                                     .timer_new = timer_new,
-                                     .timer_set = timer_set,
-                                     .timer_clear = timer_clear,
-                                     .timer_free = timer_free,
-                                     .defer = defer,
-                                     .disk_list = disk_list,
-                                     .disk_read = disk_read,
-                                     .disk_open = disk_open,
-                                     .disk_settle = disk_settle,
-                                     .disk_create = disk_create,
-                                     .disk_write = disk_write,
-                                     .disk_fetch = disk_fetch,
-                                     .disk_remove = disk_remove,
-                                     .disk_close = disk_close,
-                                     .send = send_frame,
-                                     .meet = meet,
-                                     .peer_ready = peer_ready,
-                                     .receive = receive};
   static const struct state_machine machine = {.durable = durable,
                                                .committed = committed,
+                                               .is_full = is_full,
                                                .role = role,
                                                .snapshot_open = snapshot_open,
                                                .snapshot_describe = snapshot_describe,
@@ -605,7 +622,7 @@ int lone_try_start(void) {
                                                .fatal = fatal};
   struct error error;
   lone.applied = lone.durable;
-  lone.journal = raft_journal_new(&lone.options, &world, &machine);
+  lone.journal = raft_journal_new(&lone.options, &lone_world, &machine);
   const int status = LONE(start, &error);
   if (status != 0) {
     tell("refuses: %s", error.message);
@@ -630,13 +647,13 @@ void lone_stop(void) {
   lone_run(1000);
   lone.disk_waits = lone.state_waits = false;
   lone_run(0);
-  /* Not Criterion's assertion, which counts for nothing in a suite's fini. */
-  assert(!lone.journal && !own.receive && own.held == 0 && "it has ended, and given back all");
+  cr_assert(!lone.journal && !own.receive, "it has not ended:\n%s", lone_transcript());
 }
 
 void lone_free(void) {
   if (lone.journal)
     lone_stop();
+  cr_assert_eq(own.held, 0, "not all was given back:\n%s", lone_transcript());
   for (size_t i = 0; i < ARRAY_SIZE(lone.files); i++)
     bytes_free(&lone.files[i].content);
   bytes_free(&own.transcript);

@@ -33,11 +33,20 @@ extern struct lone_node {
   unsigned disk_calls;
   unsigned failing_disk_call; /* counted from 1; 0: none */
   int disk_status;            /* of that call */
-  const char *failing_state_call;
+  bool disk_fails;            /* every call does so */
+  bool no_new_files;          /* the disk has no room for them */
+  bool state_is_full;
+  uint64_t unready_peer;                   /* frames to it are dropped; 0: none */
+  unsigned turns, timers_set, state_asked; /* deferred calls; settings; questions to the state machine */
+  size_t fetched;                          /* bytes of the last fetch */
+  const char *failing_state_call, *waiting_state_call; /* the second sets `state_waits` */
   unsigned acknowledging; /* a bit for each peer that stores whatever it is sent, and says so */
   uint64_t transfer;      /* of the last manifest that was sent */
   uint64_t round;         /* of the last query that was sent */
 } lone;
+
+/* For a test of the log alone. */
+extern const struct world lone_world;
 
 /* For TestSuite's init and fini. */
 void lone_new(void);

@@ -1,0 +1,420 @@
+/* The write-ahead log alone, to the byte: what it keeps in memory, reads and writes at a time, and puts into
+ * a segment; and what it does on a disk that is full or broken. Crashes are in simulator/test/wal_test.c. */
+#include <stdio.h>
+
+#include "lone_node.h"
+#include "master/raft/wal_internal.h"
+
+#define FRAME WAL_FRAME_HEADER
+#define RECORD WAL_RECORD_HEADER
+
+static struct wal *wal;
+static struct wal_options options;
+static unsigned persists, terms, failures, fetches;
+
+static void count(void *counter) {
+  ++*(unsigned *)counter;
+}
+
+static void persisted(void *owner, uint64_t index) {
+  cr_assert(!owner && index == wal_persisted_index(wal) && wal_entry(wal, index)->segment);
+  persists++;
+}
+
+static void term_durable(void *owner) {
+  cr_assert(!owner && wal_term_is_durable(wal));
+  terms++;
+}
+
+static void failed(void *owner, const struct error *error) {
+  cr_assert(!owner && error->code != 0 && strstr(error->message, "log"));
+  failures++;
+}
+
+static void close_log(void) {
+  unsigned closed = 0;
+  wal_close(wal, count, &closed);
+  cr_assert_eq(closed, 0);
+  lone.disk_waits = false;
+  lone_run(1000);
+  cr_assert_eq(closed, 1);
+}
+
+static void flush(void) {
+  wal_flush(wal);
+  lone_run(0);
+}
+
+static void open_log(void) {
+  cr_assert_eq(wal_open(&options, &wal, NULL), 0);
+  lone_run(0);
+}
+
+static void begin_with(uint64_t segment_size, size_t cache_size) {
+  lone_new();
+  options = (struct wal_options){&lone_world,
+                                 LONE_CLUSTER,
+                                 1,
+                                 segment_size,
+                                 cache_size,
+                                 &lone.limits,
+                                 .observer = {NULL, persisted, term_durable, failed}};
+  open_log();
+  wal_set_term(wal, 1, 0);
+  flush();
+  lone_forget();
+  persists = terms = failures = fetches = lone.disk_calls = 0;
+}
+
+static void begin(void) {
+  begin_with(LONE_SEGMENT_SIZE, 1000);
+}
+
+static void end(void) {
+  close_log();
+  lone_free();
+}
+
+TestSuite(log, .init = begin, .fini = end);
+
+static void append_at(uint64_t index, size_t size) {
+  struct batch *batch = batch_new(size);
+  memset(batch->data, (int)index, size);
+  wal_append(wal, index,
+             &(struct wal_entry){wal_term(wal), checksum(batch->data, size), (uint32_t)size, RAFT_COMMAND,
+                                 batch, batch->data},
+             1);
+  batch_drop(batch);
+}
+
+static void append(unsigned entries, size_t size) {
+  for (; entries > 0; entries--)
+    append_at(wal_last_index(wal) + 1, size);
+}
+
+static void next_term(void) {
+  wal_set_term(wal, wal_term(wal) + 1, 0);
+}
+
+static size_t cached_bytes(void) {
+  size_t bytes = 0;
+  for (uint64_t index = wal_base_index(wal) + 1; index <= wal_last_index(wal); index++)
+    bytes += wal_entry(wal, index)->batch ? wal_entry(wal, index)->size : 0;
+  return bytes;
+}
+
+static uint64_t bytes_left(void) {
+  return options.segment_size - wal->segments[wal->segment_count - 1]->size;
+}
+
+/* -- memory -- */
+
+Test(log, the_newest_payloads_are_in_memory_as_far_as_they_fit_and_all_that_are_not_durable) {
+  for (uint64_t last = 1; last <= 60; last++) {
+    append(1, 100);
+    flush();
+    cr_assert_eq(cached_bytes(), last < 10 ? 100 * last : 1000);
+    cr_assert(wal_entry(wal, last < 10 ? 1 : last - 9)->batch);
+  }
+  next_term();
+  append_at(20, 1001);
+  cr_assert_eq(cached_bytes(), 1001);
+  flush();
+  cr_assert_eq(cached_bytes(), 0);
+  append(1, 100);
+  wal_flush(wal);
+  append(20, 100);
+  cr_assert_eq(cached_bytes(), 2100);
+  flush();
+  cr_assert_eq(cached_bytes(), 1000);
+  cr_assert_leq(wal->ring_size, 256);
+  for (unsigned i = 0; i < 600; i++) {
+    append(1, 0);
+    cr_assert(wal->ring_size == 256 || wal->ring_size < 2 * (wal_last_index(wal) - wal_base_index(wal)));
+  }
+}
+
+Test(log, a_start_keeps_in_memory_what_the_state_has_yet_to_see_as_far_as_it_fits) {
+  for (int i = 0; i < 19; i++, flush())
+    append(1, 100);
+  options.durable_term = 1;
+  for (options.durable_index = 0; options.durable_index <= 19; options.durable_index++) {
+    close_log();
+    open_log();
+    const uint64_t unseen = 19 - options.durable_index;
+    cr_assert_eq(cached_bytes(), unseen < 10 ? 100 * unseen : 1000, "%zu of %d", cached_bytes(), (int)unseen);
+    cr_assert(unseen < 11 || wal_entry(wal, options.durable_index + 11)->batch, "they are needed first");
+  }
+}
+
+static void note_cached(void *bytes) {
+  *(size_t *)bytes = cached_bytes();
+}
+
+static size_t fetch(uint64_t first, size_t limit) {
+  size_t bytes = 0;
+  const size_t before = cached_bytes();
+  wal_fetch(wal, first, limit, note_cached, &bytes);
+  lone_run(0);
+  cr_assert_leq(cached_bytes(), options.cache_size);
+  return (bytes - before) / 104;
+}
+
+Test(log, a_fetch_is_one_read_of_as_many_entries_as_fit_its_limit_and_its_segment) {
+  append(60, 104);
+  flush();
+  const uint64_t in_first = wal->segments[1]->base_index, each = RECORD + 104;
+  for (size_t entries = 1; entries <= 4; entries++) {
+    const size_t size = entries * each - RECORD;
+    cr_assert(fetch(2, size) == entries && lone.fetched == size);
+    cr_assert_eq(fetch(2, size - 1), entries > 1 ? entries - 1 : 1);
+  }
+  cr_assert_eq(fetch(in_first - 1, SIZE_MAX), 2);
+  TOLD(9, "fetches");
+}
+
+/* -- writes -- */
+
+Test(log, all_that_comes_during_a_write_leaves_with_the_next_up_to_its_limit) {
+  flush();
+  cr_assert_eq(lone.disk_calls, 0);
+  lone.disk_waits = true;
+  for (int i = 0; i < 5; i++, flush()) {
+    append(1, 8);
+    next_term();
+  }
+  lone.disk_waits = false;
+  lone_run(0);
+  cr_assert_str_eq(lone_transcript(),
+                   "writes term 2, vote 0, entries 1 to 1\nwrites term 6, vote 0, entries 2 to 5\n");
+  cr_assert(persists == 2 && terms == 1, "only the latest term is told");
+  for (unsigned less = 0; less < 2; less++) {
+    lone.limits.log_write_bytes = FRAME + 3 * (RECORD + 8) - less;
+    persists = 0;
+    append(6, 8);
+    flush();
+    cr_assert(persists == 2 + less && terms == 1);
+  }
+  next_term();
+  persists = 0;
+  flush();
+  cr_assert(persists == 0 && terms == 2);
+}
+
+Test(log, entries_fill_a_segment_but_for_an_eighth_or_a_page_and_terms_fill_the_rest) {
+  static const uint64_t sizes[][2] = {{4096, 512}, {32760, 4095}, {32768, 4096}, {65536, 4096}};
+  for (size_t i = 0; i < ARRAY_SIZE(sizes) * 8; i++) {
+    const size_t beyond = i % 2, with_term = i / 2 % 2, before = i / 4 % 2;
+    const uint64_t kept = sizes[i / 8][1];
+    end();
+    begin_with(sizes[i / 8][0], 0);
+    cr_assert(wal->spare && wal_disk_size(wal) == options.segment_size - bytes_left());
+    if (with_term)
+      next_term();
+    append((unsigned)before, 0);
+    append(1, (bytes_left() - kept) / 8 * 8 - FRAME - (1 + with_term + before) * RECORD + beyond);
+    flush();
+    cr_assert(wal->segment_count == 1 + beyond && persists == 1 + beyond * before && wal->spare, "%zu", i);
+  }
+  for (size_t beyond = 0; beyond < 2; beyond++) {
+    end();
+    begin();
+    append(1, bytes_left() - 9 * (FRAME + RECORD) + 8 * beyond);
+    flush();
+    for (int i = 0; i < 8; i++, flush())
+      next_term();
+    cr_assert_eq(wal->segment_count, 1 + beyond);
+  }
+}
+
+Test(log, whole_segments_go_and_none_that_holds_something_above_the_index) {
+  append(100, 104);
+  flush();
+  const uint64_t second = wal->segments[1]->base_index,
+                 last = wal->segments[wal->segment_count - 1]->base_index;
+  const uint64_t size = wal_disk_size(wal), of_first = wal->segments[0]->size;
+  wal_compact(wal, second - 1);
+  TOLD(0, "removes");
+  wal_compact(wal, second);
+  TOLD(1, "removes");
+  cr_assert(wal_base_index(wal) == second && wal_disk_size(wal) == size - of_first);
+  cr_assert(!wal_entry(wal, second) && wal_term_at(wal, second) == 1 && wal_term_at(wal, second - 1) == 0);
+  for (uint64_t limit = 0; limit < 400; limit++)
+    cr_assert(wal_index_within(wal, 0, limit) == 100 - limit / 104 &&
+              wal_index_within(wal, 99, limit) == (limit < 104 ? 100 : 99));
+  cr_assert(wal_index_within(wal, 0, UINT64_MAX) == second && wal_index_within(wal, 200, 0) == 200);
+  wal_compact(wal, UINT64_MAX);
+  cr_assert(wal_base_index(wal) == last && wal->segment_count == 1);
+}
+
+/* -- a disk that is full -- */
+
+/* The segment that is written to is the last that there is room for. */
+static void fill_disk(void) {
+  lone.no_new_files = true;
+  for (; wal->spare; flush())
+    append(1, 1000);
+}
+
+Test(log, on_a_full_disk_what_is_said_to_have_room_is_written_and_little_room_is_wasted) {
+  for (unsigned waiting = 0; waiting < 4; waiting++) {
+    end();
+    begin();
+    cr_assert(wal_has_room(wal, UINT32_MAX));
+    fill_disk();
+    append(waiting + 2, 17);
+    next_term();
+    if (waiting % 2)
+      append_at(wal_last_index(wal), 9);
+    uint64_t size = 0;
+    while (wal_has_room(wal, size + 1))
+      size++;
+    append(1, size);
+    flush();
+    cr_assert(wal_persisted_index(wal) == wal_last_index(wal) && wal_term_is_durable(wal));
+    cr_assert_leq(bytes_left(), LONE_SEGMENT_SIZE / 8 + RECORD + waiting + 8 + 2 * (waiting % 2) * 4);
+  }
+}
+
+Test(log, a_term_does_not_wait_for_room_while_the_segment_has_any) {
+  fill_disk();
+  append(1, 3000);
+  for (unsigned fits = (unsigned)bytes_left() / (FRAME + RECORD), i = 1; i <= fits + 1; i++) {
+    next_term();
+    flush();
+    cr_assert_eq(wal_term_is_durable(wal), i <= fits);
+  }
+  cr_assert_lt(wal_persisted_index(wal), wal_last_index(wal));
+  lone.no_new_files = false;
+  lone_run(100);
+  cr_assert(wal_term_is_durable(wal) && wal_persisted_index(wal) == wal_last_index(wal));
+  cr_assert(wal_has_room(wal, UINT32_MAX) && failures == 0);
+}
+
+Test(log, a_full_disk_is_asked_ten_times_a_second_and_told_of_when_it_is_news) {
+  lone.disk_status = ERR_NO_SPACE;
+  for (size_t times = 1; times <= 26; times++) {
+    lone.disk_fails = true;
+    lone.disk_calls = 0;
+    append(1, 8);
+    flush();
+    lone_run(100);
+    cr_assert(lone.disk_calls == 2 && !wal_has_room(wal, 1) && persists == times - 1);
+    lone.disk_fails = false;
+    lone_run(100);
+    cr_assert(lone.disk_calls == 3 && wal_has_room(wal, UINT32_MAX) && persists == times);
+    TOLD(times <= 25 ? 1 : 2, "is full");
+  }
+  lone.disk_fails = true;
+  append(1, 8);
+  flush();
+  lone_run(20000);
+  TOLD(2, "is full");
+}
+
+/* -- ends -- */
+
+/* A fetch, a write, a new spare and a retry are to come. */
+static void be_busy(unsigned failing) {
+  append(20, 104);
+  flush();
+  persists = terms = 0;
+  lone.disk_waits = true;
+  lone.failing_disk_call = failing < 4 ? lone.disk_calls + failing : 0;
+  lone.disk_fails = failing == 4;
+  wal_fetch(wal, 1, 1, count, &fetches);
+  next_term();
+  append(1, 2000);
+  flush();
+  append(1, 8);
+}
+
+Test(log, a_failure_is_told_once_and_nothing_follows_it) {
+  for (unsigned failing = 1; failing <= 4; failing++) {
+    end();
+    begin();
+    be_busy(failing);
+    lone.disk_waits = false;
+    lone_run(0);
+    cr_assert(failures == 1 && fetches == (failing == 2 || failing == 3) && persists == (failing == 3));
+    const unsigned calls = lone.disk_calls;
+    append(1, 8);
+    flush();
+    wal_retry(wal);
+    wal_start_spare(wal);
+    lone_run(1000);
+    cr_assert(lone.disk_calls == calls && failures == 1 && persists == (failing == 3));
+  }
+}
+
+Test(log, nobody_is_called_and_nothing_is_begun_once_it_closes) {
+  for (unsigned failing = 0; failing <= 4; failing++) {
+    be_busy(failing);
+    const unsigned calls = lone.disk_calls;
+    end();
+    cr_assert(lone.disk_calls == calls && failures + fetches + persists + terms == 0);
+    begin();
+  }
+}
+
+/* -- the end of a segment -- */
+
+#define INNER (FRAME + RECORD)
+
+/* An entry's payload is whatever a client chose: here, a later frame. */
+Test(log, a_torn_frame_is_searched_for_later_ones_only_where_its_header_does_not_say_how_far_it_reaches) {
+  static const struct {
+    uint64_t size; /* that the header of frame 3 tells */
+    uint32_t number, inner_number;
+    size_t content;
+    enum wal_end end;
+  } ends[] = {{INNER + FRAME, 3, 4, 200, WAL_END_TORN},
+              {208, 3, 4, 200, WAL_END_TORN},
+              {200, 3, 4, 200, WAL_END_TORN},
+              {INNER, 3, 4, 200, WAL_END_ROT},
+              {INNER, 3, 4, INNER + FRAME, WAL_END_ROT},
+              {INNER, 3, 4, INNER + FRAME - 1, WAL_END_TORN},
+              {INNER, 3, 3, 200, WAL_END_TORN},
+              {FRAME, 3, 4, 200, WAL_END_ROT},
+              {INNER + FRAME, 2, 4, 200, WAL_END_ROT}};
+  for (size_t i = 0; i < ARRAY_SIZE(ends); i++) {
+    unsigned char bytes[16 + 200] = {0};
+    uint64_t behind = 0;
+    wal_encode_frame(bytes + 16, &(struct wal_frame){1, ends[i].number, 1, ends[i].size}, 0);
+    wal_encode_frame(bytes + 16 + INNER, &(struct wal_frame){1, ends[i].inner_number, 0, FRAME}, 0);
+    const struct bytes content = {.data = bytes, .size = 16 + ends[i].content};
+    cr_assert_eq(wal_classify_end(&content, 16, 1, 3, &behind), ends[i].end, "end %zu", i);
+    cr_assert_eq(behind, ends[i].end == WAL_END_ROT ? 16 + INNER : 0);
+  }
+}
+
+Test(log, one_byte_anywhere_behind_the_end_makes_it_a_torn_one) {
+  for (size_t size = 0; size <= 50; size++)
+    for (size_t at = 0; at <= size; at++) {
+      unsigned char bytes[60] = {1, 1};
+      bytes[2 + at] = 1;
+      cr_assert_eq(
+          wal_classify_end(&(struct bytes){.data = bytes, .size = 2 + size}, 2, 1, 0, &(uint64_t){0}),
+          at == size ? WAL_END_CLEAN : WAL_END_TORN);
+    }
+}
+
+Test(log, every_bit_of_a_frame_is_checked) {
+  append(1, 3);
+  append(1, 0);
+  next_term();
+  const uint64_t offset = wal_disk_size(wal);
+  flush();
+  struct bytes *content = lone_file(RAFT_JOURNAL_FIRST_FILE);
+  struct wal_frame frame;
+  cr_assert(wal_read_frame(content, offset, 1, &frame) && !wal_read_frame(content, offset, 2, &frame));
+  for (uint64_t bit = 8 * offset; bit < 8 * wal_disk_size(wal); bit++) {
+    content->data[bit / 8] ^= (unsigned char)(1 << bit % 8);
+    if (wal_read_frame(content, offset, 1, &frame))
+      cr_assert_fail("bit %d", (int)bit);
+    content->data[bit / 8] ^= (unsigned char)(1 << bit % 8);
+  }
+  for (size_t size = 0; size <= wal_disk_size(wal); size++)
+    cr_assert_eq(wal_read_frame(&(struct bytes){.data = content->data, .size = size}, offset, 1, &frame),
+                 size == wal_disk_size(wal));
+}
