@@ -22,13 +22,14 @@ add_library(assay-master-core STATIC
   mounts/memory_under_store.c)
 target_link_libraries(assay-master-core PUBLIC assay-base assay-master-bugs assay-master-entries ${ROCKSDB_LIBRARY} Threads::Threads)
 
-foreach(name path namespace damage)
+foreach(name path namespace damage overlay upkeep)
   assay_test(master-${name} namespace/test/${name}_test.c LINK assay-master-core)
 endforeach()
 assay_test(master-worker-registry primary/test/worker_registry_test.c LINK assay-master-core)
 assay_test(master-row-cache tables/test/row_cache_test.c LINK assay-master-core)
 assay_test(master-row-cache-work tables/test/row_cache_work_test.c LINK assay-master-core)
 assay_test(master-tables-work tables/test/tables_work_test.c LINK assay-master-core)
+assay_test(master-memory-store tables/test/memory_store_test.c LINK assay-master-core)
 # master_test_watch(NAME FUNCTION...): master-test-watched-NAME, which stands between the store and these functions.
 function(master_test_watch name)
   add_library(master-test-watched-${name} OBJECT EXCLUDE_FROM_ALL tables/test/watched_${name}.c)
@@ -52,6 +53,7 @@ assay_test(master-standby-reads primary/test/standby_reads_test.c primary/test/a
 assay_test(master-primary-cases primary/test/primary_cases_test.c primary/test/asks.c primary/test/fake_cluster.c tables/test/delayed_reads.c LINK assay-master-core THREADS)
 assay_test(master-primary-workers primary/test/primary_workers_test.c primary/test/asks.c primary/test/fake_cluster.c tables/test/delayed_reads.c LINK assay-master-core THREADS)
 
+assay_test(master-primary-work primary/test/primary_work_test.c primary/test/asks.c primary/test/fake_cluster.c tables/test/delayed_reads.c LINK assay-master-core)
 assay_test(master-cold-listing primary/test/cold_listing_test.c primary/test/asks.c primary/test/fake_cluster.c tables/test/delayed_reads.c LINK assay-master-core)
 assay_test(master-mounts primary/test/mounts_test.c primary/test/asks.c primary/test/fake_cluster.c tables/test/delayed_reads.c LINK assay-master-core)
 assay_test(master-bugs primary/test/bugs_test.c primary/test/asks.c primary/test/fake_cluster.c tables/test/delayed_reads.c LINK assay-master-core assay-master-client)

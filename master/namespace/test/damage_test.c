@@ -36,6 +36,7 @@ static const struct request questions[] = {
     {AT(STAT, "/d/f")},
     {AT(STAT, "/d/e")},
     {AT(STAT, "/m/x")},
+    {AT(LIST, "/d/e")},
     {AT(EXISTS, "/b")},
     {AT(LIST, "/")},
     {AT(LIST, "/d")},
@@ -139,6 +140,18 @@ static void end(void) {
 
 TestSuite(damage, .init = begin, .fini = end);
 
+/* Commits each step. */
+static void reclaim_all(void) {
+  while (namespace_reclaim(&s.space) && !tables_failed(s.tables)) {
+    struct bytes entry = {0};
+    batch_begin(&entry, &(struct batch_header){.term = 1, .counters = s.space.counters});
+    overlay_seal(s.overlay, &entry);
+    cr_assert(s.index < 10 && tables_apply(s.tables, ++s.index, 1, entry.data, entry.size, NULL) == 0);
+    overlay_release(s.overlay);
+    bytes_free(&entry);
+  }
+}
+
 /* A digest of the answer and of the effects; 0 when the tables have failed. Closes them. */
 static uint64_t answer_to(size_t question) {
   struct listing listing = {0};
@@ -146,7 +159,7 @@ static uint64_t answer_to(size_t question) {
   uint64_t numbers[2] = {0};
   struct namespace_outcome outcome = {.numbers = numbers};
   if (question == RECLAIM) {
-    namespace_reclaim(&s.space);
+    reclaim_all();
   } else if (question == EXPIRE) {
     s.space.counters.clock_ns = UINT64_MAX / 2;
     namespace_expire(&s.space);
@@ -156,11 +169,22 @@ static uint64_t answer_to(size_t question) {
     namespace_read(s.tables, &questions[question], &reply, &listing);
   }
   const struct answer *answer = &reply.answer;
-  const uint64_t told[] = {answer->code,      answer->exists,      answer->creator,
-                           answer->version,   answer->entry_count, answer->block_entry_count,
-                           reply.mount_count, reply.worker_count,  reply.gone_count,
-                           outcome.status,    outcome.creator,     outcome.version,
-                           numbers[0],        numbers[1]};
+  const uint64_t told[] = {answer->code,
+                           answer->exists,
+                           answer->creator,
+                           answer->version,
+                           answer->entry_count,
+                           answer->block_entry_count,
+                           reply.mount_count,
+                           reply.worker_count,
+                           reply.gone_count,
+                           outcome.status,
+                           outcome.creator,
+                           outcome.version,
+                           numbers[0],
+                           numbers[1],
+                           s.space.counters.inodes,
+                           s.space.counters.blocks};
   struct bytes effects = {0};
   bytes_append(&effects, told, sizeof told);
   overlay_seal(s.overlay, &effects);
@@ -194,6 +218,29 @@ Test(damage, a_row_that_is_cut_fails_the_tables_or_changes_no_answer) {
       noticed += answer == 0;
     }
     cr_expect_gt(noticed, 0, "question %zu", question);
+  }
+}
+
+/* Whether an answer may follow from its absence: a block that a worker or a client names may be gone, and
+ * without its row the root is that of empty tables. */
+static bool may_be_gone(size_t question, const struct batch_row *row) {
+  const enum operation_kind kind = question < RECLAIM ? questions[question].asked.kind : OPERATION_STAT;
+  return (row->table != TABLE_INODES && row->table != TABLE_BLOCKS) ||
+         be64_load(row->key.data) == ROOT_INODE || kind == OPERATION_WORKER_REPORT ||
+         kind == OPERATION_COMMIT_BLOCK;
+}
+
+Test(damage, an_inode_or_a_block_that_is_missing_fails_the_tables_or_changes_no_answer) {
+  for (size_t question = 0; question < QUESTIONS; question++) {
+    open_whole();
+    const uint64_t healthy = answer_to(question);
+    for (size_t i = 0; i < s.row_count; i++) {
+      if (may_be_gone(question, &s.rows[i]))
+        continue;
+      open_with(i, NULL, NULL);
+      const uint64_t answer = answer_to(question);
+      cr_expect(answer == 0 || answer == healthy, "question %zu, row %zu", question, i);
+    }
   }
 }
 

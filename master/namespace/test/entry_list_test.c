@@ -153,3 +153,48 @@ Test(entry_list, keeps_its_order_when_chunks_are_split_before_others) {
   entry_list_release(list);
   entry_memory_release(memory);
 }
+
+/* -- what it costs -- */
+
+#define CHUNK (16u << 10)
+#define PACKED 64 /* bytes of an entry of wide() */
+
+static struct list_entry wide(size_t number) {
+  static char name[PACKED];
+  return (struct list_entry){
+      .name = text_make(name, (size_t)snprintf(name, sizeof name, "%0*zu", PACKED - 4, number))};
+}
+
+/* A change copies one chunk, so none may be large; each has an overhead, so none may be small. */
+Test(entry_list, a_chunk_ends_at_16_kib_and_is_halved_above_twice_that) {
+  struct entry_memory *memory = entry_memory_new();
+  struct entry_list *list = entry_list_new(memory);
+  for (size_t i = 1; i <= 20 * CHUNK / PACKED; i++) {
+    const struct list_entry entry = wide(1000 * i);
+    entry_list_append(list, &entry);
+    if (list->chunk_count != (i * PACKED + CHUNK - 1) / CHUNK || memory->bytes < list->size ||
+        list->chunk_capacity > 2 * list->chunk_count + 6)
+      cr_assert_fail("%zu chunks for %zu names", list->chunk_count, i);
+  }
+  for (size_t i = 0; i <= CHUNK / PACKED; i++) {
+    cr_assert_eq(list->chunk_count, 20);
+    const struct list_entry entry = wide(i);
+    entry_list_put(list, &entry);
+  }
+  cr_assert(entry_list_chunk(list, 0).size == CHUNK + PACKED && entry_list_chunk(list, 1).size == CHUNK);
+  struct entry_list *shared = entry_list_keep(entry_list_share(list));
+  const size_t before = memory->bytes;
+  entry_list_remove(list, wide(999).name);
+  cr_assert(entry_list_share(list) == shared && memory->bytes == before, "nothing has changed");
+  entry_list_remove(list, wide(5000000).name);
+  cr_assert(memory->bytes > before + CHUNK && memory->bytes < before + 3 * CHUNK);
+  const char *own = entry_list_chunk(list, 20).data;
+  entry_list_remove(list, wide(5001000).name);
+  entry_list_release(shared);
+  entry_list_share(list);
+  entry_list_remove(list, wide(5002000).name);
+  cr_assert_eq(entry_list_chunk(list, 20).data, own, "what nobody else keeps is changed in its place");
+  entry_list_release(list);
+  cr_assert_eq(memory->bytes, 0);
+  entry_memory_release(memory);
+}

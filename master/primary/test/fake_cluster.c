@@ -68,6 +68,11 @@ static void fake_durable_moved(struct journal *journal) {
   uint64_t index, term;
   node->machine->durable(node->machine->context, &index, &term);
   cr_assert_leq(index, node->applied);
+  node->durable_moves++;
+}
+
+static void fake_cut(struct journal *journal) {
+  node_of(journal)->cuts++;
 }
 
 static void fake_close(struct journal *journal, void (*done)(void *context), void *context) {
@@ -82,6 +87,7 @@ static const struct journal_functions fake_functions = {
     .in_flight = fake_in_flight,
     .status = fake_status,
     .durable_moved = fake_durable_moved,
+    .cut = fake_cut,
     .close = fake_close,
 };
 
@@ -179,7 +185,8 @@ static void open_node(struct fake_node *node) {
                                           .under_store = node->under_store,
                                           .cache_size = node->cluster->cache_size,
                                           .write_size = node->cluster->write_size,
-                                          .listing_piece = fake_listing_piece};
+                                          .listing_piece = fake_listing_piece,
+                                          .limits = &node->cluster->limits};
   cr_assert_eq(primary_new(&options, &node->primary, &error), 0, "%s", error.message);
   primary_on_fatal(node->primary, fake_fatal, NULL);
   primary_attach(node->primary, &node->journal);
@@ -201,6 +208,7 @@ struct fake_cluster *fake_cluster_new(const char *directory, size_t cache_size, 
   struct fake_cluster *cluster = xcalloc(1, sizeof *cluster);
   cluster->cache_size = cache_size;
   cluster->write_size = write_size;
+  cluster->limits = *master_limits(NULL);
   cluster->leader = FAKE_NODES;
   for (size_t i = 0; i < FAKE_NODES; i++) {
     struct fake_node *node = &cluster->nodes[i];

@@ -7,6 +7,7 @@
 #ifndef ASSAY_MASTER_PRIMARY_TEST_FAKE_CLUSTER_H
 #define ASSAY_MASTER_PRIMARY_TEST_FAKE_CLUSTER_H
 
+#include "master/limits.h"
 #include "master/mounts/memory_under_store.h"
 #include "master/primary/primary.h"
 #include "master/tables/store.h"
@@ -57,11 +58,12 @@ struct fake_node {
   struct fake_confirm confirms[64];
   size_t confirm_count;
   struct world world;
-  struct fake_deferred deferred[64];
+  struct fake_deferred deferred[512];
   size_t deferred_count;
   struct timer *timers;
   struct under_store *under_store;
-  int append_status; /* what append() answers, if not 0 */
+  int append_status;            /* what append() answers, if not 0 */
+  unsigned cuts, durable_moves; /* calls of the journal */
 };
 
 struct fake_cluster {
@@ -71,6 +73,7 @@ struct fake_cluster {
   size_t leader;
   int64_t now_ns;
   size_t cache_size, write_size; /* of the primaries */
+  struct master_limits limits;   /* of the primaries; may be changed */
   struct under_tree under;       /* of the under-stores: to be filled before something is mounted */
   double under_fails;            /* chance that a piece of a directory cannot be read */
   bool under_hangs;

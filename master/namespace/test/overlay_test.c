@@ -1,0 +1,167 @@
+/* The overlay against arrays that are copied for each try: what it shows, and what goes into each batch. */
+#include "master/namespace/overlay.h"
+
+#include <criterion/criterion.h>
+
+#define ROWS 12 /* of two tables, with the same keys */
+#define FLIGHTS 63
+
+struct model {
+  struct model_row {
+    uint64_t batch; /* that changed it last; 0: none that is not released */
+    bool deleted, was_ever_there;
+    enum row_change born; /* in that batch; ROW_PUT: before it */
+    size_t size;
+    char letter;
+  } rows[ROWS];
+  size_t bytes; /* of keys, and of all values that were put into the open batch */
+  uint64_t ids[ROWS];
+};
+
+static struct {
+  struct overlay *overlay;
+  struct random random;
+  struct model now, before[4];
+  size_t tries;
+  uint64_t open, oldest, next_id;
+} o;
+
+static enum table table_of(size_t row) {
+  return row % 2 ? TABLE_INODES : TABLE_BLOCKS;
+}
+
+static struct row_key key_of(size_t row) {
+  return inode_key(o.now.ids[row]);
+}
+
+static bool has_value(const struct model_row *row, struct text value) {
+  for (size_t i = 0; i < value.size; i++)
+    if (value.data[i] != row->letter)
+      return false;
+  return value.size == row->size;
+}
+
+static void put(size_t at) {
+  struct model_row *row = &o.now.rows[at];
+  char value[40];
+  if (row->batch == 0 && random_chance(&o.random, 0.5)) {
+    o.now.ids[at] = o.next_id++;
+    row->was_ever_there = false;
+  }
+  /* What was made and deleted in one batch has a key that is never used again. */
+  if (row->batch == o.open && row->deleted && row->born != ROW_PUT)
+    return;
+  const enum row_change change = !row->was_ever_there ? (at % 4 < 2 ? ROW_PUT_FRESH : ROW_PUT_OPENING)
+                                 : random_chance(&o.random, 0.3) ? ROW_DELETE
+                                                                 : ROW_PUT;
+  const enum row_change born = row->batch == o.open ? row->born : row->was_ever_there ? ROW_PUT : change;
+  o.now.bytes += row->batch == o.open ? 0 : 8;
+  *row = (struct model_row){o.open,
+                            change == ROW_DELETE,
+                            true,
+                            born,
+                            change == ROW_DELETE ? 0 : random_below(&o.random, sizeof value),
+                            (char)random_next(&o.random)};
+  o.now.bytes += row->size;
+  memset(value, row->letter, sizeof value);
+  const struct row_key key = key_of(at);
+  overlay_put(o.overlay, table_of(at), &key, change, text_make(value, row->size));
+}
+
+static void seal(void) {
+  struct bytes batch = {0};
+  struct batch_row sealed;
+  size_t touched = 0, expected = 0;
+  for (size_t at = 0; at < ROWS; at++) {
+    const struct model_row *row = &o.now.rows[at];
+    touched += row->batch == o.open;
+    expected += row->batch == o.open && !(row->deleted && row->born != ROW_PUT);
+  }
+  const size_t told = overlay_open_size(o.overlay);
+  overlay_seal(o.overlay, &batch);
+  cr_assert(batch.size <= told && told <= o.now.bytes + 6 * touched && (told > 0) == (touched > 0));
+  for (struct reader reader = reader_make(batch.data, batch.size); batch_next(&reader, &sealed); expected--) {
+    size_t at = 0;
+    while (at < ROWS && (table_of(at) != sealed.table || o.now.ids[at] != be64_load(sealed.key.data)))
+      at++;
+    const struct model_row *row = &o.now.rows[at % ROWS];
+    if (at == ROWS || row->batch != o.open || sealed.change != (row->deleted ? ROW_DELETE : row->born) ||
+        !has_value(row, sealed.value))
+      cr_assert_fail("row %zu of batch %d", at, (int)o.open);
+  }
+  cr_assert_eq(expected, 0);
+  bytes_free(&batch);
+  o.now.bytes = 0;
+  o.open++;
+}
+
+static void forget_below(uint64_t batch) {
+  o.oldest = batch;
+  for (size_t at = 0; at < ROWS; at++)
+    if (o.now.rows[at].batch < batch)
+      o.now.rows[at].batch = 0;
+}
+
+static void count_row(void *context, struct text key, bool deleted) {
+  ((size_t *)context)[deleted] += key.size == 8;
+}
+
+static void compare(bool walks) {
+  size_t there[2] = {0}, found[2] = {0}, all = 0;
+  for (size_t at = 0; at < ROWS; at++) {
+    const struct model_row *row = &o.now.rows[at];
+    const struct row_key key = key_of(at);
+    struct text value = {0};
+    const enum overlay_found expected = !row->batch    ? OVERLAY_UNKNOWN
+                                        : row->deleted ? OVERLAY_ABSENT
+                                                       : OVERLAY_PRESENT;
+    if (overlay_get(o.overlay, table_of(at), &key, &value) != expected ||
+        (expected == OVERLAY_PRESENT && !has_value(row, value)))
+      cr_assert_fail("row %zu", at);
+    there[row->deleted] += row->batch && table_of(at) == TABLE_INODES;
+    all += row->batch != 0;
+  }
+  if (overlay_is_empty(o.overlay) != (all == 0 && o.oldest == o.open))
+    cr_assert_fail("%zu rows", all);
+  if (walks) {
+    overlay_each(o.overlay, TABLE_INODES, "\0\0\0\0", 4, count_row, found);
+    cr_assert_arr_eq(found, there, sizeof there);
+  }
+}
+
+static void step(uint64_t dice) {
+  if (dice < 50) {
+    put(random_below(&o.random, ROWS));
+  } else if (dice < 60 && o.tries < ARRAY_SIZE(o.before)) {
+    o.before[o.tries++] = o.now;
+    overlay_try(o.overlay);
+  } else if (o.tries > 0) {
+    o.tries--;
+    if (dice % 2)
+      o.now = o.before[o.tries];
+    (dice % 2 ? overlay_take_back : overlay_keep)(o.overlay);
+  } else if (dice < 80 && o.open - o.oldest < FLIGHTS) {
+    seal();
+  } else if (dice < 99 && o.oldest < o.open) {
+    overlay_release(o.overlay);
+    forget_below(o.oldest + 1);
+  } else if (dice == 99) {
+    overlay_clear(o.overlay);
+    o.now.bytes = 0;
+    forget_below(++o.open);
+  }
+}
+
+Test(overlay, agrees_with_a_model) {
+  o.overlay = overlay_new();
+  o.open = o.oldest = 1;
+  o.next_id = ROWS;
+  random_seed(&o.random, 1);
+  for (size_t at = 0; at < ROWS; at++)
+    o.now.ids[at] = at / 2;
+  for (int i = 0; i < 30000; i++) {
+    step(random_below(&o.random, i / 1000 % 5 == 4 ? 80 : 100)); /* at times nothing commits */
+    compare(i % 100 == 0);
+  }
+  overlay_free(o.overlay);
+}

@@ -1,0 +1,378 @@
+/* What the namespace does in steps, to the limit of each: forgetting answers and clients, reclaiming,
+ * loading; in memory, and in tries with all rows in the store. */
+#include <criterion/criterion.h>
+#include <stdio.h>
+
+#include "master/limits.h"
+#include "master/namespace/namespace.h"
+#include "master/namespace/path.h"
+
+#define OP(client, sequence) ((uint64_t)(client) << 32 | (sequence))
+#define AT(operation, at, ...)                                                                               \
+  ((struct request){.asked.kind = OPERATION_##operation, .asked.path = text_of(at), __VA_ARGS__})
+
+static struct {
+  struct row_store *store;
+  struct master_limits limits;
+  struct tables *tables;
+  struct overlay *overlay;
+  struct namespace space;
+  uint32_t sequence;
+  size_t rows[TABLES][ROW_CHANGES]; /* of the last batch */
+} f;
+
+static bool allows_all(const struct under_store *store, struct text directory) {
+  (void)store;
+  (void)directory;
+  return true;
+}
+
+static void open_tables(void) {
+  static const struct under_store_functions functions = {.allows = allows_all};
+  static const struct under_store under_store = {.functions = &functions};
+  const struct tables_options options = {.store = f.store, .cache_size = 1 << 24, .limits = &f.limits};
+  cr_assert_eq(tables_open(&options, &f.tables, NULL), 0);
+  namespace_init(&f.space, f.tables, f.overlay);
+  f.space.under_store = &under_store;
+}
+
+static void close_tables(void) {
+  cr_assert_null(tables_failed(f.tables));
+  namespace_free(&f.space);
+  tables_close(f.tables);
+}
+
+static void begin(void) {
+  f.store = memory_store_new(NULL);
+  f.limits = *master_limits(NULL);
+  f.overlay = overlay_new();
+  open_tables();
+}
+
+static void end(void) {
+  close_tables();
+  overlay_free(f.overlay);
+  row_store_close(f.store);
+}
+
+TestSuite(upkeep, .init = begin, .fini = end);
+
+static void commit(void) {
+  struct bytes batch = {0};
+  struct batch_row row;
+  batch_begin(&batch, &(struct batch_header){.term = 1, .counters = f.space.counters});
+  overlay_seal(f.overlay, &batch);
+  cr_assert_eq(tables_apply(f.tables, tables_applied(f.tables)->index + 1, 1, batch.data, batch.size, NULL),
+               0);
+  overlay_release(f.overlay);
+  memset(f.rows, 0, sizeof f.rows);
+  struct reader reader = reader_make(batch.data, batch.size);
+  for (batch_open(&reader, &(struct batch_header){0}); batch_next(&reader, &row);)
+    f.rows[row.table][row.change]++;
+  bytes_free(&batch);
+}
+
+static void make_cold(void) {
+  commit();
+  tables_make_durable(f.tables);
+  close_tables();
+  open_tables();
+}
+
+/* Without an op id it is the next one of client 1000. */
+static struct namespace_outcome evaluate(struct request request) {
+  struct namespace_outcome outcome = {0};
+  if (request.op_id == 0)
+    request.op_id = request.retry_floor = OP(1000, ++f.sequence);
+  namespace_evaluate(&f.space, &request, &outcome);
+  return outcome;
+}
+
+#define DO(...) cr_assert_eq(evaluate(AT(__VA_ARGS__)).status, ANSWER_OK)
+
+static struct namespace_outcome reserve(uint32_t count) {
+  return evaluate((struct request){.asked.kind = OPERATION_RESERVE_CLIENTS, .count = count});
+}
+
+static const char *numbered(const char *prefix, size_t number) {
+  static char path[100];
+  snprintf(path, sizeof path, "%s%04zu", prefix, number);
+  return path;
+}
+
+static bool is_remembered(uint64_t op_id) {
+  const struct row_key key = operation_key(op_id);
+  return tables_get(f.tables, TABLE_OPERATIONS, &key, &(struct text){0});
+}
+
+static void nothing(void *context) {
+  (void)context;
+}
+
+/* Ends a try; what it has missed comes into memory. Returns how much that was. */
+static size_t tried(void) {
+  const size_t missed = tables_missed(f.tables);
+  struct tables_wait *wait = tables_tried(f.tables, nothing, NULL);
+  f.store->functions->drain(f.store, true);
+  tables_give_up(f.tables, wait);
+  return missed;
+}
+
+/* -- what an operation costs -- */
+
+Test(upkeep, what_is_new_says_so_in_its_batch_and_a_client_is_noted_once_a_minute) {
+  reserve(1);
+  commit();
+  cr_assert_eq(f.rows[TABLE_OPERATIONS][ROW_PUT_OPENING], 1);
+  DO(CREATE, "/a/b/f", .asked.parents = true);
+  DO(ADD_BLOCK, "/a/b/f", .op_id = OP(1, 1));
+  commit();
+  cr_assert(f.rows[TABLE_INODES][ROW_PUT_OPENING] == 2 && f.rows[TABLE_INODES][ROW_PUT_FRESH] == 1);
+  cr_assert(f.rows[TABLE_BLOCKS][ROW_PUT_FRESH] == 1 && f.rows[TABLE_OPERATIONS][ROW_PUT_FRESH] == 2);
+  cr_assert(f.rows[TABLE_OPERATIONS][ROW_PUT_OPENING] == 1 && f.rows[TABLE_OPERATIONS][ROW_PUT] == 0);
+  static const size_t grains[][2] = {{3600, 60}, {3601, 61}, {60, 1}, {1, 1}};
+  for (uint32_t i = 0, sequence = 2; i < ARRAY_SIZE(grains); i++) {
+    f.limits.client_idle_s = grains[i][0];
+    for (size_t seconds = 1; seconds <= grains[i][1]; seconds++) {
+      f.space.counters.clock_ns += NS_PER_S;
+      DO(ADD_BLOCK, "/a/b/f", .op_id = OP(1, sequence++));
+      commit();
+      cr_assert_eq(f.rows[TABLE_OPERATIONS][ROW_PUT], seconds == grains[i][1]);
+      cr_assert_eq(f.rows[TABLE_EDGES][ROW_PUT], 0, "the edge knows of blocks already");
+    }
+  }
+}
+
+Test(upkeep, a_cold_operation_has_its_client_and_its_path_fetched_together) {
+  DO(CREATE, "/a/b/c/f", .asked.parents = true);
+  const struct request requests[] = {AT(SET, "/a/b/c/f"), AT(CREATE, "/a/b/c/g"), AT(COMPLETE, "/a/b/c/f"),
+                                     AT(MKDIR, "/a/b/x/y", .asked.parents = true), AT(DELETE, "/a/b/c/f")};
+  for (size_t i = 0; i < ARRAY_SIZE(requests); i++) {
+    make_cold();
+    tables_try(f.tables, NULL);
+    evaluate(requests[i]);
+    cr_assert(tried() == 2 && overlay_open_size(f.overlay) == 0, "request %zu", i);
+    tables_try(f.tables, NULL);
+    cr_assert(evaluate(requests[i]).status == ANSWER_OK && tried() == 0, "request %zu", i);
+  }
+}
+
+/* -- clients -- */
+
+Test(upkeep, a_floor_forgets_the_same_whether_it_looks_or_scans_and_nothing_of_a_neighbour) {
+  uint32_t client = 1;
+  f.limits.retry_window = UINT32_MAX;
+  for (f.limits.floor_steps = 1; f.limits.floor_steps <= 6; f.limits.floor_steps++)
+    for (uint32_t committed = 0; committed <= 8; committed++, client += 2) {
+      for (uint32_t sequence = 1; sequence <= 8; sequence++) {
+        DO(SET, "/", .op_id = OP(client, sequence << 22));
+        DO(SET, "/", .op_id = OP(client + 1, sequence));
+
+        if (sequence == committed)
+          commit();
+      }
+      DO(SET, "/", .op_id = OP(client, 9u << 22), .retry_floor = OP(client, 6u << 22));
+      DO(SET, "/", .op_id = OP(client + 1, 9), .retry_floor = OP(client + 1, 5));
+      commit();
+      for (uint32_t sequence = 0; sequence <= 9; sequence++)
+        cr_assert(is_remembered(OP(client, sequence << 22)) == (sequence == 0 || sequence >= 6) &&
+                  is_remembered(OP(client + 1, sequence)) == (sequence == 0 || sequence >= 5));
+    }
+}
+
+Test(upkeep, numbers_that_were_taken_without_being_given_are_passed_over_and_never_forgotten_before) {
+  DO(SET, "/", .op_id = OP(3, 1));
+  DO(SET, "/", .op_id = OP(6, 1));
+  DO(SET, "/", .op_id = OP(10, 1));
+  cr_assert(reserve(3).first_client == 7 && f.space.counters.next_client == 10);
+  commit();
+  f.space.counters.clock_ns = 4000 * NS_PER_S;
+  for (int twice = 0; twice < 2; twice++, commit())
+    namespace_expire(&f.space);
+  for (uint32_t client = 1; client <= 10; client++)
+    cr_assert_eq(is_remembered(OP(client, 0)), client == 10, "it would be taken for a new one");
+  cr_assert_eq(reserve(1).first_client, 11);
+}
+
+Test(upkeep, numbers_are_given_within_their_bounds) {
+  for (size_t i = 0; i < 3; i++) {
+    f.space.counters.next_client = i < 2 ? 1 : UINT32_MAX - 4;
+    const struct namespace_outcome outcome = reserve((uint32_t[]){0, RESERVE_LIMIT + 1, 5}[i]);
+    cr_assert(outcome.status == ANSWER_INVALID && outcome.stateless && overlay_open_size(f.overlay) == 0);
+  }
+  cr_assert_eq(reserve(4).first_client, UINT32_MAX - 4);
+  f.space.counters.next_client = 1;
+  cr_assert_eq(reserve(RESERVE_LIMIT).first_client, 1);
+}
+
+Test(upkeep, so_many_clients_are_looked_at_in_a_step_and_so_many_fetched_for_the_next) {
+  reserve(10);
+  commit();
+  f.limits.expire_clients = 4;
+  for (uint32_t steps = 1; steps <= 6; steps++) {
+    namespace_expire(&f.space);
+    cr_assert_eq(f.space.expire_next - 1, (4 * steps - 1) % 10 + 1);
+  }
+  f.limits.expire_clients = 100;
+  namespace_expire(&f.space);
+  cr_assert_eq(f.space.expire_next, 5, "none is looked at twice");
+  f.space.counters.clock_ns = 4000 * NS_PER_S;
+  f.limits.step_misses = 3;
+  make_cold();
+  for (uint32_t steps = 0; steps < 3; steps++) {
+    tables_try(f.tables, NULL);
+    namespace_expire(&f.space);
+    cr_assert(tried() == 3 && f.space.expire_next == 1 + 3 * steps);
+    commit();
+    cr_assert_eq(f.rows[TABLE_OPERATIONS][ROW_DELETE], steps > 0 ? 3 : 0);
+  }
+}
+
+Test(upkeep, forgetting_clients_ends_with_the_one_that_makes_the_batch_large) {
+  f.limits.expire_clients = 10000;
+  reserve(RESERVE_LIMIT);
+  reserve(RESERVE_LIMIT);
+  commit();
+  f.space.counters.clock_ns = 4000 * NS_PER_S;
+  namespace_expire(&f.space);
+  cr_assert(overlay_open_size(f.overlay) >= 64 << 10 && overlay_open_size(f.overlay) < (64 << 10) + 14);
+}
+
+/* -- reclaiming -- */
+
+Test(upkeep, a_step_reclaims_so_many_inodes_and_rows_and_fetches_so_many_for_the_next) {
+  for (int cold = 0; cold < 2; cold++) {
+    for (size_t i = 0; i < 7; i++) {
+      DO(CREATE, numbered("/", i));
+      DO(ADD_BLOCK, numbered("/", i));
+      DO(ADD_BLOCK, numbered("/", i));
+      DO(DELETE, numbered("/", i));
+    }
+    (cold ? make_cold : commit)();
+    f.limits.reclaim_inodes = 3;
+    f.limits.step_misses = 2;
+    for (size_t missed = 1; cold && missed <= 4;
+         missed += 3) { /* which they are; of two the inode and the edges */
+      tables_try(f.tables, NULL);
+      cr_assert(!namespace_reclaim(&f.space) && tried() == missed && overlay_open_size(f.overlay) == 0);
+    }
+    static const size_t steps[][3] = {{512, 3, 6}, {3, 1, 3}, {3, 2, 3}, {2, 1, 2}};
+    for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
+      f.limits.reclaim_rows = steps[i][0];
+      cr_assert(namespace_reclaim(&f.space));
+      commit();
+      cr_assert(f.rows[TABLE_INODES][ROW_DELETE] == steps[i][1] &&
+                f.rows[TABLE_BLOCKS][ROW_DELETE] == steps[i][2]);
+    }
+    cr_assert(!namespace_reclaim(&f.space) && f.space.counters.inodes == 1 && f.space.counters.blocks == 0);
+  }
+}
+
+Test(upkeep, what_has_no_more_than_its_own_row_goes_at_once) {
+  DO(MKDIR, "/d");
+  DO(CREATE, "/f");
+  DO(CREATE, "/g");
+  DO(MOUNT, "/m", .asked.destination = text_of("/u"));
+  commit();
+  const struct request requests[] = {AT(DELETE, "/d", .asked.recursive = true), AT(DELETE, "/f"),
+                                     AT(CREATE, "/g", .asked.overwrite = true), AT(UNMOUNT, "/m")};
+  for (size_t i = 0; i < ARRAY_SIZE(requests); i++) {
+    const struct namespace_outcome outcome = evaluate(requests[i]);
+    commit();
+    cr_assert(outcome.status == ANSWER_OK && !outcome.detached && f.rows[TABLE_INODES][ROW_DELETE] == 1);
+    cr_assert_eq(f.rows[TABLE_META][ROW_DELETE], i == 3, "the mount table goes with the last mount");
+  }
+}
+
+/* -- mounts -- */
+
+Test(upkeep, there_are_so_many_mounts) {
+  for (size_t i = 0; i <= MOUNTS_LIMIT; i++) {
+    const char *path = numbered("/", i);
+    const struct namespace_outcome outcome = evaluate(AT(MOUNT, path, .asked.destination = text_of(path)));
+    cr_assert(i < MOUNTS_LIMIT ? outcome.status == ANSWER_OK && !outcome.message
+                               : outcome.status == ANSWER_INVALID && outcome.message);
+  }
+}
+
+static uint64_t mount(const char *path, const char *directory) {
+  DO(MOUNT, path, .asked.destination = text_of(directory));
+  commit();
+  return f.space.counters.next_inode - 1;
+}
+
+static int64_t mtime_of(uint64_t inode) {
+  const struct row_key key = inode_key(inode);
+  struct inode_record record;
+  struct text row;
+  cr_assert(tables_get(f.tables, TABLE_INODES, &key, &row) && inode_decode(row, &record));
+  return record.mtime_ns;
+}
+
+Test(upkeep, names_are_loaded_in_bounded_steps_once_and_not_at_all_in_a_try_that_misses) {
+  static char names[1000][NAME_SIZE_LIMIT + 2];
+  static struct under_store_entry entries[ARRAY_SIZE(names)];
+  for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+    snprintf(names[i], sizeof names[i], "%0*zu", NAME_SIZE_LIMIT + (i == 5), i);
+    entries[i] = (struct under_store_entry){text_of(names[i]), i % 2, 1, (int64_t)i - 1};
+  }
+  size_t taken = 9, left_out = 0, loaded = 0;
+  const uint64_t directory = mount("/m", "/u");
+  make_cold();
+  for (int missing = 0; missing < 2; missing++) { /* its inode; its names */
+    tables_try(f.tables, NULL);
+    cr_assert(namespace_load(&f.space, directory, entries, 10, &taken, &left_out) && tried() > 0);
+    cr_assert(taken == 0 && left_out == 0 && overlay_open_size(f.overlay) == 0);
+  }
+  for (; loaded < ARRAY_SIZE(names); loaded += taken) {
+    cr_assert(
+        namespace_load(&f.space, directory, entries + loaded, ARRAY_SIZE(names) - loaded, &taken, &left_out));
+    const size_t size = overlay_open_size(f.overlay);
+    cr_assert(size < (129 << 10) && (size >= (128 << 10) || loaded + taken == ARRAY_SIZE(names)));
+    commit();
+    cr_assert(f.rows[TABLE_INODES][ROW_PUT_OPENING] > 0 && f.rows[TABLE_INODES][ROW_PUT_FRESH] > 0);
+  }
+  cr_assert(left_out == 1 && mtime_of(directory + 1) == 0 && mtime_of(directory + 3) == 1);
+  cr_assert(namespace_load(&f.space, directory, entries, 5, &taken, &left_out) && taken == 5);
+  cr_assert_eq(overlay_open_size(f.overlay), 0, "they are there already");
+  make_cold();
+  tables_try(f.tables, NULL);
+  cr_assert(namespace_load_end(&f.space, directory, text_of("/m")) && tried() > 0);
+  cr_assert(namespace_load_end(&f.space, directory, text_of("/m")));
+  commit();
+  cr_assert_eq(f.rows[TABLE_EDGES][ROW_PUT], 1, "who comes by need not look at the inode");
+  cr_assert(!namespace_load_end(&f.space, directory, text_of("/m")));
+  cr_assert(!namespace_load(&f.space, directory, entries, 5, &taken, &left_out) && taken == 0);
+  make_cold();
+  const struct row_key key = edge_key(ROOT_INODE, text_of("m"));
+  struct edge_record edge;
+  struct text row;
+  cr_assert(tables_get(f.tables, TABLE_EDGES, &key, &row) && edge_decode(row, &edge) && !edge.unloaded);
+}
+
+Test(upkeep, a_name_is_left_out_when_its_source_would_be_no_path) {
+  char directory[PATH_SIZE_LIMIT] = "";
+  for (size_t i = 0; i < PATH_SIZE_LIMIT - 2; i++)
+    directory[i] = i % 100 == 0 ? '/' : 'u';
+  const struct under_store_entry entries[] = {{text_of("a")}, {text_of("bb")}, {text_of("")}, {text_of("/")}};
+  size_t taken, left_out = 0;
+  cr_assert(namespace_load(&f.space, mount("/m", directory), entries, 4, &taken, &left_out) && left_out == 3);
+}
+
+Test(upkeep, a_read_stops_at_the_first_directory_that_is_not_loaded) {
+  const uint64_t directory = mount("/m", "/u");
+  size_t taken, left_out = 0;
+  namespace_load(&f.space, directory, &(struct under_store_entry){text_of("d")}, 1, &taken, &left_out);
+  commit();
+  const struct request requests[] = {AT(EXISTS, "/m/d/x"), AT(STAT, "/m/d"), AT(LIST, "/m"),
+                                     AT(BLOCKS, "/m/d")};
+  for (size_t i = 0; i < ARRAY_SIZE(requests); i++) {
+    struct listing listing = {0};
+    struct reply reply;
+    namespace_read(f.tables, &requests[i], &reply, &listing);
+    cr_assert(reply.answer.code == ANSWER_UNAVAILABLE && listing.unloaded.inode == directory);
+    cr_assert(text_equal(listing.unloaded.path, text_of("/m")) &&
+              text_equal(text_of_bytes(&listing.unloaded.source), text_of("/u")));
+    listing_free(&listing);
+  }
+}

@@ -1,0 +1,173 @@
+/* The store in memory keeps the promises of store.h on which the simulator's findings rest: it refuses what
+ * the real one refuses, and a snapshot that differs little costs little. */
+#include <criterion/criterion.h>
+#include <stdlib.h>
+
+#include "master/tables/store.h"
+
+static struct {
+  struct row_store *store;
+  unsigned wakes, calls;
+  int status;
+  struct snapshot_range missing;
+  struct store_checkpoint *checkpoint;
+} f;
+
+static void wake(void *context) {
+  ++*(unsigned *)context;
+}
+
+static void begin(void) {
+  f.store = memory_store_new(&(struct store_wake){wake, &f.wakes});
+}
+
+static void end(void) {
+  row_store_close(f.store);
+}
+
+TestSuite(memory_store, .init = begin, .fini = end);
+
+static void ended(void *owner, int status, const struct error *error) {
+  cr_assert(!owner && (status == 0) == (error == NULL));
+  f.calls++;
+  f.status = status;
+}
+
+static void received(void *owner, int status, const struct snapshot_range *missing,
+                     const struct error *error) {
+  f.missing = *missing;
+  ended(owner, status, error);
+}
+
+static void taken(void *context, struct store_checkpoint *checkpoint, const struct error *error) {
+  f.checkpoint = checkpoint;
+  ended(context, 0, error);
+}
+
+/* Each call wakes the loop once, and is answered from there. */
+static int await(void) {
+  cr_assert_eq(f.wakes, f.calls + 1);
+  row_store_poll(f.store);
+  cr_assert_eq(f.wakes, f.calls);
+  return f.status;
+}
+
+static void write_row(uint64_t inode, size_t value_size) {
+  struct store_row *row = xcalloc(1, sizeof *row + 8 + value_size);
+  *row = (struct store_row){.table = TABLE_INODES, .key_size = 8, .value_size = (uint32_t)value_size};
+  be64_store(row->bytes, inode);
+  f.store->functions->write(f.store, (const struct store_row *[]){row}, 1, ended, NULL);
+  cr_assert_eq(await(), 0);
+  free(row);
+}
+
+static struct store_checkpoint *checkpoint(void) {
+  f.store->functions->checkpoint(f.store, taken, NULL);
+  await();
+  return f.checkpoint;
+}
+
+static int read_piece(struct store_checkpoint *of, size_t file, uint64_t offset, void *data, size_t size) {
+  f.store->functions->checkpoint_read(f.store, of, file, offset, data, size, ended, NULL);
+  return await();
+}
+
+static int offer(const struct snapshot_file *files, size_t count) {
+  f.store->functions->receive_begin(f.store, 9, files, count, received, NULL);
+  return await();
+}
+
+static int give(uint64_t file, uint64_t offset, const void *data, size_t size) {
+  f.store->functions->receive_write(f.store, file, offset, data, size, received, NULL);
+  return await();
+}
+
+static int prepare(void) {
+  f.store->functions->receive_prepare(f.store, received, NULL);
+  return await();
+}
+
+static int install(void) {
+  return f.store->functions->receive_install(f.store, &(struct error){0});
+}
+
+static struct snapshot_file file_of(const char *content) {
+  return (struct snapshot_file){"a", strlen(content), checksum_fold(0, content, strlen(content))};
+}
+
+#define MISSING(its_file, its_offset, its_end)                                                               \
+  cr_assert(f.missing.file == (its_file) && f.missing.offset == (its_offset) &&                              \
+            f.missing.end_file == (its_end))
+
+Test(memory_store, a_snapshot_has_a_file_for_about_four_rows_and_one_changed_row_costs_one_file) {
+  for (uint64_t inode = 0; inode < 400; inode++) {
+    write_row(inode, 1);
+    struct store_checkpoint *now = checkpoint();
+    cr_assert(now->file_count > 0 && now->files[now->file_count - 1].size > 0);
+    f.store->functions->checkpoint_close(f.store, now);
+  }
+  struct store_checkpoint *before = checkpoint();
+  cr_assert(before->file_count > 80 && before->file_count < 120, "%zu", before->file_count);
+  cr_assert_str_neq(before->files[0].name, before->files[1].name);
+  write_row(200, 2);
+  cr_assert(offer(before->files, before->file_count) == 0 && f.missing.end_file == f.missing.file + 1);
+  unsigned char piece[1000];
+  const uint64_t file = f.missing.file, size = before->files[file].size;
+  cr_assert(read_piece(before, file, 0, piece, size) == 0 && give(file, 0, piece, size) == 0);
+  MISSING(before->file_count, 0, before->file_count);
+  cr_assert(prepare() == 0 && install() == 0 && install() == ERR_BAD_INPUT);
+  f.store->functions->checkpoint_close(f.store, before);
+}
+
+Test(memory_store, a_file_is_read_within_its_bounds_and_summed_chunk_by_chunk) {
+  static unsigned char content[SNAPSHOT_CHUNK + 100];
+  write_row(1, SNAPSHOT_CHUNK);
+  struct store_checkpoint *now = checkpoint();
+  const uint64_t size = now->files[0].size;
+  cr_assert(read_piece(now, 0, 0, content, size) == 0 && read_piece(now, 0, size, NULL, 0) == 0);
+  cr_assert_eq(now->files[0].checksum, checksum_fold(checksum_fold(0, content, SNAPSHOT_CHUNK),
+                                                     content + SNAPSHOT_CHUNK, size - SNAPSHOT_CHUNK));
+  cr_assert_eq(read_piece(now, 0, 1, content, size), ERR_BAD_INPUT);
+  cr_assert_eq(read_piece(now, 0, size + 1, content, 0), ERR_BAD_INPUT);
+  cr_assert_eq(read_piece(now, 1, 0, content, 0), ERR_BAD_INPUT);
+  f.store->functions->checkpoint_close(f.store, now);
+}
+
+Test(memory_store, pieces_are_taken_in_their_order_and_kept_for_the_next_offer) {
+  const struct snapshot_file files[] = {file_of("one"), file_of("one"), file_of("three")};
+  cr_assert(prepare() == ERR_BAD_INPUT && give(0, 0, "o", 1) == ERR_BAD_INPUT && offer(files, 3) == 0);
+  cr_assert(give(3, 0, "o", 1) == ERR_BAD_INPUT && give(0, 1, "n", 1) == ERR_BAD_INPUT);
+  cr_assert(give(0, 0, "ones", 4) == ERR_BAD_INPUT && give(0, 0, "on", 2) == 0);
+  cr_assert_eq(give(0, 2, "!", 1), ERR_CORRUPT);
+  MISSING(0, 0, 3);
+  cr_assert(give(0, 0, "one", 3) == 0 && give(0, 3, "", 0) == ERR_BAD_INPUT && give(1, 0, "on", 2) == 0);
+  f.store->functions->receive_forget(f.store, 8);
+  cr_assert(prepare() == ERR_BAD_INPUT && install() == ERR_BAD_INPUT && offer(files, 3) == 0);
+  MISSING(1, 2, 3);
+  f.store->functions->receive_forget(f.store, 9);
+  cr_assert_eq(offer(files, 3), 0);
+  MISSING(0, 0, 3);
+  cr_assert_eq(give(0, 0, "on", 2), 0); /* goes with the store */
+}
+
+Test(memory_store, files_that_hold_no_rows_are_not_installed_and_a_power_loss_undoes_making_ready) {
+  const struct snapshot_file files[] = {file_of("\1\1k\5v"), file_of("\1\1l\1v")};
+  struct random random;
+  random_seed(&random, 1);
+  cr_assert(offer(files, 2) == 0 && give(0, 0, "\1\1k\5v", 5) == 0 && give(1, 0, "\1\1l\1v", 5) == 0);
+  cr_assert_eq(prepare(), 0);
+  memory_store_lose_power(f.store, &random);
+  cr_assert(install() == ERR_BAD_INPUT && prepare() == 0 && install() == ERR_CORRUPT);
+}
+
+Test(memory_store, what_is_due_is_called_before_an_install_and_before_the_end) {
+  write_row(1, 1);
+  cr_assert(offer(NULL, 0) == 0 && prepare() == 0);
+  f.store->functions->receive_prepare(f.store, received, NULL);
+  cr_assert(install() == 0 && f.calls == f.wakes && checkpoint()->file_count == 0);
+  f.store->functions->checkpoint_close(f.store, f.checkpoint);
+  f.store->functions->receive_prepare(f.store, received, NULL);
+  end();
+  cr_assert_eq(f.calls, f.wakes);
+  begin();
+}
