@@ -10,7 +10,7 @@
 #define AT(operation, at, ...)                                                                               \
   ((struct request){.asked.kind = OPERATION_##operation, .asked.path = text_of(at), __VA_ARGS__})
 
-#define OWN(asker) .op_id = (uint64_t)(100 + (asker)) << 32 | 1 /* they may be evaluated in any order */
+#define OWN(asker) ((uint64_t)(100 + (asker)) << 32 | 1) /* op ids that may be evaluated in any order */
 
 static struct fake_node *node; /* the primary's */
 static struct fake_answer got[300];
@@ -96,7 +96,7 @@ Test(primary_work, so_many_entries_and_bytes_are_in_flight) {
   cluster->limits.batch_bytes = 1;
   cluster->limits.flights = 3;
   for (size_t i = 0; i < 8; i++)
-    ask(0, AT(CREATE, numbered("/", i), OWN(i)), &got[i]);
+    ask(0, AT(CREATE, numbered("/", i), .op_id = OWN(i)), &got[i]);
   cr_assert(node->deferred_count == 1 && in_flight() == 3);
   commit_one();
   cr_assert(answered(8) == 1 && in_flight() == 3);
@@ -120,7 +120,7 @@ Test(primary_work, a_batch_ends_with_the_request_that_fills_it) {
     for (size_t i = 0; i < 12; i++)
       ask(0,
           AT(SET, numbered("/", i), .asked.value = text_make(value, sizeof value),
-             .op_id = cold ? (i + 100) << 32 | 1 : 0),
+             .op_id = cold ? OWN(i) : 0),
           &got[i]);
     fake_quiesce(cluster);
     cr_assert(answered(12) == 12 && (cold || cluster->count == before + 4));
@@ -280,7 +280,7 @@ Test(primary_work, a_directory_is_listed_once_and_256_at_a_time) {
     cluster->under_hangs = hangs;
     under.lists = under.most = 0;
     for (size_t i = 0; i < 300; i++)
-      ask(0, AT(SET, numbered("/m/", i % 260), OWN(i)), &got[i]);
+      ask(0, AT(SET, numbered("/m/", i % 260), .op_id = OWN(i)), &got[i]);
     for (int twice = 0; twice < 2; twice++, cluster->now_ns += hangs * 10 * NS_PER_S)
       fake_quiesce(cluster);
     fake_quiesce(cluster);

@@ -62,7 +62,8 @@ size_t watched_count(const char *text) {
 /* -- which call fails -- */
 
 static bool is_watched(const char *path) {
-  return watched_calls.directory && text_begins(text_of(path), text_of(watched_calls.directory));
+  const char *directory = watched_calls.directory;
+  return directory && strncmp(path, directory, strlen(directory)) == 0;
 }
 
 /* Sets errno if so. */
