@@ -110,7 +110,7 @@ bool wal_has_room(const struct wal *wal, uint64_t size);
  * `done` from the loop; they may be evicted again after that. */
 void wal_fetch(struct wal *wal, uint64_t first, size_t limit, void (*done)(void *owner), void *owner);
 
-/* Removes whole segments that hold nothing above `index`. */
+/* Removes whole segments that hold nothing above `index`, as far as a durable one follows them. */
 void wal_compact(struct wal *wal, uint64_t index);
 
 /* Prepares to replace the log by an empty one after (`index`, `term`): durable, but void until accepted.

@@ -274,6 +274,29 @@ Test(wal, compaction_keeps_what_is_above) {
   end(&log);
 }
 
+/* Some of these entries are the first of their segment, and some full disks refuse even what was set aside.
+ */
+Test(wal, compaction_leaves_a_segment_that_is_durable) {
+  for (uint64_t seed = 0; seed < 400; seed++) {
+    const uint64_t last = 1 + seed % 40;
+    struct log_under_test log;
+    begin(&log, seed);
+    wal_set_term(log.wal, 1, 1);
+    for (uint64_t index = 1; index <= last + 1; index++) {
+      sim_fill_disk(log.world, 0, index > last);
+      append(&log, index, 1, 1);
+      run(&log);
+    }
+    wal_compact(log.wal, last);
+    run(&log);
+    shut(&log);
+    sim_fill_disk(log.world, 0, false);
+    cr_assert_eq(open_log(&log, last, 1, NULL), 0, "behind entry %llu", (unsigned long long)last);
+    cr_assert(wal_term(log.wal) == 1 && wal_vote(log.wal) == 1);
+    end(&log);
+  }
+}
+
 WAL_TEST(wal, another_owner_is_refused) {
   fill(log);
   shut(log);
