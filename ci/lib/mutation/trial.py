@@ -16,6 +16,7 @@ from .survey import MASTER, SIMULATOR, Block, Case, Check, Survey, run_cases
 
 SANITIZERS = ["-fsanitize=address,undefined", "-fno-sanitize-recover=all"]
 SANITIZED_SLOWER = 4
+START_SHARE = 0.75  # of a case that does next to nothing: the sandbox and the start of its program
 
 
 def limits_for(checks: Sequence[Check], slower: float = 1) -> Limits:
@@ -28,13 +29,16 @@ def price_s(case: Case) -> float:
     return case.cpu_s + case.wall_s / 20
 
 
-def first_within(cases: Sequence[Case], budget_s: float) -> list[Case]:
-    chosen = []
+def first_within(cases: Sequence[Case], budget_s: float, start_s: float = 0) -> tuple[list[Case], float]:
+    """With their price, in which the cases of one test pay `start_s` once: they are one run of its program."""
+    chosen, started, spent_s = [], set(), 0.0
     for case in cases:
-        if price_s(case) <= budget_s:
-            budget_s -= price_s(case)
+        own_s = price_s(case) - start_s * (case.test in started)
+        if spent_s + own_s <= budget_s:
+            spent_s += own_s
+            started.add(case.test)
             chosen.append(case)
-    return chosen
+    return chosen, spent_s
 
 
 def by_test(cases: Sequence[Case]) -> dict[Test, list[Case]]:
@@ -74,6 +78,7 @@ class Variant:
 class Trials:
     def __init__(self, build: Build, survey: Survey, test_budget_s: float) -> None:
         self.build, self.survey, self.test_budget_s = build, survey, test_budget_s
+        self.start_s = START_SHARE * min(map(price_s, survey.cases), default=0)
         self.healthy: dict[tuple[str, bool], Path] = {}
         self.mutex = threading.Lock()
 
@@ -106,6 +111,7 @@ class Trial:
         self.cpu_s = 0.0  # of tests and seeds
         self.other_digest = False
         self.tried: list[Case] = []
+        self.spent_s = 0.0  # their price
         place, beside = trials.survey.bit(mutant), trials.survey.bits_beside(mutant)
         self.blocks = [block for block in trials.survey.blocks if block.reaches(place)]
         # A case that does little but in the mutant's folder is that folder's own, wherever its file lies.
@@ -120,9 +126,10 @@ class Trial:
 
     def next_cases(self, share: float) -> list[Case]:
         """Those not tried yet that fit into that share of the budget, beside those that were."""
-        more = first_within([case for case in self.cases if case not in self.tried],
-                            share * self.trials.test_budget_s - sum(map(price_s, self.tried)))
+        more, more_s = first_within([case for case in self.cases if case not in self.tried],
+                                    share * self.trials.test_budget_s - self.spent_s, self.trials.start_s)
         self.tried += more
+        self.spent_s += more_s
         return more
 
     def run(self) -> Record:
@@ -142,7 +149,8 @@ class Trial:
         yield from self.by_seeds(plain, self.blocks[:2])
         yield from self.by_tests(plain, self.next_cases(0.25))
         yield from self.by_seeds(plain, self.blocks[2:6])
-        few = first_within(in_turns([case for case in self.cases if MASTER not in case.reached]), self.trials.test_budget_s / 4)
+        few, _ = first_within(in_turns([case for case in self.cases if MASTER not in case.reached]),
+                              self.trials.test_budget_s / 4)
         if few and (sanitized := self.variant(sanitized=True)):
             yield from self.by_tests(sanitized, few)
         yield from self.by_tests(plain, self.next_cases(1 if self.blocks else 3))  # the time of the seeds, too
