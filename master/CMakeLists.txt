@@ -43,6 +43,7 @@ master_test_watch(locks pthread_create pthread_join pthread_mutex_init pthread_m
 master_test_watch(calls log_write open close opendir mkdir remove fstat fstatat pread pwrite ftruncate fsync sync_file_range posix_fadvise rename link
   rocksdb_open rocksdb_close rocksdb_checkpoint_create rocksdb_sstfilewriter_open rocksdb_ingest_external_file rocksdb_property_int)
 assay_test(master-store-calls tables/test/store_calls_test.c LINK master-test-watched-calls master-test-watched-locks)
+assay_test(master-store-files tables/test/store_files_test.c LINK master-test-watched-locks)
 assay_test(master-store tables/test/store_test.c LINK master-test-watched-locks THREADS)
 assay_test(master-store-write tables/test/store_write_test.c LINK assay-master-core THREADS)
 assay_test(master-reception tables/test/reception_test.c LINK master-test-watched-locks THREADS)

@@ -182,9 +182,10 @@ Test(upkeep, a_floor_forgets_the_same_whether_it_looks_or_scans_and_nothing_of_a
 
 Test(upkeep, numbers_that_were_taken_without_being_given_are_passed_over_and_never_forgotten_before) {
   DO(SET, "/", .op_id = OP(3, 1));
-  DO(SET, "/", .op_id = OP(6, 1));
+  DO(SET, "/", .op_id = OP(6, 5), .retry_floor = OP(6, 5));
   DO(SET, "/", .op_id = OP(10, 1));
   cr_assert(reserve(3).first_client == 7 && f.space.counters.next_client == 10);
+  DO(SET, "/", .op_id = OP(7, 1));
   commit();
   f.space.counters.clock_ns = 4000 * NS_PER_S;
   for (int twice = 0; twice < 2; twice++, commit())

@@ -167,3 +167,45 @@ Test(worker_registry, memory_is_told_as_ten_bytes_a_slot) {
   cr_assert(table % 10 == 0 && __builtin_popcountll(table / 10) == 1);
   worker_registry_free(registry);
 }
+
+static uint64_t memory_of(const struct worker_registry *registry) {
+  return worker_registry_statistics(registry, 0).memory_bytes;
+}
+
+/* Two blocks are in one table when the second takes no more memory. */
+static bool share_a_table(uint64_t block, uint64_t other) {
+  struct worker_registry *registry = with(10, 0);
+  worker_registry_register(registry, 7, 1, text_of("a:1"), 0);
+  worker_registry_add(registry, 7, block);
+  const uint64_t before = memory_of(registry);
+  worker_registry_add(registry, 7, other);
+  const bool share = memory_of(registry) == before;
+  worker_registry_free(registry);
+  return share;
+}
+
+Test(worker_registry, blocks_spread_over_256_tables_each_of_which_doubles_above_three_quarters) {
+  struct worker_registry *registry = with(10, 0);
+  worker_registry_register(registry, 7, 1, text_of("a:1"), 0);
+  const uint64_t empty = memory_of(registry);
+  uint64_t block = 0;
+  for (uint64_t count = 1; count <= 100; count++) {
+    while (!share_a_table(1, ++block))
+      continue;
+    worker_registry_add(registry, 7, block);
+    worker_registry_remove(registry, 7, block);
+    worker_registry_add(registry, 7, block);
+    cr_assert_eq(memory_of(registry) - empty, count <= 48 ? 640 : count <= 96 ? 1280 : 2560);
+  }
+  cr_assert(block > 100 * 256 * 3 / 4 && block < 100 * 256 * 5 / 4, "%d", (int)block);
+  worker_registry_register(registry, 7, 2, text_of("a:1"), 0);
+  worker_registry_register(registry, 8, 1, text_of("b:1"), 0);
+  for (uint64_t other = 1; other <= block; other++)
+    if (share_a_table(1, other))
+      worker_registry_add(registry, 8, other);
+  cr_assert_lt(memory_of(registry) - empty, 2560 + 100, "the places of the first run are free again");
+  worker_registry_register(registry, 8, 1, text_of("b:1"), 1000);
+  const struct worker_registry_statistics seen = worker_registry_statistics(registry, 1000);
+  cr_assert(seen.live == 1 && seen.lost == 0, "who is forgotten is not counted");
+  worker_registry_free(registry);
+}

@@ -148,6 +148,15 @@ Test(start, a_file_that_was_cut_or_is_of_another_format_is_refused) {
   lone_file(RAFT_JOURNAL_FIRST_FILE)->size--;
   cr_assert_eq(lone_try_start(), ERR_CORRUPT);
   TOLD(1, "the file was cut short");
+  for (uint32_t records = 0; records < 2; records++) { /* a first frame that opens nothing */
+    begin_anew();
+    write_log((struct step[]){{SPARE}, {records ? TERM : END, 0, 1}, {END}});
+    if (!records)
+      wal_encode_frame(lone_file(RAFT_JOURNAL_FIRST_FILE)->data,
+                       &(struct wal_frame){1, .size = WAL_FRAME_HEADER}, 0);
+    cr_assert_eq(lone_try_start(), ERR_CORRUPT);
+    TOLD(1, "is not a log of format 1");
+  }
   struct bytes opening = {0};
   wal_encode_opening(&opening, &(struct wal_opening){.reset = true, .joins = true});
   cr_assert_eq(wal_decode_opening(opening.data, opening.size, &(struct wal_opening){0}), 0);
@@ -213,6 +222,30 @@ Test(start, any_call_of_the_disk_that_fails_is_the_end_and_is_told_once) {
     lone_append(1, 1);
     cr_assert_geq(lone_count("700 bytes"), acknowledged);
   }
+}
+
+Test(start, any_call_that_fails_while_a_crash_is_cleared_up_refuses_the_start_and_loses_nothing) {
+  static const struct step logs[][6] = {{FIRST, {ENTRY, 6, 3}, {TORN, 7, 3}, {SPARE}},
+                                        {FIRST, {ENTRY, 6, 3}, {SPARE}, {TORN, 7, 3}, {SPARE}}};
+  for (size_t i = 0; i < ARRAY_SIZE(logs); i++)
+    for (unsigned call = 1, failed = true; failed; call++, begin_anew()) {
+      write_log(logs[i]);
+      lone.durable = 5;
+      lone.durable_term = 2;
+      lone.failing_disk_call = call;
+      const int status = lone_try_start();
+      failed = lone.disk_calls >= call;
+      cr_assert_eq((status == ERR_IO) + lone_count("fatal"), failed, "call %u:\n%s", call, lone_transcript());
+      if (status == 0)
+        lone_stop();
+      lone.failing_disk_call = 0;
+      lone_start();
+      cr_assert_eq(LONE(status).last_index, 6);
+      lone_stop();
+      lone_forget();
+      lone_start();
+      TOLD(0, "cut short");
+    }
 }
 
 Test(start, a_disk_that_is_full_once_is_asked_again) {

@@ -235,6 +235,46 @@ Test(work, a_follower_asks_once_for_the_reads_of_a_turn_and_has_so_many_rounds_o
   TOLD(4, "to 2");
 }
 
+/* -- who is near enough -- */
+
+Test(work, a_standby_is_made_voter_when_one_flight_of_entries_brings_it_to_the_end) {
+  lone.limits.follower_entries = 4;
+  lead(NODE(2));
+  cr_assert_eq(change(CHANGE_DEMOTE, 3), 0);
+  cr_assert_eq(change(CHANGE_PROMOTE, 3), 0);
+  for (unsigned behind = 5; behind >= 4; behind--) {
+    const uint64_t round = LONE(status).last_index;
+    lone_append(behind, 8);
+    lone_hear_result(3, 0, round - 1);
+    lone_hear_result(3, 0, round);
+    lone_run(0);
+    TOLD(behind == 4, "writes change term 0, vote 0, entries 22");
+    cr_assert_eq(LONE(status).last_index, round + 5);
+  }
+}
+
+Test(work, the_log_is_kept_for_who_had_a_snapshot_until_it_is_within_half_of_what_a_cut_keeps) {
+  lone.options.snapshot_trailing = 12;
+  lone.limits.follower_entries = 2;
+  lead(NODE(2));
+  lone_append(9, 8);
+  lone_make_durable();
+  LONE(cut);
+  for (int i = 0; i < 4 && lone_count("offered") == 0; i++) {
+    lone_hear_result(3, 0, 1);
+    lone_run(50);
+  }
+  lone_append(10, 8);
+  lone_hear(3, (struct wire_message){WIRE_PIECES, .pieces = {lone.transfer, LONE_FILES, 0, LONE_FILES}});
+  lone_make_durable();
+  LONE(cut);
+  for (uint64_t stored = 20; stored <= 24; stored++) {
+    lone_hear_result(3, 0, stored);
+    lone_run(50);
+    cr_assert_eq(LONE(status).snapshot_index, stored < 24 ? 20 : 30);
+  }
+}
+
 /* -- a disk that is nearly full -- */
 
 Test(work, a_change_waits_for_room) {

@@ -21,12 +21,6 @@ static void begin(void) {
   f.store = memory_store_new(&(struct store_wake){wake, &f.wakes});
 }
 
-static void end(void) {
-  row_store_close(f.store);
-}
-
-TestSuite(memory_store, .init = begin, .fini = end);
-
 static void ended(void *owner, int status, const struct error *error) {
   cr_assert(!owner && (status == 0) == (error == NULL));
   f.calls++;
@@ -95,6 +89,17 @@ static struct snapshot_file file_of(const char *content) {
   return (struct snapshot_file){"a", strlen(content), checksum_fold(0, content, strlen(content))};
 }
 
+/* With something half received, which goes with it. */
+static void end(void) {
+  const struct snapshot_file file = file_of("last");
+  cr_assert(offer(&file, 1) == 0 && give(0, 0, "la", 2) == 0);
+  f.store->functions->receive_prepare(f.store, received, NULL);
+  row_store_close(f.store);
+  cr_assert_eq(f.calls, f.wakes);
+}
+
+TestSuite(memory_store, .init = begin, .fini = end);
+
 #define MISSING(its_file, its_offset, its_end)                                                               \
   cr_assert(f.missing.file == (its_file) && f.missing.offset == (its_offset) &&                              \
             f.missing.end_file == (its_end))
@@ -147,7 +152,6 @@ Test(memory_store, pieces_are_taken_in_their_order_and_kept_for_the_next_offer) 
   f.store->functions->receive_forget(f.store, 9);
   cr_assert_eq(offer(files, 3), 0);
   MISSING(0, 0, 3);
-  cr_assert_eq(give(0, 0, "on", 2), 0); /* goes with the store */
 }
 
 Test(memory_store, files_that_hold_no_rows_are_not_installed_and_a_power_loss_undoes_making_ready) {
@@ -160,14 +164,10 @@ Test(memory_store, files_that_hold_no_rows_are_not_installed_and_a_power_loss_un
   cr_assert(install() == ERR_BAD_INPUT && prepare() == 0 && install() == ERR_CORRUPT);
 }
 
-Test(memory_store, what_is_due_is_called_before_an_install_and_before_the_end) {
+Test(memory_store, what_is_due_is_called_before_an_install) {
   write_row(1, 1);
   cr_assert(offer(NULL, 0) == 0 && prepare() == 0);
   f.store->functions->receive_prepare(f.store, received, NULL);
   cr_assert(install() == 0 && f.calls == f.wakes && checkpoint()->file_count == 0);
   f.store->functions->checkpoint_close(f.store, f.checkpoint);
-  f.store->functions->receive_prepare(f.store, received, NULL);
-  end();
-  cr_assert_eq(f.calls, f.wakes);
-  begin();
 }

@@ -449,6 +449,10 @@ Test(store_calls, a_full_disk_is_waited_for_and_told_once) {
   watched_calls.open_error = ENOSPC;
   cr_assert(write_rows(3, 1, false) == 0 && has_row(3));
   CALLED(1, "; trying again\n");
+  fail_times(NULL, 3, ENOSPC);
+  watched_calls.failing = 2; /* taking in, and twice the look for room */
+  cr_assert(write_rows(4, 1, false) == 0 && watched_locks.pauses == 3, "%s", watched_transcript());
+  CALLED(1, "database");
 }
 
 Test(store_calls, a_store_that_ends_waits_for_nothing) {
@@ -485,6 +489,14 @@ Test(store_calls, a_database_that_cannot_be_opened_is_told_with_its_first_reason
   watched_calls.failing_opens = 1;
   watched_calls.open_error = EIO;
   cr_assert_eq(rocksdb_store_open(f.directory, NULL, &f.store, NULL), ERR_IO);
+  reopen();
+  cr_assert(write_rows(1, 1, false) == 0 && copy_snapshot() == 0);
+  close_store();
+  watched_calls.failing_opens = 1;
+  watched_calls.open_error = ENOENT;
+  cr_assert(open_store() == 0 && copy_snapshot() == 0 &&
+            watched_count("going on from the newest state") == 1);
+  CALLED(2, "rename sums"); /* a number of a file may be given again from there */
 }
 
 Test(store_calls, a_piece_that_finds_no_room_says_so) {
@@ -614,6 +626,13 @@ Test(store_calls, what_is_written_once_is_compressed_and_what_will_be_merged_is_
 Test(store_calls, the_writer_waits_for_compaction_above_64_files) {
   watched_calls.level0 = 67;
   cr_assert(write_rows(1, 1, false) == 0 && watched_locks.pauses == 3 && watched_calls.level0 == 63);
+  const struct store_row row = {.table = TABLE_META};
+  watched_calls.level0 = UINT64_MAX; /* but not while a checkpoint waits for the writer */
+  f.store->functions->write(f.store, (const struct store_row *[]){&row}, 1, ended, NULL);
+  f.store->functions->checkpoint(f.store, taken, NULL);
+  f.store->functions->drain(f.store, false);
+  f.store->functions->drain(f.store, true);
+  f.store->functions->checkpoint_close(f.store, f.checkpoint);
 }
 
 /* As RocksDB has written it down. */
