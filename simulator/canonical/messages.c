@@ -210,7 +210,8 @@ static void encode(struct canonical *canonical, const struct raft_message *messa
 
 static void send_frame(struct canonical *canonical, uint64_t peer, const unsigned char *data, size_t size) {
   const struct iovec vector = {.iov_base = (void *)(uintptr_t)data, .iov_len = size};
-  canonical->world->send(canonical->world->context, peer, &vector, 1);
+  if (peer != 0) /* the library answers "its leader" for entries that are stored when it has none any more */
+    canonical->world->send(canonical->world->context, peer, &vector, 1);
 }
 
 void canonical_release_held(struct canonical *canonical) {
