@@ -19,10 +19,10 @@ static char *make_directory(void) {
   return xstrdup(template);
 }
 
+/* It stays reserved until the case ends, or a test that runs beside this one might get it too. */
 static uint16_t free_port(void) {
   int holder, port;
   cr_assert_eq(port_reserve(&holder, &port, NULL), 0);
-  close(holder);
   return (uint16_t)port;
 }
 
