@@ -51,6 +51,13 @@ static bool is_listed(const uint32_t *steps, uint32_t count, uint32_t step) {
   return i < count;
 }
 
+/* " with a, b and c"; `number` counts from 1. */
+static void add_to_list(struct bytes *text, const struct problem *problem, uint32_t step, uint32_t number,
+                        uint32_t count) {
+  bytes_append_format(text, number == 1 ? " with " : number < count ? ", " : " and ");
+  explain_name(text, problem, step);
+}
+
 void explain_others(struct bytes *text, const struct problem *problem, const uint32_t *told, uint32_t count) {
   const uint32_t others = problem->step_count - count;
   if (others > OTHERS_MAX) {
@@ -60,9 +67,7 @@ void explain_others(struct bytes *text, const struct problem *problem, const uin
   uint32_t named = 0;
   for (uint32_t i = 0; i < problem->step_count; i++) {
     if (!is_listed(told, count, i)) {
-      named++;
-      bytes_append_format(text, named == 1 ? " with " : named < others ? ", " : " and ");
-      explain_name(text, problem, i);
+      add_to_list(text, problem, i, ++named, others);
     }
   }
 }
@@ -94,15 +99,13 @@ char *explain_core(const struct problem *problem, const uint32_t *steps, uint32_
   explain_name(&text, problem, culprit);
   bytes_append_format(&text, " answered ");
   explain_answer(&text, problem, culprit);
-  bytes_append_format(&text, ", but no order explains that");
+  bytes_append_format(&text, ", but no order explains that%s", count > 1 ? " together" : "");
   if (count - 1 > OTHERS_MAX) {
-    bytes_append_format(&text, " together with the %u other answers", count - 1);
+    bytes_append_format(&text, " with the %u other answers", count - 1);
   }
   for (uint32_t i = 0, named = 0; i < count && count - 1 <= OTHERS_MAX; i++) {
     if (steps[i] != culprit) {
-      named++;
-      bytes_append_format(&text, named == 1 ? " together with " : named < count - 1 ? ", " : " and ");
-      explain_name(&text, problem, steps[i]);
+      add_to_list(&text, problem, steps[i], ++named, count - 1);
     }
   }
   bytes_append_format(
