@@ -2,9 +2,9 @@
 #include <stdlib.h>
 
 #include "checker/counterexample/counterexample.h"
-#include "checker/solver/stretch.h"
+#include "checker/solver/attempts.h"
 
-#define SOLVER_WORK 100000000u
+#define SOLVER_WORK 100000000
 #define SOLVER_BYTES (UINT64_C(1) << 29)
 
 /* The one that the search could not place, or else the last to return. */
@@ -63,14 +63,16 @@ void ask_solver(const struct failure *failure, int64_t deadline_ns, struct check
   struct all_touches touches;
   if (touches_make(&touches, problem, SOLVER_BYTES)) {
     const uint32_t stuck = failure->found->stuck;
-    struct core *core = stretch_refute_around(problem, &touches, stuck,
-                                              (struct solver_limit){SOLVER_WORK, deadline_ns, SOLVER_BYTES},
-                                              &(struct possible_stretches){0});
+    struct attempts *attempts = attempts_new(problem, &touches);
+    const struct attempt_result found =
+        attempt_around(attempts, stuck, (struct solver_limit){SOLVER_WORK, deadline_ns, SOLVER_BYTES});
+    attempts_free(attempts);
     touches_free(&touches);
-    if (core != NULL) {
-      tell_core(problem, core, stuck, deadline_ns, result, claim);
+    if (found.core != NULL) {
+      tell_core(problem, found.core, stuck, deadline_ns, result, claim);
     }
-    free(core);
+    free(found.core);
+    free(found.order);
   }
   problem_free(problem);
 }

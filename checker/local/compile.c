@@ -132,6 +132,13 @@ static void find_what_counts(struct compiler *compiler) {
   }
 }
 
+static void list_children(struct all_touches *touches, const struct path_cells *cells) {
+  for (groups_begin(&touches->children, touches->cell_count); groups_next_pass(&touches->children);)
+    for (uint32_t cell = 0; cell < cells->count; cell++)
+      if (cell != PATH_ROOT && cells->cells[cell].may.standing != 0)
+        groups_add(&touches->children, cells->cells[cell].parent, cell);
+}
+
 bool touches_make(struct all_touches *touches, const struct problem *problem, uint64_t bytes_max) {
   struct compiler compiler = {.problem = problem, .touches = touches, .when = STANDS_WHATEVER, .step = NONE};
   const uint64_t count_max =
@@ -143,6 +150,7 @@ bool touches_make(struct all_touches *touches, const struct problem *problem, ui
   touches->touches = pages_take(touches->capacity * sizeof *touches->touches);
   touches->first = xmalloc((problem->step_count + (size_t)1) * sizeof *touches->first);
   compiler.notes = xcalloc(compiler.cells.count, sizeof *compiler.notes);
+  list_children(touches, &compiler.cells);
   find_what_counts(&compiler);
   blocks_prepare(&compiler);
   for (uint32_t cell = 0; cell <= touches->cell_count; cell++)
@@ -166,4 +174,5 @@ bool touches_make(struct all_touches *touches, const struct problem *problem, ui
 void touches_free(struct all_touches *touches) {
   pages_free(touches->touches, touches->capacity * sizeof *touches->touches);
   free(touches->first);
+  groups_free(&touches->children);
 }

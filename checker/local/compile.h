@@ -2,6 +2,7 @@
 #ifndef ASSAY_CHECKER_LOCAL_COMPILE_H
 #define ASSAY_CHECKER_LOCAL_COMPILE_H
 
+#include "checker/common/groups.h"
 #include "checker/local/touch.h"
 
 struct all_touches {
@@ -9,8 +10,9 @@ struct all_touches {
    * each step, at least one, in the order in which they take place. */
   struct touch *touches;
   uint32_t count, capacity;
-  uint32_t cell_count; /* paths, then blocks */
-  uint32_t *first;     /* by step, and one more */
+  uint32_t cell_count;    /* paths, then blocks */
+  uint32_t *first;        /* by step, and one more */
+  struct groups children; /* by cell: those right below it at which something may stand */
   bool complete; /* each path at which something may stand has a cell, and each creator a number of its own */
 };
 

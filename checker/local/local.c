@@ -11,6 +11,7 @@
 /* From the first mistaken one on: later ones wait, and stay out of the cache. */
 #define SWEEP_TOUCHES 30000u
 #define DRAWS_OF_TRY 4u
+#define APART 1e-5 /* slots between steps that are put in order */
 
 /* Fitted like the chances of moves.c. Of a turn: */
 #define TRIES 2u
@@ -48,6 +49,7 @@ struct local_search {
   uint32_t sweep_end, next;                     /* touches */
   uint64_t tries;
   double stuck_time, stuck_reach; /* where it is to begin anew when it goes on; reach 0: nowhere */
+  double put_off_reach; /* of a new beginning that local_follow() has prevented: the next one has it */
 };
 
 /* The attempts to mend one touch. */
@@ -78,6 +80,11 @@ static double make_move(const struct turn *turn, const struct step_moves *move, 
       return INFINITY;
   }
   return more * (OPTIONAL_COST + OPTIONAL_SHARE * turn->weight);
+}
+
+static void move_for_good(struct draft *draft, uint32_t step, double time) {
+  draft_move(draft, step, time, INT64_MAX);
+  draft_keep(draft);
 }
 
 /* False when `*draws` are used up. */
@@ -210,10 +217,8 @@ static double patience_of(const struct local_search *local, const struct trouble
 static void put_back(struct local_search *local, uint32_t step, double from, double to) {
   struct draft *draft = &local->mover.draft;
   const double time = draft_time(draft, step);
-  if (time == NEVER || time < from || time > to)
-    return;
-  draft_move(draft, step, local->guessed[step], INT64_MAX);
-  draft_keep(draft);
+  if (time != NEVER && time >= from && time <= to)
+    move_for_good(draft, step, local->guessed[step]);
 }
 
 /* The steps around a time are where they were at first; now and then only those of unknown outcome. */
@@ -234,6 +239,44 @@ static void begin_anew(struct local_search *local, double time, double reach) {
     struct touch *touch = &mover->draft.all.touches[local->heavy[i]];
     touch->weight = fabs(touch->time - time) < 2 * reach && touch->weight > 2 ? 2 : touch->weight;
   }
+}
+
+/* ---- An order from outside ---- */
+
+/* A commit-block stays: whoever made the order does not know of blocks. */
+static void drop_others(struct local_search *local, const uint32_t *order, uint32_t count) {
+  struct mover *mover = &local->mover;
+  const double from = draft_time(&mover->draft, order[0]), to = draft_time(&mover->draft, order[count - 1]);
+  for (uint32_t i = 0; i < local->unknown_count; i++) {
+    const uint32_t step = local->unknown[i];
+    const double time = draft_time(&mover->draft, step);
+    if (time > from && time < to && mover->lookup.windows[step].optional &&
+        !mover->problem->steps[step].dynamic && !is_among(step, order, count))
+      move_for_good(&mover->draft, step, NEVER);
+  }
+}
+
+void local_follow(struct local_search *local, const uint32_t *order, uint32_t count) {
+  struct draft *draft = &local->mover.draft;
+  const struct step_window *windows = local->mover.lookup.windows;
+  double *latest = xmalloc((count + (size_t)1) * sizeof *latest), time = 0;
+  latest[count] = INFINITY;
+  for (uint32_t i = count; i-- > 0;)
+    latest[i] = fmin(latest[i + 1], windows[order[i]].latest) - 2 * APART;
+  for (uint32_t i = 0; i < count; i++) {
+    const struct step_window *window = &windows[order[i]];
+    const double present = draft_time(draft, order[i]);
+    /* An optional one that stands far behind its place would push all others to the ends of their windows. */
+    const double wanted = window->optional && present > latest[i] ? time : fmin(present, latest[i]);
+    time = fmax(fmax(time, window->invoked) + APART, wanted);
+    if (time > window->earliest && time < window->latest)
+      move_for_good(draft, order[i], time);
+  }
+  free(latest);
+  if (count > 0)
+    drop_others(local, order, count);
+  local->put_off_reach = local->stuck_reach;
+  local->stuck_reach = 0;
 }
 
 /* ---- Turns ---- */
@@ -309,7 +352,8 @@ enum local_end local_run(struct local_search *local, uint64_t tries, struct loca
       name_suspects(local, touch, progress);
       progress->stuck_tries = spot->tries;
       local->stuck_time = time;
-      local->stuck_reach = reach_of(local, spot);
+      local->stuck_reach = fmax(reach_of(local, spot), local->put_off_reach);
+      local->put_off_reach = 0;
       spot->turns = 0;
       spot->restarts++;
       end = (spot->restarts & (spot->restarts - 1)) == 0 ? LOCAL_STUCK : end;

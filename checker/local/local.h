@@ -49,6 +49,10 @@ struct local_progress {
 /* Goes on for about so many tries. */
 enum local_end local_run(struct local_search *local, uint64_t tries, struct local_progress *progress);
 
+/* Puts some steps in this order, which their windows allow, as near to their present times as it can, and
+ * goes on from there. Other steps of unknown outcome that stood among them do not take place. */
+void local_follow(struct local_search *local, const uint32_t *order, uint32_t count);
+
 /* Those of its problem, with the times that they have now. They stay its own. */
 const struct all_touches *local_touches(const struct local_search *local);
 

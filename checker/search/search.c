@@ -6,7 +6,7 @@
 
 #include "checker/local/local.h"
 #include "checker/search/internal.h"
-#include "checker/solver/stretch.h"
+#include "checker/solver/attempts.h"
 
 /* The pace: so many states in any case, which decide small problems, and work as struct search counts it. */
 #define FREE_STATES 3000u
@@ -18,6 +18,7 @@
 #define TRIES_BETWEEN_LOOKS 2048u           /* at the budget */
 #define WORK_OF_TRY 40u                     /* the exact pass does so much in the time of one */
 #define LOCAL_BYTES_MAX (UINT64_C(1) << 32) /* when the budget names none */
+#define SOLVER_BYTES_MAX (UINT64_C(1) << 29)
 #define NS_OF_WORK 10u
 /* One place may take so much work for each step before the others get turns: they look at all steps. */
 #define STUCK_WORK_OF_STEP 64u
@@ -31,13 +32,17 @@ struct pass_turns {
   struct local_search *local; /* NULL: it has no more turns */
   struct local_progress progress;
   uint64_t state_limit;
-  uint64_t walk_work, refuted_work;   /* of their latest turns */
-  struct possible_stretches possible; /* for the solver */
+  uint64_t walk_work, refuted_work; /* of their latest turns */
+  struct attempts *attempts;        /* of the solver, as long as there is a local search */
   uint32_t proved;
 };
 
-bool budget_is_spent(struct budget *budget, uint64_t bytes) {
+static void note_bytes(struct budget *budget, uint64_t bytes) {
   budget->bytes_peak = bytes > budget->bytes_peak ? bytes : budget->bytes_peak;
+}
+
+bool budget_is_spent(struct budget *budget, uint64_t bytes) {
+  note_bytes(budget, bytes);
   return time_monotonic_ns() > budget->deadline_ns ||
          (budget->memory_limit > 0 && bytes > budget->memory_limit) ||
          (budget->first_failed != NULL && *budget->first_failed < budget->number);
@@ -70,18 +75,32 @@ static bool refutation_turn(struct pass_turns *turns, uint64_t work) {
   return is_over(turns);
 }
 
-/* Where the local search is stuck. */
-static bool solver_turn(struct pass_turns *turns, uint64_t work) {
+/* Where the local search is stuck. That goes on from the solver's order, if there is one. */
+static bool solver_turn(struct pass_turns *turns, int64_t work) {
   const struct budget *budget = turns->budget;
-  if (budget->refutes == NULL || work < STRETCH_WORK_MIN)
+  if (budget->refutes == NULL || work < ATTEMPT_WORK_MIN)
     return false;
-  const struct solver_limit limit = {work, budget->deadline_ns,
-                                     budget->memory_limit > 0 ? budget->memory_limit / 2 : LOCAL_BYTES_MAX};
+  const uint64_t bytes = budget->memory_limit > 0 && budget->memory_limit / 2 < SOLVER_BYTES_MAX
+                             ? budget->memory_limit / 2
+                             : SOLVER_BYTES_MAX;
   struct search_result *result = turns->result;
-  result->core = stretch_refute_around(turns->problem, local_touches(turns->local), result->stuck, limit,
-                                       &turns->possible);
-  result->end = result->core != NULL ? SEARCH_REFUTED : result->end;
+  const struct attempt_result found =
+      attempt_around(turns->attempts, result->stuck, (struct solver_limit){work, budget->deadline_ns, bytes});
+  note_bytes(turns->budget, turns->problem->bytes + turns->progress.bytes + found.bytes);
+  result->core = found.core;
+  if (found.core != NULL)
+    result->end = SEARCH_REFUTED;
+  else if (found.order != NULL)
+    local_follow(turns->local, found.order, found.order_count);
+  free(found.order);
   return is_over(turns);
+}
+
+static void end_local(struct pass_turns *turns) {
+  attempts_free(turns->attempts);
+  local_free(turns->local);
+  turns->attempts = NULL;
+  turns->local = NULL;
 }
 
 /* With the order that it has, as far as that holds. */
@@ -110,12 +129,27 @@ static void report_suspects(struct pass_turns *turns) {
                           .maker = suspects[i].maker};
 }
 
+/* What the local search has spent where it is stuck, in the measure of the exact pass. */
+static uint64_t stuck_work(const struct pass_turns *turns) {
+  return WORK_OF_TRY * turns->progress.stuck_tries;
+}
+
+static bool is_long_stuck(const struct pass_turns *turns) {
+  return stuck_work(turns) > STUCK_WORK_OF_STEP * (uint64_t)turns->problem->step_count;
+}
+
 static bool local_turn(struct pass_turns *turns) {
   enum local_end end = LOCAL_GOES_ON;
   bool spent = false;
   while (end == LOCAL_GOES_ON && !spent && turns->progress.tries <= turns->state_limit) {
     end = local_run(turns->local, TRIES_BETWEEN_LOOKS, &turns->progress);
     spent = budget_is_spent(turns->budget, turns->problem->bytes + turns->progress.bytes);
+  }
+  if (end == LOCAL_STUCK && !spent &&
+      is_long_stuck(turns)) { /* before it begins anew, and loses what it has */
+    report_local(turns, SEARCH_LIMIT);
+    if (is_over(turns))
+      return true;
   }
   search_result_free(turns->result);
   turns->result->end = SEARCH_LIMIT;
@@ -125,8 +159,7 @@ static bool local_turn(struct pass_turns *turns) {
     report_suspects(turns);
   } else { /* also where the model refuses a mended order: that mistake is one that the touches do not show */
     report_local(turns, spent ? SEARCH_BUDGET : SEARCH_LIMIT);
-    local_free(turns->local);
-    turns->local = NULL;
+    end_local(turns);
   }
   return is_over(turns);
 }
@@ -135,12 +168,13 @@ static bool local_turn(struct pass_turns *turns) {
 static bool take_turns(struct pass_turns *turns) {
   const uint64_t memory_limit = turns->budget->memory_limit;
   turns->local = local_new(turns->problem, memory_limit > 0 ? memory_limit / 2 : LOCAL_BYTES_MAX);
+  turns->attempts = turns->local != NULL ? attempts_new(turns->problem, local_touches(turns->local)) : NULL;
   while (turns->local != NULL) {
     if (local_turn(turns))
       return true;
-    const uint64_t work = WORK_OF_TRY * turns->progress.stuck_tries;
-    if (work > STUCK_WORK_OF_STEP * (uint64_t)turns->problem->step_count &&
-        (solver_turn(turns, SOLVER_WORK_OF_WORK * work) || refutation_turn(turns, work) ||
+    const uint64_t work = stuck_work(turns);
+    if (turns->local != NULL && is_long_stuck(turns) &&
+        (solver_turn(turns, (int64_t)(SOLVER_WORK_OF_WORK * work)) || refutation_turn(turns, work) ||
          (work > 2 * turns->walk_work && walk_turn(turns, PASS_EXACT, work))))
       return true;
   }
@@ -154,6 +188,12 @@ static void finish(struct pass_turns *turns) {
     work = turns->budget->refutes == NULL ? UINT64_MAX : 4 * turns->walk_work + PACE_WORK;
   while (!walk_turn(turns, PASS_EXACT, work) && !refutation_turn(turns, turns->walk_work) &&
          turns->walk_work > work);
+}
+
+/* Whether the local search has used up the states of a search that will be made again without a limit. The
+ * exact pass would take ten times as long for as many. */
+static bool is_put_off(const struct pass_turns *turns) {
+  return turns->budget->refutes != NULL && turns->progress.tries > turns->state_limit;
 }
 
 /* Whether most steps name a path that nobody named for long: a contradiction shows too long after what led
@@ -193,14 +233,14 @@ void search_run(const struct problem *problem, struct budget *budget, struct che
                              .state_limit = budget->state_limit > 0 ? budget->state_limit : UINT64_MAX};
   const bool is_decided = !is_sparse(problem) && (walk_turn(&turns, PASS_TIMELY, PACE_WORK) ||
                                                   walk_turn(&turns, PASS_EXACT, brief_work(&turns)));
-  if (!is_decided && (turns.state_limit <= FREE_STATES || !take_turns(&turns)))
+  if (!is_decided && (turns.state_limit <= FREE_STATES || (!take_turns(&turns) && !is_put_off(&turns))))
     finish(&turns);
   if (result->end == SEARCH_BUDGET && turns.local != NULL) { /* it has mostly come further than the others */
     report_local(&turns, SEARCH_BUDGET);
     is_over(&turns);
   }
   counters->states += turns.progress.tries;
-  local_free(turns.local);
+  end_local(&turns);
 }
 
 void search_result_free(struct search_result *result) {

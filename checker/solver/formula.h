@@ -8,8 +8,8 @@
  *                                  or rename /b/g to /a/f, and that finds creator 7 at /b/g  ─▶ …
  *                                  or the beginning, and creator 7 is at /a/f then, and nowhere else
  *
- * Every linearization makes all clauses true. Not every solution is one: sizes, blocks, errors that can be
- * read in several ways and the version of a directory that is renamed are left out. */
+ * Every linearization makes all clauses true. Not every solution is one: lengths, blocks, errors that can be
+ * read in several ways and a high version of a directory that is renamed are left out. */
 #ifndef ASSAY_CHECKER_SOLVER_FORMULA_H
 #define ASSAY_CHECKER_SOLVER_FORMULA_H
 
@@ -22,18 +22,21 @@ struct node_touch {
   const struct touch *touch;
   const struct step *step;
   uint32_t node;
-  uint32_t source; /* that of the touch, among these */
-  bool certain;    /* it takes place, if what is required does */
-  literal active;  /* it takes place */
+  uint32_t source;   /* that of the touch, among these */
+  uint32_t children; /* it counts them: so many of the next look at one path below it each */
+  bool certain;      /* it takes place, if what is required does */
+  literal active;    /* it takes place */
 };
 
 struct formula {
   const struct problem *problem;
   struct sat *sat;
+  bool brief;                 /* as its stretch */
   struct node_touch *touches; /* those of a node stand together, in their order */
   uint32_t touch_count;
   struct groups at_cell; /* of `touches` */
   bool *counted;         /* by cell: changes of children raise a version there */
+  bool *renamed;         /* by cell: something is moved there, or from there */
 };
 
 /* Whether the one touch comes before the other; they are different. */
@@ -70,7 +73,7 @@ static inline bool tests_version(const struct formula *formula, const struct tou
          (formula->problem->block_count == 0 || touch->wants == STANDS_DIRECTORY);
 }
 
-/* What touches find, but for the versions at counted cells. Sets their `active`, which is at first whether
+/* What touches find, but for most versions at counted cells. Sets their `active`, which is at first whether
  * their node takes part. The stretch begins before the event `since`. False, with the clauses incomplete,
  * when sat_work() has passed `work_max`. (origins.c) */
 bool formula_add_origins(struct formula *formula, uint32_t since, uint64_t work_max);

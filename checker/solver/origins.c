@@ -1,15 +1,23 @@
 /* What a touch finds, and where that comes from. Only what somebody asks for gets a variable, from the tests
  * backwards. */
 #include "checker/solver/formula.h"
+#include "checker/solver/sum.h"
+
+/* Up to this, the version of a directory that may be renamed is followed change by change, as that of a file.
+ */
+#define FOLLOWED_VERSION_MAX 16u
 
 enum property {
   PROPERTY_STANDING, /* one of a set of enum cell_standing */
   PROPERTY_CREATOR,
-  PROPERTY_VERSION, /* this one and those below are changed by more than what replaces */
+  PROPERTY_VERSION,
   PROPERTY_VALUE,
   PROPERTY_COMPLETED,
   PROPERTY_PLACE, /* of a creator */
 };
+
+/* Those of a cell that may change a property. Each has the ones before it. */
+enum writers { WRITERS_OF_INODE, WRITERS_OF_CONTENT, WRITERS_OF_VERSION, WRITERS_COUNT };
 
 /* That a touch finds a property to have a value. */
 struct finding {
@@ -23,8 +31,7 @@ struct origins {
   struct formula *formula;
   struct sat *sat;
   uint32_t since;
-  struct groups
-      writers; /* of touches: at 2 * cell those that replace, behind that those and all that change */
+  struct groups writers; /* of touches, by writers_key() */
   /* Literals: by key_of() of a touch, of a cell, and the latest of the ladder of a cell or creator; by reader
    * and writer. */
   struct key_table findings, initial, ladders, origins;
@@ -118,14 +125,17 @@ static literal holds_at_first(struct origins *origins, uint32_t cell, enum prope
 /* ---- Findings ---- */
 
 static uint32_t writers_key(uint32_t cell, enum property property) {
-  return 2 * cell + (property >= PROPERTY_VERSION);
+  return WRITERS_COUNT * cell + (property < PROPERTY_VERSION    ? WRITERS_OF_INODE
+                                 : property == PROPERTY_VERSION ? WRITERS_OF_VERSION
+                                                                : WRITERS_OF_CONTENT);
 }
 
 static literal finds(struct origins *origins, uint32_t touch, enum property property, uint32_t value) {
   const uint32_t cell = touch_at(origins, touch)->touch->cell;
   if (property == PROPERTY_STANDING && (value == 0 || value == STANDS_WHATEVER))
     return constant(value != 0);
-  if (property == PROPERTY_VERSION && origins->formula->counted[cell])
+  if (property == PROPERTY_VERSION && origins->formula->counted[cell] &&
+      (origins->formula->brief || !origins->formula->renamed[cell] || value > FOLLOWED_VERSION_MAX))
     return LITERAL_TRUE;
   if (groups_count(&origins->writers, writers_key(cell, property)) == 0)
     return holds_at_first(origins, cell, property, value);
@@ -157,7 +167,8 @@ static literal leaves(struct origins *origins, uint32_t writer, enum property pr
 
 /* That `writer` is the last of those under `key` before `reader`; NONE: that none is before it. */
 static literal is_origin(struct origins *origins, uint32_t key, uint32_t writer, uint32_t reader) {
-  literal *place = key_table_place(&origins->origins, (uint64_t)(2 * reader + key % 2) << 32 | writer);
+  literal *place = key_table_place(&origins->origins,
+                                   (uint64_t)(WRITERS_COUNT * reader + key % WRITERS_COUNT) << 32 | writer);
   if (*place != NONE)
     return *place;
   const struct formula *formula = origins->formula;
@@ -234,6 +245,27 @@ static void add_condition(struct origins *origins, struct node_touch *touch) {
   touch->active = active;
 }
 
+/* As many of the paths below a directory are taken as it has children; of not-empty, not none. */
+static void count_children(struct origins *origins, uint32_t index) {
+  const struct node_touch *counter = touch_at(origins, index);
+  const literal idle = negated(counter->active);
+  literal taken[SUM_MAX];
+  for (uint32_t i = 0; i < counter->children; i++) {
+    taken[i] = sat_variable(origins->sat, 0);
+    SAT_ADD(origins->sat, idle, negated(taken[i]),
+            finds(origins, index + 1 + i, PROPERTY_STANDING, STANDS_SOMETHING));
+    SAT_ADD(origins->sat, idle, taken[i], finds(origins, index + 1 + i, PROPERTY_STANDING, STANDS_NOTHING));
+  }
+  const struct exact_sum sum =
+      sum_exactly(origins->sat, taken, counter->children, counter->touch->given.size);
+  if (counter->touch->differs) {
+    SAT_ADD(origins->sat, idle, negated(sum.at_least), negated(sum.at_most));
+  } else {
+    SAT_ADD(origins->sat, idle, sum.at_least);
+    SAT_ADD(origins->sat, idle, sum.at_most);
+  }
+}
+
 static void add_tests(struct origins *origins, uint32_t index) {
   const struct touch *touch = touch_at(origins, index)->touch;
   const literal idle = negated(touch_at(origins, index)->active);
@@ -247,17 +279,22 @@ static void add_tests(struct origins *origins, uint32_t index) {
     SAT_ADD(origins->sat, idle, finds(origins, index, PROPERTY_VALUE, touch->given.value));
   if (fields & FIELD_COMPLETED)
     SAT_ADD(origins->sat, idle, finds(origins, index, PROPERTY_COMPLETED, touch->given.completed));
+  if (touch_at(origins, index)->children > 0)
+    count_children(origins, index);
 }
 
 static void file_writers(struct origins *origins) {
   const struct formula *formula = origins->formula;
-  for (groups_begin(&origins->writers, 2 * formula->at_cell.key_count); groups_next_pass(&origins->writers);)
+  for (groups_begin(&origins->writers, WRITERS_COUNT * formula->at_cell.key_count);
+       groups_next_pass(&origins->writers);)
     for (uint32_t i = 0; i < formula->touch_count; i++) {
       const struct touch *touch = formula->touches[i].touch;
-      if (touch_replaces(touch))
-        groups_add(&origins->writers, 2 * touch->cell, i);
-      if (touch_replaces(touch) || touch_changes(touch))
-        groups_add(&origins->writers, 2 * touch->cell + 1, i);
+      const enum writers first = touch_replaces(touch)  ? WRITERS_OF_INODE
+                                 : touch_changes(touch) ? WRITERS_OF_CONTENT
+                                 : touch_counts(touch)  ? WRITERS_OF_VERSION
+                                                        : WRITERS_COUNT;
+      for (uint32_t kind = first; kind < WRITERS_COUNT; kind++)
+        groups_add(&origins->writers, WRITERS_COUNT * touch->cell + kind, i);
     }
 }
 

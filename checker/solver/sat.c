@@ -4,7 +4,7 @@
 
 #include "checker/solver/sat_internal.h"
 
-#define DECAY 0.92f
+#define DECAY 0.95f
 #define ACTIVITY_MAX 1e30f
 #define GLUE_KEPT 3u /* lessons of so few levels are never dropped */
 #define REDUCE_EVERY 3000u
@@ -287,11 +287,24 @@ static void reduce(struct sat *sat) {
 
 /* ---- The search ---- */
 
+/* Side by side, and no larger than they need be at first: the search waits for memory more than it works. */
+static void make_watches(struct sat *sat) {
+  const size_t count = 2 * (size_t)sat->variable_count;
+  sat->watches = region_take(&sat->memory, count * sizeof *sat->watches);
+  for (uint32_t i = 0; i < sat->given.count; i++) {
+    const struct clause *clause = clause_at(sat, sat->given.items[i]);
+    for (uint32_t j = 0; j < 2 && clause->size > 1; j++)
+      sat->watches[clause->literals[j]].capacity++;
+  }
+  for (struct clause_watches *list = sat->watches; list < sat->watches + count; list++)
+    list->items = region_take(&sat->memory, ++list->capacity * sizeof *list->items);
+}
+
 /* False when the clauses of one literal, or none, contradict each other already. */
 static bool begin_search(struct sat *sat) {
   const size_t count = sat->variable_count;
   sat->values = region_take(&sat->memory, 2 * count * sizeof *sat->values);
-  sat->watches = region_take(&sat->memory, 2 * count * sizeof *sat->watches);
+  make_watches(sat);
   sat->trail = region_take(&sat->memory, count * sizeof *sat->trail);
   sat->levels = region_take(&sat->memory, (count + 1) * sizeof *sat->levels);
   sat->heap = region_take(&sat->memory, (count + 1) * sizeof *sat->heap);
@@ -378,6 +391,36 @@ literal sat_before(struct sat *sat, uint32_t first, uint32_t second) {
     variable_of(sat, *says)->sign = sat->times[first] > sat->times[second];
   }
   return *says;
+}
+
+/* One that was not expected to take part comes as late as it may. */
+uint32_t sat_order(const struct sat *sat, uint32_t *nodes) {
+  const struct closure *closure = &sat->closure;
+  uint32_t count = 0, waits[NODES_MAX] = {0};
+  double times[NODES_MAX];
+  for (uint32_t node = 0; node < closure->count; node++)
+    if (sat->values[sat_takes_part(sat, node)] > 0)
+      nodes[count++] = node;
+  for (uint32_t i = 0; i < count; i++) {
+    times[nodes[i]] = sat->times[nodes[i]];
+    for (uint32_t j = 0; j < count; j++)
+      if (closure_has(closure, nodes[i], nodes[j])) {
+        waits[nodes[j]]++;
+        if (sat->times[nodes[i]] == INFINITY)
+          times[nodes[i]] = fmin(times[nodes[i]], sat->times[nodes[j]]);
+      }
+  }
+  for (uint32_t done = 0; done < count; done++) {
+    uint32_t best = count;
+    for (uint32_t i = done; i < count; i++)
+      best = waits[nodes[i]] == 0 && (best == count || times[nodes[i]] < times[nodes[best]]) ? i : best;
+    const uint32_t next = nodes[best];
+    nodes[best] = nodes[done];
+    nodes[done] = next;
+    for (uint32_t i = done + 1; i < count; i++)
+      waits[nodes[i]] -= closure_has(closure, next, nodes[i]);
+  }
+  return count;
 }
 
 struct sat *sat_new(const uint32_t *begins, const uint32_t *ends, uint32_t count) {

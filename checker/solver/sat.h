@@ -54,6 +54,10 @@ enum sat_end sat_solve(struct sat *sat, uint64_t work);
 uint64_t sat_work(const struct sat *sat);
 uint64_t sat_bytes(const struct sat *sat);
 
+/* Behind SAT_POSSIBLE: fills `nodes`, which has room for all, with those that take part, in an order that
+ * makes the clauses true and is otherwise the expected one. Returns how many they are. */
+uint32_t sat_order(const struct sat *sat, uint32_t *nodes);
+
 /* Behind SAT_IMPOSSIBLE: marks, by node, those of the required ones that the proof rests on. */
 void sat_core(struct sat *sat, bool *needed);
 

@@ -4,15 +4,12 @@
 
 #include "checker/solver/closure.h"
 #include "checker/solver/formula.h"
+#include "checker/solver/sum.h"
 
 #define WORK_BETWEEN_LOOKS 500000u /* at the limit */
 #define CLAUSE_WORK_MAX 64000000u
 #define BYTES_OF_CLAUSE_WORK 4u
-#define MINIMISE_WORK 30000000u /* for one try */
-/* How far back the first stretch reaches: so many events and lengths of an operation. It reaches half as far
- * ahead. Shorter ones leave too much open of how they begin, and take longer. */
-#define REACH_EVENTS 128u
-#define REACH_LENGTHS 4u
+#define MINIMISE_WORK 40000000 /* for one try */
 
 struct stretch_solver {
   struct stretch stretch;
@@ -92,6 +89,24 @@ static void make_nodes(struct stretch_solver *solver, const struct problem *prob
 
 /* ---- Their touches ---- */
 
+/* The latest touch, if it is a stat's or tells not-empty, gets one behind it for each possible child. A
+ * listing has those already. */
+static void look_below(struct formula *formula, uint32_t *capacity, const struct all_touches *all) {
+  const uint32_t index = formula->touch_count - 1;
+  struct node_touch look = formula->touches[index];
+  const uint32_t cell = look.touch->cell, count = groups_count(&all->children, cell);
+  if (look.step->actions[0].kind == OPERATION_LIST || !(look.touch->fields & FIELD_SIZE) ||
+      look.touch->wants != STANDS_DIRECTORY || count > SUM_MAX)
+    return;
+  formula->touches[index].children = count;
+  for (uint32_t i = 0; i < count; i++) {
+    look.touch = &all->touches[all->children.items[all->children.first[cell] + i]];
+    look.source = formula->touch_count;
+    ARRAY_MAKE_ROOM(formula->touches, formula->touch_count, *capacity);
+    formula->touches[formula->touch_count++] = look;
+  }
+}
+
 static void take_touches(struct formula *formula, const struct stretch_solver *solver,
                          const struct all_touches *all) {
   uint32_t capacity = 0;
@@ -109,7 +124,11 @@ static void take_touches(struct formula *formula, const struct stretch_solver *s
                               .active = sat_takes_part(solver->sat, node)};
       formula->touch_count++;
       formula->counted[touch->cell] |= touch_counts(touch);
+      formula->renamed[touch->cell] |= touch->effect == TOUCH_MOVE;
+      formula->renamed[all->touches[touch->source].cell] |= touch->effect == TOUCH_MOVE;
     }
+    if (!formula->brief)
+      look_below(formula, &capacity, all);
   }
   for (groups_begin(&formula->at_cell, all->cell_count); groups_next_pass(&formula->at_cell);)
     for (uint32_t i = 0; i < formula->touch_count; i++)
@@ -118,20 +137,57 @@ static void take_touches(struct formula *formula, const struct stretch_solver *s
 
 static bool add_clauses(const struct stretch_solver *solver, const struct problem *problem,
                         const struct all_touches *all, uint64_t work_max) {
-  struct formula formula = {
-      .problem = problem, .sat = solver->sat, .counted = xcalloc(all->cell_count, sizeof(bool))};
+  struct formula formula = {.problem = problem,
+                            .sat = solver->sat,
+                            .brief = solver->stretch.brief,
+                            .counted = xcalloc(all->cell_count, sizeof(bool)),
+                            .renamed = xcalloc(all->cell_count, sizeof(bool))};
   take_touches(&formula, solver, all);
   const bool fits = formula_add_origins(&formula, solver->stretch.since, work_max) &&
                     formula_add_versions(&formula, work_max);
   groups_free(&formula.at_cell);
   free(formula.touches);
   free(formula.counted);
+  free(formula.renamed);
   return fits;
 }
 
 /* ---- One stretch ---- */
 
-static struct core *take_core(const struct stretch_solver *solver) {
+static uint64_t least(uint64_t a, uint64_t b) {
+  return a < b ? a : b;
+}
+
+struct stretch_solver *stretch_begin(const struct problem *problem, const struct all_touches *touches,
+                                     struct stretch stretch, const bool *required,
+                                     struct solver_limit *limit) {
+  struct stretch_solver *solver = xcalloc(1, sizeof *solver);
+  solver->stretch = stretch;
+  if (touches->complete && find_nodes(solver, problem, touches, required)) {
+    expect_times(solver, problem, touches);
+    make_nodes(solver, problem);
+    const bool fits =
+        add_clauses(solver, problem, touches, least(CLAUSE_WORK_MAX, limit->bytes / BYTES_OF_CLAUSE_WORK));
+    limit->work -= (int64_t)sat_work(solver->sat);
+    if (fits)
+      return solver;
+  }
+  stretch_free(solver);
+  return NULL;
+}
+
+enum sat_end stretch_go_on(struct stretch_solver *solver, struct solver_limit *limit) {
+  enum sat_end end = SAT_GOES_ON;
+  while (end == SAT_GOES_ON && limit->work > 0 && sat_bytes(solver->sat) <= limit->bytes &&
+         time_monotonic_ns() <= limit->deadline_ns) {
+    const uint64_t before = sat_work(solver->sat);
+    end = sat_solve(solver->sat, before + WORK_BETWEEN_LOOKS);
+    limit->work -= (int64_t)(sat_work(solver->sat) - before);
+  }
+  return end;
+}
+
+struct core *stretch_core(struct stretch_solver *solver) {
   bool needed[NODES_MAX];
   struct core *core = xmalloc(sizeof *core + solver->count * sizeof *core->steps);
   *core = (struct core){.stretch = solver->stretch};
@@ -142,127 +198,32 @@ static struct core *take_core(const struct stretch_solver *solver) {
   return core;
 }
 
-static uint64_t least(uint64_t a, uint64_t b) {
-  return a < b ? a : b;
+uint32_t *stretch_order(const struct stretch_solver *solver, uint32_t *count) {
+  uint32_t *order = xmalloc((solver->count + (size_t)1) * sizeof *order);
+  *count = sat_order(solver->sat, order);
+  for (uint32_t i = 0; i < *count; i++)
+    order[i] = solver->steps[order[i]];
+  return order;
 }
 
-static enum sat_end solve(struct sat *sat, const struct solver_limit *limit) {
-  enum sat_end end = SAT_GOES_ON;
-  while (end == SAT_GOES_ON && sat_work(sat) < limit->work && sat_bytes(sat) <= limit->bytes &&
-         time_monotonic_ns() <= limit->deadline_ns)
-    end = sat_solve(sat, least(sat_work(sat) + WORK_BETWEEN_LOOKS, limit->work));
-  return end;
+uint64_t stretch_bytes(const struct stretch_solver *solver) {
+  return sat_bytes(solver->sat);
+}
+
+void stretch_free(struct stretch_solver *solver) {
+  if (solver != NULL)
+    sat_free(solver->sat);
+  free(solver);
 }
 
 struct stretch_result stretch_solve(const struct problem *problem, const struct all_touches *touches,
-                                    struct stretch stretch, const bool *required,
-                                    struct solver_limit *limit) {
-  struct stretch_solver solver = {.stretch = stretch};
-  if (!touches->complete || !find_nodes(&solver, problem, touches, required))
-    return (struct stretch_result){0};
-  expect_times(&solver, problem, touches);
-  make_nodes(&solver, problem);
-  const uint64_t for_clauses =
-      least(least(limit->work, CLAUSE_WORK_MAX), limit->bytes / BYTES_OF_CLAUSE_WORK);
-  const enum sat_end end =
-      add_clauses(&solver, problem, touches, for_clauses) ? solve(solver.sat, limit) : SAT_GOES_ON;
-  const struct stretch_result result = {end == SAT_IMPOSSIBLE ? take_core(&solver) : NULL,
+                                    struct stretch stretch, const bool *required, struct solver_limit limit) {
+  struct stretch_solver *solver = stretch_begin(problem, touches, stretch, required, &limit);
+  const enum sat_end end = solver != NULL ? stretch_go_on(solver, &limit) : SAT_GOES_ON;
+  const struct stretch_result result = {end == SAT_IMPOSSIBLE ? stretch_core(solver) : NULL,
                                         end == SAT_POSSIBLE};
-  limit->work -= least(limit->work, sat_work(solver.sat));
-  sat_free(solver.sat);
+  stretch_free(solver);
   return result;
-}
-
-/* ---- Around a step ---- */
-
-/* Events that an operation with an answer lasts, on average; one at least. */
-static uint64_t usual_length(const struct problem *problem) {
-  uint64_t events = 1, count = 1;
-  for (uint32_t i = 0; i < problem->step_count; i++)
-    if (problem->steps[i].role != ROLE_UNKNOWN) {
-      events += problem->steps[i].deadline - problem->steps[i].invoke;
-      count++;
-    }
-  return events / count;
-}
-
-struct attempts {
-  const struct problem *problem;
-  const struct all_touches *touches;
-  struct solver_limit limit;
-  struct possible_stretches *possible;
-};
-
-/* The i-th latest. */
-static const struct stretch *possible_at(const struct possible_stretches *possible, uint32_t i) {
-  const size_t room = ARRAY_SIZE(possible->items);
-  return i < possible->count && i < room ? &possible->items[(possible->count - 1 - i) % room] : NULL;
-}
-
-/* Whether it reaches hardly further than one of them, if at all. */
-static bool is_inside(struct stretch stretch, const struct possible_stretches *possible) {
-  const uint32_t margin = (stretch.until - stretch.since) / 8;
-  const struct stretch *other;
-  for (uint32_t i = 0; (other = possible_at(possible, i)) != NULL; i++)
-    if (stretch.since + margin >= other->since && stretch.until <= other->until + margin)
-      return true;
-  return false;
-}
-
-static struct core *attempt(struct attempts *attempts, struct stretch stretch) {
-  struct solver_limit *limit = &attempts->limit;
-  struct possible_stretches *possible = attempts->possible;
-  if (limit->work < STRETCH_WORK_MIN || is_inside(stretch, possible))
-    return NULL;
-  /* A solution is often harder to find than the contradiction of a longer stretch, so some is kept for that.
-   */
-  const uint64_t kept = limit->work >= 3 * STRETCH_WORK_MIN ? limit->work / 3 : 0;
-  limit->work -= kept;
-  const struct stretch_result result =
-      stretch_solve(attempts->problem, attempts->touches, stretch, NULL, limit);
-  limit->work += kept;
-  if (result.possible)
-    possible->items[possible->count++ % ARRAY_SIZE(possible->items)] = stretch;
-  return result.core;
-}
-
-static struct stretch stretch_around(const struct problem *problem, uint32_t first, uint32_t last,
-                                     uint32_t focus, uint64_t reach) {
-  return (struct stretch){first - (uint32_t)least(reach, first),
-                          (uint32_t)least(last + reach / 2, problem->event_count), focus};
-}
-
-/* Two places that are possible by themselves may need the same operation of unknown outcome: the local search
- * is then stuck now at the one, now at the other. */
-static struct core *attempt_two_places(struct attempts *attempts, struct stretch near, uint64_t reach) {
-  const struct stretch *other;
-  for (uint32_t i = 0;
-       is_inside(near, attempts->possible) && (other = possible_at(attempts->possible, i)) != NULL; i++)
-    if (other->focus < near.since)
-      return attempt(attempts,
-                     stretch_around(attempts->problem, other->focus, near.focus, near.focus, reach));
-    else if (other->focus > near.until)
-      return attempt(attempts,
-                     stretch_around(attempts->problem, near.focus, other->focus, near.focus, reach));
-  return NULL;
-}
-
-struct core *stretch_refute_around(const struct problem *problem, const struct all_touches *touches,
-                                   uint32_t step, struct solver_limit limit,
-                                   struct possible_stretches *possible) {
-  struct attempts attempts = {problem, touches, limit, possible};
-  const struct step *middle = &problem->steps[step];
-  const uint32_t first = middle->invoke, last = middle->role == ROLE_UNKNOWN ? first : middle->deadline;
-  uint64_t reach = REACH_EVENTS + REACH_LENGTHS * usual_length(problem);
-  struct stretch stretch = stretch_around(problem, first, last, first + (last - first) / 2, reach);
-  struct core *core = attempt(&attempts, stretch);
-  core = core != NULL ? core : attempt_two_places(&attempts, stretch, reach);
-  while (core == NULL && (stretch.since > 0 || stretch.until < problem->event_count)) {
-    reach *= 2;
-    stretch = stretch_around(problem, first, last, stretch.focus, reach);
-    core = attempt(&attempts, stretch);
-  }
-  return core;
 }
 
 /* ---- Fewer answers ---- */
@@ -286,8 +247,8 @@ struct core *core_minimise(const struct problem *problem, const struct core *cor
     if (!required[core->steps[i]])
       continue;
     required[core->steps[i]] = false;
-    struct solver_limit limit = {MINIMISE_WORK, deadline_ns, UINT64_MAX};
-    const struct stretch_result result = stretch_solve(problem, &touches, core->stretch, required, &limit);
+    const struct solver_limit limit = {MINIMISE_WORK, deadline_ns, UINT64_MAX};
+    const struct stretch_result result = stretch_solve(problem, &touches, core->stretch, required, limit);
     if (result.core != NULL) {
       free(smallest);
       smallest = result.core;

@@ -2,8 +2,9 @@
  * versions differ by, unless something has replaced the directory. The changes commute, so they are counted
  * and not put in a chain. */
 #include "checker/solver/formula.h"
+#include "checker/solver/sum.h"
 
-#define DISTANCE_MAX 64u /* of two versions; further apart they say little, and take many clauses */
+#define STRIDE 16u /* versions */
 
 struct counter {
   const struct formula *formula;
@@ -14,36 +15,6 @@ struct counter {
   uint32_t mark_count, replacer_count, change_count;
   literal *clause, *inputs;
 };
-
-/* ---- Sums ---- */
-
-/* at_least[k]: so many of some literals are true, or more. */
-struct unary_sum {
-  literal at_least[DISTANCE_MAX + 3];
-  uint32_t most; /* that it tells */
-};
-
-/* A totalizer (Bailleux and Boufkhad, 2003) that counts up to `limit`. Neighbours are summed first: so there
- * are variables for the changes of one name, of which proofs speak. */
-static void add_up(struct sat *sat, const literal *inputs, uint32_t count, uint32_t limit,
-                   struct unary_sum *sum) {
-  sum->most = count < limit ? count : limit;
-  sum->at_least[0] = LITERAL_TRUE;
-  for (uint32_t k = 1; k <= sum->most; k++)
-    sum->at_least[k] = count == 1 ? inputs[0] : sat_variable(sat, 0);
-  sum->at_least[sum->most + 1] = LITERAL_FALSE;
-  if (count <= 1)
-    return;
-  struct unary_sum left, right;
-  add_up(sat, inputs, count / 2, limit, &left);
-  add_up(sat, inputs + count / 2, count - count / 2, limit, &right);
-  for (uint32_t i = 0; i <= left.most; i++)
-    for (uint32_t j = 0; j <= right.most && i + j <= sum->most; j++) {
-      SAT_ADD(sat, negated(left.at_least[i]), negated(right.at_least[j]), sum->at_least[i + j]);
-      if (i + j < sum->most)
-        SAT_ADD(sat, left.at_least[i + 1], right.at_least[j + 1], negated(sum->at_least[i + j + 1]));
-    }
-}
 
 /* ---- Two marks ---- */
 
@@ -81,10 +52,37 @@ static bool is_bridged(const struct counter *counter, const struct node_touch *f
   return false;
 }
 
+/* Such a mark also tells, name by name, which changes are before it. */
+static bool is_certain_listing(const struct node_touch *mark) {
+  return mark->certain && mark->step->actions[0].kind == OPERATION_LIST;
+}
+
+/* Whether it is the first of those among its STRIDE versions. */
+static bool begins_stride(const struct counter *counter, const struct node_touch *mark) {
+  const uint32_t version = mark->touch->given.version;
+  for (uint32_t i = 0; i < counter->mark_count; i++) {
+    const struct node_touch *other = counter->marks[i];
+    const uint32_t others = other->touch->given.version;
+    if (is_certain_listing(other) && others / STRIDE == version / STRIDE &&
+        (others < version || (others == version && other < mark)))
+      return false;
+  }
+  return is_certain_listing(mark);
+}
+
+/* Such a pair says nothing new. But that a long time has no room for some changes is otherwise proved for
+ * each way to share them among its parts. */
+static bool is_stride(const struct counter *counter, const struct node_touch *first,
+                      const struct node_touch *second) {
+  return !counter->formula->brief && !counter->formula->renamed[first->touch->cell] &&
+         first->touch->given.version / STRIDE + 1 == second->touch->given.version / STRIDE &&
+         begins_stride(counter, first) && begins_stride(counter, second);
+}
+
 static void add_pair(struct counter *counter, const struct node_touch *first,
                      const struct node_touch *second) {
   const int64_t distance = (int64_t)second->touch->given.version - version_left(first);
-  if (distance > DISTANCE_MAX || is_bridged(counter, first, second))
+  if (distance > SUM_MAX || (is_bridged(counter, first, second) && !is_stride(counter, first, second)))
     return;
   uint32_t size = 1, input_count = 0;
   literal *unless = counter->clause;
@@ -100,12 +98,11 @@ static void add_pair(struct counter *counter, const struct node_touch *first,
     if (input != LITERAL_FALSE)
       counter->inputs[input_count++] = input;
   }
-  if (distance >= 0 && distance <= input_count) {
-    struct unary_sum sum;
-    add_up(counter->sat, counter->inputs, input_count, (uint32_t)distance + 1, &sum);
-    unless[0] = sum.at_least[distance];
+  if (distance >= 0) {
+    const struct exact_sum sum = sum_exactly(counter->sat, counter->inputs, input_count, (uint32_t)distance);
+    unless[0] = sum.at_least;
     sat_add(counter->sat, unless, size);
-    unless[0] = negated(sum.at_least[distance + 1]);
+    unless[0] = sum.at_most;
   }
   sat_add(counter->sat, unless, size);
 }

@@ -5,7 +5,9 @@
 
 #include "checker/bench/bench.h"
 #include "checker/local/local.h"
-#include "checker/solver/stretch.h"
+#include "checker/solver/attempts.h"
+
+#define NO_LIMIT ((struct solver_limit){INT64_MAX, INT64_MAX, UINT64_MAX})
 
 static struct history *history_of(const char *text, uint64_t seed) {
   struct history_case item;
@@ -15,11 +17,11 @@ static struct history *history_of(const char *text, uint64_t seed) {
 }
 
 static bool is_refuted(const struct problem *problem, struct stretch stretch, const bool *required,
-                       uint64_t work) {
+                       int64_t work) {
   struct all_touches touches;
   cr_assert(touches_make(&touches, problem, UINT64_MAX) && touches.complete);
-  struct solver_limit limit = {work, INT64_MAX, UINT64_MAX};
-  struct core *core = stretch_solve(problem, &touches, stretch, required, &limit).core;
+  const struct solver_limit limit = {work, INT64_MAX, UINT64_MAX};
+  struct core *core = stretch_solve(problem, &touches, stretch, required, limit).core;
   const bool refuted = core != NULL;
   free(core);
   touches_free(&touches);
@@ -61,10 +63,9 @@ Test(stretch, the_clauses_allow_an_order_of_a_busy_history, .timeout = 280) {
     struct local_progress progress;
     while (local_run(local, UINT32_MAX, &progress) != LOCAL_MENDED)
       continue;
-    struct solver_limit limit = {UINT64_MAX, INT64_MAX, UINT64_MAX};
     const struct stretch stretch = {problem->event_count / 2, problem->event_count / 2 + 800,
                                     problem->event_count / 2};
-    cr_assert(stretch_solve(problem, local_touches(local), stretch, NULL, &limit).possible,
+    cr_assert(stretch_solve(problem, local_touches(local), stretch, NULL, NO_LIMIT).possible,
               "%s, seed %" PRIu64, text, seed);
     local_free(local);
     problem_free(problem);
@@ -72,52 +73,125 @@ Test(stretch, the_clauses_allow_an_order_of_a_busy_history, .timeout = 280) {
   }
 }
 
-/* Two sets answer version 2. Had the renames of unknown outcome come between them, each would have met
- * another file; the versions of the directory leave no room for that, unless the second stat shows version 6.
- */
-static struct history *swapped_files(unsigned last_version) {
-  static const char *const lines[][3] = {{"mkdir", "{'path':'/d'}", "{'creator':1}"},
-                                         {"create", "{'path':'/d/f'}", "{'creator':2}"},
-                                         {"create", "{'path':'/d/h'}", "{'creator':3}"},
-                                         {"rename", "{'src':'/d/f','dst':'/d/g'}", NULL},
-                                         {"rename", "{'src':'/d/h','dst':'/d/f'}", NULL},
-                                         {"stat", "{'path':'/d'}", "{'version':3}"},
-                                         {"set", "{'path':'/d/f','value':'x'}", "{'version':2}"},
-                                         {"create", "{'path':'/d/a'}", "{'creator':8}"},
-                                         {"set", "{'path':'/d/f','value':'y'}", "{'version':2}"},
-                                         {"stat", "{'path':'/d'}", NULL}};
+/* An operation, what it asks, and its answer; NULL: it has none. With ' for ". */
+struct exchange {
+  const char *f, *asks, *answer;
+};
+
+/* Of operations one after the other. The last has the name of a member for an answer, whose value is
+ * `number`. */
+static bool is_sequence_refuted(const struct exchange *lines, size_t count, unsigned number) {
   struct bytes text = {0};
   bytes_append_format(&text, "{'history':1,'model':'fs'}\n");
-  for (size_t i = 0; i < ARRAY_SIZE(lines); i++) {
-    char head[80];
-    const int size = snprintf(head, sizeof head, "{'time':%zu,'process':%zu,'f':'%s',", i, i, lines[i][0]);
-    if (strcmp(lines[i][0], "stat") != 0)
+  for (size_t i = 0; i < count; i++) {
+    char head[80], answer[80];
+    const int size = snprintf(head, sizeof head, "{'time':%zu,'process':%zu,'f':'%s',", i, i, lines[i].f);
+    if (strcmp(lines[i].f, "stat") != 0)
       snprintf(head + size, sizeof head - (size_t)size, "'op':%zu,", i + 1);
-    bytes_append_format(&text, "%s'type':'invoke','value':%s}\n", head, lines[i][1]);
-    if (i + 1 == ARRAY_SIZE(lines))
-      bytes_append_format(&text, "%s'type':'ok','value':{'version':%u}}\n", head, last_version);
-    else if (lines[i][2] != NULL)
-      bytes_append_format(&text, "%s'type':'ok','value':%s}\n", head, lines[i][2]);
+    bytes_append_format(&text, "%s'type':'invoke','value':%s}\n", head, lines[i].asks);
+    snprintf(answer, sizeof answer, "{'%s':%u}", lines[count - 1].answer, number);
+    if (lines[i].answer != NULL)
+      bytes_append_format(&text, "%s'type':'ok','value':%s}\n", head,
+                          i + 1 < count ? lines[i].answer : answer);
   }
   for (size_t i = 0; i < text.size; i++)
     text.data[i] = text.data[i] == '\'' ? '"' : text.data[i];
   struct history *history;
   struct error warning, error;
-  cr_assert_eq(history_parse("swapped", (const char *)text.data, text.size, &history, &warning, &error), 0,
+  cr_assert_eq(history_parse("sequence", (const char *)text.data, text.size, &history, &warning, &error), 0,
                "%s", error.message);
+  struct problem *problem = problem_of_history(history);
+  const bool refuted = is_refuted(problem, (struct stretch){1, problem->event_count, 0}, NULL, INT64_MAX);
+  problem_free(problem);
+  history_free(history);
   bytes_free(&text);
-  return history;
+  return refuted;
 }
 
+/* Two sets answer version 2. Had the renames of unknown outcome come between them, each would have met
+ * another file; the versions of the directory leave no room for that, unless the second stat shows version 6.
+ */
 Test(stretch, versions_of_a_directory_tell_what_unknown_outcomes_did) {
-  for (unsigned version = 3; version <= 7; version++) {
-    struct history *history = swapped_files(version);
+  static const struct exchange lines[] = {{"mkdir", "{'path':'/d'}", "{'creator':1}"},
+                                          {"create", "{'path':'/d/f'}", "{'creator':2}"},
+                                          {"create", "{'path':'/d/h'}", "{'creator':3}"},
+                                          {"rename", "{'src':'/d/f','dst':'/d/g'}", NULL},
+                                          {"rename", "{'src':'/d/h','dst':'/d/f'}", NULL},
+                                          {"stat", "{'path':'/d'}", "{'version':3}"},
+                                          {"set", "{'path':'/d/f','value':'x'}", "{'version':2}"},
+                                          {"create", "{'path':'/d/a'}", "{'creator':8}"},
+                                          {"set", "{'path':'/d/f','value':'y'}", "{'version':2}"},
+                                          {"stat", "{'path':'/d'}", "version"}};
+  for (unsigned version = 3; version <= 7; version++)
+    cr_assert_eq(is_sequence_refuted(lines, ARRAY_SIZE(lines), version), version != 6, "%u", version);
+}
+
+Test(stretch, a_directory_keeps_its_version_when_it_is_renamed) {
+  static const struct exchange lines[] = {
+      {"mkdir", "{'path':'/other'}", "{}"},        {"mkdir", "{'path':'/d'}", "{}"},
+      {"create", "{'path':'/d/f'}", "{}"},         {"create", "{'path':'/d/g'}", NULL},
+      {"rename", "{'src':'/d','dst':'/e'}", "{}"}, {"create", "{'path':'/e/h'}", "{}"},
+      {"stat", "{'path':'/e'}", "version"}};
+  for (unsigned version = 1; version <= 6; version++)
+    cr_assert_eq(is_sequence_refuted(lines, ARRAY_SIZE(lines), version), version != 3 && version != 4, "%u",
+                 version);
+}
+
+Test(stretch, a_directory_has_as_many_children_as_names_are_taken) {
+  static const struct exchange lines[] = {
+      {"mkdir", "{'path':'/other'}", "{}"}, {"mkdir", "{'path':'/d'}", "{}"},
+      {"create", "{'path':'/d/f'}", "{}"},  {"create", "{'path':'/d/g'}", "{}"},
+      {"create", "{'path':'/d/h'}", "{}"},  {"rename", "{'src':'/d/f','dst':'/d/i'}", "{}"},
+      {"delete", "{'path':'/d/g'}", NULL},  {"stat", "{'path':'/d'}", "children"}};
+  for (unsigned children = 1; children <= 5; children++)
+    cr_assert_eq(is_sequence_refuted(lines, ARRAY_SIZE(lines), children), children != 2 && children != 3,
+                 "%u", children);
+}
+
+/* The clauses leave out nothing of these histories, so an order of the whole is a linearization. */
+Test(stretch, the_local_search_follows_an_order_of_the_solver) {
+  for (uint64_t seed = 1; seed <= 40; seed++) {
+    struct history *history = history_of("nested:8x100:10%:late", seed);
     struct problem *problem = problem_of_history(history);
-    cr_assert_eq(is_refuted(problem, (struct stretch){1, problem->event_count, 0}, NULL, UINT64_MAX),
-                 version != 6, "%u", version);
+    struct local_search *local = local_new(problem, UINT64_MAX);
+    struct solver_limit limit = NO_LIMIT;
+    struct stretch_solver *solver = stretch_begin(problem, local_touches(local),
+                                                  (struct stretch){0, problem->event_count, 0}, NULL, &limit);
+    cr_assert_eq(stretch_go_on(solver, &limit), SAT_POSSIBLE);
+    uint32_t count, *order = stretch_order(solver, &count);
+    local_follow(local, order, count);
+    struct local_progress progress;
+    cr_assert_eq(local_run(local, 0, &progress), LOCAL_MENDED, "seed %" PRIu64, seed);
+    free(order);
+    stretch_free(solver);
+    local_free(local);
     problem_free(problem);
     history_free(history);
   }
+}
+
+/* The proof takes several times the work of one call. */
+Test(stretch, an_undecided_stretch_goes_on_where_it_was, .timeout = 280) {
+  struct history *history = history_of("nested:64x10k:5%:late:lost", 517);
+  struct problem *problem = problem_of_history(history);
+  struct local_search *local = local_new(problem, UINT64_MAX);
+  struct local_progress progress = {0};
+  while (local_run(local, UINT32_MAX, &progress) != LOCAL_STUCK || progress.stuck_tries < 40000)
+    continue;
+  struct attempts *attempts = attempts_new(problem, local_touches(local));
+  struct attempt_result found = {0};
+  uint32_t calls = 0;
+  for (; found.core == NULL && calls < 100; calls++) {
+    found = attempt_around(attempts, progress.suspects[0].step,
+                           (struct solver_limit){ATTEMPT_WORK_MIN, INT64_MAX, UINT64_MAX});
+    free(found.order);
+  }
+  cr_assert(found.core != NULL && calls > 2, "%u calls", calls);
+  free(found.core);
+  attempts_free(attempts);
+  local_free(local);
+  problem_free(problem);
+  history_free(history);
 }
 
 Test(stretch, no_answer_of_a_minimised_core_can_be_left_out, .timeout = 280) {
@@ -127,17 +201,21 @@ Test(stretch, no_answer_of_a_minimised_core_can_be_left_out, .timeout = 280) {
     struct problem *problem = problem_of_history(history);
     struct all_touches touches;
     cr_assert(touches_make(&touches, problem, UINT64_MAX));
-    const struct solver_limit limit = {STRETCH_WORK_MIN, INT64_MAX, UINT64_MAX};
-    struct core *core = stretch_refute_around(problem, &touches, problem->step_count * 6 / 10, limit,
-                                              &(struct possible_stretches){0});
+    struct attempts *attempts = attempts_new(problem, &touches);
+    const struct attempt_result found =
+        attempt_around(attempts, problem->step_count * 6 / 10,
+                       (struct solver_limit){ATTEMPT_WORK_MIN, INT64_MAX, UINT64_MAX});
+    struct core *core = found.core;
+    free(found.order);
+    attempts_free(attempts);
     struct core *smallest = core != NULL ? core_minimise(problem, core, INT64_MAX) : NULL;
     bool *required = xcalloc(problem->step_count, sizeof *required);
     for (uint32_t i = 0; smallest != NULL && i < smallest->count; i++)
       required[smallest->steps[i]] = true;
-    cr_assert(smallest == NULL || is_refuted(problem, smallest->stretch, required, UINT64_MAX));
+    cr_assert(smallest == NULL || is_refuted(problem, smallest->stretch, required, INT64_MAX));
     for (uint32_t i = 0; smallest != NULL && i < smallest->count; i++) {
       required[smallest->steps[i]] = false;
-      cr_assert_not(is_refuted(problem, smallest->stretch, required, UINT64_MAX), "seed %" PRIu64, seed);
+      cr_assert_not(is_refuted(problem, smallest->stretch, required, INT64_MAX), "seed %" PRIu64, seed);
       required[smallest->steps[i]] = true;
     }
     refuted += core != NULL;

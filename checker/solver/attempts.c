@@ -1,0 +1,210 @@
+#include "checker/solver/attempts.h"
+
+/* How far back the first stretch reaches: so many events and lengths of an operation. It reaches half as far
+ * ahead. Shorter ones leave too much open of how they begin, and take longer. */
+#define REACH_EVENTS 128u
+#define REACH_LENGTHS 4u
+#define PLACES_REACHES 5u /* how far places may be apart to be tried together */
+#define POSSIBLE_MAX 16u
+#define WAITING_MAX 6u
+
+struct waiting_stretch {
+  struct stretch stretch;
+  struct stretch_solver *solver; /* NULL: the place is free */
+  int64_t work;                  /* that it has taken */
+};
+
+struct attempts {
+  const struct problem *problem;
+  const struct all_touches *touches;
+  uint64_t reach;    /* events */
+  uint32_t too_long; /* events of the shortest stretch that was too large for the solver */
+  struct stretch possible[POSSIBLE_MAX]; /* the latest that were found so */
+  uint32_t possible_count;               /* ever; they go round */
+  struct waiting_stretch waiting[WAITING_MAX];
+  /* Of the present call: */
+  struct solver_limit limit;
+  struct attempt_result result;
+};
+
+static uint32_t length_of(struct stretch stretch) {
+  return stretch.until - stretch.since;
+}
+
+/* Whether the first reaches no further than the other, or by that part of its length at most. */
+static bool is_inside(struct stretch stretch, struct stretch other, uint32_t part) {
+  const uint32_t margin = length_of(stretch) / part;
+  return stretch.since + margin >= other.since && stretch.until <= other.until + margin;
+}
+
+/* ---- Those that are possible ---- */
+
+/* The i-th latest; NULL. */
+static const struct stretch *possible_at(const struct attempts *attempts, uint32_t i) {
+  const uint32_t count = attempts->possible_count;
+  return i < count && i < POSSIBLE_MAX ? &attempts->possible[(count - 1 - i) % POSSIBLE_MAX] : NULL;
+}
+
+static bool is_possible(const struct attempts *attempts, struct stretch stretch) {
+  const struct stretch *other;
+  for (uint32_t i = 0; (other = possible_at(attempts, i)) != NULL; i++)
+    if (is_inside(stretch, *other, 8))
+      return true;
+  return false;
+}
+
+/* ---- Those that wait ---- */
+
+static void give_up(struct waiting_stretch *waiting) {
+  stretch_free(waiting->solver);
+  *waiting = (struct waiting_stretch){0};
+}
+
+/* That of nearly the same stretch; else a free place, for which the one with the least work is given up. */
+static struct waiting_stretch *place_of(struct attempts *attempts, struct stretch stretch) {
+  struct waiting_stretch *cheapest = attempts->waiting;
+  for (struct waiting_stretch *one = attempts->waiting; one < attempts->waiting + WAITING_MAX; one++) {
+    if (one->solver != NULL && is_inside(stretch, one->stretch, 6) && is_inside(one->stretch, stretch, 6))
+      return one;
+    cheapest = one->work < cheapest->work ? one : cheapest;
+  }
+  give_up(cheapest);
+  return cheapest;
+}
+
+/* The others may keep two thirds of the memory, those first that have taken the most work. Returns what is
+ * left for this one. */
+static uint64_t make_room(struct attempts *attempts, const struct waiting_stretch *own) {
+  while (true) {
+    struct waiting_stretch *cheapest = NULL;
+    uint64_t kept = 0;
+    for (struct waiting_stretch *one = attempts->waiting; one < attempts->waiting + WAITING_MAX; one++)
+      if (one != own && one->solver != NULL) {
+        kept += stretch_bytes(one->solver);
+        cheapest = cheapest == NULL || one->work < cheapest->work ? one : cheapest;
+      }
+    if (cheapest == NULL || kept <= attempts->limit.bytes / 3 * 2)
+      return attempts->limit.bytes - kept;
+    give_up(cheapest);
+  }
+}
+
+/* ---- One stretch ---- */
+
+static void take_answer(struct attempts *attempts, struct waiting_stretch *own, enum sat_end end) {
+  struct attempt_result *result = &attempts->result;
+  if (end == SAT_IMPOSSIBLE) {
+    result->core = stretch_core(own->solver);
+  } else {
+    attempts->possible[attempts->possible_count++ % POSSIBLE_MAX] = own->stretch;
+    free(result->order);
+    result->order = stretch_order(own->solver, &result->order_count);
+  }
+  give_up(own);
+}
+
+/* A solution is often harder to find than the contradiction of a longer stretch. So a part of the work is
+ * kept for that, and the larger one when the shortest stretch was too hard before. */
+static int64_t share_of(const struct attempts *attempts, const struct waiting_stretch *own) {
+  const int64_t work = attempts->limit.work;
+  return own->solver != NULL && own->stretch.brief ? work / 4
+         : work >= 3 * ATTEMPT_WORK_MIN            ? work / 3 * 2
+                                                   : work;
+}
+
+static void attempt(struct attempts *attempts, struct stretch stretch) {
+  if (attempts->result.core != NULL || attempts->limit.work < ATTEMPT_WORK_MIN / 2 ||
+      length_of(stretch) >= attempts->too_long || is_possible(attempts, stretch) ||
+      time_monotonic_ns() > attempts->limit.deadline_ns)
+    return;
+  struct waiting_stretch *own = place_of(attempts, stretch);
+  const int64_t share = share_of(attempts, own);
+  struct solver_limit limit = {share, attempts->limit.deadline_ns, make_room(attempts, own)};
+  if (own->solver == NULL)
+    *own = (struct waiting_stretch){
+        stretch, stretch_begin(attempts->problem, attempts->touches, stretch, NULL, &limit)};
+  const enum sat_end end = own->solver != NULL ? stretch_go_on(own->solver, &limit) : SAT_GOES_ON;
+  attempts->limit.work -= share - limit.work;
+  const uint64_t bytes =
+      attempts->limit.bytes - limit.bytes + (own->solver != NULL ? stretch_bytes(own->solver) : 0);
+  attempts->result.bytes = bytes > attempts->result.bytes ? bytes : attempts->result.bytes;
+  if (own->solver == NULL)
+    attempts->too_long = length_of(stretch);
+  else if (end == SAT_GOES_ON)
+    own->work += share - limit.work;
+  else
+    take_answer(attempts, own, end);
+}
+
+/* ---- Around a step ---- */
+
+static struct stretch stretch_around(const struct problem *problem, uint32_t first, uint32_t last,
+                                     uint32_t focus, uint64_t reach) {
+  const uint64_t until = last + reach / 2;
+  return (struct stretch){reach < first ? first - (uint32_t)reach : 0,
+                          until < problem->event_count ? (uint32_t)until : problem->event_count, focus};
+}
+
+/* Places that are possible by themselves may need the same operation of unknown outcome: the local search is
+ * then stuck now at the one, now at the other. The latest is taken in however far it is. */
+static void attempt_places(struct attempts *attempts, struct stretch near) {
+  uint32_t first = near.focus, last = near.focus;
+  const struct stretch *other;
+  for (uint32_t i = 0; is_possible(attempts, near) && (other = possible_at(attempts, i)) != NULL; i++) {
+    const uint32_t from = other->focus < first ? other->focus : first,
+                   to = other->focus > last ? other->focus : last;
+    if (first == last ? other->focus < near.since || other->focus > near.until
+                      : to - from <= PLACES_REACHES * attempts->reach) {
+      first = from;
+      last = to;
+    }
+  }
+  if (first < last)
+    attempt(attempts, stretch_around(attempts->problem, first, last, near.focus, attempts->reach));
+}
+
+struct attempt_result attempt_around(struct attempts *attempts, uint32_t step, struct solver_limit limit) {
+  const struct problem *problem = attempts->problem;
+  const struct step *middle = &problem->steps[step];
+  const uint32_t first = middle->invoke, last = middle->role == ROLE_UNKNOWN ? first : middle->deadline;
+  limit.work += attempts->limit.work < 0 ? attempts->limit.work : 0;
+  attempts->limit = limit;
+  attempts->result = (struct attempt_result){0};
+  struct stretch stretch = stretch_around(problem, first, last, first + (last - first) / 2, attempts->reach);
+  stretch.brief = length_of(stretch) < problem->event_count;
+  attempt(attempts, stretch);
+  attempt_places(attempts, stretch);
+  for (uint64_t reach = 2 * attempts->reach; length_of(stretch) < problem->event_count; reach *= 2) {
+    stretch = stretch_around(problem, first, last, stretch.focus, reach);
+    attempt(attempts, stretch);
+  }
+  return attempts->result;
+}
+
+/* ---- In and out ---- */
+
+/* Events that an operation with an answer lasts, on average; one at least. */
+static uint64_t usual_length(const struct problem *problem) {
+  uint64_t events = 1, count = 1;
+  for (uint32_t i = 0; i < problem->step_count; i++)
+    if (problem->steps[i].role != ROLE_UNKNOWN) {
+      events += problem->steps[i].deadline - problem->steps[i].invoke;
+      count++;
+    }
+  return events / count;
+}
+
+struct attempts *attempts_new(const struct problem *problem, const struct all_touches *touches) {
+  struct attempts *attempts = xmalloc(sizeof *attempts);
+  *attempts = (struct attempts){.problem = problem,
+                                .touches = touches,
+                                .reach = REACH_EVENTS + REACH_LENGTHS * usual_length(problem),
+                                .too_long = NONE};
+  return attempts;
+}
+
+void attempts_free(struct attempts *attempts) {
+  for (uint32_t i = 0; attempts != NULL && i < WAITING_MAX; i++)
+    give_up(&attempts->waiting[i]);
+  free(attempts);
+}
