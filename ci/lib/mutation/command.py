@@ -60,10 +60,10 @@ def positive(text: str) -> int:
 
 
 def seed_range(text: str) -> range:
-    match = re.fullmatch(r"([0-9]{1,15})\.\.([0-9]{1,15})", text)
-    if not match or not 0 < int(match[1]) <= int(match[2]):
-        raise argparse.ArgumentTypeError(f"'{text}' is no range of seeds such as 1..2000")
-    return range(int(match[1]), int(match[2]) + 1)
+    match = re.fullmatch(r"([0-9]{1,15})(?:\.\.([0-9]{1,15}))?", text)
+    if not match or not 0 < int(match[1]) <= int(match[2] or match[1]):
+        raise argparse.ArgumentTypeError(f"'{text}' is neither a seed nor a range of seeds such as 1..2000")
+    return range(int(match[1]), int(match[2] or match[1]) + 1)
 
 
 def part(text: str) -> tuple[int, int]:
@@ -90,7 +90,7 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
     flag("--count", type=positive, metavar="N", help="mutants that are drawn; what does not compile is replaced")
     flag("--seed", type=positive, metavar="N", help="from which they are drawn (default 1)")
     flag("--part", type=part, metavar="I/N", help="the Ith of N parts, which together are the whole")
-    flag("--seeds", type=seed_range, metavar="A..B", help="of the simulator (default 1..2000, for patches 1..4000)")
+    flag("--seeds", type=seed_range, metavar="A[..B]", help="of the simulator (default 1..2000, for patches 1..4000)")
     flag("--test-budget", type=positive, metavar="S", help=f"seconds of unit tests for a mutant (default {TEST_BUDGET_S})")
     flag("--time-budget", type=positive, metavar="S", help="seconds after which no mutant is begun")
     flag("--check", action="store_true", help="of patches: only say whether they apply")
@@ -111,10 +111,22 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
         raise errors.WrongUsage("--seed draws a sample: say with --count how large (seeds of the simulator: --seeds)")
     if flags.names and flags.all:
         raise errors.WrongUsage("--all does not go with names")
-    for folder in (flags.work, flags.output, flags.keep):
-        if folder and folder.is_relative_to(ROOT) and call(["git", "check-ignore", f"{folder}/x"], ROOT).returncode != 0:
-            raise errors.WrongUsage(f"{folder} would be taken for sources: name a folder in build/, or outside the checkout")
+    for name in ("work", "output", "keep"):
+        if folder := getattr(flags, name):
+            check_folder(name, folder, is_written=not (flags.summary or flags.check))
     return flags
+
+
+def check_folder(name: str, folder: Path, is_written: bool) -> None:
+    """Before anything is built. It need not be there yet."""
+    there = next(each for each in (folder, *folder.parents) if os.path.lexists(each))
+    if is_written and not there.is_dir():
+        raise errors.WrongUsage(f"--{name}: {there} is no folder: name one, or a path where one can be made")
+    if is_written and not os.access(there, os.W_OK | os.X_OK):
+        raise errors.WrongUsage(f"--{name}: {there} cannot be written to: name a folder of your own")
+    if folder.is_relative_to(ROOT) and call(["git", "check-ignore", f"{folder}/x"], ROOT).returncode != 0:
+        raise errors.WrongUsage(f"--{name}: {folder} would be taken for sources: name a folder in build/, "
+                                "or outside the checkout")
 
 
 def spelled_flag(name: str) -> str:

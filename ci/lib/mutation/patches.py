@@ -1,6 +1,8 @@
 """Defects that somebody wrote, as patches: by which seed does the simulator alone find each?"""
 import json
 import math
+import re
+import shlex
 import shutil
 import statistics
 from pathlib import Path
@@ -16,6 +18,8 @@ from .workspace import Sources, Workspace, call, digest, lock, say
 def find(named: Sequence[Path]) -> list[Path]:
     patches = []
     for path in named:
+        if not path.exists():
+            raise errors.WrongUsage(f"--patches: {path} does not exist")
         found = sorted(path.glob("*.patch")) if path.is_dir() else [path] if path.is_file() else []
         if not found:
             raise errors.WrongUsage(f"{path} is neither a patch nor a folder with files *.patch")
@@ -30,7 +34,15 @@ def find(named: Sequence[Path]) -> list[Path]:
 def apply(patch: Path, tree: Path, *flags: str) -> str | None:
     """None, or why it does not apply. The ceiling keeps git from taking a copy for a part of the checkout around it."""
     done = call(["env", f"GIT_CEILING_DIRECTORIES={tree.parent}", "git", "apply", *flags, patch], tree)
-    return None if done.returncode == 0 else done.stderr.strip().splitlines()[0].removeprefix("error: ")
+    if done.returncode == 0:
+        return None
+    files = re.findall(rb"^--- (\S+).*\n\+\+\+ (\S+)", patch.read_bytes(), re.MULTILINE)
+    if not files:
+        return "it changes no file: a patch is a unified diff, as git diff writes it"
+    why = done.stderr.strip().splitlines()[0].removeprefix("error: ")
+    if not all(old.startswith(b"a/") or new.startswith(b"b/") for old, new in files):
+        why += "; paths must begin with a/ and b/ and go on from the top of the checkout, as git diff writes them"
+    return why
 
 
 def check(patches: Sequence[Path], root: Path) -> int:
@@ -62,15 +74,28 @@ def try_patch(patch: Path, workspace: Workspace, seeds: range, kept: Path | None
     simulated = run_seeds(workspace, seeds)
     record = {"transitions": simulated.transitions, "cpu_seconds": round(simulated.ending.cpu_s, 2)}
     if not simulated.finding:
-        return {"outcome": "survived", **record}
+        return {"outcome": "survived", "digest": simulated.digest, **record}
     return {"outcome": "caught", **vars(simulated.finding), **record}
+
+
+def command_for(patch: Path, record: Record, seeds: range) -> str:
+    """What shows a find again."""
+    again = str(record["seed"] or spelled(seeds))
+    if record["kept"]:
+        return shlex.join([record["kept"], "sim", "--seeds", again])
+    kept = f"build/kept/{patch.stem}"
+    return (shlex.join(["ci/mutate", "--patches", str(patch), "--seeds", again, "--keep", "build/kept", "--output", kept])
+            + "; " + shlex.join([f"{kept}/assay", "sim", "--seeds", again]))
 
 
 def line_of(record: Record, width: int) -> str:
     if record["outcome"] == "caught":
         what = f"seed {record['seed'] or '?':<6} {record['evidence']:<22} {record['cpu_seconds']:6.1f} s"
+        what += f"\n    again: {record['command']}"
     elif record["outcome"] == "survived":
-        what = f"{'MISSED':<34} {record['cpu_seconds']:6.1f} s"
+        why = ("the seeds went another way than without it, and broke nothing that is checked" if record["other_digest"]
+               else "the seeds went as without it: none comes there, or it changes nothing that they see")
+        what = f"{'MISSED':<34} {record['cpu_seconds']:6.1f} s  {why}"
     else:
         what = f"{record['outcome'].replace('-', ' ').upper()}: {record['text']}"
     return f"{record['name']:<{width}}  {what}"
@@ -90,6 +115,7 @@ def measure(patches: Sequence[Path], sources: Sources, workspace: Workspace, see
             keep: Path | None, as_json: bool) -> int:
     """Tries each patch that `output` has no result for. `keep`/NAME/assay is then the program with that defect."""
     records = []
+    healthy_digest = None  # of the seeds; taken when a patch is missed
     with lock(workspace.folder / "lock"):
         results = Results(output / "patches.jsonl", {"sources": sources.fingerprint, "seeds": spelled(seeds)})
         say(f"building the healthy program in {workspace.tree}")
@@ -99,7 +125,9 @@ def measure(patches: Sequence[Path], sources: Sources, workspace: Workspace, see
         for patch in patches:
             content, kept = digest(patch.read_bytes()), keep / patch.stem / "assay" if keep else None
             record = results.records.get(patch.stem, {})
-            if record.get("patch") != content or (kept and (record.get("kept") != str(kept) or not kept.exists())):
+            is_whole = record.get("outcome") != "survived" or "other_digest" in record
+            is_kept = not kept or (record.get("kept") == str(kept) and kept.exists())
+            if record.get("patch") != content or not is_whole or not is_kept:
                 record = {"name": patch.stem, **try_patch(patch, workspace, seeds, kept), "patch": content,
                           "kept": kept and str(kept)}
                 workspace.copy(sources)
@@ -108,7 +136,14 @@ def measure(patches: Sequence[Path], sources: Sources, workspace: Workspace, see
                     if finding := run_seeds(workspace, range(seed, seed + 1)).finding:
                         raise errors.Failure(f"seed {seed} fails without any patch ({finding.evidence}: {finding.text}): "
                                              "mend that first, or name other --seeds")
+                if record["outcome"] == "survived":
+                    if healthy_digest is None:
+                        workspace.make(["assay"])
+                        healthy_digest = run_seeds(workspace, seeds).digest
+                    record["other_digest"] = record.pop("digest") != healthy_digest
                 results.add(record)
+            if record["outcome"] == "caught":
+                record["command"] = command_for(patch, record, seeds)
             records.append(record)
             print(json.dumps(record) if as_json else line_of(record, max(len(each.stem) for each in patches)), flush=True)
     totals = totals_of(records, seeds)

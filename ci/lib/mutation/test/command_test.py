@@ -1,5 +1,7 @@
 """ci/mutate as a user meets it, in a checkout of a few lines whose every mutant has a known fate."""
 import json
+import os
+import shlex
 import shutil
 import subprocess
 import tempfile
@@ -47,13 +49,14 @@ Test(toy, fails) { cr_assert(only_in_a_failing_test(1, 1) == 2); }
 Test(toy, releases) { for (int i = 0; i < 9; i++) release(malloc(9)); }
 """,
     "simulator/main.c": r"""#include <stdio.h>
-int simulated(int, int);
+int simulated(int, int), only_in_a_failing_test(int, int);
 int main(int count, char **words) {
   int first, last;
-  sscanf(words[3], "%d..%d", &first, &last);
+  if (sscanf(words[3], "%d..%d", &first, &last) == 1)
+    last = first;
   if (first <= 170 && last >= 170 && simulated(1, 1))
     puts("{\"seed\":170,\"kind\":\"history\",\"text\":\"\"}");
-  puts("{\"seeds\":1}");
+  printf("{\"seeds\":1,\"digest\":\"%d\"}\n", first == 777 && only_in_a_failing_test(1, 1));
 }
 """,
 }
@@ -116,7 +119,11 @@ class CommandTest(unittest.TestCase):
         for arguments, cause in ((["--part", "3/2", "--all"], "no part"), (["--seed", "3", "--all"], "--count"),
                                  (["--all", "--keep", "build/x"], "does not go with"), ([f"{FILE}:nobody"], "--list"),
                                  (["--all", "--work", "master/x"], "taken for sources"), (["--summary", "ci"], "no results"),
-                                 (["--patches", "ci"], "neither a patch"), (["--json"], "say which")):
+                                 (["--patches", "ci"], "neither a patch"), (["--json"], "say which"),
+                                 (["--patches", "no.patch"], "no.patch does not exist"),
+                                 (["--patches", "ci", "--keep", "ci/mutate"], "--keep: "),
+                                 (["--all", "--output", "ci/mutate/below"], "is no folder"),
+                                 (["--all", "--seeds", "0"], "neither a seed")):
             self.assertIn(cause, self.mutate(64, *arguments).stderr)
 
     def test_a_mutant_that_is_shown_is_a_patch_and_one_that_does_not_apply_is_named(self) -> None:
@@ -133,3 +140,29 @@ class CommandTest(unittest.TestCase):
         self.assertEqual((totals["caught"], totals["median_seeds"]), (1, None))
         kept = subprocess.run([self.root / "build/kept/simulated/assay", "sim", "--seeds", "1..200"], capture_output=True)
         self.assertIn(b"history", kept.stdout)
+        self.assertEqual(shlex.split(records[0]["command"])[1:], ["sim", "--seeds", "170"])
+
+    @unittest.skipIf(os.getuid() == 0, "root writes anywhere")
+    def test_a_folder_that_cannot_be_written_to_is_named_with_its_flag(self) -> None:
+        self.assertIn("--output: / cannot be written to", self.mutate(64, "--all", "--output", "/no/such").stderr)
+
+    def test_what_is_no_patch_is_told_with_the_cure(self) -> None:
+        patch = self.root / "build/wrong.patch"
+        patch.parent.mkdir(exist_ok=True)
+        bare = self.mutate(0, "--show", f"{FILE}:tested").stdout.replace("- a/", "- ").replace("+ b/", "+ ")
+        for text, cure in (("", "unified diff"), ("junk\n", "unified diff"), (bare, "begin with a/ and b/")):
+            patch.write_text(text)
+            self.assertIn(cure, self.mutate(2, "--patches", str(patch), "--check").stdout)
+
+    def test_a_miss_says_whether_the_seeds_went_another_way_and_a_find_how_to_see_it_again(self) -> None:
+        folder = self.root / "build/told"
+        folder.mkdir(parents=True)
+        for name in ("only_in_a_failing_test", "simulated", "tested"):
+            (folder / f"{name}.patch").write_text(self.mutate(0, "--show", f"{FILE}:{name}").stdout)
+        missed = ["--patches", str(folder), "--output", str(folder), "--seeds", "777"]
+        self.assertEqual([record["other_digest"] for record in self.records(1, *missed)[:-1]], [True, False, False])
+        self.assertRegex(self.mutate(1, *missed).stdout, "MISSED.*went another way.*\n.*MISSED.*went as without it")
+        found = self.mutate(0, "--patches", str(folder / "simulated.patch"), "--output", str(folder)).stdout
+        command = next(line for line in found.splitlines() if "again: " in line).partition("again: ")[2]
+        again = subprocess.run(command, shell=True, cwd=self.root, capture_output=True, text=True)
+        self.assertIn('{"seed":170', again.stdout, again.stderr)
