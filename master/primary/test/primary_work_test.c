@@ -195,6 +195,28 @@ Test(primary_work, so_many_clients_are_looked_at_each_second_and_those_on_disk_w
     }
 }
 
+Test(primary_work, the_clock_of_idle_clients_runs_as_time_does_while_there_is_a_primary) {
+  for (uint64_t seconds = 1; seconds <= 3; seconds++) {
+    looked_at_after(NS_PER_S);
+    cr_assert_eq(node->primary->space.counters.clock_ns, seconds * NS_PER_S);
+    fake_depose(cluster);
+    cluster->now_ns += 100 * NS_PER_S;
+    lead(0);
+    looked_at_after(0);
+  }
+  looked_at_after(5);
+  looked_at_after(5);
+  cr_assert_eq(node->primary->space.counters.clock_ns, 3 * NS_PER_S + 10);
+}
+
+Test(primary_work, answers_and_the_status_tell_the_term_the_index_and_the_leader) {
+  for (int reads = 0; reads < 2; reads++) {
+    const struct fake_answer answer = done(reads ? AT(STAT, "/") : AT(SET, "/"));
+    cr_assert(answer.term == cluster->term && answer.commit == cluster->commit && answer.leader == 1);
+  }
+  cr_assert_eq(primary_status(node->primary).journal.commit_index, cluster->commit);
+}
+
 /* -- large directories -- */
 
 static void begin_listing(const char *path, size_t asker) {
@@ -394,6 +416,10 @@ static void note_places(void *context, const struct reply *reply) {
               text_equal(worker->address, text_of(numbered("w:", worker->id))));
     cr_assert(worker->free_bytes == 10 * worker->id && worker->stored_bytes == worker->id &&
               worker->heard_ns == 5);
+    size_t blocks = 0;
+    for (size_t k = 0; k < reply->place_count; k++)
+      blocks += reply->places[k].worker == reply->places[i].worker;
+    cr_assert_eq(worker->blocks, blocks);
     located[reply->places[i].block] += UINT64_C(1) << (worker->id - 1);
   }
 }

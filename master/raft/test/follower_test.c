@@ -301,6 +301,26 @@ Test(follower, a_snapshot_is_taken_piece_by_piece_and_installed_behind_a_reset) 
   cr_assert_eq(LONE(status).last_index, 51);
 }
 
+Test(follower, each_reception_begins_anew_and_takes_no_piece_before_its_place_is_made) {
+  offer(7);
+  lone.state_waits = true;
+  offer(8);
+  hear_piece(2, 8, 0, 0, 1);
+  lone_forget();
+  lone.state_waits = false;
+  lone_run(0);
+  TOLD(1, "to 2: wants file 1 from 0 again\n");
+}
+
+Test(follower, a_standby_keeps_the_leader_that_offers_it_a_snapshot) {
+  lone_hear_append(2, APPEND(.term = 3, .prev_log_index = 3, .prev_log_term = 2), "s3");
+  for (int i = 0; i < 10; i++) {
+    offer(7);
+    lone_run(200);
+  }
+  cr_assert_eq(LONE(status).leader, 2);
+}
+
 Test(follower, a_snapshot_that_takes_it_no_further_is_answered_at_once) {
   lone_hear_append(2, APPEND(.term = 3, .prev_log_index = 3, .prev_log_term = 2), "33");
   lone_forget();

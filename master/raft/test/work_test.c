@@ -197,6 +197,22 @@ Test(work, a_follower_that_has_caught_up_after_a_snapshot_is_watched_no_more) {
   AT_MOST(20, 20, 0);
 }
 
+Test(work, an_offer_that_nobody_takes_up_is_closed_whichever_peer_it_was_for) {
+  for (uint64_t peer = 2; peer <= 3; peer++, lone_free(), lone_new()) {
+    lone.options.snapshot_trailing = 2;
+    lone.limits.follower_entries = 2;
+    lead(NODE(5 - peer));
+    lone_make_durable();
+    LONE(cut);
+    for (int i = 0; i < 4 && lone_count("offered") == 0; i++) {
+      lone_hear_result(peer, 0, 1);
+      lone_run(50);
+    }
+    lone_run(1100);
+    TOLD(1, "snapshot_close");
+  }
+}
+
 /* -- reads -- */
 
 Test(work, reads_of_one_turn_share_a_round_which_is_repeated_each_heartbeat_to_who_has_not_answered) {

@@ -578,3 +578,54 @@ Test(tables_work, an_install_that_fails_takes_nothing_away) {
   cr_assert_eq(tables_install(f.tables, &(struct error){0}), ERR_BAD_INPUT);
   cr_assert(blocking(INODE(NEW)) && write_all() == 1);
 }
+
+static struct {
+  store_checkpoint_done *done;
+  void *context;
+} held;
+
+static void hold_checkpoint(struct row_store *store, store_checkpoint_done *done, void *context) {
+  (void)store;
+  held.done = done;
+  held.context = context;
+}
+
+static void release_checkpoint(struct row_store *store, bool ending) {
+  f.own->checkpoint(store, held.done, held.context);
+  f.own->drain(store, ending);
+}
+
+Test(tables_work, they_close_when_a_checkpoint_that_the_store_is_taking_has_come) {
+  unsigned checkpoints[2] = {0};
+  apply();
+  tables_make_durable(f.tables);
+  tables_checkpoint(f.tables, count_checkpoint, checkpoints);
+  f.functions.checkpoint = hold_checkpoint;
+  f.functions.drain = release_checkpoint;
+  f.own->drain(f.store, true);
+  cr_assert(!f.tables->writing && checkpoints[1] == 0);
+  reopen();
+  cr_assert_eq(checkpoints[1], 1);
+}
+
+static void no_file_is_missing(void *owner, int status, const struct snapshot_range *missing,
+                               const struct error *error) {
+  cr_assert(!owner && status == 0 && !error && missing->file == 0);
+}
+
+Test(tables_work, a_scan_that_waits_while_a_snapshot_is_installed_forgets_its_pieces) {
+  struct tables_wait *wait = NULL;
+  for (int tries = 0; tries < 3; tries++, row_store_poll(f.store)) {
+    tables_try(f.tables, wait);
+    blocking(NAMES(SCAN, LARGE));
+    wait = tables_tried(f.tables, ready, NULL);
+  }
+  f.own->receive_begin(f.store, 9, NULL, 0, no_file_is_missing, NULL);
+  f.own->receive_prepare(f.store, no_file_is_missing, NULL);
+  cr_assert(wait && tables_install(f.tables, NULL) == 0);
+  for (; wait; row_store_poll(f.store)) {
+    tables_try(f.tables, wait);
+    cr_assert_eq(blocking(NAMES(SCAN, LARGE)), 0, "the snapshot is empty");
+    wait = tables_tried(f.tables, ready, NULL);
+  }
+}
