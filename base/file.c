@@ -93,8 +93,13 @@ int directory_make(const char *path, struct error *error) {
     const char kept = *slash;
     *slash = '\0';
     struct stat info;
-    if (mkdir(copy, 0755) != 0 && !(errno == EEXIST && stat(copy, &info) == 0 && S_ISDIR(info.st_mode)))
+    const bool is_there = mkdir(copy, 0755) == 0 || errno == EEXIST;
+    if (!is_there || stat(copy, &info) != 0)
       status = error_set_errno(error, error_code_of(errno), "cannot make directory %s", copy);
+    else if (!S_ISDIR(info.st_mode))
+      status =
+          error_set(error, error_code_of(EEXIST),
+                    "cannot make directory %s: a file has that name; move it, or name another place", copy);
     *slash = kept;
     if (kept == '\0')
       break;
