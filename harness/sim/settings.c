@@ -180,6 +180,8 @@ static int check_combinations(const struct sim_settings *s, struct error *error)
                      "with --plan FILE --trace");
   if (s->shrink && s->no_shrink)
     return error_set(error, ERR_BAD_INPUT, "--shrink and --no-shrink exclude each other: give one");
+  if ((s->to > 0 && s->from > s->to) || (s->to_ns > 0 && s->from_ns > s->to_ns))
+    return error_set(error, ERR_BAD_INPUT, "--from lies behind --to, so nothing would be shown: swap them");
   if ((s->from_text || s->to_text) && !s->trace && !s->sequence_path)
     return error_set(error, ERR_BAD_INPUT, "--from and --to choose a part of --trace and --sequence");
   if (s->part_path && (s->plan_path || s->stop_at_first || s->merge || sim_looks_at_one(s)))

@@ -14,6 +14,7 @@ expect 64 'exclude each other' "$assay" sim --seed 1 --shrink --no-shrink
 expect 64 'look at one run' "$assay" sim --seeds 1..2 --trace
 expect 64 'stands alone' "$assay" sim --seed 1 nonsense
 expect 64 'choose a part' "$assay" sim --seed 1 --from 2s
+expect 64 'lies behind --to' "$assay" sim --seed 1 --trace --from 2s --to 1s
 expect 64 "a transition's number or a time" "$assay" sim --seed 1 --trace --from 2x
 expect 64 '3 or 5' "$assay" sim --nodes 4
 expect 64 'earthquake' "$assay" sim --faults earthquake
