@@ -28,6 +28,7 @@ struct sim_node {
   const struct state_machine *inner;         /* … the primary's */
   enum journal_role role;
   uint64_t term, leader;
+  uint64_t committed_term;                  /* of the entry that it applied last */
   uint64_t receiving_index, receiving_term; /* of the snapshot that is being received */
   uint64_t last_index;                      /* of the log, when it was last up */
   uint64_t lost_index;                      /* of the log that its disk held when that was lost; 0: never */

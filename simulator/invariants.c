@@ -35,8 +35,9 @@ struct committed_operation {
 };
 
 struct committed_client {
-  uint64_t base;  /* its op id of sequence 0 */
-  uint64_t below; /* the last sequence below its floor */
+  uint64_t base;     /* its op id of sequence 0 */
+  uint64_t below;    /* the last sequence below its floor */
+  uint64_t active_s; /* its latest operation was not before that, by the tables' clock; 0: it has had none */
 };
 
 struct invariants {
@@ -50,17 +51,20 @@ struct invariants {
   uint8_t *leaders; /* by term: number + 1 of whoever led */
   size_t leader_capacity;
   uint64_t elections;
-  uint64_t inodes_given;        /* the highest id in a committed entry */
-  struct hash_table operations; /* struct committed_operation */
-  struct hash_table clients;    /* struct committed_client */
+  uint64_t client_idle_s, clock_s; /* the limit; the tables' clock behind the latest entry */
+  uint64_t inodes_given;           /* the highest id in a committed entry */
+  struct hash_table operations;    /* struct committed_operation */
+  struct hash_table clients;       /* struct committed_client */
   struct observed_membership *memberships;
   size_t membership_count;
 };
 
-struct invariants *invariants_new(size_t nodes, invariant_violated *violated, void *context) {
+struct invariants *invariants_new(size_t nodes, uint64_t client_idle_s, invariant_violated *violated,
+                                  void *context) {
   assert(nodes <= SIMULATOR_NODES_MAX);
   struct invariants *invariants = xcalloc(1, sizeof *invariants);
   invariants->nodes = nodes;
+  invariants->client_idle_s = client_idle_s;
   invariants->violated = violated;
   invariants->context = context;
   return invariants;
@@ -202,6 +206,24 @@ static void note_floor(struct invariants *invariants, const struct batch_row *ro
   }
 }
 
+/* `row` is an answer that is kept, or the end of a client. The master notes when it has seen one to a
+ * sixtieth of the limit. */
+static void note_activity(struct invariants *invariants, const struct batch_row *row, uint64_t clock_s,
+                          uint64_t index) {
+  const uint64_t op_id = be64_load(row->key.data), limit_s = invariants->client_idle_s;
+  const bool is_client = (uint32_t)op_id == 0;
+  if (is_client != (row->change == ROW_DELETE))
+    return;
+  struct committed_client *client = hash_table_add(&invariants->clients, sizeof *client, op_id >> 32 << 32);
+  if (!is_client)
+    client->active_s = invariants->clock_s;
+  else if (client->active_s > 0 && clock_s + limit_s / 60 < client->active_s + limit_s)
+    violate(invariants, "forgotten-when-idle",
+            "client %" PRIu64 " is forgotten at index %" PRIu64 ", at most %" PRIu64
+            " s after its latest operation, but the limit is %" PRIu64 " s",
+            op_id >> 32, index, clock_s - client->active_s, limit_s);
+}
+
 static void note_new_inode(struct invariants *invariants, const struct batch_row *row, uint64_t given_before,
                            uint64_t index) {
   struct inode_record record;
@@ -228,7 +250,11 @@ static void read_batch(struct invariants *invariants, uint64_t index, uint64_t t
             "the entry at index %" PRIu64 " of term %" PRIu64 " was made by a primary of term %" PRIu64,
             index, term, header.term);
   const uint64_t given_before = invariants->inodes_given;
+  const uint64_t clock_s =
+      header.counters.next_inode != 0 ? header.counters.clock_ns / (uint64_t)NS_PER_S : invariants->clock_s;
   while (batch_next(&reader, &row)) {
+    if (row.table == TABLE_OPERATIONS && row.key.size == 8)
+      note_activity(invariants, &row, clock_s, index);
     if (row.change == ROW_DELETE || row.key.size != 8)
       continue;
     if (row.table == TABLE_OPERATIONS && (uint32_t)be64_load(row.key.data) != 0)
@@ -238,6 +264,7 @@ static void read_batch(struct invariants *invariants, uint64_t index, uint64_t t
     else if (row.table == TABLE_INODES && row.change != ROW_PUT)
       note_new_inode(invariants, &row, given_before, index);
   }
+  invariants->clock_s = clock_s;
 }
 
 static void first_commit(struct invariants *invariants, size_t node, uint64_t index, uint64_t term,

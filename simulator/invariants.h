@@ -10,8 +10,10 @@
  *   answered-committed    no answer leaves before what it tells of is committed somewhere
  *   acknowledged-durable  what was answered is in the end in everybody's tables
  *   membership            the members that a node goes by are those that everybody's log has at that entry
- *   tree                  the tables are a tree (primary_audit)
- *   gone-for-good         what one report was told does not exist, no later one finds (reports.c)
+ *   forgotten-when-idle   a client is forgotten only when it has changed nothing for as long as the limit
+ * says busy-with-nothing     a settled leader refuses a change as "under way" only while one is
+ * (membership.c) tree                  the tables are a tree (primary_audit) gone-for-good         what one
+ * report was told does not exist, no later one finds (reports.c)
  *
  * The first four are those of the Raft paper's Figure 3 (Ongaro and Ousterhout, 2014). Knows what it is told
  * and nothing else; who is told of a violation stops the world, so that only the first one counts. */
@@ -25,7 +27,9 @@ struct invariants;
 
 typedef void invariant_violated(void *context, const char *invariant, const char *text);
 
-struct invariants *invariants_new(size_t nodes, invariant_violated *violated, void *context);
+/* `client_idle_s`: as in struct master_limits. */
+struct invariants *invariants_new(size_t nodes, uint64_t client_idle_s, invariant_violated *violated,
+                                  void *context);
 void invariants_free(struct invariants *invariants);
 
 /* A life begins with a store that is complete up to `index`. */

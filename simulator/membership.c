@@ -74,6 +74,19 @@ static bool lacks_voter(const struct sim_cluster *cluster) {
   return false;
 }
 
+/* Returns why the primary has refused. One that has committed in its term has no reason to say "later" but a
+ * change that is under way. */
+static const char *refused(struct sim_cluster *cluster, struct journal *journal, const struct error *error) {
+  const struct journal_status status = journal->functions->status(journal);
+  const size_t primary = (size_t)sim_cluster_primary(cluster);
+  if (error->code == ERR_OVERLOADED && cluster->changes_asked == 0 &&
+      cluster->nodes[primary].committed_term == status.term)
+    cluster_violate(cluster, EVIDENCE_INVARIANT, "busy-with-nothing",
+                    "node %zu says \"%s\", but all that was asked of it has ended", primary + 1,
+                    error->message);
+  return error->message;
+}
+
 const char *sim_cluster_change(struct sim_cluster *cluster, enum journal_change_kind kind, size_t node) {
   static _Thread_local struct error error;
   struct journal *journal = primary_of(cluster);
@@ -86,7 +99,7 @@ const char *sim_cluster_change(struct sim_cluster *cluster, enum journal_change_
   const struct journal_change change = {
       .kind = kind, .id = node + 1, .address = kind == CHANGE_ADD ? address : NULL};
   if (journal->functions->change(journal, &change, changed, cluster, &error) != 0)
-    return error.message;
+    return refused(cluster, journal, &error);
   cluster->changed = true;
   cluster->changes_asked++;
   return NULL;
@@ -98,7 +111,7 @@ const char *sim_cluster_transfer(struct sim_cluster *cluster, size_t node) {
   if (!journal)
     return cluster_members_are_fixed(cluster) ? "this journal does not hand leadership over" : "nobody leads";
   if (journal->functions->transfer(journal, node + 1, changed, cluster, &error) != 0)
-    return error.message;
+    return refused(cluster, journal, &error);
   cluster->changes_asked++;
   return NULL;
 }

@@ -8,6 +8,7 @@
 
 #define FIRST ((UINT64_C(3) << 32) | 1) /* op ids */
 #define SECOND ((UINT64_C(3) << 32) | 2)
+#define IDLE_S 120
 
 static char found[32];
 static char said[384];
@@ -23,7 +24,7 @@ static void keep(void *context, const char *invariant, const char *text) {
 
 static void begin(void) {
   found[0] = said[0] = '\0';
-  invariants = invariants_new(3, keep, NULL);
+  invariants = invariants_new(3, IDLE_S, keep, NULL);
 }
 
 static void end(void) {
@@ -255,4 +256,28 @@ Test(invariants, an_acknowledged_operation_is_lost) {
   invariants_answered(invariants, 0, FIRST, 1);
   invariants_settled(invariants, 0);
   EXPECT("acknowledged-durable");
+}
+
+/* An entry at that time, with one row of the operations' table. */
+static void commit_at(uint64_t index, uint64_t clock_s, enum row_change change, uint64_t op_id) {
+  struct bytes batch = {0};
+  const struct row_key key = operation_key(op_id);
+  batch_begin(&batch, &(struct batch_header){.term = 1,
+                                             .counters = {.next_inode = 2, .clock_ns = clock_s * NS_PER_S}});
+  batch_append(&batch, &(struct batch_row){.change = change,
+                                           .table = TABLE_OPERATIONS,
+                                           .key = {(const char *)key.bytes, key.size}});
+  invariants_committed(invariants, 0, index, 1, batch.data, batch.size);
+  bytes_free(&batch);
+}
+
+Test(invariants, a_client_is_forgotten_only_when_it_was_idle) {
+  commit_at(1, 10, ROW_PUT_FRESH, FIRST);
+  commit_at(2, 10, ROW_PUT_FRESH, SECOND);
+  commit_at(3, 10 + IDLE_S, ROW_DELETE, FIRST - 1);
+  commit_at(4, 10 + IDLE_S, ROW_PUT_FRESH, SECOND + 1);
+  commit_at(5, 11 + IDLE_S, ROW_DELETE, SECOND + 1);
+  EXPECT("");
+  commit_at(6, 2 * IDLE_S, ROW_DELETE, FIRST - 1);
+  EXPECT("forgotten-when-idle");
 }

@@ -85,6 +85,8 @@ static bool doubts(const struct lying_node *node) {
 
 static int transfer(struct journal *journal, uint64_t id, journal_changed *changed, void *context,
                     struct error *error) {
+  if (present == LIE_STAYS_BUSY)
+    return error_set(error, ERR_OVERLOADED, "another change is under way");
   transferred = true;
   return asked->transfer(journal, id, changed, context, error);
 }

@@ -17,6 +17,7 @@ enum lie {
   LIE_DOUBTS_BRIEFLY, /* now and then, for less time than clients wait */
   LIE_DOUBTS_LONG,    /* … and for more */
   LIE_DOUBTS_AFTER_TRANSFER,
+  LIE_STAYS_BUSY, /* everybody refuses to hand over, as if another change were under way */
 };
 
 /* What journals made from now on do. */

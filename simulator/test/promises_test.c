@@ -45,6 +45,7 @@ Test(promises, each_is_broken_under_its_own_name) {
   expect(&steady, LIE_DOUBTS_BRIEFLY, "calm-answer-time");
   expect(&steady, LIE_DOUBTS_LONG, "calm-errors");
   expect(&volleys, LIE_DOUBTS_AFTER_TRANSFER, "calm-hand-over");
+  expect(&volleys, LIE_STAYS_BUSY, "busy-with-nothing");
 }
 
 Test(promises, are_not_made_by_a_plan_that_lacks_them) {
