@@ -3,17 +3,19 @@
  *   election-safety       a term has one leader
  *   leader-completeness   a leader's log reaches as far as what had been committed in terms before its own
  *   log-matching          along the log terms never go back, and a batch stands in an entry of the term of
- * the primary that made it state-machine-safety  all replicas are given the same bytes at the same index,
- * over crashes and snapshots commit-monotonic      no replica's index goes back or skips; after a crash it
- * begins where its store is state-hash            equal tables at equal indexes at-most-once          an
- * operation's effects are in one entry unique-ids            an inode id is never given out twice
+ *                         the primary that made it
+ *   state-machine-safety  all replicas are given the same bytes at the same index, over crashes and snapshots
+ *   commit-monotonic      no replica's index goes back or skips; after a crash it begins where its store is
+ *   state-hash            equal tables at equal indexes
+ *   at-most-once          an operation's effects are in one entry
+ *   unique-ids            an inode id is never given out twice
  *   answered-committed    no answer leaves before what it tells of is committed somewhere
  *   acknowledged-durable  what was answered is in the end in everybody's tables
  *   membership            the members that a node goes by are those that everybody's log has at that entry
  *   forgotten-when-idle   a client is forgotten only when it has changed nothing for as long as the limit
- * says busy-with-nothing     a settled leader refuses a change as "under way" only while one is
- * (membership.c) tree                  the tables are a tree (primary_audit) gone-for-good         what one
- * report was told does not exist, no later one finds (reports.c)
+ *   busy-with-nothing     a settled leader refuses a change as "under way" only while one is (membership.c)
+ *   tree                  the tables are a tree (primary_audit)
+ *   gone-for-good         what one report was told does not exist, no later one finds (reports.c)
  *
  * The first four are those of the Raft paper's Figure 3 (Ongaro and Ousterhout, 2014). Knows what it is told
  * and nothing else; who is told of a violation stops the world, so that only the first one counts. */
