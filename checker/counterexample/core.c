@@ -5,7 +5,6 @@
 #include "checker/solver/attempts.h"
 
 #define SOLVER_WORK 100000000
-#define SOLVER_BYTES (UINT64_C(1) << 29)
 
 /* The one that the search could not place, or else the last to return. */
 static uint32_t culprit_of(const struct problem *problem, const struct core *core, uint32_t stuck) {
@@ -61,11 +60,11 @@ void ask_solver(const struct failure *failure, int64_t deadline_ns, struct check
                 struct claim *claim) {
   struct problem *problem = problem_new(failure->history, failure->positions, failure->count, NULL, true);
   struct all_touches touches;
-  if (touches_make(&touches, problem, SOLVER_BYTES)) {
+  if (touches_make(&touches, problem, SOLVER_BYTES_MAX)) {
     const uint32_t stuck = failure->found->stuck;
     struct attempts *attempts = attempts_new(problem, &touches);
     const struct attempt_result found =
-        attempt_around(attempts, stuck, (struct solver_limit){SOLVER_WORK, deadline_ns, SOLVER_BYTES});
+        attempt_around(attempts, stuck, (struct solver_limit){SOLVER_WORK, deadline_ns, SOLVER_BYTES_MAX});
     attempts_free(attempts);
     touches_free(&touches);
     if (found.core != NULL) {

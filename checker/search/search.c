@@ -18,7 +18,6 @@
 #define TRIES_BETWEEN_LOOKS 2048u           /* at the budget */
 #define WORK_OF_TRY 40u                     /* the exact pass does so much in the time of one */
 #define LOCAL_BYTES_MAX (UINT64_C(1) << 32) /* when the budget names none */
-#define SOLVER_BYTES_MAX (UINT64_C(1) << 29)
 #define NS_OF_WORK 10u
 /* One place may take so much work for each step before the others get turns: they look at all steps. */
 #define STUCK_WORK_OF_STEP 64u

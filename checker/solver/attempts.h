@@ -7,7 +7,8 @@
 
 #include "checker/solver/stretch.h"
 
-#define ATTEMPT_WORK_MIN INT64_C(12000000) /* less would hardly do for the clauses of a busy history */
+#define ATTEMPT_WORK_MIN INT64_C(12000000)   /* less would hardly do for the clauses of a busy history */
+#define SOLVER_BYTES_MAX (UINT64_C(1) << 29) /* that callers give all stretches together */
 
 struct attempts;
 
