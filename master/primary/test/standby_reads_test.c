@@ -91,13 +91,18 @@ Test(standby_reads, are_refused_where_nobody_confirms) {
   cr_assert(read.answered && read.status == ANSWER_NOT_PRIMARY, "another one leads by now");
 }
 
-Test(standby_reads, wait_no_longer_when_the_leader_is_lost) {
-  struct fake_answer read;
+/* A read at node 1 has its index, and waits for an entry that only the leader has. */
+static void wait_for_entry(struct fake_answer *read) {
   lead(0);
   have_at_leader_only("/f", 1);
-  look(1, "/f", &read);
+  look(1, "/f", read);
   confirm(1);
-  cr_assert(!read.answered);
+  cr_assert(!read->answered);
+}
+
+Test(standby_reads, wait_no_longer_when_the_leader_is_lost) {
+  struct fake_answer read;
+  wait_for_entry(&read);
   const struct state_machine *removed = cluster->nodes[1].machine;
   removed->role(removed->context, JOURNAL_FOLLOWER, cluster->term, 0);
   fake_settle(cluster);
@@ -120,11 +125,7 @@ Test(standby_reads, those_that_come_later_need_a_round_of_their_own) {
 
 Test(standby_reads, a_snapshot_brings_what_they_wait_for) {
   struct fake_answer read;
-  lead(0);
-  have_at_leader_only("/f", 1);
-  look(1, "/f", &read);
-  confirm(1);
-  cr_assert(!read.answered);
+  wait_for_entry(&read);
   fake_transfer(&cluster->nodes[0], &cluster->nodes[1], SNAPSHOT_CHUNK);
   cr_assert_eq(cluster->nodes[1].applied, cluster->commit);
   fake_settle(cluster);
