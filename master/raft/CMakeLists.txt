@@ -10,7 +10,10 @@ add_library(assay-master-raft STATIC
 target_link_libraries(assay-master-raft PUBLIC assay-master-raft-formats PkgConfig::raft)
 
 assay_test(master-raft-wire test/wire_test.c LINK assay-master-raft)
+add_library(master-test-lone-node OBJECT EXCLUDE_FROM_ALL test/lone_node.c test/lone_state.c test/lone_checks.c)
+target_link_libraries(master-test-lone-node PUBLIC assay-master-raft)
+target_link_options(master-test-lone-node INTERFACE LINKER:--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strdup,--wrap=free)
 foreach(name follower leader start work ends log)
-  assay_test(master-raft-${name} test/${name}_test.c test/lone_node.c LINK assay-master-raft)
+  assay_test(master-raft-${name} test/${name}_test.c LINK master-test-lone-node)
 endforeach()
 assay_fuzz(frame LINK assay-master-raft)

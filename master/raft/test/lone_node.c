@@ -1,4 +1,4 @@
-#include "lone_node.h"
+#include "lone_parts.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -7,51 +7,27 @@
 
 struct lone_node lone;
 
-struct timer {
-  void (*fired)(void *owner); /* NULL: free */
-  void *owner;
-  int64_t at_ns; /* INT64_MAX: not set */
-};
-
-/* A callback that is to come; one of its functions is set. */
-struct call {
-  const bool *waits;
-  void *owner;
-  int status;
-  void (*run)(void *owner);
-  void (*done)(void *owner, int status);
-  void (*created)(void *owner, int status, struct disk_file *file);
-  void (*opened)(void *owner, struct snapshot *snapshot, const struct error *error);
-  snapshot_read_done *read;
-  snapshot_receive_done *received;
-  void *made;
-  struct snapshot_range missing;
-};
-
 struct disk_file {
   struct bytes *content;
-};
-
-struct snapshot {
-  uint64_t index, term;
 };
 
 static struct {
   struct timer timers[8];
   struct call calls[4096];
-  size_t call_count, held; /* files, timers and snapshots that are not given back */
+  size_t call_count;
+  unsigned depth; /* of events: more than one where `lone.then` brings one about */
+  bool started;
+  long blocks; /* of memory, before it was started */
   void (*receive)(void *owner, uint64_t peer, const void *frame, size_t size);
   void *receiver;
-  uint64_t stored[4], incoming_index, incoming_term;
-  bool unacknowledged[4];
+  uint64_t stored[8];
+  bool unacknowledged[8];
   struct bytes transcript;
 } own;
 
-static const struct error broken = {ERR_IO, "it is broken"};
-
 /* -- the transcript -- */
 
-__attribute__((format(printf, 1, 2))) static void tell(const char *format, ...) {
+void lone_tell(const char *format, ...) {
   char line[600];
   va_list arguments;
   va_start(arguments, format);
@@ -59,6 +35,10 @@ __attribute__((format(printf, 1, 2))) static void tell(const char *format, ...) 
   va_end(arguments);
   bytes_append(&own.transcript, line, strlen(line));
   bytes_append_u8(&own.transcript, '\n');
+  if (lone.when && text_begins(text_of(line), text_of(lone.when))) {
+    lone.when = NULL;
+    lone.then();
+  }
 }
 
 const char *lone_transcript(void) {
@@ -80,35 +60,42 @@ void lone_forget(void) {
 static void logged(void *context, enum log_level level, const char *text) {
   (void)context;
   if (level >= LOG_LEVEL_WARN)
-    tell("warns: %s", text);
+    lone_tell("warns: %s", text);
   else if (strstr(text, "installed"))
-    tell("says: %s", text);
+    lone_tell("says: %s", text);
 }
 
 void lone_changed(void *context, int status, const struct error *error) {
   (void)context;
-  tell("changed %s: %s",
-       status == 0                 ? "ok"
-       : status == ERR_TIMEOUT     ? "timeout"
-       : status == ERR_UNAVAILABLE ? "unknown"
-       : status == ERR_NOT_PRIMARY ? "not-primary"
-                                   : "otherwise",
-       error->message);
+  cr_assert_eq((int)error->code, status);
+  lone_tell("changed %s: %s",
+            status == 0                 ? "ok"
+            : status == ERR_TIMEOUT     ? "timeout"
+            : status == ERR_UNAVAILABLE ? "unknown"
+            : status == ERR_NOT_PRIMARY ? "not-primary"
+                                        : "otherwise",
+            error->message);
 }
 
 void lone_confirmed(void *context, int status, uint64_t read_index) {
   (void)context;
+  cr_assert(status == 0 || (status == ERR_NOT_PRIMARY && read_index == 0));
   if (status == 0)
-    tell("confirmed %" PRIu64, read_index);
+    lone_tell("confirmed %" PRIu64, read_index);
   else
-    tell("unconfirmed");
+    lone_tell("unconfirmed");
 }
 
 /* -- time -- */
 
-static void later(struct call call) {
+void lone_later(struct call call) {
   assert(own.call_count < ARRAY_SIZE(own.calls));
   own.calls[own.call_count++] = call;
+}
+
+static void end_event(void) {
+  if (--own.depth == 0 && lone.journal)
+    lone_check_driver(own.calls, own.call_count);
 }
 
 static bool make_next_call(void) {
@@ -118,8 +105,9 @@ static bool make_next_call(void) {
   if (at == own.call_count)
     return false;
   const struct call call = own.calls[at];
-  const struct error *error = call.status != 0 ? &broken : NULL;
+  const struct error *error = call.status != 0 ? &lone_broken : NULL;
   memmove(own.calls + at, own.calls + at + 1, (--own.call_count - at) * sizeof call);
+  own.depth++;
   if (call.run)
     call.run(call.owner);
   else if (call.done)
@@ -132,6 +120,7 @@ static bool make_next_call(void) {
     call.read(call.owner, call.status, error);
   else
     call.received(call.owner, call.status, &call.missing, error);
+  end_event();
   return true;
 }
 
@@ -145,8 +134,19 @@ static bool acknowledge_next(void) {
   return false;
 }
 
+void lone_turn(void) {
+  const bool waits = lone.loop_waits;
+  lone.loop_waits = false;
+  cr_assert(make_next_call(), "there is nothing to do after:\n%s", lone_transcript());
+  lone.loop_waits = waits;
+}
+
 void lone_run(int64_t ms) {
-  for (const int64_t end_ns = lone.now_ns + ms * NS_PER_MS;;) {
+  lone_run_ns(ms * NS_PER_MS);
+}
+
+void lone_run_ns(int64_t ns) {
+  for (const int64_t end_ns = lone.now_ns + ns;;) {
     while (make_next_call() || acknowledge_next())
       continue;
     struct timer *next = NULL;
@@ -159,7 +159,9 @@ void lone_run(int64_t ms) {
     }
     lone.now_ns = next->at_ns > lone.now_ns ? next->at_ns : lone.now_ns;
     next->at_ns = INT64_MAX;
+    own.depth++;
     next->fired(next->owner);
+    end_event();
   }
 }
 
@@ -170,7 +172,7 @@ static int64_t now_ns(void *context) {
 
 static uint64_t draw(void *context) {
   (void)context;
-  return 400;
+  return lone.drawn;
 }
 
 static struct timer *timer_new(void *context, void (*fired)(void *owner), void *owner) {
@@ -179,7 +181,7 @@ static struct timer *timer_new(void *context, void (*fired)(void *owner), void *
   while (timer->fired)
     timer++;
   *timer = (struct timer){fired, owner, INT64_MAX};
-  own.held++;
+  lone.held++;
   return timer;
 }
 
@@ -194,13 +196,13 @@ static void timer_clear(struct timer *timer) {
 
 static void timer_free(struct timer *timer) {
   timer->fired = NULL;
-  own.held--;
+  lone.held--;
 }
 
 static void defer(void *context, void (*run)(void *owner), void *owner) {
   (void)context;
   lone.turns++;
-  later((struct call){.run = run, .owner = owner});
+  lone_later((struct call){&lone.loop_waits, owner, .run = run});
 }
 
 /* -- the disk -- */
@@ -233,7 +235,7 @@ static void put(struct bytes *content, uint64_t offset, const void *data, uint64
 static struct disk_file *handle_of(const char *name) {
   struct disk_file *file = xmalloc(sizeof *file);
   file->content = lone_file(name);
-  own.held++;
+  lone.held++;
   return file;
 }
 
@@ -282,7 +284,7 @@ static void disk_create(void *context, const char *name, uint64_t reserve,
     cr_assert_eq(file->content->size, 0, "%s is there already", name);
     put(file->content, 0, NULL, reserve);
   }
-  later((struct call){&lone.disk_waits, owner, status, .created = done, .made = file});
+  lone_later((struct call){&lone.disk_waits, owner, status, .created = done, .made = file});
 }
 
 static void disk_write(struct disk_file *file, uint64_t offset, const struct iovec *vectors, size_t count,
@@ -293,13 +295,13 @@ static void disk_write(struct disk_file *file, uint64_t offset, const struct iov
   for (size_t i = 0; i < count; i++)
     bytes_append(&written, vectors[i].iov_base, vectors[i].iov_len);
   cr_assert(raft_write_read(CONTAINER_OF(file->content, struct lone_file, content)->name, &written, &write));
-  tell("writes%s%s%s term %" PRIu64 ", vote %" PRIu64 ", entries %" PRIu64 " to %" PRIu64,
-       write.opens ? " opening" : "", write.resets ? " reset" : "", write.change ? " change" : "", write.term,
-       write.vote, write.first, write.last);
+  lone_tell("writes%s%s%s term %" PRIu64 ", vote %" PRIu64 ", entries %" PRIu64 " to %" PRIu64,
+            write.opens ? " opening" : "", write.resets ? " reset" : "", write.change ? " change" : "",
+            write.term, write.vote, write.first, write.last);
   if (status == 0)
     put(file->content, offset, written.data, written.size);
   bytes_free(&written);
-  later((struct call){&lone.disk_waits, owner, status, .done = done});
+  lone_later((struct call){&lone.disk_waits, owner, status, .done = done});
 }
 
 static void disk_fetch(struct disk_file *file, uint64_t offset, void *buffer, size_t size,
@@ -307,21 +309,21 @@ static void disk_fetch(struct disk_file *file, uint64_t offset, void *buffer, si
   assert(offset + size <= file->content->size);
   memcpy(buffer, file->content->data + offset, size);
   lone.fetched = size;
-  tell("fetches");
-  later((struct call){&lone.disk_waits, owner, disk_status(NULL), .done = done});
+  lone_tell("fetches");
+  lone_later((struct call){&lone.disk_waits, owner, disk_status(NULL), .done = done});
 }
 
 static void disk_remove(void *context, const char *name) {
   (void)context;
   struct lone_file *file = CONTAINER_OF(lone_file(name), struct lone_file, content);
-  tell("removes %s", name);
+  lone_tell("removes %s", name);
   bytes_free(&file->content);
   *file = (struct lone_file){0};
 }
 
 static void disk_close(struct disk_file *file) {
   free(file);
-  own.held--;
+  lone.held--;
 }
 
 /* -- peers -- */
@@ -337,7 +339,7 @@ static void send_frame(void *context, uint64_t peer, const struct iovec *vectors
   if (wire_decode(frame.data, frame.size, LONE_CLUSTER, &scratch, &message) != 0 || message.sender != 1)
     cr_assert_fail("a frame that no peer takes, after:\n%s", lone_transcript());
   raft_frame_print(frame.data, frame.size, words, sizeof words);
-  tell("to %" PRIu64 ": %s", peer, words);
+  lone_tell("to %" PRIu64 ": %s", peer, words);
   const struct raft_append_entries *append = &message.raft.append_entries;
   if (message.type == WIRE_APPEND && append->n_entries > 0)
     batch_drop(message.entries[0].batch);
@@ -345,8 +347,11 @@ static void send_frame(void *context, uint64_t peer, const struct iovec *vectors
     own.stored[peer] = append->prev_log_index + append->n_entries;
     own.unacknowledged[peer] = true;
   }
-  if (message.type == WIRE_MANIFEST)
+  lone.sent[message.type] = message;
+  if (message.type == WIRE_MANIFEST) {
     lone.transfer = message.manifest.transfer;
+    lone.offered_members = checksum(message.manifest.configuration, message.manifest.configuration_size);
+  }
   if (message.type == WIRE_TERM_QUERY || message.type == WIRE_READ_QUERY)
     lone.round = message.type == WIRE_TERM_QUERY ? message.query.round : message.read.round;
   wire_release(&message);
@@ -356,7 +361,7 @@ static void send_frame(void *context, uint64_t peer, const struct iovec *vectors
 
 static void meet(void *context, uint64_t peer, const char *address) {
   (void)context;
-  tell("knows %" PRIu64 " at %s", peer, address ? address : "no address");
+  lone_tell("knows %" PRIu64 " at %s", peer, address ? address : "no address");
 }
 
 static bool peer_ready(void *context, uint64_t peer) {
@@ -373,12 +378,14 @@ static void receive(void *context,
 }
 
 void lone_hear_bytes(uint64_t peer, const struct bytes *frame) {
+  own.depth++;
   own.receive(own.receiver, peer, frame->data, frame->size);
-  while (make_next_call())
+  end_event();
+  while (own.depth == 0 && make_next_call())
     continue;
 }
 
-static void hear(uint64_t peer, struct wire_message message, struct wal_entry *const *entries) {
+void lone_hear_entries(uint64_t peer, struct wire_message message, struct wal_entry *const *entries) {
   struct bytes frame = {0};
   message.sender = message.sender ? message.sender : peer;
   wire_encode(&frame, LONE_CLUSTER, &message, entries);
@@ -391,7 +398,7 @@ static void hear(uint64_t peer, struct wire_message message, struct wal_entry *c
 }
 
 void lone_hear(uint64_t peer, struct wire_message message) {
-  hear(peer, message, NULL);
+  lone_hear_entries(peer, message, NULL);
 }
 
 struct bytes lone_members(int own_role) {
@@ -399,9 +406,9 @@ struct bytes lone_members(int own_role) {
   struct raft_buffer buffer;
   struct bytes encoded = {0};
   raft_configuration_init(&configuration);
-  for (raft_id id = 1; id <= 3; id++)
+  for (raft_id id = own_role == LONE_REMOVED ? 2 : 1; id <= (own_role == LONE_ALONE ? 1 : 3); id++)
     raft_configuration_add(&configuration, id, (char[]){(char)('0' + id), 0},
-                           id == 1 ? own_role : RAFT_VOTER);
+                           id == 1 && own_role != LONE_ALONE ? own_role : RAFT_VOTER);
   raft_configuration_encode(&configuration, &buffer);
   bytes_append(&encoded, buffer.base, buffer.len);
   raft_free(buffer.base);
@@ -410,11 +417,18 @@ struct bytes lone_members(int own_role) {
 }
 
 void lone_hear_append(uint64_t peer, struct raft_append_entries append, const char *terms) {
-  struct wal_entry entries[16], *pointers[16];
-  struct bytes members[] = {lone_members(RAFT_VOTER), lone_members(RAFT_STANDBY)};
+  static const char letters[] = "vspra";
+  static const int roles[] = {RAFT_VOTER, RAFT_STANDBY, RAFT_SPARE, LONE_REMOVED, LONE_ALONE};
+  struct wal_entry entries[16], *pointers[16] = {0};
+  struct bytes members[16] = {{0}};
   for (append.n_entries = 0; *terms; append.n_entries++) {
-    const bool change = *terms == 'v' || *terms == 's';
-    const struct text data = change ? text_of_bytes(&members[*terms++ == 's']) : text_of("command");
+    const char *change = strchr(letters, *terms);
+    struct text data = text_of("command");
+    if (change) {
+      members[append.n_entries] = lone_members(roles[change - letters]);
+      data = text_of_bytes(&members[append.n_entries]);
+      terms++;
+    }
     pointers[append.n_entries] = &entries[append.n_entries];
     entries[append.n_entries] = (struct wal_entry){.term = (uint64_t)(*terms++ - '0'),
                                                    .checksum = checksum(data.data, data.size),
@@ -422,9 +436,9 @@ void lone_hear_append(uint64_t peer, struct raft_append_entries append, const ch
                                                    .type = change ? RAFT_CHANGE : RAFT_COMMAND,
                                                    .data = (const unsigned char *)data.data};
   }
-  hear(peer, (struct wire_message){WIRE_APPEND, .raft.append_entries = append}, pointers);
-  bytes_free(&members[0]);
-  bytes_free(&members[1]);
+  lone_hear_entries(peer, (struct wire_message){WIRE_APPEND, .raft.append_entries = append}, pointers);
+  for (unsigned i = 0; i < append.n_entries; i++)
+    bytes_free(&members[i]);
 }
 
 void lone_hear_result(uint64_t peer, uint64_t rejected, uint64_t last) {
@@ -432,133 +446,6 @@ void lone_hear_result(uint64_t peer, uint64_t rejected, uint64_t last) {
   message.raft.append_entries_result = (struct raft_append_entries_result){
       .term = LONE(status).term, .rejected = rejected, .last_log_index = last, .capacity = UINT16_MAX};
   lone_hear(peer, message);
-}
-
-/* -- the state machine -- */
-
-static int state_status(const char *call) {
-  tell("%s", call);
-  lone.state_waits |= lone.waiting_state_call && strcmp(call, lone.waiting_state_call) == 0;
-  return lone.failing_state_call && strcmp(call, lone.failing_state_call) == 0 ? ERR_IO : 0;
-}
-
-static void durable(void *context, uint64_t *index, uint64_t *term) {
-  (void)context;
-  lone.state_asked++;
-  *index = lone.durable;
-  *term = lone.durable_term;
-}
-
-static bool is_full(void *context) {
-  (void)context;
-  lone.state_asked++;
-  return lone.state_is_full;
-}
-
-static void committed(void *context, uint64_t index, uint64_t term, const void *data, size_t size,
-                      void *token) {
-  (void)context;
-  (void)data;
-  assert(index == lone.applied + 1);
-  lone.applied = index;
-  lone.applied_term = term;
-  tell("applies %" PRIu64 "/%" PRIu64 ", %zu bytes%s", index, term, size, token ? ", its own" : "");
-}
-
-static void role(void *context, enum journal_role now, uint64_t term, uint64_t leader) {
-  (void)context;
-  tell("%s of term %" PRIu64 ", leader %" PRIu64, now == JOURNAL_LEADER ? "leader" : "follower", term,
-       leader);
-}
-
-static void snapshot_open(void *context,
-                          void (*done)(void *owner, struct snapshot *snapshot, const struct error *error),
-                          void *owner) {
-  (void)context;
-  const int status = state_status("snapshot_open");
-  struct snapshot *snapshot = NULL;
-  if (status == 0) {
-    snapshot = xmalloc(sizeof *snapshot);
-    *snapshot = (struct snapshot){lone.applied, lone.applied_term};
-    own.held++;
-  }
-  later((struct call){&lone.state_waits, owner, status, .opened = done, .made = snapshot});
-}
-
-static void snapshot_describe(struct snapshot *snapshot, uint64_t *index, uint64_t *term,
-                              const struct snapshot_file **files, size_t *count) {
-  *index = snapshot->index;
-  *term = snapshot->term;
-  *files = lone.snapshot_files;
-  *count = LONE_FILES;
-}
-
-static void snapshot_read(struct snapshot *snapshot, size_t file, uint64_t offset, void *buffer, size_t size,
-                          snapshot_read_done *done, void *owner) {
-  assert(snapshot && file < LONE_FILES && size > 0 && offset + size <= lone.snapshot_files[file].size);
-  memset(buffer, 's', size);
-  later((struct call){&lone.state_waits, owner, state_status("snapshot_read"), .read = done});
-}
-
-static void snapshot_close(struct snapshot *snapshot) {
-  tell("snapshot_close");
-  free(snapshot);
-  own.held--;
-}
-
-static void make_durable(void *context) {
-  (void)context;
-  tell("make_durable");
-}
-
-/* All before that place is there. */
-static void answer_reception(const char *call, uint64_t file, uint64_t offset, snapshot_receive_done *done,
-                             void *owner) {
-  for (; file < LONE_FILES && offset == lone.snapshot_files[file].size; offset = 0)
-    file++;
-  later((struct call){&lone.state_waits, owner, state_status(call), .received = done,
-                      .missing = {file, offset, LONE_FILES}});
-}
-
-static void receive_begin(void *context, uint64_t index, uint64_t term, const struct snapshot_file *files,
-                          size_t count, snapshot_receive_done *done, void *owner) {
-  (void)context;
-  assert(count == LONE_FILES && memcmp(files, lone.snapshot_files, sizeof lone.snapshot_files) == 0);
-  own.incoming_index = index;
-  own.incoming_term = term;
-  answer_reception("receive_begin", 0, 0, done, owner);
-}
-
-static void receive_write(void *context, uint64_t file, uint64_t offset, const void *data, size_t size,
-                          snapshot_receive_done *done, void *owner) {
-  (void)context;
-  (void)data;
-  answer_reception("receive_write", file, offset + size, done, owner);
-}
-
-static void receive_prepare(void *context, snapshot_receive_done *done, void *owner) {
-  (void)context;
-  answer_reception("receive_prepare", LONE_FILES, 0, done, owner);
-}
-
-static int receive_install(void *context, struct error *error) {
-  (void)context;
-  *error = broken;
-  if (state_status("receive_install") != 0)
-    return ERR_IO;
-  lone.applied = lone.durable = own.incoming_index;
-  lone.applied_term = lone.durable_term = own.incoming_term;
-  return 0;
-}
-
-static void receive_forget(void *context, uint64_t index) {
-  (void)context;
-  tell("receive_forget %" PRIu64, index);
-}
-
-static void fatal(void *context, const struct error *error) {
-  (void)context;
-  tell("fatal: %s", error->message);
 }
 
 /* -- the node -- */
@@ -574,10 +461,14 @@ void lone_new(void) {
                                         .piece_size = LONE_PIECE_SIZE,
                                         .limits = &lone.limits},
                             .limits = *master_limits(NULL),
-                            .now_ns = 100 * NS_PER_S,
+                            .now_ns = 10000000 * NS_PER_S, /* so late that a wrong unit shows */
+                            .drawn = 400,
+                            .file_count = LONE_FILES,
                             .snapshot_files = {{"a"}, {"b", 25}, {"c"}, {"d", 10}},
                             .disk_status = ERR_IO};
   log_divert(&sink);
+  own.blocks = lone_blocks();
+  own.started = false;
 }
 
 const struct world lone_world = {
@@ -605,27 +496,13 @@ const struct world lone_world = {
 };
 
 int lone_try_start(void) {
-  static const struct state_machine machine = {.durable = durable,
-                                               .committed = committed,
-                                               .is_full = is_full,
-                                               .role = role,
-                                               .snapshot_open = snapshot_open,
-                                               .snapshot_describe = snapshot_describe,
-                                               .snapshot_read = snapshot_read,
-                                               .snapshot_close = snapshot_close,
-                                               .make_durable = make_durable,
-                                               .receive_begin = receive_begin,
-                                               .receive_write = receive_write,
-                                               .receive_prepare = receive_prepare,
-                                               .receive_install = receive_install,
-                                               .receive_forget = receive_forget,
-                                               .fatal = fatal};
   struct error error;
+  own.started = true;
   lone.applied = lone.durable;
-  lone.journal = raft_journal_new(&lone.options, &lone_world, &machine);
+  lone.journal = raft_journal_new(&lone.options, &lone_world, &lone_state_machine);
   const int status = LONE(start, &error);
   if (status != 0) {
-    tell("refuses: %s", error.message);
+    lone_tell("refuses: %s", error.message);
     lone_stop();
   }
   lone_run(0);
@@ -644,6 +521,7 @@ static void closed(void *context) {
 
 void lone_stop(void) {
   LONE(close, closed, NULL);
+  lone.loop_waits = false;
   lone_run(1000);
   lone.disk_waits = lone.state_waits = false;
   lone_run(0);
@@ -653,10 +531,12 @@ void lone_stop(void) {
 void lone_free(void) {
   if (lone.journal)
     lone_stop();
-  cr_assert_eq(own.held, 0, "not all was given back:\n%s", lone_transcript());
+  cr_assert_eq(lone.held, 0, "not all was given back:\n%s", lone_transcript());
   for (size_t i = 0; i < ARRAY_SIZE(lone.files); i++)
     bytes_free(&lone.files[i].content);
   bytes_free(&own.transcript);
+  cr_assert(!own.started || lone_blocks() == own.blocks, "%ld blocks of memory are lost",
+            lone_blocks() - own.blocks);
 }
 
 void lone_elect(void) {
