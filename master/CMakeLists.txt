@@ -32,22 +32,27 @@ assay_test(master-tables-work tables/test/tables_work_test.c LINK assay-master-c
 assay_test(master-memory-store tables/test/memory_store_test.c LINK assay-master-core)
 # master_test_watch(NAME FUNCTION...): master-test-watched-NAME, which stands between the store and these functions.
 function(master_test_watch name)
-  add_library(master-test-watched-${name} OBJECT EXCLUDE_FROM_ALL tables/test/watched_${name}.c)
+  add_library(master-test-watched-${name} OBJECT EXCLUDE_FROM_ALL tables/test/rocksdb/watched_${name}.c)
   target_link_libraries(master-test-watched-${name} PUBLIC assay-master-core)
   list(TRANSFORM ARGN PREPEND LINKER:--wrap=)
   target_link_options(master-test-watched-${name} INTERFACE ${ARGN})
 endfunction()
 master_test_watch(locks pthread_create pthread_join pthread_mutex_init pthread_mutex_destroy pthread_mutex_lock pthread_mutex_unlock
-  pthread_cond_wait pthread_cond_timedwait pthread_rwlock_init pthread_rwlock_destroy
-  pthread_rwlock_rdlock pthread_rwlock_wrlock pthread_rwlock_unlock rocksdb_pinnableslice_destroy rocksdb_iter_destroy)
+  pthread_cond_init pthread_cond_destroy pthread_cond_signal pthread_cond_broadcast pthread_cond_wait pthread_cond_timedwait
+  clock_gettime nanosleep pthread_rwlock_init pthread_rwlock_destroy
+  pthread_rwlock_rdlock pthread_rwlock_wrlock pthread_rwlock_unlock rocksdb_pinnableslice_value rocksdb_pinnableslice_destroy rocksdb_iter_destroy)
 master_test_watch(calls log_write open close opendir mkdir remove fstat fstatat pread pwrite ftruncate fsync sync_file_range posix_fadvise rename link
   rocksdb_open rocksdb_close rocksdb_checkpoint_create rocksdb_sstfilewriter_open rocksdb_ingest_external_file rocksdb_property_int)
-assay_test(master-store-calls tables/test/store_calls_test.c LINK master-test-watched-calls master-test-watched-locks)
-assay_test(master-store-files tables/test/store_files_test.c LINK master-test-watched-locks)
+foreach(name calls edges threads)
+  assay_test(master-store-${name} tables/test/rocksdb/store_${name}_test.c tables/test/rocksdb/watched_store.c
+    LINK master-test-watched-calls master-test-watched-locks)
+endforeach()
+assay_test(master-write-behind tables/test/write_behind_test.c LINK assay-master-core)
+assay_test(master-store-files tables/test/rocksdb/store_files_test.c LINK master-test-watched-locks)
 assay_test(master-store tables/test/store_test.c LINK master-test-watched-locks THREADS)
-assay_test(master-store-write tables/test/store_write_test.c LINK assay-master-core THREADS)
-assay_test(master-reception tables/test/reception_test.c LINK master-test-watched-locks THREADS)
-assay_test(master-store-faults tables/test/store_faults_test.c tables/test/failing_files.c LINK master-test-watched-locks TIMEOUT 600)
+assay_test(master-store-write tables/test/rocksdb/store_write_test.c LINK assay-master-core THREADS)
+assay_test(master-reception tables/test/rocksdb/reception_test.c LINK master-test-watched-locks THREADS)
+assay_test(master-store-faults tables/test/rocksdb/store_faults_test.c tables/test/failing_files.c LINK master-test-watched-locks TIMEOUT 600)
 assay_test(master-tables tables/test/tables_test.c tables/test/delayed_reads.c LINK assay-master-core THREADS)
 assay_test(master-primary primary/test/primary_test.c primary/test/fake_cluster.c tables/test/delayed_reads.c primary/test/oracle.c LINK assay-master-core assay-check-oracle)
 assay_test(master-standby-reads primary/test/standby_reads_test.c primary/test/asks.c primary/test/fake_cluster.c tables/test/delayed_reads.c LINK assay-master-core)

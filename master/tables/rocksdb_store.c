@@ -127,6 +127,7 @@ static int worker_start(struct store_worker *worker, struct rocksdb_store *store
   const int status = pthread_create(&worker->thread, NULL, work, worker);
   if (status == 0)
     return 0;
+  pthread_cond_destroy(&worker->wanted);
   errno = status;
   worker->store = NULL;
   return error_set_errno(error, ERR_NO_MEMORY, "cannot start a thread for %s", store->path);

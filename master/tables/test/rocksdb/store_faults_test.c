@@ -11,8 +11,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "failing_files.h"
 #include "master/tables/store.h"
+#include "master/tables/test/failing_files.h"
 
 #define ROUNDS 5
 #define NEW_ROWS 2100 /* of a round: enough for a file of their own */

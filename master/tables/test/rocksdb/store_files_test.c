@@ -1,6 +1,7 @@
 /* The small files of the RocksDB store, and the names in its directory: what is damaged or somebody else's is
  * not believed, and not removed. */
 #include <criterion/criterion.h>
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -99,6 +100,7 @@ Test(store_files, the_pointer_names_a_database_in_decimal_or_nothing_is_touched)
   cr_assert_eq(rename(first, path_of("rows-19")), 0);
   free(first);
   put("current", text_of("rows-19"));
+  mallopt(M_PERTURB, 0xff ^ '7'); /* what lies behind it in memory is no part of the number */
   put("rows-19/mark", text_of("x"));
   cr_assert(open_and_close(directory, NULL) == 0 && access(path_of("rows-19/mark"), F_OK) == 0);
 }

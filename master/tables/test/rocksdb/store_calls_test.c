@@ -1,264 +1,17 @@
 /* The RocksDB store, call by call: whichever of its calls fails, that is told, nothing is left open, and the
  * same succeeds afterwards; steps on disk come in their order; and no work is done twice. */
-#include <criterion/criterion.h>
 #include <errno.h>
 #include <glob.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "master/tables/rocksdb_store.h"
-#include "watched_calls.h"
-#include "watched_locks.h"
+#include "watched_store.h"
 
-#define MANY 2048 /* new rows that are worth a file of their own */
-#define VALUE_SIZE 100
-
-static struct {
-  char top[40], directory[50];
-  struct row_store *store;
-  size_t descriptors;
-  int status; /* of the last call; 1: it is to come */
-  struct error error;
-  struct snapshot_range missing;
-  struct store_checkpoint *checkpoint;
-  struct snapshot_file files[RECEIVED_MAX + 2]; /* that are offered */
-  struct bytes contents[RECEIVED_MAX + 2];
-  size_t count;
-} f;
-
-#define CALLED(times, text)                                                                                  \
-  cr_assert_eq(watched_count(text), times, "not %d times \"%s\" in:\n%s", (int)(times), text,                \
-               watched_transcript())
-#define IN_ORDER(...) expect_order((const char *[]){__VA_ARGS__, NULL})
-
-static void expect_order(const char *const *texts) {
-  for (const char *at = watched_transcript(); *texts; at += strlen(*texts++)) {
-    at = strstr(at, *texts);
-    cr_assert(at, "no \"%s\" in its place in:\n%s", *texts, watched_transcript());
-  }
-}
-
-static void watch(void) {
-  watched_begin(f.directory);
-}
-
-static size_t matches_in(const char *directory, const char *pattern) {
-  char *path = path_join(directory, pattern);
-  glob_t found = {0};
-  glob(path, 0, NULL, &found);
-  const size_t count = found.gl_pathc;
-  globfree(&found);
-  free(path);
-  return count;
-}
-
-static size_t matches(const char *pattern) {
-  return matches_in(f.directory, pattern);
-}
-
-static size_t open_descriptors(void) {
-  return matches_in("/proc/self/fd", "*");
-}
-
-static int open_store(void) {
-  return rocksdb_store_open(f.directory, NULL, &f.store, &f.error);
-}
-
-static void close_store(void) {
-  if (f.store)
-    row_store_close(f.store);
-  f.store = NULL;
-  cr_assert(watched_locks.open == 0 && watched_calls.databases == 0 && open_descriptors() == f.descriptors,
-            "something stays open after:\n%s", watched_transcript());
-}
-
-static void reopen(void) {
-  close_store();
-  watch();
-  cr_assert_eq(open_store(), 0, "%s", f.error.message);
-}
-
-static void begin_empty(void) {
-  close_store();
-  watch();
-  cr_assert_eq(directory_clear(f.directory, NULL), 0);
-}
-
-static void begin(void) {
-  snprintf(f.top, sizeof f.top, "/dev/shm/assay-store-calls-XXXXXX"); /* a thousand syncs */
-  cr_assert(mkdtemp(f.top));
-  snprintf(f.directory, sizeof f.directory, "%s/store", f.top);
-  cr_assert_eq(directory_make(f.directory, NULL), 0);
-  f.descriptors = open_descriptors();
-  watched_locks.pauses_end_at_once = true;
-  reopen();
-}
-
-static void end(void) {
-  watch();
-  close_store();
-  for (size_t i = 0; i < f.count; i++)
-    bytes_free(&f.contents[i]);
-  cr_assert_eq(directory_remove(f.top, NULL), 0);
-}
-
-TestSuite(store_calls, .init = begin, .fini = end);
-
-/* -- calls of the store, to their end -- */
-
-static void ended(void *owner, int status, const struct error *error) {
-  (void)owner;
-  f.status = status;
-  f.error = status != 0 ? *error : (struct error){0};
-}
-
-static void taken(void *context, struct store_checkpoint *checkpoint, const struct error *error) {
-  f.checkpoint = checkpoint;
-  ended(context, checkpoint ? 0 : error->code, error);
-}
-
-static void received(void *owner, int status, const struct snapshot_range *missing,
-                     const struct error *error) {
-  f.missing = *missing;
-  ended(owner, status, error);
-}
-
-/* And to the end of what they leave to do. */
-static int await(void) {
-  f.status = 1;
-  f.store->functions->drain(f.store, true);
-  cr_assert_neq(f.status, 1);
-  return f.status;
-}
-
-/* Inodes from `first` on, and with `old` inode 0. Their values compress well. */
-static int write_rows(uint64_t first, size_t count, bool old) {
-  const struct store_row **rows = xcalloc(count + 1, sizeof *rows);
-  for (size_t i = 0; i < count + old; i++) {
-    struct store_row *row = xcalloc(1, sizeof *row + 8 + VALUE_SIZE);
-    *row = (struct store_row){.table = TABLE_INODES, .key_size = 8, .value_size = VALUE_SIZE};
-    be64_store(row->bytes, i < count ? first + count - 1 - i : 0);
-    rows[i] = row;
-  }
-  f.status = 1;
-  f.store->functions->write(f.store, rows, count + old, ended, NULL);
-  f.store->functions->drain(f.store, false);
-  for (size_t i = 0; i < count + old; i++)
-    free((void *)(uintptr_t)rows[i]);
-  free((void *)rows);
-  return f.status;
-}
-
-static bool has_row(uint64_t inode) {
-  unsigned char key[8];
-  struct bytes value = {0};
-  be64_store(key, inode);
-  const int status = f.store->functions->get(f.store, TABLE_INODES, text_make(key, 8), &value, NULL);
-  bytes_free(&value);
-  return status == 0;
-}
-
-static uint64_t sum_of(const struct bytes *content) {
-  uint64_t sum = 0;
-  for (size_t at = 0; at < content->size; at += SNAPSHOT_CHUNK)
-    sum = checksum_fold(sum, content->data + at,
-                        content->size - at < SNAPSHOT_CHUNK ? content->size - at : SNAPSHOT_CHUNK);
-  return sum;
-}
-
-/* Takes a checkpoint, reads each file of it in two pieces as what is offered from now on, and closes it. */
-static int copy_snapshot(void) {
-  f.store->functions->checkpoint(f.store, taken, NULL);
-  int status = await();
-  if (status != 0)
-    return status;
-  for (; f.count > 0; f.count--)
-    bytes_free(&f.contents[f.count - 1]);
-  for (size_t i = 0; i < f.checkpoint->file_count && status == 0; i++) {
-    f.files[i] = f.checkpoint->files[i];
-    struct bytes *content = &f.contents[f.count++];
-    bytes_reserve(content, f.files[i].size + 1);
-    for (uint64_t halves = 1; halves <= 2 && status == 0; halves++) {
-      const size_t size = f.files[i].size * halves / 2 - content->size;
-      f.store->functions->checkpoint_read(f.store, f.checkpoint, i, content->size,
-                                          content->data + content->size, size, ended, NULL);
-      content->size += size;
-      status = await();
-    }
-    cr_assert(status != 0 || sum_of(content) == f.files[i].checksum, "%s", watched_transcript());
-  }
-  f.store->functions->checkpoint_close(f.store, f.checkpoint);
-  f.store->functions->drain(f.store, true);
-  return status;
-}
-
-static void make_file(size_t size) {
-  struct bytes *content = &f.contents[f.count];
-  memset(bytes_reserve(content, size + 1), 1 + (int)f.count, size);
-  content->size = size;
-  f.files[f.count] = (struct snapshot_file){.size = size, .checksum = sum_of(content)};
-  snprintf(f.files[f.count].name, sizeof f.files->name, "%zu.sst", f.count + 1);
-  f.count++;
-}
-
-static int offer(void) {
-  f.store->functions->receive_begin(f.store, 9, f.files, f.count, received, NULL);
-  return await();
-}
-
-static int give_piece(void) {
-  const struct bytes *content = &f.contents[f.missing.file];
-  const size_t left = content->size - f.missing.offset;
-  f.store->functions->receive_write(f.store, f.missing.file, f.missing.offset,
-                                    content->data + f.missing.offset,
-                                    left < SNAPSHOT_CHUNK ? left : SNAPSHOT_CHUNK, received, NULL);
-  return await();
-}
-
-static int receive(void) {
-  int status = offer();
-  while (status == 0 && f.missing.file < f.count)
-    status = give_piece();
-  return status;
-}
-
-static int prepare(void) {
-  f.store->functions->receive_prepare(f.store, received, NULL);
-  return await();
-}
-
-static int install(void) {
-  int status = prepare();
-  if (status == 0)
-    status = f.store->functions->receive_install(f.store, &f.error);
-  f.store->functions->drain(f.store, true);
-  return status;
-}
-
-static void forget(void) {
-  f.store->functions->receive_forget(f.store, 9);
-  f.store->functions->drain(f.store, true);
-}
-
-static void expect_received(void) {
-  for (size_t i = 0; i < f.count; i++) {
-    char path[200];
-    struct bytes content = {0};
-    snprintf(path, sizeof path, "%s/rows-2/%.60s", f.directory, f.files[i].name);
-    cr_assert(file_read(path, &content, NULL) == 0 && sum_of(&content) == f.files[i].checksum, "%s", path);
-    bytes_free(&content);
-  }
-}
-
-/* The store is a new one with inode 7; a snapshot of inodes 1 and 2 is offered. */
-static void meet_snapshot(void) {
-  if (f.count == 0)
-    cr_assert(write_rows(1, 2, false) == 0 && copy_snapshot() == 0);
-  begin_empty();
-  cr_assert(open_store() == 0 && write_rows(7, 1, false) == 0);
-}
+TestSuite(store_calls, .init = begin_store, .fini = end_store);
 
 /* -- each call fails -- */
 
@@ -425,15 +178,6 @@ Test(store_calls, each_fails_while_rows_are_written) {
 }
 
 /* -- a full disk -- */
-
-static void fail_times(const char *call, unsigned times, int error) {
-  watch();
-  watched_calls.only = call;
-  watched_calls.failing = 1;
-  watched_calls.again = times - 1;
-  watched_calls.error = error;
-  watched_locks.pauses = 0;
-}
 
 Test(store_calls, a_full_disk_is_waited_for_and_told_once) {
   fail_times("table", 3, EDQUOT);
@@ -662,11 +406,25 @@ Test(store_calls, the_database_is_set_up_for_files_that_are_taken_in) {
                 option("compression_per_level"),
             "levels 0 and 1 are merged again soon, the others are not");
   cr_assert(strstr(option("filter_policy"), "loom"), "a name that is not there costs no block");
-  cr_assert(number("max_open_files") > 0 && number("max_open_files") <= 512, "half of the usual limit");
+  cr_assert_eq(number("max_open_files"), 512, "half of the usual limit");
   cr_assert_str_eq(option("info_log_level"), "HEADER_LEVEL");
-  cr_assert_leq(number("keep_log_file_num"), 2);
+  cr_assert_eq(number("keep_log_file_num"), 2, "of this start and the one before");
   cr_assert_geq(number("level0_file_num_compaction_trigger"), 4 * 3, "four writes are merged at once");
   cr_assert_leq(number("max_bytes_for_level_base"), 32 << 20);
-  cr_assert_geq(number("max_background_jobs"), 4, "three of them merge");
+  cr_assert_eq(number("max_background_jobs"), 4, "three of them merge");
   cr_assert_geq(property("rocksdb.block-cache-capacity"), 32 << 20);
+}
+
+Test(store_calls, merging_yields_to_all_other_work) {
+  cr_assert(write_rows(1, 1, false) == 0 && write_rows(1, 1, false) == 0);
+  rocksdb_compact_range(rocksdb_store_of(f.store)->database, NULL, 0, NULL, 0);
+  glob_t threads;
+  size_t yielding = 0;
+  cr_assert_eq(glob("/proc/self/task/*", 0, NULL, &threads), 0);
+  for (size_t i = 0; i < threads.gl_pathc; i++) {
+    const pid_t thread = (pid_t)strtol(strrchr(threads.gl_pathv[i], '/') + 1, NULL, 10);
+    yielding += getpriority(PRIO_PROCESS, (id_t)thread) == 19 || sched_getscheduler(thread) == SCHED_IDLE;
+  }
+  globfree(&threads);
+  cr_assert_gt(yielding, 0);
 }

@@ -4,8 +4,8 @@
  *
  * A line is a call and a path below the watched directory: "fsync rows-2/7.sst.part", "rename current". Lines
  * of the log are "warns TEXT". */
-#ifndef ASSAY_MASTER_TABLES_TEST_WATCHED_CALLS_H
-#define ASSAY_MASTER_TABLES_TEST_WATCHED_CALLS_H
+#ifndef ASSAY_MASTER_TABLES_TEST_ROCKSDB_WATCHED_CALLS_H
+#define ASSAY_MASTER_TABLES_TEST_ROCKSDB_WATCHED_CALLS_H
 
 #include <stddef.h>
 #include <stdint.h>
@@ -20,9 +20,11 @@ extern struct watched_calls {
   char failed[200];       /* the line of the call that failed last */
   unsigned failing_opens; /* of the next databases, those that cannot be opened, with `open_error` */
   int open_error;
-  uint64_t rows;         /* if not 0: what RocksDB says that it holds */
-  uint64_t level0;       /* if not 0: files that it says to wait for compaction; one less each time */
-  _Atomic int databases; /* that are open */
+  uint64_t rows;              /* if not 0: what RocksDB says that it holds */
+  uint64_t level0;            /* if not 0: files that it says to wait for compaction; one less each time */
+  const char *hooked;         /* before the next call whose line begins so, */
+  void (*_Atomic hook)(void); /* … this is called once, on its thread */
+  _Atomic int databases;      /* that are open */
 } watched_calls;
 
 /* Forgets the transcript, and that anything failed or is to fail. */

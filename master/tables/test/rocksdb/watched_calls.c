@@ -76,6 +76,11 @@ static bool fails(const char *call, const char *path) {
   path = *path ? path + 1 : ".";
   tell(call, path);
   snprintf(line, sizeof line, "%s %.150s", call, path);
+  if (watch->hooked && text_begins(text_of(line), text_of(watch->hooked))) {
+    void (*hook)(void) = atomic_exchange(&watch->hook, NULL);
+    if (hook)
+      hook();
+  }
   if (watch->failing == 0 || (watch->only && !text_begins(text_of(line), text_of(watch->only))) ||
       --watch->failing > 0)
     return false;
@@ -144,6 +149,7 @@ WRAP(int, fstatat, int fd, const char *name, struct stat *info, int flags) {
 }
 
 WRAP(ssize_t, pread, int fd, void *data, size_t size, off_t offset) {
+  memset(data, '?', size);
   return fails_at("pread", fd) ? -1 : __real_pread(fd, data, size, offset);
 }
 

@@ -1,0 +1,278 @@
+/* The RocksDB store at its edges: the longest keys and names, what a crash has left, descriptor 0, and the
+ * cut of a write into files. */
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "watched_store.h"
+
+TestSuite(store_edges, .init = begin_store, .fini = end_store);
+
+/* Valid until the next call. */
+static const char *path_of(const char *name) {
+  static char path[400];
+  snprintf(path, sizeof path, "%s/%s", f.directory, name);
+  return path;
+}
+
+/* -- rows -- */
+
+static struct {
+  const struct store_row *rows[3 * (MANY + 1)];
+  size_t count;
+} next;
+
+static void add(enum table table, struct text key, struct text value) {
+  struct store_row *row = xmalloc(sizeof *row + key.size + value.size);
+  *row = (struct store_row){
+      .table = (uint8_t)table, .key_size = (uint16_t)key.size, .value_size = (uint32_t)value.size};
+  memcpy(row->bytes, key.data, key.size);
+  memcpy(row->bytes + key.size, value.data, value.size);
+  next.rows[next.count++] = row;
+}
+
+static void add_numbered(enum table table, uint64_t first, size_t count) {
+  for (uint64_t number = first; number < first + count; number++) {
+    unsigned char key[8];
+    be64_store(key, number);
+    add(table, text_make(key, sizeof key), text_of(""));
+  }
+}
+
+/* Returns how many files that took. */
+static size_t write_added(void) {
+  watch();
+  f.store->functions->write(f.store, next.rows, next.count, ended, NULL);
+  cr_assert_eq(await(), 0, "%s", f.error.message);
+  while (next.count > 0)
+    free((void *)(uintptr_t)next.rows[--next.count]);
+  return watched_count("table write-");
+}
+
+static bool count_row(void *context, struct text key, struct text value) {
+  (void)key;
+  (void)value;
+  return ++*(size_t *)context;
+}
+
+static size_t scanned(enum table table, struct text prefix, struct text from) {
+  size_t count = 0;
+  cr_assert_eq(f.store->functions->scan(f.store, table, prefix, from, count_row, &count, NULL), 0);
+  return count;
+}
+
+Test(store_edges, the_longest_keys_are_written_found_and_scanned) {
+  char keys[3][STORE_KEY_LIMIT];
+  memset(keys, 'k', sizeof keys);
+  for (size_t i = 0; i < 3; i++) {
+    keys[i][STORE_KEY_LIMIT - 1] = (char)i;
+    add(TABLE_EDGES, text_make(keys[i], STORE_KEY_LIMIT), text_make(&"abc"[i], 1));
+  }
+  write_added();
+  struct bytes values = {0};
+  for (size_t i = 0; i < 3; i++) {
+    const struct text key = text_make(keys[i], STORE_KEY_LIMIT);
+    cr_assert_eq(f.store->functions->get(f.store, TABLE_EDGES, key, &values, NULL), 0);
+    cr_assert_eq(scanned(TABLE_EDGES, key, (struct text){0}), 1);
+    cr_assert_eq(scanned(TABLE_EDGES, text_of("k"), key), 3 - i);
+  }
+  cr_assert(text_equal(text_of_bytes(&values), text_of("abc")), "values are appended");
+  bytes_free(&values);
+}
+
+Test(store_edges, rows_that_get_no_file_of_their_own_share_one_with_those_of_the_next_table) {
+  static const enum table tables[] = {TABLE_INODES, TABLE_EDGES, TABLE_BLOCKS};
+  static const struct {
+    const char *rows; /* of each table: an old one, many new ones, or both */
+    size_t files;
+  } writes[] = {{"ooo", 1}, {"boo", 3}, {"obo", 3}, {"noo", 2}, {"onn", 3}, {"bbb", 6}};
+  uint64_t rows[] = {1, 1, 1};
+  for (size_t i = 0; i < ARRAY_SIZE(writes); i++) {
+    for (size_t table = 0; table < ARRAY_SIZE(tables); table++) {
+      const size_t fresh = writes[i].rows[table] != 'o' ? MANY : 0;
+      add_numbered(tables[table], rows[table], fresh);
+      add_numbered(tables[table], 0, writes[i].rows[table] != 'n');
+      rows[table] += fresh;
+    }
+    cr_assert_eq(write_added(), writes[i].files, "%s", writes[i].rows);
+  }
+  for (size_t table = 0; table < ARRAY_SIZE(tables); table++)
+    cr_assert_eq(scanned(tables[table], (struct text){0}, (struct text){0}), rows[table]);
+}
+
+Test(store_edges, a_shorter_key_among_the_old_ones_makes_none_of_them_new) {
+  add_numbered(TABLE_EDGES, 1, 2);
+  write_added();
+  add(TABLE_EDGES, text_make("", 1), text_of(""));
+  write_added();
+  add_numbered(TABLE_META, 0, 1);
+  add_numbered(TABLE_EDGES, 2, MANY);
+  cr_assert_eq(write_added(), 1);
+}
+
+/* -- after a crash -- */
+
+static char *newest_table_file(void) {
+  glob_t found;
+  cr_assert_eq(glob(path_of("rows-1/*.sst"), 0, NULL, &found), 0);
+  char *path = xstrdup(found.gl_pathv[found.gl_pathc - 1]);
+  globfree(&found);
+  return path;
+}
+
+/* RocksDB takes a file in by a hard link, and removes the first name afterwards. */
+Test(store_edges, a_table_file_that_has_its_first_name_yet_is_not_written_over) {
+  cr_assert_eq(write_rows(1, 1, false), 0);
+  char *table = newest_table_file();
+  cr_assert_eq(link(table, path_of("write-0.sst")), 0);
+  free(table);
+  reopen();
+  cr_assert_eq(write_rows(2, 1, false), 0);
+  reopen();
+  cr_assert(has_row(1) && has_row(2));
+}
+
+Test(store_edges, a_write_whose_file_is_gone_is_as_if_it_had_not_been) {
+  cr_assert(write_rows(1, 1, false) == 0 && write_rows(2, 1, false) == 0);
+  close_store();
+  char *table = newest_table_file();
+  cr_assert_eq(unlink(table), 0);
+  free(table);
+  reopen();
+  CALLED(1, "going on from the newest state");
+  cr_assert(has_row(1) && !has_row(2));
+}
+
+/* -- the step of an installation -- */
+
+static void fail_the_syncs(void) {
+  watched_calls.failing = 1;
+}
+
+/* The pointer is replaced, and so many syncs of its directory fail. */
+static int install_with_failing_syncs(unsigned times) {
+  fail_times("fsync .", times, EIO);
+  watched_calls.failing = 0;
+  watched_calls.hooked = "rename current";
+  watched_calls.hook = fail_the_syncs;
+  return f.store->functions->receive_install(f.store, &f.error);
+}
+
+Test(store_edges, a_pointer_that_may_not_be_durable_is_taken_back_or_the_process_ends) {
+  meet_snapshot();
+  cr_assert(receive() == 0 && prepare() == 0 && install_with_failing_syncs(1) == ERR_IO);
+  reopen();
+  cr_assert(has_row(7) && !has_row(1));
+  close_store();
+  const pid_t child = fork();
+  if (child == 0)
+    _exit(open_store() == 0 && receive() == 0 && prepare() == 0 && install_with_failing_syncs(2) != 0);
+  int status;
+  cr_assert(waitpid(child, &status, 0) == child && WIFEXITED(status) && WEXITSTATUS(status) == EXIT_HARNESS);
+}
+
+/* -- files of a checkpoint -- */
+
+static size_t name_size;
+
+/* On the writer's thread, before it lists them. */
+static void add_to_checkpoint(void) {
+  char name[300];
+  const int size =
+      snprintf(name, sizeof name, "checkpoint-%llu/%0*d",
+               (unsigned long long)rocksdb_store_of(f.store)->next_checkpoint, (int)name_size, 0);
+  file_replace(path_of(name), "abc", 3, NULL);
+  name[size - 1] = 'd';
+  directory_make(path_of(name), NULL);
+}
+
+Test(store_edges, a_checkpoint_is_its_files_in_the_order_of_their_names_which_have_63_bytes_at_most) {
+  static const size_t sizes[] = {200, 64, 63};
+  cr_assert_eq(write_rows(1, 1, false), 0);
+  for (size_t i = 0; i < ARRAY_SIZE(sizes); i++) {
+    name_size = sizes[i];
+    watched_calls.hooked = "opendir checkpoint-";
+    watched_calls.hook = add_to_checkpoint;
+    cr_assert_eq(copy_snapshot(), name_size > 63 ? ERR_UNSUPPORTED : 0);
+    cr_assert_eq(matches("checkpoint-*"), 0);
+  }
+  cr_assert(strlen(f.files[0].name) == 63 && f.files[0].size == 3 && strstr(f.files[1].name, ".sst"));
+  for (size_t i = 1; i < f.count; i++)
+    cr_assert_lt(strcmp(f.files[i - 1].name, f.files[i].name), 0);
+  cr_assert_eq(receive(), 0);
+  expect_received();
+}
+
+Test(store_edges, a_read_of_no_bytes_may_begin_at_the_end_of_a_file) {
+  char byte;
+  f.store->functions->checkpoint(f.store, taken, NULL);
+  cr_assert_eq(await(), 0);
+  f.store->functions->checkpoint_read(f.store, f.checkpoint, 0, f.checkpoint->files[0].size, &byte, 0, ended,
+                                      NULL);
+  cr_assert_eq(await(), 0);
+  f.store->functions->checkpoint_close(f.store, f.checkpoint);
+}
+
+/* -- files of a reception -- */
+
+Test(store_edges, an_offer_that_is_made_again_touches_no_file_that_is_whole) {
+  make_file(0);
+  make_file(1);
+  cr_assert_eq(receive(), 0);
+  watch();
+  cr_assert(offer() == 0 && f.missing.file == 2);
+  CALLED(0, ".sst");
+}
+
+Test(store_edges, a_snapshot_that_is_not_whole_is_refused_without_a_sync) {
+  make_file(1);
+  cr_assert_eq(offer(), 0);
+  watch();
+  cr_assert_eq(prepare(), ERR_BAD_INPUT);
+  cr_assert_str_eq(watched_transcript(), "");
+}
+
+Test(store_edges, of_a_file_that_lacks_only_its_name_the_last_chunk_alone_comes_again) {
+  make_file(SNAPSHOT_CHUNK + 1);
+  cr_assert_eq(receive(), 0);
+  close_store();
+  char *whole = xstrdup(path_of("rows-2/1.sst"));
+  cr_assert_eq(rename(whole, path_of("rows-2/1.sst.part")), 0);
+  free(whole);
+  reopen();
+  cr_assert(offer() == 0 && f.missing.file == 0 && f.missing.offset == SNAPSHOT_CHUNK && give_piece() == 0);
+  expect_received();
+}
+
+Test(store_edges, a_damaged_file_that_cannot_be_emptied_is_told_so_and_begins_anew) {
+  make_file(10);
+  cr_assert_eq(offer(), 0);
+  f.contents[0].data[9]++;
+  fail_times("ftruncate", 1, EIO);
+  cr_assert_eq(give_piece(), ERR_IO);
+  f.contents[0].data[9]--;
+  cr_assert(f.missing.offset == 0 && give_piece() == 0);
+  expect_received();
+}
+
+/* -- a process whose standard input is closed -- */
+
+static bool is_input_closed(void) {
+  return fcntl(STDIN_FILENO, F_GETFD) < 0;
+}
+
+Test(store_edges, descriptor_0_is_one_like_any_other) {
+  cr_assert(write_rows(1, 1, false) == 0 && close(STDIN_FILENO) == 0);
+  cr_assert(copy_snapshot() == 0 && is_input_closed());
+  make_file(0);
+  cr_assert(offer() == 0 && offer() == 0 && receive() == 0 && is_input_closed());
+  expect_received();
+  f.descriptors--;
+  reopen();
+  close_store();
+  cr_assert(is_input_closed());
+}
