@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "counted_memory.h"
+#include "master/namespace/namespace_internal.h"
 #include "master/primary/primary_internal.h"
 
 #define CLIENT 1
@@ -67,6 +69,8 @@ static struct scene {
   struct batch_row rows[64];
   size_t row_count, entry_rows; /* without and with those that delete */
   uint64_t index;
+  size_t blocks;      /* of memory, at the beginning */
+  struct error error; /* of the last audit */
 } s;
 
 static bool allows_all(const struct under_store *store, struct text directory) {
@@ -117,6 +121,7 @@ static void open_whole(void) {
 }
 
 static void begin(void) {
+  s.blocks = counted_memory().blocks;
   open_empty();
   for (size_t i = 0; i < ARRAY_SIZE(history); i++) {
     struct request request = history[i];
@@ -136,20 +141,23 @@ static void begin(void) {
 
 static void end(void) {
   bytes_free(&s.entry);
+  cr_assert_eq(counted_memory().blocks, s.blocks, "memory is left");
 }
 
 TestSuite(damage, .init = begin, .fini = end);
 
-/* Commits each step. */
+static void commit(void) {
+  struct bytes entry = {0};
+  batch_begin(&entry, &(struct batch_header){.term = 1, .counters = s.space.counters});
+  overlay_seal(s.overlay, &entry);
+  cr_assert(s.index < 10 && tables_apply(s.tables, ++s.index, 1, entry.data, entry.size, NULL) == 0);
+  overlay_release(s.overlay);
+  bytes_free(&entry);
+}
+
 static void reclaim_all(void) {
-  while (namespace_reclaim(&s.space) && !tables_failed(s.tables)) {
-    struct bytes entry = {0};
-    batch_begin(&entry, &(struct batch_header){.term = 1, .counters = s.space.counters});
-    overlay_seal(s.overlay, &entry);
-    cr_assert(s.index < 10 && tables_apply(s.tables, ++s.index, 1, entry.data, entry.size, NULL) == 0);
-    overlay_release(s.overlay);
-    bytes_free(&entry);
-  }
+  while (namespace_reclaim(&s.space) && !tables_failed(s.tables))
+    commit();
 }
 
 /* A digest of the answer and of the effects; 0 when the tables have failed. Closes them. */
@@ -246,7 +254,7 @@ Test(damage, an_inode_or_a_block_that_is_missing_fails_the_tables_or_changes_no_
 
 /* Closes the tables. */
 static int audit(void) {
-  const int status = primary_audit(&(struct primary){.tables = s.tables}, &(struct error){0});
+  const int status = primary_audit(&(struct primary){.tables = s.tables}, &s.error);
   close_tables();
   return status;
 }
@@ -327,6 +335,87 @@ Test(damage, the_audit_notices_every_number_that_is_wrong) {
     open_with(SIZE_MAX, NULL, &counters);
     cr_expect_eq(audit(), ERR_CORRUPT);
   }
+}
+
+enum { D = 2, E, F, B, GONE, BELOW, GONE_FILE }; /* inodes, in the order of the history */
+
+static void put_row(enum table table, struct row_key key, struct text value) {
+  overlay_put(s.overlay, table, &key, ROW_PUT, value);
+}
+
+static void put_block(uint64_t block, struct block_record record) {
+  bytes_clear(&s.space.scratch);
+  block_encode(&s.space.scratch, &record);
+  put_row(TABLE_BLOCKS, block_key(block), text_of_bytes(&s.space.scratch));
+}
+
+/* Returns what the audit is to say of it; NULL: there are no more ways. */
+static const char *break_the_tree(size_t way) {
+  struct inode_record inode;
+  switch (way) {
+  case 0:
+    put_row(TABLE_EDGES, edge_key(D, text_of("f")), text_of("?"));
+    return "an edge cannot be read: inode 0, below directory 2";
+  case 1:
+    namespace_put_edge(&s.space, D, text_of("f"), &(struct edge_record){.child = E});
+    return "an inode has two names: inode 3, below directory 2";
+  case 2:
+    namespace_put_edge(&s.space, E, text_of("up"), &(struct edge_record){.child = ROOT_INODE});
+    return "an inode has two names: inode 1, below directory 3";
+  case 3:
+    put_row(TABLE_META, detached_key(E), text_of(""));
+    return "waits to be reclaimed has a name: inode 3";
+  case 4:
+    namespace_delete_inode(&s.space, GONE_FILE);
+    return "has no row: inode 8";
+  case 5:
+    put_block(OP(5), (struct block_record){.inode = GONE_FILE});
+    return "belongs to another one: inode 4";
+  case 6:
+    put_block(OP(9), (struct block_record){.inode = GONE_FILE, .next = OP(9)});
+    return "a file counts other blocks than it has: inode 8";
+  case 7:
+    namespace_change_directory(&s.space, E, 1);
+    return "a directory counts other children than it has: inode 3";
+  case 8:
+    namespace_load_inode(&s.space, B, &inode);
+    inode.parent = D;
+    namespace_put_inode(&s.space, B, &inode, ROW_PUT);
+    return "than the one that names it: inode 5";
+  case 9:
+    namespace_delete_edge(&s.space, D, text_of("f"));
+    namespace_change_directory(&s.space, D, -1);
+    return "10 inodes are counted, but 9 can be reached";
+  case 10:
+    s.space.counters.blocks++;
+    return "4 blocks are counted, but the files have 3";
+  default:
+    return NULL;
+  }
+}
+
+Test(damage, the_audit_names_the_first_thing_that_is_wrong) {
+  const char *words;
+  for (size_t way = 0; open_whole(), (words = break_the_tree(way)); way++) {
+    commit();
+    cr_expect(audit() == ERR_CORRUPT && strstr(s.error.message, words), "%s", s.error.message);
+  }
+  close_tables();
+}
+
+Test(damage, the_audit_passes_a_wide_directory_and_what_is_half_reclaimed) {
+  open_whole();
+  for (uint32_t i = 0; i < 300; i++) {
+    char path[16];
+    snprintf(path, sizeof path, "/b/%u", i);
+    const struct request create = {.asked = {.kind = OPERATION_CREATE, .path = text_of(path)},
+                                   .op_id = OP(50 + i)};
+    namespace_evaluate(&s.space, &create, &(struct namespace_outcome){0});
+  }
+  commit();
+  cr_assert(namespace_reclaim(&s.space));
+  commit();
+  cr_assert_eq(audit(), 0, "%s", s.error.message);
 }
 
 Test(damage, an_entry_that_is_cut_is_refused_unless_it_ends_with_a_row) {

@@ -3,10 +3,23 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "counted_memory.h"
 #include "master/namespace/entry_list.h"
 
 #define NAMES 4000
 #define SHARED 8
+
+static size_t blocks_before;
+
+static void begin(void) {
+  blocks_before = counted_memory().blocks;
+}
+
+static void end(void) {
+  cr_assert_eq(counted_memory().blocks, blocks_before, "memory is left");
+}
+
+TestSuite(entry_list, .init = begin, .fini = end);
 
 struct entry_list_model {
   uint64_t creators[NAMES]; /* 0: there is no such name */
@@ -197,4 +210,54 @@ Test(entry_list, a_chunk_ends_at_16_kib_and_is_halved_above_twice_that) {
   entry_list_release(list);
   cr_assert_eq(memory->bytes, 0);
   entry_memory_release(memory);
+}
+
+Test(entry_list, an_entry_is_packed_as_protobuf_does_it_whatever_its_size) {
+  static const char name[255] = "name";
+  struct bytes members = {0}, expected = {0}, packed = {0};
+  for (size_t i = 0; i < 4 * (sizeof name + 1); i++) {
+    const size_t size = i / 4;
+    const bool is_file = i & 1;
+    const uint64_t creator = i & 2 ? UINT64_MAX - i : 0;
+    bytes_clear(&members);
+    if (size > 0) {
+      bytes_append_u8(&members, 1 << 3 | 2);
+      bytes_append_string(&members, name, size);
+    }
+    if (is_file)
+      bytes_append(&members, (uint8_t[]){2 << 3, 1}, 2);
+    if (creator) {
+      bytes_append_u8(&members, 3 << 3 | 1);
+      bytes_append_le64(&members, creator);
+    }
+    bytes_append_u8(&expected, 14 << 3 | 2);
+    bytes_append_string(&expected, members.data, members.size);
+    entry_pack(&packed, text_make(name, size), is_file, creator);
+  }
+  cr_assert(text_equal(text_of_bytes(&packed), text_of_bytes(&expected)));
+  bytes_free(&members);
+  bytes_free(&expected);
+  bytes_free(&packed);
+}
+
+/* What is told leaves out the lists themselves, and what malloc() adds to a block. */
+Test(entry_list, tells_the_memory_that_it_takes_and_outlives_its_owner) {
+  struct entry_memory *memory = entry_memory_new();
+  struct entry_list *list = entry_list_new(memory), *shared = NULL;
+  const struct counted_memory before = counted_memory();
+  for (size_t i = 0; i < 3000; i++) {
+    const struct list_entry entry = wide(i < 300 ? 10000 + i : i * 7 % 3000);
+    (i < 300 ? entry_list_append : entry_list_put)(list, &entry);
+    if (i % 500 == 0) {
+      entry_list_release(shared);
+      shared = entry_list_keep(entry_list_share(list));
+    }
+    const struct counted_memory now = counted_memory();
+    const size_t taken = now.bytes - before.bytes;
+    if (taken < memory->bytes || taken > memory->bytes + 32 * (now.blocks - before.blocks) + sizeof *list)
+      cr_assert_fail("%zu bytes, not %zu", memory->bytes, taken);
+  }
+  entry_memory_release(memory);
+  entry_list_release(list);
+  entry_list_release(shared);
 }

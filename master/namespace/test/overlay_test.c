@@ -3,6 +3,8 @@
 
 #include <criterion/criterion.h>
 
+#include "counted_memory.h"
+
 #define ROWS 12 /* of two tables, with the same keys */
 #define FLIGHTS 63
 
@@ -153,6 +155,7 @@ static void step(uint64_t dice) {
 }
 
 Test(overlay, agrees_with_a_model) {
+  const size_t blocks = counted_memory().blocks;
   o.overlay = overlay_new();
   o.open = o.oldest = 1;
   o.next_id = ROWS;
@@ -164,4 +167,49 @@ Test(overlay, agrees_with_a_model) {
     compare(i % 100 == 0);
   }
   overlay_free(o.overlay);
+  cr_assert_eq(counted_memory().blocks, blocks);
+}
+
+static void put_row(struct overlay *overlay, uint64_t inode, size_t size) {
+  static const char value[100];
+  const struct row_key key = inode_key(inode);
+  overlay_put(overlay, TABLE_INODES, &key, ROW_PUT, text_make(value, size));
+}
+
+Test(overlay, walks_every_row_with_the_prefix_and_frees_them_all) {
+  enum { MANY = 60000 };
+  const size_t blocks = counted_memory().blocks;
+  struct overlay *overlay = overlay_new();
+  for (uint64_t inode = 0; inode < MANY; inode++)
+    put_row(overlay, inode, 0);
+  const struct row_key key = inode_key(0x1234);
+  for (size_t size = 6; size <= 8; size++) {
+    size_t found[2] = {0};
+    overlay_each(overlay, TABLE_INODES, key.bytes, size, count_row, found);
+    cr_assert_eq(found[0], size == 6 ? MANY : size == 7 ? 256 : 1);
+  }
+  overlay_free(overlay);
+  cr_assert_eq(counted_memory().blocks, blocks);
+}
+
+/* A directory's row changes with every name that is made in it, and its numbers grow by a byte now and then.
+ */
+Test(overlay, a_row_that_changes_again_and_again_takes_no_more_memory) {
+  struct overlay *overlay = overlay_new();
+  put_row(overlay, 1, 10);
+  size_t calls = counted_memory().calls;
+  put_row(overlay, 1, 14);
+  cr_assert_eq(counted_memory().calls, calls);
+  for (int i = 0; i < 300; i++) {
+    const bool tries = i < 200;
+    if (tries)
+      overlay_try(overlay);
+    put_row(overlay, 1, 100);
+    if (tries)
+      (i % 2 ? overlay_take_back : overlay_keep)(overlay);
+    if (i == 1)
+      calls = counted_memory().calls;
+  }
+  cr_assert_eq(counted_memory().calls, calls);
+  overlay_free(overlay);
 }

@@ -107,3 +107,22 @@ Test(path, lies_under) {
   cr_assert(!path_lies_under(text_of("/ab"), text_of("/a")));
   cr_assert(!path_lies_under(text_of("/b/a"), text_of("/a")));
 }
+
+Test(path, nothing_behind_its_end_is_looked_at) {
+  cr_assert(!path_lies_under(text_make("/a/b", 2), text_of("/a")));
+  cr_assert(!path_valid(text_make("/", 0)) && !path_valid(text_make("/..", 2)));
+  cr_assert(path_valid(text_make("/a/", 2)) && path_valid(text_of("/a./.b")));
+}
+
+Test(path, a_fault_is_told_as_what_it_is) {
+  static const struct {
+    struct text path;
+    const char *words;
+  } cases[] = {{TEXT("a"), "begins with"},
+               {TEXT("/a/"), "empty part"},
+               {TEXT("/.."), "no names"},
+               {TEXT("/a\xff"), "UTF-8"},
+               {TEXT("/a\0b"), "zero byte"}};
+  for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+    cr_assert(strstr(path_fault(cases[i].path), cases[i].words), "%s", cases[i].words);
+}

@@ -3,120 +3,10 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 
-#include "master/limits.h"
-#include "master/namespace/namespace.h"
 #include "master/namespace/path.h"
+#include "space.h"
 
-#define OP(client, sequence) ((uint64_t)(client) << 32 | (sequence))
-#define AT(operation, at, ...)                                                                               \
-  ((struct request){.asked.kind = OPERATION_##operation, .asked.path = text_of(at), __VA_ARGS__})
-
-static struct {
-  struct row_store *store;
-  struct master_limits limits;
-  struct tables *tables;
-  struct overlay *overlay;
-  struct namespace space;
-  uint32_t sequence;
-  size_t rows[TABLES][ROW_CHANGES]; /* of the last batch */
-} f;
-
-static bool allows_all(const struct under_store *store, struct text directory) {
-  (void)store;
-  (void)directory;
-  return true;
-}
-
-static void open_tables(void) {
-  static const struct under_store_functions functions = {.allows = allows_all};
-  static const struct under_store under_store = {.functions = &functions};
-  const struct tables_options options = {.store = f.store, .cache_size = 1 << 24, .limits = &f.limits};
-  cr_assert_eq(tables_open(&options, &f.tables, NULL), 0);
-  namespace_init(&f.space, f.tables, f.overlay);
-  f.space.under_store = &under_store;
-}
-
-static void close_tables(void) {
-  cr_assert_null(tables_failed(f.tables));
-  namespace_free(&f.space);
-  tables_close(f.tables);
-}
-
-static void begin(void) {
-  f.store = memory_store_new(NULL);
-  f.limits = *master_limits(NULL);
-  f.overlay = overlay_new();
-  open_tables();
-}
-
-static void end(void) {
-  close_tables();
-  overlay_free(f.overlay);
-  row_store_close(f.store);
-}
-
-TestSuite(upkeep, .init = begin, .fini = end);
-
-static void commit(void) {
-  struct bytes batch = {0};
-  struct batch_row row;
-  batch_begin(&batch, &(struct batch_header){.term = 1, .counters = f.space.counters});
-  overlay_seal(f.overlay, &batch);
-  cr_assert_eq(tables_apply(f.tables, tables_applied(f.tables)->index + 1, 1, batch.data, batch.size, NULL),
-               0);
-  overlay_release(f.overlay);
-  memset(f.rows, 0, sizeof f.rows);
-  struct reader reader = reader_make(batch.data, batch.size);
-  for (batch_open(&reader, &(struct batch_header){0}); batch_next(&reader, &row);)
-    f.rows[row.table][row.change]++;
-  bytes_free(&batch);
-}
-
-static void make_cold(void) {
-  commit();
-  tables_make_durable(f.tables);
-  close_tables();
-  open_tables();
-}
-
-/* Without an op id it is the next one of client 1000. */
-static struct namespace_outcome evaluate(struct request request) {
-  struct namespace_outcome outcome = {0};
-  if (request.op_id == 0)
-    request.op_id = request.retry_floor = OP(1000, ++f.sequence);
-  namespace_evaluate(&f.space, &request, &outcome);
-  return outcome;
-}
-
-#define DO(...) cr_assert_eq(evaluate(AT(__VA_ARGS__)).status, ANSWER_OK)
-
-static struct namespace_outcome reserve(uint32_t count) {
-  return evaluate((struct request){.asked.kind = OPERATION_RESERVE_CLIENTS, .count = count});
-}
-
-static const char *numbered(const char *prefix, size_t number) {
-  static char path[100];
-  snprintf(path, sizeof path, "%s%04zu", prefix, number);
-  return path;
-}
-
-static bool is_remembered(uint64_t op_id) {
-  const struct row_key key = operation_key(op_id);
-  return tables_get(f.tables, TABLE_OPERATIONS, &key, &(struct text){0});
-}
-
-static void nothing(void *context) {
-  (void)context;
-}
-
-/* Ends a try; what it has missed comes into memory. Returns how much that was. */
-static size_t tried(void) {
-  const size_t missed = tables_missed(f.tables);
-  struct tables_wait *wait = tables_tried(f.tables, nothing, NULL);
-  f.store->functions->drain(f.store, true);
-  tables_give_up(f.tables, wait);
-  return missed;
-}
+TestSuite(upkeep, .init = space_begin, .fini = space_end);
 
 /* -- what an operation costs -- */
 
@@ -294,12 +184,6 @@ Test(upkeep, there_are_so_many_mounts) {
     cr_assert(i < MOUNTS_LIMIT ? outcome.status == ANSWER_OK && !outcome.message
                                : outcome.status == ANSWER_INVALID && outcome.message);
   }
-}
-
-static uint64_t mount(const char *path, const char *directory) {
-  DO(MOUNT, path, .asked.destination = text_of(directory));
-  commit();
-  return f.space.counters.next_inode - 1;
 }
 
 static int64_t mtime_of(uint64_t inode) {

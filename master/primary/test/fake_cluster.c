@@ -146,16 +146,21 @@ static void fake_fatal(void *context, const struct error *error) {
   cr_assert_fail("fatal: %s", error->message);
 }
 
-bool fake_run(struct fake_node *node) {
+bool fake_turn(struct fake_node *node) {
   struct fake_deferred due[ARRAY_SIZE(node->deferred)];
   const size_t count = node->deferred_count;
   memcpy(due, node->deferred, count * sizeof *due);
   node->deferred_count = 0;
   for (size_t i = 0; i < count; i++)
     due[i].run(due[i].owner);
+  return count > 0;
+}
+
+bool fake_run(struct fake_node *node) {
+  const bool turned = fake_turn(node);
   fire_timers(node);
   row_store_poll(node->store);
-  return delayed_reads_end_some(&node->delayed, 0.6) || count > 0;
+  return delayed_reads_end_some(&node->delayed, 0.6) || turned;
 }
 
 void fake_settle(struct fake_cluster *cluster) {
@@ -202,6 +207,7 @@ static void close_node(struct fake_node *node) {
   while (fake_run(node))
     continue;
   memory_under_store_free(node->under_store);
+  cr_assert_null(node->timers);
 }
 
 struct fake_cluster *fake_cluster_new(const char *directory, size_t cache_size, size_t write_size) {

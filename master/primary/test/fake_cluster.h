@@ -87,6 +87,8 @@ extern size_t fake_listing_piece;
 struct fake_cluster *fake_cluster_new(const char *directory, size_t cache_size, size_t write_size);
 void fake_cluster_free(struct fake_cluster *cluster);
 
+/* Runs the calls that the node has deferred, and nothing of its timers and its store. */
+bool fake_turn(struct fake_node *node);
 /* Runs what is due on the node's loop, once or until nothing is. */
 bool fake_run(struct fake_node *node);
 void fake_settle(struct fake_cluster *cluster);

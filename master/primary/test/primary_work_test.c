@@ -1,94 +1,11 @@
 /* What a primary does at a time, to the limit: entries, rounds, pieces, directories that are loaded; how long
  * it waits; and what it does when any read of its store fails. */
 #include <criterion/criterion.h>
-#include <stdio.h>
 
-#include "asks.h"
+#include "leader.h"
 #include "master/namespace/entry_list.h"
-#include "master/primary/primary_internal.h"
 
-#define AT(operation, at, ...)                                                                               \
-  ((struct request){.asked.kind = OPERATION_##operation, .asked.path = text_of(at), __VA_ARGS__})
-
-#define OWN(asker) ((uint64_t)(100 + (asker)) << 32 | 1) /* op ids that may be evaluated in any order */
-
-static struct fake_node *node; /* the primary's */
-static struct fake_answer got[300];
-static struct bytes warnings;
-
-static void logged(void *context, enum log_level level, const char *text) {
-  (void)context;
-  if (level >= LOG_LEVEL_WARN)
-    bytes_append(&warnings, text, strlen(text));
-}
-
-static size_t warned(const char *text) {
-  size_t count = 0;
-  *(char *)bytes_reserve(&warnings, 1) = '\0';
-  for (const char *at = (const char *)warnings.data; (at = strstr(at, text)); at++)
-    count++;
-  return count;
-}
-
-static void begin(void) {
-  static const struct log_sink sink = {.write = logged};
-  log_divert(&sink);
-  fake_listing_piece = 2;
-  cluster = fake_cluster_new(NULL, 0, 0);
-  cluster->now_ns = NS_PER_S;
-  node = &cluster->nodes[0];
-  lead(0);
-}
-
-static void end(void) {
-  fake_cluster_free(cluster);
-  bytes_free(&warnings);
-}
-
-TestSuite(primary_work, .init = begin, .fini = end);
-
-/* Valid until the next call. */
-static const char *numbered(const char *prefix, size_t number) {
-  static char path[400];
-  snprintf(path, sizeof path, "%s%03zu", prefix, number);
-  return path;
-}
-
-static struct fake_answer done(struct request request) {
-  const struct fake_answer answer = ask_whole(0, request);
-  cr_assert_eq(answer.status, ANSWER_OK);
-  return answer;
-}
-
-static void make_files(const char *prefix, size_t count) {
-  for (size_t i = 0; i < count; i++)
-    done(AT(CREATE, numbered(prefix, i), .asked.parents = true));
-}
-
-static size_t answered(size_t asked) {
-  size_t count = 0;
-  for (size_t i = 0; i < asked; i++)
-    count += got[i].answered;
-  return count;
-}
-
-static size_t in_flight(void) {
-  fake_settle(cluster);
-  return cluster->count - cluster->commit;
-}
-
-static void commit_one(void) {
-  cluster->commit++;
-  fake_deliver(node);
-}
-
-/* It leads again, with all of its rows in the store and none in memory. */
-static void restart_cold(void) {
-  node->machine->make_durable(node->machine->context);
-  fake_quiesce(cluster);
-  fake_crash(node);
-  lead(0);
-}
+TestSuite(primary_work, .init = leader_begin, .fini = leader_end);
 
 /* -- entries and rounds -- */
 
@@ -492,7 +409,7 @@ static void note_fatal(void *context, const struct error *error) {
 }
 
 Test(primary_work, any_read_of_the_store_that_fails_is_the_end_and_no_answer_is_wrong) {
-  for (unsigned read = 1;; read++, end(), begin()) {
+  for (unsigned read = 1;; read++, leader_end(), leader_begin()) {
     make_files("/d/", 5);
     make_files("/gone/", 3);
     under_tree_add(&cluster->under, "/u/f", true, 1);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "asks.h"
+#include "master/primary/primary_internal.h"
 
 #define ASK(node, operation, ...) ask_whole(node, (struct request){.asked.kind = operation, __VA_ARGS__})
 
@@ -205,4 +206,69 @@ Test(primary_workers, a_cold_report_is_whole) {
   for (size_t i = 0; i < gone; i++)
     cr_assert_eq(got.gone[i], blocks[3 * i]);
   cr_assert_eq(ASK(0, OPERATION_WORKERS).worker_count, 1);
+}
+
+static uint64_t places(void) {
+  return primary_worker_statistics(cluster->nodes[0].primary).places;
+}
+
+/* A worker that is registered, and the file /f. */
+static uint64_t begin_worker(void) {
+  const uint64_t worker = number(0);
+  introduce(0, worker, 11);
+  ASK(0, OPERATION_CREATE, .asked.path = text_of("/f"));
+  return worker;
+}
+
+Test(primary_workers, the_blocks_of_a_batch_are_found_at_once_unless_it_fails) {
+  const uint64_t worker = begin_worker();
+  struct arguments items[] = {{.kind = OPERATION_COMMIT_BLOCK, .block = add_block(0, "/f"), .worker = worker},
+                              {.kind = OPERATION_SET, .path = TEXT("/f"), .block = 5, .worker = worker},
+                              {.kind = OPERATION_COMMIT_BLOCK, .block = add_block(0, "/f"), .worker = worker},
+                              {.kind = OPERATION_CREATE, .path = TEXT("/f")}};
+  cr_assert_eq(ASK(0, OPERATION_BATCH, .asked.items = items, .asked.item_count = 4).status, ANSWER_EXISTS);
+  cr_assert_eq(ASK(0, OPERATION_COMMIT_BLOCK, .asked.block = 5, .asked.worker = worker).status,
+               ANSWER_NOT_FOUND);
+  cr_assert_eq(places(), 0);
+  const struct fake_answer got = ASK(0, OPERATION_BATCH, .asked.items = items, .asked.item_count = 3);
+  cr_assert(got.status == ANSWER_OK && got.lease_ns == 0 && places() == 2);
+  cr_assert_eq(ASK(0, OPERATION_LOCATE, .asked.path = text_of("/f")).place_count, 2);
+}
+
+Test(primary_workers, a_report_of_another_epoch_or_one_that_is_invalid_changes_nothing) {
+  static const uint64_t removed[REPORT_LIMIT + 1];
+  const uint64_t worker = begin_worker(), block = add_block(0, "/f");
+  const struct fake_answer got = report(0, worker, 2, &block, 1);
+  cr_assert(!got.registered && got.lease_ns == WORKER_LEASE_DEFAULT_NS && places() == 0);
+  for (size_t count = REPORT_LIMIT + 1; count >= REPORT_LIMIT; count--) {
+    const struct worker_report report = {.worker = worker,
+                                         .epoch = 1,
+                                         .held = &block,
+                                         .held_count = 1,
+                                         .removed = removed,
+                                         .removed_count = count};
+    const bool valid = count == REPORT_LIMIT;
+    cr_assert_eq(ASK(0, OPERATION_WORKER_REPORT, .report = report).status,
+                 valid ? ANSWER_OK : ANSWER_INVALID);
+    cr_assert_eq(places(), valid);
+  }
+}
+
+Test(primary_workers, a_block_that_is_held_and_exists_is_found_whatever_was_said_of_it_before) {
+  const uint64_t worker = begin_worker(), block = UINT64_C(500) << 32 | 1;
+  cr_assert_eq(report(0, worker, 1, &block, 1).gone_count, 1);
+  ASK(0, OPERATION_ADD_BLOCK, .asked.path = text_of("/f"), .op_id = block);
+  const struct worker_report again = {
+      .worker = worker, .epoch = 1, .held = &block, .held_count = 1, .removed = &block, .removed_count = 1};
+  cr_assert(ASK(0, OPERATION_WORKER_REPORT, .report = again).gone_count == 0 && places() == 1);
+}
+
+Test(primary_workers, what_was_heard_of_another_run_of_a_worker_is_not_told) {
+  const uint64_t worker = begin_worker();
+  report(0, worker, 1, NULL, 0);
+  struct worker_registry *registry = cluster->nodes[0].primary->workers;
+  cr_assert(ASK(0, OPERATION_WORKERS).worker.free_bytes == 5);
+  worker_registry_register(registry, worker, 2, text_of("elsewhere:1"), cluster->now_ns);
+  const struct listed_worker told = ASK(0, OPERATION_WORKERS).worker;
+  cr_assert(told.epoch == 1 && !told.live && told.heard_ns == -1);
 }

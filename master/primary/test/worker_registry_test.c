@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/base.h"
+#include "master/namespace/test/counted_memory.h"
 #include "master/primary/worker_registry.h"
 
 static struct worker_registry *with(int64_t lease_ns, size_t limit) {
@@ -207,5 +208,76 @@ Test(worker_registry, blocks_spread_over_256_tables_each_of_which_doubles_above_
   worker_registry_register(registry, 8, 1, text_of("b:1"), 1000);
   const struct worker_registry_statistics seen = worker_registry_statistics(registry, 1000);
   cr_assert(seen.live == 1 && seen.lost == 0, "who is forgotten is not counted");
+  worker_registry_free(registry);
+}
+
+Test(worker_registry, a_worker_is_forgotten_after_thirty_leases_since_it_registered_or_was_heard) {
+  struct worker_registry *registry = with(10, 0);
+  struct worker_state state;
+  cr_assert_eq(worker_registry_lease_ns(registry), 10);
+  worker_registry_register(registry, 7, 1, text_of("a:1"), 0);
+  worker_registry_register(registry, 7, 1, text_of("a:1"), 5);
+  worker_registry_add(registry, 7, 55);
+  worker_registry_register(registry, 8, 1, text_of("b:1"), 305);
+  cr_assert(worker_registry_look(registry, 7, 305, &state) && state.heard_ns == 5 && state.blocks == 1);
+  worker_registry_register(registry, 7, 1, text_of("longer:1"), 306);
+  cr_assert(worker_registry_look(registry, 7, 306, &state) && state.blocks == 0);
+  cr_assert(text_equal(state.address, text_of("longer:1")));
+  worker_registry_register(registry, 7, 1, text_of("longer:1"), 606);
+  cr_assert(!worker_registry_look(registry, 8, 606, &state) &&
+            !worker_registry_look(registry, 0, 606, &state));
+  worker_registry_free(registry);
+}
+
+Test(worker_registry, no_more_are_found_than_there_is_room_for_and_the_lost_count_for_nothing) {
+  struct worker_registry *registry = with(10, 0);
+  for (uint64_t id = 1; id <= 4; id++) {
+    worker_registry_register(registry, id, 1, text_of("a:1"), 0);
+    worker_registry_heard(registry, id, 1, id, 10 * id, id == 2 ? 0 : 20);
+    worker_registry_add(registry, id, 55);
+  }
+  for (size_t room = 0; room <= 4; room++) {
+    uint64_t found[5] = {0};
+    cr_assert(worker_registry_find(registry, 55, 20, found, room) == (room < 3 ? room : 3) && !found[room]);
+  }
+  const struct worker_registry_statistics seen = worker_registry_statistics(registry, 20);
+  cr_assert(seen.live == 3 && seen.lost == 1 && seen.free_bytes == 8 && seen.stored_bytes == 80);
+  worker_registry_free(registry);
+}
+
+/* The tables are nearly as full as they get, so searches pass many places and go round their ends. */
+Test(worker_registry, full_tables_lose_no_place_tell_their_memory_and_give_it_back) {
+  enum { COUNT = 9000 };
+  const struct counted_memory before = counted_memory();
+  struct worker_registry *registry = with(10, 0);
+  for (uint64_t id = 1; id <= 2; id++) {
+    worker_registry_register(registry, id, 1, text_of("a:1"), 0);
+    for (uint64_t block = 0; block < 2 * COUNT; block++)
+      if (id == 1 || block % 4 == 0)
+        worker_registry_add(registry, id, block * block);
+  }
+  const struct counted_memory full = counted_memory();
+  const size_t told = memory_of(registry), taken = full.bytes - before.bytes;
+  cr_assert(told <= taken && taken <= told + 32 * (full.blocks - before.blocks), "%zu, not %zu", told, taken);
+  for (uint64_t block = 0; block < 2 * COUNT; block += 8)
+    worker_registry_remove(registry, 2, block * block);
+  worker_registry_register(registry, 1, 2, text_of("a:1"), 0);
+  for (uint64_t block = 0; block < 2 * COUNT; block++) {
+    uint64_t found[2];
+    if (worker_registry_find(registry, block * block, 0, found, 2) != (block % 8 == 4))
+      cr_assert_fail("block %d", (int)block);
+  }
+  cr_assert_eq(worker_registry_statistics(registry, 0).places, COUNT / 4);
+  worker_registry_free(registry);
+  cr_assert_eq(counted_memory().blocks, before.blocks);
+}
+
+Test(worker_registry, each_of_the_256_tables_is_counted) {
+  struct worker_registry *registry = with(10, 0);
+  worker_registry_register(registry, 7, 1, text_of("a:1"), 0);
+  const uint64_t empty = memory_of(registry);
+  for (uint64_t block = 1; block <= 4000; block++)
+    worker_registry_add(registry, 7, block << 32 | 1);
+  cr_assert_eq(memory_of(registry) - empty, 256 * 640);
   worker_registry_free(registry);
 }

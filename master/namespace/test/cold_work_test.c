@@ -1,0 +1,189 @@
+/* What operations cost when their rows are in the store: tries, and rows and scans that are read. */
+#include "space.h"
+
+static struct {
+  const struct row_store_functions *own;
+  struct row_store_functions functions;
+  size_t gets, scans, scanned;
+  store_row_found *found;
+} store;
+
+static int counted_get(struct row_store *from, enum table table, struct text key, struct bytes *value,
+                       struct error *error) {
+  store.gets++;
+  return store.own->get(from, table, key, value, error);
+}
+
+static bool counted_row(void *context, struct text key, struct text value) {
+  store.scanned++;
+  return store.found(context, key, value);
+}
+
+static int counted_scan(struct row_store *of, enum table table, struct text prefix, struct text from,
+                        store_row_found *found, void *context, struct error *error) {
+  store.scans++;
+  store.found = found;
+  return store.own->scan(of, table, prefix, from, counted_row, context, error);
+}
+
+static void begin(void) {
+  space_begin();
+  store.own = f.store->functions;
+  store.functions = *store.own;
+  store.functions.get = counted_get;
+  store.functions.scan = counted_scan;
+  f.store->functions = &store.functions;
+}
+
+static void count_from_cold(void) {
+  make_cold();
+  store.gets = store.scans = store.scanned = 0;
+}
+
+TestSuite(cold_work, .init = begin, .fini = space_end);
+
+#define TO(path) .asked.destination = text_of(path)
+
+static const uint64_t blocks[] = {OP(1, 1), OP(1, 2)};
+
+static void make_tree(void) {
+  reserve(2);
+  evaluate((struct request){.asked.kind = OPERATION_REGISTER_WORKER, .registration = {2, TEXT("w:1"), 1, 1}});
+  DO(CREATE, "/a/b/f", .asked.parents = true);
+  DO(MKDIR, "/a/b/d");
+  DO(ADD_BLOCK, "/a/b/f", .op_id = blocks[0]);
+  DO(ADD_BLOCK, "/a/b/f", .op_id = blocks[1]);
+  const uint64_t directory = mount("/m", "/u");
+  size_t taken, left_out = 0;
+  const struct under_store_entry entries[] = {{.name = TEXT("d")}, {.name = TEXT("f"), .is_file = true}};
+  namespace_load(&f.space, directory, entries, 2, &taken, &left_out);
+  namespace_load_end(&f.space, directory, text_of("/m"));
+}
+
+static enum answer_code answer_to(struct request request) {
+  if (!operation_is_mutation(request.asked.kind))
+    return look(request).answer.code;
+  request.op_id = OP(1, 3);
+  return evaluate(request).status;
+}
+
+/* A path costs an edge for each name, and the inodes at its end and above it; the client of a mutation one
+ * scan. Both are fetched together. Whatever else is needed is known only then. */
+Test(cold_work, an_operation_reads_the_rows_that_it_needs_in_few_tries_and_a_try_in_vain_leaves_nothing) {
+  struct arguments items[] = {AT(SET, "/a/b/d").asked, AT(SET, "/m/f").asked};
+  const struct {
+    struct request request;
+    enum answer_code code;
+    size_t tries, misses, gets, scans;
+  } cases[] = {
+      {AT(STAT, "/"), ANSWER_OK, 2, 1, 1, 0},
+      {AT(STAT, "/a/b/d"), ANSWER_OK, 2, 1, 5, 0},
+      {AT(EXISTS, "/a/b/f"), ANSWER_OK, 2, 1, 5, 0},
+      {AT(LIST, "/"), ANSWER_OK, 3, 2, 1, 1},
+      {AT(LIST, "/a/b"), ANSWER_OK, 2, 1, 4, 1},
+      {AT(BLOCKS, "/a/b/f"), ANSWER_OK, 4, 3, 7, 0},
+      {AT(STAT, "/m/d/x"), ANSWER_UNAVAILABLE, 2, 1, 4, 0},
+      {AT(MOUNTS, ""), ANSWER_OK, 2, 1, 1, 0},
+      {AT(WORKERS, ""), ANSWER_OK, 2, 1, 0, 1},
+      {AT(WORKER_REPORT, "", .report = {.held = blocks, .held_count = 2}), ANSWER_OK, 5, 6, 5, 0},
+      {AT(SET, "/"), ANSWER_OK, 2, 2, 1, 1},
+      {AT(SET, "/a/b/d"), ANSWER_OK, 2, 2, 5, 1},
+      {AT(MKDIR, "/a/x/y", .asked.parents = true), ANSWER_OK, 2, 2, 3, 1},
+      {AT(CREATE, "/a/b/f", .asked.overwrite = true), ANSWER_OK, 2, 2, 5, 1},
+      {AT(COMPLETE, "/a/b/f"), ANSWER_BLOCK_UNCOMMITTED, 2, 2, 5, 1},
+      {AT(ADD_BLOCK, "/a/b/f"), ANSWER_OK, 3, 3, 6, 1},
+      {AT(COMMIT_BLOCK, "", .asked.block = blocks[0]), ANSWER_OK, 5, 5, 4, 1},
+      {AT(DELETE, "/a/b/f"), ANSWER_OK, 2, 2, 5, 1},
+      {AT(DELETE, "/a/b/d"), ANSWER_OK, 3, 3, 6, 1},
+      {AT(RENAME, "/a/b/f", TO("/a/g")), ANSWER_OK, 3, 6, 9, 1},
+      {AT(BATCH, "", .asked.items = items, .asked.item_count = 2), ANSWER_OK, 3, 3, 9, 1},
+      {AT(MOUNT, "/a/n", TO("/v")), ANSWER_OK, 2, 3, 4, 1},
+      {AT(UNMOUNT, "/m"), ANSWER_OK, 3, 3, 4, 1},
+      {AT(PERSISTED, "/m/f", TO("/u/g"), .asked.creator = OP(1000, 5)), ANSWER_OK, 3, 3, 5, 1},
+  };
+  make_tree();
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    count_from_cold();
+    const struct counters before = f.space.counters;
+    size_t tries = 0, misses = 0;
+    for (size_t missed = 1; missed > 0; misses += missed, tries++) {
+      tables_try(f.tables, NULL);
+      const enum answer_code code = answer_to(cases[i].request);
+      missed = tried();
+      cr_assert(tries < 9 && (missed ? overlay_open_size(f.overlay) == 0 &&
+                                           memcmp(&before, &f.space.counters, sizeof before) == 0
+                                     : code == cases[i].code),
+                "request %zu", i);
+    }
+    cr_expect(tries <= cases[i].tries && misses <= cases[i].misses && store.gets <= cases[i].gets &&
+                  store.scans <= cases[i].scans,
+              "request %zu: %zu, %zu, %zu, %zu", i, tries, misses, store.gets, store.scans);
+    namespace_reset(&f.space);
+  }
+}
+
+Test(cold_work, no_directory_is_called_unloaded_by_a_try_that_has_missed_something) {
+  make_tree();
+  make_cold();
+  look(AT(STAT, "/m/d"));
+  for (size_t missed = 2; missed-- > 0;) {
+    tables_try(f.tables, NULL);
+    evaluate(AT(SET, "/m/d"));
+    cr_assert(tried() == missed && (f.space.unloaded.inode == 0) == missed);
+  }
+}
+
+static uint64_t lookups(void) {
+  const struct tables_statistics statistics = tables_statistics(f.tables);
+  return statistics.hits + statistics.misses;
+}
+
+Test(cold_work, a_report_goes_up_once_from_a_directory_that_blocks_share) {
+  make_tree();
+  commit();
+  const uint64_t before = lookups();
+  look(AT(WORKER_REPORT, "", .report = {.held = blocks, .held_count = 2}));
+  cr_assert_leq(lookups() - before, 2 * 2 + 2, "each block and its file; /a/b and /a");
+}
+
+Test(cold_work, a_floor_that_rises_a_little_looks_rows_up_and_one_that_rises_far_scans_up_to_itself) {
+  f.limits.group_rows = 2;
+  f.limits.floor_steps = 3;
+  for (uint32_t rise = 3; rise <= 4; rise++) {
+    for (uint32_t sequence = 1; sequence <= 20; sequence++)
+      DO(SET, "/", .op_id = OP(rise, sequence));
+    count_from_cold();
+    is_remembered(OP(rise, 0));
+    store.scans = store.scanned = 0;
+    DO(SET, "/", .op_id = OP(rise, 21), .retry_floor = OP(rise, 1 + rise));
+    cr_assert(rise == 3 ? store.scans == 0 : store.scans == 1 && store.scanned == rise + 1);
+  }
+}
+
+static void nothing(void *context) {
+  (void)context;
+}
+
+Test(cold_work, a_large_directory_is_reclaimed_in_tries_each_step_from_where_the_last_one_ended) {
+  f.limits.group_rows = f.limits.scan_rows = 2;
+  f.limits.reclaim_rows = 5;
+  for (size_t i = 0; i < 23; i++)
+    DO(CREATE, numbered("/d/", i), .asked.parents = true);
+  DO(DELETE, "/d", .asked.recursive = true);
+  count_from_cold();
+  for (size_t left = 23; left > 0; left -= f.rows[TABLE_EDGES][ROW_DELETE]) {
+    struct tables_wait *wait = NULL;
+    store.scanned = 0;
+    do {
+      tables_try(f.tables, wait);
+      const bool reclaimed = namespace_reclaim(&f.space);
+      wait = tables_tried(f.tables, nothing, NULL);
+      cr_assert(reclaimed == !wait && reclaimed == (overlay_open_size(f.overlay) > 0));
+      f.store->functions->drain(f.store, true);
+    } while (wait);
+    commit();
+    cr_assert_eq(f.rows[TABLE_EDGES][ROW_DELETE], left < 5 ? left : 5);
+    cr_assert_leq(store.scanned, 20, "the store still has all rows that went before");
+  }
+  cr_assert_eq(f.space.counters.inodes, 1);
+}

@@ -1,0 +1,57 @@
+#include "counted_memory.h"
+
+#include <malloc.h>
+#include <string.h>
+
+void *__real_malloc(size_t size);
+void *__real_calloc(size_t count, size_t size);
+void *__real_realloc(void *memory, size_t size);
+char *__real_strdup(const char *text);
+void __real_free(void *memory);
+void *__wrap_malloc(size_t size);
+void *__wrap_calloc(size_t count, size_t size);
+void *__wrap_realloc(void *memory, size_t size);
+char *__wrap_strdup(const char *text);
+void __wrap_free(void *memory);
+
+static struct counted_memory counted;
+
+struct counted_memory counted_memory(void) {
+  return counted;
+}
+
+static void *taken(void *memory) {
+  counted.calls++;
+  counted.blocks += memory != NULL;
+  counted.bytes += malloc_usable_size(memory);
+  return memory;
+}
+
+static void given_back(void *memory) {
+  counted.blocks -= memory != NULL;
+  counted.bytes -= malloc_usable_size(memory);
+}
+
+void *__wrap_malloc(size_t size) {
+  return taken(__real_malloc(size));
+}
+
+void *__wrap_calloc(size_t count, size_t size) {
+  return taken(__real_calloc(count, size));
+}
+
+void *__wrap_realloc(void *memory, size_t size) {
+  given_back(memory);
+  return taken(__real_realloc(memory, size));
+}
+
+char *__wrap_strdup(const char *text) {
+  return taken(__real_strdup(text));
+}
+
+void __wrap_free(void *memory) {
+  given_back(memory);
+  if (memory)
+    memset(memory, 0xdd, malloc_usable_size(memory));
+  __real_free(memory);
+}

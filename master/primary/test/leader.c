@@ -1,0 +1,92 @@
+#include "leader.h"
+
+#include <criterion/criterion.h>
+#include <stdio.h>
+
+#include "master/namespace/test/counted_memory.h"
+
+struct fake_node *node;
+struct fake_answer got[300];
+static struct bytes warnings;
+static size_t blocks_before;
+
+static void logged(void *context, enum log_level level, const char *text) {
+  (void)context;
+  if (level >= LOG_LEVEL_WARN)
+    bytes_append(&warnings, text, strlen(text));
+}
+
+size_t warned(const char *text) {
+  size_t count = 0;
+  *(char *)bytes_reserve(&warnings, 1) = '\0';
+  for (const char *at = (const char *)warnings.data; (at = strstr(at, text)); at++)
+    count++;
+  return count;
+}
+
+static void begin_with(size_t cache_size, size_t write_size) {
+  static const struct log_sink sink = {.write = logged};
+  log_divert(&sink);
+  blocks_before = counted_memory().blocks;
+  fake_listing_piece = 2;
+  cluster = fake_cluster_new(NULL, cache_size, write_size);
+  cluster->now_ns = NS_PER_S;
+  node = &cluster->nodes[0];
+  lead(0);
+}
+
+void leader_begin(void) {
+  begin_with(0, 0);
+}
+
+void leader_end(void) {
+  fake_cluster_free(cluster);
+  bytes_free(&warnings);
+  cr_assert_eq(counted_memory().blocks, blocks_before, "memory is left");
+}
+
+void leader_without_cache(void) {
+  leader_end();
+  begin_with(1, 1);
+}
+
+const char *numbered(const char *prefix, size_t number) {
+  static char path[400];
+  snprintf(path, sizeof path, "%s%03zu", prefix, number);
+  return path;
+}
+
+struct fake_answer done(struct request request) {
+  const struct fake_answer answer = ask_whole(0, request);
+  cr_assert_eq(answer.status, ANSWER_OK);
+  return answer;
+}
+
+void make_files(const char *prefix, size_t count) {
+  for (size_t i = 0; i < count; i++)
+    done(AT(CREATE, numbered(prefix, i), .asked.parents = true));
+}
+
+size_t answered(size_t asked) {
+  size_t count = 0;
+  for (size_t i = 0; i < asked; i++)
+    count += got[i].answered;
+  return count;
+}
+
+size_t in_flight(void) {
+  fake_settle(cluster);
+  return cluster->count - cluster->commit;
+}
+
+void commit_one(void) {
+  cluster->commit++;
+  fake_deliver(node);
+}
+
+void restart_cold(void) {
+  node->machine->make_durable(node->machine->context);
+  fake_quiesce(cluster);
+  fake_crash(node);
+  lead(0);
+}

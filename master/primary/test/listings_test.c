@@ -1,0 +1,174 @@
+/* Directories that are listed in pieces: while their names change, and while their rows are not in memory. */
+#include <criterion/criterion.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "leader.h"
+#include "master/namespace/entry_list.h"
+
+TestSuite(listings, .init = leader_begin, .fini = leader_end);
+
+#define NAMES 8
+#define DIRECTORIES 3
+#define STEPS 6000
+
+static const char *const directories[DIRECTORIES] = {"", "/x", "/y"};
+
+/* By index: the creator of each of the names "a", "b", …; 0: there is none. Those at odd places are files. */
+static uint64_t creators[STEPS][DIRECTORIES][NAMES];
+
+static struct lister {
+  size_t directory;
+  bool waits;
+} listers[4];
+static size_t in_pieces;
+
+static void check_names(void *context, const struct reply *reply) {
+  struct lister *lister = context;
+  lister->waits = false;
+  cr_assert_eq(reply->answer.code, ANSWER_OK);
+  if (!reply->list)
+    return;
+  in_pieces++;
+  const uint64_t *expected = creators[reply->commit][lister->directory];
+  struct list_entry *entries = entry_list_unpack(reply->list), *entry = entries;
+  for (size_t i = 0; i < NAMES; i++) {
+    if (expected[i] == 0)
+      continue;
+    if (entry->name.size != 1 || entry->name.data[0] != (char)('a' + i) || entry->creator != expected[i] ||
+        entry->kind != (i % 2 ? INODE_FILE : INODE_DIRECTORY))
+      cr_assert_fail("name %zu at index %d", i, (int)reply->commit);
+    entry++;
+  }
+  cr_assert_eq((size_t)(entry - entries) + (lister->directory == 0 ? DIRECTORIES - 1 : 0),
+               reply->list->count);
+  free(entries);
+}
+
+/* One entry that no standby has heard of yet. */
+static void change_a_name(struct random *random) {
+  const size_t directory = random_below(random, DIRECTORIES), name = random_below(random, NAMES);
+  const uint64_t before = cluster->commit;
+  const bool deletes = random_chance(random, 0.3);
+  char path[8];
+  snprintf(path, sizeof path, "%s/%c", directories[directory], (char)('a' + name));
+  ask(0,
+      deletes    ? AT(DELETE, path)
+      : name % 2 ? AT(CREATE, path, .asked.overwrite = true)
+                 : AT(MKDIR, path, .asked.exist_ok = true),
+      &got[0]);
+  while (cluster->count == before)
+    fake_run(node);
+  commit_one();
+  memcpy(creators[before + 1], creators[before], sizeof creators[0]);
+  creators[before + 1][directory][name] = got[0].creator;
+}
+
+static void list_while_names_change(uint64_t seed) {
+  struct fake_node *standby = &cluster->nodes[1];
+  struct random random;
+  random_seed(&random, seed);
+  for (size_t i = 1; i < DIRECTORIES; i++)
+    done(AT(MKDIR, directories[i]));
+  for (size_t step = 0; step < STEPS; step++) {
+    const uint64_t dice = random_below(&random, 100);
+    struct lister *lister = &listers[random_below(&random, ARRAY_SIZE(listers))];
+    if (dice < 15) {
+      change_a_name(&random);
+    } else if (dice < 35) {
+      fake_deliver(standby);
+    } else if (dice < 60) {
+      fake_turn(standby);
+    } else if (dice < 75) {
+      row_store_poll(standby->store);
+      delayed_reads_end_some(&standby->delayed, 0.3);
+    } else if (dice < 85) {
+      fake_confirm(standby);
+    } else if (dice < 88) {
+      fake_transfer(node, standby, SNAPSHOT_CHUNK);
+    } else if (!lister->waits) {
+      *lister = (struct lister){random_below(&random, DIRECTORIES), true};
+      primary_submit(standby->primary,
+                     &AT(LIST, lister->directory ? directories[lister->directory] : "/", .any = true),
+                     check_names, lister);
+    }
+  }
+  fake_quiesce(cluster);
+  for (size_t i = 0; i < ARRAY_SIZE(listers); i++)
+    cr_assert(!listers[i].waits);
+  cr_assert(in_pieces > 50 && primary_listing_memory(standby->primary) == 0);
+}
+
+Test(listings, show_the_names_of_the_index_that_they_tell) {
+  list_while_names_change(1);
+}
+
+Test(listings, show_the_names_of_the_index_that_they_tell_though_no_row_stays_in_memory) {
+  leader_without_cache();
+  cluster->limits.group_rows = cluster->limits.scan_rows = 3;
+  list_while_names_change(2);
+}
+
+/* Lists /d until all of its names are there, and the read lacks the rows of its path. */
+static void list_all_but_the_path(struct fake_node *standby) {
+  ask(1, AT(LIST, "/d", .any = true), &got[0]);
+  fake_turn(standby);
+  fake_confirm(standby);
+  while (!standby->primary->parked.first || !standby->primary->listings) {
+    cr_assert(!got[0].answered && delayed_reads_end_some(&standby->delayed, 1) | fake_turn(standby));
+  }
+}
+
+Test(listings, one_that_is_whole_follows_entries_and_snapshots_until_it_is_answered) {
+  for (int by_snapshot = 0; by_snapshot < 2; by_snapshot++) {
+    leader_without_cache();
+    struct fake_node *standby = &cluster->nodes[1];
+    make_files("/d/", 5);
+    list_all_but_the_path(standby);
+    cr_assert_gt(primary_listing_memory(standby->primary), 0);
+    ask(0, AT(CREATE, "/d/last"), &got[1]);
+    while (cluster->count == cluster->commit)
+      fake_run(node);
+    commit_one();
+    struct delayed_read *held = standby->delayed.reads;
+    standby->delayed.reads = NULL;
+    if (by_snapshot)
+      fake_transfer(node, standby, SNAPSHOT_CHUNK);
+    else
+      fake_deliver(standby);
+    standby->delayed.reads = held;
+    fake_settle(cluster);
+    cr_assert(got[0].answered && got[0].entry_count == 6);
+  }
+}
+
+Test(listings, a_cold_one_takes_no_turn_while_it_waits) {
+  leader_without_cache();
+  make_files("/d/", 9);
+  cluster->limits.group_rows = cluster->limits.scan_rows = 2;
+  restart_cold();
+  ask(0, AT(LIST, "/d"), &got[0]);
+  fake_turn(node);
+  fake_confirm(node);
+  for (size_t rounds = 0; !got[0].answered; rounds++) {
+    cr_assert(rounds < 10 && delayed_reads_end_some(&node->delayed, 1));
+    for (size_t turns = 0; fake_turn(node); turns++)
+      cr_assert_lt(turns, 3);
+  }
+  cr_assert_eq(got[0].entry_count, 9);
+}
+
+Test(listings, pieces_that_were_listed_leave_a_full_cache) {
+  leader_without_cache();
+  make_files("/d/", 9);
+  ask(0, AT(LIST, "/d"), &got[0]);
+  fake_turn(node);
+  fake_confirm(node);
+  while (!node->primary->listings)
+    fake_run(node);
+  const uint64_t evictions = primary_tables_statistics(node->primary).evictions;
+  while (primary_tables_statistics(node->primary).evictions == evictions)
+    cr_assert(fake_run(node));
+  cr_assert(!got[0].answered);
+  fake_settle(cluster);
+}

@@ -1,0 +1,148 @@
+/* The load of one mounted directory, with an under-store whose pieces come at the test's command. */
+#include <criterion/criterion.h>
+#include <stdio.h>
+
+#include "leader.h"
+#include "master/namespace/path.h"
+
+static struct {
+  under_store_piece *piece;
+  void *context;
+  unsigned lists, asked, closed;
+} under;
+
+static bool allows(const struct under_store *store, struct text directory) {
+  (void)store;
+  (void)directory;
+  return true;
+}
+
+static struct under_store_listing *list(struct under_store *store, struct text directory,
+                                        under_store_piece *piece, void *context) {
+  cr_assert(text_equal(directory, text_of("/u")));
+  under.piece = piece;
+  under.context = context;
+  under.lists++;
+  return (struct under_store_listing *)store;
+}
+
+static void next(struct under_store_listing *listing) {
+  (void)listing;
+  under.asked++;
+}
+
+static void close_listing(struct under_store_listing *listing) {
+  (void)listing;
+  under.closed++;
+}
+
+static char names[UNDER_STORE_PIECE][NAME_SIZE_LIMIT + 1];
+static struct under_store_entry entries[UNDER_STORE_PIECE];
+
+/* A stat of /m, in got[0], waits for the first piece. */
+static void begin_load(bool cold) {
+  static const struct under_store_functions functions = {allows, list, next, close_listing};
+  for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+    snprintf(names[i], sizeof names[i], "%0*zu", NAME_SIZE_LIMIT, i);
+    entries[i] = (struct under_store_entry){.name = text_of(names[i]), .is_file = true};
+  }
+  done(AT(MOUNT, "/m", .asked.destination = TEXT("/u")));
+  if (cold)
+    restart_cold();
+  node->under_store->functions = &functions;
+  under.lists = under.asked = under.closed = 0;
+  ask(0, AT(STAT, "/m"), &got[0]);
+  fake_quiesce(cluster);
+  cr_assert(under.lists == 1 && under.asked == 1 && !got[0].answered);
+}
+
+static void give(size_t first, size_t count, bool last) {
+  under.piece(under.context, 0, entries + first, count, last, NULL);
+  cr_assert_eq(node->timers->at_ns, INT64_MAX, "the file system is not waited for");
+}
+
+static void expect_end(enum answer_code status, size_t children) {
+  fake_settle(cluster);
+  cr_assert(got[0].answered && got[0].status == status && got[0].child_count == children);
+  cr_assert(under.lists == 1 && under.closed == 1 && !node->primary->loads);
+}
+
+TestSuite(loads, .init = leader_begin, .fini = leader_end);
+
+Test(loads, the_next_piece_is_asked_for_when_this_one_is_in_batches_and_the_last_is_seen_once_committed) {
+  begin_load(false);
+  give(0, 0, false);
+  cr_assert(in_flight() == 0 && under.asked == 2 && !node->primary->open, "an empty piece makes no entry");
+  cluster->limits.flights = 1;
+  give(0, 400, false);
+  cr_assert(in_flight() == 1 && under.asked == 2, "it is too large for one entry");
+  commit_one();
+  cr_assert(in_flight() == 1 && under.asked == 3);
+  commit_one();
+  give(100, 412, true);
+  cr_assert(in_flight() == 1 && under.asked == 3 && !got[0].answered);
+  commit_one();
+  expect_end(ANSWER_OK, 512);
+  cr_assert_eq(warned("are left out"), 0);
+}
+
+Test(loads, names_that_are_left_out_are_told_of_once) {
+  begin_load(false);
+  entries[0].name = entries[2].name = text_of("..");
+  give(0, 2, false);
+  fake_quiesce(cluster);
+  give(2, 1, true);
+  fake_quiesce(cluster);
+  expect_end(ANSWER_OK, 1);
+  cr_assert_eq(warned("2 names of the mounted directory /u are left out"), 1);
+}
+
+Test(loads, one_that_waits_for_rows_goes_on_where_it_was) {
+  for (size_t count = 0; count <= 3; count++) {
+    leader_without_cache();
+    begin_load(true);
+    give(0, count, true);
+    size_t rounds = 0;
+    for (; cluster->count == cluster->commit; rounds++) {
+      cr_assert(rounds < 6 && fake_turn(node) && node->deferred_count == 0 && under.asked == 1);
+      delayed_reads_end_some(&node->delayed, 1);
+    }
+    fake_quiesce(cluster);
+    expect_end(ANSWER_OK, count);
+    cr_assert(rounds > 1 && under.asked == 1);
+  }
+}
+
+Test(loads, who_waits_for_a_directory_that_is_taken_away_is_answered_when_that_is_committed) {
+  for (int committed = 0; committed < 2; committed++, leader_end(), leader_begin()) {
+    begin_load(false);
+    ask(0, AT(UNMOUNT, "/m"), &got[1]);
+    cr_assert_eq(in_flight(), 1);
+    if (committed)
+      commit_one();
+    give(0, 3, false);
+    if (!committed) {
+      cr_assert(in_flight() == 1 && !got[0].answered && under.lists == 1);
+      commit_one();
+    }
+    expect_end(ANSWER_NOT_FOUND, 0);
+    cr_assert_eq(under.asked, 1);
+  }
+}
+
+Test(loads, a_refused_batch_ends_it_only_if_it_held_names) {
+  begin_load(false);
+  node->append_status = ERR_NO_SPACE;
+  give(0, 0, false);
+  cr_assert(ask_whole(0, AT(CREATE, "/f")).status == ANSWER_OVERLOADED && !got[0].answered);
+  give(0, 1, false);
+  expect_end(ANSWER_OVERLOADED, 0);
+  cr_assert_eq(node->timers->at_ns, INT64_MAX);
+}
+
+Test(loads, a_piece_that_fails_ends_it_and_the_log_says_why) {
+  begin_load(false);
+  under.piece(under.context, ERR_IO, NULL, 0, false, &(struct error){ERR_IO, "it is broken"});
+  expect_end(ANSWER_OVERLOADED, 0);
+  cr_assert(warned("cannot be read: it is broken") == 1 && node->timers->at_ns == INT64_MAX);
+}
