@@ -1,26 +1,12 @@
 /* What a node that does not lead answers to each frame: votes, entries, read indexes, snapshots. */
-#include "lone_node.h"
+#include "driver/scenes.h"
 
-#define APPEND(...) ((struct raft_append_entries){__VA_ARGS__})
-
-/* Node 2 leads in term 3; the log has the members, then entries 2 and 3 of term 2, which are committed. */
-static void follow(void) {
+static void begin(void) {
   lone_new();
-  lone_start();
-  lone_hear_append(2, APPEND(.term = 3, .prev_log_index = 1, .prev_log_term = 1, .leader_commit = 3), "22");
-  TOLD(1, "applies 3/2, 7 bytes\n");
-  lone_forget();
+  follow();
 }
 
-TestSuite(follower, .init = follow, .fini = lone_free);
-
-static void hear_vote(uint64_t peer, struct raft_request_vote vote) {
-  lone_forget();
-  vote.candidate_id = peer;
-  lone_hear(peer, (struct wire_message){WIRE_VOTE, .raft.request_vote = vote});
-}
-#define VOTE(peer, ...) hear_vote(peer, (struct raft_request_vote){__VA_ARGS__})
-#define LOG(index, of_term) .last_log_index = (index), .last_log_term = (of_term)
+TestSuite(follower, .init = begin, .fini = lone_free);
 
 Test(follower, a_pre_vote_of_an_old_term_is_refused_with_the_true_one) {
   VOTE(3, .term = 2, LOG(9, 2), .pre_vote = true);
@@ -140,12 +126,6 @@ Test(follower, a_log_that_is_cut_off_whole_still_ends_with_its_term) {
   cr_assert_gt(lone_count("to 3: pre-vote term 4? log ends 3/2\n"), 0, "%s", lone_transcript());
 }
 
-static enum journal_member_role own_role(void) {
-  struct journal_membership membership;
-  LONE(membership, &membership);
-  return membership.members[0].role;
-}
-
 Test(follower, of_two_changes_in_one_frame_the_second_alone_can_be_cut_off) {
   lone_hear_append(2, APPEND(.term = 3, .prev_log_index = 3, .prev_log_term = 2), "3s33v33");
   cr_assert(LONE(status).last_index == 8 && own_role() == MEMBER_VOTER);
@@ -195,17 +175,6 @@ Test(follower, a_standby_forgets_a_leader_that_is_silent) {
 
 /* -- read indexes -- */
 
-static void hear_read_reply(uint64_t peer, uint64_t round, uint64_t term, uint64_t index,
-                            uint64_t index_term) {
-  lone_hear(peer, (struct wire_message){WIRE_READ_REPLY, .read = {round, term, index, index_term}});
-}
-
-static uint64_t confirm(void) {
-  LONE(confirm, lone_confirmed, NULL);
-  lone_run(0);
-  return lone.round;
-}
-
 Test(follower, a_read_index_is_its_leaders_reply_to_that_round_or_a_later_one) {
   lone_hear_append(2, APPEND(.term = 3, .prev_log_index = 3, .prev_log_term = 2, .leader_commit = 3), "33");
   lone_forget();
@@ -238,30 +207,6 @@ Test(follower, a_query_is_repeated_each_heartbeat_for_an_election_time_out) {
 }
 
 /* -- snapshots -- */
-
-static void hear_manifest(uint64_t peer, uint64_t transfer, uint64_t term, uint64_t index,
-                          uint64_t index_term) {
-  struct bytes members = lone_members(RAFT_VOTER);
-  lone_hear(peer, (struct wire_message){WIRE_MANIFEST,
-                                        .manifest = {transfer, term, index, index_term, 1, members.data,
-                                                     members.size, lone.snapshot_files, LONE_FILES}});
-  bytes_free(&members);
-}
-
-static void offer(uint64_t transfer) {
-  hear_manifest(2, transfer, 3, 50, 3);
-}
-
-static void hear_piece(uint64_t peer, uint64_t transfer, uint64_t file, uint64_t offset, size_t size) {
-  static const unsigned char data[30];
-  lone_hear(peer, (struct wire_message){WIRE_PIECE, .piece = {transfer, file, offset, data, size}});
-}
-
-static void hear_all_pieces(uint64_t transfer) {
-  hear_piece(2, transfer, 1, 0, 24);
-  hear_piece(2, transfer, 1, 24, 1);
-  hear_piece(2, transfer, 3, 0, 10);
-}
 
 Test(follower, a_snapshot_is_taken_piece_by_piece_and_installed_behind_a_reset) {
   offer(7);

@@ -1,33 +1,9 @@
 /* What a leader sends, and what it makes of each answer: entries, snapshots, read indexes, changes. */
 #include <stdlib.h>
 
-#include "lone_node.h"
-
-#define NODE(id) (1u << (id))
-
-/* Leads in term 2 with entries up to 11 committed; node 2 acknowledges everything, node 3 was never heard. */
-static void lead(void) {
-  lone.acknowledging = NODE(2);
-  lone_start();
-  lone_elect();
-  lone_append(10, 100);
-  cr_assert_eq(LONE(status).commit_index, 11, "%s", lone_transcript());
-  lone_forget();
-}
+#include "driver/scenes.h"
 
 TestSuite(leader, .init = lone_new, .fini = lone_free);
-
-static void depose(void) {
-  const struct journal_status status = LONE(status);
-  lone_hear_append(
-      3, (struct raft_append_entries){.term = status.term + 1, .prev_log_index = 1, .prev_log_term = 1}, "");
-}
-
-static void cut(void) {
-  lone_make_durable();
-  LONE(cut);
-  lone_run(0);
-}
 
 /* -- entries -- */
 
@@ -200,24 +176,6 @@ Test(leader, the_log_is_cut_at_the_threshold_or_when_a_person_wants_it) {
 }
 
 /* -- snapshots -- */
-
-/* Node 3 turns out to need a snapshot, which is of index 11. */
-static void lead_and_offer(void) {
-  lone.options.snapshot_trailing = 2;
-  lone.limits.follower_entries = 2;
-  lead();
-  cut();
-  for (int i = 0; i < 4 && lone_count("snapshot_open") == 0; i++) {
-    lone_hear_result(3, 0, 1);
-    lone_run(50);
-  }
-  TOLD(1, "snapshot_open");
-}
-
-static void want(uint64_t file, uint64_t offset, uint64_t end_file, bool again) {
-  lone_forget();
-  lone_hear(3, (struct wire_message){WIRE_PIECES, .pieces = {lone.transfer, file, offset, end_file, again}});
-}
 
 Test(leader, a_snapshot_goes_out_as_it_is_asked_for) {
   lead_and_offer();
@@ -413,23 +371,6 @@ Test(leader, who_is_no_member_is_refused_a_read_index) {
 }
 
 /* -- changes -- */
-
-static struct error refusal;
-
-static int change(enum journal_change_kind kind, uint64_t id, const char *address) {
-  const int status = LONE(change, &(struct journal_change){kind, id, address}, lone_changed, NULL, &refusal);
-  lone_run(0);
-  return status;
-}
-
-static int transfer(uint64_t id) {
-  const int status = LONE(transfer, id, lone_changed, NULL, &refusal);
-  lone_run(0);
-  return status;
-}
-
-#define REFUSED(call, code, words)                                                                           \
-  cr_assert((call) == (code) && strstr(refusal.message, words), "%s: %s", #call, refusal.message)
 
 Test(leader, what_makes_no_sense_is_refused_with_its_reason) {
   char address[JOURNAL_ADDRESS_SIZE + 1] = "";

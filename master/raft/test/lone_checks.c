@@ -100,7 +100,8 @@ void lone_check_driver(const struct call *calls, size_t count) {
   check_log(driver);
 }
 
-/* -- memory: the linker sends this program's calls here, and raft is told to make its own as the program -- */
+/* -- memory: the linker sends this program's calls here, and raft is told to make its own as the program --
+ */
 
 static long blocks;
 

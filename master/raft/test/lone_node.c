@@ -310,7 +310,8 @@ static void disk_fetch(struct disk_file *file, uint64_t offset, void *buffer, si
   memcpy(buffer, file->content->data + offset, size);
   lone.fetched = size;
   lone_tell("fetches");
-  lone_later((struct call){&lone.disk_waits, owner, disk_status(NULL), .done = done});
+  lone_later((struct call){lone.fetch_waits ? &lone.fetch_waits : &lone.disk_waits, owner, disk_status(NULL),
+                           .done = done});
 }
 
 static void disk_remove(void *context, const char *name) {

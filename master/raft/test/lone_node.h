@@ -34,6 +34,7 @@ extern struct lone_node {
   uint64_t applied_checksum;                       /* of the last entry's data */
   uint64_t applied, applied_term, durable, durable_term;
   bool disk_waits, state_waits; /* callbacks of theirs do not come */
+  bool fetch_waits;             /* those of fetches alone */
   bool loop_waits;              /* nor do deferred calls: all that happens meanwhile is before one turn */
   unsigned disk_calls;
   unsigned failing_disk_call; /* counted from 1; 0: none */

@@ -30,7 +30,8 @@ void lone_later(struct call call);
 extern const struct state_machine lone_state_machine;
 extern const struct error lone_broken;
 
-/* Between two events: fails the test unless the driver's members are what driver.h says of them. `calls` are the callbacks that are to come. */
+/* Between two events: fails the test unless the driver's members are what driver.h says of them. `calls` are
+ * the callbacks that are to come. */
 void lone_check_driver(const struct call *calls, size_t count);
 /* Blocks of memory that this program and raft hold. */
 long lone_blocks(void);

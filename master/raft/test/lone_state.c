@@ -48,7 +48,7 @@ static void role(void *context, enum journal_role now, uint64_t term, uint64_t l
   cr_assert(status.role == now && status.term == term && status.leader == leader);
   cr_assert(now == JOURNAL_LEADER || (LONE(in_flight) == 0 && !status.snapshots.sending));
   lone_tell("%s of term %" PRIu64 ", leader %" PRIu64, now == JOURNAL_LEADER ? "leader" : "follower", term,
-       leader);
+            leader);
 }
 
 static void snapshot_open(void *context,
@@ -103,13 +103,14 @@ static void answer_reception(const char *call, uint64_t file, uint64_t offset, s
   while (end_file < lone.file_count && lone.kept[end_file] == 0)
     end_file++;
   lone_later((struct call){&lone.state_waits, owner, state_status(call), .received = done,
-                      .missing = {file, offset, end_file}});
+                           .missing = {file, offset, end_file}});
 }
 
 static void receive_begin(void *context, uint64_t index, uint64_t term, const struct snapshot_file *files,
                           size_t count, snapshot_receive_done *done, void *owner) {
   (void)context;
-  assert(count == lone.file_count && (count == 0 || memcmp(files, lone.snapshot_files, count * sizeof *files) == 0));
+  assert(count == lone.file_count &&
+         (count == 0 || memcmp(files, lone.snapshot_files, count * sizeof *files) == 0));
   incoming.index = index;
   incoming.term = term;
   answer_reception("receive_begin", 0, 0, done, owner);
@@ -149,17 +150,17 @@ static void fatal(void *context, const struct error *error) {
 }
 
 const struct state_machine lone_state_machine = {.durable = durable,
-                                               .committed = committed,
-                                               .is_full = is_full,
-                                               .role = role,
-                                               .snapshot_open = snapshot_open,
-                                               .snapshot_describe = snapshot_describe,
-                                               .snapshot_read = snapshot_read,
-                                               .snapshot_close = snapshot_close,
-                                               .make_durable = make_durable,
-                                               .receive_begin = receive_begin,
-                                               .receive_write = receive_write,
-                                               .receive_prepare = receive_prepare,
-                                               .receive_install = receive_install,
-                                               .receive_forget = receive_forget,
-                                               .fatal = fatal};
+                                                 .committed = committed,
+                                                 .is_full = is_full,
+                                                 .role = role,
+                                                 .snapshot_open = snapshot_open,
+                                                 .snapshot_describe = snapshot_describe,
+                                                 .snapshot_read = snapshot_read,
+                                                 .snapshot_close = snapshot_close,
+                                                 .make_durable = make_durable,
+                                                 .receive_begin = receive_begin,
+                                                 .receive_write = receive_write,
+                                                 .receive_prepare = receive_prepare,
+                                                 .receive_install = receive_install,
+                                                 .receive_forget = receive_forget,
+                                                 .fatal = fatal};

@@ -1,0 +1,268 @@
+/* Changes of members and of leadership: when they begin, when they are given up, and who hears of them. */
+#include "scenes.h"
+
+TestSuite(changes, .init = lone_new, .fini = lone_free);
+
+static void expect_told_after(int64_t ms, const char *line) {
+  lone_run_ns(ms * NS_PER_MS - 1);
+  take_turn();
+  TOLD(0, "changed");
+  lone_run_ns(1);
+  lone.loop_waits = true;
+  take_turn();
+  lone_turn();
+  TOLD(1, line);
+  lone.loop_waits = false;
+}
+
+/* -- members -- */
+
+Test(changes, each_kind_changes_one_member_and_the_others_keep_place_and_role) {
+  static const struct {
+    struct journal_change change;
+    const char *members;
+  } steps[] = {{{CHANGE_ADD, 5, "e"}, "1v2v3v5s"},  {{CHANGE_ADD, 4, "d"}, "1v2v3v5s4s"},
+               {{CHANGE_PROMOTE, 4}, "1v2v3v5s4v"}, {{CHANGE_DEMOTE, 2}, "1v2s3v5s4v"},
+               {{CHANGE_REMOVE, 3}, "1v2s5s4v"},    {{CHANGE_REMOVE, 5}, "1v2s4v"}};
+  lead_voters(3);
+  for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
+    struct journal_membership now;
+    char members[20] = "";
+    cr_assert_eq(change(steps[i].change.kind, steps[i].change.id, steps[i].change.address), 0);
+    lone_run(100);
+    TOLD(i + 1, "changed ok");
+    LONE(membership, &now);
+    for (size_t k = 0; k < now.count; k++) {
+      members[2 * k] = (char)('0' + now.members[k].id);
+      members[2 * k + 1] = now.members[k].role == MEMBER_VOTER ? 'v' : 's';
+    }
+    cr_assert_str_eq(members, steps[i].members);
+  }
+}
+
+static void ask_for_next(void) {
+  cr_assert_eq(LONE(change, &(struct journal_change){CHANGE_ADD, 9, "i"}, lone_changed, NULL, NULL), 0);
+}
+
+Test(changes, the_next_may_be_asked_for_by_who_is_told_of_the_last) {
+  lead();
+  during("changed ok", ask_for_next);
+  cr_assert_eq(change(CHANGE_ADD, 4, "d"), 0);
+  TOLD(2, "changed ok");
+  cr_assert_eq(change(CHANGE_REMOVE, 9, NULL), 0);
+  during("changed timeout", ask_for_next);
+  cr_assert_eq(transfer(3), 0);
+  lone_run(1300);
+  TOLD(4, "changed ok");
+}
+
+Test(changes, a_change_ends_with_the_commit_of_its_own_entry_and_only_a_removal_says_goodbye) {
+  lead_voters(3);
+  lone.acknowledging = 0;
+  lone_append(1, 100);
+  cr_assert_eq(change(CHANGE_DEMOTE, 3, NULL), 0);
+  lone_forget();
+  lone_hear_result(2, 0, 12);
+  TOLD_ONLY("applies 12/2, 100 bytes, its own\n");
+  lone_hear_result(2, 0, 13);
+  TOLD_ONLY("applies 13/2, 0 bytes\nchanged ok: committed at index 13\n");
+}
+
+Test(changes, a_change_waits_for_one_of_an_earlier_leader_and_for_an_entry_of_this_term) {
+  follow();
+  lone_hear_append(2, APPEND(.term = 3, AFTER(3, 2)), "v3");
+  lone_elect();
+  lone.state_is_full = true;
+  cr_assert_eq(change(CHANGE_ADD, 4, "d"), 0);
+  cr_assert_eq(LONE(status).last_index, 5);
+  lone_hear_result(2, 0, 5);
+  cr_assert(LONE(status).last_index == 5 && LONE(status).commit_index == 5);
+  lone.state_is_full = false;
+  lone.acknowledging = NODE(2);
+  take_turn();
+  TOLD(1, "changed ok: committed at index 6");
+}
+
+Test(changes, a_change_is_given_up_after_ten_seconds) {
+  lead();
+  cr_assert_eq(change(CHANGE_DEMOTE, 3, NULL), 0);
+  lone_run(7);
+  lone_forget();
+  cr_assert_eq(change(CHANGE_PROMOTE, 3, NULL), 0);
+  expect_told_after(10000, "changed timeout: node 3 has not caught up: it has entries up to 0 of 12");
+}
+
+Test(changes, a_change_that_becomes_possible_as_its_time_is_up_is_made) {
+  lead();
+  cr_assert_eq(change(CHANGE_DEMOTE, 3, NULL), 0);
+  lone_run(7);
+  cr_assert_eq(change(CHANGE_PROMOTE, 3, NULL), 0);
+  lone_run(10000);
+  lone_hear_result(3, 0, 12);
+  lone_run(0);
+  TOLD(1, "changed ok: committed at index 13");
+}
+
+Test(changes, an_acknowledgement_of_the_moment_of_asking_counts) {
+  lead_voters(3);
+  cr_assert_eq(change(CHANGE_DEMOTE, 3, NULL), 0);
+  lone_run(100);
+  lone_hear_result(3, 0, 12);
+  cr_assert_eq(change(CHANGE_PROMOTE, 3, NULL), 0);
+  TOLD(2, "changed ok");
+}
+
+Test(changes, a_promotion_without_a_majority_blames_the_majority) {
+  lead();
+  cr_assert_eq(change(CHANGE_ADD, 4, "d"), 0);
+  depose();
+  lone.acknowledging = 0;
+  lone_elect();
+  cr_assert_eq(change(CHANGE_PROMOTE, 4, NULL), 0);
+  for (int i = 0; i < 101; i++) {
+    lone_hear_result(2, 0, 12);
+    lone_run(100);
+  }
+  TOLD(1, "changed timeout: a majority of the voters does not answer");
+}
+
+Test(changes, a_change_and_the_entry_of_a_transfer_take_four_kib_of_room) {
+  for (unsigned each = 0; each < 4; each++, begin_anew()) {
+    const bool room = each & 1, transfers = each & 2;
+    lone.options.segment_size = 1 << 14;
+    lead_voters(3);
+    fill_disk(room ? 5000 : 4096);
+    const uint64_t last = LONE(status).last_index;
+    cr_assert_eq(transfers ? transfer(2) : change(CHANGE_ADD, 4, "d"), 0);
+    cr_assert_eq(LONE(status).last_index, last + room);
+    cr_assert_eq(lone_count("to 2: time-out now") > 0, transfers);
+  }
+}
+
+/* -- who is removed is told so -- */
+
+static void expect_goodbye(uint64_t stored, bool expected) {
+  lone.limits.follower_entries = 2;
+  if (stored > 0)
+    lone_hear_result(3, 0, stored);
+  lone_forget();
+  cr_assert_eq(change(CHANGE_REMOVE, 3, NULL), 0);
+  TOLD(1, "changed ok");
+  TOLD(expected, "to 3: append");
+  const struct raft_append_entries *last = &lone.sent[WIRE_APPEND].raft.append_entries;
+  cr_assert(!expected ||
+            (last->prev_log_index == stored && stored + last->n_entries == LONE(status).last_index));
+}
+
+Test(changes, who_is_removed_hears_of_it_if_it_is_known_what_it_has) {
+  for (uint64_t stored = 0; stored <= 1; stored++, begin_anew()) {
+    lead();
+    expect_goodbye(stored, stored > 0);
+  }
+}
+
+Test(changes, who_is_removed_hears_of_it_if_the_log_goes_on_from_what_it_has) {
+  for (uint64_t before = 0; before <= 1; before++, begin_anew()) {
+    lone.options.snapshot_trailing = 4;
+    lead();
+    lone_append(10, 1000);
+    cut();
+    expect_goodbye(wal_base_index(lone_driver()->wal) - before, before == 0);
+  }
+}
+
+Test(changes, who_is_removed_hears_of_it_if_one_frame_takes_it_there) {
+  for (uint64_t stored = 1; stored <= 2; stored++, begin_anew()) {
+    lone.options.segment_size = 1 << 16;
+    lead();
+    while (LONE(status).last_index <= WIRE_ENTRIES)
+      LONE(append, "x", 1, &lone);
+    lone_run(50);
+    expect_goodbye(stored, stored == 2);
+  }
+}
+
+/* -- leadership -- */
+
+Test(changes, leadership_goes_to_a_voter_that_has_stored_an_entry_since_it_was_asked_for) {
+  for (uint64_t target = 2; target <= 3; target++, begin_anew()) {
+    lead_voters(3);
+    cr_assert_eq(change(CHANGE_ADD, 4, "d"), 0);
+    lone_run(50);
+    lone.acknowledging = NODE(4);
+    cr_assert_eq(transfer(0), 0);
+    TOLD(0, "time-out now");
+    lone_hear_result(target, 0, 13);
+    const struct raft_timeout_now *told = &lone.sent[WIRE_TIMEOUT_NOW].raft.timeout_now;
+    cr_assert(told->term == 2 && told->last_log_index == 13 && told->last_log_term == 2);
+    TOLD(2, target == 2 ? "to 2: time-out now" : "to 3: time-out now");
+    cr_assert_eq(LONE(status).leader, 1);
+    VOTE(target, .term = 3, LOG(13, 2), .disrupt_leader = true);
+    TOLD(0, "changed");
+    REFUSED(transfer(2), ERR_NOT_PRIMARY, "ask the primary");
+    REFUSED(change(CHANGE_REMOVE, 4, NULL), ERR_NOT_PRIMARY, "ask the primary");
+    lone_hear_append(target, APPEND(.term = 3, AFTER(13, 2)), "");
+    TOLD(1, target == 2 ? "changed ok: node 2 leads" : "changed ok: node 3 leads");
+  }
+}
+
+Test(changes, a_transfer_that_nobody_is_ready_for_is_given_up_after_four_time_outs) {
+  lead();
+  lone_run(7);
+  cr_assert_eq(transfer(3), 0);
+  expect_told_after(1200, "changed timeout: node 3 does not keep up");
+  lone.acknowledging = 0;
+  cr_assert_eq(transfer(0), 0);
+  for (int i = 0; i < 13; i++) {
+    lone_hear_result(2, 0, 12);
+    lone_run(100);
+  }
+  TOLD(1, "changed timeout: no other voter keeps up");
+  TOLD(0, "time-out now");
+}
+
+Test(changes, a_transfer_after_which_nobody_leads_is_unknown_after_four_time_outs) {
+  for (uint64_t target = 2; target <= 3; target++, begin_anew()) {
+    lead();
+    lone_run(7);
+    cr_assert_eq(transfer(target), 0);
+    VOTE(2, .term = 3, .disrupt_leader = true);
+    expect_told_after(1200, "was told to lead, and nobody leads yet");
+  }
+}
+
+static void expect_entry_that_wakes(void) {
+  cr_assert_eq(LONE(status).last_index, 13);
+}
+
+Test(changes, a_transfer_that_is_not_taken_up_ends_behind_an_entry) {
+  lead();
+  cr_assert_eq(transfer(2), 0);
+  during("changed timeout: node 2 did not take over", expect_entry_that_wakes);
+  lone_run(400);
+  cr_assert_null(lone.when);
+}
+
+Test(changes, a_change_waits_while_raft_still_hands_over) {
+  lead();
+  cr_assert_eq(transfer(3), 0);
+  lone_run(1100);
+  lone_hear_result(3, 0, 12);
+  lone_run(100);
+  TOLD(1, "changed unknown: node 3 was told to lead");
+  cr_assert_eq(change(CHANGE_ADD, 4, "d"), 0);
+  cr_assert_eq(LONE(status).last_index, 12);
+  lone_run(300);
+  TOLD(1, "changed ok: committed at index 13");
+}
+
+Test(changes, an_end_tells_what_became_of_the_change) {
+  for (int appended = 0; appended < 2; appended++, begin_anew()) {
+    lead();
+    lone.acknowledging = 0;
+    lone.loop_waits = !appended;
+    cr_assert_eq(change(CHANGE_ADD, 4, "d"), 0);
+    lone_stop();
+    TOLD(1, appended ? "changed unknown" : "changed not-primary");
+  }
+}

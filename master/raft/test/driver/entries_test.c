@@ -1,0 +1,439 @@
+/* Entries on their way: to peers from memory, from the disk and once more; into the log; to the state
+ * machine. */
+#include "master/raft/wal_format.h"
+#include "scenes.h"
+
+TestSuite(entries, .init = lone_new, .fini = lone_free);
+
+/* -- applying -- */
+
+Test(entries, a_batch_of_one_byte_comes_back_from_memory_and_from_the_disk) {
+  lone.options.cache_size = 1;
+  lead();
+  for (int full = 0; full < 2; full++) {
+    lone.state_is_full = full;
+    cr_assert_eq(LONE(append, "a", 1, &lone), 0);
+    cr_assert_eq(LONE(append, "b", 1, &lone), 0);
+    cr_assert_eq(LONE(append, full ? "c" : "d", 1, &lone), 0);
+    lone_run(0);
+    lone.state_is_full = false;
+    take_turn();
+    cr_assert_eq(lone.applied_checksum, checksum(full ? "c" : "d", 1));
+  }
+  TOLD(6, "1 bytes, its own");
+  lone_forget();
+  lone_hear_result(3, 0, 14);
+  TOLD_ONLY("fetches\nto 3: append term 2, 15…17/2 after 14/2, commit 17\n");
+}
+
+Test(entries, an_empty_entry_needs_no_fetch) {
+  lone.options.cache_size = 1;
+  follow();
+  lone_hear_append(2, APPEND(.term = 3, AFTER(3, 2)), "3");
+  lone.acknowledging = NODE(2);
+  lone_elect();
+  TOLD(1, "applies 4/3, 7 bytes\napplies 5/4, 0 bytes\n");
+  lone_forget();
+  lone_hear_result(3, 0, 4);
+  TOLD_ONLY("to 3: append term 4, 5/4 after 4/3, commit 5\n");
+}
+
+static void commit_more(void) {
+  lone_hear_result(2, 0, 13);
+  lone_tell("returns");
+}
+
+Test(entries, nothing_is_applied_from_inside_applying) {
+  lead();
+  lone.acknowledging = 0;
+  lone_append(2, 100);
+  lone_forget();
+  during("applies 12", commit_more);
+  lone_hear_result(2, 0, 12);
+  TOLD_ONLY("applies 12/2, 100 bytes, its own\nreturns\napplies 13/2, 100 bytes, its own\n");
+}
+
+static void expect_nothing_in_flight(void) {
+  cr_assert_eq(LONE(in_flight), 0);
+}
+
+Test(entries, what_is_reported_committed_is_in_flight_no_more) {
+  lead();
+  during("applies 12", expect_nothing_in_flight);
+  lone_append(1, 100);
+  cr_assert_null(lone.when);
+}
+
+Test(entries, no_token_is_reported_after_leadership_was_lost) {
+  lead();
+  lone.acknowledging = 0;
+  lone_append(3, 100);
+  lone_hear_append(3, APPEND(.term = 3, AFTER(14, 2), .leader_commit = 14), "");
+  TOLD(3, "100 bytes\n");
+  TOLD(0, "its own");
+}
+
+Test(entries, what_is_committed_is_applied_when_it_is_durable_here) {
+  lead_voters(3);
+  lone.disk_waits = true;
+  lone_append(1, 100);
+  TOLD(0, "applies");
+  lone.disk_waits = false;
+  lone_run(0);
+  TOLD(1, "applies 12/2");
+}
+
+/* -- frames to a peer -- */
+
+Test(entries, a_large_entry_does_not_join_a_frame_that_has_one) {
+  lone.limits.frame_bytes = 400;
+  lead();
+  lone_append(1, 301);
+  lone_append(1, 99);
+  lone_append(1, 1);
+  lone_forget();
+  lone_hear_result(3, 0, 10);
+  TOLD_ONLY(
+      "to 3: append term 2, 11/2 after 10/2, commit 14\nto 3: append term 2, 12…13/2 after 11/2, commit 14\n"
+      "to 3: append term 2, 14/2 after 13/2, commit 14\n");
+}
+
+/* Up to `last`, of one byte each, in few writes. */
+static void append_up_to(uint64_t last) {
+  while (LONE(status).last_index < last)
+    cr_assert_eq(LONE(append, "x", 1, &lone), 0);
+  lone_run(0);
+  lone_forget();
+}
+
+Test(entries, a_frame_has_no_more_entries_than_a_peer_takes) {
+  lone.options.segment_size = 1 << 16;
+  lone.limits.follower_entries = 2 * (size_t)WIRE_ENTRIES;
+  lead();
+  append_up_to(WIRE_ENTRIES + 2);
+  lone_hear_result(3, 0, 1);
+  TOLD_ONLY(
+      "to 3: append term 2, 2…1025/2 after 1/1, commit 1026\nto 3: append term 2, 1026/2 after 1025/2, commit 1026\n");
+}
+
+Test(entries, fetches_go_on_to_the_last_entry) {
+  lone.options.cache_size = 1;
+  lone.limits.frame_bytes = 100;
+  lead();
+  lone_hear_result(3, 0, 9);
+  TOLD_ONLY(
+      "fetches\nto 3: append term 2, 10/2 after 9/2, commit 11\nfetches\nto 3: append term 2, 11/2 after 10/2, commit 11\n");
+}
+
+/* Node 3 has acknowledged all, has lost what is behind `last`, and the fetch for it waits. */
+static void fetch_for_loser(uint64_t last) {
+  lone.options.cache_size = 1;
+  lead();
+  lone_hear_result(3, 0, 11);
+  lone.fetch_waits = true;
+  lone_hear_result(3, 11, last);
+}
+
+static void end_fetch(void) {
+  lone_forget();
+  lone.fetch_waits = false;
+  lone_run(0);
+}
+
+Test(entries, a_fetch_is_turned_only_to_entries_before_it) {
+  for (uint64_t last = 4; last <= 6; last++, begin_anew()) {
+    lone.limits.frame_bytes = 400;
+    fetch_for_loser(5);
+    lone_run(50);
+    lone.limits.frame_bytes = 200;
+    lone_hear_result(3, 11, last);
+    lone.limits.frame_bytes = 1000;
+    end_fetch();
+    const struct raft_append_entries *sent = &lone.sent[WIRE_APPEND].raft.append_entries;
+    TOLD(1, last == 4 ? "after 4/2" : "after 5/2");
+    cr_assert_eq(sent->prev_log_index + sent->n_entries, last == 4 ? 6 : 9, "%s", lone_transcript());
+  }
+}
+
+Test(entries, a_fetch_is_of_no_use_after_its_term_unless_the_next_leadership_asks_for_more) {
+  for (int asks = 0; asks < 2; asks++, begin_anew()) {
+    fetch_for_loser(5);
+    depose();
+    lone_elect();
+    if (asks)
+      lone_hear_result(3, 11, 3);
+    end_fetch();
+    TOLD((size_t)asks, "to 3: append");
+    TOLD((size_t)asks, "to 3: append term 4, 4…11/2 after 3/2");
+  }
+}
+
+/* Segments of four entries of 1000 bytes or so; returns the base of the log once it is cut. */
+static uint64_t lead_with_cut_log(bool cuts) {
+  lone.options.cache_size = 1;
+  lone.options.snapshot_trailing = 4;
+  lead();
+  lone_append(10, 1000);
+  lone_hear_result(3, 0, 21);
+  if (cuts)
+    cut();
+  lone_forget();
+  return wal_base_index(lone_driver()->wal);
+}
+
+Test(entries, what_is_cut_off_during_its_fetch_is_not_sent) {
+  const uint64_t base = lead_with_cut_log(true);
+  for (uint64_t last = base - 1; last <= base; last++) {
+    begin_anew();
+    lead_with_cut_log(false);
+    lone.fetch_waits = true;
+    lone_hear_result(3, 21, last);
+    cut();
+    end_fetch();
+    cr_assert_eq(lone_count("to 3: append") > 0, last == base, "%s", lone_transcript());
+  }
+}
+
+Test(entries, a_voter_that_ceases_gets_all_that_is_before_the_change) {
+  for (uint64_t behind = 0; behind < 2; behind++, begin_anew()) {
+    lead();
+    lone.acknowledging = 0;
+    cr_assert_eq(change(CHANGE_DEMOTE, 3, NULL), 0);
+    lone_append((unsigned)behind, 100);
+    lone_forget();
+    lone_hear_result(3, 0, 10);
+    TOLD_ONLY("to 3: append term 2, 11/2 after 10/2, commit 11\n");
+  }
+}
+
+/* -- a peer that has lost entries -- */
+
+Test(entries, what_was_lost_is_sent_again_in_frames_of_a_bounded_size) {
+  lone.limits.frame_bytes = 400;
+  lead();
+  lone_append(1, 500);
+  lone_append(1, 301);
+  lone_append(1, 100);
+  lone_hear_result(3, 0, 14);
+  lone_forget();
+  lone_hear_result(3, 14, 6);
+  TOLD_ONLY("to 3: append term 2, 7…10/2 after 6/2, commit 14\n");
+  static const char *const frames[] = {"to 3: append term 2, 11/2 after 10/2, commit 14\n",
+                                       "to 3: append term 2, 12/2 after 11/2, commit 14\n",
+                                       "to 3: append term 2, 13/2 after 12/2, commit 14\n",
+                                       "to 3: append term 2, 14/2 after 13/2, commit 14\n", ""};
+  for (size_t i = 0; i < ARRAY_SIZE(frames); i++) {
+    lone_hear_result(3, 0, 10 + i);
+    TOLD_ONLY(frames[i]);
+  }
+}
+
+Test(entries, a_late_acknowledgement_of_a_peer_that_has_all_again_brings_nothing) {
+  lone.limits.frame_bytes = 400;
+  lead();
+  lone_hear_result(3, 0, 11);
+  lone_hear_result(3, 11, 2);
+  lone_hear_result(3, 0, 11);
+  lone_forget();
+  lone_hear_result(3, 0, 6);
+  TOLD_ONLY("");
+}
+
+Test(entries, rejections_are_answered_once_a_heartbeat_and_counted_so) {
+  lead();
+  lone_hear_result(3, 0, 11);
+  for (size_t times = 1; times <= 4; times++) {
+    lone_hear_result(3, 5, 5);
+    TOLD(times, "to 3: append term 2, 5…11/2 after 4/2");
+    lone_run_ns(50 * NS_PER_MS - 1);
+    lone_hear_result(3, 5, 5);
+    TOLD(times, "to 3: append");
+    TOLD(times >= 3, "node 3 acknowledged entries up to 11 and has 4");
+    lone_run_ns(1);
+  }
+}
+
+static void expect_loss_at_third_rejection(uint64_t peer, size_t rejections) {
+  lone_forget();
+  for (size_t times = 1; times <= rejections; times++) {
+    lone_hear_result(peer, 11, 4);
+    lone_run(50);
+    TOLD(times == 3, "its disk was lost");
+  }
+}
+
+Test(entries, rejections_are_counted_anew_when_the_peer_has_all_and_in_each_leadership) {
+  for (uint64_t peer = 2; peer <= 3; peer++, begin_anew()) {
+    lead_voters(3);
+    lone.acknowledging = NODE(5 - peer);
+    expect_loss_at_third_rejection(peer, 2);
+    lone_hear_result(peer, 0, 11);
+    expect_loss_at_third_rejection(peer, 3);
+    lone_hear_result(peer, 0, 11);
+    expect_loss_at_third_rejection(peer, 2);
+    depose();
+    lone_elect();
+    lone_hear_result(peer, 0, 11);
+    expect_loss_at_third_rejection(peer, 3);
+  }
+}
+
+Test(entries, a_peer_that_lost_entries_gets_them_from_the_base_of_the_log_on) {
+  const uint64_t base = lead_with_cut_log(true);
+  lone_hear_result(3, 21, base - 1);
+  TOLD_ONLY("");
+  lone_run(49);
+  lone_hear_result(3, 21, base);
+  TOLD(0, "to 3: append");
+  lone_run(1);
+  lone_hear_result(3, 21, base);
+  cr_assert_gt(lone_count("to 3: append"), 0);
+  TOLD(0, "snapshot_open");
+}
+
+Test(entries, a_rejection_of_what_was_never_acknowledged_is_no_loss) {
+  lead();
+  lone_hear_result(3, 0, 10);
+  for (int i = 0; i < 4; i++) {
+    lone_hear_result(3, 11, 10);
+    lone_run(50);
+  }
+  TOLD(0, "warns");
+  cr_assert_gt(lone_count("to 3: append term 2, 11/2 after 10/2"), 1);
+}
+
+/* -- into a follower's log -- */
+
+Test(entries, a_frame_that_begins_before_the_snapshot_is_taken_for_what_it_adds) {
+  static const char terms[] = "1223333"; /* of entries 1 to 7 */
+  for (uint64_t previous = 1; previous <= 5; previous++)
+    for (uint64_t end = previous; end <= 7; end += end < 4 ? 4 - end : 1, begin_anew()) {
+      char sent[10] = "";
+      memcpy(sent, terms + previous, end - previous);
+      lone.options.snapshot_trailing = 2;
+      follow();
+      lone_hear_append(2, APPEND(.term = 3, AFTER(3, 2), .leader_commit = 5), "33");
+      cut();
+      lone_forget();
+      lone_hear_append(2, APPEND(.term = 3, AFTER(previous, (raft_term)(terms[previous - 1] - '0'))), sent);
+      const uint64_t last = end > 5 ? end : 5;
+      cr_assert_eq(LONE(status).last_index, last);
+      TOLD(1, "to 2: appended");
+      cr_assert_eq(lone.sent[WIRE_APPEND_RESULT].raft.append_entries_result.last_log_index,
+                   previous <= 3 ? last : end, "(%d, %d]", (int)previous, (int)end);
+    }
+}
+
+Test(entries, a_follower_whose_disk_is_full_takes_the_frames_that_have_room_and_the_commit_index_of_all) {
+  static const struct {
+    const char *terms;
+    uint64_t commands, changes;
+  } frames[] = {{"3v33", 2, 1}, {"333", 3, 0}, {"33", 2, 0}, {"3", 1, 0}};
+  struct bytes members = lone_members(RAFT_VOTER);
+  follow();
+  lone.no_new_files = true;
+  lone_hear_append(2, APPEND(.term = 3, AFTER(3, 2)), "3");
+  while (wal_has_room(lone_driver()->wal, 1000))
+    lone_hear_append(2, APPEND(.term = 3, AFTER(LONE(status).last_index, 3)), "33333333");
+  for (bool room = true; room;) {
+    for (size_t i = 0; i < ARRAY_SIZE(frames); i++) {
+      const uint64_t last = LONE(status).last_index;
+      room = wal_has_room(lone_driver()->wal, frames[i].commands * wal_record_size(7) +
+                                                  frames[i].changes * wal_record_size(members.size));
+      lone_hear_append(2, APPEND(.term = 3, AFTER(last, 3), .leader_commit = last), frames[i].terms);
+      cr_assert_eq(LONE(status).last_index, room ? last + frames[i].commands + frames[i].changes : last);
+      cr_assert_eq(lone.applied, last);
+    }
+  }
+  bytes_free(&members);
+}
+
+/* The log of whoever leads; an entry's data follow from its place, its term and its kind. */
+static struct {
+  struct wal_entry entries[200];
+  struct bytes members[2];
+  uint64_t term, last, commit, last_change;
+} model;
+
+static void grow_model(struct random *random) {
+  static const char data[] = "0123456789abcdefghijklmnopqrstuvwxyz";
+  struct wal_entry *entry = &model.entries[++model.last];
+  const uint64_t kind = random_below(random, 5);
+  *entry = (struct wal_entry){.term = model.term,
+                              .type = kind == 0 ? RAFT_BARRIER : RAFT_COMMAND,
+                              .size = (uint32_t)kind,
+                              .data = (const unsigned char *)data + (model.last + model.term) % 30};
+  if (kind >= 3) { /* a leader appends a change when it knows the one before to be committed */
+    const struct bytes *members =
+        &model.members[model.entries[model.last_change].data == model.members[0].data];
+    model.commit = model.last_change > model.commit ? model.last_change : model.commit;
+    model.last_change = model.last;
+    *entry = (struct wal_entry){
+        .term = model.term, .type = RAFT_CHANGE, .size = (uint32_t)members->size, .data = members->data};
+  }
+  entry->checksum = checksum(entry->data, entry->size);
+}
+
+static void elect_in_model(struct random *random) {
+  model.term++;
+  model.last = model.commit + random_below(random, model.last - model.commit + 1);
+  for (model.last_change = model.last; model.entries[model.last_change].type != RAFT_CHANGE;)
+    model.last_change--;
+}
+
+static void expect_log_of_model(uint64_t end) {
+  struct wal *wal = lone_driver()->wal;
+  for (uint64_t index = 2; index <= end; index++) {
+    const struct wal_entry *own = wal_entry(wal, index), *entry = &model.entries[index];
+    if (!own || own->term != entry->term || own->size != entry->size || own->type != entry->type ||
+        checksum(own->data, own->size) != entry->checksum)
+      cr_assert_fail("entry %d after:\n%s", (int)index, lone_transcript());
+  }
+  uint64_t at;
+  const struct bytes *members = wal_configuration_at(wal, wal_last_index(wal), &at);
+  const bool voter = members->size == model.members[0].size &&
+                     memcmp(members->data, model.members[0].data, members->size) == 0;
+  cr_assert_eq(own_role(), voter ? MEMBER_VOTER : MEMBER_STANDBY, "%s", lone_transcript());
+}
+
+Test(entries, a_follower_has_the_entries_and_members_of_its_leaders_however_frames_are_cut) {
+  for (uint64_t seed = 1; seed <= 12; seed++, begin_anew()) {
+    struct random random;
+    random_seed(&random, seed);
+    model = (typeof(model)){.members = {lone_members(RAFT_VOTER), lone_members(RAFT_STANDBY)},
+                            .term = 2,
+                            .last = 1,
+                            .commit = 1,
+                            .last_change = 1};
+    model.entries[1] = (struct wal_entry){.term = 1, .type = RAFT_CHANGE, .data = model.members[0].data};
+    lone_start();
+    for (int step = 0; step < 60; step++) {
+      struct wal_entry *sent[6];
+      if (random_below(&random, 3) == 0)
+        elect_in_model(&random);
+      for (uint64_t more = random_below(&random, 3); more > 0; more--)
+        grow_model(&random);
+      const uint64_t own_last = LONE(status).last_index, back = random_below(&random, 4);
+      const uint64_t near = own_last + 1 < model.last ? own_last + 1 : model.last,
+                     previous = near > back ? near - back : 1;
+      const bool fits = wal_term_at(lone_driver()->wal, previous) == model.entries[previous].term;
+      struct raft_append_entries append = {.term = model.term, AFTER(previous, model.entries[previous].term)};
+      for (uint64_t count = 1 + random_below(&random, 6);
+           count > 0 && previous + append.n_entries < model.last; count--, append.n_entries++)
+        sent[append.n_entries] = &model.entries[previous + append.n_entries + 1];
+      lone_forget();
+      lone_hear_entries(2, (struct wire_message){WIRE_APPEND, .raft.append_entries = append}, sent);
+      TOLD(!fits, "refuses");
+      expect_log_of_model(fits ? previous + append.n_entries : 0);
+    }
+    bytes_free(&model.members[0]);
+    bytes_free(&model.members[1]);
+  }
+}
+
+Test(entries, a_frame_with_changes_that_contradicts_what_is_committed_is_the_end_at_once) {
+  follow();
+  lone_hear_append(2, APPEND(.term = 3, AFTER(1, 1)), "3v33");
+  TOLD(1, "fatal: raft stopped");
+  TOLD(1, "\n");
+}

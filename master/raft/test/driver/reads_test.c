@@ -1,0 +1,214 @@
+/* Read indexes: whose answers make a majority, in which order calls end, and when a query is repeated. */
+#include "scenes.h"
+
+TestSuite(reads, .init = lone_new, .fini = lone_free);
+
+static void hear_term(uint64_t peer, uint64_t round) {
+  lone_hear(peer, (struct wire_message){WIRE_TERM_REPLY, .query = {round, LONE(status).term}});
+}
+
+static void hear_read_query(uint64_t peer, uint64_t round) {
+  lone_hear(peer, (struct wire_message){WIRE_READ_QUERY, .read = {round, LONE(status).term}});
+}
+
+/* -- a leader -- */
+
+Test(reads, a_read_index_takes_more_than_half_of_the_voters_whoever_they_are) {
+  for (unsigned voters = 1; voters <= 5; voters++, begin_anew()) {
+    lead_voters(voters);
+    cr_assert_eq(change(CHANGE_ADD, 7, "g"), 0);
+    for (unsigned first = 0; first < voters; first++) {
+      lone_forget();
+      const uint64_t round = confirm();
+      TOLD(voters - 1, "which term?");
+      hear_term(7, round);
+      for (unsigned answers = 0; answers < voters - 1; answers++) {
+        TOLD(2 * (answers + 1) > voters, "confirmed 12\n");
+        hear_term(2 + (first + answers) % (voters - 1), round);
+      }
+      TOLD(1, "confirmed 12\n");
+    }
+  }
+}
+
+Test(reads, a_voter_that_asks_is_answered_at_once_where_two_are_a_majority) {
+  for (unsigned voters = 2; voters <= 5; voters++, begin_anew()) {
+    lead_voters(voters);
+    hear_read_query(2, 5);
+    TOLD(voters <= 3, "to 2: read index 11, round 5, term 2\n");
+    TOLD(voters <= 3 ? 0 : voters - 1, "which term?");
+    depose();
+    TOLD(voters > 3, "to 2: read index 0, round 5, term 3\n");
+    cr_assert_eq(lone.sent[WIRE_READ_REPLY].read.index_term, voters <= 3 ? 2 : 0);
+  }
+}
+
+Test(reads, the_first_entry_is_a_read_index_like_any_other) {
+  lone_start();
+  lone_elect();
+  hear_read_query(2, 5);
+  const struct wire_read *reply = &lone.sent[WIRE_READ_REPLY].read;
+  cr_assert(reply->index == 1 && reply->index_term == 1);
+  depose();
+  hear_read_reply(3, confirm(), 3, 1, 1);
+  TOLD(1, "confirmed 1\n");
+}
+
+Test(reads, a_query_is_repeated_on_the_dot_to_who_has_not_answered_that_round) {
+  lead_voters(5);
+  lone_run(7);
+  const uint64_t round = confirm();
+  hear_term(2, round);
+  hear_term(2, round - 1);
+  hear_term(3, round - 1);
+  for (int i = 0; i < 2; i++) {
+    lone_run_ns(50 * NS_PER_MS - 1);
+    TOLD(i == 0 ? 4 : 0, "which term?");
+    lone_forget();
+    lone_run_ns(1);
+    TOLD(3, "which term?");
+    TOLD(0, "to 2");
+    lone_forget();
+  }
+  hear_term(5, round);
+  TOLD_ONLY("confirmed 11\n");
+}
+
+Test(reads, a_round_ends_when_who_was_missing_is_a_voter_no_more) {
+  lead_voters(4);
+  hear_term(2, confirm());
+  cr_assert_eq(change(CHANGE_DEMOTE, 4, NULL), 0);
+  lone_forget();
+  lone_run(50);
+  TOLD(1, "confirmed 11\n");
+  TOLD(0, "which term?");
+}
+
+Test(reads, nothing_is_confirmed_before_what_was_inherited_is_committed) {
+  follow();
+  lone_hear_append(2, APPEND(.term = 3, AFTER(3, 2)), "3");
+  lone_elect();
+  lone_forget();
+  confirm();
+  hear_read_query(2, 5);
+  lone_hear_result(2, 0, 4);
+  lone_run(100);
+  TOLD(0, "which term?");
+  TOLD(0, "read index");
+  lone_hear_result(2, 0, 5);
+  lone_run(50);
+  hear_term(2, lone.round);
+  TOLD(1, "confirmed 5\nto 2: read index 5, round 5, term 4\n");
+}
+
+Test(reads, a_query_is_no_reply) {
+  lead();
+  lone_hear(2, (struct wire_message){WIRE_TERM_QUERY, .query = {confirm(), 2}});
+  TOLD(0, "confirmed");
+  lone_forget();
+  hear_term(2, lone.round);
+  TOLD_ONLY("confirmed 11\n");
+  depose();
+  hear_read_query(3, confirm());
+  TOLD(0, "unconfirmed");
+}
+
+/* -- both -- */
+
+static size_t asked, answered;
+
+static void expect_next(void *context, int status, uint64_t read_index) {
+  if (context != (char *)&lone + answered++ || status != 0 || read_index != 11)
+    cr_assert_fail("call %zu", answered);
+}
+
+Test(reads, calls_end_once_and_in_their_order_however_many_wait) {
+  static const size_t bursts[] = {40, 63, 65, 1, 130, 300};
+  lead();
+  for (size_t i = 0; i < ARRAY_SIZE(bursts); i++) {
+    for (size_t calls = 0; calls < bursts[i]; calls++)
+      LONE(confirm, expect_next, (char *)&lone + asked++);
+    lone_run(0);
+    hear_term(2, lone.round);
+    cr_assert_eq(answered, asked);
+  }
+}
+
+static void confirm_again(void) {
+  LONE(confirm, lone_confirmed, NULL);
+}
+
+Test(reads, who_asks_again_when_it_is_refused_is_answered_in_a_later_turn) {
+  lone_start();
+  lone_forget();
+  lone.loop_waits = true;
+  confirm();
+  during("unconfirmed", confirm_again);
+  lone_turn();
+  TOLD_ONLY("unconfirmed\n");
+  lone_turn();
+  TOLD_ONLY("unconfirmed\n");
+}
+
+Test(reads, a_call_that_has_no_round_yet_is_not_repeated_answered_or_timed_out) {
+  for (int leads = 0; leads < 2; leads++, begin_anew()) {
+    (leads ? lead : follow)();
+    lone_run(7);
+    const uint64_t round = confirm();
+    lone.loop_waits = true;
+    confirm();
+    lone_forget();
+    if (leads)
+      hear_term(2, round);
+    else
+      hear_read_reply(2, round, 3, 3, 2);
+    lone_run(50);
+    TOLD_ONLY(leads ? "confirmed 11\n" : "confirmed 3\n");
+  }
+}
+
+Test(reads, rounds_and_offers_are_numbered_from_elsewhere_after_a_restart) {
+  static const uint64_t draws[] = {0, 4000, UINT64_MAX};
+  for (size_t i = 0; i < ARRAY_SIZE(draws); i++, begin_anew()) {
+    lone.drawn = draws[i];
+    lead_and_offer();
+    cr_assert_eq(lone.transfer, draws[i]);
+    cr_assert_eq(confirm() - 1, draws[i] / 4 | 1, "never 0, and far from the end");
+  }
+}
+
+/* -- a follower -- */
+
+Test(reads, a_follower_repeats_on_the_dot_and_each_call_has_its_own_time_out) {
+  lone.limits.confirm_rounds = 2;
+  follow();
+  confirm();
+  lone_run(50);
+  const uint64_t round = confirm();
+  confirm();
+  for (size_t heartbeats = 2; heartbeats <= 7; heartbeats++) {
+    lone_hear_append(2, APPEND(.term = 3, AFTER(3, 2)), "");
+    lone_forget();
+    lone_run_ns(50 * NS_PER_MS - 1);
+    TOLD_ONLY("");
+    lone_run_ns(1);
+    TOLD(heartbeats >= 6, "unconfirmed");
+    TOLD(heartbeats == 6 ? 2 : 1, "what is committed?");
+    cr_assert_eq(lone.round, round + (heartbeats >= 6), "the call that waited begins when there is room");
+  }
+}
+
+Test(reads, a_reply_commits_what_the_log_has_and_is_no_heartbeat_otherwise) {
+  lone_start();
+  lone_hear_append(2, APPEND(.term = 3, AFTER(1, 1)), "11");
+  hear_read_reply(2, confirm(), 3, 2, 0);
+  hear_read_reply(2, confirm(), 3, 4, 1);
+  TOLD(0, "applies 2");
+  hear_read_reply(2, confirm(), 3, 3, 1);
+  TOLD(1, "applies 2/1, 7 bytes\napplies 3/1, 7 bytes\nconfirmed 3\n");
+  for (int i = 0; i < 6; i++) {
+    hear_read_reply(2, lone.round, 3, 3, 1);
+    lone_run(100);
+  }
+  TOLD(1, "to 2: pre-vote");
+}
