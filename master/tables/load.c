@@ -251,6 +251,8 @@ void tables_want_more(struct tables *tables, struct scan *scan) {
 /* A piece came: it goes behind what the wait's scan has, or begins one. */
 static void attach(struct tables_wait *wait, struct wanted *wanted) {
   struct scan *scan = wanted->scan;
+  if (scan && scan->next_rows != wanted->most_rows)
+    return; /* the try asked for it twice, and the other has come */
   if (!scan) {
     scan = xcalloc(1, sizeof *scan);
     *scan = (struct scan){.next = wait->scans, .table = wanted->table};
