@@ -34,7 +34,13 @@ assay_test(master-worker-registry primary/test/worker_registry_test.c LINK assay
 assay_test(master-row-cache tables/test/row_cache_test.c LINK assay-master-core)
 assay_test(master-row-cache-work tables/test/row_cache_work_test.c LINK assay-master-core)
 assay_test(master-tables-work tables/test/tables_work_test.c LINK assay-master-core)
-assay_test(master-memory-store tables/test/memory_store_test.c LINK assay-master-core)
+add_library(master-test-watched-heap OBJECT EXCLUDE_FROM_ALL tables/test/watched_heap.c)
+target_link_libraries(master-test-watched-heap PUBLIC assay-master-core)
+target_link_options(master-test-watched-heap INTERFACE
+  LINKER:--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=aligned_alloc,--wrap=free,--wrap=madvise)
+assay_test(master-memory-store tables/test/memory_store_test.c LINK master-test-watched-heap)
+assay_test(master-rows tables/test/rows/cache_test.c tables/test/rows/changes_test.c tables/test/rows/tries_test.c
+  tables/test/rows/model_test.c tables/test/rows/small_tables.c LINK master-test-watched-heap)
 # master_test_watch(NAME FUNCTION...): master-test-watched-NAME, which stands between the store and these functions.
 function(master_test_watch name)
   add_library(master-test-watched-${name} OBJECT EXCLUDE_FROM_ALL tables/test/rocksdb/watched_${name}.c)

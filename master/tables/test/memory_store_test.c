@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "master/tables/store.h"
+#include "watched_heap.h"
 
 static struct {
   struct row_store *store;
@@ -95,7 +96,7 @@ static void end(void) {
   cr_assert(offer(&file, 1) == 0 && give(0, 0, "la", 2) == 0);
   f.store->functions->receive_prepare(f.store, received, NULL);
   row_store_close(f.store);
-  cr_assert_eq(f.calls, f.wakes);
+  cr_assert(f.calls == f.wakes && watched_heap.bytes == 0);
 }
 
 TestSuite(memory_store, .init = begin, .fini = end);
@@ -170,4 +171,105 @@ Test(memory_store, what_is_due_is_called_before_an_install) {
   f.store->functions->receive_prepare(f.store, received, NULL);
   cr_assert(install() == 0 && f.calls == f.wakes && checkpoint()->file_count == 0);
   f.store->functions->checkpoint_close(f.store, f.checkpoint);
+}
+
+static bool has(enum table table, const char *key, const char *value) {
+  struct bytes found = {0};
+  const int status = f.store->functions->get(f.store, table, text_of(key), &found, NULL);
+  const bool same = status == 0 && text_equal(text_of_bytes(&found), text_of(value));
+  bytes_free(&found);
+  return same;
+}
+
+static int install_one(const char *content) {
+  const struct snapshot_file file = file_of(content);
+  cr_assert(offer(&file, 1) == 0 && give(0, 0, content, file.size) == 0 && prepare() == 0);
+  return install();
+}
+
+static bool count_row(void *context, struct text key, struct text value) {
+  (void)key;
+  (void)value;
+  return ++*(unsigned *)context;
+}
+
+Test(memory_store, a_row_is_found_in_its_own_table_alone) {
+  cr_assert_eq(install_one("\1\1k\1v\3\1k\1w"), 0);
+  for (enum table table = 0; table < TABLES; table++) {
+    unsigned rows = 0;
+    cr_assert(has(table, "k", "v") == (table == 1) && has(table, "k", "w") == (table == 3));
+    cr_assert_eq(f.store->functions->scan(f.store, table, text_of("k"), text_of(""), count_row, &rows, NULL),
+                 0);
+    cr_assert_eq(rows, table == 1 || table == 3);
+  }
+}
+
+Test(memory_store, a_file_that_ends_within_a_row_is_corrupt_wherever_that_is) {
+  const char whole[] = "\1\1k\1v\1\2ll\2ww";
+  for (size_t size = 1; size < sizeof whole; size++) {
+    char cut[sizeof whole] = "";
+    memcpy(cut, whole, size);
+    cr_assert_eq(install_one(cut), size == 5 || size == 12 ? 0 : ERR_CORRUPT, "%zu bytes", size);
+    cr_assert_eq(has(TABLE_INODES, "ll", "ww"), size == 12);
+    cr_assert_eq(prepare(), ERR_BAD_INPUT, "nothing is left of it");
+  }
+}
+
+Test(memory_store, a_file_of_whole_chunks_has_no_empty_one_in_its_sum) {
+  static unsigned char content[SNAPSHOT_CHUNK];
+  const struct snapshot_file file = {"a", sizeof content, checksum_fold(0, content, sizeof content)};
+  cr_assert(offer(&file, 1) == 0 && give(0, 0, content, sizeof content) == 0);
+  MISSING(1, 0, 1);
+}
+
+Test(memory_store, what_is_missing_is_the_first_run_of_files_that_are_not_whole) {
+  const struct snapshot_file files[] = {file_of("a"), file_of("bb"), file_of("c"), file_of("d"),
+                                        file_of("e")};
+  cr_assert(offer(files, 5) == 0 && give(3, 0, "d", 1) == 0);
+  MISSING(0, 0, 3);
+  cr_assert(give(0, 0, "a", 1) == 0 && give(1, 0, "b", 1) == 0 && prepare() == ERR_BAD_INPUT);
+  MISSING(1, 1, 3);
+  cr_assert_eq(give(1, 1, "bb", 2), ERR_BAD_INPUT);
+  cr_assert(give(2, 0, "c", 1) == 0 && give(1, 1, "b", 1) == 0);
+  MISSING(4, 0, 5);
+  cr_assert_eq(offer(files + 1, 3), 0);
+  MISSING(3, 0, 3);
+  cr_assert(install() == ERR_BAD_INPUT && prepare() == 0 && offer(files + 1, 3) == 0);
+  cr_assert_eq(install(), ERR_BAD_INPUT, "each offer is made ready anew");
+}
+
+Test(memory_store, a_power_loss_may_keep_lose_or_spoil_even_one_byte_and_adds_none) {
+  const struct snapshot_file file = file_of("abc");
+  unsigned kept = 0, lost = 0, spoilt = 0;
+  struct random random;
+  random_seed(&random, 1);
+  for (int i = 0; i < 200; i++) {
+    f.store->functions->receive_forget(f.store, 9);
+    cr_assert(offer(&file, 1) == 0 && give(0, 0, "a", 1) == 0);
+    memory_store_lose_power(f.store, &random);
+    cr_assert(offer(&file, 1) == 0 && f.missing.offset <= 1);
+    const uint64_t at = f.missing.offset;
+    const int status = give(0, at, &"abc"[at], 3 - at);
+    ++*(at == 0 ? &lost : status == 0 ? &kept : &spoilt);
+  }
+  cr_assert(lost > 75 && kept > 50 && spoilt > 15, "%u, %u, %u", lost, kept, spoilt);
+}
+
+static void do_nothing(void *context, struct row_store *store) {
+  cr_assert(context && store == f.store && f.wakes == f.calls, "it has read before it wakes the loop");
+}
+
+static void read_again(void *context) {
+  f.calls++;
+  if (--*(unsigned *)context > 0)
+    f.store->functions->read(f.store, do_nothing, read_again, context);
+}
+
+Test(memory_store, what_a_callback_asks_for_comes_with_the_next_poll_and_before_a_drain_ends) {
+  unsigned left = 5;
+  f.store->functions->read(f.store, do_nothing, read_again, &left);
+  row_store_poll(f.store);
+  cr_assert_eq(left, 4);
+  f.store->functions->drain(f.store, false);
+  cr_assert_eq(left, 0);
 }
