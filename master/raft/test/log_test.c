@@ -2,7 +2,7 @@
  * a segment; and what it does on a disk that is full or broken. Crashes are in simulator/test/wal_test.c. */
 #include <stdio.h>
 
-#include "lone_node.h"
+#include "lone_parts.h"
 #include "master/raft/wal_internal.h"
 
 #define FRAME WAL_FRAME_HEADER
@@ -11,6 +11,7 @@
 static struct wal *wal;
 static struct wal_options options;
 static unsigned persists, terms, failures, fetches;
+static long blocks;
 
 static void count(void *counter) {
   ++*(unsigned *)counter;
@@ -51,6 +52,7 @@ static void open_log(void) {
 }
 
 static void begin_with(uint64_t segment_size, size_t cache_size) {
+  blocks = lone_blocks();
   lone_new();
   options = (struct wal_options){&lone_world,
                                  LONE_CLUSTER,
@@ -73,6 +75,7 @@ static void begin(void) {
 static void end(void) {
   close_log();
   lone_free();
+  cr_assert_eq(lone_blocks(), blocks, "memory is lost");
 }
 
 TestSuite(log, .init = begin, .fini = end);
@@ -199,6 +202,19 @@ Test(log, all_that_comes_during_a_write_leaves_with_the_next_up_to_its_limit) {
   persists = 0;
   flush();
   cr_assert(persists == 0 && terms == 2);
+}
+
+Test(log, a_write_takes_one_reference_to_a_batch_however_many_entries_are_in_it) {
+  struct batch *batches[] = {batch_new(0), batch_new(0)};
+  for (size_t i = 0; i < 6; i++)
+    wal_append(
+        wal, i + 1,
+        &(struct wal_entry){1, checksum(NULL, 0), 0, RAFT_BARRIER, batches[i / 3], batches[i / 3]->data}, 1);
+  wal_flush(wal);
+  for (size_t i = 0; i < ARRAY_SIZE(batches); i++) {
+    cr_assert_eq(batches[i]->references, 1 + 3 + 1);
+    batch_drop(batches[i]);
+  }
 }
 
 Test(log, entries_fill_a_segment_but_for_an_eighth_or_a_page_and_terms_fill_the_rest) {

@@ -1,5 +1,6 @@
-/* What a journal starts from: logs that make no sense below their checksums, a disk that fails at any call, a
+/* What a journal starts from: logs that a crash has left, a disk that fails at any call, a
  * state that was made elsewhere, and members that are lost. */
+#include "log/written_log.h"
 #include "lone_node.h"
 #include "master/raft/wal_format.h"
 
@@ -11,94 +12,6 @@ static void begin_anew(void) {
 }
 
 /* -- logs, record by record -- */
-
-/* Each is a frame of its own. */
-struct step {
-  enum { END, OPEN, RESET, TERM, ENTRY, TORN, SKIP_FRAME, STRAY, SPARE, SHORT_SPARE } what;
-  uint64_t index, term;    /* OPEN, RESET: of the base; TERM: the vote, and the term */
-  uint64_t own_term, vote; /* OPEN, RESET */
-};
-
-static void write_log(const struct step *steps) {
-  struct bytes members = lone_members(RAFT_VOTER), *file = NULL;
-  struct wal_frame frame = {.record_count = 1};
-  uint64_t offset = 0;
-  for (const struct step *step = steps; step->what != END; step++, frame.number++) {
-    struct bytes payload = {0};
-    struct wal_record record = {WAL_ENTRY, RAFT_BARRIER, .index = step->index, .term = step->term};
-    if (step->what == OPEN || step->what == RESET || step->what >= SPARE) {
-      char name[WAL_NAME_SIZE];
-      frame.segment += 1 + (step->what == SPARE ? step->index : 0);
-      wal_segment_name(frame.segment, name);
-      file = lone_file(name);
-      memset(bytes_reserve(file, LONE_SEGMENT_SIZE), 0, LONE_SEGMENT_SIZE);
-      file->size = LONE_SEGMENT_SIZE - (step->what == SHORT_SPARE);
-      offset = frame.number = 0;
-    }
-    if (step->what == SKIP_FRAME || step->what >= SPARE)
-      continue;
-    if (step->what == TERM) {
-      record.type = WAL_TERM;
-    } else if (step->what != ENTRY && step->what != TORN) {
-      record.type = WAL_SEGMENT;
-      wal_encode_opening(&payload,
-                         &(struct wal_opening){step->what == RESET, LONE_CLUSTER, 1, LONE_SEGMENT_SIZE,
-                                               step->index, step->term, step->own_term, step->vote, false, 1,
-                                               members.data, members.size});
-    }
-    record.size = (uint32_t)payload.size;
-    record.checksum = checksum(payload.data, payload.size);
-    frame.size = WAL_FRAME_HEADER + wal_record_size(payload.size);
-    unsigned char *at = file->data + offset + WAL_FRAME_HEADER;
-    wal_encode_record(at, &record);
-    if (payload.size > 0)
-      memcpy(at + WAL_RECORD_HEADER, payload.data, payload.size);
-    wal_encode_frame(file->data + offset, &frame, checksum_fold(0, at, WAL_RECORD_HEADER));
-    *at ^= step->what == TORN;
-    offset += frame.size;
-    bytes_free(&payload);
-  }
-  bytes_free(&members);
-}
-
-/* Begins behind entry 5 of term 2, in term 3 with a vote for node 2. */
-#define FIRST                                                                                                \
-  { OPEN, 5, 2, 3, 2 }
-
-Test(start, a_log_that_makes_no_sense_is_refused_with_the_reason) {
-  static const struct {
-    struct step steps[6];
-    const char *reason;
-  } logs[] = {{{FIRST, {TERM, 0, 2}}, "the term goes back"},
-              {{FIRST, {OPEN, 5, 2, 2, 0}}, "the term goes back"},
-              {{FIRST, {TERM, 3, 3}}, "two votes"},
-              {{{OPEN, 2, 1, 3, 2}, {RESET, 5, 2, 3, 3}}, "two votes"},
-              {{FIRST, {ENTRY, 7, 3}}, "an entry is missing"},
-              {{FIRST, {ENTRY, 5, 3}}, "an entry is missing"},
-              {{FIRST, {ENTRY, 6, 3}, {ENTRY, 6, 3}}, "one of the same term"},
-              {{FIRST, {ENTRY, 6, 1}}, "out of order"},
-              {{FIRST, {ENTRY, 6, 4}}, "out of order"},
-              {{FIRST, {TORN, 6, 3}, {ENTRY, 7, 3}}, "sound ones stand behind it"},
-              {{FIRST, {TORN, 6, 3}, {OPEN, 5, 2, 3, 2}}, "a frame is broken and another segment follows"},
-              {{FIRST, {STRAY}}, "does not belong there"},
-              {{FIRST, {SKIP_FRAME}, {ENTRY, 6, 3}}, "a frame is missing"},
-              {{FIRST, {OPEN, 6, 2, 3, 2}}, "does not continue"},
-              {{FIRST, {OPEN, 5, 3, 3, 2}}, "does not continue"},
-              {{FIRST, {SPARE}, {OPEN, 5, 2, 3, 2}}, "another segment follows"},
-              {{FIRST, {SHORT_SPARE}, {SPARE}}, "another segment follows"},
-              {{FIRST, {RESET, 9, 3, 3, 2}, {ENTRY, 10, 3}}, "that the state does not hold"},
-              {{{OPEN, 6, 2, 3, 2}}, "the log begins behind 6"},
-              {{{OPEN, 4, 2, 3, 2}}, "durable entries were lost"},
-              {{{OPEN, 5, 1, 3, 2}}, "of term 2 in the state and of term 1"}};
-  for (size_t i = 0; i < ARRAY_SIZE(logs); i++, begin_anew()) {
-    write_log(logs[i].steps);
-    lone.durable = 5;
-    lone.durable_term = 2;
-    cr_assert_eq(lone_try_start(), ERR_CORRUPT, "log %zu", i);
-    TOLD(1, logs[i].reason);
-    TOLD(1, "wipe this node's data directory");
-  }
-}
 
 Test(start, a_log_that_a_crash_can_leave_is_taken) {
   static const struct {

@@ -420,6 +420,117 @@ Test(wire, a_membership_has_1_to_64_members_with_an_id_and_a_role) {
   }
 }
 
+/* -- what decoding hands over, and what it keeps -- */
+
+Test(wire, raft_is_told_the_type_and_version_of_its_messages) {
+  static const unsigned types[] = {RAFT_APPEND_ENTRIES, RAFT_APPEND_ENTRIES,      RAFT_APPEND_ENTRIES_RESULT,
+                                   RAFT_REQUEST_VOTE,   RAFT_REQUEST_VOTE_RESULT, RAFT_TIMEOUT_NOW};
+  struct bytes frames[16];
+  const size_t count = samples(frames);
+  struct wire_scratch scratch = {0};
+  struct wire_message messages[ARRAY_SIZE(types)];
+  memset(messages, 0xff, sizeof messages);
+  for (size_t i = 0; i < ARRAY_SIZE(types); i++) {
+    cr_assert_eq(decode(frames[i].data, frames[i].size, &scratch, &messages[i]), 0);
+    cr_assert(messages[i].raft.type == types[i] && !messages[i].raft.server_address, "frame %zu", i);
+    cr_assert_eq(messages[i].entries != NULL, types[i] == RAFT_APPEND_ENTRIES);
+  }
+  cr_assert(messages[2].raft.append_entries_result.version == 2 &&
+            messages[3].raft.request_vote.version == 2 && messages[4].raft.request_vote_result.version == 2);
+  free_all(frames, count, &scratch);
+}
+
+Test(wire, the_last_byte_has_a_bit_for_each_flag_and_a_head_is_used_again) {
+  struct bytes head = {0};
+  struct wire_scratch scratch = {0};
+  struct wire_message got;
+  for (unsigned each = 0; each < 4; each++) {
+    const bool one = each & 1, pre = each & 2;
+    const struct wire_message messages[] = {
+        {WIRE_VOTE, 1, .raft.request_vote = {.candidate_id = 1, .disrupt_leader = one, .pre_vote = pre}},
+        {WIRE_VOTE_RESULT, 1, .raft.request_vote_result = {.vote_granted = one, .pre_vote = pre}},
+        {WIRE_PIECES, 1, .pieces.again = one}};
+    const int bits[] = {one * VOTE_DISRUPT + pre * VOTE_PRE, one * VOTE_GRANTED + pre * VOTE_PRE, one};
+    for (size_t i = 0; i < ARRAY_SIZE(messages); i++) {
+      wire_encode(&head, CLUSTER, &messages[i], NULL);
+      cr_assert_eq(head.data[head.size - 1], bits[i], "case %u of message %zu", each, i);
+      cr_assert_eq(decode(head.data, head.size, &scratch, &got), 0);
+      cr_assert(is_taken(&messages[i], NULL));
+    }
+  }
+  free_all(&head, 1, &scratch);
+}
+
+Test(wire, entries_share_one_batch_of_their_size_and_the_scratch_grows_only_when_it_must) {
+  static const unsigned counts[] = {0, 1, 3, 3, 2, 0, 4};
+  struct wal_entry entry = make_entry(1, RAFT_COMMAND, "abc", 3),
+                   *entries[] = {&entry, &entry, &entry, &entry};
+  struct wire_scratch scratch = {0};
+  size_t most = 0;
+  for (size_t i = 0; i < ARRAY_SIZE(counts); i++) {
+    const struct wire_scratch before = scratch;
+    struct wire_message message = {WIRE_APPEND, 1,
+                                   .raft.append_entries = {.term = 1, .n_entries = counts[i]}};
+    struct bytes frame = whole_frame(&message, entries);
+    cr_assert_eq(wire_decode(frame.data, frame.size, CLUSTER, &scratch, &message), 0);
+    bytes_free(&frame);
+    cr_assert(counts[i] > most || memcmp(&before, &scratch, sizeof scratch) == 0);
+    most = counts[i] > most ? counts[i] : most;
+    cr_assert_eq(scratch.capacity, most);
+    for (size_t k = 0; k < counts[i]; k++) {
+      struct wal_entry *got = &message.entries[k];
+      const struct raft_entry *for_raft = &message.raft.append_entries.entries[k];
+      cr_assert(got->batch == for_raft->batch && got->data == for_raft->buf.base && !got->token);
+      cr_assert(got->batch->size == 3 * (size_t)counts[i] && got->data == got->batch->data + 3 * k);
+      cr_assert_arr_eq(got->data, "abc", 3);
+      got->token = got;
+    }
+    if (counts[i] > 0)
+      batch_drop(message.entries[0].batch);
+  }
+  wire_scratch_free(&scratch);
+  cr_assert(!scratch.entries && !scratch.raft_entries && scratch.capacity == 0);
+}
+
+/* Its checksum is made right. */
+static int decode_with_head(struct bytes *frame, uint32_t head, size_t size, struct wire_message *message) {
+  struct wire_scratch scratch = {0};
+  le32_store(frame->data + 28, head);
+  le64_store(frame->data, checksum(frame->data + 8, head - 8));
+  const int status = decode(frame->data, size, &scratch, message);
+  wire_scratch_free(&scratch);
+  return status;
+}
+
+Test(wire, a_head_that_ends_anywhere_else_is_corrupt_and_leaves_no_files) {
+  struct bytes frames[16];
+  const size_t count = samples(frames);
+  for (struct bytes *frame = frames; frame < frames + count; frame++) {
+    const uint32_t own = le32_load(frame->data + 28);
+    const size_t size = frame->size;
+    struct wire_message message;
+    bytes_append_u8(frame, 0);
+    for (uint32_t head = 8; head <= size + 1; head++)
+      for (size_t more = 0; more <= 1; more++) {
+        cr_assert_eq(decode_with_head(frame, head, size + more, &message),
+                     head == own && !more ? 0 : ERR_CORRUPT, "type %d, head %u", frame->data[25], head);
+        cr_assert(message.type != WIRE_MANIFEST || !message.manifest.files);
+      }
+    frame->data[25] = 0;
+    for (uint32_t head = WIRE_HEADER - 1; head <= WIRE_HEADER; head++)
+      cr_assert_eq(decode_with_head(frame, head, WIRE_HEADER, &message),
+                   head == WIRE_HEADER ? ERR_BAD_INPUT : ERR_CORRUPT);
+  }
+  free_all(frames, count, &(struct wire_scratch){0});
+}
+
+Test(wire, a_membership_has_one_version_and_ends_with_a_role) {
+  unsigned char encoded[] = {0, 1, [9] = 7, [17] = 0, RAFT_VOTER};
+  for (; encoded[0] <= 2; encoded[0]++)
+    for (size_t size = 0; size <= sizeof encoded; size++)
+      cr_assert_eq(wire_configuration_is_sound(encoded, size), encoded[0] == 1 && size == sizeof encoded);
+}
+
 /* -- for whoever looks on -- */
 
 static void expect_words(const struct bytes *frame, const char *words, uint64_t term, uint64_t stored) {
