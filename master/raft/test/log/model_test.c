@@ -564,8 +564,11 @@ Test(model, with_segments_of_which_an_eighth_is_about_a_page) {
 }
 
 Test(model, when_it_fails_or_closes_at_any_time) {
-  live_through(
-      300,
-      (struct weather){
-          .no_space = 20, .broken = 4, .closes = 2, .resets = 8, .least_segment = 200, .most_segment = 700});
+  live_through(300, (struct weather){.no_file = 30,
+                                     .no_write = 20,
+                                     .broken = 4,
+                                     .closes = 2,
+                                     .resets = 8,
+                                     .least_segment = 200,
+                                     .most_segment = 700});
 }
