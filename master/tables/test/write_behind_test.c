@@ -251,3 +251,14 @@ Test(write_behind, what_is_written_under_a_pin_stays_until_that_ends) {
       row_cache_unpin(&f.tables->cache, &pin);
   }
 }
+
+Test(write_behind, the_lists_of_dirty_and_of_frozen_rows_take_turns_and_keep_their_room) {
+  for (int round = 0; round < 3; round++) {
+    const size_t room = f.tables->dirty_capacity;
+    for (uint64_t inode = 10; inode < 20; inode++)
+      apply(ROW_PUT, inode, 1);
+    cr_assert(round < 2 || f.tables->dirty_capacity == room);
+    tables_make_durable(f.tables);
+    end_write(NULL);
+  }
+}

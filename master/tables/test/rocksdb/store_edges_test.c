@@ -53,10 +53,10 @@ static size_t write_added(void) {
   return watched_count("table write-");
 }
 
+/* A numbered one, or one with a value and the longest key. */
 static bool count_row(void *context, struct text key, struct text value) {
-  (void)key;
-  (void)value;
-  return ++*(size_t *)context;
+  *(size_t *)context += key.size == (value.size > 0 ? STORE_KEY_LIMIT : 8);
+  return true;
 }
 
 static size_t scanned(enum table table, struct text prefix, struct text from) {
@@ -99,9 +99,9 @@ Test(store_edges, rows_that_get_no_file_of_their_own_share_one_with_those_of_the
       rows[table] += fresh;
     }
     cr_assert_eq(write_added(), writes[i].files, "%s", writes[i].rows);
+    for (size_t table = 0; table < ARRAY_SIZE(tables); table++)
+      cr_assert_eq(scanned(tables[table], (struct text){0}, (struct text){0}), rows[table]);
   }
-  for (size_t table = 0; table < ARRAY_SIZE(tables); table++)
-    cr_assert_eq(scanned(tables[table], (struct text){0}, (struct text){0}), rows[table]);
 }
 
 Test(store_edges, a_shorter_key_among_the_old_ones_makes_none_of_them_new) {
