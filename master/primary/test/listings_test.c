@@ -5,6 +5,7 @@
 
 #include "leader.h"
 #include "master/namespace/entry_list.h"
+#include "master/namespace/path.h"
 
 TestSuite(listings, .init = leader_begin, .fini = leader_end);
 
@@ -171,4 +172,39 @@ Test(listings, pieces_that_were_listed_leave_a_full_cache) {
     cr_assert(fake_run(node));
   cr_assert(!got[0].answered);
   fake_settle(cluster);
+}
+
+static size_t endless_names; /* that were read */
+
+/* Of /d, which is inode 2: numbers of the greatest length, without end. */
+static int scan_without_end(struct row_store *store, enum table table, struct text prefix, struct text from,
+                            store_row_found *found, void *context, struct error *error) {
+  if (table != TABLE_EDGES)
+    return node->delayed.own->scan(store, table, prefix, from, found, context, error);
+  char name[NAME_SIZE_LIMIT] = {0};
+  struct bytes edge = {0};
+  edge_encode(&edge, &(struct edge_record){.child = 3});
+  struct row_key key = edge_key(2, text_make(name, sizeof name));
+  endless_names = from.size > 8 ? be64_load(from.data + 8) : 0;
+  do
+    be64_store(key.bytes + 8, ++endless_names);
+  while (found(context, key_text(&key), text_of_bytes(&edge)));
+  bytes_free(&edge);
+  return 0;
+}
+
+Test(listings, one_that_no_answer_can_hold_is_refused_when_that_is_known) {
+  const size_t fit = (64u << 20) / (NAME_SIZE_LIMIT + 6), piece = cluster->limits.scan_rows;
+  make_files("/d/", 3);
+  restart_cold();
+  done(AT(STAT, "/d"));
+  node->delayed.functions.scan = scan_without_end;
+  ask(0, AT(LIST, "/d"), &got[0]);
+  fake_turn(node);
+  fake_confirm(node);
+  node->primary->listing.most = piece;
+  fake_settle(cluster);
+  cr_assert(got[0].status == ANSWER_UNAVAILABLE && got[0].has_message && warned("64 MiB") == 1);
+  cr_assert(endless_names > fit - piece && endless_names < fit + 2 * piece);
+  cr_assert_eq(primary_listing_memory(node->primary), 0);
 }

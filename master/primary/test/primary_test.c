@@ -552,6 +552,12 @@ Test(primary, agrees_with_the_oracle_over_stores_in_memory) {
                      i ? "succeeded" : "failed");
 }
 
+/* Short enough to be tried on every mutant. */
+Test(primary, agrees_with_the_oracle_in_a_few_runs) {
+  for (uint64_t seed = 101; seed <= 106; seed++)
+    random_run(seed, 2000, NULL);
+}
+
 Test(primary, agrees_with_the_oracle_over_rocksdb) {
   for (uint64_t seed = 1; seed <= 4; seed++) {
     char directory[] = "/tmp/assay-primary-XXXXXX";
