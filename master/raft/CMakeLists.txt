@@ -9,11 +9,10 @@ add_library(assay-master-raft STATIC
   wal.c wal_recover.c wal_write.c wire.c)
 target_link_libraries(assay-master-raft PUBLIC assay-master-raft-formats PkgConfig::raft)
 
-assay_test(master-raft-wire test/wire_test.c LINK assay-master-raft)
 add_library(master-test-lone-node OBJECT EXCLUDE_FROM_ALL test/lone_node.c test/lone_state.c test/lone_checks.c test/driver/scenes.c)
 target_link_libraries(master-test-lone-node PUBLIC assay-master-raft)
 target_link_options(master-test-lone-node INTERFACE LINKER:--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strdup,--wrap=free)
-foreach(name follower leader work ends log)
+foreach(name follower leader work ends log wire)
   assay_test(master-raft-${name} test/${name}_test.c LINK master-test-lone-node)
 endforeach()
 assay_test(master-raft-driver test/driver/changes_test.c test/driver/entries_test.c test/driver/reads_test.c test/driver/roles_test.c

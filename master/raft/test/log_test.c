@@ -137,6 +137,19 @@ Test(log, the_newest_payloads_are_in_memory_as_far_as_they_fit_and_all_that_are_
   }
 }
 
+Test(log, every_entry_stays_in_its_place_while_the_log_grows) {
+  append(40, 104);
+  flush();
+  wal_compact(wal, 40);
+  for (int i = 0; i < 1100; i++) {
+    next_term();
+    append(1, 0);
+  }
+  cr_assert_gt(wal_base_index(wal), 0);
+  for (uint64_t index = wal_base_index(wal); index <= wal_last_index(wal); index++)
+    cr_assert_eq(wal_term_at(wal, index), index <= 40 ? 1 : index - 39);
+}
+
 Test(log, a_start_keeps_in_memory_what_the_state_has_yet_to_see_as_far_as_it_fits) {
   for (int i = 0; i < 19; i++, flush())
     append(1, 100);

@@ -6,7 +6,21 @@
 #include <criterion/criterion.h>
 #include <stdlib.h>
 
+#include "lone_parts.h"
+
 #define CLUSTER 42
+
+static long blocks;
+
+static void count_memory(void) {
+  blocks = lone_blocks();
+}
+
+static void expect_no_leak(void) {
+  cr_assert_eq(lone_blocks(), blocks, "memory is lost");
+}
+
+TestSuite(wire, .init = count_memory, .fini = expect_no_leak);
 
 static struct bytes whole_frame(const struct wire_message *message, struct wal_entry *const *entries) {
   struct bytes head = {0};
