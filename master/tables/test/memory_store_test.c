@@ -273,3 +273,25 @@ Test(memory_store, what_a_callback_asks_for_comes_with_the_next_poll_and_before_
   f.store->functions->drain(f.store, false);
   cr_assert_eq(left, 0);
 }
+
+Test(memory_store, an_install_that_is_refused_calls_nobody) {
+  f.store->functions->receive_prepare(f.store, received, NULL);
+  cr_assert(install() == ERR_BAD_INPUT && await() == ERR_BAD_INPUT);
+}
+
+Test(memory_store, a_file_is_not_whole_before_its_end_whatever_its_checksum) {
+  struct snapshot_file file = file_of("a");
+  file.size++;
+  cr_assert(offer(&file, 1) == 0 && give(0, 0, "a", 1) == 0);
+  MISSING(0, 1, 1);
+}
+
+Test(memory_store, a_store_of_one_row_has_that_row_as_its_one_file) {
+  for (char row[] = "\1\1a\1v", read[5]; row[2] <= 'z'; row[2]++) {
+    cr_assert_eq(install_one(row), 0);
+    struct store_checkpoint *now = checkpoint();
+    cr_assert(now->file_count == 1 && now->files[0].size == sizeof read);
+    cr_assert(read_piece(now, 0, 0, read, sizeof read) == 0 && memcmp(read, row, sizeof read) == 0);
+    f.store->functions->checkpoint_close(f.store, now);
+  }
+}

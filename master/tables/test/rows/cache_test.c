@@ -240,6 +240,16 @@ Test(cache, a_group_goes_with_its_last_row_unless_it_is_complete_or_pinned) {
   }
 }
 
+Test(cache, a_group_goes_alone_wherever_it_is_in_its_bucket) {
+  for (uint64_t i = 0; i < 101; i++)
+    row_cache_group(&cache, TABLE_EDGES, i, true);
+  for (uint64_t i = 0; i < 101; i++) {
+    row_cache_drop_group(&cache, directory(i * 37 % 101));
+    cr_assert_null(directory(i * 37 % 101));
+  }
+  cr_assert_eq(cache.memory, 0);
+}
+
 /* -- pins and the hand -- */
 
 Test(cache, the_oldest_pin_decides_in_whatever_order_they_end) {

@@ -260,6 +260,16 @@ Test(changes, an_install_forgets_what_is_dirty_and_how_much_would_be_replayed) {
   cr_assert(has("b:1") && !has("b:2") && !has("b:3") && has("b:4"));
 }
 
+Test(changes, an_empty_snapshot_leaves_the_root) {
+  const struct row_key root = inode_key(ROOT_INODE);
+  prepare_snapshot();
+  store_rows("b:", "1");
+  cr_assert(tables_install(f.tables, NULL) == 0 &&
+            tables_get(f.tables, TABLE_INODES, &root, &(struct text){0}));
+  expect_applied(0, 0, at_first);
+  expect_durable(0, 0);
+}
+
 static void note_refusal(void *context, struct store_checkpoint *checkpoint, uint64_t index, uint64_t term,
                          const struct error *error) {
   cr_assert(!checkpoint && index == 0 && term == 0 && strstr(error->message, "closed"));

@@ -146,8 +146,9 @@ static bool look(struct rows_work *work) {
   const bool found = work->kind == GET ? get(rows[work->group][work->name], &value)
                                        : tables_scan(f.tables, table_of(groups[work->group]), work->prefix,
                                                      work->from, see, &seen);
+  cr_assert(found || !value.data);
   if (tables_missed(f.tables) > 0) {
-    cr_assert(!found);
+    cr_assert(!found && !seen.wrong, "what was reported before the miss may be believed");
     return false;
   }
   if (work->kind == GET)

@@ -107,6 +107,28 @@ Test(tries, whatever_a_try_looks_at_or_has_fetched_counts_as_used_then) {
   cr_assert(!strcmp(list("e:dir-0001", ""), "AB") && group_in_memory(row)->referenced);
 }
 
+Test(tries, a_row_that_is_known_not_to_exist_and_a_group_that_is_missed_count_as_used_too) {
+  const char *const row = "e:dir-0001Z";
+  has(row);
+  tables_try(f.tables, NULL);
+  forget_use(row);
+  cr_assert(!has(row) && row_in_memory(row)->referenced &&
+            row_in_memory(row)->stamp == f.tables->cache.epoch);
+  cr_assert(*list("e:dir-0001", "") == '?' && group_was_used(row));
+  forget_use(row);
+  cr_assert(piece("e:dir-0001", &(struct row_key){0}) == SCAN_MISSED && group_was_used(row));
+  tables_give_up(f.tables, tried());
+}
+
+Test(tries, a_try_that_misses_nothing_allocates_nothing) {
+  list("m:d", "");
+  const size_t allocations = watched_heap.allocations;
+  tables_try(f.tables, NULL);
+  cr_assert(has("m:d1") && !has("m:d2") && !strcmp(list("m:d", ""), "1"));
+  cr_assert(piece("m:d", &(struct row_key){0}) == SCAN_WHOLE && !tried());
+  cr_assert_eq(watched_heap.allocations, allocations);
+}
+
 Test(tries, a_group_that_became_complete_is_not_called_large_by_an_older_read) {
   tables_try(f.tables, NULL);
   list("w:w", "");
@@ -349,6 +371,7 @@ Test(tries, bringing_rows_into_order_takes_turns_that_cost_the_store_nothing) {
   f.limits.settle_rows = 1;
   cr_assert_str_eq(list_in_tries("e:dir-0001", ""), "AB");
   CALLS("read, scan e:dir-0001: 2, read");
+  expect_counted(2, 2); /* of each try: whether it had all rows; whether it had to wait */
 }
 
 /* -- snapshots -- */
