@@ -516,12 +516,12 @@ void lone_start(void) {
 }
 
 static void closed(void *context) {
-  (void)context;
+  cr_assert_eq(context, &lone);
   lone.journal = NULL;
 }
 
 void lone_stop(void) {
-  LONE(close, closed, NULL);
+  LONE(close, closed, &lone);
   lone.loop_waits = false;
   lone_run(1000);
   lone.disk_waits = lone.state_waits = false;

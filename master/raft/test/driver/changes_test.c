@@ -83,6 +83,16 @@ Test(changes, a_change_waits_for_one_of_an_earlier_leader_and_for_an_entry_of_th
   TOLD(1, "changed ok: committed at index 6");
 }
 
+Test(changes, a_leader_that_has_no_entry_of_its_term_appends_one_before_a_change) {
+  lone.acknowledging = NODE(2);
+  lone_start();
+  lone_elect();
+  cr_assert_eq(change(CHANGE_ADD, 4, "d"), 0);
+  lone_run(50);
+  TOLD(1, "applies 2/2, 0 bytes\n");
+  TOLD(1, "changed ok: committed at index 3");
+}
+
 Test(changes, a_change_is_given_up_after_ten_seconds) {
   lead();
   cr_assert_eq(change(CHANGE_DEMOTE, 3, NULL), 0);
@@ -192,7 +202,10 @@ Test(changes, leadership_goes_to_a_voter_that_has_stored_an_entry_since_it_was_a
     lone.acknowledging = NODE(4);
     cr_assert_eq(transfer(0), 0);
     TOLD(0, "time-out now");
+    lone.loop_waits = true;
     lone_hear_result(target, 0, 13);
+    lone_turn();
+    lone.loop_waits = false;
     const struct raft_timeout_now *told = &lone.sent[WIRE_TIMEOUT_NOW].raft.timeout_now;
     cr_assert(told->term == 2 && told->last_log_index == 13 && told->last_log_term == 2);
     TOLD(2, target == 2 ? "to 2: time-out now" : "to 3: time-out now");

@@ -291,6 +291,19 @@ Test(entries, a_peer_that_lost_entries_gets_them_from_the_base_of_the_log_on) {
   TOLD(0, "snapshot_open");
 }
 
+Test(entries, a_rejection_of_another_term_is_no_loss) {
+  for (uint64_t term = 1; term <= 3; term += 2, begin_anew()) {
+    lead();
+    lone_hear_result(3, 0, 11);
+    lone_forget();
+    lone_hear(3, (struct wire_message){
+                     WIRE_APPEND_RESULT,
+                     .raft.append_entries_result = {.term = term, .rejected = 11, .last_log_index = 4}});
+    TOLD(0, "to 3");
+    TOLD(term == 3, "follower of term 3");
+  }
+}
+
 Test(entries, a_rejection_of_what_was_never_acknowledged_is_no_loss) {
   lead();
   lone_hear_result(3, 0, 10);

@@ -31,6 +31,16 @@ Test(reads, a_read_index_takes_more_than_half_of_the_voters_whoever_they_are) {
   }
 }
 
+Test(reads, an_answer_to_an_earlier_round_ends_that_one_whoever_gives_it) {
+  for (uint64_t peer = 2; peer <= 3; peer++, begin_anew()) {
+    lead();
+    const uint64_t round = confirm();
+    confirm();
+    hear_term(peer, round);
+    TOLD(1, "confirmed");
+  }
+}
+
 Test(reads, a_voter_that_asks_is_answered_at_once_where_two_are_a_majority) {
   for (unsigned voters = 2; voters <= 5; voters++, begin_anew()) {
     lead_voters(voters);
@@ -99,6 +109,18 @@ Test(reads, nothing_is_confirmed_before_what_was_inherited_is_committed) {
   lone_run(50);
   hear_term(2, lone.round);
   TOLD(1, "confirmed 5\nto 2: read index 5, round 5, term 4\n");
+}
+
+Test(reads, queries_that_wait_do_not_hold_up_one_that_needs_no_round) {
+  follow();
+  lone_hear_append(2, APPEND(.term = 3, AFTER(3, 2)), "3");
+  lone_elect();
+  for (int i = 0; i < 10; i++)
+    hear_read_query(2, 5);
+  lone_hear_result(2, 0, 5);
+  lone_forget();
+  hear_read_query(2, 6);
+  TOLD(1, "to 2: read index 5, round 6, term 4\n");
 }
 
 Test(reads, a_query_is_no_reply) {
@@ -196,6 +218,26 @@ Test(reads, a_follower_repeats_on_the_dot_and_each_call_has_its_own_time_out) {
     TOLD(heartbeats == 6 ? 2 : 1, "what is committed?");
     cr_assert_eq(lone.round, round + (heartbeats >= 6), "the call that waited begins when there is room");
   }
+}
+
+Test(reads, a_call_that_is_timed_out_is_not_asked_for_again) {
+  follow();
+  confirm();
+  lone_run(299);
+  lone_forget();
+  lone_run(1);
+  TOLD_ONLY("unconfirmed\n");
+}
+
+Test(reads, a_reply_that_is_not_taken_commits_nothing) {
+  follow();
+  lone_hear_append(2, APPEND(.term = 3, AFTER(3, 2)), "3");
+  const uint64_t round = confirm();
+  lone_forget();
+  hear_read_reply(3, round, 3, 4, 3);
+  hear_read_reply(2, round, 4, 4, 3);
+  hear_read_reply(2, round + 1, 3, 4, 3);
+  TOLD_ONLY("");
 }
 
 Test(reads, a_reply_commits_what_the_log_has_and_is_no_heartbeat_otherwise) {

@@ -357,3 +357,38 @@ Test(roles, a_journal_that_fails_inside_a_callback_does_no_more) {
     cr_assert_str_eq(strstr(lone_transcript(), "fatal"), "fatal: its end\n");
   }
 }
+
+Test(roles, what_waited_for_the_term_is_not_sent_by_a_journal_that_has_failed) {
+  follow();
+  lone.disk_waits = true;
+  VOTE(3, .term = 4, LOG(3, 2), .disrupt_leader = true);
+  fail();
+  lone_forget();
+  lone.disk_waits = false;
+  lone_run(1000);
+  TOLD_ONLY("");
+}
+
+Test(roles, a_leader_stays_one_whichever_write_the_disk_refuses_for_want_of_room) {
+  for (unsigned call = 1; call <= 12; call++, begin_anew()) {
+    lead();
+    lone.failing_disk_call = lone.disk_calls + call;
+    lone.disk_status = ERR_NO_SPACE;
+    for (int i = 0; i < 10; i++) {
+      lone_append(1, 1000);
+      lone_run(200);
+    }
+    TOLD(0, " of term ");
+    TOLD(10, "its own");
+  }
+}
+
+Test(roles, a_time_out_that_waits_for_its_turn_is_void_when_the_journal_fails) {
+  follow();
+  lone.loop_waits = true;
+  lone_run(600);
+  fail();
+  lone.loop_waits = false;
+  lone_run(0);
+  TOLD_ONLY("fatal: its end\n");
+}
