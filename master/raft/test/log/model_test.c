@@ -20,8 +20,10 @@ struct weather {
   int64_t least_segment, most_segment;
 };
 
+enum request_kind { CREATE, WRITE, FETCH, REMOVE, CLOSE };
+
 struct request {
-  enum { CREATE, WRITE, FETCH, REMOVE, CLOSE } kind;
+  enum request_kind kind;
   uint64_t number, offset, size, checksum;
   struct disk_file *file;
   struct iovec vectors[128];
@@ -87,7 +89,7 @@ static uint64_t number_of(const struct disk_file *file) {
   return 0;
 }
 
-static struct request *ask(int kind, uint64_t number, struct disk_file *file, void *owner) {
+static struct request *ask(enum request_kind kind, uint64_t number, struct disk_file *file, void *owner) {
   struct request *request = run.requests[run.request_count++] = xmalloc(sizeof *request);
   *request = (struct request){.kind = kind, .number = number, .file = file, .owner = owner};
   return request;
