@@ -116,7 +116,8 @@ static void list_all_but_the_path(struct fake_node *standby) {
   fake_turn(standby);
   fake_confirm(standby);
   while (!standby->primary->parked.first || !standby->primary->listings) {
-    cr_assert(!got[0].answered && delayed_reads_end_some(&standby->delayed, 1) | fake_turn(standby));
+    delayed_reads_end_some(&standby->delayed, 1);
+    cr_assert(!got[0].answered && fake_turn(standby));
   }
 }
 
