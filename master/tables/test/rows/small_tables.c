@@ -220,8 +220,8 @@ void prepare_snapshot(void) {
 /* -- looking -- */
 
 bool get(const char *row, struct text *value) {
-  struct row_key key = {.size = (uint16_t)key_in(row).size};
-  memcpy(key.bytes, key_in(row).data, key.size);
+  struct row_key key = {.size = (uint16_t)strlen(row + 2)};
+  memcpy(key.bytes, row + 2, key.size);
   return tables_get(f.tables, table_of(row), &key, value);
 }
 
