@@ -50,6 +50,7 @@ Test(snapshots, an_offer_to_any_peer_is_in_the_status_and_keeps_the_log_until_le
     cut();
     hear_has_all(peer);
     expect_status(false, false, 2, 1, 1);
+    lone_hear_result(peer, 0, 11);
     lone_run(100);
     cr_assert_eq(LONE(status).snapshot_index, 11);
     depose();
