@@ -7,6 +7,7 @@
 
 #define OPERATIONS_PER_SET_DEFAULT 2000
 #define READER_EVERY 4
+#define RIVAL_DOUBLINGS 4 /* of the operations that a rival is the best of */
 
 static const struct workload *const workloads[] = {
     &workload_mixed, &workload_register, &workload_names,
@@ -93,13 +94,33 @@ static char *put_text(char *at, const char *text) {
   return at;
 }
 
+/* Workloads name with a letter and a digit. As prefix names, the digit n is the first n of these bytes, which
+ * sort on both sides of '/', and the directory "b" begins with its neighbour "a". */
+static const char digit_bytes[] = "1.0-1.0-1";
+
+static char *put_name(const struct working_set *set, char *at, const char *end, const char *relative) {
+  for (; *relative; relative++) {
+    const bool digit = set->prefix_names && *relative >= '0' && *relative <= '9';
+    const char *bytes = digit ? digit_bytes : set->prefix_names && *relative == 'b' ? "ab" : relative;
+    const size_t size = digit ? (size_t)(*relative - '0') : bytes == relative ? 1 : strlen(bytes);
+    assert(at + size < end);
+    memcpy(at, bytes, size);
+    at += size;
+  }
+  return at;
+}
+
+bool is_name_of(const struct working_set *set, struct text name, const char *relative) {
+  char room[PATH_ROOM];
+  return text_equal(name, text_make(room, (size_t)(put_name(set, room, room + PATH_ROOM, relative) - room)));
+}
+
 static struct text place_path(const struct working_set *set, const char *relative, char *room) {
-  assert(set->top_size + (relative ? strlen(relative) : 0) + 2 <= PATH_ROOM);
   memcpy(room, set->top, set->top_size);
   char *end = room + set->top_size;
   if (relative) {
     *end++ = '/';
-    end = put_text(end, relative);
+    end = put_name(set, end, room + PATH_ROOM, relative);
   }
   *end = '\0';
   return text_make(room, (size_t)(end - room));
@@ -177,7 +198,7 @@ uint64_t seen_version(const struct arguments *arguments, enum outcome outcome, c
 
 static void begin_set(struct generator *generator, size_t group, uint64_t number) {
   struct working_set *set = &generator->groups[group];
-  *set = (struct working_set){.number = number};
+  *set = (struct working_set){.number = number, .prefix_names = generator->options.prefix_names};
   char *at = put_text(set->top, "/w");
   if (!generator->options.shared)
     at = decimal_put(at, generator->options.shard, 1);
@@ -256,7 +277,59 @@ static void draw_anything(struct draw *draw, const struct workload *workload) {
     workload->draw(draw);
 }
 
+/* One that the client may ask. */
+static void draw_allowed(struct draw *draw) {
+  const struct arguments *arguments = draw->arguments;
+  const bool reader = generator_only_reads(draw->client);
+  do
+    draw_anything(draw, draw->workload);
+  while (arguments->kind != OPERATION_CALL && ((reader && operation_is_mutation(arguments->kind)) ||
+                                               forms_cover(&draw->generator->lacking, arguments)));
+  assert(arguments->kind == OPERATION_COMMIT_BLOCK || arguments->kind == OPERATION_BATCH ||
+         arguments->path.data);
+}
+
+static bool is_within(struct text path, struct text top) {
+  return top.size > 0 && text_begins(path, top) && (path.size == top.size || path.data[top.size] == '/');
+}
+
+/* In how many ways what one takes or changes lies in what the other one does. */
+static unsigned count_meetings(const struct arguments *one, const struct arguments *other) {
+  if (one->item_count > 0)
+    return count_meetings(&one->items[0], other);
+  if (other->item_count > 0)
+    return count_meetings(one, &other->items[0]);
+  return (unsigned)(is_within(one->path, other->path) || is_within(other->path, one->path)) +
+         is_within(one->destination, other->path) + is_within(other->destination, one->path);
+}
+
+/* The best of one draw, or of many, so that all degrees of meeting come; those of a mutation count twice.
+ * That one is drawn once more. */
+static void draw_against(struct draw *draw, const struct arguments *other) {
+  draw->against = other;
+  uint64_t left = UINT64_C(1) << random_below(draw->random, RIVAL_DOUBLINGS + 1);
+  struct random best = *draw->random;
+  for (unsigned most = 0; left > 0; left--) {
+    const struct random before = *draw->random;
+    draw_allowed(draw);
+    const unsigned meetings =
+        count_meetings(draw->arguments, other) * (1 + operation_is_mutation(draw->arguments->kind));
+    if (meetings > most) {
+      most = meetings;
+      best = before;
+    }
+  }
+  struct draw again = *draw;
+  again.random = &best;
+  draw_allowed(&again);
+}
+
 void generator_next(struct generator *generator, size_t client, struct arguments *arguments) {
+  generator_next_against(generator, client, NULL, arguments);
+}
+
+void generator_next_against(struct generator *generator, size_t client, const struct arguments *other,
+                            struct arguments *arguments) {
   const struct workload *workload = generator->workload;
   struct note *note;
   struct working_set *set = set_of(generator, client, &note);
@@ -274,12 +347,10 @@ void generator_next(struct generator *generator, size_t client, struct arguments
                       .arguments = arguments,
                       .text = &generator->text,
                       .client = client};
-  do
-    draw_anything(&draw, workload);
-  while (arguments->kind != OPERATION_CALL &&
-         ((reader && operation_is_mutation(arguments->kind)) || forms_cover(&generator->lacking, arguments)));
-  assert(arguments->kind == OPERATION_COMMIT_BLOCK || arguments->kind == OPERATION_BATCH ||
-         arguments->path.data);
+  if (other)
+    draw_against(&draw, other);
+  else
+    draw_allowed(&draw);
 }
 
 void generator_learn(struct generator *generator, size_t client, const struct arguments *arguments,

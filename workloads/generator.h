@@ -41,6 +41,7 @@ struct working_set {
   uint64_t number, drawn; /* operations drawn from it so far */
   char top[64];
   size_t top_size;
+  bool prefix_names;              /* as in struct generator_options */
   bool made[OBJECTS_MAX];         /* of the set-up steps */
   size_t made_count;              /* the first so many are made for certain */
   uint64_t versions[OBJECTS_MAX]; /* of the workload's objects, as last seen; 0: not seen */
@@ -76,6 +77,7 @@ struct draw {
   struct arguments *arguments;
   struct drawn_text *text;
   size_t client;
+  const struct arguments *against; /* what it is to race with; NULL: nothing */
 };
 
 struct workload {
@@ -119,6 +121,8 @@ void learn_locks(struct note *note, const struct arguments *call, enum outcome o
 /* The arguments' path, or destination, becomes `relative` below the set's top (NULL: the top itself). */
 void draw_path(struct draw *draw, const char *relative);
 void draw_destination(struct draw *draw, const char *relative);
+/* Whether a name that an answer tells is the one that draw_path() makes of `relative`. */
+bool is_name_of(const struct working_set *set, struct text name, const char *relative);
 /* The arguments' value becomes one that no other operation of the run ever sets: "v<client>-<n>". */
 void draw_value(struct draw *draw);
 /* With the given probability the set becomes conditional on the version last seen of `object`. */

@@ -53,6 +53,14 @@ static char *append_place(const struct working_set *set, int place, int depth, c
   return at;
 }
 
+/* -1: it is no wanderer's. */
+static int wanderer_named(const struct working_set *set, struct text name) {
+  for (size_t number = 0; number < WANDERERS; number++)
+    if (is_name_of(set, name, (const char[]){'m', (char)('0' + number), '\0'}))
+      return wanderer(number);
+  return -1;
+}
+
 static int any_wanderer(struct draw *draw) {
   return wanderer(random_below(draw->random, WANDERERS));
 }
@@ -65,8 +73,33 @@ static int any_target(struct draw *draw, int not_this) {
   return target;
 }
 
+/* The wanderer whose name stands `up` names before the end of a path; -1: none does. */
+static int wanderer_in(const struct working_set *set, struct text path, size_t up) {
+  struct text name = {0};
+  for (size_t i = 0; i <= up && path.size > 0; i++) {
+    const char *slash = memrchr(path.data, '/', path.size);
+    name = text_make(slash + 1, (size_t)(path.data + path.size - slash - 1));
+    path = text_make(path.data, (size_t)(slash - path.data));
+  }
+  return wanderer_named(set, name);
+}
+
+/* Where the other one moves a wanderer into another, this moves that into the first. */
+static bool draw_crossing(struct draw *draw, int *target) {
+  const struct arguments *other = draw->against;
+  const int host = other ? wanderer_in(draw->set, other->destination, 1) : -1;
+  if (host < 0 || !random_chance(draw->random, 0.5))
+    return false;
+  draw->note->object = host;
+  *target = wanderer_in(draw->set, other->destination, 0);
+  return true;
+}
+
 static void draw_move(struct draw *draw, char *path) {
-  const int moved = draw->note->object, target = any_target(draw, moved);
+  int target;
+  if (!draw_crossing(draw, &target))
+    target = any_target(draw, draw->note->object);
+  const int moved = draw->note->object;
   draw->note->other = target;
   append_place(draw->set, moved, 0, path);
   draw_path(draw, path);
@@ -106,9 +139,9 @@ static void learn_moves(struct working_set *set, const struct note *note, const 
   if (arguments->kind != OPERATION_LIST || outcome != OUTCOME_OK)
     return;
   for (size_t i = 0; i < answer->entry_count; i++) {
-    const struct text name = answer->entries[i].name;
-    if (name.size == 2 && name.data[0] == 'm' && name.data[1] >= '0' && name.data[1] < '0' + WANDERERS)
-      set->parents[wanderer((size_t)(name.data[1] - '0'))] = note->object;
+    const int listed = wanderer_named(set, answer->entries[i].name);
+    if (listed >= 0)
+      set->parents[listed] = note->object;
   }
 }
 

@@ -24,6 +24,7 @@ struct generator_options {
   uint64_t shard;       /* which of several generators of one run this is: its working sets are its own … */
   uint64_t shard_count; /* … unless `shared` */
   bool shared;          /* all shards work on the same paths */
+  bool prefix_names;    /* names begin with other names: "f", "f1", "f1." in the place of "f0", "f1", "f2" */
   uint64_t operations_per_set; /* after so many operations the working set rotates to new directories; 0:
                                   default */
 };
@@ -45,6 +46,11 @@ void generator_free(struct generator *generator);
 /* Draws the next operation for logical client `client`. The text of `arguments` is valid until the next call.
  */
 void generator_next(struct generator *generator, size_t client, struct arguments *arguments);
+
+/* The same, but likely one that names what `other` names, or something above or below it: an operation to
+ * race with that one. NULL: any. */
+void generator_next_against(struct generator *generator, size_t client, const struct arguments *other,
+                            struct arguments *arguments);
 
 /* Tells the generator how an operation it drew ended (for if_version and for names that now exist). */
 void generator_learn(struct generator *generator, size_t client, const struct arguments *arguments,

@@ -107,6 +107,69 @@ Test(generator, mixed_draws_every_operation_that_a_master_answers) {
   generator_free(generator);
 }
 
+/* Only the spelling differs: no two names become one, and what answers tell is understood. */
+Test(generator, prefix_names_change_no_outcome) {
+  for (const struct workload_description *workload = workload_list(); workload->name; workload++) {
+    struct generator_tally tallies[2] = {0};
+    for (size_t i = 0; i < 2; i++) {
+      struct generator *generator =
+          make(&(struct generator_options){.workload = workload->name, .prefix_names = i});
+      drive(generator, 1, 3000, 0, &tallies[i]);
+      generator_free(generator);
+    }
+    cr_expect_arr_eq(&tallies[0], &tallies[1], sizeof tallies[0], "%s", workload->name);
+  }
+}
+
+/* A generator whose set-up is done. */
+static struct generator *make_ready(const struct generator_options *options) {
+  struct generator *generator = make(options);
+  for (size_t step = 0; step < 50; step++) {
+    struct arguments asked;
+    generator_next(generator, 0, &asked);
+    if (asked.parents)
+      generator_learn(generator, 0, &asked, OUTCOME_OK, &(struct answer){0});
+  }
+  return generator;
+}
+
+static size_t renames_to_longer_names(bool prefix_names) {
+  struct generator *generator =
+      make_ready(&(struct generator_options){.workload = "names", .prefix_names = prefix_names});
+  size_t count = 0;
+  for (size_t step = 0; step < 1000; step++) {
+    struct arguments asked;
+    generator_next(generator, 0, &asked);
+    count += asked.destination.size > asked.path.size && text_begins(asked.destination, asked.path);
+  }
+  generator_free(generator);
+  return count;
+}
+
+Test(generator, prefix_names_begin_with_each_other) {
+  cr_assert_eq(renames_to_longer_names(false), 0);
+  cr_assert_gt(renames_to_longer_names(true), 10);
+}
+
+static size_t crossings(bool against) {
+  const struct arguments move = {
+      .kind = OPERATION_RENAME, .path = text_of("/w0-0-0/h1/m1"), .destination = text_of("/w0-0-0/h0/m0/m1")};
+  struct generator *generator = make_ready(&(struct generator_options){.workload = "moves"});
+  size_t count = 0;
+  for (size_t step = 0; step < 1000; step++) {
+    struct arguments asked;
+    generator_next_against(generator, 1, against ? &move : NULL, &asked);
+    count += text_equal(asked.destination, text_of("/w0-0-0/h1/m1/m0"));
+  }
+  generator_free(generator);
+  return count;
+}
+
+Test(generator, a_rival_of_a_move_often_crosses_it) {
+  cr_assert_lt(crossings(false), 30);
+  cr_assert_gt(crossings(true), 300);
+}
+
 /* Appends all that was drawn, as text. */
 static void record(struct generator *generator, size_t client, struct bytes *text) {
   struct arguments arguments;
