@@ -12,9 +12,9 @@ const char *counter_name(enum counter counter) {
 }
 
 const char *step_name(enum step step) {
-  static const char *const names[] = {"next-election",   "next-term",     "next-append",  "next-change",
-                                      "next-truncation", "next-segment",  "next-install", "next-compaction",
-                                      "next-read",       "previous-fault"};
+  static const char *const names[] = {"next-election",   "next-term",    "next-append",   "next-change",
+                                      "next-truncation", "next-segment", "next-install",  "next-compaction",
+                                      "next-read",       "next-scan",    "previous-fault"};
   _Static_assert(ARRAY_SIZE(names) == STEPS, "every step has a name");
   return names[step];
 }
@@ -198,8 +198,8 @@ static void find_many(const struct facts *facts, struct random *random, size_t c
     targets[order[i]] = true;
 }
 
-/* Beside the primary. */
-static void fill_half(const struct facts *facts, struct random *random, bool *targets) {
+/* Beside the primary: up to half of the voters; with `less`, below half. */
+static void fill_half(const struct facts *facts, struct random *random, bool less, bool *targets) {
   size_t others[CLUSTER_NODES_MAX], count = 0, voters = 0;
   for (size_t i = 0; i < facts->nodes; i++) {
     const bool votes = !facts->outside[i] && !facts->standby[i];
@@ -208,8 +208,14 @@ static void fill_half(const struct facts *facts, struct random *random, bool *ta
       others[count++] = i;
   }
   random_shuffle(random, others, count, sizeof *others);
-  for (size_t i = 0; i < count && i + 1 < voters / 2; i++)
+  for (size_t i = 0; i < count && i + 1 < (voters - less) / 2; i++)
     targets[others[i]] = true;
+}
+
+static void fill_primary_side(const struct facts *facts, struct random *random, bool *targets) {
+  fill_half(facts, random, true, targets);
+  for (size_t i = 0; i < facts->nodes; i++)
+    targets[i] |= facts->standby[i];
 }
 
 int planned_fault_find(const struct planned_fault *entry, const struct facts *facts, struct random *random,
@@ -242,7 +248,12 @@ int planned_fault_find(const struct planned_fault *entry, const struct facts *fa
   case WHOM_HALF:
     node = facts->primary;
     if (node >= 0)
-      fill_half(facts, random, targets);
+      fill_half(facts, random, false, targets);
+    break;
+  case WHOM_PRIMARY_SIDE:
+    node = facts->primary;
+    if (node >= 0)
+      fill_primary_side(facts, random, targets);
     break;
   default:
     if (entry->whom == WHOM_STEPPER && memchr(facts->stepper, true, sizeof facts->stepper)) {
@@ -255,9 +266,11 @@ int planned_fault_find(const struct planned_fault *entry, const struct facts *fa
   }
   if (node < 0)
     return error_set(error, ERR_UNAVAILABLE, "nobody is known to be %s",
-                     entry->whom == WHOM_PRIMARY || entry->whom == WHOM_HALF ? "primary"
-                     : entry->whom == WHOM_OLD_PRIMARY                       ? "old-primary"
-                                                                             : "follower");
+                     entry->whom == WHOM_PRIMARY || entry->whom == WHOM_HALF ||
+                             entry->whom == WHOM_PRIMARY_SIDE
+                         ? "primary"
+                     : entry->whom == WHOM_OLD_PRIMARY ? "old-primary"
+                                                       : "follower");
   targets[node] = true;
   return 0;
 }

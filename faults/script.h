@@ -41,6 +41,7 @@ enum step {
   STEP_INSTALL,    /* … that its log begins anew: the last write before a snapshot is installed */
   STEP_COMPACTION, /* it removes a segment */
   STEP_READ,       /* it begins to read rows that it has not in memory */
+  STEP_SCAN,       /* it reads on in a directory, behind names that it has read before */
   STEP_PREVIOUS,   /* no node's: the entry before this one has come */
   STEPS,
 };
@@ -70,11 +71,12 @@ enum whom {
   WHOM_MINORITY,
   WHOM_MAJORITY,
   WHOM_ALL,
-  WHOM_LAST,    /* whom the latest fault hit */
-  WHOM_STEPPER, /* who took the step that it, or an entry that it follows, came on; if none is known, a
-                   follower */
-  WHOM_VOTER,   /* a follower that votes and is not the old primary; if there is none, any follower */
-  WHOM_HALF,    /* the primary and other voters, not the old primary: half of the voters, or just less */
+  WHOM_LAST,         /* whom the latest fault hit */
+  WHOM_STEPPER,      /* who took the step that it, or an entry that it follows, came on; if none is known, a
+                        follower */
+  WHOM_VOTER,        /* a follower that votes and is not the old primary; if there is none, any follower */
+  WHOM_HALF,         /* the primary and other voters, not the old primary: half of the voters, or just less */
+  WHOM_PRIMARY_SIDE, /* the primary, all that do not vote, and as many voters as leave the rest a majority */
   WHOMS
 };
 
@@ -203,6 +205,7 @@ enum episode_needs {
   NEEDS_READERS = 2,      /* … and read at any node */
   NEEDS_SNAPSHOTS = 4,    /* a log so short that who falls behind is sent a snapshot */
   NEEDS_SMALL_CACHES = 8, /* rows and entries that must be read from the disk */
+  NEEDS_LISTINGS = 16,    /* directories that are listed often, and read from the store in pieces */
 };
 
 struct episodes_options {

@@ -114,7 +114,8 @@ static const char *const whoms[WHOMS] = {[WHOM_PRIMARY] = "primary",
                                          [WHOM_LAST] = "last",
                                          [WHOM_STEPPER] = "stepper",
                                          [WHOM_VOTER] = "any-voter",
-                                         [WHOM_HALF] = "half"};
+                                         [WHOM_HALF] = "half",
+                                         [WHOM_PRIMARY_SIDE] = "primary-side"};
 
 static int read_targets(const struct script_place *place, const json_t *value, struct planned_fault *entry) {
   entry->whom = WHOM_LISTED;

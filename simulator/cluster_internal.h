@@ -11,6 +11,8 @@ struct operation;
 struct primary;
 struct sessions;
 
+#define CUTS_KEPT 4
+
 struct sim_node {
   struct sim_cluster *cluster;
   size_t number;
@@ -32,6 +34,8 @@ struct sim_node {
   uint64_t receiving_index, receiving_term; /* of the snapshot that is being received */
   uint64_t last_index;                      /* of the log, when it was last up */
   uint64_t lost_index;                      /* of the log that its disk held when that was lost; 0: never */
+  uint64_t cuts[CUTS_KEPT]; /* the latest indexes that its log was seen to be cut at, the last first; */
+  size_t cut_count;         /* … since it began, or received a snapshot */
   int64_t excused_until_ns;
   bool closed;
 };
@@ -83,6 +87,12 @@ void cluster_observe_membership(struct sim_node *node);
 bool cluster_is_settled(const struct sim_cluster *cluster, size_t as_of);
 bool cluster_is_member(const struct sim_cluster *cluster, size_t as_of, size_t node, bool voter);
 
+/* -- storage.c -- */
+/* Its journal is about to decide whether it cuts its log. */
+void cluster_observe_cuts(struct sim_node *node);
+/* Whether some node keeps more than a cluster at rest may; `text` says what. All nodes are up. */
+bool cluster_keeps_too_much(const struct sim_cluster *cluster, char *text, size_t size);
+
 /* -- reports.c -- */
 struct reports *reports_new(struct sim_cluster *cluster);
 void reports_free(struct reports *reports);
@@ -94,6 +104,8 @@ struct sessions *sessions_new(struct sim_cluster *cluster);
 void sim_sessions_free(struct sessions *sessions);
 /* From now on clients do not rest, until each has been answered once; nothing is omitted. */
 void sessions_healed(struct sessions *sessions);
+/* A node has begun to lead. */
+void sessions_elected(struct sessions *sessions);
 void sessions_stop(struct sessions *sessions);
 /* They have stopped. Some of them ask once more, from `at_ns` on and within `within_ns`. */
 void sessions_volley(struct sessions *sessions, int64_t at_ns, int64_t within_ns, struct random *random);

@@ -16,6 +16,7 @@
  *   busy-with-nothing     a settled leader refuses a change as "under way" only while one is (membership.c)
  *   tree                  the tables are a tree (primary_audit)
  *   gone-for-good         what one report was told does not exist, no later one finds (reports.c)
+ *   bounded-storage       when all has healed, logs are cut, and old files and snapshots go (storage.c)
  *
  * The first four are those of the Raft paper's Figure 3 (Ongaro and Ousterhout, 2014). Knows what it is told
  * and nothing else; who is told of a violation stops the world, so that only the first one counts. */

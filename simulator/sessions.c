@@ -20,6 +20,8 @@
 
 #define NUMBERS_SPARE 4 /* for clients that meet an info */
 #define VOLLEY_DRAWS 16 /* for an operation of the kind that a volley is made of */
+#define RIVALS 2        /* clients that one mutation wakes, at most */
+#define WAVES 2         /* of clients who are woken and wake others */
 #define RETRY_NS (50 * NS_PER_MS)
 #define THINK_LIMIT_NS NS_PER_S /* when everything has healed, and the cluster's liveness is checked */
 #define THINK_HEALED_NS (500 * NS_PER_MS) /* at most, on average: liveness is not to wait for it */
@@ -41,15 +43,17 @@ struct sim_session {
   enum sim_session_state state;
   struct team *team;
   struct random random;
-  uint32_t number;        /* of its process; 0: none yet */
-  uint64_t rest;          /* counts them: the end of an earlier one is void */
-  struct request request; /* the operation under way */
-  struct bytes text;      /* what it points into */
-  size_t position;        /* in the history */
-  bool foreign;           /* the workload has not drawn it */
-  bool answered;          /* since the heal */
-  bool in_doubt;          /* of its last operation: its process can have no other */
-  bool in_volley;         /* until it is answered */
+  uint32_t number;                 /* of its process; 0: none yet */
+  uint64_t rest;                   /* counts them: the end of an earlier one is void */
+  struct request request;          /* the operation under way */
+  struct bytes text;               /* what it points into */
+  const struct sim_session *rival; /* whose mutation has woken it; NULL: none has */
+  unsigned wave;                   /* 0: its operation is its own; else one more than that of its rival */
+  size_t position;                 /* in the history */
+  bool foreign;                    /* the workload has not drawn it */
+  bool answered;                   /* since the heal */
+  bool in_doubt;                   /* of its last operation: its process can have no other */
+  bool in_volley;                  /* until it is answered */
 };
 
 struct sessions {
@@ -70,7 +74,7 @@ struct sessions {
   size_t next_omitted; /* in the plan */
   bool healed, stopped, ended;
   int64_t burst_begin_ns, burst_end_ns;
-  struct random pace;
+  struct random pace, meetings;
   uint64_t ok, fail, info;
   struct appointment *appointments;
 };
@@ -142,6 +146,8 @@ static void rest(struct sim_session *session) {
   struct sessions *all = session->all;
   session->state = is_done(session) ? SESSION_STOPPED : SESSION_RESTING;
   session->rest++;
+  session->rival = NULL;
+  session->wave = 0;
   if (session->state == SESSION_STOPPED)
     return;
   const int64_t mean_ns = all->cluster->plan->think_ns;
@@ -149,6 +155,43 @@ static void rest(struct sim_session *session) {
   const int64_t think_ns = draw_exponential(&session->random, brief ? THINK_HEALED_NS : mean_ns);
   const int64_t now_ns = sim_now_ns(all->cluster->world);
   appoint(all, session, in_burst(all, now_ns + 1 + think_ns));
+}
+
+/* Its rest ends early: within so many trips of a message. */
+static void wake(struct sim_session *session, int64_t trips) {
+  struct sessions *all = session->all;
+  const struct weather *weather = sim_weather(all->cluster->world);
+  const int64_t within_ns = trips * (weather->delay_ns + weather->jitter_ns);
+  session->rest++;
+  appoint(all, session, sim_now_ns(all->cluster->world) + random_between(&all->meetings, 0, within_ns));
+}
+
+/* What they ask arrives before this mutation is committed, or just before it arrives. A rename has rivals for
+ * each of its two names. */
+static void wake_rivals(struct sim_session *session) {
+  struct sessions *all = session->all;
+  const double names = session->request.asked.kind == OPERATION_RENAME ? 2 : 1;
+  if (all->healed || session->wave == WAVES ||
+      !random_chance(&all->meetings, names * all->cluster->plan->races))
+    return;
+  const size_t first = (size_t)random_below(&all->meetings, all->count);
+  for (size_t i = 0, woken = 0; i < all->count && woken < RIVALS; i++) {
+    struct sim_session *other = &all->sessions[(first + i) % all->count];
+    if (other->state != SESSION_RESTING || other->rival)
+      continue;
+    other->rival = session;
+    other->wave = session->wave + 1;
+    wake(other, 1);
+    woken++;
+  }
+}
+
+/* What they ask arrives while the new leader learns what is committed, and the others who leads. */
+void sessions_elected(struct sessions *all) {
+  for (size_t i = 0; i < all->count && !all->healed; i++)
+    if (all->sessions[i].state == SESSION_RESTING &&
+        random_chance(&all->meetings, all->cluster->plan->election_wakes))
+      wake(&all->sessions[i], 4);
 }
 
 /* -- numbers -------------------------------------------------------------------------------------------- */
@@ -295,6 +338,10 @@ static bool is_omitted(struct sessions *all) {
 
 static void draw_operation(struct sim_session *session, struct arguments *drawn) {
   struct sessions *all = session->all;
+  if (session->rival) {
+    generator_next_against(all->generator, session->index, &session->rival->request.asked, drawn);
+    return;
+  }
   unsigned left = session->in_volley && all->volley != VOLLEY_ANY ? VOLLEY_DRAWS : 1;
   do
     generator_next(all->generator, session->index, drawn);
@@ -331,6 +378,7 @@ static void start(struct sim_session *session) {
     return;
   }
   draw_operation(session, &drawn);
+  session->rival = NULL;
   session->foreign = delete_above(session, &drawn);
   if (is_omitted(all)) {
     rest(session);
@@ -349,6 +397,8 @@ static void start(struct sim_session *session) {
   session->state = SESSION_BUSY;
   const bool anywhere = reads && session->index < all->cluster->plan->any_readers;
   master_client_submit(anywhere ? team->reader : team->client, request, answered, session);
+  if (!reads)
+    wake_rivals(session);
 }
 
 /* -- life ----------------------------------------------------------------------------------------------- */
@@ -385,11 +435,13 @@ struct sessions *sessions_new(struct sim_cluster *cluster) {
   all->count = plan->clients;
   all->history = history_new();
   sim_stream(cluster->world, "pace", 0, &all->pace);
+  sim_stream(cluster->world, "meetings", 0, &all->meetings);
   struct random workload;
   sim_stream(cluster->world, "workload", 0, &workload);
   const struct generator_options options = {.workload = plan->workload,
                                             .seed = random_next(&workload),
-                                            .operations_per_set = plan->operations_per_set};
+                                            .operations_per_set = plan->operations_per_set,
+                                            .prefix_names = plan->prefix_names};
   const int status = generator_new(&options, &all->generator, &error);
   assert(status == 0 && "a plan's workload is one that there is");
   all->sessions = xcalloc(all->count, sizeof *all->sessions);

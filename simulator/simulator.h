@@ -45,6 +45,8 @@ struct plan {
   size_t queue_limit;    /* requests at a primary, beyond which it is overloaded; 0: that of production */
   size_t listing_piece;  /* names that a primary lists in one turn; 0: 2 */
   size_t snapshot_piece; /* bytes of a snapshot in one frame; 0: 48 */
+  uint64_t
+      checkpoint_every; /* entries, of the journal in shared files; 0: from 2 to 17, by snapshot_threshold */
   struct weather weather;
   /* chances, until everything heals */
   double refused_batches; /* that the journal does not take a batch */
@@ -57,7 +59,10 @@ struct plan {
   size_t any_readers; /* so many of them, the first, read at any node, and not at the primary alone */
   size_t outstanding; /* so many of them share a connection and a client number; 0: 1 */
   bool reports;       /* workers report blocks to each node */
-  int64_t think_ns;   /* mean time between an answer and the client's next operation, in a burst */
+  bool prefix_names;  /* names begin with other names */
+  double races;       /* chance that a mutation wakes clients who rest, to ask at once for what it touches */
+  double election_wakes;        /* chance, for each client who rests, that an election wakes it */
+  int64_t think_ns;             /* mean time between an answer and the client's next operation, in a burst */
   int64_t burst_ns, silence_ns; /* mean lengths of the times when clients work and when they rest */
   int64_t request_timeout_ns, attempt_timeout_ns;
   uint64_t operations_per_set;

@@ -113,15 +113,34 @@ static void full_and_crash(struct episodes *schedule, int64_t at) {
  * that is over valid again; slow, it makes the primary the last to notice that it is alone. */
 static void alone_in_time(struct episodes *schedule, int64_t at) {
   const int64_t stay = span(schedule, 3, 8);
-  const double seconds = round(scale(&schedule->random, 0.3, 100) * 1000) / 1000;
+  const double back = set_back(schedule);
   const double slow = round((0.4 + 0.4 * random_unit(&schedule->random)) * 1000) / 1000;
   const bool stalled = chance(schedule, 0.4), jumps = chance(schedule, 0.8);
   if (jumps)
-    add(schedule, FAULT_CLOCK_JUMP, WHOM_PRIMARY, at, 0)->strength = -seconds;
+    add(schedule, FAULT_CLOCK_JUMP, WHOM_PRIMARY, at, 0)->strength = back;
   if (!jumps || !stalled)
     add(schedule, FAULT_CLOCK_DRIFT, jumps ? WHOM_LAST : WHOM_PRIMARY, at, 2 * stay)->strength = -slow;
   add(schedule, stalled ? FAULT_PARTITION_STALLED : FAULT_PARTITION, WHOM_LAST,
       at + span(schedule, 0.01, 0.3), stay);
+}
+
+/* The primary's machine is suspended, and its clocks all but stand with it. It wakes, not yet connected, and
+ * goes on as if no time had passed, long after the others have replaced it and cut their logs. */
+static void suspended(struct episodes *schedule, int64_t at) {
+  const int64_t asleep = span(schedule, 4, 20), alone = asleep + span(schedule, 1, 4);
+  add(schedule, FAULT_CLOCK_DRIFT, WHOM_PRIMARY, at, alone)->strength = -0.95;
+  if (chance(schedule, 0.5))
+    add(schedule, FAULT_CLOCK_JUMP, WHOM_LAST, at, 0)->strength = set_back(schedule);
+  add(schedule, FAULT_PAUSE, WHOM_LAST, at, asleep);
+  add(schedule, FAULT_PARTITION, WHOM_LAST, at, alone);
+}
+
+/* A primary is replaced, comes back, and has the time to tidy up. Then everybody starts again, from what the
+ * two have left. */
+static void replace_and_restart(struct episodes *schedule, int64_t at) {
+  const int64_t away = span(schedule, 2.5, 6);
+  add(schedule, FAULT_PARTITION, WHOM_PRIMARY, at, away);
+  crash_all(schedule, at + away + span(schedule, 1, 5));
 }
 
 /* One is cut off, comes back as another one goes: no two have the same idea of the log. */
@@ -171,6 +190,9 @@ static const struct episode episodes[] = {
     {BIT(DISK_SLOW) | BIT(POWER_LOSS), 0.7, slow_and_crash},
     {BIT(DISK_FULL) | BIT(POWER_LOSS), 0.5, full_and_crash},
     {BIT(CLOCK_DRIFT) | BIT(CLOCK_JUMP) | BIT(PARTITION) | BIT(PARTITION_STALLED), 2, alone_in_time},
+    {BIT(CLOCK_DRIFT) | BIT(CLOCK_JUMP) | BIT(PARTITION) | BIT(PAUSE), 2, suspended, 2.5,
+     NEEDS_LOAD | NEEDS_SNAPSHOTS},
+    {BIT(PARTITION) | BIT(POWER_LOSS), 0.7, replace_and_restart, 1, NEEDS_LOAD},
     {BIT(PARTITION) | BIT(POWER_LOSS), 0.7, relay},
     {BIT(PARTITION) | BIT(POWER_LOSS), 0.7, take_turns},
     {BIT(DISK_ERROR_SYNC) | BIT(POWER_LOSS), 0.7, fail_and_crash},

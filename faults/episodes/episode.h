@@ -127,6 +127,11 @@ static inline void add_at(struct episodes *schedule, enum fault_kind kind, size_
   planned->targets[node] = true;
 }
 
+/* Between 0.3 and 100 s: the strength of a wall clock that is set back. */
+static inline double set_back(struct episodes *schedule) {
+  return -round(scale(&schedule->random, 0.3, 100) * 1000) / 1000;
+}
+
 /* ---- Whom ---- */
 
 static inline enum whom one(struct episodes *schedule) {

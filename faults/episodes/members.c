@@ -1,6 +1,8 @@
 /* members.c: episodes in which the members change, or leadership is handed over. */
 #include "faults/episodes/episode.h"
 
+#define CLIENT_PATIENCE_NS NS_PER_S /* with a node that does not answer */
+
 static void change_at(struct episodes *schedule, int64_t at) {
   const double draw = random_unit(&schedule->random);
   const enum fault_kind fault = draw < 0.25   ? FAULT_MEMBERSHIP_REMOVE
@@ -109,18 +111,35 @@ static void change_on_both_sides(struct episodes *schedule, int64_t at) {
   take_vote(schedule, at, 0);
 }
 
+/* The clocks of whom the fault before has hit become so slow that they are the last to notice anything; their
+ * wall clocks may be set back, too. */
+static void slow_down(struct episodes *schedule, int64_t at, int64_t for_ns, double least) {
+  const double slow = round((least + (0.95 - least) * random_unit(&schedule->random)) * 1000) / 1000;
+  then(add(schedule, FAULT_CLOCK_DRIFT, WHOM_LAST, at, for_ns), 0)->strength = -slow;
+  if (chance(schedule, 0.5))
+    then(add(schedule, FAULT_CLOCK_JUMP, WHOM_LAST, at, 0), 0)->strength = set_back(schedule);
+}
+
 /* A primary whose clock is slow is cut off, and is the last to notice. It changes the members meanwhile, or
  * is heard again, by some, while it takes itself for the leader still. */
 static void deposed(struct episodes *schedule, int64_t at) {
   const int64_t settled = give_votes(schedule, at), stay = span(schedule, 2, 7);
-  const double slow = round((0.7 + 0.25 * random_unit(&schedule->random)) * 1000) / 1000;
-  on(add(schedule, FAULT_CLOCK_DRIFT, WHOM_PRIMARY, at, 2 * stay + settled), STEP_APPEND, 0)->strength =
-      -slow;
-  then(add(schedule, FAULT_PARTITION, WHOM_LAST, at, stay), span(schedule, 0.01, 0.3));
+  on(add(schedule, FAULT_PARTITION, WHOM_PRIMARY, at, stay), STEP_APPEND, span(schedule, 0.01, 0.3));
+  slow_down(schedule, at, 2 * stay + settled, 0.7);
   if (chance(schedule, 0.5))
     take_vote(schedule, at, span(schedule, 0.01, 0.3));
   if (chance(schedule, 0.7))
     on(add(schedule, FAULT_PARTITION_BRIDGE, WHOM_VOTER, at, stay + span(schedule, 1, 5)), STEP_ELECTION, 0);
+}
+
+/* Such a primary is cut off in company: of those who do not vote, and of too few who do. Their clocks are as
+ * slow as its heartbeats, so they go on following it, and are read at, while the others have another one. */
+static void deposed_in_company(struct episodes *schedule, int64_t at) {
+  const int64_t settled = give_votes(schedule, at), stay = span(schedule, 3, 8) + CLIENT_PATIENCE_NS;
+  for (size_t voters = schedule->options->nodes; voters > 3 && chance(schedule, 0.75); voters--)
+    then(add(schedule, FAULT_MEMBERSHIP_DEMOTE, WHOM_VOTER, at, 0), settled);
+  then(add(schedule, FAULT_PARTITION, WHOM_PRIMARY_SIDE, at, stay), settled);
+  slow_down(schedule, at, stay, 0.85);
 }
 
 static const struct episode episodes[] = {
@@ -131,7 +150,9 @@ static const struct episode episodes[] = {
     {CHANGES | BIT(POWER_LOSS) | BIT(PARTITION), 1.5, change_and_fall},
     {CHANGES | BIT(PARTITION), 1.5, duel},
     {CHANGES | BIT(PARTITION), 2, change_on_both_sides, 3, 0, 5},
-    {CHANGES | BIT(PARTITION) | BIT(PARTITION_BRIDGE) | BIT(CLOCK_DRIFT), 2, deposed, 1.5,
+    {CHANGES | BIT(PARTITION) | BIT(PARTITION_BRIDGE) | BIT(CLOCK_DRIFT) | BIT(CLOCK_JUMP), 2, deposed, 1.5,
      NEEDS_LOAD | NEEDS_READERS},
+    {CHANGES | BIT(PARTITION) | BIT(CLOCK_DRIFT) | BIT(CLOCK_JUMP), 2, deposed_in_company, 5,
+     NEEDS_LOAD | NEEDS_READERS, 5},
 };
 const struct episode_table member_episodes = {episodes, ARRAY_SIZE(episodes)};

@@ -11,7 +11,7 @@
 #include "faults/episodes/episode.h"
 
 #define EPISODES_MAX 64
-#define FOCUSED 0.3   /* of the plans */
+#define FOCUSED 0.45  /* of the plans */
 #define FOCUS_TIMES 4 /* as often as all other episodes */
 
 struct episode_family {

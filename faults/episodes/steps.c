@@ -91,6 +91,19 @@ static void read_outlasts(struct episodes *schedule, int64_t at) {
     then(add(schedule, FAULT_MEMBERSHIP_TRANSFER, WHOM_STEPPER, at, 0), longer - span(schedule, 0.05, 0.5));
 }
 
+/* A directory is half read when the store stops answering. Before it does again, the node has installed a
+ * snapshot, or has begun or ceased to lead. */
+static void scan_outlasts(struct episodes *schedule, int64_t at) {
+  const int64_t away = span(schedule, 4, 20), longer = away + span(schedule, 2, 6);
+  on(add(schedule, FAULT_DISK_HANG_READS, WHOM_STEPPER, at, longer), STEP_SCAN, 0);
+  if (chance(schedule, 0.75))
+    then(add(schedule, FAULT_PARTITION, WHOM_STEPPER, at, away), 0);
+  else
+    then(
+        add(schedule, FAULT_MEMBERSHIP_TRANSFER, chance(schedule, 0.5) ? WHOM_STEPPER : WHOM_FOLLOWER, at, 0),
+        moment(schedule));
+}
+
 /* Any step, and any of the faults that interrupt it or draw it out. */
 static void interrupt(struct episodes *schedule, int64_t at) {
   static const enum fault_kind kinds[] = {FAULT_POWER_LOSS, FAULT_POWER_LOSS, FAULT_PARTITION,
@@ -119,6 +132,8 @@ static const struct episode episodes[] = {
      NEEDS_LOAD | NEEDS_SNAPSHOTS},
     {BIT(DISK_HANG_READS) | BIT(PARTITION) | BIT(MEMBERSHIP_TRANSFER), 2, read_outlasts, 1.2,
      NEEDS_LOAD | NEEDS_READERS | NEEDS_SNAPSHOTS | NEEDS_SMALL_CACHES},
+    {BIT(DISK_HANG_READS) | BIT(PARTITION) | BIT(MEMBERSHIP_TRANSFER), 1, scan_outlasts, 1,
+     NEEDS_LOAD | NEEDS_READERS | NEEDS_SNAPSHOTS | NEEDS_SMALL_CACHES | NEEDS_LISTINGS},
     {BIT(POWER_LOSS) | BIT(PARTITION) | BIT(PAUSE) | BIT(DISK_FULL) | BIT(DISK_ERROR_SYNC) | BIT(DISK_SLOW),
      2, interrupt, 0.7, NEEDS_LOAD | NEEDS_SNAPSHOTS},
 };

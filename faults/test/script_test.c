@@ -159,6 +159,26 @@ Test(script, voters_and_half_of_them_are_found_beside_the_old_primary) {
   }
 }
 
+Test(script, the_side_of_the_primary_has_all_standbys_and_leaves_the_others_a_majority) {
+  for (uint64_t seed = 0; seed < 60; seed++) {
+    struct facts facts = all_well(5, 1);
+    const size_t standbys = seed % 3, voters = 5 - standbys;
+    bool side[CLUSTER_NODES_MAX] = {false};
+    struct random random;
+    random_seed(&random, seed);
+    memset(facts.standby + voters, true, standbys);
+    cr_assert_eq(
+        planned_fault_find(&(struct planned_fault){.whom = WHOM_PRIMARY_SIDE}, &facts, &random, side, NULL),
+        0);
+    size_t left = 0;
+    for (size_t i = 0; i < 5; i++) {
+      cr_assert(side[i] || (i != 1 && !facts.standby[i]));
+      left += !side[i];
+    }
+    cr_assert_eq(left, voters / 2 + 1);
+  }
+}
+
 static struct aim aim_of(const char *entry, size_t nodes, int primary) {
   struct script script = read_script(entry, nodes);
   const struct facts facts = all_well(nodes, primary);

@@ -339,7 +339,8 @@ static const char *ask_for_change(struct running_fault *act) {
 static struct facts facts_now(const struct running_fault *act) {
   const struct sim_faults *faults = act->faults;
   /* Other targets go by who runs, whoever votes. */
-  const bool of_voters = act->planned->whom == WHOM_VOTER || act->planned->whom == WHOM_HALF;
+  const bool of_voters = act->planned->whom == WHOM_VOTER || act->planned->whom == WHOM_HALF ||
+                         act->planned->whom == WHOM_PRIMARY_SIDE;
   struct facts facts = {.nodes = faults->plan->nodes,
                         .primary = sim_cluster_primary(faults->cluster),
                         .old_primary = of_voters ? faults->deposed : -1,

@@ -23,16 +23,24 @@ static void work_throughout(struct plan *plan, struct random *random) {
 }
 
 void plan_focus(struct plan *plan, unsigned needs, struct random *random) {
+  if ((needs & NEEDS_READERS) && plan->clients < plan->nodes) /* one for each to begin at */
+    plan->clients = plan->nodes;
   if (needs & NEEDS_LOAD)
     work_throughout(plan, random);
-  if ((needs & NEEDS_READERS) && plan->any_readers == 0 && random_chance(random, 0.7))
+  if ((needs & NEEDS_READERS) && random_chance(random, 0.8))
     plan->any_readers = plan->clients;
   if (needs & NEEDS_SNAPSHOTS) {
     plan->snapshot_threshold = draw_count(random, 2, 10);
     plan->snapshot_trailing = draw_count(random, 1, 4);
+    plan->checkpoint_every = 0;
   }
   if (needs & NEEDS_SMALL_CACHES) {
     plan->row_cache_size = (size_t)draw_count(random, 200, 8 << 10);
     plan->cache_size = (size_t)draw_count(random, 16, 512);
+  }
+  if (needs & NEEDS_LISTINGS) {
+    plan->listing_piece = plan->limits.group_rows = plan->limits.scan_rows = 1;
+    plan->operations_per_set = 0;
+    plan->subtree_deletes = 0;
   }
 }

@@ -91,6 +91,9 @@ static void draw_limits(struct plan *plan, struct random *random) {
   plan->queue_limit = random_chance(random, 0.05) ? queue : 0;
   plan->listing_piece = (size_t)draw_count(random, 1, 32);
   plan->snapshot_piece = random_chance(random, 0.3) ? piece : 0;
+  /* Where checkpoints follow each other closely, nobody reads an old log. */
+  const uint64_t seldom = draw_count(random, 30, 1000);
+  plan->checkpoint_every = random_chance(random, 0.5) ? seldom : 0;
 }
 
 static double draw_trouble(struct random *random, double share, double low, double high) {
@@ -168,6 +171,15 @@ static void draw_subtree_deletes(struct plan *plan, struct random *random, bool 
     plan->limits.reclaim_rows = 1;
   if (random_chance(random, 0.7))
     draw_pace(plan, random, dense, true);
+}
+
+/* Clients that think for themselves seldom meet each other, or an election, within one commit. Those who are
+ * woken ask more than their pace allows for. */
+static void draw_meetings(struct plan *plan, struct random *random) {
+  plan->prefix_names = random_chance(random, 0.5);
+  plan->races = draw_trouble(random, 0.5, 0.1, 0.5);
+  plan->election_wakes = draw_trouble(random, 0.3, 0.3, 1);
+  plan->operations = (uint64_t)((double)plan->operations * (1 + plan->races));
 }
 
 /* Else workers would have nothing to report, ten times a second. */
@@ -325,7 +337,7 @@ int plan_draw(uint64_t seed, const struct plan_options *options, struct plan *pl
   struct random members = random_split(&root), readers = random_split(&root), reports = random_split(&root),
                 shared = random_split(&root);
   struct random limits = random_split(&root), troubles = random_split(&root), calm = random_split(&root),
-                teams = random_split(&root);
+                teams = random_split(&root), meetings = random_split(&root);
   plan->seed = seed;
   const size_t nodes = random_chance(&size, 0.75) ? 3 : 5;
   plan->nodes = options->nodes ? options->nodes : nodes;
@@ -351,13 +363,19 @@ int plan_draw(uint64_t seed, const struct plan_options *options, struct plan *pl
     take_told(plan, options->told, options->duration_ns == 0);
   else
     needs = draw_faults(plan, &faults, allowed, false);
-  if (!options->told && options->shared)
+  /* Where store and ZooKeeper fail too, little is left of an episode that the plan dwells on. */
+  if (!options->told && options->shared && (needs == 0 || options->faults || random_chance(&shared, 0.3)))
     draw_faults(plan, &shared, allowed, true);
   plan->members = draw_members(plan, &members);
   plan->any_readers = draw_any_readers(plan, &readers, options->reads);
   plan->reports = random_chance(&reports, 0.5) && adds_blocks(plan->workload);
   plan->outstanding = random_chance(&teams, 0.3) ? (size_t)random_between(&teams, 2, 8) : 0;
   needs &= ~((options->reads ? NEEDS_READERS : 0u) | (snapshots ? 0u : NEEDS_SNAPSHOTS));
+  if ((needs & NEEDS_LISTINGS) && !options->workload) {
+    plan->workload = plan_workload(random_chance(&work, 0.5) ? "names" : "batches");
+    plan->reports = false;
+  }
   plan_focus(plan, needs, &work);
+  draw_meetings(plan, &meetings);
   return 0;
 }

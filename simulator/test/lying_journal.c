@@ -12,6 +12,7 @@
 struct lying_node {
   const struct journal *journal;
   const struct world *world;
+  struct world forgetful; /* that one, but that it removes no file */
   struct state_machine machine;
   uint64_t commits;
   bool short_log;
@@ -110,7 +111,26 @@ static struct journal_status status(const struct journal *journal) {
   struct journal_status status = asked->status(journal);
   if (nodes[LIAR - 1].short_log)
     status.last_index = 0;
+  status.snapshots.sending |= present == LIE_KEEPS_SNAPSHOTS;
   return status;
+}
+
+/* ---- What it keeps ---- */
+
+static void remove_nothing(void *context, const char *name) {
+  (void)context, (void)name;
+}
+
+static void keep(struct lying_node *node, struct raft_journal_options *options) {
+  if (present == LIE_KEEPS_LOG)
+    options->snapshot_threshold = UINT32_MAX;
+  if (present == LIE_KEEPS_TRAIL)
+    options->snapshot_trailing = UINT16_MAX;
+  if (present == LIE_KEEPS_FILES) {
+    node->forgetful = *node->world;
+    node->forgetful.disk_remove = remove_nothing;
+    node->world = &node->forgetful;
+  }
 }
 
 struct journal *lying_journal_new(const struct raft_journal_options *options, const struct world *world,
@@ -124,7 +144,9 @@ struct journal *lying_journal_new(const struct raft_journal_options *options, co
   *node = (struct lying_node){.world = world, .machine = *state};
   node->machine.role = role;
   node->machine.committed = committed;
-  struct journal *journal = raft_journal_new(options, world, &node->machine);
+  struct raft_journal_options own = *options;
+  keep(node, &own);
+  struct journal *journal = raft_journal_new(&own, node->world, &node->machine);
   for (size_t i = 0; i < SIMULATOR_NODES_MAX; i++)
     if (nodes[i].journal == journal)
       nodes[i].journal = NULL; /* of a node that has ended */

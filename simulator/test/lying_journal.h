@@ -18,6 +18,11 @@ enum lie {
   LIE_DOUBTS_LONG,    /* … and for more */
   LIE_DOUBTS_AFTER_TRANSFER,
   LIE_STAYS_BUSY, /* everybody refuses to hand over, as if another change were under way */
+  /* Everybody keeps for good: */
+  LIE_KEEPS_LOG,
+  LIE_KEEPS_TRAIL, /* the log behind its snapshots */
+  LIE_KEEPS_FILES,
+  LIE_KEEPS_SNAPSHOTS, /* as if it sent them */
 };
 
 /* What journals made from now on do. */

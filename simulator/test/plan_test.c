@@ -73,8 +73,9 @@ static bool same(const struct plan *a, const struct plan *b) {
          a->burst_ns == b->burst_ns && a->silence_ns == b->silence_ns &&
          a->request_timeout_ns == b->request_timeout_ns && a->attempt_timeout_ns == b->attempt_timeout_ns &&
          a->operations_per_set == b->operations_per_set && a->any_readers == b->any_readers &&
-         a->reports == b->reports && a->operations == b->operations && same_faults(a, b) &&
-         a->omitted_count == b->omitted_count &&
+         a->reports == b->reports && a->prefix_names == b->prefix_names && a->races == b->races &&
+         a->election_wakes == b->election_wakes && a->checkpoint_every == b->checkpoint_every &&
+         a->operations == b->operations && same_faults(a, b) && a->omitted_count == b->omitted_count &&
          (a->omitted_count == 0 ||
           memcmp(a->omitted, b->omitted, a->omitted_count * sizeof *a->omitted) == 0);
 }

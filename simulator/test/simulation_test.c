@@ -121,6 +121,29 @@ Test(simulation, every_lie_is_seen_as_what_it_is) {
   expect(LIE_FATAL, EVIDENCE_FATAL, "");
 }
 
+static void expect_kept(enum lie lie, const char *said) {
+  const struct simulation_options options = {.journal = lying_journal_new};
+  struct plan plan = good_day();
+  struct simulation_result result;
+  plan.snapshot_threshold = 20;
+  plan.snapshot_trailing = 10;
+  plan.segment_size = 2048;
+  lying_journal_lie(lie);
+  simulate(&plan, &options, &result);
+  lying_journal_lie(LIE_NONE);
+  cr_expect_str_eq(result.invariant, said ? "bounded-storage" : "", "lie %d: %s", (int)lie, result.text);
+  cr_expect(!said || strstr(result.text, said), "lie %d: %s", (int)lie, result.text);
+  simulation_result_free(&result);
+}
+
+Test(simulation, what_is_kept_for_good_is_seen) {
+  expect_kept(LIE_NONE, NULL);
+  expect_kept(LIE_KEEPS_LOG, "last cut its log at 0");
+  expect_kept(LIE_KEEPS_TRAIL, "keeps it from 1 on");
+  expect_kept(LIE_KEEPS_FILES, "keeps the file");
+  expect_kept(LIE_KEEPS_SNAPSHOTS, "keeps a snapshot");
+}
+
 Test(simulation, a_confirmation_that_asks_nobody_is_seen_by_the_history) {
   const struct simulation_options options = {.journal = lying_journal_new, .check = true, .minimise = true};
   const struct plan_options drawn = {.faults = "partition,pause,stalled-partition"};

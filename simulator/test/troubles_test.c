@@ -121,6 +121,69 @@ Test(troubles, a_client_number_has_as_many_operations_outstanding_as_planned) {
   cr_assert_eq(most_outstanding(3), 3);
 }
 
+/* Operations that began within a millisecond of a mutation of the same path by another client. */
+static size_t raced(double races) {
+  struct plan plan = good_day();
+  plan.races = races;
+  struct seen seen = come_through(&plan);
+  const struct history *history = seen.result.history;
+  size_t count = 0;
+  for (const struct operation *later = history->operations + 1; later < history->operations + history->count;
+       later++)
+    count += later[-1].op_id != 0 && later->invoke_time_ns - later[-1].invoke_time_ns < NS_PER_MS &&
+             later->arguments->path.size > 0 && text_equal(later->arguments->path, later[-1].arguments->path);
+  simulation_result_free(&seen.result);
+  return count;
+}
+
+Test(troubles, a_mutation_wakes_rivals_for_its_path) {
+  cr_assert_gt(raced(0.5), 20 + 4 * raced(0));
+}
+
+/* On a good day on which clients rest for long, and the primary hands over once. */
+static uint64_t asked_with(double election_wakes) {
+  struct planned_fault transfer = {
+      .kind = FAULT_MEMBERSHIP_TRANSFER, .whom = WHOM_FOLLOWER, .at_ns = 5 * NS_PER_S, .primary = -1};
+  struct plan plan = good_day();
+  struct simulation_result result;
+  plan.think_ns = 20000 * NS_PER_S;
+  plan.election_wakes = election_wakes;
+  plan.faults = &transfer;
+  plan.fault_count = 1;
+  simulate(&plan, &(struct simulation_options){.journal = raft_journal_new, .keep_history = true}, &result);
+  uint64_t asked = 0;
+  for (size_t i = 0; i < result.history->count; i++)
+    asked += result.history->operations[i].invoke_time_ns < transfer.at_ns + 100 * NS_PER_MS;
+  simulation_result_free(&result);
+  return asked;
+}
+
+Test(troubles, an_election_wakes_those_who_rest) {
+  cr_assert_eq(asked_with(0), 0);
+  cr_assert_eq(asked_with(1), good_day().clients);
+}
+
+static uint64_t scans_hit(size_t group_rows) {
+  struct planned_fault hang = {.kind = FAULT_DISK_HANG_READS,
+                               .whom = WHOM_STEPPER,
+                               .on = {.set = true, .next = true, .step = STEP_SCAN},
+                               .for_ns = 100 * NS_PER_MS,
+                               .primary = -1};
+  struct plan plan = good_day();
+  plan.workload = plan_workload("names");
+  plan.row_cache_size = plan.write_size = 1;
+  plan.listing_piece = 100;
+  plan.limits.group_rows = plan.limits.scan_rows = group_rows;
+  plan.faults = &hang;
+  plan.fault_count = 1;
+  return counts_of(&plan).result.faults[FAULT_DISK_HANG_READS];
+}
+
+Test(troubles, a_scan_is_a_step_only_where_a_directory_is_read_in_pieces) {
+  cr_assert_eq(scans_hit(0), 0);
+  cr_assert_eq(scans_hit(1), 1);
+}
+
 /* Busy clients, cold rows, snapshots: all that a limit could hold up. */
 static struct plan busy_day(void) {
   struct plan plan = good_day();

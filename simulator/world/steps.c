@@ -17,7 +17,7 @@ void sim_step(struct sim_world_node *node, enum step step) {
     listener->stepped(listener->owner, node->number, step);
 }
 
-void sim_step_write(struct sim_world_node *node, const char *name, const struct iovec *vectors,
+void sim_step_write(struct sim_world_node *node, struct sim_file *file, const struct iovec *vectors,
                     size_t vector_count) {
   struct step_listener *listener = &node->sim->listener;
   struct written_log *log = &node->log;
@@ -27,7 +27,7 @@ void sim_step_write(struct sim_world_node *node, const char *name, const struct 
   bytes_clear(&listener->written);
   for (size_t i = 0; i < vector_count; i++)
     bytes_append(&listener->written, vectors[i].iov_base, vectors[i].iov_len);
-  if (!raft_write_read(name, &listener->written, &write)) {
+  if (!raft_write_read(file->name, &listener->written, &write)) {
     sim_step(node, STEP_APPEND);
     return;
   }
@@ -49,4 +49,6 @@ void sim_step_write(struct sim_world_node *node, const char *name, const struct 
   if (write.change)
     sim_step(node, STEP_CHANGE);
   log->last = write.last;
+  if (file->last_entry < write.last)
+    file->last_entry = write.last;
 }

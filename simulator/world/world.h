@@ -153,6 +153,16 @@ struct row_store *sim_store(struct sim_world *world, size_t node);
 /* As long as they hang, no read of rows ends, but for the end of the process; all else goes on. */
 void sim_hang_reads(struct sim_world *world, size_t node, bool hang);
 
+/* -- what a node that is up keeps on its disk, beside its rows -- */
+struct sim_kept {
+  size_t snapshots;        /* that were taken and not closed */
+  uint64_t received_index; /* of a snapshot that was begun, and neither installed nor dropped; 0: none */
+  /* Of the files that entries of master/raft were written to, the one whose last entry is the oldest. */
+  const char *oldest_file; /* NULL: none; valid until the next event */
+  uint64_t oldest_file_end;
+};
+struct sim_kept sim_kept(const struct sim_world *world, size_t node);
+
 /* -- clocks -- */
 void sim_jump_clock(struct sim_world *world, size_t node, int64_t by_ns); /* wall */
 void sim_drift_clock(struct sim_world *world, size_t node,

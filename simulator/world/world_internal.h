@@ -52,6 +52,7 @@ struct sim_file {
   struct bytes content;      /* what is read */
   struct unsynced *unsynced; /* NULL: all of that is durable */
   bool unnamed;              /* its name is not */
+  uint64_t last_entry;       /* the highest that a write to it has held; 0: none has */
   size_t references;         /* the directory, handles, requests */
 };
 
@@ -95,6 +96,7 @@ struct rows {
   struct row_store *kept;               /* a memory store: what is durable */
   struct sim_store *open;               /* of this life, or NULL */
   struct row_store_functions functions; /* of `open` */
+  uint64_t received_index;              /* as in struct sim_kept */
   bool reads_hang;
 };
 
@@ -220,7 +222,7 @@ void sim_file_lose_cache(struct sim_file *file);
 /* -- steps.c -- */
 void sim_step(struct sim_world_node *node, enum step step);
 /* Those that a write to a file of its disk is, which begins. */
-void sim_step_write(struct sim_world_node *node, const char *name, const struct iovec *vectors,
+void sim_step_write(struct sim_world_node *node, struct sim_file *file, const struct iovec *vectors,
                     size_t vector_count);
 
 /* -- durability.c -- */
