@@ -383,9 +383,18 @@ void sim_append_flags(const struct sim_settings *s, struct bytes *text) {
     bytes_append_format(text, " --no-check");
 }
 
+/* As it was called, so that the line works where it was typed. */
+static void append_program(const struct sim_design *design, struct bytes *text) {
+  const size_t name = strcspn(design->program, " ");
+  const bool is_it = text_equal(text_of(program_invocation_short_name), text_make(design->program, name));
+  if (is_it)
+    bytes_append_shell_word(text, program_invocation_name);
+  bytes_append_format(text, "%s", design->program + (is_it ? name : 0));
+}
+
 const char *sim_again(const struct sim_settings *s, uint64_t seed, char out[SIM_AGAIN_SIZE]) {
   struct bytes text = {0};
-  bytes_append_format(&text, "%s", s->design->program);
+  append_program(s->design, &text);
   if (s->plan_path)
     bytes_append_format(&text, " --plan %s", shell_word(s->plan_path));
   else

@@ -110,7 +110,7 @@ for name in plan.json shrunk.json history.jsonl trace.txt sequence.svg result.js
 done
 [ "$(field "$(tail -n 1 <<<"$output")" failed)" = 1 ] || fail "totals: $output"
 expect 1 "$(field "$found" kind)" sim --plan "$(field "$found" plan)" --bug no-parent-lock --no-shrink
-expect 1 'again    assay sim --plan' sim --plan "$directory/shrunk.json" --bug no-parent-lock --sequence "$scratch/s.svg" --until 99999999
+expect 1 "again    .*/assay'? sim --plan" sim --plan "$directory/shrunk.json" --bug no-parent-lock --sequence "$scratch/s.svg" --until 99999999
 expect 1 "$(field "$found" kind)" sim --seed "$(field "$found" seed)" --bug no-parent-lock --no-shrink
 again=$(sim --seeds 1..500 --bug no-parent-lock --stop-at-first --no-shrink --jobs 3 --json 2>/dev/null </dev/null | head -n 1)
 [ "$(field "$again" seed)" = "$(field "$found" seed)" ] || fail "with three jobs another seed is the first: $again"
@@ -123,7 +123,7 @@ expect 1 'invalid' "$assay" check "$(field "$output" trace)/counterexample.jsonl
 # The tour shows what its seeds say, but for the time that they take.
 tour=$(awk '/^\$ .*assay sim / { shown = 1 } shown && /^```$/ { exit } shown' "$(dirname "$0")/../../../docs/tour.md")
 read -ra command < <(head -n 1 <<<"$tour")
-said=$("$assay" "${command[@]:2}" --store "$store" 2>/dev/null </dev/null | sed "s|$store/|store/|")
+said=$("$assay" "${command[@]:2}" --store "$store" 2>/dev/null </dev/null | sed "s|$store/|store/|; s|$assay |${command[1]} |")
 difference=$(diff <(tail -n +2 <<<"$tour" | grep -v '^time') <(grep -v '^time' <<<"$said")) ||
   fail "docs/tour.md shows otherwise: $difference"
 
