@@ -21,6 +21,7 @@ void write_log(const struct step *steps) {
     }
     if (step->what == SKIP_FRAME || step->what >= SPARE)
       continue;
+    assert(file && "the first step makes a file");
     if (step->what == TERM) {
       record.type = WAL_TERM;
     } else if (step->what == ENTRY || step->what == TORN) {
