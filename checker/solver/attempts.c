@@ -5,6 +5,10 @@
 #define REACH_EVENTS 128u
 #define REACH_LENGTHS 4u
 #define PLACES_REACHES 5u /* how far places may be apart to be tried together */
+/* Where operations last more events than this, the solver's share of the work falls in proportion: its
+ * clauses grow with the square of those that overlap, and a search is stuck for long though there is an
+ * order. */
+#define CROWDED_EVENTS 256u
 #define POSSIBLE_MAX 16u
 #define WAITING_MAX 6u
 
@@ -18,6 +22,7 @@ struct attempts {
   const struct problem *problem;
   const struct all_touches *touches;
   uint64_t reach;    /* events */
+  double share;      /* of the work that it is offered */
   uint32_t too_long; /* events of the shortest stretch that was too large for the solver */
   struct stretch possible[POSSIBLE_MAX]; /* the latest that were found so */
   uint32_t possible_count;               /* ever; they go round */
@@ -167,6 +172,7 @@ struct attempt_result attempt_around(struct attempts *attempts, uint32_t step, s
   const struct problem *problem = attempts->problem;
   const struct step *middle = &problem->steps[step];
   const uint32_t first = middle->invoke, last = middle->role == ROLE_UNKNOWN ? first : middle->deadline;
+  limit.work = (int64_t)((double)limit.work * attempts->share);
   limit.work += attempts->limit.work < 0 ? attempts->limit.work : 0;
   attempts->limit = limit;
   attempts->result = (struct attempt_result){0};
@@ -196,9 +202,11 @@ static uint64_t usual_length(const struct problem *problem) {
 
 struct attempts *attempts_new(const struct problem *problem, const struct all_touches *touches) {
   struct attempts *attempts = xmalloc(sizeof *attempts);
+  const uint64_t length = usual_length(problem);
   *attempts = (struct attempts){.problem = problem,
                                 .touches = touches,
-                                .reach = REACH_EVENTS + REACH_LENGTHS * usual_length(problem),
+                                .reach = REACH_EVENTS + REACH_LENGTHS * length,
+                                .share = length > CROWDED_EVENTS ? CROWDED_EVENTS / (double)length : 1,
                                 .too_long = NONE};
   return attempts;
 }

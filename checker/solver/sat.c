@@ -89,8 +89,10 @@ static literal choose(struct sat *sat) {
 
 static void assign(struct sat *sat, literal now_true, uint32_t reason) {
   struct sat_variable *variable = variable_of(sat, now_true);
-  sat->values[now_true] = 1;
-  sat->values[negated(now_true)] = -1;
+  const int8_t value = sat->level == 0 ? VALUE_FIXED : 1;
+  __builtin_prefetch(&sat->watches[negated(now_true)]);
+  sat->values[now_true] = value;
+  sat->values[negated(now_true)] = (int8_t)-value;
   variable->reason = reason;
   variable->level = sat->level;
   variable->position = sat->trail_count;
@@ -155,11 +157,14 @@ static bool rewatch(struct sat *sat, literal now_false, struct clause_watch *ent
   if (sat->values[entry->blocker] > 0)
     return false;
   uint32_t i = 2;
-  while (i < clause->size && sat->values[literals[i]] < 0)
-    i++;
+  bool are_fixed = true;
+  for (; i < clause->size && sat->values[literals[i]] < 0; i++)
+    are_fixed &= sat->values[literals[i]] == -VALUE_FIXED;
   sat->work += i;
-  if (i == clause->size)
+  if (i == clause->size) {
+    entry->binary = are_fixed && clause->glue == 0;
     return false;
+  }
   literals[0] = entry->blocker;
   literals[1] = literals[i];
   literals[i] = now_false;
@@ -167,13 +172,25 @@ static bool rewatch(struct sat *sat, literal now_false, struct clause_watch *ent
   return true;
 }
 
+/* Formulas are far larger than the cache: the clauses that will be read are asked for all at once. */
+static inline __attribute__((always_inline)) void prefetch_clauses(const struct sat *sat,
+                                                                   const struct clause_watches *list) {
+  for (const struct clause_watch *entry = list->items; entry < list->items + list->count; entry++) {
+    const bool is_read = !entry->binary & (sat->values[entry->blocker] <= 0);
+    __builtin_prefetch(clause_at(sat, is_read ? entry->clause : 0));
+  }
+}
+
 static bool propagate_clauses(struct sat *sat, literal now_false) {
   struct clause_watches *list = &sat->watches[now_false];
   uint32_t kept = 0;
   bool holds = true;
   sat->work += 2 + list->count;
+  prefetch_clauses(sat, list);
   for (uint32_t i = 0; i < list->count; i++) {
     struct clause_watch entry = list->items[i];
+    if (sat->values[entry.blocker] == VALUE_FIXED)
+      continue;
     if (holds && sat->values[entry.blocker] <= 0) {
       if (!entry.binary && rewatch(sat, now_false, &entry))
         continue;
@@ -207,9 +224,12 @@ static bool propagate_order(struct sat *sat, literal now_true) {
 
 static bool propagate(struct sat *sat) {
   while (sat->ordered < sat->trail_count) {
-    while (sat->propagated < sat->trail_count)
+    while (sat->propagated < sat->trail_count) {
+      if (sat->propagated + 1 < sat->trail_count)
+        __builtin_prefetch(sat->watches[negated(sat->trail[sat->propagated + 1])].items);
       if (!propagate_clauses(sat, negated(sat->trail[sat->propagated++])))
         return false;
+    }
     const literal next = sat->trail[sat->ordered++];
     const struct sat_variable *variable = variable_of(sat, next);
     if (is_of_order(variable) && variable->reason != REASON_ORDER && !propagate_order(sat, next))

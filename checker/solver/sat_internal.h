@@ -21,13 +21,16 @@ struct clause {
 
 struct clause_watch {
   literal blocker; /* another literal of the clause */
-  uint32_t clause : 31, binary : 1;
+  uint32_t clause : 31;
+  uint32_t binary : 1; /* it has no third literal, or none that can still become true */
 };
 
 struct clause_watches {
   struct clause_watch *items;
   uint32_t count, capacity;
 };
+
+#define VALUE_FIXED 2 /* of a literal that is true at level 0, and so for good */
 
 enum variable_mark { MARK_NONE, MARK_SEEN, MARK_NEEDED /* it cannot be left out of what is learnt */ };
 
@@ -65,7 +68,7 @@ struct sat {
   uint32_t variable_count, variable_capacity;
   struct numbers arena, given, learnt; /* the two lists have places of clauses */
   /* From the first sat_solve() on: */
-  int8_t *values;                 /* by literal: 1, -1, or 0 for none */
+  int8_t *values;                 /* by literal: above 0 true, below 0 false, 0 for none */
   struct clause_watches *watches; /* by literal: looked at when it becomes false */
   literal *trail;
   uint32_t trail_count, propagated, ordered; /* how many the clauses, and the closure, have taken in */
