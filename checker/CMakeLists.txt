@@ -4,7 +4,7 @@ add_library(assay-check STATIC
   model/facts.c model/footprint.c model/model.c model/presence.c model/step.c model/tree.c model/watch.c
   replay/fs.c replay/guesses.c replay/outlook.c replay/reach.c replay/replay.c replay/rivals.c
   local/blocks.c local/cells.c local/compile.c local/fail.c local/guess.c local/local.c local/lookup.c local/moves.c local/route.c
-  local/succeed.c local/draft.c local/touch.c
+  local/restart.c local/succeed.c local/draft.c local/touch.c
   solver/attempts.c solver/closure.c solver/learn.c solver/origins.c solver/sat.c solver/stretch.c solver/sum.c solver/versions.c
   search/choices.c search/foresight.c search/memo.c search/revise.c search/search.c search/timely.c search/walk.c
   frontier/act.c frontier/acts.c frontier/check.c frontier/factor.c frontier/frontier.c frontier/image.c frontier/model.c

@@ -197,6 +197,11 @@ void draft_keep(struct draft *draft) {
   draft->change = 0;
 }
 
+void draft_put(struct draft *draft, uint32_t step, double time) {
+  draft_move(draft, step, time, INT64_MAX);
+  draft_keep(draft);
+}
+
 bool draft_read_anew(struct draft *draft, uint32_t step, struct random *random) {
   struct touch *touches = draft->all.touches;
   const uint32_t first = draft->all.first[step], end = draft->all.first[step + 1];

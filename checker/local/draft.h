@@ -63,6 +63,8 @@ static inline bool draft_is_end(const struct draft *draft, uint32_t touch) {
  * then the move is half done, and must be taken back. */
 bool draft_move(struct draft *draft, uint32_t step, double time, int64_t change_max);
 void draft_keep(struct draft *draft);
+/* Moves a step whatever that spoils, and keeps it. */
+void draft_put(struct draft *draft, uint32_t step, double time);
 /* All moves since the log had so many entries. */
 void draft_take_back(struct draft *draft, uint32_t log_count);
 

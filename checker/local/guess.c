@@ -20,10 +20,6 @@ struct version_sight {
   uint32_t version, step;
 };
 
-struct time_range {
-  double earliest, latest;
-};
-
 struct time_guess {
   const struct problem *problem;
   const struct all_touches *all;

@@ -4,7 +4,7 @@
 #include <math.h>
 
 #include "checker/local/guess.h"
-#include "checker/local/moves.h"
+#include "checker/local/restart.h"
 #include "checker/model/model.h"
 
 #define SEED 1u
@@ -32,20 +32,23 @@
 #define PATIENCE 30.0        /* turns for each slot of the reach */
 #define PATIENCE_OF_SPAN 0.1 /* and more for each slot of the span */
 #define ANEW_ALL 0.8         /* chance */
+#define OWN_SPOTS 0.65 /* so near to its cause nothing is recalled: what seemed right there may be to blame  \
+                        */
+#define RECALLS_OF_PATIENCE 4u /* so often it is asked whether a place was right before */
 
 /* Some spans of time, in which all mistakes count as one difficulty. */
 struct trouble_spot {
   uint32_t turns; /* since it was last begun anew */
   uint32_t restarts;
   uint64_t tries;
+  bool may_recall; /* once after each new beginning that reaches it */
 };
 
 struct local_search {
   struct mover mover;
-  double *guessed; /* times, by step */
+  struct restarts restarts;
   struct trouble_spot *spots;
   uint32_t *heavy, heavy_count, heavy_capacity; /* touches whose weight is more than 1 */
-  uint32_t *unknown, unknown_count;             /* steps: they may stand far from their invocations */
   uint32_t sweep_end, next;                     /* touches */
   uint64_t tries;
   double stuck_time, stuck_reach; /* where it is to begin anew when it goes on; reach 0: nowhere */
@@ -80,11 +83,6 @@ static double make_move(const struct turn *turn, const struct step_moves *move, 
       return INFINITY;
   }
   return more * (OPTIONAL_COST + OPTIONAL_SHARE * turn->weight);
-}
-
-static void move_for_good(struct draft *draft, uint32_t step, double time) {
-  draft_move(draft, step, time, INT64_MAX);
-  draft_keep(draft);
 }
 
 /* False when `*draws` are used up. */
@@ -214,31 +212,41 @@ static double patience_of(const struct local_search *local, const struct trouble
   return reach_of(local, spot) * (PATIENCE + PATIENCE_OF_SPAN * local->mover.lookup.span);
 }
 
-static void put_back(struct local_search *local, uint32_t step, double from, double to) {
-  struct draft *draft = &local->mover.draft;
-  const double time = draft_time(draft, step);
-  if (time != NEVER && time >= from && time <= to)
-    move_for_good(draft, step, local->guessed[step]);
+/* In slots. */
+static double width_of_spot(const struct local_search *local) {
+  return 2 * (local->mover.lookup.span + REACH_SLOTS);
+}
+
+static uint32_t spot_of(const struct local_search *local, double time) {
+  return (uint32_t)(time / width_of_spot(local));
 }
 
 /* The steps around a time are where they were at first; now and then only those of unknown outcome. */
 static void begin_anew(struct local_search *local, double time, double reach) {
   struct mover *mover = &local->mover;
-  const struct step_window *windows = mover->lookup.windows;
   reach *= 0.25 + random_unit(&mover->random);
-  const double from = time - reach, to = time + reach / 2;
-  for (uint32_t i = 0; i < local->unknown_count; i++)
-    put_back(local, local->unknown[i], from, to);
-  if (random_unit(&mover->random) < ANEW_ALL) {
-    const uint32_t count = mover->problem->step_count;
-    for (uint32_t step = COUNT_WHILE(i, count, windows[i].invoked < from - 4 * mover->lookup.span);
-         step < count && windows[step].invoked < to; step++)
-      put_back(local, step, from, to);
+  const struct time_range range = {fmax(time - reach, 0), fmin(time + reach / 2, mover->lookup.slot_count)};
+  restart_from_guess(&local->restarts, range, random_unit(&mover->random) < ANEW_ALL);
+  for (uint32_t i = spot_of(local, range.earliest); i <= spot_of(local, range.latest); i++) {
+    local->spots[i].turns = 0;
+    local->spots[i].may_recall = fabs(i + 0.5 - time / width_of_spot(local)) > OWN_SPOTS;
   }
   for (uint32_t i = 0; i < local->heavy_count; i++) {
     struct touch *touch = &mover->draft.all.touches[local->heavy[i]];
     touch->weight = fabs(touch->time - time) < 2 * reach && touch->weight > 2 ? 2 : touch->weight;
   }
+}
+
+/* True when the mistakes that a new beginning has left at this time gave way to what was right before it. */
+static bool recall(struct local_search *local, struct trouble_spot *spot, double time) {
+  if (!spot->may_recall)
+    return false;
+  const uint32_t patience = (uint32_t)patience_of(local, &(struct trouble_spot){0});
+  if (spot->turns % (patience / RECALLS_OF_PATIENCE) != 0 || !restart_from_settled(&local->restarts, time))
+    return false;
+  spot->may_recall = false;
+  spot->turns = 0;
+  return true;
 }
 
 /* ---- An order from outside ---- */
@@ -247,12 +255,12 @@ static void begin_anew(struct local_search *local, double time, double reach) {
 static void drop_others(struct local_search *local, const uint32_t *order, uint32_t count) {
   struct mover *mover = &local->mover;
   const double from = draft_time(&mover->draft, order[0]), to = draft_time(&mover->draft, order[count - 1]);
-  for (uint32_t i = 0; i < local->unknown_count; i++) {
-    const uint32_t step = local->unknown[i];
+  for (uint32_t i = 0; i < local->restarts.unknown_count; i++) {
+    const uint32_t step = local->restarts.steps[i];
     const double time = draft_time(&mover->draft, step);
     if (time > from && time < to && mover->lookup.windows[step].optional &&
         !mover->problem->steps[step].dynamic && !is_among(step, order, count))
-      move_for_good(&mover->draft, step, NEVER);
+      draft_put(&mover->draft, step, NEVER);
   }
 }
 
@@ -270,7 +278,7 @@ void local_follow(struct local_search *local, const uint32_t *order, uint32_t co
     const double wanted = window->optional && present > latest[i] ? time : fmin(present, latest[i]);
     time = fmax(fmax(time, window->invoked) + APART, wanted);
     if (time > window->earliest && time < window->latest)
-      move_for_good(draft, order[i], time);
+      draft_put(draft, order[i], time);
   }
   free(latest);
   if (count > 0)
@@ -293,10 +301,6 @@ static uint32_t next_mistaken(struct local_search *local) {
   return touch;
 }
 
-static uint32_t spot_of(const struct local_search *local, double time) {
-  return (uint32_t)(time / (2 * (local->mover.lookup.span + REACH_SLOTS)));
-}
-
 static bool is_suspect(const struct local_progress *progress, uint32_t path) {
   uint32_t i = 0;
   while (i < progress->suspect_count && progress->suspects[i].path != path)
@@ -309,7 +313,7 @@ static void name_suspects(const struct local_search *local, uint32_t mistaken,
                           struct local_progress *progress) {
   const struct problem *problem = local->mover.problem;
   const struct touch *touches = local->mover.draft.all.touches;
-  const double near = 2 * (local->mover.lookup.span + REACH_SLOTS);
+  const double near = width_of_spot(local);
   progress->suspect_count = 0;
   for (const struct touch *worst = &touches[mistaken]; progress->suspect_count < SUSPECTS_MAX; worst = NULL) {
     for (uint32_t i = 0; i < local->heavy_count; i++) {
@@ -329,7 +333,7 @@ static void name_suspects(const struct local_search *local, uint32_t mistaken,
 
 static uint64_t bytes_of(const struct local_search *local) {
   const uint64_t of_touch = sizeof(struct touch) + 3 * sizeof(uint32_t);
-  const uint64_t of_step = sizeof(struct step_window) + sizeof(double) + 2 * sizeof(uint32_t);
+  const uint64_t of_step = sizeof(struct step_window) + 2 * sizeof(double) + 3 * sizeof(uint32_t);
   return local->mover.draft.all.count * of_touch + local->mover.problem->step_count * of_step;
 }
 
@@ -357,7 +361,7 @@ enum local_end local_run(struct local_search *local, uint64_t tries, struct loca
       spot->turns = 0;
       spot->restarts++;
       end = (spot->restarts & (spot->restarts - 1)) == 0 ? LOCAL_STUCK : end;
-    } else {
+    } else if (!recall(local, spot, time)) {
       mend(local, touch);
     }
     spot->tries += local->tries - before;
@@ -417,13 +421,10 @@ struct local_search *local_new(const struct problem *problem, uint64_t bytes_max
   mover->problem = problem;
   random_seed(&mover->random, SEED);
   lookup_make(&mover->lookup, problem, &touches);
-  local->guessed = guess_times(problem, &touches, &mover->lookup, &mover->random);
-  draft_make(&mover->draft, &touches, local->guessed, problem->step_count);
+  double *guessed = guess_times(problem, &touches, &mover->lookup, &mover->random);
+  draft_make(&mover->draft, &touches, guessed, problem->step_count);
+  restarts_make(&local->restarts, mover, guessed);
   local->spots = xcalloc(spot_of(local, mover->lookup.slot_count) + (size_t)1, sizeof *local->spots);
-  local->unknown = xmalloc((problem->mutation_count + (size_t)1) * sizeof *local->unknown);
-  for (uint32_t i = 0; i < problem->mutation_count; i++)
-    if (problem->steps[problem->mutations[i]].role == ROLE_UNKNOWN)
-      local->unknown[local->unknown_count++] = problem->mutations[i];
   return local;
 }
 
@@ -432,9 +433,8 @@ void local_free(struct local_search *local) {
     return;
   lookup_free(&local->mover.lookup);
   draft_free(&local->mover.draft);
-  free(local->guessed);
+  restarts_free(&local->restarts);
   free(local->spots);
   free(local->heavy);
-  free(local->unknown);
   free(local);
 }

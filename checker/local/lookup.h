@@ -19,6 +19,10 @@ struct step_window {
   bool optional;    /* it need not take place at all */
 };
 
+struct time_range {
+  double earliest, latest;
+};
+
 struct lookup {
   struct step_window *windows; /* by step */
   uint32_t *slot_events;       /* by slot: the event of the problem before which its steps are placed */
