@@ -36,9 +36,12 @@ static uint32_t length_of(struct stretch stretch) {
   return stretch.until - stretch.since;
 }
 
-/* Whether the first reaches no further than the other, or by that part of its length at most. */
-static bool is_inside(struct stretch stretch, struct stretch other, uint32_t part) {
-  const uint32_t margin = length_of(stretch) / part;
+/* Whether the first reaches no further than the other, or by that part of its length at most, and never by so
+ * much that a place at its end would be missing. */
+static bool is_inside(const struct attempts *attempts, struct stretch stretch, struct stretch other,
+                      uint32_t part) {
+  const uint64_t of_length = length_of(stretch) / part, ahead = attempts->reach / 2;
+  const uint64_t margin = of_length < ahead ? of_length : ahead;
   return stretch.since + margin >= other.since && stretch.until <= other.until + margin;
 }
 
@@ -53,7 +56,7 @@ static const struct stretch *possible_at(const struct attempts *attempts, uint32
 static bool is_possible(const struct attempts *attempts, struct stretch stretch) {
   const struct stretch *other;
   for (uint32_t i = 0; (other = possible_at(attempts, i)) != NULL; i++)
-    if (is_inside(stretch, *other, 8))
+    if (is_inside(attempts, stretch, *other, 8))
       return true;
   return false;
 }
@@ -69,7 +72,8 @@ static void give_up(struct waiting_stretch *waiting) {
 static struct waiting_stretch *place_of(struct attempts *attempts, struct stretch stretch) {
   struct waiting_stretch *cheapest = attempts->waiting;
   for (struct waiting_stretch *one = attempts->waiting; one < attempts->waiting + WAITING_MAX; one++) {
-    if (one->solver != NULL && is_inside(stretch, one->stretch, 6) && is_inside(one->stretch, stretch, 6))
+    if (one->solver != NULL && is_inside(attempts, stretch, one->stretch, 6) &&
+        is_inside(attempts, one->stretch, stretch, 6))
       return one;
     cheapest = one->work < cheapest->work ? one : cheapest;
   }
