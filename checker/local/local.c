@@ -3,7 +3,6 @@
 #include <assert.h>
 #include <math.h>
 
-#include "checker/local/guess.h"
 #include "checker/local/restart.h"
 #include "checker/model/model.h"
 
@@ -422,9 +421,8 @@ struct local_search *local_new(const struct problem *problem, uint64_t bytes_max
   mover->problem = problem;
   random_seed(&mover->random, SEED);
   lookup_make(&mover->lookup, problem, &touches);
-  double *guessed = guess_times(problem, &touches, &mover->lookup, &mover->random);
-  draft_make(&mover->draft, &touches, guessed, problem->step_count);
-  restarts_make(&local->restarts, mover, guessed);
+  restarts_make(&local->restarts, mover, &touches);
+  draft_make(&mover->draft, &touches, local->restarts.guessed, problem->step_count);
   local->spots = xcalloc(spot_of(local, mover->lookup.slot_count) + (size_t)1, sizeof *local->spots);
   return local;
 }

@@ -2,6 +2,8 @@
 
 #include <math.h>
 
+#include "checker/local/guess.h"
+
 #define EARLY_SPANS                                                                                          \
   4.0 /* before a range: steps with an answer that were invoked sooner stay where they are */
 /* Fitted like the chances of moves.c. Distances are some slots and a part of the span: */
@@ -98,11 +100,11 @@ bool restart_from_settled(struct restarts *restarts, double time) {
   return true;
 }
 
-void restarts_make(struct restarts *restarts, struct mover *mover, double *guessed) {
+void restarts_make(struct restarts *restarts, struct mover *mover, const struct all_touches *touches) {
   const struct problem *problem = mover->problem;
   const size_t room = problem->step_count + (size_t)1;
   *restarts = (struct restarts){.mover = mover,
-                                .guessed = guessed,
+                                .guessed = guess_times(problem, touches, &mover->lookup, &mover->random),
                                 .settled = xmalloc(room * sizeof *restarts->settled),
                                 .steps = xmalloc(room * sizeof *restarts->steps)};
   for (uint32_t step = 0; step < problem->step_count; step++) {

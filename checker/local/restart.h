@@ -16,8 +16,8 @@ struct restarts {
   uint32_t *steps, unknown_count, near_count;
 };
 
-/* Takes over `guessed`. The mover must outlive them. */
-void restarts_make(struct restarts *restarts, struct mover *mover, double *guessed);
+/* Guesses the first times. The mover must have its lookup, and outlive them. */
+void restarts_make(struct restarts *restarts, struct mover *mover, const struct all_touches *touches);
 void restarts_free(struct restarts *restarts);
 
 /* The steps in the range are where they were at first; unless `all`, only those of unknown outcome. */
