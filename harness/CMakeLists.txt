@@ -102,6 +102,16 @@ set_tests_properties(e2e-bench_peers PROPERTIES TIMEOUT 400) # a minute on a bus
 set_tests_properties(e2e-nemesis_membership PROPERTIES TIMEOUT 400) # four runs and a cluster that is put up three times
 set_tests_properties(e2e-snapshot PROPERTIES TIMEOUT 600) # six runs, and again where a moment was missed
 
+# The pages in a real browser: browser-NAME for each test/browser/NAME_test.py. Debian's Python has Debian's Selenium.
+file(GLOB browser_tests CONFIGURE_DEPENDS test/browser/*_test.py)
+foreach(file ${browser_tests})
+  get_filename_component(name ${file} NAME_WE)
+  string(REGEX REPLACE "_test$" "" name ${name})
+  add_test(NAME browser-${name} COMMAND /usr/bin/python3 -B ${file})
+  set_tests_properties(browser-${name} PROPERTIES LABELS "browser;e2e" RUN_SERIAL TRUE TIMEOUT 400 SKIP_RETURN_CODE 77
+    ENVIRONMENT "ASSAY_BIN=${CMAKE_BINARY_DIR}/bin;ASSAY_SOURCE=${CMAKE_SOURCE_DIR}")
+endforeach()
+
 # The master as it is, in the simulator: nothing may be found.
 if(NOT ASSAY_TSAN)
   add_test(NAME sim-healthy COMMAND assay sim --seeds 1..200 --store ${CMAKE_BINARY_DIR}/sim-store)
