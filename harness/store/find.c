@@ -115,6 +115,23 @@ bool store_run_goes_on(const char *run) {
 
 /* ---- Histories ---- */
 
+char *store_run_file(const char *run, const char *name) {
+  char *path = path_join(run, name);
+  if (file_exists(path))
+    return path;
+  struct bytes packed = {0};
+  bytes_append_format(&packed, "%s" PACKED_SUFFIX, path);
+  bytes_append_u8(&packed, 0);
+  free(path);
+  if (!file_exists((const char *)packed.data))
+    bytes_free(&packed);
+  return (char *)packed.data;
+}
+
+char *store_run_history(const char *run) {
+  return store_run_file(run, "history.jsonl");
+}
+
 /* Ours, and Jepsen's. NULL: none. */
 static char *history_in(const char *directory) {
   static const char *const names[] = {"history.jsonl", "history.edn", "history.txt"};

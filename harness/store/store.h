@@ -20,6 +20,7 @@
 #include <jansson.h>
 
 #include "base/base.h"
+#include "histories/lines/packed_file.h"
 
 /* True for a test's name that makes a good directory: letters, digits, '.', '_', '-'; not "latest" or
  * "cluster", no dot first. */
@@ -37,6 +38,14 @@ int store_run_find(const char *store, const char *argument, char **run, struct e
  * too), or a run as above. A run that was killed gets its history first, from what its processes recorded;
  * one that still goes on is refused. *path is the caller's to free(). */
 int store_history_find(const char *store, const char *argument, char **path, struct error *error);
+
+/* A file of a run as it is on the disk now: RUN/NAME, or RUN/NAME.zst when it is compressed. To free(); NULL:
+ * there is neither. Changes nothing. history_read() takes either path, and packed_file_open() and
+ * packed_file_read() give the plain bytes piece by piece, also of a file that is compressed meanwhile. */
+char *store_run_file(const char *run, const char *name);
+
+/* The same of its history. NULL while the run goes on, and when it was killed: parts/ has it then. */
+char *store_run_history(const char *run);
 
 /* Taken by `assay run` for as long as it lives, by whoever changes a run later for as long as that takes.
  * Returns a file descriptor to close(), or -1 with errno: EWOULDBLOCK when somebody has it. */

@@ -3,6 +3,8 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -28,8 +30,18 @@ struct packed_file {
   unsigned char packed[PACKED_SIZE];
 };
 
-int packed_file_open(const char *path, struct packed_file **file, struct error *error) {
+/* In this order: the compressed file has its name before the plain one goes. */
+static int open_either(const char *path) {
+  char packed[PATH_MAX];
   const int descriptor = open(path, O_RDONLY | O_CLOEXEC);
+  if (descriptor >= 0 || errno != ENOENT ||
+      snprintf(packed, sizeof packed, "%s" PACKED_SUFFIX, path) >= (int)sizeof packed)
+    return descriptor;
+  return open(packed, O_RDONLY | O_CLOEXEC);
+}
+
+int packed_file_open(const char *path, struct packed_file **file, struct error *error) {
+  const int descriptor = open_either(path);
   if (descriptor < 0)
     return error_set_errno(error, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, "%s cannot be opened", path);
   *file = xcalloc(1, sizeof **file);

@@ -6,7 +6,11 @@
 
 struct packed_file;
 
-/* `path` stands in messages and must outlive it. */
+/* What a file's name gains when zstd has compressed it. */
+#define PACKED_SUFFIX ".zst"
+
+/* Opens `path` or, when there is no such file, `path`.zst: a file that is compressed meanwhile is found under
+ * one of the two. ERR_NOT_FOUND, ERR_IO. `path` stands in messages and must outlive it. */
 int packed_file_open(const char *path, struct packed_file **file, struct error *error);
 
 /* Up to `size` > 0 bytes; `got` is 0 only at the end. ERR_IO when the file cannot be read, ERR_BAD_INPUT when
