@@ -60,6 +60,7 @@ void raft_frame_print(const void *frame, size_t frame_size, char *out, size_t si
 struct raft_word {
   uint64_t term;   /* it is in; 0: the frame does not say */
   uint64_t stored; /* it has its leader's entries up to this one; 0: the frame does not say */
+  bool votes;      /* for whom the frame goes to, in that term */
 };
 struct raft_word raft_frame_word(const void *frame, size_t frame_size);
 

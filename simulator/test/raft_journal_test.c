@@ -477,6 +477,34 @@ static void write_behind(struct disk_file *file, uint64_t offset, const struct i
   honest.defer(honest.context, answer_early, answer);
 }
 
+static void write_nothing(struct disk_file *file, uint64_t offset, const struct iovec *vectors, size_t count,
+                          void (*done)(void *owner, int status), void *owner) {
+  (void)file, (void)offset, (void)vectors, (void)count;
+  struct early_answer *answer = xmalloc(sizeof *answer);
+  *answer = (struct early_answer){done, owner};
+  honest.defer(honest.context, answer_early, answer);
+}
+
+/* Of the two that are left, one votes for the other. */
+Test(raft_journal, a_vote_that_is_never_written_is_noted) {
+  size_t noted = 0;
+  log_open("raft", LOG_LEVEL_ERROR);
+  for (size_t behind = 1; behind < 3; behind++) {
+    struct replicas *all =
+        replicas_new(&(struct replicas_options){.seed = 1, .nodes = 3, .segment_size = 4096});
+    struct sim_world *world = replicas_world(all);
+    const size_t leader = replicas_wait_for_leader(all, 3 * S), liar = (leader + behind) % 3;
+    replicas_settle(all, 10 * S);
+    honest = *sim_interface(world, liar);
+    ((struct world *)(uintptr_t)sim_interface(world, liar))->disk_write = write_nothing;
+    replicas_isolate(all, leader);
+    replicas_run(all, 3 * S);
+    noted += strstr(sim_early_word(world)->text, "of its vote") != NULL;
+    replicas_free(all);
+  }
+  cr_assert_gt(noted, 0);
+}
+
 Test(raft_journal, a_frame_that_leaves_before_its_write_is_done_is_noted) {
   log_open("raft", LOG_LEVEL_ERROR);
   for (int of_term = 0; of_term < 2; of_term++) {

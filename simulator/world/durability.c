@@ -3,8 +3,9 @@
  *   begins to write term 5 ────────▶ done          a frame of term 5 leaves here, or not before
  *   begins to write entries 8…9 ───▶ done          and here one that says "appended up to 8"
  *
- * A frame is early when the write of what it speaks of is under way, or begins after it. What is never
- * written shows after a crash, by the invariants of Raft itself. */
+ * A frame is early when the write of what it speaks of is under way, or begins after it. A vote is early,
+ * too, when no write has held it. What else is never written shows after a crash, by the invariants of Raft
+ * itself. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -38,12 +39,14 @@ void sim_durability_write_begins(struct sim_world_node *node, const struct raft_
   struct written_log *log = &node->log;
   if (write->term > log->term) /* else it is no news, or a write that found no room is tried again */
     log->writing_term = write->term;
+  log->writing_vote = write->term == log->term && write->vote != log->vote;
   log->writing_first = write->first;
   compare(node, write->term != 0 ? write->term : log->term);
 }
 
 void sim_durability_write_ends(struct sim_world_node *node) {
   node->log.writing_term = node->log.writing_first = 0;
+  node->log.writing_vote = false;
 }
 
 void sim_durability_send(struct sim_world_node *node, const void *frame, size_t size) {
@@ -58,6 +61,9 @@ void sim_durability_send(struct sim_world_node *node, const void *frame, size_t 
   if (word.term == log->said_term && word.stored > log->said_stored)
     log->said_stored = word.stored;
   compare(node, log->term);
+  if (word.votes &&
+      (log->term < word.term || (log->term == word.term && (log->vote == 0 || log->writing_vote))))
+    note_early(node, "its vote in term", word.term);
 }
 
 void sim_durability_crash(struct sim_world_node *node) {

@@ -79,6 +79,7 @@ struct written_log {
   uint64_t term, vote, last;
   /* -- durability.c, in this life -- */
   uint64_t writing_term, writing_first; /* of the write under way: a new term, the first entry; 0: none */
+  bool writing_vote;                    /* … a vote in a term that was written before */
   uint64_t said_term, said_stored; /* the highest term that its frames named, and what it stores in that */
 };
 

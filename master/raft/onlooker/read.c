@@ -13,7 +13,9 @@ struct raft_word raft_frame_word(const void *frame, size_t frame_size) {
   if (type > WIRE_TIMEOUT_NOW || (of_vote && (bytes[frame_size - 1] & VOTE_PRE)))
     return (struct raft_word){0};
   const bool accepts = type == WIRE_APPEND_RESULT && le64_load(body + 8) == 0;
-  return (struct raft_word){.term = le64_load(body), .stored = accepts ? le64_load(body + 16) : 0};
+  return (struct raft_word){.term = le64_load(body),
+                            .stored = accepts ? le64_load(body + 16) : 0,
+                            .votes = type == WIRE_VOTE_RESULT && (bytes[frame_size - 1] & VOTE_GRANTED)};
 }
 
 bool raft_write_read(const char *name, const struct bytes *written, struct raft_write *write) {
