@@ -67,7 +67,8 @@ static const char *long_form(const struct flag_set *set, const char *argument) {
 static int unknown_flag(const struct flag_set *set, const char *name, struct error *error) {
   struct name_guess guess = {.given = name};
   for (size_t i = 0; i < set->count; i++)
-    name_guess_try(&guess, set->flags[i].name);
+    if (set->flags[i].help)
+      name_guess_try(&guess, set->flags[i].name);
   if (guess.nearest)
     return error_set(error, ERR_BAD_INPUT, "unknown flag --%s; did you mean --%s? (%s --help lists all)",
                      name, guess.nearest, set->program);
@@ -175,6 +176,8 @@ static void print_help(const struct flag_set *set) {
   printf("\nflags:\n");
   for (size_t i = 0; i < set->count; i++) {
     const struct flag *flag = &set->flags[i];
+    if (!flag->help)
+      continue;
     char left[80];
     snprintf(left, sizeof left, "--%s%s%s", flag->name, flag->placeholder ? " " : "",
              flag->placeholder ? flag->placeholder : "");

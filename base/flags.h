@@ -35,7 +35,7 @@ struct flag {
   enum flag_kind kind;
   void *target;            /* keeps its value as the default when the flag is not given */
   const char *placeholder; /* what --help shows for the value, NULL for booleans */
-  const char *help;        /* one line */
+  const char *help;        /* one line; NULL: an older name that is still taken, and shown nowhere */
   double low, high;        /* bounds of a number; both 0: only the type's own */
 };
 
