@@ -1,13 +1,14 @@
 add_library(assay-histories STATIC
   names.c history.c texts.c share.c json.c transaction.c read.c write.c merge.c print.c canonical.c history_flags.c
-  lines/decode.c lines/batch.c lines/processes.c lines/packed_file.c lines/lines.c lines/quick.c lines/parser.c lines/parser_defect.c
+  packed/packed_file.c packed/seek_table.c packed/compress.c
+  lines/decode.c lines/batch.c lines/processes.c lines/lines.c lines/quick.c lines/parser.c lines/parser_defect.c
   lines/header.c lines/times.c lines/parts.c lines/encode.c lines/output.c
   foreign/recorders.c foreign/encoding.c foreign/wrapping.c foreign/recognise.c foreign/edn.c foreign/foreign.c
   foreign/translation.c foreign/rows.c foreign/log.c foreign/table.c foreign/etcd.c foreign/etcd_calls.c
   foreign/etcd_absences.c)
 target_link_libraries(assay-histories PUBLIC assay-operations PkgConfig::zlib PkgConfig::libzstd)
 
-foreach(name roundtrip read recorders times quick foreign forms wrapping recognise history merge)
+foreach(name roundtrip read recorders times quick foreign forms wrapping recognise history merge compress)
   assay_test(histories-${name} test/${name}_test.c test/random_history.c LINK assay-histories)
 endforeach()
 assay_test(histories-canonical test/canonical_test.c LINK assay-histories)

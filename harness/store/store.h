@@ -20,7 +20,7 @@
 #include <jansson.h>
 
 #include "base/base.h"
-#include "histories/lines/packed_file.h"
+#include "histories/packed/packed_file.h"
 
 /* True for a test's name that makes a good directory: letters, digits, '.', '_', '-'; not "latest" or
  * "cluster", no dot first. */

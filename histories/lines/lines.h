@@ -6,7 +6,7 @@
 
 #include "base/base.h"
 #include "histories/histories.h"
-#include "histories/lines/packed_file.h"
+#include "histories/packed/packed_file.h"
 
 /* Nothing that is a history has longer lines; what has would fill the memory. */
 #define LINE_MAX_SIZE ((size_t)64 << 20)

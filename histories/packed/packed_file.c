@@ -1,4 +1,4 @@
-#include "histories/lines/packed_file.h"
+#include "histories/packed/packed_file.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -12,6 +12,8 @@
 #include <zstd.h>
 #include <zstd_errors.h>
 
+#include "histories/packed/seek_table.h"
+
 #define PACKED_SIZE ((size_t)256 << 10)
 
 enum packing { PACKING_UNKNOWN, PACKING_NONE, PACKING_GZIP, PACKING_ZSTD };
@@ -19,14 +21,18 @@ enum packing { PACKING_UNKNOWN, PACKING_NONE, PACKING_GZIP, PACKING_ZSTD };
 struct packed_file {
   const char *path;
   int descriptor;
-  uint64_t size;        /* 0: no regular file; it is read from the front */
-  uint64_t offset, end; /* what is read next, and where that ends */
+  uint64_t size;       /* 0: no regular file; it is read from the front */
+  uint64_t offset;     /* what is read from it next */
+  uint64_t position;   /* of the plain bytes that come next */
+  uint64_t begin, end; /* of those that are handed out */
   enum packing packing;
   bool ended;     /* the file has no more */
   bool in_member; /* a compressed stream has begun and not ended */
   z_stream gzip;
   ZSTD_DStream *zstd;
-  size_t at, left; /* what of `packed` was not used yet */
+  struct seek_table table; /* empty: it has none */
+  size_t frame;            /* that is being read */
+  size_t at, left;         /* what of `packed` was not used yet */
   unsigned char packed[PACKED_SIZE];
 };
 
@@ -55,11 +61,23 @@ int packed_file_open(const char *path, struct packed_file **file, struct error *
 }
 
 uint64_t packed_file_size(const struct packed_file *file) {
-  return file && file->packing == PACKING_NONE ? file->size : 0;
+  if (!file)
+    return 0;
+  return file->packing == PACKING_NONE ? file->size : seek_table_begin(&file->table, file->table.count).plain;
 }
 
 uint64_t packed_file_position(const struct packed_file *file) {
-  return file->offset - file->left;
+  return file->position > file->begin ? file->position : file->begin;
+}
+
+/* Lets a new reader begin with the frame in which its first byte stands. */
+static void seek_frame(struct packed_file *file, const struct seek_table *table) {
+  const size_t size = table->count * sizeof *table->ends;
+  file->table = (struct seek_table){memcpy(xmalloc(size), table->ends, size), table->count, table->count};
+  while (file->frame < table->count && table->ends[file->frame].plain <= file->begin)
+    file->frame++;
+  file->offset = seek_table_begin(table, file->frame).packed;
+  file->position = seek_table_begin(table, file->frame).plain;
 }
 
 struct packed_file *packed_file_fork(const struct packed_file *file, uint64_t begin) {
@@ -71,19 +89,21 @@ struct packed_file *packed_file_fork(const struct packed_file *file, uint64_t be
   other->path = file->path;
   other->descriptor = descriptor;
   other->size = file->size;
-  other->offset = begin;
+  other->offset = other->position = other->begin = begin;
   other->end = UINT64_MAX;
-  other->packing = PACKING_NONE;
-  return other;
+  other->packing = file->packing;
+  if (file->packing == PACKING_NONE)
+    return other;
+  seek_frame(other, &file->table);
+  other->zstd = ZSTD_createDStream();
+  if (other->zstd)
+    return other;
+  packed_file_close(other);
+  return NULL;
 }
 
 void packed_file_end_at(struct packed_file *file, uint64_t end) {
-  const uint64_t position = packed_file_position(file);
-  file->end = end > position ? end : position;
-  if (file->offset > file->end) {
-    file->left -= (size_t)(file->offset - file->end);
-    file->offset = file->end;
-  }
+  file->end = end;
 }
 
 void packed_file_close(struct packed_file *file) {
@@ -92,14 +112,13 @@ void packed_file_close(struct packed_file *file) {
   if (file->packing == PACKING_GZIP)
     inflateEnd(&file->gzip);
   ZSTD_freeDStream(file->zstd);
+  seek_table_free(&file->table);
   close(file->descriptor);
   free(file);
 }
 
 static int read_file(struct packed_file *file, void *data, size_t size, size_t *got, struct error *error) {
   ssize_t count;
-  if (size > file->end - file->offset)
-    size = (size_t)(file->end - file->offset);
   do
     count = file->size > 0 ? pread(file->descriptor, data, size, (off_t)file->offset)
                            : read(file->descriptor, data, size);
@@ -146,6 +165,7 @@ static int recognise(struct packed_file *file, struct error *error) {
     file->packing = PACKING_GZIP;
   } else if (file->left >= sizeof(uint32_t) && begins_as_zstd(file->packed)) {
     file->packing = PACKING_ZSTD;
+    seek_table_read(file->descriptor, file->size, &file->table);
     file->zstd = ZSTD_createDStream();
     if (!file->zstd)
       return error_set(error, ERR_NO_MEMORY, "%s: no memory to decompress it", file->path);
@@ -194,6 +214,16 @@ static int step_gzip(struct packed_file *file, void *data, size_t size, size_t *
   return 0;
 }
 
+/* Readers that trust a wrong table would leave lines out between them. Each frame ends under one of them. */
+static int end_frame(struct packed_file *file, uint64_t position, struct error *error) {
+  if (file->frame >= file->table.count)
+    return 0;
+  const struct frame_boundary end = file->table.ends[file->frame++];
+  return end.packed == file->offset - file->left && end.plain == position
+             ? 0
+             : damaged(file, "the seek table does not fit them", error);
+}
+
 static int step_zstd(struct packed_file *file, void *data, size_t size, size_t *got, struct error *error) {
   ZSTD_inBuffer in = {file->packed + file->at, file->left, 0};
   ZSTD_outBuffer out = {data, size, 0};
@@ -209,10 +239,10 @@ static int step_zstd(struct packed_file *file, void *data, size_t size, size_t *
   file->left -= in.pos;
   file->in_member = result != 0;
   *got = out.pos;
-  return 0;
+  return result == 0 ? end_frame(file, file->position + out.pos, error) : 0;
 }
 
-int packed_file_read(struct packed_file *file, void *data, size_t size, size_t *got, struct error *error) {
+static int read_next(struct packed_file *file, void *data, size_t size, size_t *got, struct error *error) {
   *got = 0;
   int result = file->packing == PACKING_UNKNOWN ? recognise(file, error) : 0;
   if (result != 0 || file->packing == PACKING_NONE)
@@ -230,4 +260,25 @@ int packed_file_read(struct packed_file *file, void *data, size_t size, size_t *
       return damaged(file, "they end too early", error);
   }
   return result;
+}
+
+/* Up to `size` bytes, and none behind `limit`. */
+static int read_to(struct packed_file *file, uint64_t limit, void *data, size_t size, size_t *got,
+                   struct error *error) {
+  *got = 0;
+  if (file->position >= limit)
+    return 0;
+  const uint64_t most = limit - file->position;
+  const int result = read_next(file, data, size < most ? size : (size_t)most, got, error);
+  file->position += *got;
+  return result;
+}
+
+int packed_file_read(struct packed_file *file, void *data, size_t size, size_t *got, struct error *error) {
+  while (file->position < file->begin) { /* it stands in the middle of a frame */
+    const int result = read_to(file, file->begin, data, size, got, error);
+    if (result != 0 || *got == 0)
+      return result;
+  }
+  return read_to(file, file->end, data, size, got, error);
 }

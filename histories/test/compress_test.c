@@ -1,0 +1,237 @@
+/* A compressed file holds what the plain one did, from wherever it is read; and whatever happens while it is
+ * made, one of the two is whole. */
+#include <criterion/criterion.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "histories/packed/packed_file.h"
+#include "histories/test/random_history.h"
+
+static char directory[] = "/tmp/assay-compress-XXXXXX", plain[64], packed[64], partial[64];
+static struct bytes content;
+static struct random draws;
+
+static void begin(void) {
+  cr_assert_not_null(mkdtemp(directory));
+  snprintf(plain, sizeof plain, "%s/h", directory);
+  snprintf(packed, sizeof packed, "%s/h" PACKED_SUFFIX, directory);
+  snprintf(partial, sizeof partial, "%s/h" PACKED_PARTIAL_SUFFIX, directory);
+  random_seed(&draws, 1);
+}
+
+static void end(void) {
+  directory_remove(directory, NULL);
+  bytes_free(&content);
+}
+
+TestSuite(compress, .init = begin, .fini = end);
+
+static void write_file(const char *path, const void *data, size_t size) {
+  const int file = file_create(path);
+  cr_assert(file >= 0 && file_write_all(file, data, size) == 0 && close(file) == 0);
+}
+
+/* `content` becomes so many letters, and the plain file the only one that holds them. */
+static void write_plain(size_t size) {
+  bytes_clear(&content);
+  bytes_reserve(&content, 1);
+  for (size_t i = 0; i < size; i++)
+    bytes_append_u8(&content, (uint8_t)('a' + random_below(&draws, 4)));
+  write_file(plain, content.data, size);
+  unlink(packed);
+}
+
+/* In pieces of any size. */
+static int read_rest(struct packed_file *file, struct bytes *out) {
+  size_t got;
+  int status;
+  do {
+    const size_t size = 1 + random_below(&draws, 5000);
+    status = packed_file_read(file, bytes_reserve(out, size), size, &got, NULL);
+    out->size += got;
+  } while (status == 0 && got > 0);
+  return status;
+}
+
+static int read_whole(struct bytes *out) {
+  struct packed_file *file = NULL;
+  const int status = packed_file_open(plain, &file, NULL) ?: read_rest(file, out);
+  packed_file_close(file);
+  return status;
+}
+
+static void assert_whole(void) {
+  struct bytes found = {0};
+  cr_assert_eq(read_whole(&found), 0);
+  cr_assert_eq(bytes_order(found.data, found.size, content.data, content.size), 0);
+  bytes_free(&found);
+}
+
+static void compress_well(size_t frame_size) {
+  struct error error = {0};
+  cr_assert_eq(packed_file_compress(plain, frame_size, &error), 0, "%s", error.message);
+  cr_assert(file_exists(packed) && !file_exists(plain) && !file_exists(partial));
+}
+
+Test(compress, any_stretch_is_that_of_the_plain_file) {
+  for (int round = 0; round < 40; round++) {
+    write_plain(round < 2 ? (size_t)round : random_below(&draws, 20000));
+    compress_well(round % 4 == 3 ? content.size / 2 + 1 : 1 + random_below(&draws, 3000));
+    assert_whole();
+    struct packed_file *file;
+    size_t got;
+    cr_assert_eq(packed_file_open(plain, &file, NULL), 0);
+    cr_assert_eq(packed_file_read(file, &(char){0}, 1, &got, NULL), 0);
+    cr_assert_eq(packed_file_size(file), content.size);
+    for (int i = 0; i < 20 && content.size > 0; i++) {
+      const size_t from = random_below(&draws, content.size + 1),
+                   to = from + random_below(&draws, content.size + 1 - from);
+      struct packed_file *part = packed_file_fork(file, from);
+      struct bytes found = {0};
+      packed_file_end_at(part, to);
+      cr_assert_eq(read_rest(part, &found), 0);
+      cr_assert_eq(bytes_order(found.data, found.size, content.data + from, to - from), 0);
+      cr_assert_eq(packed_file_position(part), to);
+      bytes_free(&found);
+      packed_file_close(part);
+    }
+    packed_file_close(file);
+  }
+}
+
+Test(compress, several_threads_read_the_same_history) {
+  for (uint64_t seed = 0; seed < 40; seed++) {
+    struct history *history = random_history(seed, 2 + 5 * seed), *expected, *found;
+    unlink(packed);
+    cr_assert_eq(history_save(history, plain, NULL), 0);
+    cr_assert_eq(history_read(plain, &expected, NULL, NULL), 0);
+    compress_well(100 + random_below(&draws, 5000));
+    cr_assert_eq(history_read_as(plain, &(struct read_options){.threads = 2 + seed % 5}, &found, NULL, NULL),
+                 0);
+    assert_histories_equal(expected, found);
+    assert_numbers_equal(expected, found);
+    history_free(found);
+    history_free(expected);
+    history_free(history);
+  }
+}
+
+Test(compress, a_changed_byte_is_refused_or_changes_nothing) {
+  struct bytes good = {0};
+  write_plain(600);
+  compress_well(200);
+  cr_assert_eq(file_read(packed, &good, NULL), 0);
+  for (size_t i = sizeof(uint32_t); i < good.size; i++) { /* without the first magic it is a plain file */
+    struct bytes found = {0};
+    good.data[i] ^= 1;
+    write_file(packed, good.data, good.size);
+    good.data[i] ^= 1;
+    struct packed_file *file;
+    cr_assert_eq(packed_file_open(plain, &file, NULL), 0);
+    if (read_rest(file, &found) == 0) {
+      cr_assert_eq(bytes_order(found.data, found.size, content.data, content.size), 0, "byte %zu", i);
+      cr_assert(packed_file_size(file) == 0 || packed_file_size(file) == content.size, "byte %zu", i);
+    }
+    packed_file_close(file);
+    bytes_free(&found);
+  }
+  bytes_free(&good);
+}
+
+Test(compress, two_files_behind_each_other_are_read_as_one) {
+  struct bytes twice = {0};
+  write_plain(1000);
+  compress_well(300);
+  cr_assert(file_read(packed, &twice, NULL) == 0 && file_read(packed, &twice, NULL) == 0);
+  write_file(packed, twice.data, twice.size);
+  bytes_reserve(&content, 1000);
+  bytes_append(&content, content.data, 1000);
+  assert_whole();
+  bytes_free(&twice);
+}
+
+/* In a process that can write so many bytes to a file, and then dies or is refused. */
+static int compress_with_room(rlim_t room, bool dies) {
+  const pid_t pid = fork();
+  if (pid == 0) {
+    signal(SIGXFSZ, dies ? SIG_DFL : SIG_IGN);
+    setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
+    setrlimit(RLIMIT_FSIZE, &(struct rlimit){room, room});
+    _exit(packed_file_compress(plain, 1000, NULL) != 0);
+  }
+  int status;
+  cr_assert_eq(waitpid(pid, &status, 0), pid);
+  return status;
+}
+
+Test(compress, death_or_lack_of_room_at_any_place_loses_nothing) {
+  struct stat info;
+  write_plain(5000);
+  compress_well(1000);
+  cr_assert_eq(stat(packed, &info), 0);
+  for (off_t room = info.st_size - 1; room >= 0; room -= 97) {
+    unlink(packed);
+    write_file(plain, content.data, content.size);
+    const int refused = compress_with_room((rlim_t)room, false);
+    cr_assert(WIFEXITED(refused) && WEXITSTATUS(refused) == 1);
+    cr_assert(!file_exists(packed) && !file_exists(partial));
+    const int died = compress_with_room((rlim_t)room, true);
+    cr_assert(WIFSIGNALED(died) && !file_exists(packed));
+    assert_whole();
+    compress_well(1000);
+    assert_whole();
+  }
+}
+
+Test(compress, a_reader_meanwhile_has_all_of_it) {
+  struct packed_file *early;
+  struct bytes found = {0};
+  write_plain(300000);
+  cr_assert_eq(packed_file_open(plain, &early, NULL), 0);
+  const pid_t pid = fork();
+  if (pid == 0)
+    _exit(packed_file_compress(plain, 1000, NULL) != 0);
+  int status;
+  do
+    assert_whole();
+  while (waitpid(pid, &status, WNOHANG) == 0);
+  cr_assert_eq(status, 0);
+  cr_assert_eq(read_rest(early, &found), 0);
+  cr_assert_eq(bytes_order(found.data, found.size, content.data, content.size), 0);
+  packed_file_close(early);
+  bytes_free(&found);
+}
+
+Test(compress, beside_a_compressed_one_the_plain_file_goes_only_if_it_is_the_same) {
+  write_plain(1000);
+  compress_well(300);
+  write_file(plain, content.data, 1000);
+  compress_well(300);
+  bytes_append_u8(&content, 'z');
+  const struct text others[] = {text_make(content.data, 999), text_make(content.data, 1001),
+                                text_make(content.data + 1, 1000)};
+  for (size_t i = 0; i < ARRAY_SIZE(others); i++) {
+    write_file(plain, others[i].data, others[i].size);
+    cr_assert_eq(packed_file_compress(plain, 300, NULL), ERR_EXISTS);
+    cr_assert(file_exists(plain) && file_exists(packed));
+  }
+  cr_assert(unlink(packed) == 0 && symlink("h", packed) == 0);
+  cr_assert_neq(packed_file_compress(plain, 300, NULL), 0);
+  cr_assert(file_exists(plain));
+}
+
+Test(compress, a_file_that_is_held_stays_and_a_private_one_stays_private) {
+  struct stat info;
+  write_plain(1000);
+  cr_assert_eq(chmod(plain, 0640), 0);
+  const int hold = packed_file_hold(plain);
+  cr_assert_eq(packed_file_compress(plain, 300, NULL), ERR_UNAVAILABLE);
+  close(hold);
+  compress_well(300);
+  cr_assert(stat(packed, &info) == 0 && (info.st_mode & 0777) == 0640);
+  cr_assert_eq(packed_file_compress(plain, 300, NULL), ERR_NOT_FOUND);
+}
