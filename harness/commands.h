@@ -16,6 +16,7 @@ int replay_command(int argc, char **argv);
 int shrink_command(int argc, char **argv);
 int list_command(int argc, char **argv);
 int prune_command(int argc, char **argv);
+int compress_command(int argc, char **argv);
 int report_command(int argc, char **argv);
 int pack_command(int argc, char **argv);
 int cluster_command(int argc, char **argv);

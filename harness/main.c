@@ -26,6 +26,7 @@ static const struct command commands[] = {
      shrink_command},
     {"list", "list the runs of a store", list_command},
     {"prune", "remove old runs from a store", prune_command},
+    {"compress", "compress the histories of runs that still have plain ones", compress_command},
     {"report", "write the web page of a run again", report_command},
     {"pack", "make one file of a run, for a bug report", pack_command},
     {"cluster", "start, end or look at a cluster to play with", cluster_command},

@@ -1,4 +1,5 @@
 /* check.c: `assay check`: is a recorded history linearizable? */
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -126,6 +127,33 @@ static int check_file(const struct check_settings *settings, const char *path, s
   return exit_code;
 }
 
+/* 0 valid < 2 unknown < 1 invalid < 3 failed: what asks for more attention. */
+static int worse(int one, int other) {
+  static const int weight[] = {[EXIT_VALID] = 0, [EXIT_UNKNOWN] = 1, [EXIT_INVALID] = 2, [EXIT_HARNESS] = 3};
+  return weight[other] > weight[one] ? other : one;
+}
+
+/* A shell hands on a pattern that fits nothing, as one for the history.jsonl of many runs does when these are
+ * compressed. */
+static int check_named(const struct check_settings *settings, const char *store, const char *name,
+                       struct lone_clients *clients) {
+  char *path = NULL, *pattern = NULL;
+  struct error error;
+  glob_t found = {0};
+  int worst = EXIT_VALID;
+  if (store_history_find(store, name, &path, &error) == 0)
+    worst = check_file(settings, path, clients);
+  else if (settings->certificate || settings->counterexample ||
+           asprintf(&pattern, "%s" PACKED_SUFFIX, name) < 0 || glob(pattern, 0, NULL, &found) != 0)
+    worst = fail(settings, name, error.message);
+  for (size_t i = 0; i < found.gl_pathc; i++)
+    worst = worse(worst, check_file(settings, found.gl_pathv[i], clients));
+  globfree(&found);
+  free(pattern);
+  free(path);
+  return worst;
+}
+
 #define OWN_FLAGS 9u
 
 int check_command(int argc, char **argv) {
@@ -182,21 +210,10 @@ int check_command(int argc, char **argv) {
     fprintf(stderr, "assay check: --certificate and --counterexample take one history at a time\n");
     return EXIT_USAGE;
   }
-  int worst = 0;
-  struct error error;
+  int worst = EXIT_VALID;
   struct lone_clients clients = {0};
-  for (int i = 1; i <= count; i++) {
-    char *path = NULL;
-    const int one = store_history_find(store, argv[i], &path, &error) == 0
-                        ? check_file(&settings, path, &clients)
-                        : fail(&settings, argv[i], error.message);
-    /* 0 valid < 2 unknown < 1 invalid < 3 failed: what asks for more attention. */
-    static const int weight[] = {
-        [EXIT_VALID] = 0, [EXIT_UNKNOWN] = 1, [EXIT_INVALID] = 2, [EXIT_HARNESS] = 3};
-    if (weight[one] > weight[worst])
-      worst = one;
-    free(path);
-  }
+  for (int i = 1; i <= count; i++)
+    worst = worse(worst, check_named(&settings, store, argv[i], &clients));
   lone_clients_end(&clients, "assay check");
   history_flags_free(&settings.history);
   return worst;

@@ -121,8 +121,8 @@ char *checked_beside(const char *path, const char *name) {
 }
 
 void checked_print_run(const char *path) {
-  const char *slash = strrchr(path, '/');
-  if (strcmp(slash ? slash + 1 : path, "history.jsonl") != 0)
+  const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
+  if (strcmp(name, STORE_HISTORY) != 0 && strcmp(name, STORE_HISTORY PACKED_SUFFIX) != 0)
     return;
   char *result_path = checked_beside(path, "result.json");
   json_t *result = file_exists(result_path) ? document_read(result_path, NULL) : NULL;

@@ -10,6 +10,7 @@
 #include "harness/check/story.h"
 #include "harness/commands.h"
 #include "harness/document.h"
+#include "harness/store/store.h"
 
 #define SHOWN_MAX 30
 
@@ -20,22 +21,36 @@ struct surroundings {
   bool primary_reads; /* as in struct story_source */
 };
 
+/* Its second line; NULL: there is none, or it is no JSON. */
+static json_t *first_event(const char *path) {
+  enum { PIECE_SIZE = 4096 };
+  struct packed_file *file = NULL;
+  struct bytes text = {0};
+  size_t got = 0, line_ends = 0, begin = 0;
+  bool more = packed_file_open(path, &file, NULL) == 0;
+  while (more && line_ends < 2) {
+    more = packed_file_read(file, bytes_reserve(&text, PIECE_SIZE), PIECE_SIZE, &got, NULL) == 0 && got > 0;
+    for (size_t i = 0; more && i < got; i++)
+      if (text.data[text.size++] == '\n' && ++line_ends == 1)
+        begin = text.size;
+  }
+  json_t *event =
+      begin > 0 ? json_loadb((const char *)text.data + begin, text.size - begin, JSON_DISABLE_EOF_CHECK, NULL)
+                : NULL;
+  packed_file_close(file);
+  bytes_free(&text);
+  return event;
+}
+
 /* A run's times count from its first operation, which may have come before the load was said to begin, and
  * need not be in the history that is explained. It stands in the run's own, in the line after the header. */
 static void find_beginning(const char *history_path, struct timeline *timeline) {
-  char *path = checked_beside(history_path, "history.jsonl"), *line = NULL;
-  size_t size = 0;
-  FILE *file = fopen(path, "re");
-  if (file && getline(&line, &size, file) > 0 && getline(&line, &size, file) > 0) {
-    json_t *event = json_loads(line, 0, NULL);
-    const int64_t first_ns = document_integer(event, "time", 0);
-    if (first_ns > 0 && first_ns < timeline->load_began_ns)
-      timeline->load_began_ns = first_ns;
-    json_decref(event);
-  }
-  if (file)
-    fclose(file);
-  free(line);
+  char *path = checked_beside(history_path, STORE_HISTORY);
+  json_t *event = first_event(path);
+  const int64_t first_ns = document_integer(event, "time", 0);
+  if (first_ns > 0 && first_ns < timeline->load_began_ns)
+    timeline->load_began_ns = first_ns;
+  json_decref(event);
   free(path);
 }
 

@@ -17,6 +17,7 @@
 #include "harness/run/verdict.h"
 #include "harness/stops.h"
 #include "harness/store/parts.h"
+#include "harness/store/store.h"
 
 /* Reading, merging, minimising and rendering may take that much longer than the search itself. */
 #define ANALYSIS_GRACE_NS (300 * NS_PER_S)
@@ -109,7 +110,7 @@ static int analyse(const struct recorded_run *recorded) {
                                             .outcome = recorded->outcome,
                                             .timeline = &analysis.timeline};
   char *events = path_join(recorded->run, "events.jsonl");
-  char *history = path_join(recorded->run, "history.jsonl");
+  char *history = path_join(recorded->run, STORE_HISTORY);
   struct error error = {0};
   if (timeline_read(events, &analysis.timeline, &error) != 0)
     log_warn("%s", error.message);
@@ -126,6 +127,10 @@ static int analyse(const struct recorded_run *recorded) {
   if (analysis.evidence.check)
     write_proof(&analysis);
   int status = write_result(&analysis);
+  if (status == 0 && analysis.evidence.check && !recorded->settings->no_compress &&
+      store_run_compress(recorded->run, &error) != 0)
+    log_warn("the history stays plain: %s (assay compress %s tries again)", error.message,
+             shell_word(recorded->run));
   if (status == 0 && report_write(recorded->run, analysis.history, &error) != 0)
     log_warn("no report.html: %s (assay report %s tries again)", error.message, shell_word(recorded->run));
   json_decref(analysis.evidence.calm);

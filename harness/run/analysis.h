@@ -12,9 +12,10 @@ struct recorded_run {
 };
 
 /* Merges parts/ into history.jsonl, checks it, and writes schedule.json, certificate or counterexample.jsonl,
- * result.json and report.html. It works in a process of its own that is ended when it overstays the checker's
- * budget by far, is out of memory or is interrupted (harness/stops.h): nothing that was recorded is
- * lost by it. Returns the result (the caller json_decref()s), which says so itself when the analysis failed.
+ * result.json and report.html; the checked history is compressed. It works in a process of its own that is
+ * ended when it overstays the checker's budget by far, is out of memory or is interrupted (harness/stops.h):
+ * nothing that was recorded is lost by it. Returns the result (the caller json_decref()s), which says so
+ * itself when the analysis failed.
  */
 json_t *analyse_run(const struct recorded_run *recorded);
 

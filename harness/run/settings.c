@@ -113,6 +113,8 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
       {"memory-budget", FLAG_SIZE, &s->memory_budget, "SIZE",
        "of the checker (default: half of the machine's memory)", 1 << 20, 1e15},
       RUNS_FLAG(&s->store),
+      {"no-compress", FLAG_BOOL, &s->no_compress, NULL,
+       "keep history.jsonl plain (default: history.jsonl.zst, once it is checked)", 0, 0},
       {"name", FLAG_STRING, &s->name, "TEST", "name of the test (default: the workload)", 0, 0},
       {"json", FLAG_BOOL, &s->json, NULL, "one JSON object last, people's text on standard error", 0, 0},
   };

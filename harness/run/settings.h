@@ -50,6 +50,7 @@ struct settings {
   bool online;        /* check the history while it is written */
   bool stop_at_first; /* and end the run at the first answer that nothing explains */
   bool tls;           /* masters and everybody who talks to them: with certificates made for the run */
+  bool no_compress;   /* the history stays plain when it is checked */
   bool json;
 };
 

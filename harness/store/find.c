@@ -115,30 +115,35 @@ bool store_run_goes_on(const char *run) {
 
 /* ---- Histories ---- */
 
-char *store_run_file(const char *run, const char *name) {
-  char *path = path_join(run, name);
+/* The file, or what it became when it was compressed; to free(). NULL: neither is there. */
+static char *either_form(const char *path) {
   if (file_exists(path))
-    return path;
+    return xstrdup(path);
   struct bytes packed = {0};
   bytes_append_format(&packed, "%s" PACKED_SUFFIX, path);
   bytes_append_u8(&packed, 0);
-  free(path);
   if (!file_exists((const char *)packed.data))
     bytes_free(&packed);
   return (char *)packed.data;
 }
 
+char *store_run_file(const char *run, const char *name) {
+  char *path = path_join(run, name), *found = either_form(path);
+  free(path);
+  return found;
+}
+
 char *store_run_history(const char *run) {
-  return store_run_file(run, "history.jsonl");
+  return store_run_file(run, STORE_HISTORY);
 }
 
 /* Ours, and Jepsen's. NULL: none. */
 static char *history_in(const char *directory) {
-  static const char *const names[] = {"history.jsonl", "history.edn", "history.txt"};
-  for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-    if (holds(directory, names[i]))
-      return path_join(directory, names[i]);
-  return NULL;
+  static const char *const names[] = {STORE_HISTORY, "history.edn", "history.txt"};
+  char *path = NULL;
+  for (size_t i = 0; i < ARRAY_SIZE(names) && !path; i++)
+    path = store_run_file(directory, names[i]);
+  return path;
 }
 
 static int find_in_directory(const char *directory, char **path, struct error *error) {
@@ -150,7 +155,7 @@ static int find_in_directory(const char *directory, char **path, struct error *e
   if (!*path)
     status = recover_run(directory, error);
   if (!*path && status == 0)
-    *path = path_join(directory, "history.jsonl");
+    *path = path_join(directory, STORE_HISTORY);
   return status;
 }
 
@@ -159,8 +164,8 @@ int store_history_find(const char *store, const char *argument, char **path, str
   *path = NULL;
   if (strcmp(argument, "-") == 0)
     *path = xstrdup("/dev/stdin");
-  else if (!directory && file_exists(argument))
-    *path = xstrdup(argument);
+  else if (!directory)
+    *path = either_form(argument);
   if (*path)
     return 0;
   char *own = directory ? history_in(argument) : NULL,

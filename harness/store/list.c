@@ -23,14 +23,35 @@ static json_t *verdict_json(const struct store_run *run, const char *state) {
                                            : json_incref(json_object_get(run->result, "verdict"));
 }
 
-static json_t *run_json(const struct store_run *run) {
+static json_t *run_json(const struct store_run *run, uint64_t bytes) {
   const char *state = store_run_state(run);
-  return json_pack("{s:s, s:s, s:o, s:I, s:I, s:s, s:s, s:O?, s:I}", "time", as_utf8(run->time), "name",
-                   as_utf8(run->test), "verdict", verdict_json(run, state), "operations",
-                   (json_int_t)document_integer(run->result, "operations", 0), "seed",
-                   (json_int_t)document_integer(run->parameters, "seed", 0), "run", as_utf8(run->directory),
-                   "state", state, "seconds", json_object_get(run->result, "seconds"), "bytes",
-                   (json_int_t)directory_size(run->directory));
+  char *history = store_run_history(run->directory);
+  json_t *row =
+      json_pack("{s:s, s:s, s:o, s:I, s:I, s:s, s:s, s:O?, s:I, s:s?}", "time", as_utf8(run->time), "name",
+                as_utf8(run->test), "verdict", verdict_json(run, state), "operations",
+                (json_int_t)document_integer(run->result, "operations", 0), "seed",
+                (json_int_t)document_integer(run->parameters, "seed", 0), "run", as_utf8(run->directory),
+                "state", state, "seconds", json_object_get(run->result, "seconds"), "bytes",
+                (json_int_t)bytes, "history", history ? as_utf8(history) : NULL);
+  free(history);
+  return row;
+}
+
+static void print_total(const char *store, size_t count, uint64_t bytes) {
+  static const struct {
+    const char *name, *what;
+  } others[] = {{"sim", "the simulator's failures"}, {"cluster", "the cluster to play with"}};
+  char number[COUNT_TEXT_SIZE], size[COUNT_TEXT_SIZE];
+  printf("%s run%s, %s", count_text((int64_t)count, number), count == 1 ? "" : "s", size_text(bytes, size));
+  for (size_t i = 0; i < ARRAY_SIZE(others); i++) {
+    char *path = path_join(store, others[i].name), *run = store_newest_run(path);
+    const uint64_t other_bytes = run ? 0 : directory_size(path); /* a test may have that name */
+    if (other_bytes > 0)
+      printf("; %s, %s, in %s", others[i].what, size_text(other_bytes, size), shown(path));
+    free(run);
+    free(path);
+  }
+  putchar('\n');
 }
 
 static int list_runs(void *context, struct error *error) {
@@ -44,13 +65,19 @@ static int list_runs(void *context, struct error *error) {
   if (status != 0)
     return status;
   json_t *rows = json_array();
-  for (size_t i = 0; i < count; i++)
+  uint64_t total = 0;
+  for (size_t i = 0; i < count; i++) {
+    const uint64_t bytes = directory_size(runs[i].directory);
+    total += bytes;
     if (settings->json)
-      document_print(run_json(&runs[i]));
+      document_print(run_json(&runs[i], bytes));
     else
-      json_array_append_new(rows, run_json(&runs[i]));
-  if (!settings->json)
+      json_array_append_new(rows, run_json(&runs[i], bytes));
+  }
+  if (!settings->json) {
     table_print(stdout, columns, ARRAY_SIZE(columns), rows);
+    print_total(settings->store, count, total);
+  }
   json_decref(rows);
   store_list_free(runs, count);
   return 0;
@@ -60,12 +87,14 @@ int list_command(int argc, char **argv) {
   struct list_settings s = {.store = "store"};
   const struct flag flags[] = {RUNS_FLAG(&s.store),
                                {"json", FLAG_BOOL, &s.json, NULL, "one JSON object a run", 0, 0}};
-  return command_run(&(struct command_frame){.program = "assay list",
-                                             .summary = "Lists the runs of a store, oldest first.",
-                                             FLAGS(flags),
-                                             .run = list_runs,
-                                             .context = &s},
-                     argc, argv);
+  return command_run(
+      &(struct command_frame){.program = "assay list",
+                              .summary =
+                                  "Lists the runs of a store, oldest first, and what they take on the disk.",
+                              FLAGS(flags),
+                              .run = list_runs,
+                              .context = &s},
+      argc, argv);
 }
 
 struct report_settings {
@@ -74,17 +103,44 @@ struct report_settings {
   struct history_flags history;
 };
 
+/* `found`: the history that the name leads to. The page of FILE is FILE.html, also when that is FILE.zst now.
+ */
+static int report_file(struct report_settings *settings, const char *found) {
+  const size_t size = strlen(settings->of);
+  struct bytes page = {0};
+  if (!settings->output && strncmp(found, settings->of, size) == 0 &&
+      strcmp(found + size, PACKED_SUFFIX) == 0) {
+    bytes_append_format(&page, "%s.html", settings->of);
+    bytes_append_u8(&page, 0);
+  }
+  int exit_code = history_flags_take(&settings->history, "assay report");
+  if (exit_code == 0)
+    exit_code = history_page_report(settings->store, settings->of, &settings->history,
+                                    page.data ? (const char *)page.data : settings->output, settings->json);
+  history_flags_free(&settings->history);
+  bytes_free(&page);
+  return exit_code;
+}
+
+/* A run without a history, or with one that cannot be read, has a page that says less. */
+static int report_run(const char *run, struct error *error) {
+  char *path = store_run_history(run);
+  struct history *history = NULL;
+  if (path && history_read(path, &history, NULL, NULL) != 0)
+    history = NULL;
+  const int status = report_write(run, history, error);
+  history_free(history);
+  free(path);
+  return status;
+}
+
 static int write_report(void *context, struct error *error) {
   struct report_settings *settings = context;
   char *run = NULL, *file = NULL;
   int status = store_run_find(settings->store, settings->of, &run, error);
   if (status != 0 && store_history_find(settings->store, settings->of, &file, NULL) == 0) {
+    const int exit_code = report_file(settings, file);
     free(file);
-    int exit_code = history_flags_take(&settings->history, "assay report");
-    if (exit_code == 0)
-      exit_code = history_page_report(settings->store, settings->of, &settings->history, settings->output,
-                                      settings->json);
-    history_flags_free(&settings->history);
     return exit_code;
   }
   if (status == 0 && (settings->output || history_flags_any(&settings->history)))
@@ -92,7 +148,7 @@ static int write_report(void *context, struct error *error) {
                        "--output, --format, --model, --keys and --initial are for files; the page of a run "
                        "is its report.html");
   if (status == 0)
-    status = report_write(run, NULL, error);
+    status = report_run(run, error);
   if (status == 0 && settings->json)
     document_print(json_pack("{s:s, s:s+}", "run", as_utf8(run), "report", as_utf8(run), "/report.html"));
   else if (status == 0)

@@ -34,6 +34,7 @@ struct pack {
   char output[PATH_MAX];  /* what will be there */
   char partial[PATH_MAX]; /* what is there until then */
   const char *compress;   /* tar's flag */
+  bool streams;           /* to the standard output, and there is no file */
 };
 
 static bool ends_with(const char *text, const char *end) {
@@ -58,12 +59,17 @@ static int name_output(struct pack *pack, struct error *error) {
                             : snprintf(pack->output, sizeof pack->output, "%s.tar.gz", pack->name);
   if (length >= (int)sizeof pack->output - 32)
     return error_set(error, ERR_BAD_INPUT, "--output: the path is too long");
-  if (ends_with(pack->output, ".tar.gz") || ends_with(pack->output, ".tgz"))
+  pack->streams = strcmp(pack->output, "-") == 0;
+  if (pack->streams && (pack->settings->json || isatty(STDOUT_FILENO)))
+    return error_set(error, ERR_BAD_INPUT, "--output - writes the pack into a pipe or a file, and no JSON");
+  if (pack->streams || ends_with(pack->output, ".tar.gz") || ends_with(pack->output, ".tgz"))
     pack->compress = "--gzip";
   else if (ends_with(pack->output, ".tar.zst"))
     pack->compress = "--zstd";
   else
     return error_set(error, ERR_BAD_INPUT, "--output %s: the name ends with .tar.gz or .tar.zst", wanted);
+  if (pack->streams)
+    return 0;
   if (!pack->settings->force && file_exists(pack->output))
     return error_set(error, ERR_IO,
                      "%s is there already: name another with --output, or replace it with --force",
@@ -85,15 +91,16 @@ static int run_tar(const struct pack *pack, const char *readme_directory, int ou
   snprintf(transform, sizeof transform, "--transform=s,^\\.,%s,S", pack->name);
   const char *const fixed[] = {"tar", "--create", "--file=-", pack->compress, "--sparse", "--sort=name",
                                "--owner=0", "--group=0", "--numeric-owner", "--anchored",
-                               "--no-wildcards-match-slash",
+                               "--no-wildcards-match-slash", "--exclude=./*" PACKED_PARTIAL_SUFFIX,
                                /* A run that was killed leaves its private keys. */
                                "--exclude=./tls", "--exclude=./*/*/*.key", transform};
-  char *argv[ARRAY_SIZE(fixed) + 8];
+  char *argv[ARRAY_SIZE(fixed) + 10];
   size_t count = 0;
   for (; count < ARRAY_SIZE(fixed); count++)
     argv[count] = (char *)fixed[count];
-  if (!pack->settings->with_data)
-    argv[count++] = (char *)"--exclude=./nodes/*/data";
+  const char *const without_data[] = {"--exclude=./nodes/*/data", "--no-anchored", "--exclude=*.key"};
+  for (size_t i = 0; i < ARRAY_SIZE(without_data) && !pack->settings->with_data; i++)
+    argv[count++] = (char *)without_data[i];
   const char *const places[] = {"-C", readme_directory, "./README", "-C", pack->run, "."};
   for (size_t i = 0; i < ARRAY_SIZE(places); i++)
     argv[count++] = (char *)places[i];
@@ -109,6 +116,8 @@ static int run_tar(const struct pack *pack, const char *readme_directory, int ou
     return error_set(error, ERR_NOT_FOUND, "there is no tar on this machine: install the package tar");
   if (status != 0)
     return status;
+  if (pack->streams && wait_status != 0 && !stops_has_reader(output))
+    return error_set(error, ERR_IO, "nobody read the pack of %s to its end", pack->run);
   /* 1: a file changed while it was read, as those of a run do that goes on. */
   if (WIFEXITED(wait_status) && WEXITSTATUS(wait_status) == 1)
     fprintf(stderr, "assay pack: %s changed while it was packed: %s\n", shown(pack->run), shown(complaint));
@@ -119,7 +128,7 @@ static int run_tar(const struct pack *pack, const char *readme_directory, int ou
   return 0;
 }
 
-static int write_partial(const struct pack *pack, const char *readme_directory, struct error *error) {
+static int write_file(const struct pack *pack, const char *readme_directory, struct error *error) {
   /* What masters store is their owner's alone, here as there. */
   const int output =
       open(pack->partial, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, pack->settings->with_data ? 0600 : 0644);
@@ -130,7 +139,24 @@ static int write_partial(const struct pack *pack, const char *readme_directory, 
   if (status == 0 && fsync(output) != 0)
     status = error_set_errno(error, ERR_IO, "cannot write %s", pack->partial);
   close(output);
+  if (status == 0 && rename(pack->partial, pack->output) != 0)
+    status = error_set_errno(error, ERR_IO, "cannot rename %s to %s", pack->partial, pack->output);
   return status;
+}
+
+/* What is there only while a pack is written, in the order of its removal. */
+static struct { const char *partial, *readme, *directory; } temporary;
+
+static void remove_temporary(void) {
+  unlink(temporary.partial);
+  unlink(temporary.readme);
+  rmdir(temporary.directory);
+}
+
+static void end_by(int number) {
+  remove_temporary();
+  signal(number, SIG_DFL);
+  raise(number);
 }
 
 static int write_pack(const struct pack *pack, struct error *error) {
@@ -141,16 +167,18 @@ static int write_pack(const struct pack *pack, struct error *error) {
   pack_readme(pack->run, pack->settings->with_data, &page);
   char *readme = path_join(directory, "README");
   int status = file_replace(readme, page.data, page.size, error);
+  temporary.partial = pack->partial;
+  temporary.readme = readme;
+  temporary.directory = directory;
   /* A Ctrl-C ends tar; what it has written is then taken away here. */
-  void (*before)(int) = signal(SIGINT, SIG_IGN);
+  void (*on_interrupt)(int) = signal(SIGINT, SIG_IGN), (*on_term)(int) = signal(SIGTERM, end_by);
   if (status == 0)
-    status = write_partial(pack, directory, error);
-  if (status == 0 && rename(pack->partial, pack->output) != 0)
-    status = error_set_errno(error, ERR_IO, "cannot rename %s to %s", pack->partial, pack->output);
-  if (status != 0)
-    unlink(pack->partial);
-  signal(SIGINT, before);
-  directory_remove(directory, NULL);
+    status =
+        pack->streams ? run_tar(pack, directory, STDOUT_FILENO, error) : write_file(pack, directory, error);
+  remove_temporary();
+  signal(SIGINT, on_interrupt);
+  signal(SIGTERM, on_term);
+  memset(&temporary, 0, sizeof temporary);
   bytes_free(&page);
   free(readme);
   return status;
@@ -175,9 +203,16 @@ static int pack_run(void *context, struct error *error) {
     name_pack(&pack);
     status = name_output(&pack, error);
   }
-  if (status == 0)
+  if (status == 0) {
+    /* Else tar might see one name of the history, and find the other. */
+    char *history = path_join(pack.run, STORE_HISTORY);
+    const int hold = packed_file_hold(history);
     status = write_pack(&pack, error);
-  if (status == 0)
+    if (hold >= 0)
+      close(hold);
+    free(history);
+  }
+  if (status == 0 && !pack.streams)
     print(&pack);
   free(pack.run);
   return status;
@@ -188,7 +223,7 @@ int pack_command(int argc, char **argv) {
   struct pack_settings settings = {.store = "store"};
   const struct flag flags[] = {
       {"output", FLAG_STRING, &settings.output, "FILE",
-       "what to write, .tar.gz or .tar.zst (default TEST-TIME.tar.gz, here)", 0, 0},
+       "what to write, .tar.gz or .tar.zst; - prints a .tar.gz (default TEST-TIME.tar.gz, here)", 0, 0},
       {"with-data", FLAG_BOOL, &settings.with_data, NULL,
        "also what the masters stored, as far as it was kept", 0, 0},
       {"force", FLAG_BOOL, &settings.force, NULL, "replace a file of that name", 0, 0},

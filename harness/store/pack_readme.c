@@ -10,6 +10,8 @@ const struct run_file run_files[] = {
     {"test.json", "parameters, seed, versions, the machine and its name, the command line"},
     {"history.jsonl",
      "every operation and every fault, by time; checked again with: assay check history.jsonl"},
+    {"history.jsonl.zst",
+     "every operation and every fault, by time (zstd -dc prints it); checked again with: assay check ."},
     {"parts", "what each process recorded, not merged: assay check parts/client-0.jsonl"},
     {"certificate", "an order that explains every answer: assay-verify history.jsonl certificate"},
     {"counterexample.jsonl", "a smallest history that is wrong, too: assay check counterexample.jsonl"},

@@ -8,7 +8,7 @@
 struct run_file {
   const char *name, *what;
 };
-extern const struct run_file run_files[14];
+extern const struct run_file run_files[15];
 
 /* From what the run's directory holds; a run without a result, or whose documents cannot be read, gets a page
  * that says less. `with_data`: the masters' data is in the pack. Appends to `page`. */

@@ -9,6 +9,7 @@
 
 #include "harness/document.h"
 #include "harness/run/settings.h"
+#include "harness/store/store.h"
 #include "histories/histories.h"
 
 static int is_part(const struct dirent *entry) {
@@ -51,7 +52,7 @@ static char *merged_header(const char *run) {
 
 /* Half a history would only mislead, and its room may be what is missing. */
 static int merge_into(char *const *paths, size_t count, const char *run, struct error *error) {
-  char *history = path_join(run, "history.jsonl"), *partial = path_join(run, ".history.jsonl.merging"),
+  char *history = path_join(run, STORE_HISTORY), *partial = path_join(run, ".history.jsonl.merging"),
        *header = merged_header(run);
   int status = history_merge((const char *const *)paths, count, partial, header, error);
   if (status == 0 && rename(partial, history) != 0)

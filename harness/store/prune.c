@@ -2,7 +2,6 @@
  * directory named after its time that holds a test.json, is no symbolic link, has no file `pinned`, and is
  * not written to. */
 #include <dirent.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,12 +18,45 @@
 struct prune {
   const char *store, *name;
   int64_t keep, older_than_ns; /* -1: not given */
-  bool valid, dry_run, json;
+  struct flag_list verdicts;   /* as they were given */
+  unsigned states;             /* a bit for each of states[] that may go; 0: any */
+  bool valid, only_data, dry_run, json;
   size_t removed;
   uint64_t bytes;
 };
 
 /* ---- Which ---- */
+
+/* As store_run_state() names them. */
+static const char *const states[] = {"valid",  "invalid",     "unknown",   "vacuous",
+                                     "failed", "interrupted", "unfinished"};
+
+/* 0: there is no such state. */
+static unsigned state_bit(struct text name) {
+  for (size_t i = 0; i < ARRAY_SIZE(states); i++)
+    if (text_equal(name, text_of(states[i])))
+      return 1u << i;
+  return 0;
+}
+
+static int choose_states(struct prune *prune, struct error *error) {
+  prune->states = prune->valid ? state_bit(text_of("valid")) : 0;
+  for (size_t i = 0; i < prune->verdicts.count; i++)
+    for (const char *at = prune->verdicts.items[i];; at++) {
+      const struct text word = text_make(at, strcspn(at, ","));
+      if (state_bit(word) == 0)
+        return error_set(
+            error, ERR_BAD_INPUT,
+            "--verdict takes valid, invalid, unknown, vacuous, failed, interrupted and unfinished, "
+            "with commas between them, not '%.*s'",
+            (int)word.size, word.data);
+      prune->states |= state_bit(word);
+      at += word.size;
+      if (*at == '\0')
+        break;
+    }
+  return 0;
+}
 
 /* When a run began, by the name that store_run_new gave it; -1: it has another. */
 static time_t began(const char *name) {
@@ -38,19 +70,23 @@ static time_t began(const char *name) {
 
 static bool is_own_directory(const char *path) {
   struct stat info;
-  char *pin = path_join(path, "pinned");
-  const bool own = lstat(path, &info) == 0 && S_ISDIR(info.st_mode) && !file_exists(pin);
-  free(pin);
-  return own;
+  return lstat(path, &info) == 0 && S_ISDIR(info.st_mode);
 }
 
-/* Some other name in the store leads to it: somebody has given it one. */
-static bool has_another_name(const struct store_run *run, const struct store_run *runs, size_t count) {
-  char place[PATH_MAX], other[PATH_MAX];
+static bool is_pinned(const char *run) {
+  char *pin = path_join(run, "pinned");
+  const bool pinned = file_exists(pin);
+  free(pin);
+  return pinned;
+}
+
+/* `named`: what symbolic links in the store lead to. Somebody has given these a name. */
+static bool is_among(const char *run, const struct stat *named, size_t count) {
   struct stat info;
+  if (count == 0 || stat(run, &info) != 0)
+    return false;
   for (size_t i = 0; i < count; i++)
-    if (lstat(runs[i].directory, &info) == 0 && S_ISLNK(info.st_mode) && realpath(runs[i].directory, other) &&
-        realpath(run->directory, place) && strcmp(place, other) == 0)
+    if (named[i].st_ino == info.st_ino && named[i].st_dev == info.st_dev)
       return true;
   return false;
 }
@@ -60,7 +96,23 @@ static bool goes(const struct prune *prune, const struct store_run *run, int64_t
   const time_t time_s = began(run->time);
   return time_s >= 0 && newer >= prune->keep &&
          (prune->older_than_ns < 0 || time(NULL) - time_s > prune->older_than_ns / NS_PER_S) &&
-         (!prune->valid || strcmp(store_run_state(run), "valid") == 0) && is_own_directory(run->directory);
+         (prune->states == 0 || (prune->states & state_bit(text_of(store_run_state(run))))) &&
+         !run->is_link && !is_pinned(run->directory);
+}
+
+/* For each run, whether it goes; to free(). */
+static bool *choose_runs(const struct prune *prune, const struct store_run *runs, size_t count) {
+  bool *doomed = xcalloc(count + 1, sizeof *doomed);
+  struct stat *named = xcalloc(count + 1, sizeof *named);
+  size_t named_count = 0;
+  for (size_t i = 0; i < count; i++)
+    if (runs[i].is_link && stat(runs[i].directory, &named[named_count]) == 0)
+      named_count++;
+  for (size_t i = count, newer = 0; i-- > 0;)
+    if (!prune->name || strcmp(runs[i].test, prune->name) == 0)
+      doomed[i] = goes(prune, &runs[i], (int64_t)newer++) && !is_among(runs[i].directory, named, named_count);
+  free(named);
+  return doomed;
 }
 
 /* ---- Away with them ---- */
@@ -89,11 +141,33 @@ static int remove_run(const char *run, struct error *error) {
   return status == 0 ? directory_remove(run, error) : status;
 }
 
+/* Adds what the nodes stored to `bytes`, and removes it. */
+static int remove_data(const struct prune *prune, const char *run, uint64_t *bytes, struct error *error) {
+  char *nodes = path_join(run, "nodes");
+  struct dirent **entries = NULL;
+  const int count = is_own_directory(nodes) ? scandir(nodes, &entries, NULL, NULL) : 0;
+  int status = 0;
+  for (int i = 0; i < count; i++) {
+    char *node = path_join(nodes, entries[i]->d_name), *data = path_join(node, "data");
+    if (status == 0 && entries[i]->d_name[0] != '.' && is_own_directory(node)) {
+      *bytes += directory_size(data);
+      status = prune->dry_run ? 0 : directory_remove(data, error);
+    }
+    free(data);
+    free(node);
+    free(entries[i]);
+  }
+  free(entries);
+  free(nodes);
+  return status;
+}
+
 static void tell(const struct prune *prune, const struct store_run *run, const char *state, uint64_t bytes) {
   char size[COUNT_TEXT_SIZE];
   if (!prune->json) {
-    printf("%s  %s/%s  %s  %s\n", prune->dry_run ? "would go" : "removed ", shown(run->test),
-           shown(run->time), shown(state), size_text(bytes, size));
+    printf("%s  %s%s/%s  %s  %s\n", prune->dry_run ? "would go" : "removed ",
+           prune->only_data ? "the data of " : "", shown(run->test), shown(run->time), shown(state),
+           size_text(bytes, size));
     return;
   }
   document_print(json_pack("{s:s, s:s, s:s, s:I, s:b}", "run", as_utf8(run->directory), "name",
@@ -106,10 +180,14 @@ static int prune_run(struct prune *prune, const struct store_run *run, struct er
   const int lock = store_run_lock(run->directory);
   if (lock < 0)
     return 0; /* it goes on */
-  const uint64_t bytes = directory_size(run->directory);
-  const int status = prune->dry_run ? 0 : remove_run(run->directory, error);
+  uint64_t bytes = prune->only_data ? 0 : directory_size(run->directory);
+  int status = 0;
+  if (prune->only_data)
+    status = remove_data(prune, run->directory, &bytes, error);
+  else if (!prune->dry_run)
+    status = remove_run(run->directory, error);
   close(lock);
-  if (status == 0) {
+  if (status == 0 && (bytes > 0 || !prune->only_data)) {
     tell(prune, run, state, bytes);
     prune->removed++;
     prune->bytes += bytes;
@@ -121,18 +199,16 @@ static int prune_store(void *context, struct error *error) {
   struct prune *prune = context;
   struct store_run *runs;
   size_t count;
-  if (prune->keep < 0 && prune->older_than_ns < 0 && !prune->valid)
-    return error_set(error, ERR_BAD_INPUT,
-                     "which runs? --keep N, --older-than 7d or --valid; --dry-run shows them first");
-  int status = store_list(prune->store, &runs, &count, error);
+  int status = choose_states(prune, error);
   if (status != 0)
     return status;
-  bool *doomed = xcalloc(count + 1, sizeof *doomed);
-  for (size_t i = count, newer = 0; i-- > 0;) {
-    if (prune->name && strcmp(runs[i].test, prune->name) != 0)
-      continue;
-    doomed[i] = goes(prune, &runs[i], (int64_t)newer++) && !has_another_name(&runs[i], runs, count);
-  }
+  if (prune->keep < 0 && prune->older_than_ns < 0 && prune->states == 0)
+    return error_set(error, ERR_BAD_INPUT,
+                     "which runs? --keep N, --older 7d or --verdict valid; --dry-run shows them first");
+  status = store_list(prune->store, &runs, &count, error);
+  if (status != 0)
+    return status;
+  bool *doomed = choose_runs(prune, runs, count);
   for (size_t i = 0; i < count && status == 0; i++)
     if (doomed[i])
       status = prune_run(prune, &runs[i], error);
@@ -142,7 +218,8 @@ static int prune_store(void *context, struct error *error) {
     status = store_mend_latest(prune->store, error);
   char size[COUNT_TEXT_SIZE];
   if (!prune->json)
-    printf("%zu run%s, %s%s\n", prune->removed, prune->removed == 1 ? "" : "s", size_text(prune->bytes, size),
+    printf("%s%zu run%s, %s%s\n", prune->only_data ? "the data of " : "", prune->removed,
+           prune->removed == 1 ? "" : "s", size_text(prune->bytes, size),
            prune->dry_run ? " to be had: without --dry-run" : "");
   return status;
 }
@@ -152,10 +229,15 @@ int prune_command(int argc, char **argv) {
   struct prune prune = {.store = "store", .keep = -1, .older_than_ns = -1};
   const struct flag flags[] = {
       {"keep", FLAG_INT, &prune.keep, "N", "the newest N stay, whatever else is asked for", 0, 1e9},
-      {"older-than", FLAG_DURATION, &prune.older_than_ns, "TIME", "only runs that began longer ago: 7d, 12h",
-       0, 9e18},
-      {"valid", FLAG_BOOL, &prune.valid, NULL, "only runs with the verdict valid", 0, 0},
+      {"older", FLAG_DURATION, &prune.older_than_ns, "TIME", "only runs that began longer ago: 30d, 12h", 0,
+       9e18},
+      {"older-than", FLAG_DURATION, &prune.older_than_ns, "TIME", NULL, 0, 9e18},
+      {"verdict", FLAG_LIST, &prune.verdicts, "WORD,…",
+       "only runs that are valid, invalid, unknown, vacuous, failed, interrupted or unfinished", 0, 0},
+      {"valid", FLAG_BOOL, &prune.valid, NULL, NULL, 0, 0},
       {"name", FLAG_STRING, &prune.name, "TEST", "only runs of this test", 0, 0},
+      {"only-data", FLAG_BOOL, &prune.only_data, NULL, "remove only what their nodes stored, nodes/*/data", 0,
+       0},
       {"dry-run", FLAG_BOOL, &prune.dry_run, NULL, "only say which would go", 0, 0},
       RUNS_FLAG(&prune.store),
       {"json", FLAG_BOOL, &prune.json, NULL, "one JSON object a run", 0, 0},

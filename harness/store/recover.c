@@ -35,8 +35,8 @@ int recover_run(const char *run, struct error *error) {
   if (lock < 0 && errno == EWOULDBLOCK)
     return error_set(error, ERR_IO, "%s still goes on: what it recorded is there when it has ended", run);
   int status = recover_schedule(run, error);
-  char *history = path_join(run, "history.jsonl");
-  if (status == 0 && !file_exists(history))
+  char *history = store_run_history(run);
+  if (status == 0 && !history)
     status = parts_merge(run, error);
   free(history);
   if (lock >= 0)

@@ -13,6 +13,7 @@
 
 #include "base/error.h"
 #include "harness/document.h"
+#include "harness/store/excerpt.h"
 
 bool store_name_valid(const char *name) {
   static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
@@ -104,18 +105,33 @@ struct run_list {
   size_t count, capacity;
 };
 
+static json_t *read_members(const char *directory, const char *file, const char *const *names) {
+  char *path = path_join(directory, file);
+  struct bytes text = {0};
+  json_t *object =
+      excerpt_read(path, names, &text) ? json_loadb((const char *)text.data, text.size, 0, NULL) : NULL;
+  bytes_free(&text);
+  free(path);
+  return object;
+}
+
 static void add_run(struct run_list *list, const char *test, const char *time, char *directory) {
-  json_t *parameters = document_read_in(directory, "test.json", NULL);
+  static const char *const of_test[] = {"seed", NULL}, *const of_result[] = {"verdict", "interrupted",
+                                                                             "operations", "seconds", NULL};
+  json_t *parameters = read_members(directory, "test.json", of_test);
+  struct stat info;
   if (!parameters) {
     free(directory);
     return;
   }
   ARRAY_MAKE_ROOM(list->runs, list->count, list->capacity);
-  list->runs[list->count++] = (struct store_run){.directory = directory,
-                                                 .test = xstrdup(test),
-                                                 .time = xstrdup(time),
-                                                 .parameters = parameters,
-                                                 .result = document_read_in(directory, "result.json", NULL)};
+  list->runs[list->count++] =
+      (struct store_run){.directory = directory,
+                         .test = xstrdup(test),
+                         .time = xstrdup(time),
+                         .is_link = lstat(directory, &info) == 0 && S_ISLNK(info.st_mode),
+                         .parameters = parameters,
+                         .result = read_members(directory, "result.json", of_result)};
 }
 
 static int by_time(const void *a, const void *b) {

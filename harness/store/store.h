@@ -1,11 +1,10 @@
 /* store.h: where runs are kept: STORE/<test>/<UTC time>/, and what each holds.
  *
  *   test.json            every parameter, seed, versions, kernel, command line; written before anything runs
- *   parts/               what each process recorded; gone once history.jsonl holds all of it
- *   history.jsonl        the merged history
- *   events.jsonl         what the conductor, the nemesis and the clients said while it ran
- *   schedule.json        the faults that really happened, and when
- *   result.json          the verdict and everything that was counted
+ *   parts/               what each process recorded; gone once the history holds all of it
+ *   history.jsonl.zst    the merged history; history.jsonl until it is checked, with --no-compress, in old
+ * runs events.jsonl         what the conductor, the nemesis and the clients said while it ran schedule.json
+ * the faults that really happened, and when result.json          the verdict and everything that was counted
  *   certificate          valid: an order that explains every answer
  *   counterexample.jsonl invalid: a smallest history that is not linearizable either
  *   report.html          all of it as one page
@@ -22,6 +21,9 @@
 #include "base/base.h"
 #include "histories/packed/packed_file.h"
 
+/* The name of a run's history, without PACKED_SUFFIX. */
+#define STORE_HISTORY "history.jsonl"
+
 /* True for a test's name that makes a good directory: letters, digits, '.', '_', '-'; not "latest" or
  * "cluster", no dot first. */
 bool store_name_valid(const char *name);
@@ -34,9 +36,9 @@ int store_run_new(const char *store, const char *test, char **run, struct error 
  * (the newest of one test) or TEST/TIME below the store. *run is the caller's to free(). */
 int store_run_find(const char *store, const char *argument, char **run, struct error *error);
 
-/* The history that a person means: a file, "-" for standard input, a directory that holds one (Jepsen's,
- * too), or a run as above. A run that was killed gets its history first, from what its processes recorded;
- * one that still goes on is refused. *path is the caller's to free(). */
+/* The history that a person means: a file (FILE.zst if only that is there), "-" for standard input, a
+ * directory that holds one (Jepsen's, too), or a run as above. A run that was killed gets its history first,
+ * from what its processes recorded; one that still goes on is refused. *path is the caller's to free(). */
 int store_history_find(const char *store, const char *argument, char **path, struct error *error);
 
 /* A file of a run as it is on the disk now: RUN/NAME, or RUN/NAME.zst when it is compressed. To free(); NULL:
@@ -46,6 +48,9 @@ char *store_run_file(const char *run, const char *name);
 
 /* The same of its history. NULL while the run goes on, and when it was killed: parts/ has it then. */
 char *store_run_history(const char *run);
+
+/* Compresses the history of a run whose lock the caller has, as packed_file_compress() does. */
+int store_run_compress(const char *run, struct error *error);
 
 /* Taken by `assay run` for as long as it lives, by whoever changes a run later for as long as that takes.
  * Returns a file descriptor to close(), or -1 with errno: EWOULDBLOCK when somebody has it. */
@@ -61,8 +66,9 @@ bool store_run_goes_on(const char *run);
 struct store_run {
   char *directory;
   char *test, *time;
-  json_t *parameters; /* test.json */
-  json_t *result;     /* result.json */
+  bool is_link;       /* `directory` is a symbolic link */
+  json_t *parameters; /* of test.json: seed */
+  json_t *result;     /* of result.json: verdict, interrupted, operations, seconds */
 };
 
 /* All runs of a store, oldest first; directories without a test.json are not runs. */

@@ -79,6 +79,40 @@ Test(prune, only_what_is_older_goes) {
   expect_left("");
 }
 
+Test(prune, only_the_verdicts_that_are_named_go) {
+  free(run("a/20260101T000000Z", "valid"));
+  free(run("a/20260102T000000Z", "invalid"));
+  free(run("a/20260103T000000Z", "vacuous"));
+  free(run("a/20260104T000000Z", NULL));
+  free(run("a/20260105T000000Z", "unknown"));
+  free(run("a/20260106T000000Z", "valid"));
+  static const char *const wrong[] = {"--verdict=", "--verdict=valid,", "--verdict=val", "--verdict=running"};
+  for (size_t i = 0; i < ARRAY_SIZE(wrong); i++)
+    cr_expect_eq(prune(wrong[i], "--keep=0", NULL), EXIT_USAGE, "%s", wrong[i]);
+  cr_expect_eq(prune("--verdict=valid,unfinished", "--keep=1", "--older=1s"), 0);
+  expect_left("a/20260102T000000Z a/20260103T000000Z a/20260105T000000Z a/20260106T000000Z ");
+  cr_expect_eq(prune("--verdict=vacuous", "--verdict=unknown", "--valid"), 0);
+  expect_left("a/20260102T000000Z ");
+}
+
+Test(prune, the_data_of_nodes_can_go_alone) {
+  char *link = scratch_path("a/20260101T000000Z/nodes/n2");
+  free(run("a/20260101T000000Z", "invalid"));
+  free(run("a/20260102T000000Z", "invalid"));
+  scratch_write("a/20260101T000000Z/nodes/n1/data/table", "x");
+  scratch_write("a/20260101T000000Z/nodes/n1/log", "x");
+  scratch_write("a/20260102T000000Z/nodes/n1/data/table", "x");
+  cr_assert_eq(symlink("../../20260102T000000Z/nodes/n1", link), 0);
+  cr_expect_eq(prune("--only-data", "--keep=1", "--dry-run"), 0);
+  cr_expect(scratch_has("a/20260101T000000Z/nodes/n1/data/table"));
+  cr_expect_eq(prune("--only-data", "--keep=1", NULL), 0);
+  expect_left("a/20260101T000000Z a/20260102T000000Z ");
+  cr_expect_not(scratch_has("a/20260101T000000Z/nodes/n1/data"));
+  cr_expect(scratch_has("a/20260101T000000Z/nodes/n1/log"));
+  cr_expect(scratch_has("a/20260102T000000Z/nodes/n1/data/table"));
+  free(link);
+}
+
 Test(prune, what_is_no_run_or_is_wanted_stays) {
   char *pinned = run("a/20260101T000000Z", "valid"), *live = run("a/20260102T000000Z", NULL),
        *named = run("a/20260103T000000Z", "valid"), *other = scratch_path("a/notes"),

@@ -28,7 +28,7 @@ done
 # A full disk refuses writes; reads go on; there is room again, and so is everything else. Where the others' disks had room for
 # one entry more than the primary's, it is committed, and reads wait until the primary has it too: then once more.
 during() { jq -n "[inputs | select(.type == \"ok\" and (.f == \"$1\" or .f == \"$2\") and .time > ${window% *} and .time < ${window#* })] | length" \
-  <(tail -n +2 "$run/history.jsonl"); }
+  <(history_of "$run" | tail -n +2); }
 for try in 1 2 3 4 5; do
   told '{"fault": "disk-full-all", "at_ms": 1500, "for_ms": 2000, "numbers": {"for_all": 1}}' 1
   [ "$(evidence 0 calls_refused | cut -d. -f1)" -gt 0 ] || fail "nothing met the full disk"

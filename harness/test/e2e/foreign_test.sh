@@ -49,8 +49,7 @@ run 1 'Not linearizable' locks --time 10s --nemesis partition
 sed -i 's/^for text in sys.stdin:/import random\n\n&\n    if random.random() < 0.02:\n        sys.exit("enough")/' locks/client.py
 run 0 "acquire" locks --nodes 1 --time 4s --nemesis none --name ending
 expect 0 'by the model lock' "$ASSAY_BIN/assay-verify" "$store/latest/history.jsonl" "$store/latest/certificate"
-history=$(echo "$store"/ending/2*/history.jsonl)
-grep -v '"lapse"' "$history" >unlapsed.jsonl
+history_of "$store"/ending/2* | grep -v '"lapse"' >unlapsed.jsonl
 expect 1 'had the lock since|was refused' "$assay" check unlapsed.jsonl
 
 expect_nothing_left "after all of them"

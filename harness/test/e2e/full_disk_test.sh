@@ -75,7 +75,7 @@ status=$?
 [ $status -eq 3 ] || fail "ended $status: $output"
 grep -qE 'No verdict' <<<"$output" || fail "a failure must not look like a verdict: $output"
 grep -qiE 'no space left' <<<"$output" || fail "what is full is not said: $output"
-recorded=$(cat "$store"/full/*/parts/client-*.jsonl "$store"/full/*/history.jsonl 2>/dev/null | wc -l)
+recorded=$({ cat "$store"/full/*/parts/client-*.jsonl; history_of "$store"/full/*; } 2>/dev/null | wc -l)
 [ "$recorded" -ge 1000 ] || fail "only $recorded lines of history were kept: $output"
 expect_nothing_left "after a full disk"
 umount -l "$store" 2>/dev/null

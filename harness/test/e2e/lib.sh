@@ -57,4 +57,9 @@ await_text() { # PATTERN TEXT PID
   return 1
 }
 
+# The lines of a run's history, whether it is compressed or not.
+history_of() { # RUN
+  if [ -e "$1/history.jsonl" ]; then cat "$1/history.jsonl"; else zstd -dcq "$1/history.jsonl.zst"; fi
+}
+
 field() { jq -r ".$2" <<<"$1"; }

@@ -18,13 +18,13 @@ expect 0 '"bytes":[1-9][0-9]*}' "$assay" pack "$run" --force --json
 
 mkdir unpacked && tar -xzf "$name.tar.gz" -C unpacked || fail "tar cannot unpack it"
 [ "$(ls unpacked)" = "$name" ] || fail "not one directory: $(ls unpacked)"
-for file in README test.json result.json history.jsonl events.jsonl schedule.json certificate report.html logs/nemesis.log nodes/n2/log; do
+for file in README test.json result.json history.jsonl.zst events.jsonl schedule.json certificate report.html logs/nemesis.log nodes/n2/log; do
   [ -e "unpacked/$name/$file" ] || fail "$file is not in it"
 done
 grep -rq secret unpacked && fail "private keys are in it"
 [ ! -e "unpacked/$name/nodes/n1/data" ] || fail "the masters' data is in it, unasked"
 grep -q '^Again     .*assay run .*--nemesis kill-one' "unpacked/$name/README" || fail "no command: $(cat "unpacked/$name/README")"
-cmp "$run/history.jsonl" "unpacked/$name/history.jsonl" || fail "the history is another one"
+cmp "$run/history.jsonl.zst" "unpacked/$name/history.jsonl.zst" || fail "the history is another one"
 expect 0 'valid' "$assay" check "unpacked/$name"
 expect 0 '' "$ASSAY_BIN/assay-verify" "unpacked/$name/history.jsonl" "unpacked/$name/certificate"
 
@@ -36,6 +36,15 @@ if command -v zstd >/dev/null; then
   expect 0 '' "$assay" pack "$run" --output x.tar.zst
   tar --zstd -tf x.tar.zst | grep -x "$name/README" >/dev/null || fail "the .tar.zst holds $(tar --zstd -tf x.tar.zst)"
 fi
+
+# Into a pipe, whose reader may leave.
+mkdir "$run/logs/deep" "$run/logs/deep/er" && echo secret >"$run/logs/deep/er/client.key"
+head -c 1M /dev/urandom >"$run/traffic.pcap" # more than a pipe holds
+"$assay" pack --output - -- "$run" | tar -tz >streamed || fail "no pack on the standard output"
+grep -qx "$name/history.jsonl.zst" streamed && ! grep -q 'key$' streamed || fail "the stream holds $(cat streamed)"
+"$assay" pack --output - "$run" 2>unread | true
+[ "${PIPESTATUS[0]}" -eq 3 ] && grep -q 'nobody read' unread || fail "half a stream is no error: $(cat unread)"
+expect 64 'no JSON' "$assay" pack "$run" --output - --json
 
 # What cannot be finished leaves nothing behind, and what was there stays.
 before=$(cksum <data.tar.gz)

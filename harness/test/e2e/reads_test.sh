@@ -42,7 +42,7 @@ json=$(tail -n 1 <<<"$output")
 run=$(field "$json" run)
 [ "$(jq -r .reads "$run/test.json")" = any ] || fail "test.json does not tell of the reads"
 grep -q -- '--reads any' "$scratch/text" || fail "the command that repeats the run does not say where clients read"
-answered=$(jq -r 'select(.type == "ok" and .f == "stat").node' "$run/history.jsonl" | sort -u | tr '\n' ' ')
+answered=$(history_of "$run" | jq -r 'select(.type == "ok" and .f == "stat").node' | sort -u | tr '\n' ' ')
 [ "$answered" = "1 2 3 " ] || fail "stat was answered by the nodes $answered, not by all"
 expect_nothing_left "after the run"
 finish

@@ -31,6 +31,10 @@ try_runs() { # RELEASE
   expect 0 '' "$assay" report "$run"
   expect 0 '' "$assay" pack "$run" --output "$scratch/packed.tar.zst"
   expect 0 '' "$assay" export "$run/history.jsonl" --format edn --output "$scratch/exported.edn"
+  history_of "$run" >"$scratch/plain"
+  expect 0 '^1 run, ' "$assay" compress --store "$scratch/runs"
+  [ ! -e "$run/history.jsonl" ] && history_of "$run" | cmp - "$scratch/plain" || fail "$1: compressed, the history is another"
+  expect 0 'accepted' "$ASSAY_BIN/assay-verify" "$run/history.jsonl" "$run/certificate"
   expect 0 '"valid"' "$assay" replay "$run" --tries 1 --json --store "$scratch/again"
 }
 
@@ -44,7 +48,9 @@ try_flags() { # RELEASE
     done
     help=$("$ASSAY_BIN/${command[0]}" "${command[@]:1}" --help 2>&1) || fail "${command[*]} --help ended $?"
     for flag in "${flags[@]}"; do
-      grep -qE -- "(^|[ ,|\[])$flag([] =,|]|\$)" <<<"$help" || [ "$flag" = --help ] || fail "${command[*]} no longer takes $flag"
+      grep -qE -- "(^|[ ,|\[])$flag([] =,|]|\$)" <<<"$help" || [ "$flag" = --help ] ||
+        [[ $("$ASSAY_BIN/${command[0]}" "${command[@]:1}" "$flag=1" --help 2>&1) != *"unknown flag $flag"* ]] ||
+        fail "${command[*]} no longer takes $flag"
     done
   done <"$1/flags.txt"
 }

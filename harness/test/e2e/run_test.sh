@@ -14,10 +14,11 @@ for key in verdict run operations ok fail info faults elections longest_gap_ms c
 done
 [ "$(field "$json" ok)" -ge 500 ] || fail "only $(field "$json" ok) operations got an ok"
 run=$(field "$json" run)
-for file in test.json history.jsonl events.jsonl schedule.json result.json certificate report.html logs/nemesis.log \
+for file in test.json history.jsonl.zst events.jsonl schedule.json result.json certificate report.html logs/nemesis.log \
   nodes/n1/log nodes/n2/log nodes/n3/log; do
   [ -s "$run/$file" ] || [ -e "$run/$file" ] || fail "$run/$file is missing"
 done
+[ -e "$run/history.jsonl" ] && fail "the plain history should be gone once it is compressed"
 [ -e "$run/parts" ] && fail "parts/ should be gone once they are merged"
 [ -e "$run/nodes/n1/data" ] && fail "the masters' data should be gone after a good run"
 [ "$(readlink -f "$store/latest")" = "$run" ] || fail "latest points at $(readlink -f "$store/latest")"

@@ -16,7 +16,7 @@ run_fault() {
   [ "$(field "$json" replicas)" = equal ] || fail "$1: the replicas are not equal"
   run=$(field "$json" run)
   acts=$(jq -s 'map(select(.process == "nemesis" and .f == "act" and .type == "info" and (.value.reason | not))) | length' \
-    "$run/history.jsonl")
+    <(history_of "$run"))
 }
 
 # cut_short BEGIN END: how often, in the logs of the run, the node was started again between BEGIN and END.

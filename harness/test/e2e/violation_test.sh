@@ -21,7 +21,7 @@ grep -qE "$told" "$run/report.html" || fail "the page does not say it"
 expect 1 "$told" "$assay" explain "$run"
 
 # -- against what was recorded
-began=$(sed -n 2p "$run/history.jsonl" | jq .time) # the first operation, some of which come before all clients are ready
+began=$(history_of "$run" | sed -n 2p | jq .time) # the first operation, some of which come before all clients are ready
 running=$(jq 'select(.phase == "running").time_ns' "$run/events.jsonl")
 [ "$running" -ge "$began" ] || began=$running
 jq -se --argjson s "$(field "$json" story)" --argjson began "$began" \

@@ -1,0 +1,33 @@
+#include "harness/store/excerpt.h"
+
+#include "histories/json.h"
+
+static bool scan_members(struct json *json, const char *const *names, struct bytes *excerpt) {
+  struct json_string key;
+  struct text value;
+  const char *comma = "";
+  bytes_append_u8(excerpt, '{');
+  json_begin_object(json);
+  while (json_next_member(json, &key) && json_skip(json, &value))
+    for (const char *const *name = names; *name; name++)
+      if (json_string_is(&key, *name)) {
+        bytes_append_format(excerpt, "%s\"%s\":%.*s", comma, *name, (int)value.size, value.data);
+        comma = ",";
+      }
+  bytes_append_u8(excerpt, '}');
+  return json_end(json);
+}
+
+bool excerpt_read(const char *path, const char *const *names, struct bytes *excerpt) {
+  struct bytes text = {0};
+  bool found = file_read(path, &text, NULL) == 0 && text.size <= INT32_MAX;
+  if (found) {
+    bytes_append_u8(&text, 0);
+    for (char *at = (char *)text.data; (at = strchr(at, '\n'));) /* the scanner takes one line */
+      *at = ' ';
+    struct json json = json_make((const char *)text.data, text.size - 1);
+    found = scan_members(&json, names, excerpt);
+  }
+  bytes_free(&text);
+  return found;
+}
