@@ -1,7 +1,29 @@
-foreach(asset page.css page.js processes.css)
+# What a report carries: styles, markup, the system's dygraphs, and our scripts as one, each before those that use it.
+foreach(asset page.css explorer.css explorer.html credit.html)
   string(MAKE_C_IDENTIFIER report_${asset} symbol)
   assay_embed(report/${asset} ${symbol} assets)
 endforeach()
+find_file(DYGRAPHS_SCRIPT dygraph.min.js PATHS /usr/share/javascript/dygraphs)
+if(NOT DYGRAPHS_SCRIPT)
+  message(FATAL_ERROR "libjs-dygraphs is missing: run ci/setup")
+endif()
+function(assay_embed_scripts symbol)
+  set(joined "")
+  foreach(file ${ARGN})
+    file(READ ${file} script)
+    string(REGEX REPLACE "//# sourceMappingURL=[^\n]*" "" script "${script}") # which a browser would ask for
+    string(APPEND joined "${script}")
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
+  endforeach()
+  file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/${symbol}.new "${joined}")
+  file(COPY_FILE ${CMAKE_CURRENT_BINARY_DIR}/${symbol}.new ${CMAKE_CURRENT_BINARY_DIR}/${symbol} ONLY_IF_DIFFERENT)
+  assay_embed(${CMAKE_CURRENT_BINARY_DIR}/${symbol} ${symbol} assets)
+  set(assets ${assets} PARENT_SCOPE)
+endfunction()
+set(scripts words operations lanes view paint gestures details overview scene processes plots listing main)
+list(TRANSFORM scripts REPLACE ".+" "report/script/\\0.js")
+assay_embed_scripts(report_library_js ${DYGRAPHS_SCRIPT})
+assay_embed_scripts(report_script_js ${scripts})
 
 # `assay sim`, for any journal: it links none.
 add_library(assay-harness-sim STATIC
@@ -50,8 +72,8 @@ add_library(assay-harness STATIC
   bench/bench.c bench/master.c bench/scale.c bench/checker.c bench/report.c bench/cases.c bench/load.c bench/schedule.c
   bench/histogram.c bench/machine.c bench/work.c bench/peers/assay.c bench/peers/etcd.c bench/peers/peer.c bench/peers/wire.c
   bench/peers/zookeeper.c
-  report/report.c report/charts.c report/counterexample.c report/lifelines.c report/html.c report/history_page.c
-  report/processes.c ${assets})
+  report/report.c report/page.c report/counterexample.c report/lifelines.c report/html.c report/history_page.c
+  report/explorer.c report/blocks.c report/order.c report/circumstances.c ${assets})
 if(ASSAY_BUGS)
   target_sources(assay-harness PRIVATE bugs/findings.c bugs/reason.c bugs/simulator.c bugs/processes.c)
 endif()
@@ -59,7 +81,7 @@ target_link_libraries(assay-harness PUBLIC
   assay-version
   assay-harness-sim assay-master-raft assay-nemesis assay-workloads assay-system-clients assay-check assay-check-bench assay-histories assay-master-client
   assay-base
-  PkgConfig::libuv PkgConfig::jansson m)
+  PkgConfig::libuv PkgConfig::jansson PkgConfig::openssl PkgConfig::zlib m)
 
 target_compile_definitions(assay-harness PRIVATE ASSAY_LIBRAFT_VERSION="${raft_VERSION}")
 
@@ -69,7 +91,7 @@ install(TARGETS assay RUNTIME DESTINATION bin)
 
 add_library(harness-test STATIC test/scratch.c)
 target_link_libraries(harness-test PUBLIC assay-harness)
-foreach(name settings analysis sim live store prune story timeline statistics verdict calm report history_page members_record program stacks diagnose bench bench_load bench_report)
+foreach(name settings analysis sim live store prune story timeline statistics verdict calm report history_page longest_order members_record program stacks diagnose bench bench_load bench_report)
   assay_test(harness-${name} test/${name}_test.c LINK harness-test TIMEOUT 60)
 endforeach()
 

@@ -50,7 +50,7 @@ static int64_t *times_of(const struct history *history) {
   }
   for (size_t i = 0; i < history->event_count; i++)
     latest_ns = times[i] = times[i] > latest_ns ? times[i] : latest_ns;
-  if (latest_ns > 0)
+  if (history_is_timed(history))
     return times;
   free(times);
   return NULL;

@@ -6,14 +6,11 @@
 
 #include "harness/check/story.h"
 #include "harness/document.h"
+#include "harness/report/explorer.h"
 #include "harness/report/html.h"
-#include "harness/report/processes.h"
+#include "harness/report/page.h"
+#include "harness/store/store.h"
 
-/* page.css and processes.css, put into the program by CMakeLists.txt; each ends with a 0. */
-extern const unsigned char report_page_css[], report_processes_css[];
-
-/* Further ones of a long counterexample are in the picture only. */
-#define LISTED_MAX 200u
 /* Functions of a model that takes any. */
 #define FUNCTIONS_MAX 64u
 
@@ -67,9 +64,8 @@ static void append_head(struct bytes *page, const struct checked *checked) {
   const char *slash = strrchr(checked->path, '/'), *name = slash ? slash + 1 : checked->path;
   const int64_t duration_ns = history_is_timed(checked->history) ? duration_of(checked->history) : 0;
   const size_t processes = count_processes(checked->history);
-  const unsigned char *const styles[] = {report_page_css, report_processes_css, NULL};
   char duration[COUNT_TEXT_SIZE];
-  html_begin(page, verdict, name, styles);
+  page_begin(page, verdict, name);
   append_sentence(page, checked);
   html_raw(page, "</h1>\n<p class=\"dim\">");
   html_text(page, checked->path);
@@ -79,59 +75,32 @@ static void append_head(struct bytes *page, const struct checked *checked) {
   html_raw(page, "</p>\n");
 }
 
-/* ---- What contradicts what ---- */
-
-static void append_listed(struct bytes *page, const struct checked *checked, size_t index, int64_t zero_ns,
-                          bool timed) {
-  const struct operation *operation = &checked->result.counterexample->operations[index];
-  const bool contradicted = checked->result.roles && checked->result.roles[index] == REASON_CONTRADICTED;
-  char text[4000], time[STORY_TIME_SIZE];
-  operation_print(operation, text, sizeof text);
-  html_raw(page, contradicted ? "<li class=\"contradicted\">" : "<li>");
-  html_element(page, "code", NULL, text);
-  html_format(page, "<small>process %" PRId64, operation->process);
-  if (timed && operation->complete_event == NO_EVENT)
-    html_format(page, " · from %s on", story_time(operation->invoke_time_ns - zero_ns, time));
-  else if (timed)
-    html_format(page, " · %s",
-                story_span(operation->invoke_time_ns - zero_ns, operation->complete_time_ns - zero_ns, time));
-  html_format(page, " · index %" PRIu64 "</small></li>\n", operation->invoke_index);
+/* A run's history, or the simulator's, has its faults and elections beside it. */
+static bool read_timeline(const char *history, struct timeline *timeline) {
+  const char *slash = strrchr(history, '/');
+  char *events = checked_beside(history, "events.jsonl");
+  const bool known = text_begins(text_of(slash ? slash + 1 : history), text_of("history.jsonl")) &&
+                     timeline_read(events, timeline, NULL) == 0;
+  free(events);
+  return known;
 }
 
-static void append_why(struct bytes *page, const struct checked *checked) {
-  const struct history *counterexample = checked->result.counterexample;
-  const int64_t zero_ns = story_zero_ns(checked->history, NULL);
-  const bool timed = history_is_timed(checked->history);
-  if (checked->result.explanation) {
-    html_raw(page, "<h2>Why</h2>\n");
-    html_element(page, "pre", NULL, checked->result.explanation);
-  }
-  if (!counterexample)
-    return;
-  html_raw(page, "<ol class=\"operations\">\n");
-  for (size_t i = 0; i < counterexample->count && i < LISTED_MAX; i++)
-    append_listed(page, checked, i, zero_ns, timed);
-  html_raw(page, "</ol>\n");
-  if (counterexample->count > LISTED_MAX)
-    html_format(page, "<p class=\"dim\">… and %zu more</p>\n", counterexample->count - LISTED_MAX);
-}
-
-static void append_picture(struct bytes *page, const struct checked *checked) {
+static void append_history(struct bytes *page, const struct checked *checked, const char *initial) {
   const struct check_result *result = &checked->result;
-  if (checked->history->count == 0)
-    return;
-  html_raw(page, "<h2>Who asked what, and when</h2>\n");
-  processes_append(page, checked->history, result);
-  html_raw(
-      page,
-      "<p class=\"dim\">A bar lasts from the question to the answer; a dashed one has no known outcome. ");
-  if (result->counterexample)
-    html_raw(page,
-             "The numbered operations contradict each other; the red one's answer cannot be right if those "
-             "of the others are. The pale ones stand around them.");
-  else if (result->verdict == VERDICT_VALID)
-    html_raw(page, "The numbers are the order that explains all answers.");
-  html_raw(page, "</p>\n");
+  struct timeline timeline = {0};
+  const struct story_source told = {.timeline = read_timeline(checked->path, &timeline) ? &timeline : NULL,
+                                    .history = checked->history,
+                                    .counterexample = result->counterexample,
+                                    .roles = result->roles};
+  json_t *story = result->counterexample ? story_tell(&told) : NULL;
+  explorer_append(page, &(struct explorer_source){.told = told,
+                                                  .story = story,
+                                                  .explanation = result->explanation,
+                                                  .valid = result->verdict == VERDICT_VALID,
+                                                  .result = result,
+                                                  .initial = initial});
+  json_decref(story);
+  timeline_free(&timeline);
 }
 
 /* ---- Operations by function ---- */
@@ -173,18 +142,13 @@ static void append_tallies(struct bytes *page, const struct history *history) {
   json_decref(rows);
 }
 
-int history_page_write(const char *path, const struct checked *checked, struct error *error) {
+int history_page_write(const char *path, const struct checked *checked, const char *initial,
+                       struct error *error) {
   struct bytes page = {0};
   append_head(&page, checked);
-  append_why(&page, checked);
-  append_picture(&page, checked);
+  append_history(&page, checked, initial);
   append_tallies(&page, checked->history);
-  /* The answer that cannot be right is the first thing to be seen. */
-  html_raw(&page,
-           "<script>\nfor (const lanes of document.querySelectorAll(\".lanes\")) {\n"
-           "  const bar = lanes.querySelector(\".contradicted\") || lanes.querySelector(\".shown\");\n"
-           "  if (bar) lanes.scrollLeft = bar.offsetLeft + bar.offsetWidth + 150 - lanes.clientWidth;\n"
-           "}\n</script>\n</body></html>\n");
+  page_end(&page);
   const int status = file_replace(path, page.data, page.size, error);
   bytes_free(&page);
   return status;
@@ -197,13 +161,17 @@ int history_page_report(const char *store, const char *argument, const struct hi
   if (checked_open("assay report", store, argument, flags, &checked) != 0)
     return EXIT_HARNESS;
   struct bytes path = {0};
-  const char *name = strcmp(argument, "-") == 0 ? "history" : checked.path;
+  /* The page bears the name that was given, also when the history was found compressed. */
+  const size_t size = strlen(argument);
+  const bool packed =
+      strncmp(checked.path, argument, size) == 0 && strcmp(checked.path + size, PACKED_SUFFIX) == 0;
+  const char *name = strcmp(argument, "-") == 0 ? "history" : packed ? argument : checked.path;
   bytes_append_format(&path, output ? "%s" : "%s.html", output ? output : name);
   bytes_append_u8(&path, 0);
   const char *page = (const char *)path.data;
   const int status = file_is_same(checked.path, page)
                          ? error_set(&error, ERR_BAD_INPUT, "%s is the history itself", page)
-                         : history_page_write(page, &checked, &error);
+                         : history_page_write(page, &checked, flags ? flags->initial : NULL, &error);
   if (status != 0) {
     fprintf(stderr, "assay report: %s; --output writes the page elsewhere\n", error.message);
   } else if (json) {

@@ -4,8 +4,10 @@
 
 #include "harness/check/checked.h"
 
-/* Writes the verdict, the reason and the operations that it rests on among their neighbours to `path`. */
-int history_page_write(const char *path, const struct checked *checked, struct error *error);
+/* Writes the verdict, the reason and the operations to `path`. `initial`: as the check was told it, or NULL.
+ */
+int history_page_write(const char *path, const struct checked *checked, const char *initial,
+                       struct error *error);
 
 /* `assay report` of a history that is no run's: finds and checks it, writes the page, and prints where it is.
  * `output` NULL: beside the file. Returns the exit code. */

@@ -63,19 +63,29 @@ void html_element(struct bytes *page, const char *tag, const char *attributes, c
   html_format(page, "</%s>", tag);
 }
 
-void html_begin(struct bytes *page, const char *verdict, const char *name,
-                const unsigned char *const *styles) {
-  html_raw(page, "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">"
-                 "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\"><title>");
-  html_text(page, verdict);
-  html_raw(page, " · ");
-  html_text(page, name);
-  html_raw(page, " · assay</title><style>\n");
-  for (; *styles; styles++)
-    html_raw(page, (const char *)*styles);
-  html_raw(page, "</style></head><body>\n<h1 class=\"");
-  html_text(page, verdict);
-  html_raw(page, "\">");
+json_t *html_json_text(struct text text) {
+  struct bytes printable = {0};
+  bytes_append_shown(&printable, text.data ? text.data : "", text.size);
+  json_t *string = json_stringn(printable.data ? (const char *)printable.data : "", printable.size);
+  bytes_free(&printable);
+  return string;
+}
+
+/* Inside a script element only a "<" could end it. */
+static int append_json(const char *text, size_t size, void *page) {
+  const char *end = text + size;
+  for (const char *at; (at = memchr(text, '<', (size_t)(end - text))); text = at + 1) {
+    bytes_append(page, text, (size_t)(at - text));
+    html_raw(page, "\\u003c");
+  }
+  bytes_append(page, text, (size_t)(end - text));
+  return 0;
+}
+
+void html_json(struct bytes *page, const char *id, const json_t *data) {
+  html_format(page, "<script type=\"application/json\" id=\"%s\">", id);
+  json_dump_callback(data, append_json, page, JSON_COMPACT);
+  html_raw(page, "</script>\n");
 }
 
 /* Numbers are aligned to the right, and so is the first column. */

@@ -14,10 +14,11 @@ void html_raw(struct bytes *page, const char *markup);
  * HTML does not allow, and what would turn or hide other text, has the escapes of printable.h. */
 void html_text(struct bytes *page, const char *text);
 
-/* The beginning of a page up to its heading, which follows: the verdict, what it is about, and styles of our
- * own, up to NULL. */
-void html_begin(struct bytes *page, const char *verdict, const char *name,
-                const unsigned char *const *styles);
+/* The same for a script to show: a JSON string, with the escapes of printable.h. */
+json_t *html_json_text(struct text text);
+
+/* An element with this id whose text is the JSON, for a script to read. */
+void html_json(struct bytes *page, const char *id, const json_t *data);
 
 void html_table(struct bytes *page, const struct table_column *columns, size_t count, const json_t *rows);
 

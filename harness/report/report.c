@@ -8,15 +8,12 @@
 #include "harness/check/story.h"
 #include "harness/check/timeline.h"
 #include "harness/document.h"
-#include "harness/report/charts.h"
-#include "harness/report/counterexample.h"
+#include "harness/report/explorer.h"
 #include "harness/report/html.h"
-#include "harness/report/lifelines.h"
+#include "harness/report/page.h"
 #include "harness/run/summary.h"
 #include "harness/store/pack_readme.h"
-
-/* page.css and page.js, put into the program by CMakeLists.txt; each ends with a 0. */
-extern const unsigned char report_page_css[], report_page_js[];
+#include "harness/store/store.h"
 
 struct material {
   const char *run; /* its directory */
@@ -26,15 +23,13 @@ struct material {
   struct timeline timeline;
   bool timeline_known;
   json_t *story; /* NULL: nothing is wrong, or the history does not say which nodes answered */
-  int64_t zero_ns;
 };
 
 /* ---- Sections ---- */
 
 static void append_head(struct bytes *page, const struct material *material) {
-  const unsigned char *const styles[] = {report_page_css, NULL};
-  html_begin(page, document_string(material->result, "verdict", "failed"),
-             document_string(material->test, "name", "run"), styles);
+  page_begin(page, document_string(material->result, "verdict", "failed"),
+             document_string(material->test, "name", "run"));
   html_text(page, document_string(material->result, "sentence", "This run never came to a result."));
   html_raw(page, "</h1>\n<p class=\"dim\">");
   html_text(page, document_string(material->test, "name", ""));
@@ -44,72 +39,23 @@ static void append_head(struct bytes *page, const struct material *material) {
   html_format(page, "%" PRId64 "</p>\n", document_integer(material->test, "seed", 0));
 }
 
-static void append_reason(struct bytes *page, const struct material *material) {
+static struct story_source told_of(const struct material *material) {
+  return (struct story_source){
+      .history = material->history,
+      .counterexample = material->counterexample,
+      .timeline = material->timeline_known ? &material->timeline : NULL,
+      .primary_reads = strcmp(document_string(material->test, "reads", "primary"), "primary") == 0};
+}
+
+static void append_history(struct bytes *page, const struct material *material) {
   const bool valid = strcmp(document_string(material->result, "history_verdict", ""), "valid") == 0;
-  const char *explanation = valid ? NULL : document_string(material->result, "explanation", NULL);
-  if (!material->counterexample && !explanation && !material->story)
-    return;
-  html_raw(page, "<h2>Why</h2>\n");
-  if (material->story) {
-    html_raw(page, "<p class=\"told\">");
-    html_text(page, document_string(material->story, "sentence", ""));
-    html_raw(page, ".</p>\n");
-  }
-  if (explanation) {
-    html_raw(page, "<pre>");
-    html_text(page, explanation);
-    html_raw(page, ".</pre>\n");
-  }
-  if (material->counterexample)
-    counterexample_append(page, material->counterexample, &material->timeline, material->zero_ns);
-  if (material->story)
-    lifelines_append(page, material->story, material->counterexample, &material->timeline, material->zero_ns);
-}
-
-static void append_legend(struct bytes *page, const char *const (*entries)[2], size_t count) {
-  html_raw(page, "<div class=\"legend\">");
-  for (size_t i = 0; i < count; i++)
-    html_format(page, "<span><i style=\"background:var(--%s)\"></i>%s</span>", entries[i][0], entries[i][1]);
-  html_raw(page, "</div>\n");
-}
-
-/* When the wrong answer was given: the one that the story is about, if that is no lost write; else the last
- * of the counterexample. */
-static int64_t violation_ns(const struct material *material) {
-  const bool lost = strcmp(document_string(material->story, "kind", ""), "lost-write") == 0;
-  const json_t *at = lost ? NULL : json_object_get(json_object_get(material->story, "answer"), "at_ns");
-  int64_t last_ns = 0;
-  for (size_t i = 0; i < material->counterexample->count; i++) {
-    const struct operation *operation = &material->counterexample->operations[i];
-    if (operation->complete_event != NO_EVENT && operation->complete_time_ns > last_ns)
-      last_ns = operation->complete_time_ns;
-  }
-  return json_is_integer(at) ? json_integer_value(at) + material->zero_ns : last_ns;
-}
-
-static void append_charts(struct bytes *page, const struct material *material) {
-  static const char *const outcomes[][2] = {
-      {"ok", "ok"}, {"fail", "fail: took no effect"}, {"info", "info: outcome unknown"}};
-  static const char *const faults[][2] = {
-      {"partition", "partition"}, {"pause", "pause"}, {"kill", "kill"}, {"other", "other fault"}};
-  if (!material->history || material->history->count == 0)
-    return;
-  struct chart chart = chart_of(material->history, &material->timeline);
-  chart.calm = json_object_get(material->result, "calm");
-  if (material->counterexample && material->counterexample->count > 0) {
-    chart.counterexample = material->counterexample;
-    chart.violation_ns = violation_ns(material);
-  }
-  html_raw(page, "<div class=\"wide\"><div class=\"charts\">\n<h2>Latency</h2>\n");
-  append_legend(page, outcomes, ARRAY_SIZE(outcomes));
-  chart_append_scatter(page, &chart);
-  html_raw(page, "<h2>Faults, and who was primary</h2>\n");
-  append_legend(page, faults, ARRAY_SIZE(faults));
-  chart_append_lanes(page, &chart);
-  html_raw(page, "<h2>Answers a second</h2>\n");
-  append_legend(page, outcomes, ARRAY_SIZE(outcomes));
-  chart_append_throughput(page, &chart);
-  html_raw(page, "</div></div>\n");
+  explorer_append(page,
+                  &(struct explorer_source){
+                      .told = told_of(material),
+                      .story = material->story,
+                      .explanation = valid ? NULL : document_string(material->result, "explanation", NULL),
+                      .calm = json_object_get(material->result, "calm"),
+                      .valid = valid});
 }
 
 /* Takes the rows. */
@@ -216,8 +162,7 @@ static void append_files(struct bytes *page, const struct material *material) {
 
 static void append_page(struct bytes *page, const struct material *material) {
   append_head(page, material);
-  append_reason(page, material);
-  append_charts(page, material);
+  append_history(page, material);
   append_calm(page, json_object_get(material->result, "calm"));
   append_table(page, "Operations", summary_operation_columns, ARRAY_SIZE(summary_operation_columns),
                summary_operations(material->result));
@@ -226,17 +171,15 @@ static void append_page(struct bytes *page, const struct material *material) {
   append_cluster(page, material->result);
   append_parameters(page, material);
   append_files(page, material);
-  html_raw(page, "<script>\n");
-  html_raw(page, (const char *)report_page_js);
-  html_raw(page, "</script>\n</body></html>\n");
+  page_end(page);
 }
 
 /* ---- The page ---- */
 
 static struct history *read_beside(const char *run, const char *name) {
-  char *path = path_join(run, name);
+  char *path = store_run_file(run, name);
   struct history *history = NULL;
-  if (!file_exists(path) || history_read(path, &history, NULL, NULL) != 0)
+  if (!path || history_read(path, &history, NULL, NULL) != 0)
     history = NULL;
   free(path);
   return history;
@@ -245,11 +188,7 @@ static struct history *read_beside(const char *run, const char *name) {
 /* As it was told when the run ended; runs of older versions are told anew. */
 static json_t *find_story(const struct material *material) {
   json_t *told = json_object_get(material->result, "story");
-  const struct story_source source = {
-      .history = material->history,
-      .counterexample = material->counterexample,
-      .timeline = material->timeline_known ? &material->timeline : NULL,
-      .primary_reads = strcmp(document_string(material->test, "reads", "primary"), "primary") == 0};
+  const struct story_source source = told_of(material);
   const bool wrong =
       material->counterexample || json_is_string(json_object_get(material->result, "violation"));
   return told ? json_incref(told) : wrong ? story_tell(&source) : NULL;
@@ -269,7 +208,6 @@ int report_write(const char *run, const struct history *history, struct error *e
   material.result = result;
   /* Without events the page lacks its faults, and says nothing wrong. */
   material.timeline_known = timeline_read(events, &material.timeline, NULL) == 0;
-  material.zero_ns = story_zero_ns(material.history, &material.timeline);
   material.story = find_story(&material);
   struct bytes page = {0};
   append_page(&page, &material);

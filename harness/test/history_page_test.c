@@ -16,7 +16,7 @@ static char *render(const char *lines) {
   struct error error = {0};
   scratch_write(file, lines);
   cr_assert_eq(checked_open("test", "store", file, NULL, &checked), 0);
-  cr_assert_eq(history_page_write(path, &checked, &error), 0, "%s", error.message);
+  cr_assert_eq(history_page_write(path, &checked, NULL, &error), 0, "%s", error.message);
   checked_close(&checked);
   free(file);
   free(path);
@@ -43,10 +43,8 @@ Test(history_page, shows_what_contradicts_what) {
   char *page = render(stale);
   cr_expect_not_null(strstr(page, "3 of 4 operations are enough"));
   cr_expect_not_null(strstr(page, "which is stale"));
-  cr_expect_eq(count(page, "class=\"lane\""), 4, "a lane for each process");
-  cr_expect_eq(count(page, " contradicted\" style"), 1);
-  cr_expect_eq(count(page, "class=\"ok shown"), 3);
-  cr_expect_eq(count(page, "class=\"ok\""), 1, "and what stands around them");
+  cr_expect_eq(count(page, "<div class=\"row\">"), 3, "a row for each of them");
+  cr_expect_not_null(strstr(page, "\"stuck\":{\"position\":3,"));
   cr_expect_null(strstr(page, "<b>1"), "text of the history is text");
   cr_expect_not_null(strstr(page, "0.015 s"));
   free(page);
@@ -56,8 +54,9 @@ Test(history_page, a_history_without_times_has_an_order_only) {
   char *page = render("{\"type\":\"invoke\",\"process\":0,\"f\":\"read\"}\n"
                       "{\"type\":\"ok\",\"process\":0,\"f\":\"read\",\"value\":9}\n");
   cr_expect_not_null(strstr(page, "nobody ever wrote 9"));
-  cr_expect_null(strstr(page, " s</"));
-  cr_expect_null(strstr(page, " ns"));
+  cr_expect_null(strstr(page, " s ·"));
+  cr_expect_null(strstr(page, " ns ·"));
+  cr_expect_not_null(strstr(page, "\"timed\":false"));
   free(page);
 }
 
@@ -68,7 +67,6 @@ Test(history_page, an_answer_of_null_is_shown) {
                       "{\"type\":\"ok\",\"process\":0,\"f\":\"read\"}\n");
   cr_expect_not_null(strstr(page, "<code>write 9 -&gt; ok</code>"));
   cr_expect_not_null(strstr(page, "<code>read -&gt; ok null</code>"));
-  cr_expect_not_null(strstr(page, "read → null"));
   free(page);
 }
 
@@ -77,27 +75,22 @@ Test(history_page, a_valid_history_shows_its_order) {
                       "{\"type\":\"invoke\",\"process\":1,\"f\":\"read\"}\n"
                       "{\"type\":\"ok\",\"process\":1,\"f\":\"read\",\"value\":9}\n"
                       "{\"type\":\"info\",\"process\":0,\"f\":\"write\",\"value\":9}\n");
-  cr_expect_not_null(strstr(page, "1. write 9"));
-  cr_expect_not_null(strstr(page, "2. read"));
-  cr_expect_null(strstr(page, "contradicted\" style"));
+  cr_expect_not_null(strstr(page, "\"counterexample\":[],\"order\":{\"count\":2}"));
   free(page);
 }
 
-/* However long the history, the page shows the neighbourhood of what is wrong. */
-Test(history_page, stays_small) {
-  struct bytes lines = {0};
-  for (int i = 0; i < 20000; i++)
-    bytes_append_format(&lines,
-                        "{\"type\":\"invoke\",\"process\":%d,\"f\":\"write\",\"value\":%d}\n"
-                        "{\"type\":\"ok\",\"process\":%d,\"f\":\"write\",\"value\":%d}\n",
-                        i % 5, i, i % 5, i);
-  bytes_append_format(&lines, "{\"type\":\"invoke\",\"process\":0,\"f\":\"read\"}\n"
-                              "{\"type\":\"ok\",\"process\":0,\"f\":\"read\",\"value\":7}\n");
-  bytes_append_u8(&lines, 0);
-  char *page = render((const char *)lines.data);
-  cr_expect_not_null(strstr(page, "write 7 (index 14)"));
-  cr_expect_not_null(strstr(page, "⋯"));
-  cr_expect_lt(strlen(page), 60000);
+#define NEMESIS(f, time) LINE("info", "\"nemesis\"", f, "null", time)
+
+/* Jepsen tells each deed twice; what "start" means depends on what went before. */
+Test(history_page, faults_last_from_a_nemesis_line_to_its_cure) {
+  char *page =
+      render(LINE("invoke", "0", "write", "1", "1000") NEMESIS("start-partition", "2000")
+                 NEMESIS("start-partition", "2500") NEMESIS("kill", "3000") NEMESIS("stop-partition", "4000")
+                     NEMESIS("stop-partition", "4500") NEMESIS("start", "5000") NEMESIS("start", "5500")
+                         NEMESIS("pause", "6000") LINE("ok", "0", "write", "1", "7000"));
+  cr_expect_eq(count(page, "\"family\":"), 3);
+  cr_expect_not_null(strstr(page, "{\"from\":1000,\"name\":\"start-partition\",\"family\":\"partition\""));
+  cr_expect_not_null(strstr(page, "\"to\":3000},{\"from\":2000,\"name\":\"kill\""));
+  cr_expect_not_null(strstr(page, "\"to\":4000},{\"from\":5000,\"name\":\"pause\""));
   free(page);
-  bytes_free(&lines);
 }

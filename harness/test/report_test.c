@@ -75,7 +75,8 @@ Test(report, nothing_hostile_becomes_markup_and_nothing_is_fetched) {
       "{\"event\":\"primary\",\"node\":\"<script>alert(1)\",\"term\":1,\"time_ns\":0}\n");
   char *page = render(history);
   cr_expect_null(strstr(page, "<script>alert"));
-  cr_expect_null(strstr(page, "http"), "the page must not need the network");
+  cr_expect_not_null(strstr(page, "default-src 'none'"), "the page must not use the network");
+  cr_expect_null(strstr(page, "sourceMappingURL"));
   cr_expect_not_null(strstr(page, "&lt;script&gt;alert(1)"));
   free(page);
   history_free(history);
@@ -87,17 +88,33 @@ Test(report, a_run_that_holds_nothing_still_gets_a_page) {
   free(page);
 }
 
-Test(report, a_large_history_is_sampled) {
-  struct history *history = hostile_history(200000);
+/* As hard to compress as histories come: 64 clients, six functions, three nodes, nanoseconds of noise. */
+Test(report, a_million_operations_are_five_megabytes) {
+  enum { COUNT = 1000000, CLIENTS = 64 };
+  struct history *history = history_new();
+  struct random random;
+  size_t open[CLIENTS] = {0}; /* positions + 1 */
+  random_seed(&random, 1);
+  for (int64_t now_ns = 0; history->count < COUNT; now_ns += (int64_t)random_below(&random, 100000)) {
+    const size_t client = (size_t)random_below(&random, CLIENTS);
+    char path[32];
+    snprintf(path, sizeof path, "/d/%u", (unsigned)random_below(&random, 50000));
+    const struct arguments arguments = {.kind = (enum operation_kind)random_below(&random, 6),
+                                        .path = text_of(path)};
+    const struct answer answer = {.code = random_below(&random, 2) ? ANSWER_OK : ANSWER_NOT_FOUND};
+    if (open[client] == 0) {
+      open[client] = history_invoke(history, (int64_t)client, history->count + 1, &arguments, now_ns) + 1;
+      continue;
+    }
+    history_complete(history, open[client] - 1, answer.code == ANSWER_OK ? OUTCOME_OK : OUTCOME_FAIL, &answer,
+                     now_ns);
+    history->operations[open[client] - 1].node = 1 + (int32_t)random_below(&random, 3);
+    open[client] = 0;
+  }
   char *page = render(history);
-  const char *points = strstr(page, "\"ok\":[");
-  cr_assert_not_null(points);
-  size_t numbers = 1;
-  for (const char *at = points; *at && *at != ']'; at++)
-    numbers += *at == ',';
-  cr_expect_leq(numbers, 2 * 20000);
-  cr_expect_geq(numbers, 2 * 5000);
-  cr_expect_not_null(strstr(page, "of 133 334 answers"), "it must say that it is a sample");
+  cr_expect_leq(strlen(page), 5000000);
+  cr_expect_not_null(strstr(page, "\"total\":1000000"));
+  cr_expect_not_null(strstr(page, "\"lines\":"), "no room was left for words");
   free(page);
   history_free(history);
 }
@@ -140,7 +157,7 @@ Test(report, a_violation_is_told_whole_with_node_term_and_time, .timeout = 20) {
   cr_expect_not_null(strstr(page, "n2, term 4 · 2.000 s to 3.000 s"));
   cr_expect_not_null(strstr(page, "n2 primary of term 4"));
   cr_expect_not_null(strstr(page, "kill-one n1"));
-  cr_expect_not_null(strstr(page, "\"violation\":10000"), "the time axis must mark it");
+  cr_expect_not_null(strstr(page, "\"counterexample\":[{\"position\":1,"), "the charts must mark it");
   free(page);
   history_free(history);
 }
@@ -154,9 +171,7 @@ Test(report, histories_of_any_length_have_a_time_axis, .timeout = 20) {
     struct history *history = read_history("/a", cases[i / 2 % ARRAY_SIZE(cases)], i == 0 ? 0 : 1 + i % 2);
     save_counterexample(history);
     char *page = render(history);
-    const char *duration = strstr(page, "\"duration_ns\":");
-    cr_expect_eq(duration != NULL, history->count > 0);
-    cr_expect(!duration || strtoll(duration + strlen("\"duration_ns\":"), NULL, 10) > 0);
+    cr_expect_eq(strstr(page, "\"blocks\":[{") != NULL, history->count > 0);
     cr_expect_null(strstr(page, "\"nan\""));
     cr_expect_null(strstr(page, "\"inf\""));
     cr_expect_lt(strlen(page), 400000);

@@ -1,0 +1,199 @@
+#include "harness/report/circumstances.h"
+
+#include <stdlib.h>
+
+#include "harness/check/reigns.h"
+#include "harness/document.h"
+#include "harness/report/html.h"
+
+#define PERIODS_MAX 5000u /* of each list */
+#define NODES_MAX 64u
+#define TARGETS_SIZE 300u
+
+/* Appends a period to the list, and returns it. `to_ns` 0: it did not end. */
+static json_t *add_period(json_t *list, const struct time_axis *axis, int64_t from_ns, int64_t to_ns) {
+  json_t *period = json_pack("{s:I}", "from", (json_int_t)(from_ns - axis->zero));
+  if (to_ns != 0)
+    json_object_set_new(period, "to", json_integer(to_ns - axis->zero));
+  json_array_append_new(list, period);
+  return period;
+}
+
+static void set_text(json_t *object, const char *member, const char *text) {
+  json_object_set_new(object, member, html_json_text(text_of(text)));
+}
+
+static json_t *list_reigns(const struct story_source *source, const struct time_axis *axis) {
+  json_t *list = json_array();
+  struct reigns reigns = {0};
+  if (axis->timed)
+    reigns_make(&reigns, source->history, source->timeline, source->primary_reads);
+  for (size_t i = 0; i < reigns.count && i < PERIODS_MAX; i++) {
+    const struct reign *reign = &reigns.items[i];
+    json_t *period =
+        add_period(list, axis, reign->since_ns, reign->last_ns == INT64_MAX ? 0 : reign->last_ns);
+    json_object_set_new(period, "node", json_integer(reign->node));
+    json_object_set_new(period, "term", json_integer((json_int_t)reign->term));
+  }
+  reigns_free(&reigns);
+  return list;
+}
+
+/* ---- Faults that a timeline knows ---- */
+
+static json_t *list_faults(const struct timeline *timeline, const struct time_axis *axis) {
+  json_t *list = json_array();
+  for (size_t i = 0; i < timeline->fault_count && i < PERIODS_MAX; i++) {
+    const struct timeline_fault *fault = &timeline->faults[i];
+    if (fault->skipped)
+      continue;
+    json_t *period = add_period(list, axis, fault->installed_ns, fault->healed_ns), *hits = json_array();
+    set_text(period, "name", fault->name);
+    set_text(period, "family", fault->family);
+    set_text(period, "targets", fault->targets);
+    for (int32_t node = 1; node <= (int32_t)NODES_MAX; node++)
+      if ((timeline->node_count == 0 || (size_t)node <= timeline->node_count) &&
+          timeline_fault_hits(timeline, fault, node))
+        json_array_append_new(hits, json_pack("[i, s?]", node, timeline_fault_effect(timeline, fault, node)));
+    json_object_set_new(period, "hits", hits);
+  }
+  return list;
+}
+
+/* ---- Faults of a history's own lines ---- */
+
+/* Of a history without times: before the first invocation that follows the line. */
+static int64_t place_of(const struct history *history, const struct nemesis_event *event,
+                        const struct time_axis *axis) {
+  size_t low = 0, high = history->count;
+  if (axis->timed)
+    return event->time_ns;
+  while (low < high) {
+    const size_t middle = low + (high - low) / 2;
+    if (history->operations[middle].invoke_index < event->index)
+      low = middle + 1;
+    else
+      high = middle;
+  }
+  return low < history->count ? history->operations[low].invoke_event : history->event_count;
+}
+
+/* What follows the word in "stop-partition"; NULL when the text does not begin with the word. */
+static const char *behind(const char *text, const char *word) {
+  const size_t size = strlen(word);
+  if (strncmp(text, word, size) != 0 || (text[size] != '\0' && text[size] != '-'))
+    return NULL;
+  return text + size + (text[size] == '-');
+}
+
+/* Whether a line's function ends the fault that `name` began, as Jepsen's nemeses call them. */
+static bool ends(const char *f, const char *name) {
+  const char *what = behind(f, "stop") ?: behind(f, "heal") ?: behind(f, "reset");
+  if (what)
+    return strstr(name, what) != NULL;
+  return (behind(f, "resume") && behind(name, "pause")) ||
+         ((behind(f, "restart") || strcmp(f, "start") == 0) && behind(name, "kill"));
+}
+
+static bool is_cure(const char *f) {
+  return behind(f, "stop") || behind(f, "heal") || behind(f, "reset") || behind(f, "resume") ||
+         behind(f, "skip");
+}
+
+/* Our own lines number their faults, and name them and their targets. */
+static void describe_line(json_t *period, const char *f, const json_t *value, struct text as_written) {
+  const char *name = document_string(value, "fault", f);
+  const json_t *targets = json_object_get(value, "targets");
+  json_t *hits = json_array();
+  struct bytes text = {0};
+  for (size_t i = 0; i < json_array_size(targets) && i < NODES_MAX; i++) {
+    const char *target = json_string_value(json_array_get(targets, i)) ?: "?";
+    bytes_append_format(&text, "%s%s", i > 0 ? " " : "", target);
+    if (reigns_node(target) > 0)
+      json_array_append_new(hits, json_pack("[i, n]", reigns_node(target)));
+  }
+  if (text.size == 0 && as_written.data && !text_equal(as_written, text_of("null")))
+    bytes_append(&text, as_written.data, as_written.size < TARGETS_SIZE ? as_written.size : TARGETS_SIZE);
+  set_text(period, "name", name);
+  set_text(period, "family", document_string(value, "family", behind(f, "start") ?: f));
+  json_object_set_new(period, "targets", html_json_text(text_of_bytes(&text)));
+  json_object_set_new(period, "hits", hits);
+  json_object_set_new(period, "number", json_integer(document_integer(value, "number", 0)));
+  bytes_free(&text);
+}
+
+/* Jepsen writes two lines for each deed, both "info": the second tells more. */
+static void follow_line(json_t *list, const struct nemesis_event *event, int64_t at,
+                        const struct time_axis *axis) {
+  const char *f = event->f.data ?: "nemesis";
+  json_t *value = event->text.data ? json_loadb(event->text.data, event->text.size, 0, NULL) : NULL;
+  const int64_t number = document_integer(value, "number", 0);
+  bool ended = false;
+  json_t *period, *begun = NULL;
+  size_t i;
+  json_array_foreach(list, i, period) {
+    const char *name = document_string(period, "name", "");
+    if (document_integer(period, "number", 0) != number)
+      continue;
+    const bool open = !json_object_get(period, "to");
+    if (ends(f, number != 0 ? "" : name)) {
+      ended = true;
+      if (open)
+        json_object_set_new(period, "to", json_integer(at - axis->zero));
+    } else if (open && strcmp(name, document_string(value, "fault", f)) == 0) {
+      begun = period;
+    }
+  }
+  if (!ended && !is_cure(f) && (begun || json_array_size(list) < PERIODS_MAX))
+    describe_line(begun ? begun : add_period(list, axis, at, 0), f, value, event->text);
+  json_decref(value);
+}
+
+static json_t *list_own_faults(const struct history *history, const struct time_axis *axis) {
+  json_t *list = json_array();
+  for (size_t i = 0; i < history->nemesis_count && i < 4 * (size_t)PERIODS_MAX; i++) {
+    const struct nemesis_event *event = &history->nemesis[i];
+    if (!event->start)
+      follow_line(list, event, place_of(history, event, axis), axis);
+  }
+  return list;
+}
+
+/* ---- Calm weather ---- */
+
+static void add_calm(json_t *list, const struct time_axis *axis, int64_t from_ns, int64_t to_ns,
+                     const char *what, const char *text) {
+  json_t *period = add_period(list, axis, from_ns, to_ns);
+  set_text(period, "what", what);
+  set_text(period, "text", text);
+}
+
+/* The period that was judged; on it the machine's stalls, and the first operation that broke each promise. */
+static json_t *list_calm(const struct timeline *timeline, const json_t *calm, const struct time_axis *axis) {
+  const json_t *broken = json_object_get(calm, "broken");
+  json_t *list = json_array();
+  if (!json_object_get(calm, "from_ns"))
+    return list;
+  add_calm(list, axis, axis->zero + document_integer(calm, "from_ns", 0),
+           axis->zero + document_integer(calm, "to_ns", 0), "calm", document_string(calm, "sentence", ""));
+  for (size_t i = 0; timeline && i < timeline->stall_count; i += 1 + timeline->stall_count / PERIODS_MAX)
+    add_calm(list, axis, timeline->stalls[i].from_ns, timeline->stalls[i].to_ns, "stall",
+             timeline->stalls[i].of);
+  for (size_t i = 0; i < json_array_size(broken); i++) {
+    const json_t *one = json_array_get(broken, i);
+    const int64_t from_ns = axis->zero + document_integer(one, "at_ns", 0);
+    add_calm(list, axis, from_ns, from_ns + document_integer(one, "waited_ns", 0), "broken",
+             document_string(one, "sentence", ""));
+  }
+  return list;
+}
+
+void circumstances_add(json_t *data, const struct story_source *source, const json_t *calm,
+                       const struct time_axis *axis) {
+  const struct timeline *timeline = source->timeline;
+  json_object_set_new(data, "nodes", json_integer(timeline ? (json_int_t)timeline->node_count : 0));
+  json_object_set_new(data, "reigns", list_reigns(source, axis));
+  json_object_set_new(data, "faults",
+                      timeline ? list_faults(timeline, axis) : list_own_faults(source->history, axis));
+  json_object_set_new(data, "calm", list_calm(timeline, calm, axis));
+}

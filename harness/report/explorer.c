@@ -1,0 +1,174 @@
+#include "harness/report/explorer.h"
+
+#include <stdlib.h>
+
+#include "harness/document.h"
+#include "harness/report/blocks.h"
+#include "harness/report/circumstances.h"
+#include "harness/report/counterexample.h"
+#include "harness/report/html.h"
+#include "harness/report/lifelines.h"
+
+/* Of a counterexample that is not minimal, only so many are marked. */
+#define MARKED_MAX 200u
+
+extern const unsigned char report_explorer_html[]; /* put into the program by CMakeLists.txt */
+
+/* Operations that the page points at, by their positions in the history. */
+struct marked_operations {
+  uint32_t positions[MARKED_MAX + 2]; /* the most important first */
+  size_t count;
+};
+
+static int compare_indexes(const void *index, const void *operation) {
+  return COMPARE(*(const uint64_t *)index, ((const struct operation *)operation)->invoke_index);
+}
+
+/* The history's own of an operation of the counterexample; NULL: it is of another history. */
+static const struct operation *original_of(const struct history *history, const struct operation *operation) {
+  const struct operation *found = bsearch(&operation->invoke_index, history->operations, history->count,
+                                          sizeof *history->operations, compare_indexes);
+  for (size_t i = 0; !found && i < history->count; i++) /* foreign indexes need not rise */
+    if (history->operations[i].invoke_index == operation->invoke_index)
+      found = &history->operations[i];
+  return found;
+}
+
+/* The position in the counterexample of the operation that was answered last. */
+static size_t answered_last(const struct history *counterexample) {
+  size_t last = 0;
+  for (size_t i = 1; i < counterexample->count; i++) {
+    const uint32_t event = counterexample->operations[i].complete_event;
+    const uint32_t latest = counterexample->operations[last].complete_event;
+    if (event != NO_EVENT && (latest == NO_EVENT || event > latest))
+      last = i;
+  }
+  return last;
+}
+
+/* Whose answer is wrong: the one that the story is about, if that is no lost write; else the checker's. */
+static size_t accused_in(const struct explorer_source *source) {
+  const struct history *counterexample = source->told.counterexample;
+  const int64_t told = document_integer(json_object_get(source->story, "answer"), "operation", 0);
+  if (told >= 1 && (size_t)told <= counterexample->count &&
+      strcmp(document_string(source->story, "kind", ""), "lost-write") != 0)
+    return (size_t)told - 1;
+  for (size_t i = 0; source->told.roles && i < counterexample->count; i++)
+    if (source->told.roles[i] == REASON_CONTRADICTED)
+      return i;
+  return answered_last(counterexample);
+}
+
+static json_t *mark(struct marked_operations *marked, const struct history *history,
+                    const struct operation *operation) {
+  char words[4000];
+  operation_print(operation, words, sizeof words);
+  marked->positions[marked->count++] = (uint32_t)(operation - history->operations);
+  return json_pack("{s:I, s:o}", "position", (json_int_t)(operation - history->operations), "words",
+                   html_json_text(text_of(words)));
+}
+
+/* The accused comes first. */
+static json_t *mark_counterexample(struct marked_operations *marked, const struct explorer_source *source) {
+  const struct history *history = source->told.history, *counterexample = source->told.counterexample;
+  json_t *marks = json_array();
+  const size_t accused = counterexample && counterexample->count > 0 ? accused_in(source) : 0;
+  for (size_t i = 0; counterexample && i < counterexample->count && i < MARKED_MAX; i++) {
+    const size_t at = i == 0 ? accused : i - (i <= accused);
+    const struct operation *operation = original_of(history, &counterexample->operations[at]);
+    if (!operation)
+      break;
+    json_t *one = mark(marked, history, operation);
+    json_object_set_new(one, "number", json_integer((json_int_t)at + 1));
+    json_array_append_new(marks, one);
+  }
+  return marks;
+}
+
+static void find_order(struct longest_order *order, const struct explorer_source *source) {
+  const struct history *history = source->told.history, *counterexample = source->told.counterexample;
+  if (source->valid && source->result) {
+    longest_order_take(order, history, source->result->linearization, source->result->linearization_count);
+  } else if (source->valid && history->count <= BLOCKS_WORDS_MAX) {
+    longest_order_find(order, history, history->event_count + 1, source->initial);
+  } else if (counterexample && counterexample->count > 0) {
+    const struct operation *last =
+        original_of(history, &counterexample->operations[answered_last(counterexample)]);
+    if (last && last->complete_event != NO_EVENT)
+      longest_order_find(order, history, last->complete_event + 1, source->initial);
+  }
+}
+
+/* How far the order came, and the operation whose event is the next. */
+static json_t *describe_order(struct marked_operations *marked, const struct history *history,
+                              const struct longest_order *order, const struct time_axis *axis) {
+  if (!order->places && !order->stuck)
+    return json_null();
+  json_t *described = json_pack("{s:I}", "count", (json_int_t)order->count);
+  for (size_t i = 0; i < history->count; i++) {
+    const struct operation *operation = &history->operations[i];
+    const bool completion = operation->complete_event == order->events;
+    if (!completion && operation->invoke_event != order->events)
+      continue;
+    json_object_set_new(described, "until",
+                        json_integer(order_time(operation, completion, axis->timed) - axis->zero));
+    if (order->stuck)
+      json_object_set_new(described, "stuck", mark(marked, history, operation));
+    break;
+  }
+  return described;
+}
+
+static void append_charts(struct bytes *page, const struct explorer_source *source) {
+  const struct history *history = source->told.history;
+  if (!history || history->count == 0)
+    return;
+  const bool timed = history_is_timed(history);
+  const struct time_axis axis = {timed, timed ? story_zero_ns(history, source->told.timeline) : 0};
+  struct marked_operations marked = {0};
+  struct longest_order order = {0};
+  json_t *data = json_pack("{s:b, s:I}", "timed", timed, "total", (json_int_t)history->count);
+  find_order(&order, source);
+  json_object_set_new(data, "counterexample", mark_counterexample(&marked, source));
+  json_object_set_new(data, "order", describe_order(&marked, history, &order, &axis));
+  circumstances_add(data, &source->told, source->calm, &axis);
+  blocks_add(data, &(struct blocks_source){.history = history,
+                                           .timed = timed,
+                                           .zero = axis.zero,
+                                           .order = &order,
+                                           .centres = marked.positions, /* or the first of all */
+                                           .centre_count = marked.count > 0 ? marked.count : 1});
+  html_raw(page, (const char *)report_explorer_html);
+  html_json(page, "data", data);
+  json_decref(data);
+  longest_order_free(&order);
+}
+
+static void append_reason(struct bytes *page, const struct explorer_source *source) {
+  if (source->story) {
+    html_raw(page, "<p class=\"told\">");
+    html_text(page, document_string(source->story, "sentence", ""));
+    html_raw(page, ".</p>\n");
+  }
+  if (source->explanation)
+    html_element(page, "pre", "id=\"explanation\"", source->explanation);
+}
+
+static void append_steps(struct bytes *page, const struct explorer_source *source) {
+  static const struct timeline nothing;
+  const struct history *counterexample = source->told.counterexample;
+  const struct timeline *timeline = source->told.timeline ? source->told.timeline : &nothing;
+  const int64_t zero_ns = story_zero_ns(source->told.history, timeline);
+  if (counterexample || source->story)
+    html_raw(page, "<h2>The violation, step by step</h2>\n");
+  if (counterexample)
+    counterexample_append(page, counterexample, timeline, zero_ns);
+  if (source->story)
+    lifelines_append(page, source->story, counterexample, timeline, zero_ns);
+}
+
+void explorer_append(struct bytes *page, const struct explorer_source *source) {
+  append_reason(page, source);
+  append_charts(page, source);
+  append_steps(page, source);
+}

@@ -1,0 +1,42 @@
+#include "harness/report/page.h"
+
+#include <openssl/evp.h>
+#include <openssl/sha.h>
+
+#include "harness/report/html.h"
+
+/* Put into the program by CMakeLists.txt; each ends with a 0. */
+extern const unsigned char report_page_css[], report_explorer_css[], report_credit_html[];
+extern const unsigned char report_library_js[], report_script_js[];
+
+/* " 'sha256-…'": this script may run. */
+static void append_hash(struct bytes *page, const unsigned char *script) {
+  unsigned char hash[SHA256_DIGEST_LENGTH], text[2 * SHA256_DIGEST_LENGTH];
+  SHA256(script, strlen((const char *)script), hash);
+  EVP_EncodeBlock(text, hash, sizeof hash);
+  html_format(page, " 'sha256-%s'", (const char *)text);
+}
+
+void page_begin(struct bytes *page, const char *verdict, const char *name) {
+  html_raw(page,
+           "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\n"
+           "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; base-uri 'none'; "
+           "form-action 'none'; img-src data:; style-src 'unsafe-inline'; script-src");
+  append_hash(page, report_library_js);
+  append_hash(page, report_script_js);
+  html_raw(page, "\">\n<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">"
+                 "<link rel=\"icon\" href=\"data:,\"><title>");
+  html_text(page, verdict);
+  html_raw(page, " · ");
+  html_text(page, name);
+  html_format(page, " · assay</title><style>\n%s%s</style></head><body>\n<h1 class=\"",
+              (const char *)report_page_css, (const char *)report_explorer_css);
+  html_text(page, verdict);
+  html_raw(page, "\">");
+}
+
+void page_end(struct bytes *page) {
+  html_format(page, "%s<script>%s</script>\n<script>%s</script>\n</body></html>\n",
+              (const char *)report_credit_html, (const char *)report_library_js,
+              (const char *)report_script_js);
+}

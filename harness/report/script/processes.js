@@ -1,0 +1,113 @@
+// Every operation of the window as a bar in its process's row, and the order that was found as a line through them.
+/* global assignLanes, byId, INFO, operations, OUTCOMES, Painter, view */
+/* exported processes */
+
+const LANE = 20, LANES_SEEN_MAX = 16.5; // the half one says that there are more
+const BARS_MAX = 3000; // more operations than these are drawn pixel by pixel, and without words
+const ORDER_LINE_MAX = 400;
+
+const processes = {
+  prepare() {
+    const box = byId("lanes");
+    this.lanes = assignLanes();
+    this.height = LANE * Math.min(this.lanes.processes.length, LANES_SEEN_MAX);
+    box.style.height = `${this.height}px`;
+    box.firstElementChild.style.height = `${LANE * this.lanes.processes.length}px`;
+    box.addEventListener("scroll", () => view.redraw());
+  },
+
+  top(operation) {
+    return this.lanes.of[operation] * LANE - this.scrolled;
+  },
+
+  // A pixel has the colour of the rarest outcome in it; what the filter leaves out is pale.
+  drawPixels(painter, first, count) {
+    const {begin, end, outcome} = operations, {visible, matches, from, left, right, width} = view, lanes = this.lanes.of;
+    const pixels = new Uint8Array(count * width), scale = view.plotWidth / view.span;
+    for (let at = 0; at < visible.length; at++) {
+      const i = visible[at], row = lanes[i] - first;
+      if (row < 0 || row >= count) continue;
+      const shade = matches && !matches[i] ? 1 : 2 + outcome[i];
+      const last = row * width + Math.floor(Math.min(left + (end[i] - from) * scale, right));
+      for (let x = row * width + Math.floor(Math.max(left + (begin[i] - from) * scale, left)); x <= last; x++)
+        if (pixels[x] < shade) pixels[x] = shade;
+    }
+    for (let start = 0, x = 1; x <= pixels.length; x++) {
+      const shade = pixels[start], y = (first + Math.floor(start / width)) * LANE - this.scrolled;
+      if (pixels[x] === shade) continue;
+      if (shade) painter.fill(shade === 1 ? "line" : OUTCOMES[shade - 2], start % width, y + 4, x - start, LANE - 8, .6);
+      start = x;
+    }
+  },
+
+  drawBar(painter, i) {
+    const extent = painter.extent(operations.begin[i], operations.end[i], 1), y = this.top(i), outcome = operations.outcome[i];
+    const mark = operations.markOf.get(i), pale = view.matches && !view.matches[i];
+    const name = mark && (mark === operations.marks[0] || !mark.number) ? "bad" : pale ? "line" : OUTCOMES[outcome];
+    if (!extent || y < -LANE || y > this.height) return;
+    if (mark || i === view.chosen) extent[1] = Math.max(extent[1], 5);
+    if (extent[1] < 4) painter.fill(name, extent[0], y + 2, extent[1], LANE - 4, .7);
+    else painter.bar(name, extent, y + 2, LANE - 4, {
+      label: extent[1] > 30 ? operations.words(i) : "", mono: true, bold: Boolean(mark), name: pale ? "dim" : "text",
+      alpha: mark ? .4 : .14, edge: mark ? 2 : 1, dash: outcome === INFO ? [4, 3] : []});
+    if (i === view.chosen) painter.bar("text", [extent[0] - 1, extent[1] + 2], y + 1, LANE - 2, {alpha: 0, edge: 1.5});
+  },
+
+  drawOrder(painter) {
+    const placed = Array.from(view.visible, (i) => ({i, ...operations.more(i)})).filter((one) => one.place);
+    const points = placed.sort((a, b) => a.place - b.place)
+      .map(({i, point}) => [view.x(operations.begin[i] + point), this.top(i) + LANE - 2])
+      .filter(([x]) => x >= view.left && x <= view.right);
+    painter.line("good", points, {alpha: .35});
+    for (const [x, y] of points) painter.dot("good", x, y, 2.5);
+    return points.length > 0;
+  },
+
+  // A row bears the name of the first process that it shows.
+  drawNames(painter, first, count) {
+    const names = this.lanes.processes.slice(first, first + count);
+    for (let at = Math.min(view.visible.length, 20 * BARS_MAX); at-- > 0;) {
+      const row = this.lanes.of[view.visible[at]] - first;
+      if (row >= 0 && row < names.length) names[row] = operations.process[view.visible[at]];
+    }
+    names.forEach((name, row) => painter.caption(`p${name}`, (first + row + .5) * LANE - this.scrolled));
+  },
+
+  draw() {
+    const painter = Painter.of(byId("processes"), this.height), {visible, chosen} = view;
+    if (chosen >= 0 && chosen !== this.chosen) this.reveal(chosen);
+    this.chosen = chosen;
+    this.scrolled = Math.round(byId("lanes").scrollTop);
+    const first = Math.floor(this.scrolled / LANE), count = Math.ceil(this.height / LANE) + 1;
+    this.drawNames(painter, first, count);
+    painter.inPlot(() => {
+      painter.backdrop();
+      painter.violation();
+      if (visible.length > BARS_MAX) {
+        this.drawPixels(painter, first, count);
+        for (const i of new Set([...operations.markOf.keys(), chosen])) if (i >= 0) this.drawBar(painter, i);
+      } else {
+        view.wantWords(visible);
+        for (const i of visible) this.drawBar(painter, i);
+      }
+      byId("points").hidden = !(visible.length <= ORDER_LINE_MAX && this.drawOrder(painter));
+    });
+  },
+
+  reveal(operation) {
+    const box = byId("lanes"), y = this.lanes.of[operation] * LANE;
+    if (y + LANE < box.scrollTop + 2 || y > box.scrollTop + this.height - 2) box.scrollTop = y - this.height / 2;
+  },
+
+  // The nearest of the row, if it is near.
+  probe(x, y) {
+    const row = Math.floor((y + this.scrolled) / LANE), time = view.timeAt(x), {begin, end} = operations;
+    let nearest = 4 * view.span / view.plotWidth, found = null;
+    for (const i of view.visible) {
+      if (this.lanes.of[i] !== row) continue;
+      const distance = Math.max(begin[i] - time, time - end[i], 0);
+      if (distance < nearest) [nearest, found] = [distance, {operation: i}];
+    }
+    return found;
+  },
+};

@@ -1,0 +1,177 @@
+// The diagram: a row for each node with its terms as primary, the faults that hit it and when it answered; the faults;
+// how far the longest order came; and the operations of the counterexample, each tied to the node that answered.
+/* global byId, countText, data, faultColour, INFO, operations, OUTCOMES, Painter, periodText, timeText, view */
+/* exported scene */
+
+const ROW = 22, NODE_ROWS_MAX = 15, FAULT_ROWS_MAX = 8, MARK_ROWS_MAX = 10;
+
+// Those that matter first, should there be too many.
+function listNodes() {
+  const nodes = new Set(operations.marks.map((mark) => operations.node[mark.operation]));
+  for (const reign of data.reigns) nodes.add(reign.node);
+  for (let node = 1; node <= Math.min(data.nodes, NODE_ROWS_MAX); node++) nodes.add(node);
+  for (const fault of data.faults) for (const [node] of fault.hits) nodes.add(node);
+  for (let i = 0, last = -1; i < operations.count; i++) if (operations.node[i] !== last) nodes.add(last = operations.node[i]);
+  nodes.delete(-1);
+  return [...nodes].slice(0, NODE_ROWS_MAX).sort((a, b) => a - b);
+}
+
+// Rows in which no two periods overlap, as far as so many rows allow it.
+function stack(periods, most) {
+  const rows = [];
+  for (const period of periods) {
+    const row = rows.find((one) => one[one.length - 1].to <= period.from) || rows[most - 1];
+    if (row) row.push(period);
+    else rows.push([period]);
+  }
+  return rows;
+}
+
+// The first reign of another node, and of no older term, that began before this one was over.
+function successorOf(reign) {
+  const rivals = data.reigns.filter((other) => other.node !== reign.node && other.from < reign.to &&
+    (other.term > reign.term || (other.term === reign.term && other.from >= reign.from)));
+  return rivals.sort((a, b) => a.from - b.from)[0];
+}
+
+const scene = {
+  // Rows are {height, draw(painter, y)}.
+  prepare() {
+    const marks = operations.marks.slice(0, MARK_ROWS_MAX).sort((a, b) => a.number - b.number);
+    if (operations.stuck && !marks.some((mark) => mark.operation === operations.stuck.operation)) marks.push(operations.stuck);
+    for (const reign of data.reigns) reign.successor = successorOf(reign);
+    this.nodes = listNodes();
+    this.nodeY = new Map();
+    const row = (draw) => ({height: ROW, draw});
+    this.rows = [
+      ...stack(data.faults, FAULT_ROWS_MAX).map((faults, i) => row((painter, y) => this.drawFaults(painter, y, faults, i))),
+      ...data.calm.length ? [row((painter, y) => this.drawCalm(painter, y))] : [],
+      ...this.nodes.map((node) => this.nodeRow(node)),
+      ...data.order ? [row((painter, y) => this.drawOrder(painter, y))] : [],
+      ...marks.map((mark) => row((painter, y) => this.drawMark(painter, y, mark))),
+    ];
+  },
+
+  nodeRow(node) {
+    const reigns = data.reigns.filter((reign) => reign.node === node);
+    const hits = data.faults.flatMap((fault) =>
+      fault.hits.filter((hit) => hit[0] === node).map((hit) => ({...fault, effect: hit[1]})));
+    const hitRows = stack(hits, 3), height = ROW + 17 * hitRows.length + 8;
+    const accused = operations.marks.length > 0 && operations.node[operations.marks[0].operation] === node;
+    return {height, draw: (painter, y) => {
+      this.nodeY.set(node, y + 12);
+      painter.fill("line", 0, y, view.right, 1);
+      painter.caption(`n${node}`, y + 12, {name: accused ? "bad" : "text", bold: true});
+      painter.inPlot(() => {
+        for (const reign of reigns) this.drawReign(painter, y + 3, reign);
+        this.drawAnswers(painter, y + ROW, node);
+        hitRows.forEach((some, i) => some.forEach((hit) => this.period(painter, faultColour(hit), hit, y + ROW + 6 + 17 * i, 15,
+          hit.effect ? `${hit.effect}: ${hit.name}` : hit.name, {edge: 0, alpha: .3})));
+      });
+    }};
+  },
+
+  // A bar that tells more under the pointer.
+  period(painter, name, period, y, height, label, {lines = [], ...style} = {}) {
+    const extent = painter.extent(period.from, period.to);
+    if (!extent) return;
+    painter.bar(name, extent, y, height, {label, ...style});
+    this.spots.push({extent, y, height, found: {title: label, lines: [periodText(period), ...lines]}});
+  },
+
+  drawReign(painter, y, {from, to, node, term, successor}) {
+    const deposed = successor ? Math.max(successor.from, from) : to;
+    this.period(painter, "good", {from, to: deposed}, y, 18, `n${node} primary, term ${term}`);
+    if (successor)
+      this.period(painter, "bad", {from: deposed, to}, y, 18, `n${node} still primary of term ${term}`,
+        {dash: [4, 3], lines: [`n${successor.node} is primary of term ${successor.term} by then.`]});
+  },
+
+  // By node, the pixels in which it answered: 1 + the best outcome.
+  findAnswers() {
+    const answers = new Map(this.nodes.map((node) => [node, new Uint8Array(view.width)]));
+    const {node, end, outcome} = operations, {visible, from, left} = view, scale = view.plotWidth / view.span;
+    let pixels, last = -1;
+    for (let at = 0; at < visible.length; at++) {
+      const i = visible[at], x = Math.floor(left + (end[i] - from) * scale);
+      if (node[i] !== last) pixels = answers.get(last = node[i]);
+      if (pixels && outcome[i] !== INFO && x < pixels.length && pixels[x] !== 1) pixels[x] = 1 + outcome[i];
+    }
+    return answers;
+  },
+
+  drawAnswers(painter, y, node) {
+    this.answers.get(node).forEach((best, x) => best && painter.fill(OUTCOMES[best - 1], x, y, 1, 4));
+    const found = {title: `answers of n${node}`, lines: ["Blue where any was ok, amber where all failed."]};
+    this.spots.push({extent: [view.left, view.plotWidth], y, height: 4, found});
+  },
+
+  drawFaults(painter, y, faults, row) {
+    if (row === 0) painter.caption("faults", y + ROW / 2);
+    painter.inPlot(() => faults.forEach((fault) =>
+      this.period(painter, faultColour(fault), fault, y + 2, 18, `${fault.name} ${fault.targets}`, {alpha: .3})));
+  },
+
+  drawCalm(painter, y) {
+    const looks = {calm: ["good", "calm weather"], stall: ["other", "this machine stalled"], broken: ["bad", "promise broken"]};
+    painter.caption("calm", y + ROW / 2);
+    painter.inPlot(() => data.calm.forEach((one) => this.period(painter, looks[one.what][0], one, y + 2, 18, looks[one.what][1],
+      {lines: [one.text], edge: 0, alpha: one.what === "calm" ? .15 : .5})));
+  },
+
+  drawOrder(painter, y) {
+    const {count, until = Infinity} = data.order;
+    const label = `${until === Infinity ? "one order" : "the longest order"}: ${countText(count, "operation")}`;
+    painter.fill("line", 0, y, view.right, 1);
+    painter.caption("order", y + ROW / 2);
+    painter.inPlot(() => {
+      this.period(painter, "good", {from: 0, to: until}, y + 3, 17, label, {edge: 0, alpha: .15});
+      if (!operations.stuck) return;
+      this.period(painter, "bad", {from: until, to: Infinity}, y + 3, 17, `none from ${timeText(until, 1e6)} on`,
+        {edge: 0, alpha: .15});
+    });
+  },
+
+  drawMark(painter, y, mark) {
+    const i = mark.operation, bad = mark === operations.marks[0] || !mark.number, name = bad ? "bad" : "ok";
+    const open = operations.outcome[i] === INFO, middle = y + ROW / 2, place = operations.place(i);
+    const extent = painter.extent(operations.begin[i], open ? Infinity : operations.end[i], 5);
+    const words = operations.words(i) + (place && ` (${place})`), font = {name: bad ? "bad" : "text", mono: true, backed: true};
+    painter.caption(mark.number ? `[${mark.number}]` : "next", middle, {name: font.name, bold: true});
+    this.spots.push({extent: [0, view.width], y, height: ROW, found: {operation: i}});
+    if (!extent) {
+      const earlier = operations.begin[i] < view.from;
+      this.labels.push([earlier ? `← ${words}` : `→ ${words}`, earlier ? view.left + 4 : view.right - 4, middle,
+        {...font, name: "dim", align: earlier ? "left" : "right", room: view.plotWidth - 8}]);
+      return;
+    }
+    const [x, width] = extent, nodeY = this.nodeY.get(operations.node[i]);
+    painter.inPlot(() => {
+      painter.bar(name, extent, y + 3, 16, {alpha: open ? .1 : width > 30 ? .25 : 1, dash: open ? [4, 3] : []});
+      if (nodeY === undefined || open) return;
+      painter.line(name, [[x, y + 3], [x + width / 2, nodeY + 10], [x + width, y + 3]], {width: 1.25});
+      painter.dot(name, x + width / 2, nodeY + 10, 4);
+    });
+    // Where there is most room: in the bar, before it, or behind it.
+    const [room, at, align] = [[width - 10, Math.max(x, view.left) + 5, "left"], [x - view.left - 8, x - 7, "right"],
+      [view.right - x - width - 8, x + width + 7, "left"]].sort((a, b) => b[0] - a[0])[0];
+    this.labels.push([words, at, middle, {...font, room, align, backed: room !== width - 10}]);
+  },
+
+  draw() {
+    const painter = Painter.of(byId("scene"), this.rows.reduce((height, row) => height + row.height, 2));
+    Object.assign(this, {spots: [], labels: [], answers: this.findAnswers()});
+    painter.inPlot(() => {
+      painter.backdrop();
+      painter.violation();
+    });
+    this.rows.reduce((y, row) => (row.draw(painter, y), y + row.height), 2);
+    for (const label of this.labels) painter.text(...label);
+  },
+
+  probe(x, y) {
+    const spot = this.spots.filter(({extent: [left, width], ...box}) =>
+      x >= left - 2 && x <= left + width + 2 && y >= box.y && y <= box.y + box.height).pop();
+    return spot && spot.found;
+  },
+};

@@ -1,0 +1,143 @@
+// What the reader looks at: one window of time for all charts, a chosen operation, a filter. The address keeps them.
+/* global byId, clamp, data, operations */
+/* exported view */
+
+const FAULT_LEAD_MAX = 20e9; // ns: how long before a violation a fault may have begun, and its beginning be shown with it
+
+class View {
+  constructor() {
+    this.charts = []; // each has draw()
+    this.chosen = -1;
+    this.filter = "";
+    this.matches = null; // by operation, while there is a filter
+  }
+
+  get span() {
+    return this.to - this.from;
+  }
+
+  // All of the history, with a margin.
+  get whole() {
+    const first = data.first ? operations.begin[0] : 0, margin = Math.max((operations.last - first) / 100, data.timed ? 50 : 1);
+    return [first - margin, operations.last + margin];
+  }
+
+  // Pixels from a chart's left edge, and back.
+  x(time) {
+    return this.left + (time - this.from) * this.plotWidth / this.span;
+  }
+
+  timeAt(x) {
+    return this.from + (x - this.left) * this.span / this.plotWidth;
+  }
+
+  show(from, to) {
+    const [first, last] = this.whole, span = Math.min(Math.max(to - from, data.timed ? 100 : 4), last - first);
+    this.from = clamp((from + to - span) / 2, first, last - span);
+    this.to = this.from + span;
+    this.redraw();
+  }
+
+  zoom(factor, around = this.from + this.span / 2) {
+    this.show(around - (around - this.from) * factor, around + (this.to - around) * factor);
+  }
+
+  pan(time) {
+    this.show(this.from + time, this.to + time);
+  }
+
+  // The counterexample, from the beginning of the faults that the accused node was under.
+  showViolation() {
+    const all = operations.marks.map((mark) => mark.operation), [accused] = all;
+    const answered = (i) => operations.unanswered[i] ? operations.begin[i] : operations.end[i];
+    const began = Math.min(...all.map((i) => operations.begin[i])), to = Math.max(...all.map(answered));
+    const faults = data.faults.filter((fault) => fault.hits.some(([node]) => node === operations.node[accused]) &&
+      fault.from < began && fault.from > began - FAULT_LEAD_MAX && fault.to >= operations.begin[accused]);
+    const from = Math.min(began, ...faults.map((fault) => fault.from)), margin = (to - from) / (faults.length ? 4 : 8);
+    this.show(from - margin, to + margin);
+  }
+
+  showOperation(operation) {
+    const from = operations.begin[operation], to = operations.unanswered[operation] ? from : operations.end[operation];
+    const margin = 2 * Math.max(to - from, data.timed ? operations.blockOf(operation).tick : 4);
+    this.choose(operation);
+    this.show(from - margin, to + margin);
+  }
+
+  choose(operation) {
+    this.chosen = operation;
+    this.redraw();
+  }
+
+  // Only operations that have each of these words, in their own or in "n2, term 3" or "p7", stand out.
+  async setFilter(filter) {
+    byId("filter").value = this.filter = filter;
+    const wanted = filter.split(/\s+/).filter(Boolean);
+    if (wanted.length) await operations.fetchWords(operations.blocks);
+    if (filter !== this.filter) return;
+    this.matches = wanted.length ? new Uint8Array(operations.count).fill(1) : null;
+    for (const word of wanted) this.demand(word);
+    this.redraw();
+  }
+
+  demand(word) {
+    const [, letter, number] = /^([np])(\d+)$/.exec(word) || [], byKind = [];
+    const column = letter === "n" ? operations.node : operations.process;
+    const has = (i) => {
+      if (letter) return column[i] === Number(number);
+      if (operations.more(i) || operations.markOf.has(i)) return operations.words(i).includes(word);
+      const kind = operations.kind[i];
+      return kind in byKind ? byKind[kind] : (byKind[kind] = operations.words(i).includes(word));
+    };
+    for (let i = 0; i < operations.count; i++) if (this.matches[i] && !has(i)) this.matches[i] = 0;
+  }
+
+  // Draws again when the words of these operations have come.
+  wantWords(some) {
+    operations.fetchWords(Array.from(some, (i) => operations.blockOf(i))).then((news) => news && this.redraw());
+  }
+
+  // Once a frame, however often it is asked for.
+  redraw() {
+    byId("explorer").setAttribute("aria-busy", "true");
+    this.frame = this.frame || requestAnimationFrame(() => this.draw());
+  }
+
+  draw() {
+    this.frame = 0;
+    this.width = byId("explorer").clientWidth;
+    this.left = this.width < 700 ? 58 : 92;
+    this.right = this.width - 18;
+    this.plotWidth = Math.max(this.right - this.left, 1);
+    this.visible = operations.between(this.from, this.to);
+    for (const chart of this.charts) chart.draw();
+    clearTimeout(this.saving); // browsers limit how often the address may change
+    this.saving = setTimeout(() => this.saveAddress(), this.address === undefined ? 0 : 120);
+  }
+
+  // #from=4.7&to=5.9&operation=1207&filter=/a: seconds or events, and a position in the history.
+  saveAddress() {
+    const number = (time) => Number(data.timed ? (time / 1e9).toFixed(9) : time.toFixed(2));
+    const parameters = new URLSearchParams({from: number(this.from), to: number(this.to)});
+    if (this.chosen >= 0) parameters.set("operation", this.chosen + data.first);
+    if (this.filter) parameters.set("filter", this.filter);
+    this.address = `#${parameters}`;
+    history.replaceState(null, "", this.address);
+    if (!this.frame) byId("explorer").setAttribute("aria-busy", "false");
+  }
+
+  // Without a window in it: the violation, or else everything.
+  readAddress() {
+    const parameters = new URLSearchParams(location.hash.slice(1)), unit = data.timed ? 1e9 : 1;
+    const [from, to, position] = ["from", "to", "operation"].map((name) => parseFloat(parameters.get(name)));
+    const operation = Math.floor(position - data.first);
+    this.chosen = operation >= 0 && operation < operations.count ? operation : -1;
+    this.setFilter(parameters.get("filter") || "");
+    if (from < to && Number.isFinite((to - from) * unit)) this.show(from * unit, to * unit);
+    else if (this.chosen >= 0) this.showOperation(this.chosen);
+    else if (operations.marks.length) this.showViolation();
+    else this.show(...this.whole);
+  }
+}
+
+const view = new View();

@@ -1,0 +1,43 @@
+// What the page was given (explorer.c), and numbers and times as people read them.
+// The files of this folder become one script; each names what it takes from those before it, and what it gives.
+/* exported byId, data, element, countText, durationText, timeText, placeText, roundStep, clamp */
+"use strict";
+
+const byId = (id) => document.getElementById(id);
+const data = byId("data") && JSON.parse(byId("data").textContent);
+const clamp = (value, least, most) => Math.min(Math.max(value, least), most);
+
+// Strings among the children are text, whatever is in them.
+function element(tag, properties, ...children) {
+  const made = Object.assign(document.createElement(tag), properties);
+  made.append(...children);
+  return made;
+}
+
+function countText(count, noun) {
+  const digits = String(Math.round(count)).replace(/\B(?=(\d{3})+$)/g, " ");
+  return noun ? `${digits} ${noun}${count === 1 ? "" : "s"}` : digits;
+}
+
+function durationText(duration) {
+  if (!data.timed) return countText(duration, "event");
+  const [size, unit] = [[1e9, "s"], [1e6, "ms"], [1e3, "µs"]].find(([ns]) => duration >= ns) || [1, "ns"];
+  return `${Number((duration / size).toPrecision(3))} ${unit}`;
+}
+
+// A moment, so exactly that one `step` later reads differently.
+function timeText(time, step = 1e3) {
+  if (!data.timed) return `event ${countText(time)}`;
+  return `${(time / 1e9).toFixed(clamp(9 - Math.floor(Math.log10(step) + 1e-9), 0, 9))} s`;
+}
+
+function placeText(node, term) {
+  if (node < 0) return "";
+  return term ? `n${node}, term ${term}` : `n${node}`;
+}
+
+// The least of 1, 2, 5, 10 … that is not below `rough`.
+function roundStep(rough) {
+  const power = 10 ** Math.floor(Math.log10(Math.max(rough, 1)));
+  return ([1, 2, 5].find((factor) => rough <= factor * power) || 10) * power;
+}
