@@ -39,6 +39,12 @@ char *clock_shim_path(struct error *error) {
   char *found = realpath(path, NULL);
   if (!found)
     error_set_errno(error, ERR_UNSUPPORTED, "%s, which bends the clocks of nodes, cannot be loaded", path);
+  if (found && strpbrk(found, " :")) { /* the loader would go on without it, and no clock be bent */
+    error_set(error, ERR_UNSUPPORTED,
+              "LD_PRELOAD cannot name %s: put Assay where the path has no space and no colon", found);
+    free(found);
+    found = NULL;
+  }
   free(directory);
   free(path);
   return found;
