@@ -256,6 +256,6 @@ int nemesis_by_hand_command(int argc, char **argv) {
   };
   return command_dispatch("assay nemesis",
                           "Faults by hand, on the cluster of assay cluster up. With flags alone it owns a\n"
-                          "cluster and hurts it, as assay run has it do (assay nemesis --help).",
+                          "cluster and hurts it, as assay run has it do.",
                           commands, ARRAY_SIZE(commands), argc, argv);
 }

@@ -189,6 +189,10 @@ static int run(void *context, struct error *error) {
 int nemesis_command(int argc, char **argv) {
   if (argc > 1 && argv[1][0] != '-')
     return nemesis_by_hand_command(argc, argv);
+  if (argc == 2 && strcmp(argv[1], "--help") == 0) { /* both forms */
+    nemesis_by_hand_command(argc, argv);
+    putchar('\n');
+  }
   struct nemesis_settings s = {.cluster = {CLUSTER_SETTINGS_DEFAULTS},
                                .nemesis = {.families = "partition,pause,kill", .history = "nemesis.jsonl"},
                                .seed = 1,
