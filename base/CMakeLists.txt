@@ -1,4 +1,4 @@
-add_library(assay-base STATIC error.c log.c random.c time.c bytes.c pages.c file.c flags.c machine.c printable.c room.c
+add_library(assay-base STATIC error.c log.c random.c time.c bytes.c pages.c file.c flags.c machine.c manual/manual.c printable.c room.c
   containers/hash_table.c containers/region.c containers/sorted.c containers/thin.c containers/words.c)
 target_link_libraries(assay-base PUBLIC PkgConfig::libxxhash m)
 

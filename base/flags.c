@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/manual/manual.h"
+
 #define NAME_SIZE 64 /* a longer one is nobody's slip of the finger */
 
 /* Insertions, deletions, replacements, and two neighbours exchanged (optimal string alignment). */
@@ -171,6 +173,7 @@ int flag_assign(const struct flag *flag, const char *text, struct error *error) 
 static void print_help(const struct flag_set *set) {
   printf("usage: %s%s%s%s\n\n%s\n", set->program, set->count ? " [flags]" : "", set->positional ? " " : "",
          set->positional ? set->positional : "", set->summary);
+  manual_print_places(stdout, set->summary);
   if (set->count == 0)
     return;
   printf("\nflags:\n");
@@ -184,6 +187,9 @@ static void print_help(const struct flag_set *set) {
     printf("  %-28s %s\n", left, flag->help);
   }
   printf("  %-28s %s\n", "--help", "print this");
+  for (size_t i = 0; i < set->count; i++)
+    if (set->flags[i].help)
+      manual_print_places(stdout, set->flags[i].help);
 }
 
 int flags_parse(const struct flag_set *set, int argc, char **argv, int *positional_count, bool *help,

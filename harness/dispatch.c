@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/base.h"
+#include "base/manual/manual.h"
 #include "harness/commands.h"
 
 static void print_commands(FILE *out, const char *program, const char *summary,
@@ -91,6 +92,6 @@ int command_run(const struct command_frame *command, int argc, char **argv) {
                      count == 1 ? "" : "s");
   if (code >= 0)
     return code;
-  fprintf(stderr, "%s: %s\n", command->program, error.message);
+  manual_print_error(command->program, error.message);
   return code == ERR_BAD_INPUT ? EXIT_USAGE : EXIT_HARNESS;
 }

@@ -403,7 +403,7 @@ int bench_master_command(int argc, char **argv) {
        "operation:connections x outstanding, e.g. create:8x32 or list:8x32:100 (names); all: the whole table",
        0, 0},
       {"peers", FLAG_STRING, &bench->peers_text, "NAME,…",
-       "beside it, in turns: etcd, zookeeper, and shared, ours with that journal (ci/setup peers); with --tls also plain, the same without",
+       "beside it, in turns: etcd, zookeeper, and shared, ours with that journal (from Debian's etcd-server and zookeeper); with --tls also plain, the same without",
        0, 0},
       {"rate", FLAG_INT, &bench->rate, "N",
        "open loop: N requests a second in all, each timed from when it was due, so that a stall counts for "

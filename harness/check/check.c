@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/base.h"
+#include "base/manual/manual.h"
 #include "checker/checker.h"
 #include "harness/check/checked.h"
 #include "harness/commands.h"
@@ -25,6 +26,7 @@ static int fail(const struct check_settings *settings, const char *path, const c
   const char *name = shown(path);
   const bool named = strncmp(message, name, strlen(name)) == 0;
   fprintf(stderr, "assay check: %s%s%s\n", named ? "" : name, named ? "" : ": ", message);
+  manual_print_places(stderr, message);
   if (settings->json) {
     document_print(json_pack("{s:s, s:n, s:s}", "file", as_utf8(path), "verdict", "error", message));
   }

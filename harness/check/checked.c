@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/manual/manual.h"
 #include "harness/document.h"
 #include "harness/store/store.h"
 
@@ -92,7 +93,7 @@ int checked_open(const char *program, const char *store, const char *argument,
       fprintf(stderr, "%s: %s\n", program, warning.message);
     return 0;
   }
-  fprintf(stderr, "%s: %s\n", program, error.message);
+  manual_print_error(program, error.message);
   checked_close(checked);
   return EXIT_HARNESS;
 }

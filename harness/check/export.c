@@ -3,12 +3,13 @@
 #include <stdlib.h>
 
 #include "base/base.h"
+#include "base/manual/manual.h"
 #include "harness/commands.h"
 #include "harness/store/store.h"
 #include "histories/histories.h"
 
 static int failed(const struct error *error, int exit_code) {
-  fprintf(stderr, "assay export: %s\n", error->message);
+  manual_print_error("assay export", error->message);
   return exit_code;
 }
 

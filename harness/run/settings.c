@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/manual/manual.h"
 #include "harness/bugs/bugs.h"
 #include "harness/cluster/workers.h"
 #include "harness/nemesis/vagrant.h"
@@ -268,7 +269,7 @@ int settings_parse(struct settings *settings, int argc, char **argv) {
   struct error error = {0};
   int status = choose_machines(settings, &error);
   if (status != 0 || check(settings, &error) != 0) {
-    fprintf(stderr, "assay run: %s\n", error.message);
+    manual_print_error("assay run", error.message);
     return status != 0 && !settings->cluster.system_name ? EXIT_HARNESS : EXIT_USAGE;
   }
   if (settings->delegated)
@@ -280,7 +281,7 @@ int settings_parse(struct settings *settings, int argc, char **argv) {
     status = bugs_check_master(settings->bug, settings->cluster.master ? settings->cluster.master_path : NULL,
                                &error);
   if (status != 0) {
-    fprintf(stderr, "assay run: %s\n", error.message);
+    manual_print_error("assay run", error.message);
     return status == ERR_BAD_INPUT ||
                    (status == ERR_NOT_FOUND && (settings->cluster.master || settings->cluster.old_master))
                ? EXIT_USAGE

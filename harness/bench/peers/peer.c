@@ -21,7 +21,8 @@ int peer_need_program(const char *peer, const char *program, struct error *error
   free(path);
   return found ? 0
                : error_set(error, ERR_UNSUPPORTED,
-                           "--peers: %s needs the program %s, which is not in $PATH: run ci/setup peers",
+                           "--peers: %s needs the program %s, which is not in $PATH: install Debian's "
+                           "etcd-server and zookeeper (in Assay's source: ci/setup peers)",
                            peer, program);
 }
 

@@ -31,7 +31,7 @@ kill -KILL "$pid"
 wait "$pid" 2>/dev/null
 expect_nothing_left "after kill -9"
 
-expect 3 'needs the program etcd, which is not in \$PATH: run ci/setup peers' env PATH=/nowhere "$assay" bench master --peers etcd \
+expect 3 'needs the program etcd, which is not in \$PATH: install Debian' env PATH=/nowhere "$assay" bench master --peers etcd \
   --case stat:1x1 --directory "$place"
 [ -z "$(ls -A "$place")" ] || fail "files of the killed one are left: $(ls -A "$place")"
 finish
