@@ -11,6 +11,7 @@ set(CMAKE_C_FLAGS_DEBUG "-O0 -g3")
 
 option(ASSAY_BUGS "Build the named defects of the bug catalogue into the master (never installed)" OFF)
 option(ASSAY_BRANCHES "Count the branches of the master, for assay sim --corpus" OFF)
+option(ASSAY_PACKAGE "Build for Debian's packages: hardened, without debug information and paths of this machine" OFF)
 set(ASSAY_SANITIZE "" CACHE STRING "Sanitizers for -fsanitize=, comma-separated")
 
 add_compile_options(-Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes
@@ -23,6 +24,11 @@ if(ASSAY_SANITIZE)
   if(CMAKE_C_COMPILER_ID STREQUAL Clang) # which counts NULL + 0 among them; gcc does not
     add_compile_options(-fno-sanitize=pointer-overflow)
   endif()
+endif()
+if(ASSAY_PACKAGE) # as dpkg-buildflags has it with hardening=+all
+  set(CMAKE_C_FLAGS_RELEASE -O2)
+  add_compile_options(-fstack-protector-strong -D_FORTIFY_SOURCE=2 -Wformat-security -ffile-prefix-map=${CMAKE_SOURCE_DIR}/=)
+  add_link_options(LINKER:-z,relro,-z,now)
 endif()
 set(defective .)
 if(ASSAY_BUGS)
@@ -163,8 +169,15 @@ if(ASSAY_BUGS)
   install(CODE "message(FATAL_ERROR \"this build contains deliberate defects and is never installed: use the preset release\")"
     ALL_COMPONENTS)
 endif()
-foreach(target ${ASSAY_PROGRAMS} assay-clock)
-  assay_install_whole(Unspecified $<TARGET_FILE:${target}>)
+# Manual pages and completion are made by running the programs, in the builds that are for installing; this file is there then.
+if(NOT ASSAY_BUGS AND NOT ASSAY_SANITIZE AND NOT ASSAY_BRANCHES)
+  set(ASSAY_MANUAL ${CMAKE_BINARY_DIR}/ci/packaging/generated/done)
+endif()
+foreach(component Unspecified harness master)
+  foreach(target ${ASSAY_PROGRAMS} assay-clock)
+    assay_install_whole(${component} $<TARGET_FILE:${target}>)
+  endforeach()
+  assay_install_whole(${component} ${ASSAY_MANUAL})
 endforeach()
 assay_install_whole(library ${CMAKE_BINARY_DIR}/lib/libassay-check.a)
 
@@ -190,6 +203,7 @@ endif()
 
 # All that is installed, without the tests.
 add_custom_target(programs DEPENDS ${ASSAY_PROGRAMS} assay-clock assay-check-library)
+add_subdirectory(ci/packaging)
 
 # The deliberate defects stay where they belong.
 if(NOT ASSAY_BUGS)

@@ -87,7 +87,6 @@ target_compile_definitions(assay-harness PRIVATE ASSAY_LIBRAFT_VERSION="${raft_V
 
 add_executable(assay main.c)
 target_link_libraries(assay PRIVATE assay-harness)
-install(TARGETS assay RUNTIME DESTINATION bin)
 
 add_library(harness-test STATIC test/scratch.c)
 target_link_libraries(harness-test PUBLIC assay-harness)

@@ -23,7 +23,6 @@ set_target_properties(assay-clock PROPERTIES C_VISIBILITY_PRESET hidden
 target_compile_options(assay-clock PRIVATE -fno-sanitize=all)
 target_link_options(assay-clock PRIVATE -fno-sanitize=all)
 target_link_libraries(assay-clock PRIVATE ${CMAKE_DL_LIBS})
-install(TARGETS assay-clock LIBRARY DESTINATION lib/assay)
 add_dependencies(assay-nemesis assay-clock)
 if(ASSAY_SANITIZE MATCHES thread)
   target_compile_definitions(assay-nemesis PRIVATE ASSAY_THREAD_SANITIZER)

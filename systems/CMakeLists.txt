@@ -5,11 +5,8 @@ target_link_libraries(assay-systems PUBLIC assay-base)
 assay_test(systems-description test/description_test.c LINK assay-systems)
 add_subdirectory(clients)
 
-# Where the programs look for them, in the build and where it is installed.
+# Where the programs look for them, in the build as where it is installed.
 file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/share/assay)
 foreach(folder systems examples)
   file(CREATE_LINK ${CMAKE_SOURCE_DIR}/${folder} ${CMAKE_BINARY_DIR}/share/assay/${folder} SYMBOLIC)
 endforeach()
-install(DIRECTORY ${CMAKE_SOURCE_DIR}/examples DESTINATION share/assay)
-install(DIRECTORY ${CMAKE_SOURCE_DIR}/systems DESTINATION share/assay
-  PATTERN "*.c" EXCLUDE PATTERN "*.h" EXCLUDE PATTERN CMakeLists.txt EXCLUDE PATTERN test EXCLUDE PATTERN clients EXCLUDE)

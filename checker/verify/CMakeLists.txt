@@ -4,7 +4,6 @@ target_link_libraries(assay-verify-core PUBLIC assay-histories)
 
 add_executable(assay-verify main.c)
 target_link_libraries(assay-verify PRIVATE assay-version assay-verify-core PkgConfig::jansson)
-install(TARGETS assay-verify RUNTIME DESTINATION bin)
 
 foreach(name specification verify)
   assay_test(verify-${name} test/${name}_test.c LINK assay-check-oracle)

@@ -11,7 +11,6 @@ target_link_libraries(assay-master PRIVATE assay-version assay-master-server ass
 if(NOT ASSAY_SANITIZE)
   target_link_libraries(assay-master PRIVATE PkgConfig::jemalloc)
 endif()
-install(TARGETS assay-master RUNTIME DESTINATION bin)
 
 # With a primary of its own, in the place of the core's.
 assay_test(master-server test/server_test.c test/fake_primary.c LINK assay-master-server)

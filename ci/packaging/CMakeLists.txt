@@ -1,0 +1,93 @@
+# What is installed, and where. docs/install.md tells it for users; debian/packages.cmake makes packages of it.
+# The programs find each other, lib/assay and share/assay from where they lie: those places are fixed below any prefix.
+set(generated ${CMAKE_CURRENT_BINARY_DIR}/generated)
+
+# assay_install(PART argument…): install(argument…), for `cmake --install` and for `--component PART`.
+function(assay_install part kind)
+  cmake_parse_arguments(arg "" "" "WITHOUT" ${ARGN})
+  set(patterns)
+  foreach(pattern ${arg_WITHOUT})
+    list(APPEND patterns PATTERN ${pattern} EXCLUDE)
+  endforeach()
+  install(${kind} ${arg_UNPARSED_ARGUMENTS} ${patterns})
+  install(${kind} ${arg_UNPARSED_ARGUMENTS} COMPONENT ${part} EXCLUDE_FROM_ALL ${patterns})
+endfunction()
+
+assay_install(harness TARGETS assay-clock DESTINATION lib/assay)
+assay_install(harness DIRECTORY ${CMAKE_SOURCE_DIR}/examples ${CMAKE_SOURCE_DIR}/checker/examples DESTINATION share/assay
+  WITHOUT __pycache__ test.sh)
+assay_install(harness DIRECTORY ${CMAKE_SOURCE_DIR}/systems DESTINATION share/assay
+  WITHOUT *.c *.h CMakeLists.txt test clients __pycache__)
+
+# The pages lie to each other as in the source, so that their links and the names in messages hold.
+assay_install(harness DIRECTORY ${CMAKE_SOURCE_DIR}/docs DESTINATION share/doc/assay)
+foreach(folder . histories vagrant)
+  assay_install(harness FILES ${CMAKE_SOURCE_DIR}/${folder}/README.md DESTINATION share/doc/assay/${folder})
+endforeach()
+
+file(READ ${CMAKE_SOURCE_DIR}/LICENSE licence)
+string(REGEX MATCH "Copyright \\(c\\) ([^\n]*)\n\n(.*)\n" licence "${licence}")
+set(holder ${CMAKE_MATCH_1})
+string(REPLACE "\n\n" "\n.\n" licence "${CMAKE_MATCH_2}")
+string(REPLACE "\n" "\n " licence "${licence}")
+set(credit ${CMAKE_SOURCE_DIR}/harness/report/credit.html)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${credit} ${CMAKE_SOURCE_DIR}/LICENSE)
+file(STRINGS ${credit} others REGEX "^(Copyright|[ \t]+[A-Z])")
+list(JOIN others "\n " others)
+configure_file(debian/copyright.in copyright @ONLY)
+assay_install(harness FILES ${CMAKE_CURRENT_BINARY_DIR}/copyright DESTINATION share/doc/assay)
+
+foreach(program assay-master assay-worker)
+  string(REPLACE "assay-" "Assay's reference file system: a " description ${program})
+  configure_file(systemd/unit.service.in ${program}.service @ONLY)
+  assay_install(master FILES ${CMAKE_CURRENT_BINARY_DIR}/${program}.service DESTINATION lib/systemd/system)
+  assay_install(master FILES systemd/${program}.default DESTINATION share/doc/assay-master/examples)
+endforeach()
+
+set(zsh_functions site-functions)
+if(ASSAY_PACKAGE)
+  set(zsh_functions vendor-completions)
+endif()
+foreach(program ${ASSAY_PROGRAMS})
+  set(part harness)
+  if(program MATCHES "master|worker")
+    set(part master)
+  endif()
+  assay_install(${part} TARGETS ${program} DESTINATION bin)
+  if(ASSAY_MANUAL)
+    assay_install(${part} DIRECTORY ${generated}/${program}/man ${generated}/${program}/bash-completion DESTINATION share)
+    assay_install(${part} FILES ${generated}/${program}/zsh/_${program} DESTINATION share/zsh/${zsh_functions})
+  endif()
+endforeach()
+
+if(NOT ASSAY_MANUAL)
+  return()
+endif()
+find_program(ASSAY_PYTHON python3 HINTS /usr/bin)
+if(NOT ASSAY_PYTHON)
+  message(FATAL_ERROR "python3 is missing, which makes the manual pages: run ci/setup")
+endif()
+add_custom_command(OUTPUT ${ASSAY_MANUAL}
+  COMMAND ${ASSAY_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/generate.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${PROJECT_VERSION} ${generated}
+  COMMAND ${CMAKE_COMMAND} -E touch ${ASSAY_MANUAL}
+  DEPENDS ${ASSAY_PROGRAMS} generate.py helps.py manual.py values.py completion.py completion.bash.in completion.zsh.in
+          debian/changelog
+  VERBATIM)
+add_custom_target(assay-manual ALL DEPENDS ${ASSAY_MANUAL})
+add_dependencies(programs assay-manual)
+
+if(ASSAY_PACKAGE)
+  include(debian/packages.cmake)
+  return()
+endif()
+
+set(tests ${CMAKE_CURRENT_SOURCE_DIR}/test)
+set(prefix "${CMAKE_CURRENT_BINARY_DIR}/a prefix")
+add_test(NAME packaging-manual COMMAND ${tests}/manual_test.sh ${prefix})
+foreach(shell bash zsh)
+  add_test(NAME packaging-completion-${shell} COMMAND ${ASSAY_PYTHON} -B ${tests}/completion_test.py ${shell} ${prefix})
+endforeach()
+get_directory_property(names TESTS)
+set_tests_properties(${names} PROPERTIES FIXTURES_REQUIRED installed TIMEOUT 180 SKIP_RETURN_CODE 77)
+add_test(NAME packaging-install COMMAND ${tests}/install_test.sh ${CMAKE_BINARY_DIR} ${prefix})
+set_tests_properties(packaging-install PROPERTIES FIXTURES_SETUP installed TIMEOUT 180 RUN_SERIAL TRUE)

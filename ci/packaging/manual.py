@@ -1,0 +1,80 @@
+"""The manual page of a command, in man(7)."""
+
+import re
+
+from helps import Command
+
+PLACES = """\
+.SH FILES
+Below the prefix of the installation, which is /usr for the packages:
+.TP
+.I share/doc/assay/
+README.md and the pages that messages name, such as docs/any\\-system.md.
+.TP
+.I share/assay/systems/
+The systems that come with Assay.
+.TP
+.I share/assay/examples/
+Small systems to begin with: assay run \\-\\-system examples/toy.
+.PP
+What messages call ci/NAME are scripts of Assay's source, which are not installed."""
+
+
+def page_name(command: Command) -> str:
+    """assay-fs-ls, which man also finds as `man assay fs ls`."""
+    return "-".join(command.words)
+
+
+def _escaped(text: str) -> str:
+    for plain, roff in (("\\", r"\e"), ("-", r"\-"), ("'", r"\(aq"), ("`", r"\(ga"), ('"', r"\(dq"), ("^", r"\(ha"),
+                        ("~", r"\(ti"), ("…", "...")):
+        text = text.replace(plain, roff)
+    text = re.sub(r"[^\x00-\x7f]", lambda letter: rf"\[u{ord(letter[0]):04X}]", text)
+    return r"\&" + text if text.startswith(".") else text
+
+
+def _sentence(text: str) -> str:
+    """The first one, as it stands behind a name."""
+    first = re.split(r"\.(?:\s|$)", " ".join(text.split()))[0]
+    return first[:1].lower() + first[1:]
+
+
+def _description(text: str) -> list[str]:
+    lines = []
+    for paragraph in text.split("\n\n"):
+        lines.append(".PP")
+        for line in paragraph.split("\n"):
+            row = re.fullmatch(r" +(\S.*?)  +(\S.*)", line)
+            if row:
+                lines += [".TP 16", rf"\fB{_escaped(row[1])}\fR", _escaped(row[2])]
+            elif line.startswith(" "):
+                lines += [".IP", _escaped(line.strip()), ".PP"]
+            else:
+                lines += [".PP"] * line.startswith("Exit code") + [_escaped(line)]
+    return [line for before, line in zip([".PP", *lines], lines) if (before, line) != (".PP", ".PP")]
+
+
+def page(command: Command, related: list[Command], version: str, date: str) -> str:
+    """`related` are those to see also; `date` is YYYY-MM-DD."""
+    name = _escaped(page_name(command))
+    lines = [f'.TH {name.upper()} 1 {date} "Assay {version}" "Assay manual"', ".nh", ".ad l",
+             ".SH NAME", rf"{name} \- {_escaped(command.line or _sentence(command.text))}", ".SH SYNOPSIS"]
+    for usage in command.usages:
+        lines += [rf"\fB{_escaped(command.name)}\fR {_escaped(usage)}", ".br"]
+    lines[-1:] = [".SH DESCRIPTION", *_description(command.text)]
+    if command.commands:
+        lines.append(".SH COMMANDS")
+    for below in command.commands:
+        lines += [".TP", rf"\fB{_escaped(page_name(below))}\fR(1)", _escaped(below.line)]
+    if command.flags:
+        lines.append(".SH OPTIONS")
+    for flag in command.flags:
+        value = rf" \fI{_escaped(flag.placeholder)}\fR" if flag.placeholder else ""
+        lines += [".TP", rf"\fB{_escaped('--' + flag.name)}\fR{value}", _escaped(flag.help)]
+    if command.name == "assay":
+        lines.append(PLACES)
+    lines += [".SH SEE ALSO", ", ".join(rf"\fB{_escaped(page_name(other))}\fR(1)" for other in related)]
+    says = " ".join([command.text, *(flag.help for flag in command.flags)])
+    for document in sorted(set(re.findall(r"\b(?:docs|histories)/[\w.-]+\.md", says))):
+        lines += [".br", rf"\fIshare/doc/assay/{_escaped(document)}\fR below the prefix (/usr)"]
+    return "\n".join(lines) + "\n"

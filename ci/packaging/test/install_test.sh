@@ -1,0 +1,30 @@
+#!/usr/bin/env bash
+# Installs a build below a prefix, where the tests of its pages and its completion find it. It works after it was moved there,
+# and its components together are all of it.
+#   install_test.sh BUILD "PREFIX WITH A SPACE"
+source "$(dirname "$0")/lib.sh"
+build=$1 prefix=$2
+files_of() { (cd "$1" && find . ! -type d | sort); }
+
+rm -rf "$prefix"
+expect 0 '' cmake --install "$build" --prefix "$scratch/first"
+mv "$scratch/first" "$scratch/second"
+cd "$scratch" || exit 3
+clocks=(run --time 3 --seed 1 --clients 4 --rate 500 --calm off --nemesis clock-jump-forward --fault-interval 200ms --fault-duration 200ms)
+expect 0 Linearizable second/bin/assay "${clocks[@]}"
+mv "$scratch/second" "$prefix"
+for component in harness master library; do
+  expect 0 '' cmake --install "$build" --prefix "$scratch/parts" --component $component
+done
+diff <(files_of "$prefix") <(files_of "$scratch/parts") || fail "the components are not the whole"
+
+assay=$prefix/bin/assay
+echo nonsense >history
+expect 3 "docs/histories.md is $prefix/share/doc/assay/docs/histories.md" "$assay" check history
+expect 64 "is $prefix/share/doc/assay/docs/any-system.md" "$assay" run --system nowhere
+expect 0 "is $prefix/share/doc/assay/docs/schedules.md" "$assay" run --help
+expect 0 zookeeper "$assay" system list
+[ -e "$prefix/share/assay/examples/toy/system" ] || fail "the examples are missing"
+"$assay" "${clocks[@]}" >said 2>&1 && fail "a run is valid whose clocks could not be bent"
+grep -q 'the path has no space' said || fail "it does not say why no clock is bent: $(cat said)"
+finish

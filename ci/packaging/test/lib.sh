@@ -1,0 +1,24 @@
+# shellcheck shell=bash
+# Shared by the tests of what is installed; they also run where there is no checkout.
+set -uo pipefail
+export LC_ALL=C.UTF-8
+# shellcheck disable=SC2034
+here=$(dirname "$(realpath "$0")")
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+failures=0
+
+fail() { printf 'FAIL: %s\n' "$*" >&2; failures=$((failures + 1)); }
+skip() { echo "skipped: $*"; exit 77; }
+needs() { for program; do command -v "$program" >/dev/null || skip "$program is not installed (ci/setup package)"; done; }
+finish() { [ $failures -ne 0 ] || echo ok; exit $((failures > 0)); }
+
+# expect CODE TEXT command…: it ends with CODE and says TEXT, as it stands.
+expect() {
+  local code=$1 text=$2 output status
+  shift 2
+  output=$("$@" 2>&1 </dev/null)
+  status=$?
+  [ $status -eq "$code" ] || fail "'$*' ended $status, not $code: $output"
+  [[ $output == *"$text"* ]] || fail "'$*' does not say '$text': $output"
+}

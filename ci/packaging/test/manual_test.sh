@@ -1,0 +1,33 @@
+#!/usr/bin/env bash
+# Every command has a page, which man shows without a warning and which holds every word of its --help.
+#   manual_test.sh PREFIX
+source "$(dirname "$0")/lib.sh"
+needs man lexgrog groff
+prefix=$1
+export MANPATH=$prefix/share/man
+words_of() { tr -cs 'A-Za-z0-9_-' '\n' | sort -u; }
+
+pages=0
+check() { # PROGRAM COMMAND…
+  local name="$*" help page lacking command
+  page=$MANPATH/man1/${name// /-}.1.gz
+  pages=$((pages + 1))
+  help=$("$prefix/bin/$1" "${@:2}" --help) || fail "$name --help ended $?"
+  zcat "$page" | groff -man -ww -Tutf8 -P-cbou >"$scratch/page" 2>"$scratch/warnings" || fail "$name has no page"
+  [ ! -s "$scratch/warnings" ] || fail "the page of $name: $(cat "$scratch/warnings")"
+  lacking=$(sed -E '/^(flags|commands):$|COMMAND --help shows|\.md is \//d; s/^usage://; /^  --/!s/^  [a-z-]+ //' <<<"$help" |
+    words_of | comm -23 - <(words_of <"$scratch/page"))
+  [ -z "$lacking" ] || fail "the page of $name lacks: ${lacking//$'\n'/ }"
+  for command in $(sed -n '/^commands:/,/^$/s/^  \([a-z-]*\) .*/\1/p' <<<"$help"); do
+    check "$@" "$command"
+  done
+}
+for program in "$prefix"/bin/assay*; do
+  check "${program##*/}"
+done
+[ "$(find "$MANPATH" -name 'assay*' | wc -l)" -eq $pages ] || fail "there are other pages than those of the $pages commands"
+
+expect 0 '--nemesis FAULTS' man assay run
+expect 0 'ASSAY-NEMESIS-START(1)' man assay-nemesis-start
+expect 0 '"assay-master - a replica of the reference file-system master"' lexgrog "$MANPATH/man1/assay-master.1.gz"
+finish

@@ -1,0 +1,73 @@
+"""What a flag or an argument can be, as far as the programs tell: by its placeholder, its line of help, and their lists."""
+
+import json
+import re
+from dataclasses import dataclass
+from pathlib import Path
+
+from helps import Command, Flag, ask
+
+FILES = {"FILE", "OUT", "PAGE", "PROGRAM", "HISTORY", "CERTIFICATE", "LOCAL"}
+FOLDERS = {"DIR", "DIRECTORY"}
+CHOSEN = {"NAME", "KIND", "MODE", "MODEL", "FORMAT", "PLACE", "WHERE", "VERDICT", "NAME,…"}
+WORD = r"[a-z][a-z0-9-]*"
+
+
+@dataclass(frozen=True)
+class Values:
+    words: tuple[str, ...] = ()
+    # Of "files", "folders", "runs" (of the store), "tests" (its folders), and "list": several words, with commas between.
+    kinds: tuple[str, ...] = ()
+
+
+def _enumerated(text: str) -> tuple[str, ...]:
+    """The words that stand alone: "raft (the default), or shared: files that all see" has raft and shared."""
+    text = re.sub(r"\(.*?\)", "", re.sub(rf"\((or {WORD})\)", r", \1", text))
+    parts = [part.strip() for part in re.split(r"[,;:]| or | and ", text)]
+    words = tuple(dict.fromkeys(part for part in parts if re.fullmatch(WORD, part)))
+    return words if len(words) > 1 else ()
+
+
+def _in_brackets(text: str) -> tuple[str, ...]:
+    """Of "families (disk, clock; of a shared journal store, zookeeper)": the last word of each part."""
+    match = re.search(r"\(([^)]*,[^)]*)\)", text)
+    return tuple(dict.fromkeys(part.split()[-1] for part in re.split(r"[,;]", match[1]))) if match else ()
+
+
+class Known:
+    """The values of the programs in the folder `programs`, whose commands are `commands`."""
+
+    def __init__(self, programs: Path, commands: list[Command], examples: list[str]) -> None:
+        listed = ask(programs, "assay", "nemesis", "list")
+        self._choices = tuple(dict.fromkeys([*re.findall(rf"^ *(?!mixes$)({WORD})", listed, re.MULTILINE), "all", "none"]))
+        faults = ask(programs, "assay", "nemesis", "list", "--json").splitlines()
+        self._faults = tuple(json.loads(line)["fault"] for line in faults)
+        shipped = [system["system"] for system in json.loads(ask(programs, "assay", "system", "list", "--json"))]
+        self._systems = Values((*shipped, *examples), ("folders",))
+        # Not every command tells all that a flag can be: the first that does speaks for those that do not.
+        self._told: dict[tuple[str, str], tuple[str, ...]] = {}
+        for flag in (flag for command in commands for flag in command.flags if flag.placeholder in CHOSEN):
+            words = _enumerated(flag.help) or (_in_brackets(flag.help) if flag.placeholder == "WHERE" else ())
+            if words:
+                self._told.setdefault((flag.name, flag.placeholder), words)
+
+    def of_flag(self, flag: Flag) -> Values:
+        if flag.name == "system":
+            return self._systems
+        if flag.placeholder == "FAULTS":
+            own = _in_brackets(flag.help) if flag.help.startswith("families (") else ()
+            return Values((*own, "all", "none") if own else self._choices, ("list",))
+        if flag.placeholder in CHOSEN:
+            words = _enumerated(flag.help) or self._told.get((flag.name, flag.placeholder), ())
+            return Values(words, ("list",) if flag.placeholder.endswith(",…") else ())
+        return self.of_argument(flag.placeholder)
+
+    def of_argument(self, placeholder: str) -> Values:
+        """Of "FILE|RUN…", "create|probe", or several of these with spaces between: whatever one of them can be."""
+        words: list[str] = []
+        kinds: list[str] = []
+        for name in re.split(r"[ |]", re.sub(r"\[flags\]|--.*|[\[\]…]", "", placeholder)):
+            words += {"FAULT": self._faults, "SYSTEM": self._systems.words}.get(name, [name] if re.fullmatch(WORD, name) else [])
+            kinds += ["files"] * (name in FILES) + ["folders"] * (name in FOLDERS or name == "SYSTEM")
+            kinds += ["runs"] * (name == "RUN") + ["tests"] * (name == "TEST")
+        return Values(tuple(words), tuple(dict.fromkeys(kinds)))
