@@ -111,7 +111,7 @@ static char *put_name(const struct working_set *set, char *at, const char *end, 
 }
 
 bool is_name_of(const struct working_set *set, struct text name, const char *relative) {
-  char room[PATH_ROOM];
+  char room[PATH_ROOM] = "";
   return text_equal(name, text_make(room, (size_t)(put_name(set, room, room + PATH_ROOM, relative) - room)));
 }
 
