@@ -122,18 +122,6 @@ static int report_file(struct report_settings *settings, const char *found) {
   return exit_code;
 }
 
-/* A run without a history, or with one that cannot be read, has a page that says less. */
-static int report_run(const char *run, struct error *error) {
-  char *path = store_run_history(run);
-  struct history *history = NULL;
-  if (path && history_read(path, &history, NULL, NULL) != 0)
-    history = NULL;
-  const int status = report_write(run, history, error);
-  history_free(history);
-  free(path);
-  return status;
-}
-
 static int write_report(void *context, struct error *error) {
   struct report_settings *settings = context;
   char *run = NULL, *file = NULL;
@@ -148,7 +136,7 @@ static int write_report(void *context, struct error *error) {
                        "--output, --format, --model, --keys and --initial are for files; the page of a run "
                        "is its report.html");
   if (status == 0)
-    status = report_run(run, error);
+    status = report_write(run, NULL, error);
   if (status == 0 && settings->json)
     document_print(json_pack("{s:s, s:s+}", "run", as_utf8(run), "report", as_utf8(run), "/report.html"));
   else if (status == 0)

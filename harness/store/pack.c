@@ -89,9 +89,10 @@ static void first_complaint(int file, char *out, size_t size) {
 static int run_tar(const struct pack *pack, const char *readme_directory, int output, struct error *error) {
   char transform[sizeof pack->name + 32], complaint[300] = "";
   snprintf(transform, sizeof transform, "--transform=s,^\\.,%s,S", pack->name);
+  static const char partial[] = "--exclude=./*" PACKED_PARTIAL_SUFFIX;
   const char *const fixed[] = {"tar", "--create", "--file=-", pack->compress, "--sparse", "--sort=name",
                                "--owner=0", "--group=0", "--numeric-owner", "--anchored",
-                               "--no-wildcards-match-slash", "--exclude=./*" PACKED_PARTIAL_SUFFIX,
+                               "--no-wildcards-match-slash", partial,
                                /* A run that was killed leaves its private keys. */
                                "--exclude=./tls", "--exclude=./*/*/*.key", transform};
   char *argv[ARRAY_SIZE(fixed) + 10];
