@@ -16,6 +16,7 @@
 #define SAMPLES 12u /* blocks that are tried to choose the tick */
 #define FUNCTIONS_MAX 250u
 #define WORDS_SIZE 2000u
+#define WORDS_SIZE_LEAST 100u /* where not one block would fit otherwise */
 #define CENTRES_MAX 16u
 
 enum block_column {
@@ -180,8 +181,8 @@ static size_t set_columns(struct block_packer *packer, json_t *object, size_t bl
 
 /* ---- Words ---- */
 
-/* Into `packed`. */
-static void pack_lines(struct block_packer *packer, size_t block) {
+/* Into `packed`. Words are cut to `words_size`. */
+static void pack_lines(struct block_packer *packer, size_t block, size_t words_size) {
   const struct blocks_source *source = packer->source;
   struct bytes lines = {0};
   size_t count;
@@ -191,7 +192,7 @@ static void pack_lines(struct block_packer *packer, size_t block) {
     const size_t position = block * BLOCK_OPERATIONS + i;
     const uint32_t place = source->order->places ? source->order->places[position] : 0;
     char words[WORDS_SIZE];
-    operation_print(operation, words, sizeof words);
+    operation_print(operation, words, words_size);
     bytes_append_format(
         &lines, "%" PRId64 "\t%" PRIu64 "\t%" PRIu32 "\t%" PRId64 "\t%s\n",
         (int64_t)(operation->invoke_index - (i > 0 ? operation[-1].invoke_index : 0)), operation->commit,
@@ -203,11 +204,12 @@ static void pack_lines(struct block_packer *packer, size_t block) {
 }
 
 /* Gives a block its lines and exact times if `room` allows it, and takes that from it. */
-static bool add_words(struct block_packer *packer, json_t *object, size_t block, size_t *room) {
+static bool add_words(struct block_packer *packer, json_t *object, size_t block, size_t words_size,
+                      size_t *room) {
   const size_t coarse = json_string_length(json_object_get(object, "columns")) / 4 * 3;
   json_t *whole = json_object();
   size_t size = set_columns(packer, whole, block, 1);
-  pack_lines(packer, block);
+  pack_lines(packer, block, words_size);
   size += packer->packed.size;
   const bool fits = size <= *room + coarse;
   if (fits) {
@@ -231,7 +233,10 @@ static void spread_words(struct block_packer *packer, json_t *blocks, size_t roo
       json_t *object = json_array_get(blocks, block - packer->first);
       if (!object || json_object_get(object, "lines"))
         continue;
-      if (left-- == 0 || !add_words(packer, object, block, &room))
+      if (left-- == 0)
+        return;
+      if (!add_words(packer, object, block, WORDS_SIZE, &room) &&
+          (distance > 0 || !add_words(packer, object, block, WORDS_SIZE_LEAST, &room)))
         return;
     }
   }

@@ -85,23 +85,30 @@ static json_t *mark_counterexample(struct marked_operations *marked, const struc
   return marks;
 }
 
-static void find_order(struct longest_order *order, const struct explorer_source *source) {
-  const struct history *history = source->told.history, *counterexample = source->told.counterexample;
-  if (source->valid && source->result) {
-    longest_order_take(order, history, source->result->linearization, source->result->linearization_count);
-  } else if (source->valid && history->count <= BLOCKS_WORDS_MAX) {
-    longest_order_find(order, history, history->event_count + 1, source->initial);
-  } else if (counterexample && counterexample->count > 0) {
-    const struct operation *last =
-        original_of(history, &counterexample->operations[answered_last(counterexample)]);
-    if (last && last->complete_event != NO_EVENT)
-      longest_order_find(order, history, last->complete_event + 1, source->initial);
-  }
+/* The event with which the counterexample is complete; NO_EVENT: there is none. */
+static uint32_t last_event_of(const struct explorer_source *source) {
+  const struct history *counterexample = source->told.counterexample;
+  const struct operation *last = NULL;
+  if (counterexample && counterexample->count > 0)
+    last = original_of(source->told.history, &counterexample->operations[answered_last(counterexample)]);
+  return last ? last->complete_event : NO_EVENT;
 }
 
-/* How far the order came, and the operation whose event is the next. */
-static json_t *describe_order(struct marked_operations *marked, const struct history *history,
+static void find_order(struct longest_order *order, const struct explorer_source *source) {
+  const struct history *history = source->told.history;
+  if (source->valid && source->result)
+    longest_order_take(order, history, source->result->linearization, source->result->linearization_count);
+  else if (source->valid && history->count <= BLOCKS_WORDS_MAX)
+    longest_order_find(order, history, history->event_count + 1, source->initial);
+  else if (last_event_of(source) != NO_EVENT)
+    longest_order_find(order, history, last_event_of(source) + 1, source->initial);
+}
+
+/* How far the order came, and the operation whose event is the next. Where that is an `earlier` violation
+ * than the counterexample's, it gets a reason of its own. */
+static json_t *describe_order(struct marked_operations *marked, const struct explorer_source *source,
                               const struct longest_order *order, const struct time_axis *axis) {
+  const struct history *history = source->told.history;
   if (!order->places && !order->stuck)
     return json_null();
   json_t *described = json_pack("{s:I}", "count", (json_int_t)order->count);
@@ -115,6 +122,11 @@ static json_t *describe_order(struct marked_operations *marked, const struct his
     if (order->stuck)
       json_object_set_new(described, "stuck", mark(marked, history, operation));
     break;
+  }
+  if (order->stuck && order->events < last_event_of(source)) {
+    char *why = longest_order_explain(order, history, source->initial);
+    json_object_set_new(described, "earlier", json_pack("{s:o}", "why", html_json_text(text_of(why))));
+    free(why);
   }
   return described;
 }
@@ -130,7 +142,7 @@ static void append_charts(struct bytes *page, const struct explorer_source *sour
   json_t *data = json_pack("{s:b, s:I}", "timed", timed, "total", (json_int_t)history->count);
   find_order(&order, source);
   json_object_set_new(data, "counterexample", mark_counterexample(&marked, source));
-  json_object_set_new(data, "order", describe_order(&marked, history, &order, &axis));
+  json_object_set_new(data, "order", describe_order(&marked, source, &order, &axis));
   circumstances_add(data, &source->told, source->calm, &axis);
   blocks_add(data, &(struct blocks_source){.history = history,
                                            .timed = timed,

@@ -89,6 +89,26 @@ void longest_order_find(struct longest_order *order, const struct history *histo
   order->stuck = right_events < history->event_count;
 }
 
+char *longest_order_explain(const struct longest_order *order, const struct history *history,
+                            const char *initial) {
+  const struct check_options options = {.time_budget_ns = PATIENCE_NS,
+                                        .minimise = true,
+                                        .minimise_time_ns = PATIENCE_NS / 6,
+                                        .initial = initial,
+                                        .in_program = true,
+                                        .threads = processor_count()};
+  struct history *part = beginning_of(history, order->events + 1);
+  struct check_result result = {0};
+  const bool told = check_history(part, &options, &result, NULL) == 0 && result.verdict == VERDICT_INVALID &&
+                    result.explanation;
+  char *why = told ? xstrdup(result.explanation) : NULL;
+  if (why)
+    why[strcspn(why, "\n")] = '\0'; /* advice follows */
+  check_result_free(&result);
+  history_free(part);
+  return why;
+}
+
 void longest_order_free(struct longest_order *order) {
   free(order->places);
   free(order->points);

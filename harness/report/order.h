@@ -34,6 +34,11 @@ void longest_order_take(struct longest_order *order, const struct history *histo
 void longest_order_find(struct longest_order *order, const struct history *history, uint32_t wrong_events,
                         const char *initial);
 
+/* Why the answer at which the order is stuck fits nowhere, in the checker's words, to be freed; NULL: there
+ * was no time to find out. */
+char *longest_order_explain(const struct longest_order *order, const struct history *history,
+                            const char *initial);
+
 void longest_order_free(struct longest_order *order);
 
 #endif

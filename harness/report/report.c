@@ -20,6 +20,7 @@ struct material {
   const json_t *test, *result;
   const struct history *history; /* NULL: none could be read */
   const struct history *counterexample;
+  struct error unread; /* why one of those two is missing though its file is there */
   struct timeline timeline;
   bool timeline_known;
   json_t *story; /* NULL: nothing is wrong, or the history does not say which nodes answered */
@@ -49,6 +50,11 @@ static struct story_source told_of(const struct material *material) {
 
 static void append_history(struct bytes *page, const struct material *material) {
   const bool valid = strcmp(document_string(material->result, "history_verdict", ""), "valid") == 0;
+  if (material->unread.code != 0) {
+    html_raw(page, "<p>This page lacks what cannot be read: ");
+    html_text(page, material->unread.message);
+    html_raw(page, "</p>\n");
+  }
   explorer_append(page,
                   &(struct explorer_source){
                       .told = told_of(material),
@@ -176,10 +182,10 @@ static void append_page(struct bytes *page, const struct material *material) {
 
 /* ---- The page ---- */
 
-static struct history *read_beside(const char *run, const char *name) {
+static struct history *read_beside(const char *run, const char *name, struct error *error) {
   char *path = store_run_file(run, name);
   struct history *history = NULL;
-  if (!path || history_read(path, &history, NULL, NULL) != 0)
+  if (!path || history_read(path, &history, NULL, error) != 0)
     history = NULL;
   free(path);
   return history;
@@ -196,8 +202,8 @@ static json_t *find_story(const struct material *material) {
 
 int report_write(const char *run, const struct history *history, struct error *error) {
   struct material material = {.run = run, .history = history};
-  struct history *read = history ? NULL : read_beside(run, "history.jsonl");
-  struct history *counterexample = read_beside(run, "counterexample.jsonl");
+  struct history *read = history ? NULL : read_beside(run, "history.jsonl", &material.unread);
+  struct history *counterexample = read_beside(run, "counterexample.jsonl", &material.unread);
   json_t *test = document_read_in(run, "test.json", NULL),
          *result = document_read_in(run, "result.json", NULL);
   char *events = path_join(run, "events.jsonl"), *path = path_join(run, "report.html");

@@ -88,6 +88,13 @@ Test(report, a_run_that_holds_nothing_still_gets_a_page) {
   free(page);
 }
 
+Test(report, a_history_that_cannot_be_read_is_named) {
+  scratch_write("history.jsonl", "{\"history\":1}\n{\"type\":\"ok\",\"process\":0,\"f\":\"stat\"}\n");
+  char *page = render(NULL);
+  cr_expect_not_null(strstr(page, "history.jsonl:2: "));
+  free(page);
+}
+
 /* As hard to compress as histories come: 64 clients, six functions, three nodes, nanoseconds of noise. */
 Test(report, a_million_operations_are_five_megabytes) {
   enum { COUNT = 1000000, CLIENTS = 64 };

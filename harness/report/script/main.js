@@ -23,16 +23,21 @@ function tellOrder() {
     paragraph.append(`One order of ${count} explains every answer before ${until}. There was no time to find a longer one.`);
     return;
   }
-  const words = operations.words(stuck.operation), place = operations.place(stuck.operation);
+  const words = operations.words(stuck.operation), place = operations.place(stuck.operation), {earlier} = data.order;
   const others = operations.marks.filter((mark) => mark.operation !== stuck.operation).map((mark) => mark.number);
-  const ends = others.length < operations.marks.length && others.length > 0 && others.length <= PLACES_MAX &&
-    operations.marks.every((mark) => operations.begin[mark.operation] <= data.order.until);
-  const beside = others.sort((a, b) => a - b).map((number) => `[${number}]`).join(" and ");
+  const beside = others.length > 0 && others.length <= PLACES_MAX &&
+    `no order holds it together with ${others.sort((a, b) => a - b).map((number) => `[${number}]`).join(" and ")}`;
+  const goThere = () => {
+    view.showOperation(stuck.operation);
+    if (earlier) view.showAnswers([stuck.operation]);
+  };
+  const why = earlier ? earlier.why : beside;
   paragraph.append(
+    earlier ? element("b", {}, "This is not the first violation. ") : "",
     data.order.count ? `The longest order, of ${count}, explains every answer before ${until}. The next, ` : "The answer ",
-    element("code", {}, words.length > 160 ? `${words.slice(0, 160)}…` : words), place && ` from ${place}`,
-    data.order.count ? ", fits nowhere" : " fits nowhere", ends ? `: no order holds it together with ${beside}. ` : ". ",
-    element("button", {onclick: () => view.showOperation(stuck.operation)}, "Zoom to it"));
+    element("code", {}, words.length > 160 ? `${words.slice(0, 160)}…` : words), place && ` (${place})`,
+    data.order.count ? ", fits nowhere" : " fits nowhere", why ? `: ${why}. ` : ". ",
+    element("button", {onclick: goThere}, "Go there"));
 }
 
 function tellWhatIsKept() {

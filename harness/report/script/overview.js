@@ -48,6 +48,7 @@ const overview = {
       painter.fill(faultColour(fault), this.x(fault.from), floor + 1, Math.max(this.x(fault.to) - this.x(fault.from), 1), 4);
     const left = this.x(view.from);
     painter.bar("text", [left, Math.max(this.x(view.to) - left, 3)], 0, OVERVIEW_HEIGHT, {alpha: .06});
+    if (operations.stuck) painter.fill("bad", this.x(data.order.until) - .5, 0, 1, OVERVIEW_HEIGHT);
     if (operations.marks.length) {
       painter.fill("bad", this.x(violationTime()) - 1, 0, 2, OVERVIEW_HEIGHT);
       painter.dot("bad", this.x(violationTime()), 5, 5);

@@ -75,6 +75,19 @@ class Painter {
     this.context.fill();
   }
 
+  // A picture of so many cells, each `size` pixels wide, from (x, y) on. `paint` is given set(cell, which of `names`, 0 to 255).
+  raster(width, height, [x, y, size], names, paint) {
+    const image = new ImageData(width, height), canvas = Object.assign(document.createElement("canvas"), {width, height});
+    const inks = names.flatMap((name) => [1, 3, 5].map((at) => parseInt(colour(name).substr(at, 2), 16))), bytes = image.data;
+    paint((cell, ink, opacity) => {
+      for (let i = 0; i < 3; i++) bytes[4 * cell + i] = inks[3 * ink + i];
+      bytes[4 * cell + 3] = opacity;
+    });
+    canvas.getContext("2d").putImageData(image, 0, 0);
+    this.context.imageSmoothingEnabled = false;
+    this.context.drawImage(canvas, x, y, size * width, size * height);
+  }
+
   // [left, width] of a time, cut a little outside the window; null when none of it is in there.
   extent(from, to, least = 2) {
     if (to < view.from || from > view.to) return null;

@@ -1,6 +1,6 @@
 // Latency and throughput of the window. dygraphs draws their scales and lines; the dots, of which there may be
 // millions, are counted into pixels and put under them.
-/* global byId, colour, countText, durationText, Dygraph, operations, OUTCOMES, Painter, periodText, view */
+/* global byId, colour, countText, durationText, Dygraph, INFO, operations, OUTCOMES, Painter, periodText, view */
 /* exported latency, throughput */
 
 const BIN_PIXELS = 8, BIN_COUNT_MIN = 8; // operations that a bin needs for its percentiles
@@ -82,25 +82,19 @@ const latency = {
     }
   },
 
-  // A cell of two by two pixels has the colour of its rarest outcome, and is the darker the more are in it.
+  // A cell of two by two pixels has the colour of its last dot, or of any info, and is the darker the more are in it.
   drawCells(painter) {
     const width = Math.ceil(view.width / 2), height = Math.ceil(painter.height / 2), {outcome} = operations;
-    const counts = new Uint32Array(width * height), worst = new Uint8Array(width * height);
+    const counts = new Uint32Array(width * height), shades = new Uint8Array(width * height);
     this.eachDot((i, x, y) => {
       const cell = (y >> 1) * width + (x >> 1);
       counts[cell]++;
-      if (outcome[i] > worst[cell]) worst[cell] = outcome[i];
+      if (shades[cell] !== INFO) shades[cell] = outcome[i];
     });
-    const image = new ImageData(width, height), canvas = Object.assign(document.createElement("canvas"), {width, height});
-    const inks = OUTCOMES.map((name) => [1, 3, 5].map((at) => parseInt(colour(name).substr(at, 2), 16)));
-    for (let cell = 0; cell < counts.length; cell++) {
-      if (!counts[cell]) continue;
-      image.data.set(inks[worst[cell]], 4 * cell);
-      image.data[4 * cell + 3] = [70, 150, 255][worst[cell]] + 25 * Math.log2(counts[cell]);
-    }
-    canvas.getContext("2d").putImageData(image, 0, 0);
-    painter.context.imageSmoothingEnabled = false;
-    painter.context.drawImage(canvas, 0, 0, 2 * width, 2 * height);
+    painter.raster(width, height, [0, 0, 2], OUTCOMES, (set) => {
+      for (let cell = 0; cell < counts.length; cell++)
+        if (counts[cell]) set(cell, shades[cell], (shades[cell] === INFO ? 255 : 90) + 25 * Math.log2(counts[cell]));
+    });
   },
 
   draw() {

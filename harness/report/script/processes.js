@@ -1,8 +1,9 @@
 // Every operation of the window as a bar in its process's row, and the order that was found as a line through them.
-/* global assignLanes, byId, INFO, operations, OUTCOMES, Painter, view */
+/* global assignLanes, byId, countText, INFO, operations, OUTCOMES, Painter, view */
 /* exported processes */
 
 const LANE = 20, LANES_SEEN_MAX = 16.5; // the half one says that there are more
+const LANES_OPEN_MAX = 200.5; // a canvas cannot have any height
 const BARS_MAX = 3000; // more operations than these are drawn pixel by pixel, and without words
 const ORDER_LINE_MAX = 400;
 
@@ -10,8 +11,18 @@ const processes = {
   prepare() {
     const box = byId("lanes");
     this.lanes = assignLanes();
-    this.height = LANE * Math.min(this.lanes.processes.length, LANES_SEEN_MAX);
-    box.style.height = `${this.height}px`;
+    const button = byId("all-lanes"), count = this.lanes.processes.length;
+    const open = (all) => {
+      this.height = LANE * Math.min(count, all ? LANES_OPEN_MAX : LANES_SEEN_MAX);
+      box.style.height = `${this.height}px`;
+      button.textContent = all ? "Fewer rows" : `${count > LANES_OPEN_MAX ? "More of the" : "All"} ${countText(count, "row")}`;
+      button.onclick = () => {
+        open(!all);
+        view.redraw();
+      };
+    };
+    open(false);
+    button.hidden = count < LANES_SEEN_MAX;
     box.firstElementChild.style.height = `${LANE * this.lanes.processes.length}px`;
     box.addEventListener("scroll", () => view.redraw());
   },
@@ -20,24 +31,34 @@ const processes = {
     return this.lanes.of[operation] * LANE - this.scrolled;
   },
 
-  // A pixel has the colour of the rarest outcome in it; what the filter leaves out is pale.
-  drawPixels(painter, first, count) {
+  // For each column of pixels in these rows, how many operations touch it: by outcome, then those that the filter leaves out.
+  countPixels(first, count) {
     const {begin, end, outcome} = operations, {visible, matches, from, left, right, width} = view, lanes = this.lanes.of;
-    const pixels = new Uint8Array(count * width), scale = view.plotWidth / view.span;
+    const counts = new Uint32Array(4 * count * width), scale = view.plotWidth / view.span;
     for (let at = 0; at < visible.length; at++) {
       const i = visible[at], row = lanes[i] - first;
       if (row < 0 || row >= count) continue;
-      const shade = matches && !matches[i] ? 1 : 2 + outcome[i];
+      const shade = matches && !matches[i] ? 3 : outcome[i];
       const last = row * width + Math.floor(Math.min(left + (end[i] - from) * scale, right));
       for (let x = row * width + Math.floor(Math.max(left + (begin[i] - from) * scale, left)); x <= last; x++)
-        if (pixels[x] < shade) pixels[x] = shade;
+        counts[4 * x + shade]++;
     }
-    for (let start = 0, x = 1; x <= pixels.length; x++) {
-      const shade = pixels[start], y = (first + Math.floor(start / width)) * LANE - this.scrolled;
-      if (pixels[x] === shade) continue;
-      if (shade) painter.fill(shade === 1 ? "line" : OUTCOMES[shade - 2], start % width, y + 4, x - start, LANE - 8, .6);
-      start = x;
-    }
+    return counts;
+  },
+
+  // The outcomes of a column share its height, and the rarest still has some of it.
+  drawPixels(painter, first, count) {
+    const counts = this.countPixels(first, count), {width} = view, height = LANE - 8;
+    painter.raster(width, count * LANE, [0, first * LANE - this.scrolled, 1], [...OUTCOMES, "line"], (set) => {
+      for (let column = 0; column < count * width; column++) {
+        const at = 4 * column, all = counts[at] + counts[at + 1] + counts[at + 2];
+        if (all === 0 && counts[at + 3] === 0) continue;
+        const info = Math.ceil((height - 2) * counts[at + 2] / all), fail = Math.ceil((height - 2) * counts[at + 1] / all);
+        const rest = counts[at] ? 0 : counts[at + 1] ? 1 : counts[at + 2] ? 2 : 3;
+        const top = (Math.floor(column / width) * LANE + 4) * width + column % width;
+        for (let y = 0; y < height; y++) set(top + y * width, y < info ? 2 : y < info + fail ? 1 : rest, 165);
+      }
+    });
   },
 
   drawBar(painter, i) {

@@ -38,7 +38,8 @@ const scene = {
   // Rows are {height, draw(painter, y)}.
   prepare() {
     const marks = operations.marks.slice(0, MARK_ROWS_MAX).sort((a, b) => a.number - b.number);
-    if (operations.stuck && !marks.some((mark) => mark.operation === operations.stuck.operation)) marks.push(operations.stuck);
+    if (operations.stuck && !marks.some((mark) => mark.operation === operations.stuck.operation))
+      marks.unshift(operations.stuck);
     for (const reign of data.reigns) reign.successor = successorOf(reign);
     this.nodes = listNodes();
     this.nodeY = new Map();
@@ -127,7 +128,7 @@ const scene = {
     painter.inPlot(() => {
       this.period(painter, "good", {from: 0, to: until}, y + 3, 17, label, {edge: 0, alpha: .15});
       if (!operations.stuck) return;
-      this.period(painter, "bad", {from: until, to: Infinity}, y + 3, 17, `none from ${timeText(until, 1e6)} on`,
+      this.period(painter, "bad", {from: until, to: Infinity}, y + 3, 17, `no order from ${timeText(until, 1e6)} on`,
         {edge: 0, alpha: .15});
     });
   },
@@ -136,8 +137,9 @@ const scene = {
     const i = mark.operation, bad = mark === operations.marks[0] || !mark.number, name = bad ? "bad" : "ok";
     const open = operations.outcome[i] === INFO, middle = y + ROW / 2, place = operations.place(i);
     const extent = painter.extent(operations.begin[i], open ? Infinity : operations.end[i], 5);
-    const words = operations.words(i) + (place && ` (${place})`), font = {name: bad ? "bad" : "text", mono: true, backed: true};
-    painter.caption(mark.number ? `[${mark.number}]` : "next", middle, {name: font.name, bold: true});
+    const words = operations.words(i).replace(/^\[\d+\] /, "") + (place && ` (${place})`);
+    const font = {name: bad ? "bad" : "text", mono: true, backed: true};
+    painter.caption(mark.number ? `[${mark.number}]` : "first", middle, {name: font.name, bold: true});
     this.spots.push({extent: [0, view.width], y, height: ROW, found: {operation: i}});
     if (!extent) {
       const earlier = operations.begin[i] < view.from;

@@ -46,9 +46,13 @@ class View {
     this.show(this.from + time, this.to + time);
   }
 
-  // The counterexample, from the beginning of the faults that the accused node was under.
   showViolation() {
-    const all = operations.marks.map((mark) => mark.operation), [accused] = all;
+    this.showAnswers(operations.marks.map((mark) => mark.operation));
+  }
+
+  // These operations, from the beginning of the faults that the node of the first one was under.
+  showAnswers(all) {
+    const [accused] = all;
     const answered = (i) => operations.unanswered[i] ? operations.begin[i] : operations.end[i];
     const began = Math.min(...all.map((i) => operations.begin[i])), to = Math.max(...all.map(answered));
     const faults = data.faults.filter((fault) => fault.hits.some(([node]) => node === operations.node[accused]) &&

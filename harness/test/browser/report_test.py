@@ -204,6 +204,20 @@ class Report(browser.Test):
         self.assertRegex(self.browser.text("#chosen"), r"(?s)answered by n1, term 3.*during partition-primary")
         self.assertEqual(self.after(self.actions().click(self.browser.find("#violation"))), first)
 
+    def test_an_earlier_violation_than_the_counterexample_is_told(self):
+        lines, _ = split_brain()
+        self.write("old/counterexample.jsonl", [lines[0], *lines[601:603], *lines[801:803]])
+        self.write("old/result.json", [{"verdict": "invalid", "history_verdict": "invalid"}])
+        self.write("old/test.json", [{"name": "old"}])
+        lines[201].update(f="exists", value={"path": "/d7"})
+        lines[202].update(f="exists", value={"exists": False})
+        run = self.write("old/history.jsonl", lines).parent
+        subprocess.run([browser.program("assay"), "report", run], check=True, stdout=subprocess.DEVNULL)
+        self.open(run / "report.html")
+        self.assertRegex(self.browser.text("#order"), r"not the first.*of 100 operations.*exists /d7.*mkdir /d7 \(index 14\)")
+        window = self.after(self.actions().click(self.browser.find("#order button")))
+        self.assertTrue(0.9 < window[0] < 1.001 < window[1] < 1.1, window)
+
     def test_hostile_names_run_nothing(self):
         lines = [{"process": "nemesis", "type": "info", "f": HOSTILE, "value": HOSTILE, "time": 500}]
         for time, (f, value) in enumerate([("write", HOSTILE), ("write", "\t\n\u202e"), ("read", HOSTILE)], 1):
