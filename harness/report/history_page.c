@@ -9,7 +9,6 @@
 #include "harness/report/explorer.h"
 #include "harness/report/html.h"
 #include "harness/report/page.h"
-#include "harness/store/store.h"
 
 /* Functions of a model that takes any. */
 #define FUNCTIONS_MAX 64u
@@ -161,11 +160,7 @@ int history_page_report(const char *store, const char *argument, const struct hi
   if (checked_open("assay report", store, argument, flags, &checked) != 0)
     return EXIT_HARNESS;
   struct bytes path = {0};
-  /* The page bears the name that was given, also when the history was found compressed. */
-  const size_t size = strlen(argument);
-  const bool packed =
-      strncmp(checked.path, argument, size) == 0 && strcmp(checked.path + size, PACKED_SUFFIX) == 0;
-  const char *name = strcmp(argument, "-") == 0 ? "history" : packed ? argument : checked.path;
+  const char *name = strcmp(argument, "-") == 0 ? "history" : checked.path;
   bytes_append_format(&path, output ? "%s" : "%s.html", output ? output : name);
   bytes_append_u8(&path, 0);
   const char *page = (const char *)path.data;
