@@ -1,5 +1,6 @@
 #include "base/printable.h"
 
+#include <pthread.h>
 #include <unistd.h>
 
 /* The size of the sequence at `at` and the character that it encodes; 0 where it is no UTF-8 (RFC 3629). */
@@ -112,10 +113,24 @@ size_t shown_copy(char *out, size_t room, const char *text, bool lines) {
 
 #define KEPT_COPIES 8
 
-/* The next place for a copy, empty. */
+static pthread_key_t copies_key;
+
+static void free_copies(void *copies) {
+  for (size_t i = 0; i < KEPT_COPIES; i++)
+    bytes_free((struct bytes *)copies + i);
+}
+
+static void make_copies_key(void) {
+  pthread_key_create(&copies_key, free_copies);
+}
+
+/* The next place for a copy, empty. A thread's copies end with it. */
 static struct bytes *next_copy(void) {
   static _Thread_local struct bytes copies[KEPT_COPIES];
   static _Thread_local size_t next;
+  static pthread_once_t once = PTHREAD_ONCE_INIT;
+  pthread_once(&once, make_copies_key);
+  pthread_setspecific(copies_key, copies);
   struct bytes *copy = &copies[next++ % KEPT_COPIES];
   bytes_clear(copy);
   return copy;

@@ -24,6 +24,8 @@ set(scripts words operations lanes view paint gestures details overview scene pr
 list(TRANSFORM scripts REPLACE ".+" "report/script/\\0.js")
 assay_embed_scripts(report_library_js ${DYGRAPHS_SCRIPT})
 assay_embed_scripts(report_script_js ${scripts})
+assay_embed(serve/serve.css serve_serve_css assets)
+assay_embed(serve/serve.js serve_serve_js assets)
 
 # `assay sim`, for any journal: it links none.
 add_library(assay-harness-sim STATIC
@@ -67,6 +69,8 @@ add_library(assay-harness STATIC
   cluster/cluster.c cluster/owner.c cluster/settings.c cluster/state.c cluster/status.c cluster/supervisor.c cluster/workers.c cluster/zookeeper.c
   fs/fs.c fs/batch.c fs/data.c fs/explain.c fs/ls.c fs/put.c fs/get.c fs/persist.c
   admin/admin.c admin/journal.c admin/report.c admin/backup.c admin/mount.c
+  serve/serve.c serve/site.c serve/place.c serve/download.c serve/catalogue.c serve/rows.c serve/query.c serve/layout.c
+  serve/list_page.c serve/run_page.c serve/progress.c serve/other_pages.c serve/lines_page.c
   sim/raft.c
   bugs/master.c bugs/command.c
   bench/bench.c bench/master.c bench/scale.c bench/checker.c bench/report.c bench/cases.c bench/load.c bench/schedule.c
@@ -83,6 +87,7 @@ target_link_libraries(assay-harness PUBLIC
   assay-base
   PkgConfig::libuv PkgConfig::jansson PkgConfig::openssl PkgConfig::zlib m)
 
+target_link_libraries(assay-harness PRIVATE PkgConfig::libmicrohttpd Threads::Threads)
 target_compile_definitions(assay-harness PRIVATE ASSAY_LIBRAFT_VERSION="${raft_VERSION}")
 
 add_executable(assay main.c)
@@ -93,6 +98,13 @@ target_link_libraries(harness-test PUBLIC assay-harness)
 foreach(name settings analysis sim live store prune story timeline statistics verdict calm report history_page longest_order members_record program stacks diagnose bench bench_load bench_report)
   assay_test(harness-${name} test/${name}_test.c LINK harness-test TIMEOUT 60)
 endforeach()
+foreach(name query site)
+  assay_test(harness-serve-${name} test/serve/${name}_test.c LINK harness-test TIMEOUT 60)
+endforeach()
+if(NOT ASSAY_TSAN) # which does not see jansson count references
+  add_test(NAME e2e-serve COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/test/serve/http_test.py)
+  set_tests_properties(e2e-serve PROPERTIES LABELS e2e RUN_SERIAL TRUE TIMEOUT 300 ENVIRONMENT "ASSAY_BIN=${CMAKE_BINARY_DIR}/bin")
+endif()
 
 # How long nobody is answered, for ci/acceptance failover.
 add_executable(assay-gap test/gap.c)

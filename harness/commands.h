@@ -19,6 +19,7 @@ int prune_command(int argc, char **argv);
 int compress_command(int argc, char **argv);
 int report_command(int argc, char **argv);
 int pack_command(int argc, char **argv);
+int serve_command(int argc, char **argv);
 int cluster_command(int argc, char **argv);
 int fs_command(int argc, char **argv);
 int admin_command(int argc, char **argv);

@@ -76,6 +76,29 @@ char *live_text(const struct live_facts *facts, size_t columns) {
   return (char *)line.data;
 }
 
+/* Takes the record. */
+static void append_record(FILE *out, json_t *record) {
+  if (out && record && json_dumpf(record, out, JSON_COMPACT) == 0 && fputc('\n', out) != EOF)
+    fflush(out);
+  json_decref(record);
+}
+
+void live_record(FILE *out, const struct live_facts *facts) {
+  append_record(out,
+                json_pack("{s:I, s:I, s:s?, s:I, s:I, s:I, s:I, s:s?, s:I, s:b, s:o, s:b}", "time_ns",
+                          (json_int_t)time_monotonic_ns(), "elapsed_ns", (json_int_t)facts->elapsed_ns,
+                          "phase", facts->phase, "rate", (json_int_t)facts->rate, "ok", (json_int_t)facts->ok,
+                          "fail", (json_int_t)facts->fail, "info", (json_int_t)facts->info, "primary",
+                          facts->primary, "term", (json_int_t)facts->term, "leaderless", facts->leaderless,
+                          "faults", document_text(facts->faults), "violation", facts->violation));
+}
+
+void live_record_end(FILE *out) {
+  append_record(out, json_pack("{s:s}", "phase", "checking the history"));
+  if (out)
+    fclose(out);
+}
+
 void live_line(struct live *live, const char *line) {
   const int64_t now_ns = time_monotonic_ns();
   if (!live->terminal && now_ns - live->printed_ns < QUIET_INTERVAL_NS)

@@ -30,6 +30,14 @@ struct live_facts {
  * those that do not fit are left out. To free(). */
 char *live_text(const struct live_facts *facts, size_t columns);
 
+/* Where in its directory a run keeps those facts, once a second, for whoever watches from elsewhere: a JSON
+ * object a line. The last one has a phase alone. */
+#define LIVE_RECORD_FILE "logs/progress.jsonl"
+/* Appends one; `out` may be NULL. A run does not depend on it, so there is no error. */
+void live_record(FILE *out, const struct live_facts *facts);
+/* Appends the last, and closes. */
+void live_record_end(FILE *out);
+
 void live_open(struct live *live, FILE *out);
 void live_show(struct live *live, const struct live_facts *facts);
 /* As live_show, for any text. */

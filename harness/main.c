@@ -25,6 +25,7 @@ static const struct command commands[] = {
     {"shrink", "find the few operations of a history, or faults of a run, that show what is wrong",
      shrink_command},
     {"list", "list the runs of a store", list_command},
+    {"serve", "show a store in a browser: runs, live too, nights, comparisons", serve_command},
     {"prune", "remove old runs from a store", prune_command},
     {"compress", "compress the histories of runs that still have plain ones", compress_command},
     {"report", "write the web page of a run again", report_command},

@@ -37,9 +37,16 @@ interrupt() {
 
 limit_seconds() { echo $(($1 * 3 + 300)); } # of a cell of so many SECONDS
 
+# The lock on its directory tells `assay serve` that the night goes on. A file system without locks does without.
+mark_running() {
+  exec 7<"$out"
+  flock --wait 1 7 2>/dev/null || true
+}
+
 begin_results() {
   store=$out/store
   mkdir -p "$out/logs" "$out/packs" "$store"
+  mark_running
   : >"$out/results.jsonl"
 }
 

@@ -6,7 +6,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "harness/commands.h"
@@ -254,6 +256,49 @@ static json_t *design_json(const struct compare *compare, const struct design *d
   return object;
 }
 
+/* ---- What is kept ---- */
+
+/* The last three names of a run's or a seed's directory, which lead there from STORE/compare. */
+static json_t *from_compare(const char *directory) {
+  const char *at = directory + strlen(directory);
+  for (int slashes = 0; at > directory && (at[-1] != '/' || ++slashes < 3);)
+    at--;
+  return *at ? document_text(at) : json_null();
+}
+
+static json_t *comparison_json(const struct compare *compare, const char *began, bool expected) {
+  char name[64];
+  json_t *designs = json_array();
+  for (const struct design *design = compare->designs; design < compare->designs + compare->count; design++) {
+    json_t *object = design_json(compare, design);
+    json_object_update_new(object,
+                           json_pack("{s:s, s:o, s:o}", "title", full_name(design, name), "run",
+                                     from_compare(design->run), "smallest", from_compare(design->directory)));
+    json_array_append_new(designs, object);
+  }
+  return json_pack("{s:s, s:b, s:s, s:s*, s:o}", "began", began, "expected", expected, "seeds",
+                   compare->seeds, "nemesis", compare->no_processes ? NULL : compare->families, "designs",
+                   designs);
+}
+
+static int keep(const struct compare *compare, time_t began, bool expected, struct error *error) {
+  char stamp[32], text[32], directory[4096];
+  struct tm utc;
+  gmtime_r(&began, &utc);
+  strftime(stamp, sizeof stamp, "%Y%m%dT%H%M%SZ", &utc);
+  strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &utc);
+  snprintf(directory, sizeof directory, "%s/compare/%s", compare->store, stamp);
+  for (int attempt = 2; mkdir(directory, 0755) != 0; attempt++) {
+    if (errno != EEXIST || attempt == 1000)
+      return error_set_errno(error, ERR_IO, "cannot make directory %s", directory);
+    snprintf(directory, sizeof directory, "%s/compare/%s-%d", compare->store, stamp, attempt);
+  }
+  json_t *document = comparison_json(compare, text, expected);
+  const int status = document_write_in(directory, COMPARISON_FILE, document, error);
+  json_decref(document);
+  return status;
+}
+
 /* ---- The command ---- */
 
 static int add_design(struct compare *compare, const char *name, struct error *error) {
@@ -291,6 +336,7 @@ static bool is_expected(const struct compare *compare, const struct design *desi
 static int compare_all(void *context, struct error *error) {
   struct compare *compare = context;
   int status = parse_designs(compare, error);
+  const time_t began = time(NULL);
   bool expected = true;
   if (status == 0 && !compare->json)
     print_head(compare);
@@ -312,6 +358,8 @@ static int compare_all(void *context, struct error *error) {
     printf("\n");
   }
   json_decref(all);
+  if (status == 0)
+    status = keep(compare, began, expected, error);
   for (size_t i = 0; status == 0 && !compare->json && i < compare->count; i++)
     if (compare->designs[i].plan[0]) {
       status = print_smallest(compare, &compare->designs[i], error);

@@ -7,6 +7,9 @@
 
 #include "base/base.h"
 
+/* What came of a comparison is kept in STORE/compare/TIME/ under this name (docs/serve.md). */
+#define COMPARISON_FILE "comparison.json"
+
 /* While load and faults went on. */
 struct reign_gaps {
   int64_t without_ns;        /* in all, while no node was known to be primary */

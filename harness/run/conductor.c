@@ -60,7 +60,7 @@ struct conductor {
   struct child follower; /* with --online: checks what the clients write */
   struct conducted_client clients[CLIENT_PROCESSES_MAX];
   size_t client_count, clients_running;
-  FILE *events;
+  FILE *events, *progress;
   struct live live;
   struct watch watch; /* from the start of the load */
   enum run_phase phase;
@@ -620,6 +620,8 @@ static void on_tick(uv_timer_t *timer) {
                              conductor->faults[i]);
   facts.faults = faults;
   live_show(&conductor->live, &facts);
+  if (conductor->ticks % RATE_WINDOW == 1)
+    live_record(conductor->progress, &facts);
 }
 
 static void on_signal(uv_signal_t *handle, int number) {
@@ -645,6 +647,9 @@ static int open_events(struct conductor *conductor) {
     outcome->ending = CONDUCT_FAILED;
     snprintf(outcome->message, sizeof outcome->message, "cannot create %s: %s", path, strerror(errno));
   }
+  free(path);
+  path = path_join(conductor->plan->run, LIVE_RECORD_FILE);
+  conductor->progress = conductor->events ? fopen(path, "we") : NULL;
   free(path);
   return conductor->events ? 0 : -1;
 }
@@ -674,6 +679,7 @@ int conduct(void *context) {
   if (!conductor.failed)
     outcome->ending = conductor.interrupted ? CONDUCT_INTERRUPTED : CONDUCT_FINISHED;
   fclose(conductor.events);
+  live_record_end(conductor.progress);
   json_decref(conductor.addresses);
   return conductor.failed ? EXIT_HARNESS : 0;
 }

@@ -1,0 +1,132 @@
+/* progress.c: a run that has no result: what its live line says, its rate of late, and what happened last. */
+#include <math.h>
+
+#include "harness/serve/pages.h"
+
+#define EVENTS_TAIL_BYTES (64 << 10)
+#define EVENTS_SHOWN 10
+#define CHART_SECONDS 120
+
+static void figures(struct bytes *page, const json_t *now) {
+  static const char *const counts[] = {"rate", "ok", "fail", "info"};
+  char text[COUNT_TEXT_SIZE], primary[80];
+  const char *node = document_string(now, "primary", NULL), *faults = document_string(now, "faults", "");
+  const int64_t term = document_integer(now, "term", 0);
+  snprintf(primary, sizeof primary, "%.32s",
+           node                                         ? node
+           : document_boolean(now, "leaderless", false) ? "unknown"
+                                                        : "none");
+  if (node && term > 0)
+    snprintf(primary, sizeof primary, "%.32s, term %lld", node, (long long)term);
+  html_raw(page, "<dl class=\"facts large\" id=\"now\">");
+  for (size_t i = 0; i < ARRAY_SIZE(counts); i++)
+    layout_fact(page, counts[i], layout_figure(now, counts[i], text));
+  layout_fact(page, "primary", primary);
+  layout_fact(page, "faults", *faults ? faults : "none");
+  html_raw(page, "</dl>\n");
+}
+
+/* A bar for each second, on a tinted ground while there was a fault. */
+static void chart(struct bytes *page, const json_t *progress) {
+  char text[COUNT_TEXT_SIZE];
+  const size_t count = json_array_size(progress), first = count > CHART_SECONDS ? count - CHART_SECONDS : 0;
+  int64_t most = 1;
+  for (size_t i = first; i < count; i++) {
+    const int64_t rate = document_integer(json_array_get(progress, i), "rate", 0);
+    most = rate > most ? rate : most;
+  }
+  html_format(page,
+              "<svg class=\"rate\" role=\"img\" aria-label=\"operations a second\" viewBox=\"0 0 %d 100\" "
+              "preserveAspectRatio=\"none\">",
+              count > CHART_SECONDS / 2 ? CHART_SECONDS : CHART_SECONDS / 2);
+  for (size_t i = first; i < count; i++) {
+    const json_t *record = json_array_get(progress, i);
+    const int height = (int)(100 * fmax((double)document_integer(record, "rate", 0), 0) / (double)most);
+    if (*document_string(record, "faults", ""))
+      html_format(page, "<rect class=\"hurt\" x=\"%zu\" width=\"1\" height=\"100\"/>", i - first);
+    html_format(page, "<rect class=\"answered\" x=\"%zu.1\" y=\"%d\" width=\".8\" height=\"%d\"/>", i - first,
+                100 - height, height);
+  }
+  html_format(page,
+              "</svg><p class=\"dim\">Operations in each second, up to %s; tinted: under a fault.</p>\n",
+              count_text(most, text));
+}
+
+/* False for an event that says nothing to a spectator. */
+static bool describe(struct bytes *page, const json_t *event) {
+  static const struct {
+    const char *event, *before, *members[4];
+  } kinds[] = {{"fault", "", {"fault", "phase", "targets", "reason"}},
+               {"primary", "primary: ", {"node"}},
+               {"phase", "", {"phase"}},
+               {"violation", "not linearizable: ", {"operation"}},
+               {"failed", "failed: ", {"message"}},
+               {"interrupted", "interrupted", {NULL}}};
+  for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
+    if (strcmp(kinds[i].event, document_string(event, "event", "")) != 0)
+      continue;
+    html_raw(page, kinds[i].before);
+    for (size_t m = 0; m < ARRAY_SIZE(kinds[i].members) && kinds[i].members[m]; m++) {
+      const json_t *value = json_object_get(event, kinds[i].members[m]);
+      if (json_is_null(value) && m == 0)
+        html_raw(page, "none");
+      else if (json_is_string(value) || json_array_size(value) > 0)
+        layout_value(page, value);
+      html_raw(page, " ");
+    }
+    return true;
+  }
+  return false;
+}
+
+static void last_events(struct bytes *page, const struct place *run, double zero_ns) {
+  json_t *events = place_records(run, "events.jsonl", EVENTS_TAIL_BYTES);
+  size_t shown_count = 0;
+  html_raw(page, "<table class=\"events\">");
+  for (size_t i = json_array_size(events); i-- > 0 && shown_count < EVENTS_SHOWN;) {
+    const json_t *event = json_array_get(events, i);
+    const size_t before = page->size;
+    html_format(page, "<tr><td>%.1f s</td><td class=\"text\">",
+                (document_number(event, "time_ns", 0) - zero_ns) / 1e9);
+    if (describe(page, event)) {
+      html_raw(page, "</td></tr>\n");
+      shown_count++;
+    } else {
+      page->size = before;
+    }
+  }
+  html_raw(page, "</table>\n");
+  json_decref(events);
+}
+
+void progress_section(struct bytes *page, const struct place *run, const json_t *test, bool running) {
+  json_t *progress = run_progress(run), *now = run_progress_now(progress);
+  const double elapsed_ns = document_number(now, "elapsed_ns", 0),
+               time_ns = document_number(test, "time_ns", 0);
+  const char *phase = document_string(now, "phase", NULL);
+  const bool recorded = json_object_get(now, "ok") != NULL;
+  if (document_boolean(now, "violation", false))
+    html_raw(page,
+             "<p class=\"alarm\">Not linearizable: the check beside the run has found a violation.</p>\n");
+  if (recorded) {
+    html_format(page, "<p class=\"phase\">%s", running ? "" : "When it was last heard of: ");
+    if (phase)
+      html_text(page, phase);
+    else
+      html_format(page, "load, %.0f of %.0f s", elapsed_ns / 1e9, time_ns / 1e9);
+    html_raw(page, "</p>");
+  }
+  if (running && recorded && !phase)
+    html_format(page, "<progress value=\"%.0f\" max=\"%.0f\"></progress>\n", elapsed_ns / 1e6, time_ns / 1e6);
+  else if (running)
+    html_raw(page, "<progress></progress>\n");
+  if (recorded) {
+    figures(page, now);
+    chart(page, progress);
+  }
+  last_events(page, run,
+              recorded ? document_number(now, "time_ns", 0) - elapsed_ns
+                       : document_number(test, "began_monotonic_ns", 0));
+  json_decref(now);
+  json_decref(progress);
+}

@@ -1,0 +1,296 @@
+/* serve.c: `assay serve`: the site behind libmicrohttpd. Each connection has a thread of its own, so one that
+ * waits for a disk, for tar or for its reader holds up no other. */
+#include <fcntl.h>
+#include <microhttpd.h>
+#include <netdb.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "harness/commands.h"
+#include "harness/document.h"
+#include "harness/serve/site.h"
+#include "harness/stops.h"
+#include "master/rpc/tcp_stream.h"
+
+#define CONNECTIONS_LIMIT 200u /* each has up to four descriptors, of the usual 1024 */
+#define CONNECTION_TIMEOUT_S 60u
+#define PIECE_BYTES (64 << 10)
+
+struct serve_settings {
+  const char *store, *nights, *listen;
+  bool json;
+};
+
+/* ---- Requests ---- */
+
+static ssize_t read_download(void *context, uint64_t position, char *data, size_t size) {
+  struct download *download = context;
+  (void)position;
+  const ssize_t got = download->read(download, data, size);
+  return got > 0 ? got : got == 0 ? MHD_CONTENT_READER_END_OF_STREAM : MHD_CONTENT_READER_END_WITH_ERROR;
+}
+
+static void free_download(void *context) {
+  struct download *download = context;
+  download->free(download);
+}
+
+/* Takes the body out of the answer, unless it fails. */
+static struct MHD_Response *response_with_body(struct site_answer *answer) {
+  struct MHD_Response *response;
+  if (answer->download) {
+    response = MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, PIECE_BYTES, read_download,
+                                                 answer->download, free_download);
+    answer->download = response ? NULL : answer->download;
+  } else if (answer->fd >= 0) {
+    fcntl(answer->fd, F_SETFL, 0); /* it must block */
+    response = MHD_create_response_from_fd64(answer->fd_size, answer->fd);
+    answer->fd = response ? -1 : answer->fd;
+  } else {
+    response = MHD_create_response_from_buffer(answer->body.size, answer->body.data, MHD_RESPMEM_MUST_COPY);
+  }
+  return response;
+}
+
+static enum MHD_Result send_answer(struct MHD_Connection *connection, struct site_answer *answer) {
+  char disposition[sizeof answer->attachment + 32];
+  struct MHD_Response *response = response_with_body(answer);
+  if (!response)
+    return MHD_NO;
+  snprintf(disposition, sizeof disposition, "attachment; filename=\"%s\"", answer->attachment);
+  const char *const headers[][2] = {
+      {"Content-Type", answer->type},
+      {"Content-Security-Policy", answer->policy},
+      {"X-Content-Type-Options", "nosniff"},
+      {"Cross-Origin-Resource-Policy", "same-origin"},
+      {"Referrer-Policy", "no-referrer"},
+      {"Cache-Control", "no-cache"},
+      {"Content-Disposition", answer->attachment[0] ? disposition : NULL},
+      {"Location", (const char *)answer->location.data},
+      {"Allow", answer->status == MHD_HTTP_METHOD_NOT_ALLOWED ? "GET, HEAD" : NULL}};
+  for (size_t i = 0; i < ARRAY_SIZE(headers); i++)
+    if (headers[i][1])
+      MHD_add_response_header(response, headers[i][0], headers[i][1]);
+  const enum MHD_Result result = MHD_queue_response(connection, answer->status, response);
+  MHD_destroy_response(response);
+  return result;
+}
+
+static enum MHD_Result add_argument(void *arguments, enum MHD_ValueKind kind, const char *name,
+                                    const char *value) {
+  (void)kind;
+  if (*name)
+    json_object_set_new(arguments, name, document_text(value ? value : ""));
+  return MHD_YES;
+}
+
+static enum MHD_Result on_request(void *site, struct MHD_Connection *connection, const char *path,
+                                  const char *method, const char *version, const char *upload,
+                                  size_t *upload_size, void **state) {
+  (void)version, (void)upload;
+  /* An answer to the first call closes the connection, which suits all that would send a body. */
+  if (!*state && (strcmp(method, MHD_HTTP_METHOD_GET) == 0 || strcmp(method, MHD_HTTP_METHOD_HEAD) == 0)) {
+    *state = site;
+    return MHD_YES;
+  }
+  if (*upload_size > 0)
+    return MHD_NO;
+  struct site_answer answer;
+  json_t *arguments = json_object();
+  MHD_get_connection_values(connection, MHD_GET_ARGUMENT_KIND, add_argument, arguments);
+  site_answer(site,
+              &(struct site_request){
+                  .method = method,
+                  .path = path,
+                  .host = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_HOST),
+                  .arguments = arguments},
+              &answer);
+  const enum MHD_Result result = send_answer(connection, &answer);
+  site_answer_free(&answer);
+  json_decref(arguments);
+  return result;
+}
+
+/* ---- Listening ---- */
+
+/* HOST:PORT, or PORT of loopback. No name server is asked. To freeaddrinfo(); NULL: it is no address. */
+static struct addrinfo *address_of(const char *text) {
+  char host[64] = "127.0.0.1";
+  const char *colon = strrchr(text, ':'), *port = colon ? colon + 1 : text;
+  const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV, .ai_socktype = SOCK_STREAM};
+  struct addrinfo *address = NULL;
+  const int brackets = colon && text[0] == '[' && colon[-1] == ']';
+  if (colon && strncmp(text, "localhost:", strlen("localhost:")) != 0)
+    snprintf(host, sizeof host, "%.*s", (int)(colon - text) - 2 * brackets, text + brackets);
+  const size_t digits = strspn(port, "0123456789");
+  if (digits == 0 || digits > 5 || port[digits] || strtol(port, NULL, 10) > UINT16_MAX ||
+      (strchr(host, ':') && !brackets))
+    return NULL;
+  return getaddrinfo(host, port, &hints, &address) == 0 ? address : NULL;
+}
+
+struct listener {
+  int fd;
+  char url[NI_MAXHOST + NI_MAXSERV + 16];
+  bool loopback;
+};
+
+static void name_listener(struct listener *listener) {
+  struct sockaddr_storage address = {0};
+  socklen_t size = sizeof address;
+  char host[NI_MAXHOST] = "", port[NI_MAXSERV] = "";
+  getsockname(listener->fd, (struct sockaddr *)&address, &size);
+  getnameinfo((struct sockaddr *)&address, size, host, sizeof host, port, sizeof port,
+              NI_NUMERICHOST | NI_NUMERICSERV);
+  const bool six = address.ss_family == AF_INET6;
+  snprintf(listener->url, sizeof listener->url, "http://%s%s%s:%s/", six ? "[" : "", host, six ? "]" : "",
+           port);
+  listener->loopback =
+      strncmp(host, "127.", 4) == 0 || strncmp(host, "::ffff:127.", 11) == 0 || strcmp(host, "::1") == 0;
+}
+
+static int listen_on(const char *text, struct listener *listener, struct error *error) {
+  const int yes = 1;
+  struct addrinfo *address = address_of(text);
+  if (!address)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "--listen takes a port or an address with one, as 8080, 0.0.0.0:8080 or [::1]:8080, not '%s'", text);
+  listener->fd = socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  const bool listens =
+      listener->fd >= 0 && setsockopt(listener->fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) == 0 &&
+      bind(listener->fd, address->ai_addr, address->ai_addrlen) == 0 && listen(listener->fd, SOMAXCONN) == 0;
+  const int cause = errno;
+  freeaddrinfo(address);
+  if (listens) {
+    name_listener(listener);
+    return 0;
+  }
+  if (listener->fd >= 0)
+    close(listener->fd);
+  return error_set(error, ERR_IO, "cannot listen on %s (--listen): %s; %s", text, strerror(cause),
+                   tcp_listen_cure(-cause));
+}
+
+/* ---- The command ---- */
+
+static int add_root(struct site *site, const char *name, const char *given, char absolute[PATH_MAX],
+                    const char *cure, struct error *error) {
+  struct place place;
+  struct root *root = &site->roots[site->root_count++];
+  *root = (struct root){.name = name, .directory = absolute};
+  if (!realpath(given, absolute) || place_of_root(root, &place) != 0)
+    return error_set_errno(error, ERR_NOT_FOUND, "cannot read %s (%s)", given, cure);
+  place_close(&place);
+  return 0;
+}
+
+static bool lies_in(const char *path, const char *directory) {
+  const size_t length = strlen(directory);
+  return strncmp(path, directory, length) == 0 && (path[length] == '/' || path[length] == '\0');
+}
+
+/* So that the first visitor need not wait for all of it. */
+static void *read_ahead(void *catalogue) {
+  json_decref(catalogue_rows(catalogue, ROW_RUN));
+  return NULL;
+}
+
+static void announce(const struct serve_settings *settings, const struct site *site, const char *url) {
+  if (!site->loopback)
+    fprintf(stderr,
+            "assay serve: whoever reaches this address can read the whole store: there is no login\n");
+  if (settings->json)
+    document_print(json_pack("{s:s, s:s}", "url", url, "store", as_utf8(site->roots[0].directory)));
+  else
+    printf("%s shows %s; Ctrl-C ends it\n", url, shown(site->roots[0].directory));
+  fflush(stdout);
+}
+
+/* Signals that were ignored from the beginning, as by nohup, stay so; but for SIGINT, which a shell ignores
+ * for whatever it starts in the background. */
+static void block_stops(sigset_t *stops) {
+  struct sigaction hang_up;
+  sigemptyset(stops);
+  sigaddset(stops, SIGINT);
+  sigaddset(stops, SIGTERM);
+  if (sigaction(SIGHUP, NULL, &hang_up) == 0 && hang_up.sa_handler != SIG_IGN)
+    sigaddset(stops, SIGHUP);
+  pthread_sigmask(SIG_BLOCK, stops, NULL);
+}
+
+static int serve_site(const struct serve_settings *settings, struct site *site,
+                      const struct listener *listener, struct error *error) {
+  sigset_t stops;
+  pthread_t reader;
+  int stop;
+  block_stops(&stops);
+  struct MHD_Daemon *daemon = MHD_start_daemon(
+      MHD_USE_THREAD_PER_CONNECTION | MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC, 0, NULL, NULL, on_request,
+      site, MHD_OPTION_LISTEN_SOCKET, listener->fd, MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_LIMIT,
+      MHD_OPTION_CONNECTION_TIMEOUT, CONNECTION_TIMEOUT_S, MHD_OPTION_END);
+  if (!daemon)
+    return error_set(error, ERR_IO, "libmicrohttpd cannot serve %s", listener->url);
+  const bool reads_ahead = pthread_create(&reader, NULL, read_ahead, site->catalogue) == 0;
+  announce(settings, site, listener->url);
+  sigwait(&stops, &stop);
+  site->stopping = true;
+  pthread_sigmask(SIG_UNBLOCK, &stops, NULL); /* a second one does not wait */
+  MHD_stop_daemon(daemon);
+  if (reads_ahead)
+    pthread_join(reader, NULL);
+  return 0;
+}
+
+static int serve(void *context, struct error *error) {
+  const struct serve_settings *settings = context;
+  char store[PATH_MAX], nights[PATH_MAX];
+  struct site site = {0};
+  struct listener listener = {.fd = -1};
+  int status = listen_on(settings->listen, &listener, error);
+  if (status != 0)
+    return status;
+  status = add_root(&site, "store", settings->store, store, "assay run makes a store; --store names another",
+                    error);
+  if (status == 0 && settings->nights)
+    status =
+        add_root(&site, "nightly", settings->nights, nights, "--nights names where ci/nightly writes", error);
+  if (status != 0) {
+    close(listener.fd);
+    return status;
+  }
+  if (settings->nights && lies_in(nights, store))
+    site.root_count--; /* they are found there */
+  site.loopback = listener.loopback;
+  site.catalogue = catalogue_new(site.roots, site.root_count, &site.stopping);
+  status = serve_site(settings, &site, &listener, error);
+  catalogue_free(site.catalogue);
+  return status;
+}
+
+int serve_command(int argc, char **argv) {
+  stops_outlive_reader();
+  struct serve_settings settings = {.store = "store", .listen = "127.0.0.1:8080"};
+  const struct flag flags[] = {
+      RUNS_FLAG(&settings.store),
+      {"nights", FLAG_STRING, &settings.nights, "DIR", "also show the nights of ci/nightly in this directory",
+       0, 0},
+      {"listen", FLAG_STRING, &settings.listen, "ADDRESS",
+       "HOST:PORT or PORT (default 127.0.0.1:8080); port 0: any free one", 0, 0},
+      {"json", FLAG_BOOL, &settings.json, NULL, "print the address as a JSON object", 0, 0},
+  };
+  return command_run(
+      &(struct command_frame){
+          .program = "assay serve",
+          .summary =
+              "Shows a store in a browser: runs, also while they go on, nights, comparisons, and seeds\n"
+              "that failed. It changes nothing. Exit codes: 0 it was ended by SIGINT or SIGTERM, 3 it\n"
+              "cannot listen or read the store, 64 wrong usage.",
+          FLAGS(flags),
+          .run = serve,
+          .context = &settings},
+      argc, argv);
+}

@@ -1,0 +1,323 @@
+#include "harness/serve/site.h"
+
+#include <arpa/inet.h>
+#include <ctype.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "harness/serve/pages.h"
+
+extern const unsigned char report_page_css[], serve_serve_css[], serve_serve_js[];
+
+#define HTML "text/html; charset=utf-8"
+#define PLAIN "text/plain; charset=utf-8"
+#define BINARY "application/octet-stream"
+
+/* Our pages run our script and nothing else. What comes from the store has no origin, so it can read nothing
+ * here; and of it a report alone may run what it brings. */
+#define NOTHING "default-src 'none'; base-uri 'none'; frame-ancestors 'none'; "
+static const char page_policy[] = NOTHING "script-src 'self'; style-src 'self'; img-src 'self' data:; "
+                                          "connect-src 'self'; form-action 'self'";
+static const char file_policy[] = NOTHING "style-src 'unsafe-inline'; sandbox";
+static const char report_policy[] =
+    NOTHING "script-src 'unsafe-inline'; style-src 'unsafe-inline'; img-src data: blob:; "
+            "connect-src data: blob:; worker-src blob:; form-action 'none'; sandbox allow-scripts";
+
+/* ---- Answers ---- */
+
+static void redirect(struct site_answer *answer, const char *url) {
+  answer->status = 302;
+  bytes_append(&answer->location, url, strlen(url) + 1);
+}
+
+static void attach(struct site_answer *answer, const char *name) {
+  snprintf(answer->attachment, sizeof answer->attachment, "%.255s", name);
+  for (char *at = answer->attachment; *at; at++)
+    if ((unsigned char)*at >= 0x80 || (!isalnum((unsigned char)*at) && !strchr("._-", *at)))
+      *at = '_';
+}
+
+static void refuse(struct site_answer *answer, unsigned status, const char *message, bool as_page) {
+  bytes_clear(&answer->body);
+  answer->status = status;
+  answer->type = as_page ? HTML : PLAIN;
+  answer->policy = page_policy;
+  answer->attachment[0] = '\0';
+  if (!as_page) {
+    bytes_append_shown(&answer->body, message, strlen(message));
+    bytes_append_u8(&answer->body, '\n');
+    return;
+  }
+  layout_begin(&answer->body, message, ROW_NONE);
+  html_element(&answer->body, "h1", NULL, message);
+  layout_end(&answer->body);
+}
+
+static int not_served(int status, struct error *error) {
+  if (status == ERR_IO)
+    return error_set_errno(error, errno == EACCES ? ERR_UNSUPPORTED : ERR_IO, "The server cannot read this");
+  return error_set(error, ERR_NOT_FOUND, "There is no such page, run or file. Has it been pruned?");
+}
+
+/* ---- Lists ---- */
+
+static int append_json(const char *text, size_t size, void *body) {
+  bytes_append(body, text, size);
+  return 0;
+}
+
+/* All rows, unless a page is asked for; one a line. */
+static int list_json(const struct list *list, const json_t *rows, const json_t *arguments,
+                     struct site_answer *answer, struct error *error) {
+  const int64_t page = query_number(arguments, "page", 0, error);
+  json_t *selected = page >= 0 ? query_select(list, rows, arguments, time_wall_ns() / NS_PER_S, error) : NULL;
+  if (!selected)
+    return ERR_BAD_INPUT;
+  const size_t first = page > 0 ? (size_t)(page - 1) * LIST_PAGE_ROWS : 0;
+  html_raw(&answer->body, "[");
+  for (size_t i = first; i < json_array_size(selected) && (page == 0 || i < first + LIST_PAGE_ROWS); i++) {
+    html_raw(&answer->body, i > first ? ",\n" : "\n");
+    json_dump_callback(json_array_get(selected, i), append_json, &answer->body, JSON_COMPACT);
+  }
+  html_raw(&answer->body, "\n]\n");
+  answer->type = "application/json";
+  json_decref(selected);
+  return 0;
+}
+
+static int answer_list(struct site *site, const struct list *list, bool as_json, const json_t *arguments,
+                       struct site_answer *answer, struct error *error) {
+  json_t *rows = catalogue_rows(site->catalogue, list->kind);
+  const int status = as_json ? list_json(list, rows, arguments, answer, error)
+                             : list_page(&answer->body, list, rows, arguments, error);
+  json_decref(rows);
+  return status;
+}
+
+static int answer_latest(struct site *site, const json_t *arguments, struct site_answer *answer,
+                         struct error *error) {
+  json_t *rows = catalogue_rows(site->catalogue, ROW_RUN),
+         *selected = query_select(&lists[ROW_RUN], rows, arguments, time_wall_ns() / NS_PER_S, error);
+  const char *url = document_string(json_array_get(selected, 0), "url", NULL);
+  const int status = url        ? 0
+                     : selected ? error_set(error, ERR_NOT_FOUND, "There is no such run.")
+                                : ERR_BAD_INPUT;
+  if (url)
+    redirect(answer, url);
+  json_decref(selected);
+  json_decref(rows);
+  return status;
+}
+
+/* ---- Directories ---- */
+
+static int answer_pack(struct site *site, const struct place *run, struct site_answer *answer,
+                       struct error *error) {
+  char name[PATH_MAX + 8];
+  struct stat info;
+  /* `assay pack` reads these two by their names, whatever they are. */
+  if (!place_has(run, "test.json") ||
+      (!place_has(run, "result.json") && fstatat(run->fd, "result.json", &info, AT_SYMLINK_NOFOLLOW) == 0))
+    return error_set(error, ERR_NOT_FOUND, "Only a run can be packed, and this is none.");
+  snprintf(name, sizeof name, "%s.tar.gz", run->path);
+  char *slash = strrchr(name, '/');
+  if (slash)
+    *slash = '-';
+  slash = strrchr(name, '/');
+  attach(answer, slash ? slash + 1 : name);
+  answer->type = "application/gzip";
+  answer->download = download_pack(run, &site->stopping, error);
+  return answer->download ? 0 : error->code;
+}
+
+static int answer_directory(struct site *site, const struct site_request *request, const struct place *place,
+                            struct site_answer *answer, struct error *error) {
+  static void (*const pages[])(struct bytes *, const struct place *,
+                               const json_t *) = {[ROW_RUN] = run_page,
+                                                  [ROW_NIGHT] = night_page,
+                                                  [ROW_COMPARISON] = comparison_page,
+                                                  [ROW_SEED] = seed_page};
+  if (json_object_get(request->arguments, "pack"))
+    return answer_pack(site, place, answer, error);
+  bool changing;
+  const enum row_kind kind = row_kind_of(place);
+  json_t *row = row_read(place, kind, &changing);
+  if (request->path[strlen(request->path) - 1] != '/') /* its links are relative */
+    redirect(answer, document_string(row, "url", "/"));
+  else if (kind == ROW_NONE)
+    directory_page(&answer->body, place);
+  else
+    pages[kind](&answer->body, place, row);
+  json_decref(row);
+  return 0;
+}
+
+/* ---- Files ---- */
+
+/* When the load began, of the run that a file lies in; 0: not known. */
+static int64_t zero_ns_of(const struct place *root, const struct place *file) {
+  char path[PATH_MAX + 16];
+  const char *relative = strchr(file->path, '/') + 1;
+  snprintf(path, sizeof path, "%.*sschedule.json", (int)(place_name(file) - relative), relative);
+  json_t *schedule = place_document(root, path, NULL);
+  const int64_t zero_ns = document_integer(json_object_get(schedule, "_recorded"), "load_began_ns", 0);
+  json_decref(schedule);
+  return zero_ns;
+}
+
+/* `name` is what was asked for: that of the file, or without the suffix of a compressed one. */
+static int answer_file(const struct site_request *request, const struct place *root, const struct place *file,
+                       const char *name, struct site_answer *answer, struct error *error) {
+  static const char key[] = "PRIVATE KEY-----";
+  char head[8192];
+  const ssize_t got = pread(file->fd, head, sizeof head, 0);
+  const size_t size = got > 0 ? (size_t)got : 0;
+  const bool compressed = strcmp(name, place_name(file)) != 0;
+  if (memmem(head, size, key, sizeof key - 1))
+    return error_set(error, ERR_UNSUPPORTED, "This file holds a private key, and is not served.");
+  if (json_object_get(request->arguments, "from") || json_object_get(request->arguments, "find"))
+    return lines_page(&answer->body, file, request->arguments, zero_ns_of(root, file), error);
+  const bool is_report = strcmp(name, "report.html") == 0, is_binary = !compressed && memchr(head, 0, size);
+  answer->policy = is_report ? report_policy : file_policy;
+  answer->type = is_report                        ? HTML
+                 : is_binary                      ? BINARY
+                 : fnmatch("*.svg", name, 0) == 0 ? "image/svg+xml"
+                                                  : PLAIN;
+  if (is_binary || json_object_get(request->arguments, "download"))
+    attach(answer, name);
+  if (compressed) {
+    answer->download = download_plain(file, error);
+    return answer->download ? 0 : error->code;
+  }
+  answer->fd = fcntl(file->fd, F_DUPFD_CLOEXEC, 0);
+  answer->fd_size = (uint64_t)file->info.st_size;
+  return answer->fd >= 0 ? 0 : not_served(ERR_IO, error);
+}
+
+/* A file keeps its URL when it is compressed. */
+static int open_either(const struct place *root, const char *relative, struct place *place) {
+  char packed[PATH_MAX];
+  const int status = place_below(root, relative, place);
+  if (status != ERR_NOT_FOUND || fnmatch("*.key", relative, 0) == 0 ||
+      snprintf(packed, sizeof packed, "%s" PACKED_SUFFIX, relative) >= (int)sizeof packed)
+    return status;
+  return place_below(root, packed, place);
+}
+
+static int answer_place(struct site *site, const struct site_request *request, const struct root *of,
+                        const char *relative, struct site_answer *answer, struct error *error) {
+  struct place root, place;
+  int status = place_of_root(of, &root);
+  if (status != 0)
+    return not_served(status, error);
+  const char *name = strrchr(request->path, '/') + 1;
+  if (!*relative) {
+    status = answer_directory(site, request, &root, answer, error);
+  } else if ((status = open_either(&root, relative, &place)) != 0) {
+    status = not_served(status, error);
+  } else {
+    status = S_ISDIR(place.info.st_mode) ? answer_directory(site, request, &place, answer, error)
+             : *name                     ? answer_file(request, &root, &place, name, answer, error)
+                                         : not_served(ERR_NOT_FOUND, error);
+    place_close(&place);
+  }
+  place_close(&root);
+  return status;
+}
+
+/* ---- Routes ---- */
+
+/* What follows /NAME in a path; NULL: it does not begin so. */
+static const char *behind(const char *path, const char *name) {
+  return path[0] == '/' && strncmp(path + 1, name, strlen(name)) == 0 ? path + 1 + strlen(name) : NULL;
+}
+
+static int route(struct site *site, const struct site_request *request, struct site_answer *answer,
+                 struct error *error) {
+  static const struct {
+    const char *path, *type;
+    const unsigned char *text;
+  } assets[] = {{"/page.css", "text/css; charset=utf-8", report_page_css},
+                {"/serve.css", "text/css; charset=utf-8", serve_serve_css},
+                {"/serve.js", "text/javascript; charset=utf-8", serve_serve_js}};
+  const char *path = strcmp(request->path, "/") == 0 ? "/runs" : request->path;
+  for (size_t i = 0; i < ARRAY_SIZE(assets); i++)
+    if (strcmp(path, assets[i].path) == 0) {
+      answer->type = assets[i].type;
+      html_raw(&answer->body, (const char *)assets[i].text);
+      return 0;
+    }
+  for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
+    const char *rest = behind(path, lists[i].name);
+    if (rest && (!*rest || strcmp(rest, ".json") == 0))
+      return answer_list(site, &lists[i], *rest != '\0', request->arguments, answer, error);
+  }
+  for (size_t i = 0; i < site->root_count; i++) {
+    const char *rest = behind(path, site->roots[i].name);
+    if (rest && (!*rest || *rest == '/'))
+      return answer_place(site, request, &site->roots[i], rest + (*rest == '/'), answer, error);
+  }
+  if (strcmp(path, "/latest") == 0)
+    return answer_latest(site, request->arguments, answer, error);
+  if (strcmp(path, "/favicon.ico") != 0) /* which browsers ask for beside a report or a log */
+    return not_served(ERR_NOT_FOUND, error);
+  answer->status = 204;
+  return 0;
+}
+
+/* With any port: a tunnel has its own. */
+static bool is_loopback_host(const char *host) {
+  char name[64];
+  struct in_addr address;
+  const size_t length = host[0] == '[' ? strcspn(host, "]") + 1 : strcspn(host, ":");
+  if (length >= sizeof name || length > strlen(host))
+    return false;
+  const char *port = host + length;
+  if (*port && (*port != ':' || port[1 + strspn(port + 1, "0123456789")]))
+    return false;
+  snprintf(name, sizeof name, "%.*s", (int)length, host);
+  return strcasecmp(name, "localhost") == 0 || strcmp(name, "[::1]") == 0 ||
+         (inet_pton(AF_INET, name, &address) == 1 && ntohl(address.s_addr) >> 24 == IN_LOOPBACKNET);
+}
+
+static unsigned status_of(int code) {
+  switch (code) {
+  case ERR_BAD_INPUT:
+    return 400;
+  case ERR_UNSUPPORTED:
+    return 403;
+  case ERR_NOT_FOUND:
+    return 404;
+  case ERR_OVERLOADED:
+    return 503;
+  default:
+    return 500;
+  }
+}
+
+void site_answer(struct site *site, const struct site_request *request, struct site_answer *answer) {
+  struct error error = {0};
+  *answer = (struct site_answer){.status = 200, .type = HTML, .policy = page_policy, .fd = -1};
+  if (site->loopback && request->host && !is_loopback_host(request->host)) {
+    refuse(answer, 403, "This server answers to localhost alone; assay serve --listen offers it to others.",
+           false);
+  } else if (strcmp(request->method, "GET") != 0 && strcmp(request->method, "HEAD") != 0) {
+    refuse(answer, 405, "This can only be read: GET or HEAD.", false);
+  } else {
+    const int status = route(site, request, answer, &error);
+    if (status != 0)
+      refuse(answer, status_of(status), error.message, fnmatch("/*.json", request->path, FNM_PATHNAME) != 0);
+  }
+}
+
+void site_answer_free(struct site_answer *answer) {
+  if (answer->download)
+    answer->download->free(answer->download);
+  if (answer->fd >= 0)
+    close(answer->fd);
+  bytes_free(&answer->location);
+  bytes_free(&answer->body);
+}

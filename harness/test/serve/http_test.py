@@ -1,0 +1,161 @@
+"""`assay serve` as scripts and browsers meet it: over HTTP, on loopback."""
+import fcntl
+import io
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import tarfile
+import tempfile
+import time
+import unittest
+
+from served import ASSAY, PATIENCE_S, Server, make_run, unpack_released, write
+
+
+def snapshot(directory):
+    return {path: (path.lstat().st_size, path.lstat().st_ctime_ns) for path in [directory, *directory.rglob("*")]}
+
+
+class Serve(unittest.TestCase):
+    def setUp(self):
+        scratch = tempfile.TemporaryDirectory(prefix="assay-serve-")
+        self.addCleanup(scratch.cleanup)
+        self.scratch = pathlib.Path(scratch.name)
+        self.store, self.nights = self.scratch / "store", self.scratch / "nights"
+        self.url = unpack_released(self.store)
+        self.run_directory = self.scratch / self.url[1:]
+        self.nights.mkdir()
+        self.server = Server(self.store, "--nights", self.nights)
+        self.addCleanup(self.server.stop)
+
+    def states(self, path="/runs.json"):
+        return {row["path"].split("/")[-1]: row["state"] for row in self.server.rows(path)}
+
+    def test_a_released_run_is_shown_whole(self):
+        [row] = self.server.rows()
+        self.assertEqual([row[name] for name in ("url", "state", "system", "faults", "operations", "rate")],
+                         [self.url, "valid", "assay", 3, 2377, 237])
+        self.assertIn("kill-primary", self.server.get(self.url).text)
+        self.assertIn("sandbox allow-scripts", self.server.get(self.url + "report.html").headers["Content-Security-Policy"])
+        log = self.server.get(self.url + "nodes/n1/log")
+        self.assertEqual(log.body, (self.run_directory / "nodes/n1/log").read_bytes())
+        self.assertEqual([log.headers["Content-Type"], log.headers["X-Content-Type-Options"]],
+                         ["text/plain; charset=utf-8", "nosniff"])
+
+    def test_a_history_reads_the_same_when_it_is_compressed(self):
+        history = self.run_directory / "history.jsonl"
+        plain, url = history.read_bytes(), self.url + "history.jsonl"
+        last = plain.count(b"\n")
+        for compressed in (False, True):
+            if compressed:
+                subprocess.run(["zstd", "-q", "--rm", history], check=True)
+            self.assertEqual(self.server.get(url + "?download").body, plain)
+            self.assertIn(f'<tr id="{last}"', self.server.get(url + "?from=end").text)
+            self.assertEqual(self.server.get(url + "?from=1000").text.count("<tr id="), 300)
+            self.assertEqual(self.server.get(url + "?find=kill-one").text.count("<tr id="),
+                             sum(b"kill-one" in line for line in plain.splitlines()))
+        os.truncate(f"{history}.zst", 9000)
+        self.assertIn("is damaged", self.server.get(url + "?from=end").text)
+
+    def test_broken_runs_show_as_what_they_are_and_nothing_is_written(self):
+        write(make_run(self.store / "t/cut") / "result.json", '{"verdict": "val')
+        (make_run(self.store / "t/killed") / "result.json").unlink()
+        write(self.store / "t/killed/parts/client-0.jsonl", [{"history": 1, "model": "fs"}])
+        write(self.store / "t/headless/events.jsonl", "")
+        make_run(self.store / "t/odd", seconds="long", faults=[1], per_operation={"get": 5}, counterexample_operations=[None])
+        make_run(self.store / "t/stopped", interrupted=True)
+        before = snapshot(self.store)
+        self.assertEqual(self.states("/runs.json?q=store/t/"),
+                         {"cut": "damaged", "killed": "unfinished", "headless": "damaged", "odd": "valid",
+                          "stopped": "interrupted"})
+        for row in self.server.rows():
+            self.assertEqual(self.server.get(row["url"]).status, 200)
+            self.server.get(row["url"] + "history.jsonl?from=1")
+            self.server.get(row["url"] + "?pack")
+        for method in ("POST", "PUT", "DELETE"):
+            self.assertEqual(self.server.get(self.url, method).status, 405)
+        self.assertEqual(snapshot(self.store), before)
+
+    def test_what_is_kept_of_the_list_follows_the_store(self):
+        changed, gone = make_run(self.store / "t/changed"), make_run(self.store / "t/gone")
+        while time.time() < (gone / "result.json").stat().st_ctime + 3:  # nothing younger is kept
+            self.server.rows()
+            time.sleep(0.2)
+        self.assertEqual(self.states("/runs.json?test=t"), {"changed": "valid", "gone": "valid"})
+        write(changed / "result.json", {"verdict": "invalid"})
+        shutil.rmtree(gone)
+        make_run(self.store / "t/new")
+        self.assertEqual(self.states("/runs.json?test=t"), {"changed": "invalid", "new": "valid"})
+
+    def test_pages(self):
+        for number in range(130):
+            make_run(self.store / f"t/{number}", operations=number)
+        self.assertEqual([row["operations"] for row in self.server.rows("/runs.json?test=t&sort=operations&page=2")],
+                         list(range(100, 130)))
+        self.assertIn("101 to 131 of 131", self.server.get("/?page=2").text)
+        self.assertEqual(self.server.get("/?page=two").status, 400)
+
+    def test_encoded_paths_and_foreign_hosts_lead_nowhere(self):
+        write(self.scratch / "secret", "secret")
+        for path in ("/store/../secret", "/store/%2e%2e/secret", "/store/..%2fsecret", "/store/%252e%252e/secret",
+                     "/store/..%00/secret"):
+            self.assertEqual(self.server.get(path).status, 404, path)
+        self.assertEqual(self.server.get("/", Host="a.invalid").status, 403)
+
+    def test_a_pack_has_the_run_without_its_keys(self):
+        write(self.run_directory / "tls/master.key", "secret")
+        pack = self.server.get(self.url + "?pack")
+        self.assertIn('"released-20261224T025723Z.tar.gz"', pack.headers["Content-Disposition"])
+        with tarfile.open(fileobj=io.BytesIO(pack.body)) as tar:
+            names = {name.split("/")[-1] for name in tar.getnames()}
+        self.assertLessEqual({"README", "history.jsonl", "result.json"}, names)
+        self.assertNotIn("master.key", names)
+        self.assertEqual(self.server.get(self.url + "?pack", "HEAD").body, b"")
+
+    def test_downloads_that_nobody_reads_hold_up_neither_others_nor_the_end(self):
+        (self.run_directory / "traffic.pcap").write_bytes(os.urandom(24 << 20))
+        with self.server.begin(self.url + "traffic.pcap"), self.server.begin(self.url + "?pack") as pack:
+            pack.read(1)
+            self.assertEqual(len(self.server.rows()), 1)
+            self.server.stop(signal.SIGINT)
+
+    def test_nights(self):
+        night = self.nights / "first"
+        make_run(night / "store/mixed/1", "invalid")
+        write(night / "logs/run-a.log", "words")
+        write(night / "results.jsonl", [{"cell": "run/a", "verdict": "invalid", "run": "/elsewhere/first/store/mixed/1"},
+                                        {"cell": "canary/b", "verdict": "found"}])
+        lock = os.open(night, os.O_RDONLY)
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        self.assertEqual(self.states("/nights.json"), {"first": "running"})
+        os.close(lock)
+        self.assertEqual(self.states("/nights.json"), {"first": "unfinished"})
+        write(night / "night.json", {"title": "The first night"})
+        self.assertEqual(self.states("/nights.json"), {"first": "invalid"})
+        page = self.server.get("/nightly/first/").text
+        self.assertIn('href="./store/mixed/1/"', page)
+        self.assertIn('href="./logs/run-a.log?from=1"', page)
+        self.assertEqual(self.states("/runs.json?q=nightly/first/"), {"1": "invalid"})
+
+    def test_a_comparison_leads_to_its_smallest_case(self):
+        subprocess.run([ASSAY, "compare", "--designs", "none", "--seeds", "1..30", "--no-processes", "--store", self.store],
+                       check=True, stdout=subprocess.DEVNULL)
+        [row] = self.server.rows("/comparisons.json")
+        self.assertEqual([row["state"], row["designs"]], ["expected", "none broke"])
+        page = self.server.get(row["url"]).text
+        [seed] = [seed for seed in self.server.rows("/simulator.json") if f'href="../none/sim/{seed["name"]}/"' in page]
+        self.assertIn("sequence.svg", self.server.get(seed["url"]).text)
+
+    def test_what_cannot_be_served_is_said(self):
+        for flags, code, words in ((["--listen", "nowhere"], 64, "--listen takes"), (["--listen", "65536"], 64, "--listen takes"),
+                                   (["--listen", str(self.server.port)], 3, "in use"),
+                                   (["--listen", "0", "--store", self.scratch / "none"], 3, "--store names another")):
+            ended = subprocess.run([ASSAY, "serve", "--store", self.store, *flags], capture_output=True, text=True,
+                                   timeout=PATIENCE_S)
+            self.assertEqual(ended.returncode, code, flags)
+            self.assertIn(words, ended.stderr)
+
+
+unittest.main(verbosity=2)

@@ -1,0 +1,62 @@
+"""For the tests of `assay serve`: a server on a free port of loopback, and stores to show."""
+import http.client
+import json
+import os
+import pathlib
+import subprocess
+import urllib.parse
+
+ASSAY = os.path.join(os.environ["ASSAY_BIN"], "assay")
+RELEASED = pathlib.Path(__file__).parent.parent / "released/6991645/runs.tar.zst"
+PATIENCE_S = 60
+
+
+class Server:
+    def __init__(self, store, *flags):
+        self.process = subprocess.Popen([ASSAY, "serve", "--store", store, "--listen", "0", "--json", *flags],
+                                        stdout=subprocess.PIPE)
+        self.url = json.loads(self.process.stdout.readline())["url"]
+        self.port = urllib.parse.urlsplit(self.url).port
+
+    def stop(self, signal=15):
+        self.process.send_signal(signal)
+        self.process.stdout.close()
+        code = self.process.wait(PATIENCE_S)
+        assert code == 0, f"assay serve ended with {code}"
+
+    def begin(self, path, method="GET", **headers):
+        """The response, of which the body is still to be read."""
+        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE_S)
+        connection.request(method, path, headers={"Connection": "close", **headers})
+        return connection.getresponse()
+
+    def get(self, path, method="GET", **headers):
+        with self.begin(path, method, **headers) as response:
+            response.body = response.read()
+        response.text = response.body.decode(errors="replace")
+        return response
+
+    def rows(self, path="/runs.json"):
+        return json.loads(self.get(path).body)
+
+
+def write(path, content):
+    """Text as it is, a list as JSON lines, anything else as JSON."""
+    path.parent.mkdir(parents=True, exist_ok=True)
+    records = content if isinstance(content, list) else [content]
+    path.write_text(content if isinstance(content, str) else "".join(json.dumps(one) + "\n" for one in records))
+
+
+def make_run(directory, verdict="valid", day=1, operations=1000, fault="kill", **result):
+    write(directory / "test.json", {"name": directory.parent.name, "began": f"2026-01-{day:02}T00:00:00Z", "seed": day})
+    write(directory / "result.json", {"verdict": verdict, "sentence": f"It is {verdict}.", "operations": operations,
+                                      "seconds": 10, "faults": {f"{fault}-one": {"family": fault, "installed": 2}},
+                                      **result})
+    return directory
+
+
+def unpack_released(store):
+    """Returns the URL of that run."""
+    store.mkdir(parents=True, exist_ok=True)
+    subprocess.run(["tar", "-xf", RELEASED, "-C", store, "--strip-components=1"], check=True)
+    return "/store/released/20261224T025723Z/"
