@@ -9,7 +9,7 @@ from helps import Command, Flag, ask
 
 FILES = {"FILE", "OUT", "PAGE", "PROGRAM", "HISTORY", "CERTIFICATE", "LOCAL"}
 FOLDERS = {"DIR", "DIRECTORY"}
-CHOSEN = {"NAME", "KIND", "MODE", "MODEL", "FORMAT", "PLACE", "WHERE", "VERDICT", "NAME,…"}
+CHOSEN = {"NAME", "KIND", "MODE", "MODEL", "FORMAT", "PLACE", "WHERE", "NAME,…"}
 WORD = r"[a-z][a-z0-9-]*"
 
 
@@ -57,6 +57,8 @@ class Known:
         if flag.placeholder == "FAULTS":
             own = _in_brackets(flag.help) if flag.help.startswith("families (") else ()
             return Values((*own, "all", "none") if own else self._choices, ("list",))
+        if flag.placeholder == "WORD,…":  # "only runs that are valid, invalid or unknown"
+            return Values(_enumerated(re.sub(r"^[^,]* ", "", flag.help)), ("list",))
         if flag.placeholder in CHOSEN:
             words = _enumerated(flag.help) or self._told.get((flag.name, flag.placeholder), ())
             return Values(words, ("list",) if flag.placeholder.endswith(",…") else ())

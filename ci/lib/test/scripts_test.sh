@@ -47,6 +47,7 @@ programs=$(ninja -C "$build" -t commands programs)
 installed=$(find "$build" -name cmake_install.cmake -exec sed -nE "s|.*FILES \"$build/([^\"]*)\".*|\1|p" {} +)
 grep -qxF bin/assay <<<"$installed" || fail "where are the rules that install bin/assay?"
 while read -r file; do
+  [[ $file != ci/packaging/generated/* ]] || file=ci/packaging/generated/done # one command makes them all
   [ -e "$build/$file" ] || grep -qwF -- "$file" <<<"$programs" || fail "$file is installed, and the target 'programs' does not build it"
 done <<<"$installed"
 [ ! -e "$scratch/installed" ] || fail "half an installation: $(find "$scratch/installed")"

@@ -91,6 +91,7 @@ def main(name: str, prefix: Path) -> int:
         "assay replay mix": "mixed/20260101T000000Z",
         "assay pack --store other a": "a b;$(x)/20260103T000000Z",
         "assay prune --name reg": "register",
+        "assay prune --verdict failed,val": "failed,valid",
         "assay run --store ot": "other",
         "assay run --store hist": "hist",
         "assay run --seed hist": "hist",
