@@ -156,10 +156,11 @@ class Report(browser.Test):
                          [(str(one["index"]), str(one["process"]), words(one)) for one in inside])
         left, right = self.x(window[0], window), self.x(window[1], window)
         whole = [one for one in inside if one["begin"] > 1e9 and one["end"] < 1.06e9]
-        middles = [[int(left + (right - left) * ((one["begin"] + one["end"]) / 2 - 1e9) / 6e7), one["process"] * LANE + 3]
+        # On the upper edge of each bar, which no line of the grid shines through.
+        middles = [[int(left + (right - left) * ((one["begin"] + one["end"]) / 2 - 1e9) / 6e7), one["process"] * LANE + 2]
                    for one in whole]
         self.assertTrue(all(self.are_blue(middles)), "an operation is not drawn")
-        self.assertIn(False, self.are_blue([[x, 3] for x in range(int(left), int(right))]), "a process never rests")
+        self.assertIn(False, self.are_blue([[x, 2] for x in range(int(left), int(right))]), "a process never rests")
         one = max(whole, key=lambda one: one["end"] - one["begin"])
         self.point("#processes", (one["begin"] + one["end"]) / 2e9, one["process"] * LANE + 10).click().perform()
         self.browser.wait(lambda: f"index {one['index']}\n" in self.browser.text("#chosen"), "its details")
