@@ -91,19 +91,19 @@ commit() {
   echo "$commit"
 }
 
-# write_night TITLE SEED BEGAN: what is told of the night as a whole. Of one that ran elsewhere, `commit` and `machines` are set.
+# write_night TITLE SEED BEGAN STRICT: what is told of the night as a whole. Of one that ran elsewhere, `commit` and `machines` are set.
 write_night() {
   jq -n --arg title "$1" --arg seed "$2" --arg began "$3" --arg ended "$(now)" --arg commit "${commit:-$(commit)}" \
     --arg machine "${machines:-$(nproc) processors, $(uname -sr)}" --argjson interrupted "$interrupted" --argjson not_begun "$not_begun" \
-    --arg trouble "${trouble-}" \
+    --arg trouble "${trouble-}" --argjson strict "$4" \
     '{title: $title, seed: $seed, began: $began, ended: $ended, commit: $commit, machine: $machine, interrupted: $interrupted, not_begun: $not_begun}
-     + if $trouble == "" then {} else {trouble: $trouble} end' >"$out/night.json"
+     + {strict: $strict} + if $trouble == "" then {} else {trouble: $trouble} end' >"$out/night.json"
 }
 
 # end_night TITLE SEED BEGAN STRICT: writes everything and ends the script with the exit code of the night.
 end_night() {
   local code
-  write_night "$1" "$2" "$3"
+  write_night "$1" "$2" "$3" "$4"
   write_summary
   write_junit
   code=$(night_exit_code "$4")

@@ -62,6 +62,8 @@ static bool describe(struct bytes *page, const json_t *event) {
                {"violation", "not linearizable: ", {"operation"}},
                {"failed", "failed: ", {"message"}},
                {"interrupted", "interrupted", {NULL}}};
+  if (strcmp(document_string(event, "phase", ""), "act") == 0) /* a step within a fault */
+    return false;
   for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
     if (strcmp(kinds[i].event, document_string(event, "event", "")) != 0)
       continue;

@@ -221,8 +221,9 @@ static const char *night_verdict(const json_t *night, const json_t *counts) {
   if (document_boolean(night, "interrupted", false))
     return "interrupted";
   const bool green = json_object_get(counts, "valid") || json_object_get(counts, "found");
-  return !green || json_object_get(counts, "vacuous") || json_object_get(counts, "unknown") ? "unknown"
-                                                                                            : "valid";
+  const bool gap = document_boolean(night, "strict", false) && json_object_get(counts, "skipped");
+  return !green || gap || json_object_get(counts, "vacuous") || json_object_get(counts, "unknown") ? "unknown"
+                                                                                                   : "valid";
 }
 
 static void read_night(json_t *row, const struct place *place, const char *directory, bool *changing) {
@@ -264,7 +265,7 @@ static void read_comparison(json_t *row, const struct place *place) {
   json_array_foreach(json_object_get(comparison, "designs"), i, design) {
     const bool broke = document_integer(design, "violations", 0) > 0 ||
                        strcmp(document_string(design, "verdict", ""), "invalid") == 0;
-    bytes_append_format(&designs, "%s%s %s", i > 0 ? ", " : "", document_string(design, "design", "?"),
+    bytes_append_format(&designs, "%s%s %s", i > 0 ? ", " : "", document_string(design, "title", "?"),
                         broke ? "broke" : "held");
   }
   set_bytes(row, "designs", &designs);

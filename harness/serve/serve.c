@@ -96,8 +96,10 @@ static enum MHD_Result on_request(void *site, struct MHD_Connection *connection,
     *state = site;
     return MHD_YES;
   }
-  if (*upload_size > 0)
-    return MHD_NO;
+  if (*upload_size > 0) { /* of a GET, where it means nothing */
+    *upload_size = 0;
+    return MHD_YES;
+  }
   struct site_answer answer;
   json_t *arguments = json_object();
   MHD_get_connection_values(connection, MHD_GET_ARGUMENT_KIND, add_argument, arguments);

@@ -138,12 +138,16 @@ class Serve(unittest.TestCase):
         self.assertIn('href="./store/mixed/1/"', page)
         self.assertIn('href="./logs/run-a.log?from=1"', page)
         self.assertEqual(self.states("/runs.json?q=nightly/first/"), {"1": "invalid"})
+        write(night / "results.jsonl", [{"verdict": "valid"}, {"verdict": "skipped"}])
+        self.assertEqual(self.states("/nights.json"), {"first": "valid"})
+        write(night / "night.json", {"strict": True})  # a gate
+        self.assertEqual(self.states("/nights.json"), {"first": "unknown"})
 
     def test_a_comparison_leads_to_its_smallest_case(self):
         subprocess.run([ASSAY, "compare", "--designs", "none", "--seeds", "1..30", "--no-processes", "--store", self.store],
                        check=True, stdout=subprocess.DEVNULL)
         [row] = self.server.rows("/comparisons.json")
-        self.assertEqual([row["state"], row["designs"]], ["expected", "none broke"])
+        self.assertEqual([row["state"], row["designs"]], ["expected", "ZooKeeper + none broke"])
         page = self.server.get(row["url"]).text
         [seed] = [seed for seed in self.server.rows("/simulator.json") if f'href="../none/sim/{seed["name"]}/"' in page]
         self.assertIn("sequence.svg", self.server.get(seed["url"]).text)
