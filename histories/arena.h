@@ -11,6 +11,11 @@ struct arena_room {
   size_t size; /* of the chunk */
 };
 
+struct named_process {
+  int64_t process;
+  struct text name;
+};
+
 struct history_arena {
   struct arena_chunk *chunks;
   struct arena_room things; /* aligned */
@@ -18,10 +23,17 @@ struct history_arena {
   struct numbered_texts texts;
   struct hash_table shared; /* share.h */
   size_t operation_capacity, nemesis_capacity;
-  uint64_t next_index;      /* the smallest that the next event may have */
-  int64_t last_time_ns;     /* of the last event */
-  bool last_was_completion; /* a completion has that time */
+  uint64_t next_index;                 /* the smallest that the next event may have */
+  int64_t last_time_ns;                /* of the last event */
+  bool last_was_completion;            /* a completion has that time */
+  struct hash_table process_names;     /* struct named_process */
+  bool has_other_nodes, has_fractions; /* recorded.h */
 };
+
+/* Notes what the file calls a process whose number is negative; the name is copied. */
+void history_name_process(struct history *history, int64_t process, struct text name);
+/* Absent: it has none. */
+struct text history_process_name(const struct history *history, int64_t process);
 
 /* A new operation at the end of the order of events, without completion. Its time and index are the caller's
  * to fill. */

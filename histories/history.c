@@ -32,6 +32,7 @@ void history_free(struct history *history) {
     pages_free(chunk, chunk->size);
   }
   numbered_texts_free(&history->arena->texts);
+  hash_table_free(&history->arena->process_names, sizeof(struct named_process));
   share_free(&history->arena->shared);
   pages_free(history->operations, history->arena->operation_capacity * sizeof *history->operations);
   free(history->arena);
@@ -261,6 +262,8 @@ void history_append(struct history *history, struct history *more) {
     history->nemesis_count++;
   }
   take_over_memory(arena, from);
+  arena->has_other_nodes |= from->has_other_nodes;
+  arena->has_fractions |= from->has_fractions;
   if (from->next_index > 0) { /* there was something */
     arena->last_was_completion = from->last_was_completion ||
                                  (arena->last_was_completion && arena->last_time_ns == from->last_time_ns);
@@ -326,6 +329,9 @@ struct history *history_subset(const struct history *history, const bool *keep, 
     copy_arguments(subset, &arguments, from->arguments);
     struct operation *to =
         history_add_operation(subset, &arguments, weakened ? ++new_process : from->process, from->op_id);
+    const struct text name = history_process_name(history, to->process);
+    if (name.data)
+      history_name_process(subset, to->process, name);
     to->invoke_event = renumber[from->invoke_event];
     to->invoke_time_ns = from->invoke_time_ns;
     to->invoke_index = from->invoke_index;

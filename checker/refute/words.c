@@ -45,19 +45,20 @@ static bool lists_subject(const struct teller *teller, const struct step *step) 
          path != PATH_ROOT && teller->problem->paths[path].parent == action->path;
 }
 
-/* Only what matters of it. */
+/* Only what matters of it. The evidence stands behind a "had". */
 static void add_answer(struct bytes *text, const struct teller *teller, uint32_t index) {
+  const char *showed = index == teller->evidence ? "shown" : "showed";
   const struct step *step = &teller->problem->steps[index];
   const struct expectation *expected = &step->actions[0].expected;
   const bool single = !step->batch && step->actions[0].expects && expected->code == ANSWER_OK;
   if (single && lists_subject(teller, step) && teller->trait == TRAIT_PRESENCE) {
-    bytes_append_format(text, "showed %s", listed(teller, &step->actions[0]) ? "" : "no ");
+    bytes_append_format(text, "%s %s", showed, listed(teller, &step->actions[0]) ? "" : "no ");
     explain_path(text, teller->problem, teller->refutation->subject.path);
     return;
   }
   if (single && lists_subject(teller, step) && teller->trait == TRAIT_CREATOR &&
       listed(teller, &step->actions[0])) {
-    bytes_append_format(text, "showed another ");
+    bytes_append_format(text, "%s another ", showed);
     explain_path(text, teller->problem, teller->refutation->subject.path);
     return;
   }

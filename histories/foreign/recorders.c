@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "histories/arena.h"
 #include "histories/json.h"
 
 /* False when it is none, or too long for one. */
@@ -37,7 +38,21 @@ int64_t recorded_process(struct history *history, struct text name) {
   double value;
   if (read_number(name, &value) && value == floor(value) && fabs(value) < 9e15)
     return (int64_t)value;
-  return -1 - (int64_t)history_text(history, name.data, name.size).number;
+  const int64_t process = -1 - (int64_t)history_text(history, name.data, name.size).number;
+  history_name_process(history, process, name);
+  return process;
+}
+
+int32_t recorded_node(struct history *history, struct text json) {
+  if (json.size >= 3 && json.data[0] == '"') {
+    const size_t before = json.data[1] == 'n' ? 2 : 1;
+    json = text_make(json.data + before, json.size - before - 1);
+  }
+  int64_t node = json.size > 0 ? 0 : INT64_MAX;
+  for (size_t i = 0; i < json.size && node <= INT32_MAX; i++)
+    node = json.data[i] >= '0' && json.data[i] <= '9' ? 10 * node + (json.data[i] - '0') : INT64_MAX;
+  history->arena->has_other_nodes |= node > INT32_MAX;
+  return node <= INT32_MAX ? (int32_t)node : -1;
 }
 
 /* ---- Texts ---- */

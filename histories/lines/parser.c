@@ -118,7 +118,8 @@ static void read_number(struct json *json, struct parsed_line *line, unsigned me
   }
 }
 
-static void read_time(struct json *json, struct parsed_line *line) {
+static void read_time(struct parser *parser, struct parsed_line *line) {
+  struct json *json = &parser->decoder.json;
   const char *at = json->at;
   struct text span;
   if (json_signed(json, &line->time_ns)) {
@@ -127,6 +128,7 @@ static void read_time(struct json *json, struct parsed_line *line) {
   } else if (skip_odd(json, at, line, LINE_TIME, &span)) {
     line->time_ns = recorded_time_ns(span);
     line->is_timed = recorded_number(span, &line->time);
+    parser->history->arena->has_fractions |= line->is_timed;
   }
 }
 
@@ -149,8 +151,10 @@ static bool read_process(struct parser *parser, struct parsed_line *line) {
   if (!line->nemesis && parser->is_later_part)
     return parser_defect(parser,
                          "the process is no whole number, and what others are called is not known here");
+  line->name = word.raw;
   if (!line->nemesis)
-    line->process = recorded_process(parser->history, line->name = word.raw);
+    line->process =
+        recorded_process(parser->history, word.escaped ? decode_string(&parser->decoder, &word) : word.raw);
   return true;
 }
 
@@ -162,13 +166,6 @@ static void read_hint(struct json *json, uint64_t *value) {
   json->problem = NULL;
   json->at = at;
   json_skip(json, NULL);
-}
-
-static bool read_node(struct json *json, struct parsed_line *line) {
-  uint64_t node = UINT64_MAX;
-  read_hint(json, &node);
-  line->node = node <= INT32_MAX ? (int32_t)node : -1;
-  return !json->problem;
 }
 
 static bool find_operation(struct parser *parser, struct parsed_line *line, char value);
@@ -212,12 +209,13 @@ static void read_content(struct parser *parser, struct parsed_line *line, unsign
 
 static void read_member(struct parser *parser, struct parsed_line *line, unsigned member) {
   struct json *json = &parser->decoder.json;
+  struct text node;
   switch (member) {
   case LINE_INDEX:
     read_number(json, line, member, &line->index);
     break;
   case LINE_TIME:
-    read_time(json, line);
+    read_time(parser, line);
     break;
   case LINE_PROCESS:
     read_process(parser, line);
@@ -232,7 +230,8 @@ static void read_member(struct parser *parser, struct parsed_line *line, unsigne
     read_number(json, line, member, &line->op_id);
     break;
   case LINE_NODE:
-    read_node(json, line);
+    if (json_skip(json, &node))
+      line->node = recorded_node(parser->history, node);
     break;
   case LINE_TERM:
     read_hint(json, &line->term);

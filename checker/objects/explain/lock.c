@@ -1,9 +1,9 @@
 /* explain_lock.c: a lock that two have at once, that is let go by one who has not got it, or that is refused
  * though it is free. */
-#include <inttypes.h>
 #include <stdlib.h>
 
 #include "checker/objects/explain/explain.h"
+#include "histories/recorded.h"
 
 #define NOBODY UINT32_MAX
 
@@ -194,18 +194,20 @@ static void name_acquire(const struct lock_story *story) {
 static void say(const struct lock_story *story) {
   struct reason *reason = story->reason;
   const uint32_t *calls = story->calls;
-  const int64_t process = call_of(story, calls[0])->process;
-  const int64_t other = calls[1] == NOBODY ? 0 : call_of(story, calls[1])->process;
+  char process[PROCESS_TEXT_SIZE], other[PROCESS_TEXT_SIZE] = "";
+  recorded_process_text(reason->history, call_of(story, calls[0])->process, process);
+  if (calls[1] != NOBODY)
+    recorded_process_text(reason->history, call_of(story, calls[1])->process, other);
   reason_name_contradicted(reason, calls[0]);
-  reason_say(reason, " by process %" PRId64, process);
+  reason_say(reason, " by process %s", process);
   switch (story->trouble) {
   case TWO_AT_ONCE:
-    reason_say(reason, " succeeded, but process %" PRId64 " had the lock since ", other);
+    reason_say(reason, " succeeded, but process %s had the lock since ", other);
     name_acquire(story);
     reason_say(reason, " and had not begun to release it");
     return;
   case NOT_HELD:
-    reason_say(reason, " succeeded, but process %" PRId64, process);
+    reason_say(reason, " succeeded, but process %s", process);
     if (calls[1] == NOBODY) {
       reason_say(reason, " had never acquired the lock");
       return;
@@ -216,7 +218,7 @@ static void say(const struct lock_story *story) {
     reason_name(reason, calls[2]);
     return;
   case NOT_LET_GO:
-    reason_say(reason, " was refused, but process %" PRId64 " had the lock since ", process);
+    reason_say(reason, " was refused, but process %s had the lock since ", process);
     name_acquire(story);
     return;
   default:
@@ -225,7 +227,7 @@ static void say(const struct lock_story *story) {
       reason_say(reason, "nobody had ever acquired it");
       return;
     }
-    reason_say(reason, "process %" PRId64 ", the last to have it since ", other);
+    reason_say(reason, "process %s, the last to have it since ", other);
     name_acquire(story);
     reason_say(reason, ", had released it by ");
     reason_name(reason, calls[2]);
