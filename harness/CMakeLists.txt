@@ -76,7 +76,7 @@ add_library(assay-harness STATIC
   bench/bench.c bench/master.c bench/scale.c bench/checker.c bench/report.c bench/cases.c bench/load.c bench/schedule.c
   bench/histogram.c bench/machine.c bench/work.c bench/peers/assay.c bench/peers/etcd.c bench/peers/peer.c bench/peers/wire.c
   bench/peers/zookeeper.c
-  report/report.c report/page.c report/counterexample.c report/lifelines.c report/html.c report/history_page.c
+  report/command.c report/report.c report/page.c report/counterexample.c report/lifelines.c report/html.c report/history_page.c
   report/explorer.c report/blocks.c report/order.c report/circumstances.c ${assets})
 if(ASSAY_BUGS)
   target_sources(assay-harness PRIVATE bugs/findings.c bugs/reason.c bugs/simulator.c bugs/processes.c)
@@ -120,7 +120,7 @@ set_tests_properties(e2e-disk-places PROPERTIES LABELS e2e RUN_SERIAL TRUE TIMEO
   ENVIRONMENT "ASSAY_BIN=${CMAKE_BINARY_DIR}/bin")
 
 # The commands as a person runs them: real masters, real faults; a second or more each, one at a time.
-foreach(name input text sim guided run calm violation online tls reads ending diagnostics pack store host cluster admin files restore http by_hand membership mount hung_mount nemesis_membership schedule stopping killed full_disk memory room disk ssh ssh_membership snapshot released bench bench_peers shared_journal system questions etcd power foreign)
+foreach(name input text report sim guided run calm violation online tls reads ending diagnostics pack store host cluster admin files restore http by_hand membership mount hung_mount nemesis_membership schedule stopping killed full_disk memory room disk ssh ssh_membership snapshot released bench bench_peers shared_journal system questions etcd power foreign)
   add_test(NAME e2e-${name} COMMAND ${ASSAY_TSAN} ${CMAKE_CURRENT_SOURCE_DIR}/test/e2e/${name}_test.sh)
   set_tests_properties(e2e-${name} PROPERTIES LABELS e2e RUN_SERIAL TRUE TIMEOUT 180 SKIP_RETURN_CODE 77
     ENVIRONMENT "ASSAY_BIN=${CMAKE_BINARY_DIR}/bin")

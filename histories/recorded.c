@@ -7,7 +7,8 @@
 #define NAME_BYTES_MAX 60u /* an escape takes four times as many at most */
 
 void history_name_process(struct history *history, int64_t process, struct text name) {
-  struct named_process *named = hash_table_add(&history->arena->process_names, sizeof *named, (uint64_t)process);
+  struct named_process *named =
+      hash_table_add(&history->arena->process_names, sizeof *named, (uint64_t)process);
   if (!named->name.data)
     named->name = history_copy_text(history, name.data, name.size);
 }
@@ -22,7 +23,8 @@ bool recorded_process_is_named(const struct history *history, int64_t process) {
   return history_process_name(history, process).data != NULL;
 }
 
-const char *recorded_process_text(const struct history *history, int64_t process, char out[PROCESS_TEXT_SIZE]) {
+const char *recorded_process_text(const struct history *history, int64_t process,
+                                  char out[PROCESS_TEXT_SIZE]) {
   const struct text name = history_process_name(history, process);
   if (!name.data) {
     snprintf(out, PROCESS_TEXT_SIZE, "%" PRId64, process);

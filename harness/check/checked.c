@@ -25,6 +25,8 @@ void checked_demand_answers(const struct history *history, struct check_result *
   char count[COUNT_TEXT_SIZE];
   if (history->count == 0)
     bytes_append_format(&why, "nobody asked anything: there is no operation in it");
+  else if (history->count == 1)
+    bytes_append_format(&why, "nobody was answered: its only operation did not succeed");
   else
     bytes_append_format(&why, "nobody was answered: of its %s operations not one succeeded",
                         count_text((int64_t)history->count, count));

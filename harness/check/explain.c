@@ -11,6 +11,7 @@
 #include "harness/commands.h"
 #include "harness/document.h"
 #include "harness/store/store.h"
+#include "histories/recorded.h"
 
 #define SHOWN_MAX 30
 
@@ -69,9 +70,10 @@ static void surroundings_read(const char *history_path, struct surroundings *aro
 }
 
 /* "process 7 at n2 (term 4), 12.041 s to 12.044 s, commit index 133087"; what is not known is left out. */
-static void print_circumstances(const struct operation *operation, int64_t zero_ns, bool timed) {
-  char time[STORY_TIME_SIZE];
-  printf("      process %" PRId64, operation->process);
+static void print_circumstances(const struct history *history, const struct operation *operation,
+                                int64_t zero_ns, bool timed) {
+  char time[STORY_TIME_SIZE], process[PROCESS_TEXT_SIZE];
+  printf("      process %s", recorded_process_text(history, operation->process, process));
   if (operation->node >= 0)
     printf(" at n%d", operation->node);
   if (operation->node >= 0 && operation->term != 0)
@@ -92,7 +94,7 @@ static void print_reason(const struct checked *checked, const struct surrounding
                                       .roles = checked->result.roles,
                                       .timeline = around->known ? &around->timeline : NULL,
                                       .primary_reads = around->primary_reads};
-  json_t *story = story_tell(&source);
+  json_t *story = history_is_timed(checked->history) ? story_tell(&source) : NULL; /* it is told in times */
   if (story)
     printf("\n%s.\n", shown(document_string(story, "sentence", "")));
   /* A second line ends in a flag to copy. */
@@ -108,14 +110,18 @@ static void print_counterexample(const struct checked *checked, const struct sur
   const int64_t zero_ns = story_zero_ns(checked->history, around->known ? &around->timeline : NULL);
   const bool timed = history_is_timed(checked->history);
   char count[COUNT_TEXT_SIZE];
-  printf("%s is not linearizable: %zu of its %s operations are enough to show it.\n\n", shown(checked->path),
-         counterexample->count, count_text((int64_t)checked->history->count, count));
+  printf("%s is not linearizable: ", shown(checked->path));
+  if (checked->history->count == 1)
+    printf("its only operation shows it.\n\n");
+  else
+    printf("%zu of its %s operations %s enough to show it.\n\n", counterexample->count,
+           count_text((int64_t)checked->history->count, count), counterexample->count == 1 ? "is" : "are");
   for (size_t i = 0; i < counterexample->count && i < SHOWN_MAX; i++) {
     const struct operation *operation = &counterexample->operations[i];
     char text[2000];
     operation_print(operation, text, sizeof text);
     printf("  [%zu] index %" PRIu64 "  %s\n", i + 1, operation->invoke_index, text);
-    print_circumstances(operation, zero_ns, timed);
+    print_circumstances(counterexample, operation, zero_ns, timed);
   }
   if (counterexample->count > SHOWN_MAX)
     printf("  … and %zu more; assay shrink writes them\n", counterexample->count - SHOWN_MAX);
@@ -160,7 +166,9 @@ int explain_command(int argc, char **argv) {
   if (code >= 0)
     return code;
   if (count != 1) {
-    fprintf(stderr, "assay explain: which history? assay explain FILE, or a run (latest, TEST/TIME)\n");
+    fprintf(
+        stderr,
+        "assay explain: which history? One at a time: assay explain FILE, or a run (latest, TEST/TIME)\n");
     return EXIT_USAGE;
   }
   struct checked checked;

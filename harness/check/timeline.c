@@ -247,15 +247,17 @@ int timeline_read(const char *path, struct timeline *timeline, struct error *err
     return status;
   }
   const char *at = (const char *)content.data, *limit = at + content.size;
-  while (at < limit) {
+  for (size_t line = 1; at < limit; line++) {
     const char *end = memchr(at, '\n', (size_t)(limit - at));
-    if (!end)
-      break;
-    json_t *event = json_loadb(at, (size_t)(end - at), 0, NULL);
-    if (event)
+    json_t *event = end ? json_loadb(at, (size_t)(end - at), 0, NULL) : NULL;
+    if (json_is_object(event)) {
       take(timeline, event);
+      timeline->event_count++;
+    } else if (timeline->defect_line == 0) {
+      timeline->defect_line = line;
+    }
     json_decref(event);
-    at = end + 1;
+    at = end ? end + 1 : limit;
   }
   bytes_free(&content);
   derive(timeline);

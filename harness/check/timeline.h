@@ -73,6 +73,8 @@ struct timeline {
   json_t *replica_nodes; /* as the nemesis reported them; NULL when not compared */
   json_t *followed;      /* how the check beside the run ended, NULL: there was none, or it was ended */
   json_t *violation;     /* what it found, NULL: nothing */
+  size_t event_count;
+  size_t defect_line; /* the first that is no event, or has no end, from 1; 0: none */
   /* Derived. */
   size_t elections;                   /* changes of term with a primary, after the first */
   int64_t longest_without_primary_ns; /* while the load ran */
@@ -88,7 +90,7 @@ bool timeline_fault_hits(const struct timeline *timeline, const struct timeline_
 const char *timeline_fault_effect(const struct timeline *timeline, const struct timeline_fault *fault,
                                   int32_t node);
 
-/* A torn last line is passed over: the run may have been killed. */
+/* Lines that are no events are passed over, as a torn last one: the run may have been killed. */
 int timeline_read(const char *path, struct timeline *timeline, struct error *error);
 void timeline_free(struct timeline *timeline);
 

@@ -6,6 +6,7 @@
 
 #include "harness/check/story.h"
 #include "harness/report/html.h"
+#include "histories/recorded.h"
 
 /* A counterexample that is not minimal may be long: further operations have no bar, and the last ones no row.
  */
@@ -15,6 +16,7 @@
 struct counterexample_view {
   const struct history *history;
   const struct timeline *timeline;
+  size_t accused;
   int64_t zero_ns;
   int64_t *times; /* of each event; NULL: the history has none */
   size_t count;   /* of events */
@@ -128,11 +130,13 @@ static void append_operation(struct bytes *page, const struct counterexample_vie
   static const char *const classes[] = {"operation ok", "operation fail", "operation info"};
   const struct operation *operation = &view->history->operations[index];
   const bool open = operation->complete_event == NO_EVENT || operation->outcome == OUTCOME_INFO;
-  char text[4000], node[64] = "";
+  char text[4000], node[64] = "", process[PROCESS_TEXT_SIZE];
   operation_print(operation, text, sizeof text);
-  html_format(page, "<div class=\"row\"><div class=\"what\"><b>[%zu]</b> <code>", index + 1);
+  html_format(page, "<div class=\"row%s\"><div class=\"what\"><b>[%zu]</b> <code>",
+              index == view->accused ? " accused" : "", index + 1);
   html_text(page, text);
-  html_format(page, "</code><small>process %" PRId64, operation->process);
+  html_raw(page, "</code><small>process ");
+  html_text(page, recorded_process_text(view->history, operation->process, process));
   if (operation->node >= 0)
     story_place(operation->node, operation->term, node);
   html_format(page, "%s%s", node[0] ? " · " : "", node);
@@ -147,12 +151,13 @@ static void append_operation(struct bytes *page, const struct counterexample_vie
   html_raw(page, "</div>\n");
 }
 
-void counterexample_append(struct bytes *page, const struct history *counterexample,
+void counterexample_append(struct bytes *page, const struct history *counterexample, size_t accused,
                            const struct timeline *timeline, int64_t zero_ns) {
   if (counterexample->count == 0)
     return;
   struct counterexample_view view = {.history = counterexample,
                                      .timeline = timeline,
+                                     .accused = accused,
                                      .zero_ns = zero_ns,
                                      .times = times_of(counterexample),
                                      .count = counterexample->event_count};

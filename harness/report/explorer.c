@@ -1,5 +1,6 @@
 #include "harness/report/explorer.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "harness/document.h"
@@ -8,6 +9,7 @@
 #include "harness/report/counterexample.h"
 #include "harness/report/html.h"
 #include "harness/report/lifelines.h"
+#include "histories/recorded.h"
 
 /* Of a counterexample that is not minimal, only so many are marked. */
 #define MARKED_MAX 200u
@@ -131,6 +133,21 @@ static json_t *describe_order(struct marked_operations *marked, const struct exp
   return described;
 }
 
+/* By the numbers of those that have one. */
+static json_t *name_processes(const struct history *history) {
+  json_t *names = json_object();
+  for (size_t i = 0; i < history->count; i++) {
+    const int64_t process = history->operations[i].process;
+    char number[24], name[PROCESS_TEXT_SIZE];
+    if (!recorded_process_is_named(history, process))
+      continue;
+    snprintf(number, sizeof number, "%" PRId64, process);
+    if (!json_object_get(names, number))
+      json_object_set_new(names, number, document_text(recorded_process_text(history, process, name)));
+  }
+  return names;
+}
+
 static void append_charts(struct bytes *page, const struct explorer_source *source) {
   const struct history *history = source->told.history;
   if (!history || history->count == 0)
@@ -143,6 +160,7 @@ static void append_charts(struct bytes *page, const struct explorer_source *sour
   find_order(&order, source);
   json_object_set_new(data, "counterexample", mark_counterexample(&marked, source));
   json_object_set_new(data, "order", describe_order(&marked, source, &order, &axis));
+  json_object_set_new(data, "names", name_processes(history));
   circumstances_add(data, &source->told, source->calm, &axis);
   blocks_add(data, &(struct blocks_source){.history = history,
                                            .timed = timed,
@@ -156,6 +174,54 @@ static void append_charts(struct bytes *page, const struct explorer_source *sour
   longest_order_free(&order);
 }
 
+size_t explorer_total(const char *page) {
+  static const char member[] = "\"total\":";
+  const char *data = strstr(page, "<script type=\"application/json\" id=\"data\">{\"timed\":");
+  const char *total = data ? strstr(data, member) : NULL;
+  return total ? strtoul(total + strlen(member), NULL, 10) : 0;
+}
+
+/* "[2] at n1": an operation of the counterexample as the charts show it. */
+static void append_tag(struct bytes *page, const struct history *counterexample, size_t at, size_t accused) {
+  html_format(page, "<b%s>[%zu]", at == accused ? " class=\"accused\"" : "", at + 1);
+  if (counterexample->operations[at].node >= 0)
+    html_format(page, " at n%" PRId32, counterexample->operations[at].node);
+  html_raw(page, "</b>");
+}
+
+/* The checker names operations by "(index 24)": each of the counterexample gets its tag. */
+static void append_explanation(struct bytes *page, const struct explorer_source *source) {
+  static const char word[] = "(index ";
+  const struct history *counterexample = source->told.counterexample;
+  const size_t count = counterexample ? counterexample->count : 0,
+               accused = count > 0 ? accused_in(source) : 0;
+  char *text = xstrdup(source->explanation), *rest = text;
+  html_raw(page, "<pre id=\"explanation\">");
+  for (char *found = text, *end; (found = strstr(found, word)); found = end) {
+    const uint64_t index = strtoull(found + strlen(word), &end, 10);
+    size_t at = 0;
+    while (at < count && counterexample->operations[at].invoke_index != index)
+      at++;
+    if (at == count || *end != ')' || end == found + strlen(word))
+      continue;
+    *end = '\0';
+    html_text(page, rest);
+    html_raw(page, ", ");
+    append_tag(page, counterexample, at, accused);
+    *end = ')';
+    rest = end;
+  }
+  html_text(page, rest);
+  html_raw(page, "</pre>\n");
+  free(text);
+  if (count < 2)
+    return;
+  html_raw(page, "<p id=\"accused\" class=\"dim\">The answer that is accused, and red below, is ");
+  append_tag(page, counterexample, accused, accused);
+  html_format(page, " (index %" PRIu64 "); the rest of the counterexample is what it contradicts.</p>\n",
+              counterexample->operations[accused].invoke_index);
+}
+
 static void append_reason(struct bytes *page, const struct explorer_source *source) {
   if (source->story) {
     html_raw(page, "<p class=\"told\">");
@@ -163,7 +229,7 @@ static void append_reason(struct bytes *page, const struct explorer_source *sour
     html_raw(page, ".</p>\n");
   }
   if (source->explanation)
-    html_element(page, "pre", "id=\"explanation\"", source->explanation);
+    append_explanation(page, source);
 }
 
 static void append_steps(struct bytes *page, const struct explorer_source *source) {
@@ -171,12 +237,13 @@ static void append_steps(struct bytes *page, const struct explorer_source *sourc
   const struct history *counterexample = source->told.counterexample;
   const struct timeline *timeline = source->told.timeline ? source->told.timeline : &nothing;
   const int64_t zero_ns = story_zero_ns(source->told.history, timeline);
+  const size_t accused = counterexample && counterexample->count > 0 ? accused_in(source) : 0;
   if (counterexample || source->story)
     html_raw(page, "<h2>The violation, step by step</h2>\n");
   if (counterexample)
-    counterexample_append(page, counterexample, timeline, zero_ns);
+    counterexample_append(page, counterexample, accused, timeline, zero_ns);
   if (source->story)
-    lifelines_append(page, source->story, counterexample, timeline, zero_ns);
+    lifelines_append(page, source->story, counterexample, accused, timeline, zero_ns);
 }
 
 void explorer_append(struct bytes *page, const struct explorer_source *source) {

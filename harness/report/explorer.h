@@ -19,4 +19,7 @@ struct explorer_source {
 /* What is wrong in words, the charts, and the counterexample step by step: of each what there is. */
 void explorer_append(struct bytes *page, const struct explorer_source *source);
 
+/* How many operations the history had of which this page was made; 0: it has no charts. */
+size_t explorer_total(const char *page);
+
 #endif

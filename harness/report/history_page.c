@@ -9,28 +9,37 @@
 #include "harness/report/explorer.h"
 #include "harness/report/html.h"
 #include "harness/report/page.h"
+#include "histories/recorded.h"
 
 /* Functions of a model that takes any. */
 #define FUNCTIONS_MAX 64u
 
 /* ---- Head ---- */
 
+/* Our own words and numbers: text and markup alike. */
 static void append_sentence(struct bytes *page, const struct checked *checked) {
+  const bool one = checked->history->count == 1;
+  const char *operations = one ? "operation" : "operations";
   char all[COUNT_TEXT_SIZE], few[COUNT_TEXT_SIZE];
   count_text((int64_t)checked->history->count, all);
   switch (checked->result.verdict) {
   case VERDICT_VALID:
-    html_format(page, "Linearizable: one order explains all answers of %s operations", all);
+    html_format(page, "Linearizable: one order explains %s of %s %s", one ? "the answer" : "all answers", all,
+                operations);
     return;
   case VERDICT_INVALID:
-    html_format(page, "Not linearizable: %s of %s operations are enough to show it",
-                count_text((int64_t)checked->result.counterexample->count, few), all);
+    if (one)
+      html_raw(page, "Not linearizable: its only operation shows it");
+    else
+      html_format(page, "Not linearizable: %s of %s operations %s enough to show it",
+                  count_text((int64_t)checked->result.counterexample->count, few), all,
+                  checked->result.counterexample->count == 1 ? "is" : "are");
     return;
   case VERDICT_UNKNOWN:
-    html_format(page, "Not decided: %s operations", all);
+    html_format(page, "Not decided: %s %s", all, operations);
     return;
   default:
-    html_format(page, "Nothing was checked: %s operations, and no answer to any", all);
+    html_format(page, "Nothing was checked: %s %s, and no answer", all, operations);
   }
 }
 
@@ -74,6 +83,54 @@ static void append_head(struct bytes *page, const struct checked *checked) {
   html_raw(page, "</p>\n");
 }
 
+/* ---- How the file was read ---- */
+
+/* No request over a network is answered so soon. */
+#define LATENCY_LEAST_NS 20000
+
+/* Whole numbers are nanoseconds. A recorder may have meant a coarser unit since 1970: then the first time is
+ * a date of this century in it, and most operations take next to no time. Says so if that is so. */
+static void append_other_unit(struct bytes *page, const struct history *history) {
+  static const struct {
+    const char *name, *second; /* as which a second is shown */
+    int64_t in_second;
+  } units[] = {{"seconds", "1 ns", 1}, {"milliseconds", "1 µs", 1000}, {"microseconds", "1 ms", 1000000}};
+  const int64_t year_2000_s = 946684800, year_2100_s = 4102444800;
+  size_t slow = 0;
+  for (size_t i = 0; i < history->count; i++) {
+    const struct operation *operation = &history->operations[i];
+    slow += operation->complete_event != NO_EVENT &&
+            (double)operation->complete_time_ns - (double)operation->invoke_time_ns >= LATENCY_LEAST_NS;
+  }
+  for (size_t i = 0; i < ARRAY_SIZE(units) && 2 * slow < history->count; i++) {
+    const int64_t first_s = history->operations[0].invoke_time_ns / units[i].in_second;
+    if (first_s >= year_2000_s && first_s < year_2100_s)
+      html_format(page,
+                  "<p class=\"warning\">The times look like %s since 1970, but whole numbers are read as "
+                  "nanoseconds: what this page calls %s is then 1 s. The verdict is the same.</p>\n",
+                  units[i].name, units[i].second);
+  }
+}
+
+static void append_reading(struct bytes *page, const struct history *history) {
+  if (history_is_timed(history) && recorded_fractions(history)) {
+    html_raw(
+        page,
+        "<p class=\"dim\">Times with a fraction were read as seconds (from 10¹¹ on as milliseconds, from "
+        "10¹⁴ on as microseconds), whole numbers as nanoseconds.</p>\n");
+  } else if (history_is_timed(history)) {
+    html_raw(page, "<p class=\"dim\">Times were read as nanoseconds.</p>\n");
+    append_other_unit(page, history);
+  }
+  if (recorded_other_nodes(history))
+    html_raw(
+        page,
+        "<p class=\"warning\">Nodes are drawn when they are numbers, or called n1, n2, … This history has "
+        "others: they have no rows, and their answers are shown without a node.</p>\n");
+}
+
+/* ---- The history ---- */
+
 /* A run's history, or the simulator's, has its faults and elections beside it. */
 static bool read_timeline(const char *history, struct timeline *timeline) {
   const char *slash = strrchr(history, '/');
@@ -91,7 +148,7 @@ static void append_history(struct bytes *page, const struct checked *checked, co
                                     .history = checked->history,
                                     .counterexample = result->counterexample,
                                     .roles = result->roles};
-  json_t *story = result->counterexample ? story_tell(&told) : NULL;
+  json_t *story = result->counterexample && history_is_timed(checked->history) ? story_tell(&told) : NULL;
   explorer_append(page, &(struct explorer_source){.told = told,
                                                   .story = story,
                                                   .explanation = result->explanation,
@@ -145,10 +202,11 @@ int history_page_write(const char *path, const struct checked *checked, const ch
                        struct error *error) {
   struct bytes page = {0};
   append_head(&page, checked);
+  append_reading(&page, checked->history);
   append_history(&page, checked, initial);
   append_tallies(&page, checked->history);
   page_end(&page);
-  const int status = file_replace(path, page.data, page.size, error);
+  const int status = page_save(path, &page, error);
   bytes_free(&page);
   return status;
 }
@@ -164,7 +222,7 @@ int history_page_report(const char *store, const char *argument, const struct hi
   bytes_append_format(&path, output ? "%s" : "%s.html", output ? output : name);
   bytes_append_u8(&path, 0);
   const char *page = (const char *)path.data;
-  const int status = file_is_same(checked.path, page)
+  const int status = !page_is_printed(page) && file_is_same(checked.path, page)
                          ? error_set(&error, ERR_BAD_INPUT, "%s is the history itself", page)
                          : history_page_write(page, &checked, flags ? flags->initial : NULL, &error);
   if (status != 0) {
@@ -173,7 +231,12 @@ int history_page_report(const char *store, const char *argument, const struct hi
     document_print(json_pack("{s:s, s:s, s:s}", "history", as_utf8(checked.path), "report", as_utf8(page),
                              "verdict", verdict_name(checked.result.verdict)));
   } else {
-    printf("%s\n", shown_on(stdout, page));
+    struct bytes sentence = {0};
+    append_sentence(&sentence, &checked);
+    fprintf(stderr, "%.*s.\n", (int)sentence.size, (const char *)sentence.data);
+    bytes_free(&sentence);
+    if (!page_is_printed(page))
+      printf("%s\n", shown_on(stdout, page));
   }
   bytes_free(&path);
   checked_close(&checked);

@@ -9,8 +9,8 @@
 int history_page_write(const char *path, const struct checked *checked, const char *initial,
                        struct error *error);
 
-/* `assay report` of a history that is no run's: finds and checks it, writes the page, and prints where it is.
- * `output` NULL: beside the file. Returns the exit code. */
+/* `assay report` of a history that is no run's: finds and checks it, writes the page, and prints where it is,
+ * and the verdict on standard error. `output` NULL: beside the file. Returns the exit code. */
 int history_page_report(const char *store, const char *argument, const struct history_flags *flags,
                         const char *output, bool json);
 

@@ -16,6 +16,7 @@
 #include "harness/check/story.h"
 #include "harness/document.h"
 #include "harness/report/html.h"
+#include "histories/recorded.h"
 
 #define NODES_MAX 9
 #define CLIENTS_MAX 8
@@ -174,14 +175,25 @@ static void append_heads(struct bytes *page, const struct lifelines *lines) {
   html_raw(page, "<div class=\"step head\"><div></div>");
   for (size_t i = 0; i < lines->node_count; i++)
     html_format(page, "<div>n%" PRId32 "</div>", lines->nodes[i]);
-  for (size_t i = 0; i < lines->client_count; i++)
-    html_format(page, "<div title=\"process %" PRId64 "\">p%" PRId64 "</div>", lines->clients[i],
-                lines->clients[i]);
+  for (size_t i = 0; i < lines->client_count; i++) {
+    const bool named =
+        lines->counterexample && recorded_process_is_named(lines->counterexample, lines->clients[i]);
+    char name[PROCESS_TEXT_SIZE];
+    if (named)
+      recorded_process_text(lines->counterexample, lines->clients[i], name);
+    else
+      snprintf(name, sizeof name, "%" PRId64, lines->clients[i]);
+    html_raw(page, "<div title=\"process ");
+    html_text(page, name);
+    html_raw(page, named ? "\">" : "\">p");
+    html_text(page, name);
+    html_raw(page, "</div>");
+  }
   html_raw(page, "<div></div></div>\n");
 }
 
 void lifelines_append(struct bytes *page, const json_t *story, const struct history *counterexample,
-                      const struct timeline *timeline, int64_t zero_ns) {
+                      size_t accused, const struct timeline *timeline, int64_t zero_ns) {
   struct lifelines lines = {.timeline = timeline, .counterexample = counterexample, .zero_ns = zero_ns};
   const json_t *events = json_object_get(story, "events"), *event;
   size_t i;
@@ -193,7 +205,9 @@ void lifelines_append(struct bytes *page, const json_t *story, const struct hist
   json_array_foreach(events, i, event) {
     const int64_t at_ns = document_integer(event, "at_ns", 0);
     char time[STORY_TIME_SIZE];
-    html_format(page, "<div class=\"step\"><div class=\"time\">%s</div>", story_time(at_ns, time));
+    html_format(page, "<div class=\"step%s\"><div class=\"time\">%s</div>",
+                document_integer(event, "operation", 0) == (int64_t)accused + 1 ? " accused" : "",
+                story_time(at_ns, time));
     append_cells(page, &lines, event, at_ns + zero_ns);
     append_words(page, &lines, event);
     html_raw(page, "</div>\n");

@@ -2,6 +2,7 @@
 
 #include <openssl/evp.h>
 #include <openssl/sha.h>
+#include <unistd.h>
 
 #include "harness/report/html.h"
 
@@ -39,4 +40,16 @@ void page_end(struct bytes *page) {
   html_format(page, "%s<script>%s</script>\n<script>%s</script>\n</body></html>\n",
               (const char *)report_credit_html, (const char *)report_library_js,
               (const char *)report_script_js);
+}
+
+bool page_is_printed(const char *path) {
+  return strcmp(path, "-") == 0;
+}
+
+int page_save(const char *path, const struct bytes *page, struct error *error) {
+  if (!page_is_printed(path))
+    return file_replace(path, page->data, page->size, error);
+  if (file_write_all(STDOUT_FILENO, page->data, page->size) != 0)
+    return error_set_errno(error, ERR_IO, "cannot write the page to standard output");
+  return 0;
 }

@@ -9,4 +9,9 @@
 void page_begin(struct bytes *page, const char *verdict, const char *name);
 void page_end(struct bytes *page);
 
+/* Whether the path means standard output: it is "-". */
+bool page_is_printed(const char *path);
+/* Replaces the file in one step, or prints the page. */
+int page_save(const char *path, const struct bytes *page, struct error *error);
+
 #endif

@@ -15,12 +15,17 @@
 #include "harness/store/pack_readme.h"
 #include "harness/store/store.h"
 
+#define LACKS_BEGIN "<div id=\"lacks\" class=\"warning\">"
+
 struct material {
   const char *run; /* its directory */
-  const json_t *test, *result;
+  json_t *test, *result;
   const struct history *history; /* NULL: none could be read */
-  const struct history *counterexample;
-  struct error unread; /* why one of those two is missing though its file is there */
+  struct history *own_history;   /* that one, if it was read here */
+  struct history *counterexample;
+  struct bytes lacks; /* as report_write_again() tells them */
+  bool lacks_operations;
+  bool has_result; /* its file is there */
   struct timeline timeline;
   bool timeline_known;
   json_t *story; /* NULL: nothing is wrong, or the history does not say which nodes answered */
@@ -31,13 +36,27 @@ struct material {
 static void append_head(struct bytes *page, const struct material *material) {
   page_begin(page, document_string(material->result, "verdict", "failed"),
              document_string(material->test, "name", "run"));
-  html_text(page, document_string(material->result, "sentence", "This run never came to a result."));
+  html_text(page, document_string(material->result, "sentence",
+                                  material->has_result ? "This run's result cannot be read."
+                                                       : "This run never came to a result."));
   html_raw(page, "</h1>\n<p class=\"dim\">");
-  html_text(page, document_string(material->test, "name", ""));
-  html_raw(page, " · ");
-  html_text(page, document_string(material->test, "began", ""));
-  html_raw(page, " · seed ");
-  html_format(page, "%" PRId64 "</p>\n", document_integer(material->test, "seed", 0));
+  html_text(page, document_string(material->test, "name", material->run));
+  if (json_is_string(json_object_get(material->test, "began"))) {
+    html_raw(page, " · ");
+    html_text(page, document_string(material->test, "began", ""));
+  }
+  if (json_is_integer(json_object_get(material->test, "seed")))
+    html_format(page, " · seed %" PRId64, document_integer(material->test, "seed", 0));
+  html_raw(page, "</p>\n");
+}
+
+static void append_lacks(struct bytes *page, const struct bytes *lacks) {
+  if (lacks->size == 0)
+    return;
+  html_raw(page, LACKS_BEGIN "<b>Not all of this run could be read.</b>");
+  for (size_t at = 0; at < lacks->size; at += strlen((const char *)lacks->data + at) + 1)
+    html_element(page, "p", NULL, (const char *)lacks->data + at);
+  html_raw(page, "</div>\n");
 }
 
 static struct story_source told_of(const struct material *material) {
@@ -50,11 +69,6 @@ static struct story_source told_of(const struct material *material) {
 
 static void append_history(struct bytes *page, const struct material *material) {
   const bool valid = strcmp(document_string(material->result, "history_verdict", ""), "valid") == 0;
-  if (material->unread.code != 0) {
-    html_raw(page, "<p>This page lacks what cannot be read: ");
-    html_text(page, material->unread.message);
-    html_raw(page, "</p>\n");
-  }
   explorer_append(page,
                   &(struct explorer_source){
                       .told = told_of(material),
@@ -136,12 +150,14 @@ static void append_cluster(struct bytes *page, const json_t *result) {
 }
 
 static void append_parameters(struct bytes *page, const struct material *material) {
+  if (json_object_size(material->test) == 0)
+    return;
   html_raw(page, "<h2>Again</h2>\n");
   html_element(page, "pre", NULL, document_string(material->test, "command", ""));
   html_raw(page, "<details><summary>All parameters</summary>\n<table>\n");
   const char *name;
   json_t *value;
-  json_object_foreach((json_t *)material->test, name, value) {
+  json_object_foreach(material->test, name, value) {
     if (!json_is_object(value) && !json_is_array(value) && strcmp(name, "command") != 0)
       append_row(page, name, material->test, name);
   }
@@ -168,6 +184,7 @@ static void append_files(struct bytes *page, const struct material *material) {
 
 static void append_page(struct bytes *page, const struct material *material) {
   append_head(page, material);
+  append_lacks(page, &material->lacks);
   append_history(page, material);
   append_calm(page, json_object_get(material->result, "calm"));
   append_table(page, "Operations", summary_operation_columns, ARRAY_SIZE(summary_operation_columns),
@@ -180,15 +197,87 @@ static void append_page(struct bytes *page, const struct material *material) {
   page_end(page);
 }
 
-/* ---- The page ---- */
+/* ---- What the run's directory holds ---- */
 
-static struct history *read_beside(const char *run, const char *name, struct error *error) {
+static void note_lack(struct material *material, const char *what, const struct error *why) {
+  bytes_append_format(&material->lacks, "the page lacks %s: %s", what, why->message);
+  bytes_append_u8(&material->lacks, 0);
+}
+
+static bool holds(const struct material *material, const char *name) {
+  char *path = store_run_file(material->run, name);
+  const bool found = path != NULL;
+  free(path);
+  return found;
+}
+
+static json_t *read_document(struct material *material, const char *name, const char *what) {
+  struct error why = {0};
+  json_t *document = document_read_in(material->run, name, &why);
+  if (json_object_size(document) > 0)
+    return document;
+  if (document)
+    error_set(&why, ERR_BAD_INPUT, "%s/%s tells nothing", material->run, name);
+  note_lack(material, what, &why);
+  json_decref(document);
+  return NULL;
+}
+
+/* `why` is also set when the history that is returned has a torn end. */
+static struct history *read_beside(const char *run, const char *name, struct error *why) {
   char *path = store_run_file(run, name);
   struct history *history = NULL;
-  if (!path || history_read(path, &history, NULL, error) != 0)
+  struct error warning = {0};
+  if (!path)
+    error_set(why, ERR_NOT_FOUND, "%s/%s is not there", run, name);
+  else if (history_read(path, &history, &warning, why) != 0)
     history = NULL;
+  else
+    *why = warning;
   free(path);
   return history;
+}
+
+static void read_operations(struct material *material) {
+  const int64_t counted = document_integer(material->result, "operations", -1);
+  struct error why = {0};
+  material->history = material->own_history = read_beside(material->run, STORE_HISTORY, &why);
+  if (material->history && (int64_t)material->history->count < counted) {
+    why = (struct error){0};
+    error_set(&why, ERR_BAD_INPUT, "%s/%s has only %zu of the run's %" PRId64, material->run, STORE_HISTORY,
+              material->history->count, counted);
+  }
+  material->lacks_operations = why.code != 0 && (counted != 0 || holds(material, STORE_HISTORY));
+  if (material->lacks_operations)
+    note_lack(material, material->history ? "operations" : "the operations", &why);
+}
+
+static void read_counterexample(struct material *material) {
+  static const char name[] = "counterexample.jsonl";
+  struct error why = {0};
+  if (!holds(material, name) &&
+      json_array_size(json_object_get(material->result, "counterexample_operations")) == 0)
+    return;
+  material->counterexample = read_beside(material->run, name, &why);
+  if (why.code != 0)
+    note_lack(material, material->counterexample ? "part of the counterexample" : "the counterexample", &why);
+}
+
+static void read_events(struct material *material) {
+  char *path = path_join(material->run, "events.jsonl");
+  const struct timeline *timeline = &material->timeline;
+  struct error why = {0};
+  const bool read = timeline_read(path, &material->timeline, &why) == 0;
+  material->timeline_known = read && timeline->event_count > 0;
+  if (read && timeline->defect_line != 0)
+    error_set(&why, ERR_BAD_INPUT, "%s:%zu: this line is no event", path, timeline->defect_line);
+  else if (read && timeline->event_count == 0)
+    error_set(&why, ERR_BAD_INPUT, "%s is empty", path);
+  /* A run that failed before its load may have had none. */
+  if (why.code != 0 &&
+      (timeline->defect_line != 0 || document_integer(material->result, "operations", -1) != 0))
+    note_lack(material, "events (faults, elections)", &why);
+  free(path);
 }
 
 /* As it was told when the run ended; runs of older versions are told anew. */
@@ -200,32 +289,91 @@ static json_t *find_story(const struct material *material) {
   return told ? json_incref(told) : wrong ? story_tell(&source) : NULL;
 }
 
-int report_write(const char *run, const struct history *history, struct error *error) {
-  struct material material = {.run = run, .history = history};
-  struct history *read = history ? NULL : read_beside(run, "history.jsonl", &material.unread);
-  struct history *counterexample = read_beside(run, "counterexample.jsonl", &material.unread);
-  json_t *test = document_read_in(run, "test.json", NULL),
-         *result = document_read_in(run, "result.json", NULL);
-  char *events = path_join(run, "events.jsonl"), *path = path_join(run, "report.html");
+/* `history` NULL: the run's is read. */
+static void material_read(struct material *material, const char *run, const struct history *history) {
+  *material = (struct material){.run = run, .history = history};
+  material->test = read_document(material, "test.json", "the parameters");
+  material->result = read_document(material, "result.json", "the verdict");
+  material->has_result = holds(material, "result.json");
   if (!history)
-    material.history = read;
-  material.counterexample = counterexample;
-  material.test = test;
-  material.result = result;
-  /* Without events the page lacks its faults, and says nothing wrong. */
-  material.timeline_known = timeline_read(events, &material.timeline, NULL) == 0;
-  material.story = find_story(&material);
+    read_operations(material);
+  read_counterexample(material);
+  read_events(material);
+  material->story = find_story(material);
+}
+
+static void material_free(struct material *material) {
+  timeline_free(&material->timeline);
+  bytes_free(&material->lacks);
+  json_decref(material->story);
+  history_free(material->own_history);
+  history_free(material->counterexample);
+  json_decref(material->test);
+  json_decref(material->result);
+}
+
+/* ---- The page ---- */
+
+static int write_page(const struct material *material, const char *path, struct error *error) {
   struct bytes page = {0};
-  append_page(&page, &material);
-  const int status = file_replace(path, page.data, page.size, error);
+  append_page(&page, material);
+  const int status = page_save(path, &page, error);
   bytes_free(&page);
-  timeline_free(&material.timeline);
-  json_decref(material.story);
-  history_free(read);
-  history_free(counterexample);
-  json_decref(test);
-  json_decref(result);
-  free(events);
+  return status;
+}
+
+/* Whether the page at `path` has more operations than a new one would. Pages of older versions do not tell
+ * how many they have: all, unless they say otherwise. */
+static bool has_more_operations(const char *path, const struct material *material) {
+  struct bytes old = {0};
+  bool more = false;
+  if (file_read(path, &old, NULL) == 0 && old.size > 0) {
+    bytes_append_u8(&old, 0);
+    const char *page = (const char *)old.data;
+    const size_t total = explorer_total(page);
+    more = total > 0 ? total > (material->history ? material->history->count : 0)
+                     : material->lacks_operations && !strstr(page, LACKS_BEGIN);
+  }
+  bytes_free(&old);
+  return more;
+}
+
+static int check_place(const struct material *material, const char *path, struct error *error) {
+  bool is_own = false;
+  for (size_t i = 0; i < ARRAY_SIZE(run_files); i++) { /* the first is the page itself */
+    char *file = path_join(material->run, run_files[i].name);
+    const bool same = file_is_same(file, path);
+    free(file);
+    if (same && i > 0)
+      return error_set(error, ERR_IO, "%s is a file of the run; --output writes the page elsewhere", path);
+    is_own |= same;
+  }
+  if ((is_own || material->lacks_operations) && has_more_operations(path, material))
+    return error_set(error, ERR_IO,
+                     "%s stays as it is, for it has operations that a new page would lack; --output writes "
+                     "one elsewhere",
+                     path);
+  return 0;
+}
+
+int report_write(const char *run, const struct history *history, struct error *error) {
+  struct material material;
+  char *path = path_join(run, "report.html");
+  material_read(&material, run, history);
+  const int status = write_page(&material, path, error);
+  material_free(&material);
   free(path);
+  return status;
+}
+
+int report_write_again(const char *run, const char *path, struct bytes *lacks, struct error *error) {
+  struct material material;
+  material_read(&material, run, NULL);
+  if (material.lacks.size > 0)
+    bytes_append(lacks, material.lacks.data, material.lacks.size);
+  int status = page_is_printed(path) ? 0 : check_place(&material, path, error);
+  if (status == 0)
+    status = write_page(&material, path, error);
+  material_free(&material);
   return status;
 }

@@ -1,4 +1,4 @@
-/* list.c: `assay list` and `assay report`: looking at stored runs. */
+/* list.c: `assay list`: the stored runs. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -6,8 +6,6 @@
 #include "base/base.h"
 #include "harness/commands.h"
 #include "harness/document.h"
-#include "harness/report/history_page.h"
-#include "harness/report/report.h"
 #include "harness/store/store.h"
 #include "harness/table.h"
 
@@ -94,76 +92,5 @@ int list_command(int argc, char **argv) {
                               FLAGS(flags),
                               .run = list_runs,
                               .context = &s},
-      argc, argv);
-}
-
-struct report_settings {
-  const char *store, *of, *output;
-  bool json;
-  struct history_flags history;
-};
-
-/* `found`: the history that the name leads to. The page of FILE is FILE.html, also when that is FILE.zst now.
- */
-static int report_file(struct report_settings *settings, const char *found) {
-  const size_t size = strlen(settings->of);
-  struct bytes page = {0};
-  if (!settings->output && strncmp(found, settings->of, size) == 0 &&
-      strcmp(found + size, PACKED_SUFFIX) == 0) {
-    bytes_append_format(&page, "%s.html", settings->of);
-    bytes_append_u8(&page, 0);
-  }
-  int exit_code = history_flags_take(&settings->history, "assay report");
-  if (exit_code == 0)
-    exit_code = history_page_report(settings->store, settings->of, &settings->history,
-                                    page.data ? (const char *)page.data : settings->output, settings->json);
-  history_flags_free(&settings->history);
-  bytes_free(&page);
-  return exit_code;
-}
-
-static int write_report(void *context, struct error *error) {
-  struct report_settings *settings = context;
-  char *run = NULL, *file = NULL;
-  int status = store_run_find(settings->store, settings->of, &run, error);
-  if (status != 0 && store_history_find(settings->store, settings->of, &file, NULL) == 0) {
-    const int exit_code = report_file(settings, file);
-    free(file);
-    return exit_code;
-  }
-  if (status == 0 && (settings->output || history_flags_any(&settings->history)))
-    status = error_set(error, ERR_BAD_INPUT,
-                       "--output, --format, --model, --keys and --initial are for files; the page of a run "
-                       "is its report.html");
-  if (status == 0)
-    status = report_write(run, NULL, error);
-  if (status == 0 && settings->json)
-    document_print(json_pack("{s:s, s:s+}", "run", as_utf8(run), "report", as_utf8(run), "/report.html"));
-  else if (status == 0)
-    printf("%s/report.html\n", shown_on(stdout, run));
-  free(run);
-  return status;
-}
-
-int report_command(int argc, char **argv) {
-  struct report_settings s = {.store = "store"};
-  struct flag flags[3 + HISTORY_FLAGS] = {
-      RUNS_FLAG(&s.store),
-      {"output", FLAG_STRING, &s.output, "PAGE", "of a file: where the page goes (default FILE.html)", 0, 0},
-      {"json", FLAG_BOOL, &s.json, NULL, "print where the page is as a JSON object", 0, 0},
-  };
-  history_flags_declare(&s.history, check_model_names, flags + 3);
-  return command_run(
-      &(struct command_frame){
-          .program = "assay report",
-          .summary = "Writes report.html of a run again: a directory, TEST/TIME, or latest. Of any\n"
-                     "other history, or - for standard input, it checks it and writes a page with the\n"
-                     "verdict, the reason, and who asked what when.",
-          .positional = "RUN|FILE",
-          .values = {&s.of},
-          .question = "which run? assay report RUN (assay list shows them; 'latest' is one)",
-          FLAGS(flags),
-          .run = write_report,
-          .context = &s},
       argc, argv);
 }

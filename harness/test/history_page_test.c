@@ -43,7 +43,8 @@ Test(history_page, shows_what_contradicts_what) {
   char *page = render(stale);
   cr_expect_not_null(strstr(page, "3 of 4 operations are enough"));
   cr_expect_not_null(strstr(page, "which is stale"));
-  cr_expect_eq(count(page, "<div class=\"row\">"), 3, "a row for each of them");
+  cr_expect_eq(count(page, "<div class=\"row\">"), 2, "a row for each of them");
+  cr_expect_eq(count(page, "<div class=\"row accused\">"), 1);
   cr_expect_not_null(strstr(page, "\"stuck\":{\"position\":3,"));
   cr_expect_null(strstr(page, "<b>1"), "text of the history is text");
   cr_expect_not_null(strstr(page, "0.015 s"));

@@ -1,6 +1,6 @@
 // What is told of the thing under the pointer, and of the operation that was clicked.
 // A chart's probe(x, y) gives {operation}, {title, lines}, or nothing.
-/* global byId, clamp, countText, data, durationText, element, operations, timeText, view */
+/* global byId, clamp, countText, data, durationText, element, operations, processText, timeText, view */
 /* exported tookText, periodText, hover, chosenCard */
 
 function tookText(operation) {
@@ -21,7 +21,7 @@ function describeOperation(operation) {
   const answered = operations.unanswered[operation] ? "" : ` to ${timeText(end, step)}`;
   const faults = data.faults.filter((fault) => fault.from <= end && fault.to >= begin).slice(0, 5);
   const lines = [
-    [`process ${operations.process[operation]}`, place && `answered by ${place}`,
+    [`process ${processText(operations.process[operation])}`, place && `answered by ${place}`,
       more && more.commit && `log index ${more.commit}`, more && `index ${more.index}`].filter(Boolean).join(" · "),
     `${timeText(begin, step)}${answered} (${tookText(operation)})`,
     ...faults.map((fault) => `during ${fault.name} ${fault.targets}`),

@@ -32,7 +32,8 @@ function assignLanes() {
     one.lane = taken < free.length ? free[taken++] : lanes[lanes.push({process: one.number, marked: 0, row: 0}) - 1];
   }
   for (const operation of operations.markOf.keys()) list[placeOf[operation]].lane.marked = 1;
-  lanes.sort((a, b) => b.marked - a.marked || a.process - b.process).forEach((lane, row) => lane.row = row);
+  // The numbers of those with names fall in the order in which they came.
+  lanes.sort((a, b) => b.marked - a.marked || Math.abs(a.process) - Math.abs(b.process)).forEach((lane, row) => lane.row = row);
   const rows = Uint32Array.from(list, (one) => one.lane.row);
   for (let i = 0; i < placeOf.length; i++) placeOf[i] = rows[placeOf[i]];
   return {of: placeOf, processes: lanes.map((lane) => lane.process)};

@@ -1,5 +1,5 @@
 // The operations of the window as a table, a page at a time: text to search, copy, and read aloud.
-/* global byId, clamp, countText, element, operations, timeText, tookText, view */
+/* global byId, clamp, countText, element, operations, processText, timeText, tookText, view */
 /* exported listing */
 
 const PAGE_ROWS = 200;
@@ -18,7 +18,7 @@ const listing = {
 
   row(i) {
     const more = operations.more(i);
-    const numbers = [more ? more.index : "–", operations.process[i], timeText(operations.begin[i]), tookText(i)];
+    const numbers = [more ? more.index : "–", processText(operations.process[i]), timeText(operations.begin[i]), tookText(i)];
     return element("tr", {onclick: () => view.choose(i)}, ...numbers.map((cell) => element("td", {}, String(cell))),
       ...[operations.place(i), operations.words(i)].map((cell) => element("td", {className: "text"}, cell)));
   },

@@ -1,6 +1,6 @@
 // Puts the explorer together, and says in words how far the order came and what the page keeps.
 /* global axis, byId, chosenCard, countText, data, durationText, element, forgetColours, hover, latency, listing, operations,
-   overview, processes, scene, steer, steerByKeys, throughput, timeText, view */
+   overview, periodText, processes, scene, steer, steerByKeys, throughput, timeText, view */
 
 const PLACES_MAX = 6; // buttons for operations of the counterexample
 
@@ -12,6 +12,16 @@ function offerPlaces() {
       "Violation"),
     ...marks.map(({number, operation}) =>
       element("button", {title: operations.words(operation), onclick: () => view.showOperation(operation)}, `[${number}]`)));
+}
+
+// The faults that were on during an operation, or else the last before it. Nothing where no faults are known.
+function faultsText(operation) {
+  const begun = data.faults.filter((fault) => fault.from <= operations.end[operation]);
+  const on = begun.filter((fault) => fault.to >= operations.begin[operation]);
+  const text = (fault) => `${`${fault.name} ${fault.targets}`.trim()}, ${periodText(fault)}`;
+  if (on.length) return `Faults meanwhile: ${on.slice(-PLACES_MAX).map(text).join("; ")}. `;
+  if (begun.length) return `No fault was on; the last had been ${text(begun.reduce((a, b) => a.to > b.to ? a : b))}. `;
+  return data.faults.length ? "No fault had been on by then. " : "";
 }
 
 function tellOrder() {
@@ -36,7 +46,7 @@ function tellOrder() {
     earlier ? element("b", {}, "This is not the first violation. ") : "",
     data.order.count ? `The longest order, of ${count}, explains every answer before ${until}. The next, ` : "The answer ",
     element("code", {}, words.length > 160 ? `${words.slice(0, 160)}…` : words), place && ` (${place})`,
-    data.order.count ? ", fits nowhere" : " fits nowhere", why ? `: ${why}. ` : ". ",
+    data.order.count ? ", fits nowhere" : " fits nowhere", why ? `: ${why}. ` : ". ", earlier ? faultsText(stuck.operation) : "",
     element("button", {onclick: goThere}, "Go there"));
 }
 

@@ -1,5 +1,5 @@
 // What stays at the top: the whole history with the window in it, and the window's time axis.
-/* global byId, countText, data, durationText, faultColour, operations, Painter, ticks, timeText, view, violationTime */
+/* global byId, clamp, countText, data, durationText, faultColour, operations, Painter, ticks, timeText, view, violationTime */
 /* exported overview, axis */
 
 const OVERVIEW_HEIGHT = 34, OVERVIEW_BINS = 300, MARK_REACH = 8; // pixels around the violation in which a click means it
@@ -56,6 +56,18 @@ const overview = {
   },
 };
 
+// The window without the margins around the history. Its length is that between its ends as they are written.
+function windowText() {
+  const [from, to] = [view.from, view.to].map((time) => clamp(time, 0, operations.last));
+  if (!data.timed) {
+    const first = Math.ceil(from), last = Math.floor(to);
+    return `${timeText(first)} to ${timeText(last)} · ${durationText(last - first + 1)}`;
+  }
+  const step = Math.min(10 ** Math.floor(Math.log10(Math.max((to - from) / 100, 1))), 1e9);
+  const [first, last] = [from, to].map((time) => Math.round(time / step) * step);
+  return `${timeText(first, step)} to ${timeText(last, step)} · ${durationText(last - first)}`;
+}
+
 const axis = {
   pans: true,
 
@@ -76,8 +88,6 @@ const axis = {
       painter.text(label, flag, 10, {name: "bad", align: "center", bold: true});
       painter.fill("bad", violation - .75, 17, 1.5, 7);
     }
-    const fine = view.span / 100;
-    byId("window").textContent = `${timeText(Math.max(view.from, 0), fine)} to ${timeText(view.to, fine)} · ` +
-      `${durationText(view.span)} · ${countText(view.visible.length, "operation")}`;
+    byId("window").textContent = `${windowText()} · ${countText(view.visible.length, "operation")}`;
   },
 };

@@ -1,5 +1,5 @@
 // Every operation of the window as a bar in its process's row, and the order that was found as a line through them.
-/* global assignLanes, byId, countText, INFO, operations, OUTCOMES, Painter, view */
+/* global assignLanes, byId, countText, INFO, operations, OUTCOMES, Painter, processText, view */
 /* exported processes */
 
 const LANE = 20, LANES_SEEN_MAX = 16.5; // the half one says that there are more
@@ -65,11 +65,13 @@ const processes = {
     const extent = painter.extent(operations.begin[i], operations.end[i], 1), y = this.top(i), outcome = operations.outcome[i];
     const mark = operations.markOf.get(i), pale = view.matches && !view.matches[i];
     const name = mark && (mark === operations.marks[0] || !mark.number) ? "bad" : pale ? "line" : OUTCOMES[outcome];
+    const whose = this.shared.has(this.lanes.of[i]) ? `${processText(operations.process[i], "p")}: ` : "";
     if (!extent || y < -LANE || y > this.height) return;
     if (mark || i === view.chosen) extent[1] = Math.max(extent[1], 5);
     if (extent[1] < 4) painter.fill(name, extent[0], y + 2, extent[1], LANE - 4, .7);
     else painter.bar(name, extent, y + 2, LANE - 4, {
-      label: extent[1] > 30 ? operations.words(i) : "", mono: true, bold: Boolean(mark), name: pale ? "dim" : "text",
+      label: extent[1] > 30 ? operations.words(i).replace(/^(\[\d+\] )?/, (number) => number + whose) : "",
+      mono: true, bold: Boolean(mark), name: pale ? "dim" : "text",
       alpha: mark ? .4 : .14, edge: mark ? 2 : 1, dash: outcome === INFO ? [4, 3] : []});
     if (i === view.chosen) painter.bar("text", [extent[0] - 1, extent[1] + 2], y + 1, LANE - 2, {alpha: 0, edge: 1.5});
   },
@@ -84,14 +86,22 @@ const processes = {
     return points.length > 0;
   },
 
-  // A row bears the name of the first process that it shows.
+  // A row bears the names of the processes that it shows in the window: "p1", "p1, p11", or of more the first and the last.
   drawNames(painter, first, count) {
-    const names = this.lanes.processes.slice(first, first + count);
-    for (let at = Math.min(view.visible.length, 20 * BARS_MAX); at-- > 0;) {
-      const row = this.lanes.of[view.visible[at]] - first;
-      if (row >= 0 && row < names.length) names[row] = operations.process[view.visible[at]];
+    const rows = Array.from({length: count}, () => []), {visible} = view, {process} = operations, lanes = this.lanes.of;
+    for (let at = 0; at < visible.length; at++) {
+      const row = lanes[visible[at]] - first;
+      if (row < 0 || row >= count) continue;
+      const seen = rows[row], one = process[visible[at]];
+      if (seen.length === 0 || seen[seen.length - 1] !== one) seen[Math.min(seen.length, 2)] = one;
     }
-    names.forEach((name, row) => painter.caption(`p${name}`, (first + row + .5) * LANE - this.scrolled));
+    this.shared = new Set();
+    rows.forEach((seen, row) => {
+      const names = seen.map((one) => processText(one, "p"));
+      if (seen.length > 1) this.shared.add(first + row);
+      painter.caption(names.length > 2 ? `${names[0]} … ${names[2]}` : names.join(", "),
+        (first + row + .5) * LANE - this.scrolled);
+    });
   },
 
   draw() {

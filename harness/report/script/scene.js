@@ -115,7 +115,13 @@ const scene = {
 
   drawCalm(painter, y) {
     const looks = {calm: ["good", "calm weather"], stall: ["other", "this machine stalled"], broken: ["bad", "promise broken"]};
+    const [calm] = data.calm;
     painter.caption("calm", y + ROW / 2);
+    this.spots.push({extent: [0, view.width], y, height: ROW, found: {title: "calm weather",
+      lines: ["The time without faults, in which every operation must be answered soon.", calm.text]}});
+    if (!data.calm.some((one) => painter.extent(one.from, one.to)))
+      painter.text(`calm weather, the time without faults, is outside this window: ${periodText(calm)}`,
+        view.left + 4, y + ROW / 2, {name: "dim", room: view.plotWidth - 8, backed: true});
     painter.inPlot(() => data.calm.forEach((one) => this.period(painter, looks[one.what][0], one, y + 2, 18, looks[one.what][1],
       {lines: [one.text], edge: 0, alpha: one.what === "calm" ? .15 : .5})));
   },

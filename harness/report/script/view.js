@@ -73,7 +73,7 @@ class View {
     this.redraw();
   }
 
-  // Only operations that have each of these words, in their own or in "n2, term 3" or "p7", stand out.
+  // Only operations that have each of these words, in their own or in "n2, term 3" or as their process, stand out.
   async setFilter(filter) {
     byId("filter").value = this.filter = filter;
     const wanted = filter.split(/\s+/).filter(Boolean);
@@ -87,7 +87,9 @@ class View {
   demand(word) {
     const [, letter, number] = /^([np])(\d+)$/.exec(word) || [], byKind = [];
     const column = letter === "n" ? operations.node : operations.process;
+    const named = Number(Object.keys(data.names).find((process) => data.names[process] === word));
     const has = (i) => {
+      if (operations.process[i] === named) return true;
       if (letter) return column[i] === Number(number);
       if (operations.more(i) || operations.markOf.has(i)) return operations.words(i).includes(word);
       const kind = operations.kind[i];

@@ -1,6 +1,6 @@
 // What the page was given (explorer.c), and numbers and times as people read them.
 // The files of this folder become one script; each names what it takes from those before it, and what it gives.
-/* exported byId, data, element, countText, durationText, timeText, placeText, roundStep, clamp */
+/* exported byId, data, element, countText, durationText, timeText, placeText, processText, roundStep, clamp */
 "use strict";
 
 const byId = (id) => document.getElementById(id);
@@ -35,6 +35,9 @@ function placeText(node, term) {
   if (node < 0) return "";
   return term ? `n${node}, term ${term}` : `n${node}`;
 }
+
+// "alice", or "p7" with that prefix.
+const processText = (process, prefix = "") => process in data.names ? data.names[process] : `${prefix}${process}`;
 
 // The least of 1, 2, 5, 10 … that is not below `rough`.
 function roundStep(rough) {

@@ -2,6 +2,7 @@
 import json
 import os
 import random
+import re
 import subprocess
 import urllib.parse
 
@@ -124,6 +125,16 @@ class Report(browser.Test):
             return arguments[0].map(([x, y]) => 4 * (y * canvas.width + x)).map((at) => pixels[at + 2] > pixels[at] + 40);
         """, points)
 
+    def painted(self):
+        """The words that one frame puts on the charts."""
+        return self.browser.run("""
+            const texts = [], {fillText} = CanvasRenderingContext2D.prototype;
+            CanvasRenderingContext2D.prototype.fillText = (text) => texts.push(text);
+            view.draw();
+            CanvasRenderingContext2D.prototype.fillText = fillText;
+            return texts;
+        """)
+
     def assert_window(self, window, expected):
         for got, wanted in zip(window, expected):
             self.assertAlmostEqual(got, wanted, delta=(expected[1] - expected[0]) / 50)
@@ -194,6 +205,10 @@ class Report(browser.Test):
         first = self.open(self.report(self.write("run/history.jsonl", lines)))
         self.assertTrue(1 < first[0] < 1.995 and 4.001 < first[1] < 5, f"{first} is not from the fault to the lie")
         self.assertRegex(self.browser.text(".told"), r"n1, cut off since 1.995 s \(partition-primary\).* at 4.001 s")
+        self.assertIn("[2] at n1", self.browser.text("#accused"))
+        self.assertEqual(self.browser.run("return [...document.querySelectorAll('.when i.operation')]"
+                                          ".map((bar) => getComputedStyle(bar).borderColor)"),
+                         ["rgb(59, 118, 196)", "rgb(194, 47, 47)"])
         self.assertRegex(self.browser.text("#order"), r"of 400 operations.*before 4.001000 s.*\[2\] exists /x.*n1, term 3.*\[1\]")
         for time, y, told in [(3.5, 12, "partition-primary n1"), (1.8, 36, "n1 primary, term 3"),
                               (3.5, 36, "n1 still primary of term 3"), (3.5, 58, "cut off"), (3.5, 83, "n2 primary, term 4")]:
@@ -208,16 +223,40 @@ class Report(browser.Test):
     def test_an_earlier_violation_than_the_counterexample_is_told(self):
         lines, _ = split_brain()
         self.write("old/counterexample.jsonl", [lines[0], *lines[601:603], *lines[801:803]])
-        self.write("old/result.json", [{"verdict": "invalid", "history_verdict": "invalid"}])
+        self.write("old/result.json", [{"verdict": "invalid", "history_verdict": "invalid",
+                                        "calm": {"from_ns": 6 * 10**9, "to_ns": 7 * 10**9}}])
         self.write("old/test.json", [{"name": "old"}])
+        self.write("old/events.jsonl", [{"event": "fault", "phase": "installed", "fault": "pause-one", "targets": ["n3"],
+                                         "time_ns": 1500 * 10**6}])
         lines[201].update(f="exists", value={"path": "/d7"})
         lines[202].update(f="exists", value={"exists": False})
         run = self.write("old/history.jsonl", lines).parent
         subprocess.run([browser.program("assay"), "report", run], check=True, stdout=subprocess.DEVNULL)
         self.open(run / "report.html")
         self.assertRegex(self.browser.text("#order"), r"not the first.*of 100 operations.*exists /d7.*mkdir /d7 \(index 14\)")
+        self.assertIn("Faults meanwhile: pause-one n3, from 0.500 s on", self.browser.text("#order"))
+        self.assertTrue(any("outside this window: 6.000 s to 7.000 s" in text for text in self.painted()))
         window = self.after(self.actions().click(self.browser.find("#order button")))
         self.assertTrue(0.9 < window[0] < 1.001 < window[1] < 1.1, window)
+
+    def test_rows_are_called_after_what_is_in_the_window(self):
+        lines = []
+        for second, process in enumerate([1, 11, "al", "bo"]):  # each takes the row of the one before
+            lines += [{"process": process, "type": kind, "f": "write", "value": second, "time": second * 10**9 + after}
+                      for kind, after in [("invoke", 0), ("info", 512_345_678)]]
+        page = self.report(self.write("h.jsonl", lines))
+        for fragment, name, caption in [("#from=0&to=1.2", "p1, p11", "0.00 s to 1.20 s · 1.2 s"),
+                                        ("#from=2.1&to=2.4", "al", "2.100 s to 2.400 s · 300 ms"),
+                                        ("#from=0.6&to=0.9", None, "0.600 s to 0.900 s · 300 ms"),
+                                        ("", "p1 … bo", "0.00 s to 3.51 s · 3.51 s")]:
+            self.open(page, fragment)
+            names = [text for text in self.painted() if re.fullmatch(r"(p-?\d+|al|bo)\b[^:]*", text)]
+            self.assertEqual(names, [name] if name else [])
+            self.assertIn(caption, self.browser.text("#window"))
+        self.assertIn("p11: write 1", " ".join(self.painted()))
+        self.assertEqual([row[1] for row in self.table()], ["1", "11", "al", "bo"])
+        self.open(page, "#filter=bo")
+        self.assertEqual([row[1] for row in self.table()], ["bo"])
 
     def test_hostile_names_run_nothing(self):
         lines = [{"process": "nemesis", "type": "info", "f": HOSTILE, "value": HOSTILE, "time": 500}]
@@ -249,7 +288,7 @@ class Report(browser.Test):
     def test_a_history_without_times_counts_events(self):
         self.open(self.report(self.write("h.jsonl", [{"type": "invoke", "process": 0, "f": "read"},
                                                      {"type": "ok", "process": 0, "f": "read", "value": 9}])))
-        self.assertIn("event 0", self.browser.text("#window"))
+        self.assertIn("event 0 to event 1 · 2 events", self.browser.text("#window"))
         self.assertFalse(self.browser.find("#plots").is_displayed())
         self.assertIn("[1] read → ok 9 fits nowhere", self.browser.text("#order"))
 

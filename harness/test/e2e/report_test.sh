@@ -1,0 +1,95 @@
+#!/usr/bin/env bash
+# `assay report`: what it says of a damaged run and never replaces, where the page goes, and how it calls things.
+source "$(dirname "$0")/lib.sh"
+tar --no-same-owner -C "$scratch" -xf "$(dirname "$0")/../released/6991645/runs.tar.zst"
+cd "$scratch" || exit 1
+released=$(readlink -f runs/latest)
+has() { grep -qE -- "$2" "$1" || fail "$1 does not say /$2/"; }
+copy() { rm -rf run && cp -r "$1" run; }
+
+# -- a whole run
+cp -r "$released" whole
+[ "$("$assay" report whole 2>&1)" = "$(readlink -f whole)/report.html" ] || fail "of a whole run: $("$assay" report whole 2>&1)"
+! grep -q 'id="lacks"' whole/report.html || fail "a whole run lacks something"
+expect 0 '^mail.html$' "$assay" report whole --output mail.html
+cmp mail.html whole/report.html || fail "--output writes another page"
+"$assay" report whole --output - | cmp - mail.html || fail "--output - prints something else than the page"
+expect 3 'is a file of the run' "$assay" report whole --output whole/result.json
+expect 64 'leave one out' "$assay" report whole --output - --json
+expect 64 'One at a time' "$assay" report whole whole
+
+# -- operations are lost: the page stays, of this version or of an older one
+for good in whole "$released"; do
+  for damage in 'rm run/history.jsonl' 'truncate -s 3000 run/history.jsonl' 'sed -i 21,\$d run/history.jsonl' \
+    'truncate -s 0 run/history.jsonl' 'rm run/history.jsonl run/result.json'; do
+    copy "$good" && eval "$damage"
+    expect 3 'warning: the page lacks .*operations: .*run/history.jsonl' "$assay" report run
+    expect 3 'report.html stays as it is' "$assay" report run
+    cmp run/report.html "$good/report.html" || fail "after $damage the page was replaced"
+    expect 0 'warning' "$assay" report run --output less.html
+    has less.html 'id="lacks".*operations: .*run/history.jsonl'
+    expect 0 'warning' "$assay" report run --output less.html
+    rm less.html
+  done
+done
+
+# -- something else is lost: the page says so
+for name in events.jsonl test.json result.json; do
+  for damage in 'rm run/$name' 'truncate -s 0 run/$name' 'truncate -s 30 run/$name' 'gzip <mail.html >run/$name'; do
+    copy whole && eval "$damage"
+    [ -e run/test.json ] || continue # then it is no run, and report.html is not touched
+    expect 0 "warning: the page lacks .*run/$name" "$assay" report run
+    has run/report.html "id=\"lacks\".*run/$name"
+    ! grep -q ' · seed 0<' run/report.html || fail "after $damage the page invents a seed"
+  done
+done
+
+# -- files
+line() { echo "{\"process\":$1,\"type\":\"$2\",\"f\":\"$3\",\"value\":$4,\"time\":$5${6:+,\"node\":$6}}"; }
+stale() { # FIRST_TIME FRACTION NODE NODE
+  line '"alice"' invoke write 1 "$1$2" && line '"alice"' ok write 1 "$(($1 + 1))$2" "$3"
+  line '"b\u00f6b<i>\u001b"' invoke read null "$(($1 + 7))$2" && line '"b\u00f6b<i>\u001b"' ok read null "$(($1 + 8))$2" "$4"
+}
+stale 1700000000000 '' '"n1"' '"n2"' >ms.jsonl
+[ "$("$assay" report ms.jsonl 2>said)" = ms.jsonl.html ] || fail "standard output has more than the path"
+has said '^Not linearizable: 2 of 2 operations'
+"$assay" report ms.jsonl --output - 2>/dev/null | cmp - ms.jsonl.html && [ ! -e ./- ] || fail "--output - of a file"
+has ms.jsonl.html 'look like milliseconds since 1970'
+has ms.jsonl.html 'process alice · n1'
+has ms.jsonl.html 'class="row accused".*process böb&lt;i&gt;\\x1b · n2'
+has ms.jsonl.html '\(index 2, <b class="accused">\[2\] at n2</b>\)'
+has ms.jsonl.html '\(index 0, <b>\[1\] at n1</b>\)'
+! grep -qE 'process -|>p-|b<i>|they have no rows' ms.jsonl.html || fail "ms.jsonl.html miscalls a process or a node"
+expect 1 'process böb<i>\\x1b at n2' "$assay" explain ms.jsonl
+sed 's/,"time":[0-9]*//' ms.jsonl >timeless.jsonl
+for command in 'explain' 'report --output -'; do
+  "$assay" $command timeless.jsonl >told 2>&1
+  has told 'at n2'
+  ! grep -qE 'answered \[2\] at' told || fail "$command invents times"
+done
+
+stale 1700000000 '' '"a"' '"b"' >s.jsonl
+stale 1700000000 .5 1 2 >fractions.jsonl
+stale 5000000 000000 1 2 >ns.jsonl
+for name in s fractions ns; do expect 0 '' "$assay" report $name.jsonl; done
+has s.jsonl.html 'look like seconds since 1970'
+has s.jsonl.html 'they have no rows'
+has fractions.jsonl.html 'fraction were read as seconds'
+has ns.jsonl.html 'read as nanoseconds'
+! grep -q 'since 1970' ns.jsonl.html fractions.jsonl.html || fail "times that were read rightly are doubted"
+
+printf '{:process %s, :type :%s, :f :acquire}\n' '"alice"' invoke '"alice"' ok :bob invoke :bob ok >lock.edn
+expect 1 'by process bob succeeded, but process alice had the lock' "$assay" explain lock.edn --model lock
+{ line -2 invoke read null 1 && line -2 ok read 9 2; } >one.jsonl
+expect 1 'process -2' "$assay" explain one.jsonl
+for command in 'report one.jsonl' 'explain one.jsonl'; do has <("$assay" $command 2>&1) 'its only operation shows it'; done
+{ cat one.jsonl && line 0 invoke write 1 3 && line 0 ok write 1 4; } >two.jsonl
+for command in 'report two.jsonl' 'explain two.jsonl'; do has <("$assay" $command 2>&1) '1 of (its )?2 operations is enough'; done
+
+{
+  line 0 invoke list '{"path":"/"}' 1 && line 1 invoke mkdir '{"path":"/a"}' 2
+  line 0 ok list '{"entries":[{"name":"a"}]}' 3
+  line 0 invoke list '{"path":"/"}' 4 && line 0 ok list '{"entries":[]}' 5
+} >listed.jsonl
+expect 1 'showed no /a, but .* had shown /a' "$assay" explain listed.jsonl
+finish
