@@ -15,6 +15,8 @@
 #include "histories/packed/seek_table.h"
 
 #define PACKED_SIZE ((size_t)256 << 10)
+/* So much is held back until its checksum has been seen. */
+#define HELD_MAX_SIZE (2 * PACKED_FRAME_SIZE)
 
 enum packing { PACKING_UNKNOWN, PACKING_NONE, PACKING_GZIP, PACKING_ZSTD };
 
@@ -33,6 +35,8 @@ struct packed_file {
   struct seek_table table; /* empty: it has none */
   size_t frame;            /* that is being read */
   size_t at, left;         /* what of `packed` was not used yet */
+  struct bytes plain;      /* what was decompressed last */
+  size_t plain_at;         /* so much of it was handed out */
   unsigned char packed[PACKED_SIZE];
 };
 
@@ -113,6 +117,7 @@ void packed_file_close(struct packed_file *file) {
     inflateEnd(&file->gzip);
   ZSTD_freeDStream(file->zstd);
   seek_table_free(&file->table);
+  bytes_free(&file->plain);
   close(file->descriptor);
   free(file);
 }
@@ -146,6 +151,11 @@ static bool begins_as_zstd(const unsigned char *at) {
   return magic == 0xFD2FB528 || (magic & ~0xFu) == 0x184D2A50;
 }
 
+static int damaged(const struct packed_file *file, const char *why, struct error *error) {
+  return error_set(error, ERR_BAD_INPUT, "%s: its compressed data are damaged (%s); take another copy",
+                   file->path, why);
+}
+
 /* By the first bytes; gzip's: RFC 1952, section 2.3.1. A pipe may hand them out one by one. */
 static int recognise(struct packed_file *file, struct error *error) {
   static const unsigned char gzip[] = {0x1F, 0x8B};
@@ -169,6 +179,10 @@ static int recognise(struct packed_file *file, struct error *error) {
     file->zstd = ZSTD_createDStream();
     if (!file->zstd)
       return error_set(error, ERR_NO_MEMORY, "%s: no memory to decompress it", file->path);
+  } else {
+    seek_table_read(file->descriptor, file->size, &file->table);
+    if (file->table.count > 0)
+      return damaged(file, "they end as zstd's do, and begin otherwise", error);
   }
   return 0;
 }
@@ -181,11 +195,6 @@ static int read_plain(struct packed_file *file, void *data, size_t size, size_t 
   file->at += *got;
   file->left -= *got;
   return 0;
-}
-
-static int damaged(const struct packed_file *file, const char *why, struct error *error) {
-  return error_set(error, ERR_BAD_INPUT, "%s: its compressed data are damaged (%s); take another copy",
-                   file->path, why);
 }
 
 /* One step each: from what is left of the packed bytes into `data`. */
@@ -228,7 +237,11 @@ static int step_zstd(struct packed_file *file, void *data, size_t size, size_t *
   ZSTD_inBuffer in = {file->packed + file->at, file->left, 0};
   ZSTD_outBuffer out = {data, size, 0};
   const size_t result = ZSTD_decompressStream(file->zstd, &out, &in);
-  if (ZSTD_getErrorCode(result) == ZSTD_error_prefix_unknown) /* lz4 has the same frames to step over */
+  const bool foreign = ZSTD_getErrorCode(result) == ZSTD_error_prefix_unknown;
+  const uint64_t position = file->position + file->plain.size;
+  if (foreign && (position > 0 || file->table.count > 0))
+    return damaged(file, "there is something else than zstd's frames in it", error);
+  if (foreign) /* lz4 has the same frames to step over */
     return error_set(
         error, ERR_BAD_INPUT,
         "%s: there is something else than zstd's frames in it; if lz4 wrote it, unpack it with lz4 -d",
@@ -239,7 +252,31 @@ static int step_zstd(struct packed_file *file, void *data, size_t size, size_t *
   file->left -= in.pos;
   file->in_member = result != 0;
   *got = out.pos;
-  return result == 0 ? end_frame(file, file->position + out.pos, error) : 0;
+  return result == 0 ? end_frame(file, position + out.pos, error) : 0;
+}
+
+/* A frame of zstd or a member of gzip has its checksum at its end. Until then damage gives wrong bytes, for
+ * which a reader would blame the text: so all of it is decompressed first. A pipe is not waited for. */
+static int decompress_more(struct packed_file *file, struct error *error) {
+  struct bytes *plain = &file->plain;
+  const size_t enough = file->size > 0 ? HELD_MAX_SIZE : 1;
+  int result = 0;
+  plain->size = file->plain_at = 0;
+  while (result == 0 && (plain->size == 0 || (file->in_member && plain->size < enough))) {
+    result = refill(file, error);
+    if (result != 0 || (file->left == 0 && !file->in_member))
+      break;
+    const size_t left = file->left;
+    size_t got = 0;
+    result = (file->packing == PACKING_GZIP ? step_gzip : step_zstd)(file, bytes_reserve(plain, PACKED_SIZE),
+                                                                     PACKED_SIZE, &got, error);
+    plain->size += got;
+    if (result == 0 && got == 0 && file->left == left && file->ended)
+      result = damaged(file, "they end too early", error);
+  }
+  if (result != 0)
+    plain->size = 0;
+  return result;
 }
 
 static int read_next(struct packed_file *file, void *data, size_t size, size_t *got, struct error *error) {
@@ -247,18 +284,13 @@ static int read_next(struct packed_file *file, void *data, size_t size, size_t *
   int result = file->packing == PACKING_UNKNOWN ? recognise(file, error) : 0;
   if (result != 0 || file->packing == PACKING_NONE)
     return result ? result : read_plain(file, data, size, got, error);
-  if (size > UINT32_MAX)
-    size = UINT32_MAX;
-  while (result == 0 && *got == 0) {
-    result = refill(file, error);
-    if (result == 0 && file->left == 0 && !file->in_member)
-      return 0;
-    const size_t left = file->left;
-    if (result == 0)
-      result = (file->packing == PACKING_GZIP ? step_gzip : step_zstd)(file, data, size, got, error);
-    if (result == 0 && *got == 0 && file->left == left && file->ended)
-      return damaged(file, "they end too early", error);
-  }
+  if (file->plain_at == file->plain.size)
+    result = decompress_more(file, error);
+  const size_t left = file->plain.size - file->plain_at;
+  *got = size < left ? size : left;
+  if (*got > 0)
+    memcpy(data, file->plain.data + file->plain_at, *got);
+  file->plain_at += *got;
   return result;
 }
 

@@ -14,7 +14,8 @@ struct packed_file;
 int packed_file_open(const char *path, struct packed_file **file, struct error *error);
 
 /* Up to `size` > 0 bytes; `got` is 0 only at the end. ERR_IO when the file cannot be read, ERR_BAD_INPUT when
- * what is compressed is damaged or ends too early. */
+ * what is compressed is damaged or ends too early. Of a file on a disk no byte is handed out before the
+ * checksum of its frame was seen, unless that frame has more than 8 MiB, as none of ours has. */
 int packed_file_read(struct packed_file *file, void *data, size_t size, size_t *got, struct error *error);
 
 /* -- Several readers of one file -- */

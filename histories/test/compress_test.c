@@ -125,14 +125,18 @@ Test(compress, a_changed_byte_is_refused_or_changes_nothing) {
   write_plain(600);
   compress_well(200);
   cr_assert_eq(file_read(packed, &good, NULL), 0);
-  for (size_t i = sizeof(uint32_t); i < good.size; i++) { /* without the first magic it is a plain file */
+  for (size_t i = 0; i < good.size; i++) {
     struct bytes found = {0};
     good.data[i] ^= 1;
     write_file(packed, good.data, good.size);
     good.data[i] ^= 1;
     struct packed_file *file;
     cr_assert_eq(packed_file_open(plain, &file, NULL), 0);
-    if (read_rest(file, &found) == 0) {
+    const int status = read_rest(file, &found);
+    cr_assert(found.size <= content.size &&
+                  bytes_order(found.data, found.size, content.data, found.size) == 0,
+              "byte %zu: wrong ones are handed out", i);
+    if (status == 0) {
       cr_assert_eq(bytes_order(found.data, found.size, content.data, content.size), 0, "byte %zu", i);
       cr_assert(packed_file_size(file) == 0 || packed_file_size(file) == content.size, "byte %zu", i);
     }
