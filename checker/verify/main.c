@@ -4,7 +4,9 @@
  * read, 64: wrong usage. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include <jansson.h>
 
@@ -55,11 +57,25 @@ static int read_certificate(const char *path, struct bytes *certificate, struct 
                    path);
 }
 
+/* A run is a directory, and other commands take that. */
+static int refuse_directory(const char *path, const char *what, const char *name, struct error *error) {
+  struct stat info;
+  if (stat(path, &info) != 0 || !S_ISDIR(info.st_mode))
+    return 0;
+  char *file = path_join(path, name);
+  error_set(error, ERR_BAD_INPUT, "%s is a directory: name the %s itself, of a run %s", path, what,
+            shell_word(file));
+  free(file);
+  return ERR_BAD_INPUT;
+}
+
 static int verify(const char *history_path, const char *certificate_path, const struct history_flags *flags,
                   bool json) {
   struct history *history;
   struct error error, warning;
-  if (history_read_as(history_path, &flags->reading, &history, &warning, &error) != 0)
+  if (refuse_directory(history_path, "history", "history.jsonl", &error) != 0 ||
+      refuse_directory(certificate_path, "certificate", "certificate", &error) != 0 ||
+      history_read_as(history_path, &flags->reading, &history, &warning, &error) != 0)
     return fail(&error);
   if (warning.code)
     fprintf(stderr, "assay-verify: %s\n", warning.message);
