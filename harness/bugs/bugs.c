@@ -4,7 +4,7 @@
 
 #include "master/bugs.h"
 
-#define PRESET "ci/build bugs programs, then build/bugs/bin/assay"
+#define PRESET "in a checkout of the source, ci/build bugs programs, then build/bugs/bin/assay"
 
 #ifdef ASSAY_BUGS
 

@@ -287,16 +287,18 @@ int bugs_command(int argc, char **argv) {
 #else
 
 int bugs_command(int argc, char **argv) {
-  const struct flag_set set = {.program = "assay bugs",
-                               .summary = "Runs the catalogue of defects, in a build that has them:\n"
-                                          "ci/build bugs programs, then build/bugs/bin/assay bugs.",
-                               .positional = "…"};
+  const struct flag_set set = {
+      .program = "assay bugs",
+      .summary = "Runs the catalogue of defects, in a build that has them:\n"
+                 "in a checkout of the source, ci/build bugs programs, then build/bugs/bin/assay bugs.",
+      .positional = "…"};
   if (argc == 2 && strcmp(argv[1], "--help") == 0) {
     int positional;
     return flags_parse_or_exit_code(&set, argc, argv, &positional);
   }
-  fprintf(stderr,
-          "assay bugs: this build has no defects: ci/build bugs programs, then build/bugs/bin/assay bugs\n");
+  fprintf(
+      stderr,
+      "assay bugs: this build has no defects: in a checkout of the source, ci/build bugs programs, then build/bugs/bin/assay bugs\n");
   return EXIT_USAGE;
 }
 

@@ -94,8 +94,8 @@ expect 64 'give one' sim --schedule "$scratch/told.json" --faults disk
 expect 64 'give --nodes 5' sim --schedule "$scratch/told.json" --nodes 3
 
 if ! "$assay" bugs --help | grep -q -- --where; then
-  expect 64 'ci/build bugs' "$assay" sim --seed 1 --bug early-ack
-  expect 64 'ci/build bugs' "$assay" bugs
+  expect 64 'checkout of the source, ci/build bugs' "$assay" sim --seed 1 --bug early-ack
+  expect 64 'checkout of the source, ci/build bugs' "$assay" bugs
   finish
 fi
 
