@@ -60,6 +60,7 @@ add_library(assay-harness STATIC
   run/analysis.c run/verdict.c run/statistics.c run/summary.c run/asked.c run/collect.c run/client.c
   calm/promises.c calm/watch.c
   store/store.c store/find.c store/recover.c store/parts.c store/list.c store/prune.c store/compress.c store/excerpt.c store/pack.c store/pack_readme.c
+  store/whole.c
   check/story.c check/reigns.c check/timeline.c check/check.c check/checked.c check/explain.c
   check/export.c check/follow.c check/recheck.c
   replay/recorded_schedule.c replay/rerun.c replay/replay.c replay/shrink.c
@@ -120,7 +121,7 @@ set_tests_properties(e2e-disk-places PROPERTIES LABELS e2e RUN_SERIAL TRUE TIMEO
   ENVIRONMENT "ASSAY_BIN=${CMAKE_BINARY_DIR}/bin")
 
 # The commands as a person runs them: real masters, real faults; a second or more each, one at a time.
-foreach(name input text report sim guided run calm violation online tls reads ending diagnostics pack store host cluster admin files restore http by_hand membership mount hung_mount nemesis_membership schedule stopping killed full_disk memory room disk ssh ssh_membership snapshot released bench bench_peers shared_journal system questions etcd power foreign)
+foreach(name input text report sim guided run calm violation online tls reads ending diagnostics pack store damage host cluster admin files restore http by_hand membership mount hung_mount nemesis_membership schedule stopping killed full_disk memory room disk ssh ssh_membership snapshot released bench bench_peers shared_journal system questions etcd power foreign)
   add_test(NAME e2e-${name} COMMAND ${ASSAY_TSAN} ${CMAKE_CURRENT_SOURCE_DIR}/test/e2e/${name}_test.sh)
   set_tests_properties(e2e-${name} PROPERTIES LABELS e2e RUN_SERIAL TRUE TIMEOUT 180 SKIP_RETURN_CODE 77
     ENVIRONMENT "ASSAY_BIN=${CMAKE_BINARY_DIR}/bin")

@@ -11,6 +11,7 @@
 #include "harness/commands.h"
 #include "harness/document.h"
 #include "harness/store/store.h"
+#include "harness/store/whole.h"
 #include "histories/histories.h"
 #include "histories/history_flags.h"
 
@@ -112,6 +113,7 @@ static int check_file(const struct check_settings *settings, const char *path, s
     exit_code = fail(settings, path, error.message);
   } else {
     checked_demand_answers(history, &result);
+    store_demand_whole(path, history, &result);
     exit_code = verdict_exit_code(result.verdict);
     if (settings->json)
       print_json(path, history, &result, parse_seconds);
@@ -185,10 +187,9 @@ int check_command(int argc, char **argv) {
   history_flags_declare(&settings.history, check_model_names, flags + OWN_FLAGS);
   const struct flag_set set = {
       .program = "assay check",
-      .summary =
-          "Decides whether recorded histories are linearizable. Exit codes: 0 valid, 1 invalid,\n"
-          "2 unknown, or vacuous (nobody was answered), 3 a history cannot be read, 64 wrong usage; of\n"
-          "several files, the worst.",
+      .summary = "Decides whether recorded histories are linearizable. Exit codes: 0 valid, 1 invalid,\n"
+                 "2 unknown (also when a run's history was cut short), or vacuous (nobody was answered),\n"
+                 "3 a history cannot be read, 64 wrong usage; of several files, the worst.",
       .positional = "FILE|RUN…",
       .flags = flags,
       .count = ARRAY_SIZE(flags),

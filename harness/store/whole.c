@@ -1,0 +1,57 @@
+#include "harness/store/whole.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "harness/check/checked.h"
+#include "harness/document.h"
+#include "harness/store/store.h"
+
+/* NULL: `path` is not the history of a run that has one. */
+static json_t *result_beside(const char *path) {
+  const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
+  if (strcmp(name, STORE_HISTORY) != 0 && strcmp(name, STORE_HISTORY PACKED_SUFFIX) != 0)
+    return NULL;
+  char *result_path = checked_beside(path, "result.json");
+  json_t *result = document_read(result_path, NULL);
+  free(result_path);
+  return result;
+}
+
+static void tell_lack(struct check_result *result, int64_t has, int64_t had, const char *what) {
+  char has_text[COUNT_TEXT_SIZE], had_text[COUNT_TEXT_SIZE];
+  struct bytes why = {0};
+  if (result->verdict == VERDICT_VALID)
+    result->verdict = VERDICT_UNKNOWN;
+  else if (result->explanation)
+    bytes_append_format(&why, "%s\n", result->explanation);
+  bytes_append_format(&why, "the history has %s of the run's %s %s: it was cut short; take another copy",
+                      count_text(has, has_text), count_text(had, had_text), what);
+  bytes_append_u8(&why, 0);
+  free(result->explanation);
+  result->explanation = (char *)why.data;
+}
+
+void store_demand_whole(const char *path, const struct history *history, struct check_result *result) {
+  json_t *of_run = result_beside(path);
+  if (!of_run)
+    return;
+  int64_t operations = 0, ok = 0, fail = 0;
+  for (size_t i = 0; i < history->count; i++) {
+    const struct operation *operation = &history->operations[i];
+    if (operation->process < 0)
+      continue; /* nobody asked it, and no run counts it */
+    operations++;
+    ok += operation->outcome == OUTCOME_OK;
+    fail += operation->outcome == OUTCOME_FAIL;
+  }
+  const int64_t run_operations = document_integer(of_run, "operations", 0),
+                run_ok = document_integer(of_run, "ok", 0), run_fail = document_integer(of_run, "fail", 0);
+  if (operations < run_operations)
+    tell_lack(result, operations, run_operations, "operations");
+  else if (ok < run_ok)
+    tell_lack(result, ok, run_ok, "answers of type ok");
+  else if (fail < run_fail)
+    tell_lack(result, fail, run_fail, "answers of type fail");
+  json_decref(of_run);
+}

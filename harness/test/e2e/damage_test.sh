@@ -1,0 +1,42 @@
+#!/usr/bin/env bash
+# A stored run whose history was cut or overwritten gets no green, and is told for what it is.
+source "$(dirname "$0")/lib.sh"
+here=$(cd "$(dirname "$0")" && pwd)
+cd "$scratch" || exit 1
+tar -xf "$here/../released/6991645/runs.tar.zst"
+run=runs/released/20261224T025723Z history=$run/history.jsonl
+cp "$history" whole.jsonl
+
+expect 0 'valid: 2 377 operations' "$assay" check "$run"
+expect 3 "is a directory: name the history itself, of a run $history" "$ASSAY_BIN/assay-verify" "$run" "$run/certificate"
+expect 3 "is a directory: name the certificate itself" "$ASSAY_BIN/assay-verify" "$history" "$run"
+
+head -n 1000 whole.jsonl | tee "$history" >"$run/part.jsonl"
+for name in "$run" "$history"; do
+  expect 2 "the history has [0-9]+ of the run's 2 377 operations" "$assay" check "$name" --certificate proof
+done
+[ ! -e proof ] || fail "half a history has a certificate"
+expect 2 '"verdict":"unknown".*cut short' "$assay" check "$run" --json
+expect 0 'valid' "$assay" check "$run/part.jsonl"
+mv "$run/result.json" . # as of a run that was killed
+expect 0 'valid' "$assay" check "$run"
+echo '{"verdict": "unknown", "interrupted": true, "operations": 0}' >"$run/result.json" # stopped before it counted
+expect 0 'valid' "$assay" check "$run"
+mv result.json "$run"
+
+last=$(grep -n '"invoke"' whole.jsonl | grep -v nemesis | tail -n 1 | cut -d : -f 1)
+head -n "$last" whole.jsonl >"$history"
+expect 2 "of the run's [0-9 ]+ answers" "$assay" check "$run"
+cp "$here/../../../histories/corpus/stale-read.jsonl" "$history"
+expect 1 "of the run's 2 377 operations" "$assay" check "$run"
+
+cp whole.jsonl "$history"
+expect 0 '' "$assay" compress "$run"
+cp "$history.zst" whole.zst
+size=$(stat -c %s whole.zst)
+for at in 0 $(seq 100 $((size / 12)) $((size - 30))); do
+  cp whole.zst "$history.zst"
+  printf XXXX | dd of="$history.zst" bs=1 seek="$at" conv=notrunc status=none
+  expect 3 'history.jsonl.zst: its compressed data are damaged' "$assay" check "$run"
+done
+finish
