@@ -1,5 +1,7 @@
 #include "harness/store/excerpt.h"
 
+#include <sys/stat.h>
+
 #include "histories/json.h"
 
 static bool scan_members(struct json *json, const char *const *names, struct bytes *excerpt) {
@@ -20,11 +22,14 @@ static bool scan_members(struct json *json, const char *const *names, struct byt
 
 bool excerpt_read(const char *path, const char *const *names, struct bytes *excerpt) {
   struct bytes text = {0};
-  bool found = file_read(path, &text, NULL) == 0 && text.size <= INT32_MAX;
+  struct stat info;
+  bool found = stat(path, &info) == 0 && S_ISREG(info.st_mode) && file_read(path, &text, NULL) == 0 &&
+               text.size <= INT32_MAX;
   if (found) {
     bytes_append_u8(&text, 0);
-    for (char *at = (char *)text.data; (at = strchr(at, '\n'));) /* the scanner takes one line */
-      *at = ' ';
+    for (char *at = (char *)text.data;
+         (at = strchr(at, '\n'));) /* the scanner takes one line; a tab is as wrong in a string */
+      *at = '\t';
     struct json json = json_make((const char *)text.data, text.size - 1);
     found = scan_members(&json, names, excerpt);
   }

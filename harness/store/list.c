@@ -15,7 +15,7 @@ struct list_settings {
 };
 
 static json_t *verdict_json(const struct store_run *run, const char *state) {
-  if (!run->result)
+  if (!run->result || store_run_damage(run))
     return json_null();
   return strcmp(state, "interrupted") == 0 ? json_string("unknown")
                                            : json_incref(json_object_get(run->result, "verdict"));
@@ -24,13 +24,13 @@ static json_t *verdict_json(const struct store_run *run, const char *state) {
 static json_t *run_json(const struct store_run *run, uint64_t bytes) {
   const char *state = store_run_state(run);
   char *history = store_run_history(run->directory);
-  json_t *row =
-      json_pack("{s:s, s:s, s:o, s:I, s:I, s:s, s:s, s:O?, s:I, s:s?}", "time", as_utf8(run->time), "name",
-                as_utf8(run->test), "verdict", verdict_json(run, state), "operations",
-                (json_int_t)document_integer(run->result, "operations", 0), "seed",
-                (json_int_t)document_integer(run->parameters, "seed", 0), "run", as_utf8(run->directory),
-                "state", state, "seconds", json_object_get(run->result, "seconds"), "bytes",
-                (json_int_t)bytes, "history", history ? as_utf8(history) : NULL);
+  json_t *row = json_pack("{s:s, s:s, s:o, s:I, s:I, s:s, s:s, s:O?, s:I, s:s?, s:s?}", "time",
+                          as_utf8(run->time), "name", as_utf8(run->test), "verdict", verdict_json(run, state),
+                          "operations", (json_int_t)document_integer(run->result, "operations", 0), "seed",
+                          (json_int_t)document_integer(run->parameters, "seed", 0), "run",
+                          as_utf8(run->directory), "state", state, "seconds",
+                          json_object_get(run->result, "seconds"), "bytes", (json_int_t)bytes, "history",
+                          history ? as_utf8(history) : NULL, "damaged", store_run_damage(run));
   free(history);
   return row;
 }

@@ -1,5 +1,5 @@
 /* prune.c: `assay prune`: old runs leave a store. Only what `assay run` made and nobody wants to keep goes: a
- * directory named after its time that holds a test.json, is no symbolic link, has no file `pinned`, and is
+ * directory named after its time that is a run, is no symbolic link, has no file `pinned`, and is
  * not written to. */
 #include <dirent.h>
 #include <stdio.h>
@@ -16,10 +16,10 @@
 #include "harness/store/store.h"
 
 struct prune {
-  const char *store, *name;
+  const char *store, *name, *older;
   int64_t keep, older_than_ns; /* -1: not given */
   struct flag_list verdicts;   /* as they were given */
-  unsigned states;             /* a bit for each of states[] that may go; 0: any */
+  unsigned states;             /* a bit for each of states[] that may go */
   bool valid, only_data, dry_run, json;
   size_t removed;
   uint64_t bytes;
@@ -28,8 +28,7 @@ struct prune {
 /* ---- Which ---- */
 
 /* As store_run_state() names them. */
-static const char *const states[] = {"valid",  "invalid",     "unknown",   "vacuous",
-                                     "failed", "interrupted", "unfinished"};
+static const char *const states[] = {STORE_ENDED_STATES};
 
 /* 0: there is no such state. */
 static unsigned state_bit(struct text name) {
@@ -47,7 +46,7 @@ static int choose_states(struct prune *prune, struct error *error) {
       if (state_bit(word) == 0)
         return error_set(
             error, ERR_BAD_INPUT,
-            "--verdict takes valid, invalid, unknown, vacuous, failed, interrupted and unfinished, "
+            "--verdict takes valid, invalid, unknown, vacuous, failed, interrupted, unfinished and damaged, "
             "with commas between them, not '%.*s'",
             (int)word.size, word.data);
       prune->states |= state_bit(word);
@@ -58,14 +57,18 @@ static int choose_states(struct prune *prune, struct error *error) {
   return 0;
 }
 
-/* When a run began, by the name that store_run_new gave it; -1: it has another. */
-static time_t began(const char *name) {
-  struct tm utc = {0};
-  const char *end = strptime(name, "%Y%m%dT%H%M%SZ", &utc);
-  if (!end ||
-      (end[0] != '\0' && (end[0] != '-' || end[1] == '\0' || end[1 + strspn(end + 1, "0123456789")] != '\0')))
-    return -1;
-  return timegm(&utc);
+/* Who writes 30 may mean days, and must not lose what is a minute old. */
+static int choose_age(struct prune *prune, struct error *error) {
+  if (!prune->older)
+    return 0;
+  char *unit;
+  (void)strtod(prune->older, &unit);
+  if (unit > prune->older && *unit == '\0')
+    return error_set(error, ERR_BAD_INPUT,
+                     "--older %s needs a unit: d for days, h, m for minutes, or s, as in --older %sd",
+                     prune->older, prune->older);
+  return flag_assign(&FLAG("older", FLAG_DURATION, &prune->older_than_ns, "TIME", "", 0, 9e18), prune->older,
+                     error);
 }
 
 static bool is_own_directory(const char *path) {
@@ -91,13 +94,18 @@ static bool is_among(const char *run, const struct stat *named, size_t count) {
   return false;
 }
 
+/* Nobody knows what a damaged run has found: it goes only when that is asked for. */
+static bool has_chosen_state(const struct prune *prune, const struct store_run *run) {
+  return prune->states == 0 ? !store_run_damage(run)
+                            : (prune->states & state_bit(text_of(store_run_state(run)))) != 0;
+}
+
 /* `newer`: how many runs there are that began later. */
 static bool goes(const struct prune *prune, const struct store_run *run, int64_t newer) {
-  const time_t time_s = began(run->time);
+  const int64_t time_s = store_time_of_name(run->time);
   return time_s >= 0 && newer >= prune->keep &&
          (prune->older_than_ns < 0 || time(NULL) - time_s > prune->older_than_ns / NS_PER_S) &&
-         (prune->states == 0 || (prune->states & state_bit(text_of(store_run_state(run))))) &&
-         !run->is_link && !is_pinned(run->directory);
+         has_chosen_state(prune, run) && !run->is_link && !is_pinned(run->directory);
 }
 
 /* For each run, whether it goes; to free(). */
@@ -199,7 +207,7 @@ static int prune_store(void *context, struct error *error) {
   struct prune *prune = context;
   struct store_run *runs;
   size_t count;
-  int status = choose_states(prune, error);
+  int status = choose_states(prune, error) ?: choose_age(prune, error);
   if (status != 0)
     return status;
   if (prune->keep < 0 && prune->older_than_ns < 0 && prune->states == 0)
@@ -229,11 +237,12 @@ int prune_command(int argc, char **argv) {
   struct prune prune = {.store = "store", .keep = -1, .older_than_ns = -1};
   const struct flag flags[] = {
       {"keep", FLAG_INT, &prune.keep, "N", "the newest N stay, whatever else is asked for", 0, 1e9},
-      {"older", FLAG_DURATION, &prune.older_than_ns, "TIME", "only runs that began longer ago: 30d, 12h", 0,
-       9e18},
+      {"older", FLAG_STRING, &prune.older, "TIME", "only runs that began longer ago, with a unit: 30d, 12h",
+       0, 0},
       {"older-than", FLAG_DURATION, &prune.older_than_ns, "TIME", NULL, 0, 9e18},
       {"verdict", FLAG_LIST, &prune.verdicts, "WORD,…",
-       "only runs that are valid, invalid, unknown, vacuous, failed, interrupted or unfinished", 0, 0},
+       "only runs that are valid, invalid, unknown, vacuous, failed, interrupted, unfinished or damaged", 0,
+       0},
       {"valid", FLAG_BOOL, &prune.valid, NULL, NULL, 0, 0},
       {"name", FLAG_STRING, &prune.name, "TEST", "only runs of this test", 0, 0},
       {"only-data", FLAG_BOOL, &prune.only_data, NULL, "remove only what their nodes stored, nodes/*/data", 0,
@@ -247,8 +256,8 @@ int prune_command(int argc, char **argv) {
           .program = "assay prune",
           .summary =
               "Removes runs from a store: those that meet every condition given. Runs that still go on "
-              "stay, and\nso does whatever holds a file named 'pinned'. Exit codes: 0, 3 a run cannot "
-              "be removed, 64 wrong\nusage.",
+              "stay, and\nso does whatever holds a file named 'pinned', and a damaged run unless --verdict names that.\n"
+              "Exit codes: 0, 3 a run cannot be removed, 64 wrong usage.",
           FLAGS(flags),
           .run = prune_store,
           .context = &prune},

@@ -15,6 +15,8 @@
 #include "harness/document.h"
 #include "harness/store/excerpt.h"
 
+#define TIME_FORMAT "%Y%m%dT%H%M%SZ"
+
 bool store_name_valid(const char *name) {
   static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
   const size_t size = strlen(name);
@@ -60,7 +62,7 @@ int store_run_new(const char *store, const char *test, char **run, struct error 
   const time_t now = time(NULL);
   struct tm utc;
   gmtime_r(&now, &utc);
-  strftime(stamp, sizeof stamp, "%Y%m%dT%H%M%SZ", &utc);
+  strftime(stamp, sizeof stamp, TIME_FORMAT, &utc);
   char *directory = NULL;
   for (int attempt = 1; attempt < 1000; attempt++) {
     if (attempt == 1)
@@ -115,23 +117,47 @@ static json_t *read_members(const char *directory, const char *file, const char 
   return object;
 }
 
+const char *const store_run_marks[] = {"test.json", "events.jsonl", NULL};
+
+/* What cannot be looked at may be there. */
+static bool may_hold(const char *directory, const char *name) {
+  char *path = path_join(directory, name);
+  struct stat info;
+  const bool absent = lstat(path, &info) != 0 && (errno == ENOENT || errno == ENOTDIR);
+  free(path);
+  return !absent;
+}
+
 static void add_run(struct run_list *list, const char *test, const char *time, char *directory) {
   static const char *const of_test[] = {"seed", NULL}, *const of_result[] = {"verdict", "interrupted",
                                                                              "operations", "seconds", NULL};
-  json_t *parameters = read_members(directory, "test.json", of_test);
-  struct stat info;
-  if (!parameters) {
+  const char *const *mark = store_run_marks;
+  while (*mark && !may_hold(directory, *mark))
+    mark++;
+  if (!*mark) {
     free(directory);
     return;
   }
+  struct stat info;
+  const bool has_result = may_hold(directory, "result.json"); /* first: it may be written meanwhile */
   ARRAY_MAKE_ROOM(list->runs, list->count, list->capacity);
   list->runs[list->count++] =
       (struct store_run){.directory = directory,
                          .test = xstrdup(test),
                          .time = xstrdup(time),
                          .is_link = lstat(directory, &info) == 0 && S_ISLNK(info.st_mode),
-                         .parameters = parameters,
-                         .result = read_members(directory, "result.json", of_result)};
+                         .parameters = read_members(directory, "test.json", of_test),
+                         .result = has_result ? read_members(directory, "result.json", of_result) : NULL,
+                         .has_result = has_result};
+}
+
+int64_t store_time_of_name(const char *name) {
+  struct tm utc = {0};
+  const char *end = strptime(name, TIME_FORMAT, &utc);
+  if (!end ||
+      (end[0] != '\0' && (end[0] != '-' || end[1] == '\0' || end[1 + strspn(end + 1, "0123456789")] != '\0')))
+    return -1;
+  return timegm(&utc);
 }
 
 static int by_time(const void *a, const void *b) {
@@ -167,8 +193,17 @@ int store_list(const char *store, struct store_run **runs, size_t *count, struct
   return 0;
 }
 
+/* The verdict of a run whose harness failed is null. */
+const char *store_run_damage(const struct store_run *run) {
+  if (!run->parameters)
+    return "test.json";
+  return run->has_result && !json_object_get(run->result, "verdict") ? "result.json" : NULL;
+}
+
 /* Releases gave a run that was interrupted the verdict of what there was. */
 const char *store_run_state(const struct store_run *run) {
+  if (store_run_damage(run))
+    return "damaged";
   if (!run->result)
     return store_run_goes_on(run->directory) ? "running" : "unfinished";
   const char *verdict = document_string(run->result, "verdict", "failed");

@@ -62,21 +62,35 @@ char *store_newest_run(const char *test_directory);
 /* True while an `assay run` lives that writes there. */
 bool store_run_goes_on(const char *run);
 
-/* One run as `assay list` shows it. `result` is NULL when the run has not got that far, or never will. */
+/* One run as `assay list` shows it. A document is NULL when it is not there, or cannot be read. */
 struct store_run {
   char *directory;
   char *test, *time;
   bool is_link;       /* `directory` is a symbolic link */
   json_t *parameters; /* of test.json: seed */
   json_t *result;     /* of result.json: verdict, interrupted, operations, seconds */
+  bool has_result;    /* there is a result.json, whether it can be read or not */
 };
 
-/* All runs of a store, oldest first; directories without a test.json are not runs. */
+/* A directory that holds one of these is a run. NULL ends them. */
+extern const char *const store_run_marks[];
+
+/* When a run began, in seconds since the epoch, by the name that store_run_new() gave it; -1: it has another.
+ */
+int64_t store_time_of_name(const char *name);
+
+/* All runs of a store, oldest first, and the directories beside them that may not be looked into. */
 int store_list(const char *store, struct store_run **runs, size_t *count, struct error *error);
 void store_list_free(struct store_run *runs, size_t count);
 
-/* "valid", "invalid", "unknown", "vacuous", "failed" (the harness did), "interrupted" by a person, "running",
- * or "unfinished": its harness was killed. */
+/* The file that makes a run "damaged": its test.json cannot be read, or it has a result.json that tells no
+ * verdict. NULL: none. */
+const char *store_run_damage(const struct store_run *run);
+
+/* A verdict, "failed" (the harness did), "interrupted" by a person, "running", "unfinished": its harness was
+ * killed, or "damaged". */
+#define STORE_ENDED_STATES                                                                                   \
+  "valid", "invalid", "unknown", "vacuous", "failed", "interrupted", "unfinished", "damaged"
 const char *store_run_state(const struct store_run *run);
 
 /* The bytes that a directory takes on its disk. */

@@ -95,6 +95,39 @@ Test(prune, only_the_verdicts_that_are_named_go) {
   expect_left("a/20260102T000000Z ");
 }
 
+Test(prune, a_damaged_run_goes_only_when_that_is_asked_for) {
+  static const char *const damage[][2] = {{"a/20260101T000000Z/result.json", "{bad"},
+                                          {"a/20260102T000000Z/test.json", ""},
+                                          {"a/20260103T000000Z/result.json", "{\"verdixt\": \"invalid\"}"}};
+  free(run("a/20260101T000000Z", "invalid"));
+  free(run("a/20260102T000000Z", "valid"));
+  free(run("a/20260103T000000Z", "invalid"));
+  scratch_write("a/20260104T000000Z/events.jsonl", "");
+  free(run("a/20260105T000000Z", NULL));
+  for (size_t i = 0; i < ARRAY_SIZE(damage); i++)
+    scratch_write(damage[i][0], damage[i][1]);
+  static const char *const others[] = {"--verdict=unfinished,failed,valid", "--keep=0", "--older=1s"};
+  for (size_t i = 0; i < ARRAY_SIZE(others); i++) {
+    cr_expect_eq(prune(others[i], NULL, NULL), 0);
+    expect_left("a/20260101T000000Z a/20260102T000000Z a/20260103T000000Z a/20260104T000000Z ");
+  }
+  free(run("a/20260106T000000Z", "valid"));
+  cr_expect_eq(prune("--verdict=damaged", NULL, NULL), 0);
+  expect_left("a/20260106T000000Z ");
+}
+
+Test(prune, an_age_needs_its_unit) {
+  static const char *const wrong[] = {"--older=30", "--older=0",  "--older=1.5",
+                                      "--older=",   "--older=3w", "--older=-1d"};
+  free(run("a/20260101T000000Z", "valid"));
+  for (size_t i = 0; i < ARRAY_SIZE(wrong); i++)
+    cr_expect_eq(prune(wrong[i], "--keep=0", NULL), EXIT_USAGE, "%s", wrong[i]);
+  cr_expect_eq(prune("--older=36500d", NULL, NULL), 0);
+  expect_left("a/20260101T000000Z ");
+  cr_expect_eq(prune("--older-than=30", NULL, NULL), 0, "as it was released");
+  expect_left("");
+}
+
 Test(prune, the_data_of_nodes_can_go_alone) {
   char *link = scratch_path("a/20260101T000000Z/nodes/n2");
   free(run("a/20260101T000000Z", "invalid"));
@@ -160,15 +193,17 @@ Test(prune, a_run_says_what_it_is) {
                {"{\"verdict\":\"invalid\",\"interrupted\":true}", "invalid"},
                {"{\"verdict\":null}", "failed"}};
   char *path = run("a/20260101T000000Z", NULL);
-  struct store_run one = {.directory = path};
+  struct store_run one = {.directory = path, .parameters = json_object()};
   cr_expect_str_eq(store_run_state(&one), "unfinished");
   const int lock = store_run_lock(path);
   cr_expect_str_eq(store_run_state(&one), "running");
   close(lock);
   for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    one.has_result = true;
     one.result = json_loads(cases[i].result, 0, NULL);
     cr_expect_str_eq(store_run_state(&one), cases[i].state, "%s", cases[i].result);
     json_decref(one.result);
   }
+  json_decref(one.parameters);
   free(path);
 }
