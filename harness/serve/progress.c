@@ -88,8 +88,8 @@ static void last_events(struct bytes *page, const struct place *run, double zero
   for (size_t i = json_array_size(events); i-- > 0 && shown_count < EVENTS_SHOWN;) {
     const json_t *event = json_array_get(events, i);
     const size_t before = page->size;
-    html_format(page, "<tr><td>%.1f s</td><td class=\"text\">",
-                (document_number(event, "time_ns", 0) - zero_ns) / 1e9);
+    const double tenths = round((document_number(event, "time_ns", 0) - zero_ns) / 1e8);
+    html_format(page, "<tr><td>%.1f s</td><td class=\"text\">", tenths == 0 ? 0 : tenths / 10); /* not -0.0 */
     if (describe(page, event)) {
       html_raw(page, "</td></tr>\n");
       shown_count++;

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "harness/document.h"
+#include "harness/store/store.h"
 
 #define WORDS(title, of)                                                                                     \
   { .name = (title), .member = (of) }
@@ -205,6 +206,29 @@ static int check_names(const struct list *list, const json_t *arguments, struct 
   return 0;
 }
 
+/* Whatever a row has can be asked for, too. */
+static int check_verdicts(const struct list *list, const json_t *rows, const char *choices,
+                          struct error *error) {
+  static const char *const of_runs[] = {STORE_ENDED_STATES, "running", NULL}, *const of_comparisons[] = {
+                                                                                  "expected", "unexpected",
+                                                                                  "damaged", NULL};
+  const char *const *known = list->kind == ROW_COMPARISON ? of_comparisons : of_runs;
+  struct list_field words[ARRAY_SIZE(of_runs)] = {0};
+  char word[256];
+  for (size_t i = 0; known[i]; i++)
+    words[i].name = known[i];
+  for (size_t length; *(choices += strspn(choices, ",")); choices += length) {
+    length = strcspn(choices, ",");
+    snprintf(word, sizeof word, "%.*s", (int)length, choices);
+    bool found = field_named(words, word) != NULL;
+    for (size_t i = 0; !found && i < json_array_size(rows); i++)
+      found = is_one_of(json_object_get(json_array_get(rows, i), "state"), word);
+    if (!found)
+      return no_such(error, "the verdicts: ", word, words);
+  }
+  return 0;
+}
+
 json_t *query_select(const struct list *list, const json_t *rows, const json_t *arguments, int64_t now_s,
                      struct error *error) {
   char since[32];
@@ -217,6 +241,7 @@ json_t *query_select(const struct list *list, const json_t *rows, const json_t *
     return NULL;
   }
   if (check_names(list, arguments, error) != 0 ||
+      check_verdicts(list, rows, document_string(arguments, "verdict", ""), error) != 0 ||
       since_text(document_string(arguments, "since", ""), now_s, since, error) != 0)
     return NULL;
   struct sorted_row *sorted = xcalloc(json_array_size(rows) + 1, sizeof *sorted);

@@ -15,8 +15,9 @@
 #define PROGRESS_TAIL_BYTES (32 << 10) /* three minutes or so */
 
 enum row_kind row_kind_of(const struct place *directory) {
-  if (place_has(directory, "test.json") || place_has(directory, "events.jsonl"))
-    return ROW_RUN;
+  for (const char *const *mark = store_run_marks; *mark; mark++)
+    if (place_has(directory, *mark))
+      return ROW_RUN;
   if (place_has(directory, COMPARISON_FILE))
     return ROW_COMPARISON;
   /* An attempt at one task of a night has results of its own. */
@@ -65,12 +66,16 @@ static void set_damaged(json_t *row, const struct error *error) {
   set_text(row, "sentence", error->message);
 }
 
+/* The time of a directory is that of its name, if it has such a one: the other changes with its files. */
 static json_t *row_begin(const char *path, const struct stat *info) {
   struct bytes url = {0}, text = {0};
   struct tm utc = {0};
   char time[32];
   json_t *row = json_object();
-  gmtime_r(&info->st_mtime, &utc);
+  const char *slash = strrchr(path, '/');
+  const int64_t named_s = store_time_of_name(slash ? slash + 1 : path);
+  const time_t time_s = named_s >= 0 ? (time_t)named_s : info->st_mtime;
+  gmtime_r(&time_s, &utc);
   strftime(time, sizeof time, "%Y-%m-%dT%H:%M:%SZ", &utc);
   set_text(row, "time", time);
   bytes_append_shown(&text, path, strlen(path));
@@ -93,13 +98,13 @@ json_t *row_unreadable(const struct place *parent, const char *name, const struc
   return row;
 }
 
-/* "3 partition, 2 kill" of an object of counts. */
-static void set_counts(json_t *row, const char *member, json_t *counts) {
+/* "3 valid, 2 found" of an object of counts, with `between` a blank. */
+static void set_counts(json_t *row, const char *member, json_t *counts, const char *between) {
   struct bytes text = {0};
   const char *name;
   json_t *count;
-  json_object_foreach(counts, name, count) bytes_append_format(&text, "%s%lld %s", text.size ? ", " : "",
-                                                               (long long)json_integer_value(count), name);
+  json_object_foreach(counts, name, count) bytes_append_format(
+      &text, "%s%lld%s%s", text.size ? ", " : "", (long long)json_integer_value(count), between, name);
   set_bytes(row, member, &text);
 }
 
@@ -138,7 +143,7 @@ static void set_faults(json_t *row, const json_t *result) {
   }
   document_set(row, "faults", all);
   json_object_set_new(row, "fault_names", names);
-  set_counts(row, "fault_families", families);
+  set_counts(row, "fault_families", families, " × ");
   json_decref(families);
 }
 
@@ -166,6 +171,16 @@ static void set_progress(json_t *row, const struct place *run) {
   json_decref(progress);
 }
 
+/* STORE/TEST/TIME */
+static void set_name_of_parent(json_t *row, const struct place *run) {
+  const char *end = strrchr(run->path, '/'),
+             *before = end ? memrchr(run->path, '/', (size_t)(end - run->path)) : NULL;
+  struct bytes name = {0};
+  if (before)
+    bytes_append_shown(&name, before + 1, (size_t)(end - before - 1));
+  set_bytes(row, "name", &name);
+}
+
 static void read_run(json_t *row, const struct place *run, char *directory, bool *changing) {
   struct error no_test = {0}, no_result = {0};
   json_t *test = place_document(run, "test.json", &no_test);
@@ -174,7 +189,14 @@ static void read_run(json_t *row, const struct place *run, char *directory, bool
   *changing = test && store_run_goes_on(directory);
   json_t *result = place_document(run, "result.json", &no_result);
   const char *system = document_string(test, "system", "assay"), *slash = strrchr(system, '/');
-  copy_text(row, "time", test, "began");
+  const struct store_run stored = {.directory = directory,
+                                   .parameters = test,
+                                   .result = result,
+                                   .has_result = result || no_result.code == ERR_CORRUPT};
+  const char *damage = store_run_damage(&stored);
+  if (store_time_of_name(place_name(run)) < 0)
+    copy_text(row, "time", test, "began");
+  set_name_of_parent(row, run);
   copy_text(row, "name", test, "name");
   if (test)
     set_text(row, "system", slash && slash[1] ? slash + 1 : system);
@@ -185,13 +207,15 @@ static void read_run(json_t *row, const struct place *run, char *directory, bool
   copy_number(row, "nodes", test, "nodes");
   copy_number(row, "seed", test, "seed");
   if (result) {
-    set_text(row, "state", store_run_state(&(struct store_run){.directory = directory, .result = result}));
+    set_text(row, "state", store_run_state(&stored));
     set_result(row, result);
   } else {
     set_text(row, "state", *changing ? "running" : "unfinished");
     set_progress(row, run);
   }
-  if (!test || no_result.code == ERR_CORRUPT)
+  if (damage && result)
+    error_set(&no_result, ERR_CORRUPT, "result.json tells no verdict");
+  if (damage)
     set_damaged(row, test ? &no_result : &no_test);
   else if (!result && !*changing)
     set_text(row, "sentence", "Its harness was killed before there was a verdict.");
@@ -248,7 +272,7 @@ static void read_night(json_t *row, const struct place *place, const char *direc
     set_damaged(row, &error);
   document_set(row, "cells", json_array_size(cells));
   document_set(row, "not_green", red);
-  set_counts(row, "verdicts", counts);
+  set_counts(row, "verdicts", counts, " ");
   json_object_set_new(row, "seconds", json_real(seconds));
   json_decref(counts);
   json_decref(cells);

@@ -154,7 +154,7 @@ void run_page(struct bytes *page, const struct place *run, const json_t *row) {
   layout_begin_row(page, run, ROW_RUN, row,
                    document_string(row, "sentence", document_string(row, "name", "")));
   if (story)
-    html_element(page, "p", "class=\"told\"", story);
+    html_element(page, "p", "class=\"reason\"", story);
   actions(page, run, running);
   if (!result)
     progress_section(page, run, test, running);

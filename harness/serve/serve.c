@@ -289,7 +289,8 @@ int serve_command(int argc, char **argv) {
           .program = "assay serve",
           .summary =
               "Shows a store in a browser: runs, also while they go on, nights, comparisons, and seeds\n"
-              "that failed. It changes nothing. Exit codes: 0 it was ended by SIGINT or SIGTERM, 3 it\n"
+              "that failed. It changes nothing. There is no login: whoever reaches the address reads it all\n"
+              "(see docs/serve.md for other machines). Exit codes: 0 it was ended by SIGINT or SIGTERM, 3 it\n"
               "cannot listen or read the store, 64 wrong usage.",
           FLAGS(flags),
           .run = serve,

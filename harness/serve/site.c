@@ -207,6 +207,46 @@ static int open_either(const struct place *root, const char *relative, struct pl
   return place_below(root, packed, place);
 }
 
+/* No symbolic link is followed, but a browser is sent where one named `latest` leads, if that is served. */
+static bool redirect_latest(const struct site_request *request, const struct place *root,
+                            const char *relative, struct site_answer *answer) {
+  static const char latest[] = "/latest";
+  char path[PATH_MAX], target[PATH_MAX];
+  snprintf(path, sizeof path, "/%s", relative);
+  char *link = strstr(path, latest);
+  const char *rest = link ? link + strlen(latest) : NULL;
+  if (!rest || (*rest && *rest != '/'))
+    return false;
+  *link = '\0';
+  struct place below, run;
+  const struct place *parent = link == path ? root : &below;
+  if (parent != root && place_below(root, path + 1, &below) != 0)
+    return false;
+  const ssize_t size = readlinkat(parent->fd, latest + 1, target, sizeof target - 1);
+  target[size > 0 ? size : 0] = '\0';
+  const bool found = size > 0 && place_below(parent, target, &run) == 0;
+  if (parent != root)
+    place_close(&below);
+  if (!found)
+    return false;
+  const char *name, *before = "?";
+  json_t *value;
+  answer->status = 302;
+  bytes_append_u8(&answer->location, '/');
+  url_append(&answer->location, run.path);
+  url_append(&answer->location, *rest ? rest : "/");
+  json_object_foreach((json_t *)request->arguments, name, value) {
+    html_raw(&answer->location, before);
+    url_append(&answer->location, name);
+    html_raw(&answer->location, "=");
+    url_append(&answer->location, json_string_value(value) ?: "");
+    before = "&";
+  }
+  bytes_append_u8(&answer->location, 0);
+  place_close(&run);
+  return true;
+}
+
 static int answer_place(struct site *site, const struct site_request *request, const struct root *of,
                         const char *relative, struct site_answer *answer, struct error *error) {
   struct place root, place;
@@ -217,7 +257,9 @@ static int answer_place(struct site *site, const struct site_request *request, c
   if (!*relative) {
     status = answer_directory(site, request, &root, answer, error);
   } else if ((status = open_either(&root, relative, &place)) != 0) {
-    status = not_served(status, error);
+    status = status == ERR_NOT_FOUND && redirect_latest(request, &root, relative, answer)
+                 ? 0
+                 : not_served(status, error);
   } else {
     status = S_ISDIR(place.info.st_mode) ? answer_directory(site, request, &place, answer, error)
              : *name                     ? answer_file(request, &root, &place, name, answer, error)

@@ -1,8 +1,10 @@
 """`assay serve` as scripts and browsers meet it: over HTTP, on loopback."""
 import fcntl
 import io
+import json
 import os
 import pathlib
+import random
 import shutil
 import signal
 import subprocess
@@ -77,6 +79,41 @@ class Serve(unittest.TestCase):
         for method in ("POST", "PUT", "DELETE"):
             self.assertEqual(self.server.get(self.url, method).status, 405)
         self.assertEqual(snapshot(self.store), before)
+
+    def test_the_list_and_the_server_agree_on_what_is_damaged(self):
+        draws = random.Random(1)
+        for number in range(300):
+            run = make_run(self.store / f"t/20250101T000000Z-{number}")
+            path = run / draws.choice(["test.json", "result.json"])
+            content = bytearray(path.read_bytes())
+            content[draws.randrange(len(content))] = draws.choice(b'\0\n\xff"\\x,} 0')
+            path.write_bytes(content if number % 20 else b"")
+        listed = subprocess.check_output([ASSAY, "list", "--json", "--store", self.store]).splitlines()
+        self.assertEqual({row["time"]: row["state"] for row in map(json.loads, listed)}, self.states())
+        damaged = self.server.rows("/runs.json?verdict=damaged")
+        self.assertGreater(len(damaged), 100)
+        self.assertEqual({row["time"] for row in damaged}, {"2025-01-01T00:00:00Z"})
+        self.assertEqual(self.server.get("/latest").headers["Location"], self.url)
+        self.assertEqual(self.server.get("/?verdict=invlid").status, 400)
+
+    def test_the_link_latest_leads_to_its_run_and_nowhere_else(self):
+        link = self.store / "latest"
+        make_run(self.scratch / "outside")
+        for target in ("../outside", self.scratch / "outside", "gone", "released/20261224T025723Z"):
+            link.unlink(missing_ok=True)
+            link.symlink_to(target)
+            self.assertEqual(self.server.get("/store/latest/").status, 302 if "released" in str(target) else 404)
+        for rest, wanted in (("", ""), ("/", ""), ("/?pack", "?pack="), ("/history.jsonl?from=5", "history.jsonl?from=5")):
+            self.assertEqual(self.server.get("/store/latest" + rest).headers["Location"], self.url + wanted)
+
+    def test_names_and_figures_read_as_they_are(self):
+        run = make_run(self.store / "t/told", "invalid", story={"sentence": "n3 lied"})
+        self.assertEqual(self.server.rows("/runs.json?test=t")[0]["fault_families"], "2 × kill")
+        self.assertIn('<p class="reason">n3 lied', self.server.get("/store/t/told/").text)
+        (run / "result.json").unlink()
+        write(run / "test.json", {"began_monotonic_ns": 1000})
+        write(run / "events.jsonl", [{"event": "phase", "phase": "running", "time_ns": 999}])
+        self.assertIn("<td>0.0 s", self.server.get("/store/t/told/").text)
 
     def test_what_is_kept_of_the_list_follows_the_store(self):
         changed, gone = make_run(self.store / "t/changed"), make_run(self.store / "t/gone")

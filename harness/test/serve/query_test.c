@@ -31,7 +31,7 @@ Test(query, filters_and_orders) {
   static const char *const cases[][3] = {{"q", "", "cba"},
                                          {"verdict", "valid", "a"},
                                          {"verdict", "running,invalid", "cb"},
-                                         {"verdict", "val", ""},
+                                         {"verdict", "damaged", ""},
                                          {"fault", "kill-one", "a"},
                                          {"fault", "kill-all", ""},
                                          {"q", "BRAIN split", "b"},
@@ -53,6 +53,7 @@ Test(query, filters_and_orders) {
 Test(query, what_means_nothing_is_refused_with_what_would_do) {
   cr_expect(strstr(selected("sort", "colour"), "operations, rate"));
   cr_expect(strstr(selected("verdikt", "valid"), "verdict"));
+  cr_expect(strstr(selected("verdict", "valid,invlid"), "'invlid' is none of the verdicts: valid, invalid"));
   cr_expect(strstr(selected("since", "yesterday"), "7d"));
 }
 
