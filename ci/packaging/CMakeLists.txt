@@ -24,6 +24,8 @@ assay_install(harness DIRECTORY ${CMAKE_SOURCE_DIR}/docs DESTINATION share/doc/a
 foreach(folder . histories vagrant)
   assay_install(harness FILES ${CMAKE_SOURCE_DIR}/${folder}/README.md DESTINATION share/doc/assay/${folder})
 endforeach()
+assay_install(harness FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION share/doc/assay)
+assay_install(harness DIRECTORY ${CMAKE_SOURCE_DIR}/histories/examples DESTINATION share/doc/assay/histories)
 
 file(READ ${CMAKE_SOURCE_DIR}/LICENSE licence)
 string(REGEX MATCH "Copyright \\(c\\) ([^\n]*)\n\n(.*)\n" licence "${licence}")

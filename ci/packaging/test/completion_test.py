@@ -35,30 +35,37 @@ class Shell:
         self.await_prompt()
         self.type(SETUP[name].format(share=shlex.quote(str(prefix / "share"))) + "; say() { printf '<%s>' \"$@\" >.said; }")
 
-    def await_prompt(self, after: bytes = b"") -> None:
+    def await_prompt(self, after: bytes = b"") -> bytes:
         seen = b""
         while not re.search(re.escape(after) + b".*ready> ", seen, re.DOTALL):
             if not select.select([self.terminal], [], [], 60)[0]:
                 raise SystemExit(f"FAIL: the shell hangs after {seen!r}")
             seen += os.read(self.terminal, 65536)
+        return seen
 
-    def type(self, keys: str) -> None:
+    def type(self, keys: str) -> bytes:
         os.write(self.terminal, keys.encode() + b" ; echo done$((6*7))\n")
-        self.await_prompt(b"done42")
+        return self.await_prompt(b"done42")
 
     def complete(self, line: str, key: str = "\x1b*") -> list[str]:
         """The words that stand in the place of the last one of the line."""
         self.type(f"{line}{key}\x01say \x05")
         words = re.findall("<(.*?)>", Path(".said").read_text())
         Path(".said").unlink()
-        return sorted(word.rstrip("/") for word in words[len(line.split(" ")) - 1:])
+        return sorted(word.rstrip("/") for word in words[len(shlex.split(line + "x")) - 1:])
+
+    def listed(self, line: str) -> list[str]:
+        """The runs among what Tab Tab shows."""
+        seen = self.type(f"{line}\t\t\x01say \x05").decode()
+        return sorted(set(re.findall(r"[a-z/]*\d{8}T\d{6}Z", seen)))
 
 
 def main(name: str, prefix: Path) -> int:
     def says(*words: str) -> str:
         return subprocess.check_output([prefix / "bin" / words[0], *words[1:]], encoding="utf-8")
 
-    for run in ("store/mixed/20260101T000000Z", "store/register/20260102T000000Z", "other/a b;$(x)/20260103T000000Z"):
+    for run in ("store/mixed/20260101T000000Z", "store/register/20260102T000000Z", "other/a b;$(x)/20260103T000000Z",
+                "s 4/spaced/20260104T000000Z"):
         Path(run).mkdir(parents=True)
         Path(run, "test.json").touch()
     Path("store/latest").symlink_to("register/20260102T000000Z")
@@ -90,6 +97,11 @@ def main(name: str, prefix: Path) -> int:
         "assay check hist": "history.edn",
         "assay replay mix": "mixed/20260101T000000Z",
         "assay pack --store other a": "a b;$(x)/20260103T000000Z",
+        "assay pack --store other a\\ b": "a b;$(x)/20260103T000000Z",
+        "assay check --store s\\ 4 spa": "spaced/20260104T000000Z",
+        "assay check --store 's 4' spa": "spaced/20260104T000000Z",
+        'assay check --store="s 4" spa': "spaced/20260104T000000Z",
+        "assay prune --verdict dam": "damaged",
         "assay prune --name reg": "register",
         "assay prune --verdict failed,val": "failed,valid",
         "assay run --store ot": "other",
@@ -100,6 +112,7 @@ def main(name: str, prefix: Path) -> int:
     shell = Shell(name, prefix)
     results = [(line, sorted(words), shell.complete(line)) for line, words in every.items()]
     results += [(line, [word], shell.complete(line, "\t")) for line, word in one.items()]
+    results.append(("assay check ", ["mixed/20260101T000000Z", "register/20260102T000000Z"], shell.listed("assay check ")))
     os.close(shell.terminal)
     os.waitpid(shell.pid, 0)
     wrong = [f"FAIL: {name} completes '{line}' to {got}, not {wanted}" for line, wanted, got in results if got != wanted]

@@ -25,6 +25,10 @@ expect 64 "is $prefix/share/doc/assay/docs/any-system.md" "$assay" run --system 
 expect 0 "is $prefix/share/doc/assay/docs/schedules.md" "$assay" run --help
 expect 0 zookeeper "$assay" system list
 [ -e "$prefix/share/assay/examples/toy/system" ] || fail "the examples are missing"
+pages=$prefix/share/doc/assay
+grep -q 'Permission is hereby granted' "$pages/LICENSE" || fail "the README's link to LICENSE leads nowhere"
+expect 1 invalid "$assay" check "$pages/histories/examples/queue-twice.jsonl"
+expect 0 "is $pages/docs/serve.md" "$assay" serve --help
 "$assay" "${clocks[@]}" >said 2>&1 && fail "a run is valid whose clocks could not be bent"
 grep -q 'the path has no space' said || fail "it does not say why no clock is bent: $(cat said)"
 finish
