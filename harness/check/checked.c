@@ -8,6 +8,7 @@
 #include "base/manual/manual.h"
 #include "harness/document.h"
 #include "harness/store/store.h"
+#include "harness/store/whole.h"
 
 /* A failure that was observed ("not-found") is an answer that must be explained, as an ok is. */
 static bool was_answered(const struct operation *operation) {
@@ -91,6 +92,7 @@ int checked_open(const char *program, const char *store, const char *argument,
       history_read_as(checked->path, &reading, &checked->history, &warning, &error) == 0 &&
       checked_decide(checked->path, checked->history, &options, &checked->result, &error) == 0) {
     checked_demand_answers(checked->history, &checked->result);
+    store_demand_whole(checked->path, checked->history, &checked->result);
     if (warning.code != 0)
       fprintf(stderr, "%s: %s\n", program, warning.message);
     return 0;

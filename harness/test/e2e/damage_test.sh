@@ -17,6 +17,7 @@ for name in "$run" "$history"; do
 done
 [ ! -e proof ] || fail "half a history has a certificate"
 expect 2 '"verdict":"unknown".*cut short' "$assay" check "$run" --json
+expect 2 "cut short" "$assay" explain "$run"
 expect 0 'valid' "$assay" check "$run/part.jsonl"
 mv "$run/result.json" . # as of a run that was killed
 expect 0 'valid' "$assay" check "$run"
