@@ -260,7 +260,7 @@ void blocks_add(json_t *data, const struct blocks_source *source) {
     json_array_append_new(blocks, object);
   }
   spread_words(packer, blocks, size + WORDS_BYTES_MIN < ROOM_BYTES ? ROOM_BYTES - size : WORDS_BYTES_MIN);
-  json_object_set_new(data, "first", json_integer((json_int_t)(packer->first * BLOCK_OPERATIONS)));
+  json_object_set_new(data, "first", json_integer((json_int_t)packer->first * (json_int_t)BLOCK_OPERATIONS));
   json_object_set_new(data, "kinds", packer->kinds);
   json_object_set_new(data, "blocks", blocks);
   for (size_t i = 0; i < ARRAY_SIZE(packer->halves); i++)

@@ -12,10 +12,10 @@ static void place(struct longest_order *order, const struct history *history, ui
                   const uint32_t *linearization, size_t count) {
   const bool timed = history_is_timed(history);
   longest_order_free(order);
-  *order = (struct longest_order){.places = xcalloc(history->count + 1, sizeof *order->places),
-                                  .points = xcalloc(history->count + 1, sizeof *order->points),
-                                  .count = count,
-                                  .events = events};
+  order->places = xcalloc(history->count + 1, sizeof *order->places);
+  order->points = xcalloc(history->count + 1, sizeof *order->points);
+  order->count = count;
+  order->events = events;
   int64_t earliest = INT64_MIN;
   for (size_t i = 0; i < count; i++) {
     const int64_t invoked = order_time(&history->operations[linearization[i]], false, timed);
