@@ -31,9 +31,8 @@
 #define PATIENCE 30.0        /* turns for each slot of the reach */
 #define PATIENCE_OF_SPAN 0.1 /* and more for each slot of the span */
 #define ANEW_ALL 0.8         /* chance */
-#define OWN_SPOTS                                                                                            \
-  0.65 /* so near to its cause nothing is recalled: what seemed right there may be to blame                  \
-        */
+/* So near to its cause nothing is recalled: what seemed right there may be to blame. */
+#define OWN_SPOTS 0.65
 #define RECALLS_OF_PATIENCE 4u /* so often it is asked whether a place was right before */
 
 /* Some spans of time, in which all mistakes count as one difficulty. */
