@@ -22,8 +22,16 @@ void *xmalloc(size_t size) {
   return or_die(malloc(size), size);
 }
 
+/* glibc keeps freed blocks up to this size at hand for each thread, and its calloc() never looks there. */
+#define THREAD_CACHE_BLOCK_MAX 1024
+
 void *xcalloc(size_t count, size_t size) {
-  return or_die(calloc(count, size), count * size);
+  size_t total;
+  if (__builtin_mul_overflow(count, size, &total) || total == 0 || total > THREAD_CACHE_BLOCK_MAX)
+    return or_die(calloc(count, size), count * size);
+  void *memory = xmalloc(total);
+  explicit_bzero(memory, total); /* of memset() compilers would make calloc() again */
+  return memory;
 }
 
 void *xrealloc(void *memory, size_t size) {
@@ -34,15 +42,19 @@ char *xstrdup(const char *text) {
   return or_die(strdup(text), 1);
 }
 
-unsigned char *bytes_reserve(struct bytes *bytes, size_t more) {
+/* Apart, so that what appends where there is room calls nothing. */
+__attribute__((noinline, cold)) static void grow(struct bytes *bytes, size_t more) {
   assert(more <= SIZE_MAX / 4 - bytes->size);
-  if (bytes->capacity - bytes->size < more) {
-    size_t capacity = bytes->capacity ? bytes->capacity : 64;
-    while (capacity - bytes->size < more)
-      capacity *= 2;
-    bytes->data = xrealloc(bytes->data, capacity);
-    bytes->capacity = capacity;
-  }
+  size_t capacity = bytes->capacity ? bytes->capacity : 64;
+  while (capacity - bytes->size < more)
+    capacity *= 2;
+  bytes->data = xrealloc(bytes->data, capacity);
+  bytes->capacity = capacity;
+}
+
+unsigned char *bytes_reserve(struct bytes *bytes, size_t more) {
+  if (bytes->capacity - bytes->size < more)
+    grow(bytes, more);
   return bytes->data + bytes->size;
 }
 
@@ -54,7 +66,8 @@ void bytes_append(struct bytes *bytes, const void *data, size_t size) {
 }
 
 void bytes_append_u8(struct bytes *bytes, uint8_t value) {
-  bytes_append(bytes, &value, 1);
+  *bytes_reserve(bytes, 1) = value;
+  bytes->size++;
 }
 
 void bytes_append_le32(struct bytes *bytes, uint32_t value) {
@@ -147,15 +160,21 @@ uint64_t reader_le64(struct reader *reader) {
 }
 
 uint64_t reader_varint(struct reader *reader) {
+  if (reader->failed)
+    return 0;
+  const unsigned char *at = reader->at;
   uint64_t value = 0;
-  for (unsigned shift = 0; shift < 64; shift += 7) {
-    const uint8_t byte = reader_u8(reader);
+  for (unsigned shift = 0; at < reader->end; shift += 7) {
+    const uint8_t byte = *at++;
     if (shift == 63 && byte > 1)
       break;
     value |= (uint64_t)(byte & 0x7f) << shift;
-    if (!(byte & 0x80))
-      return reader->failed ? 0 : value;
+    if (!(byte & 0x80)) {
+      reader->at = at;
+      return value;
+    }
   }
+  reader->at = at;
   reader->failed = true;
   return 0;
 }

@@ -59,6 +59,16 @@ Test(bytes, numbers_are_written_as_printf_writes_them) {
   check_decimal(UINT64_MAX, 1);
 }
 
+Test(bytes, memory_that_was_used_before_comes_cleared) {
+  for (size_t count = 1; count <= 400; count++) {
+    unsigned char *memory = xmalloc(3 * count);
+    bytes_free(&(struct bytes){.data = memset(memory, 0xff, 3 * count)});
+    memory = xcalloc(count, 3);
+    cr_assert(memory[0] == 0 && memcmp(memory, memory + 1, 3 * count - 1) == 0, "%zu times 3 bytes", count);
+    free(memory);
+  }
+}
+
 Test(bytes, an_array_grows) {
   uint32_t *numbers = NULL, count = 0, capacity = 0;
   for (uint32_t i = 0; i < 1000; i++) {
