@@ -22,11 +22,12 @@ static size_t node_of_hint(struct master_client *client, uint64_t leader, const 
   for (size_t i = 0; i < client->node_count; i++)
     if (leader != 0 && client->nodes[i].id == leader)
       return i;
+  if (leader_address[0] == '\0')
+    return client->node_count;
   for (size_t i = 0; i < client->node_count; i++)
     if (strcmp(client->nodes[i].text, leader_address) == 0)
       return i;
-  return client->only_given || leader_address[0] == '\0' ? client->node_count
-                                                         : client_learn_node(client, leader_address);
+  return client->only_given ? client->node_count : client_learn_node(client, leader_address);
 }
 
 static size_t next_node(struct master_client *client, uint64_t leader, const char *leader_address,

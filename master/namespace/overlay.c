@@ -45,7 +45,8 @@ struct touched {
 };
 
 struct overlay {
-  struct overlay_row *buckets[BUCKETS];
+  struct overlay_row **buckets;    /* BUCKETS of them; of those without a row the content is undefined */
+  uint64_t occupied[BUCKETS / 64]; /* a bit for each bucket that has a row */
   size_t count;
   uint64_t open;                        /* number of the open batch */
   uint64_t oldest;                      /* of the oldest sealed one; equal to `open`: none */
@@ -61,32 +62,52 @@ struct overlay {
 
 struct overlay *overlay_new(void) {
   struct overlay *overlay = xcalloc(1, sizeof *overlay);
+  overlay->buckets = xmalloc(BUCKETS * sizeof(struct overlay_row *));
   overlay->open = overlay->oldest = 1; /* 0 is no batch: a row just added was touched by none */
   return overlay;
 }
 
-static void free_row(struct overlay_row *row) {
+static struct overlay_row *first_row(const struct overlay *overlay, size_t bucket) {
+  return overlay->occupied[bucket / 64] >> bucket % 64 & 1 ? overlay->buckets[bucket] : NULL;
+}
+
+/* The first bucket from `from` on that has a row; BUCKETS: none has. */
+static size_t next_occupied(const struct overlay *overlay, size_t from) {
+  for (; from < BUCKETS; from = (from | 63) + 1) {
+    const uint64_t bits = overlay->occupied[from / 64] >> from % 64;
+    if (bits)
+      return from + (size_t)__builtin_ctzll(bits);
+  }
+  return BUCKETS;
+}
+
+static void drop_row(struct overlay *overlay, struct overlay_row *row) {
+  const size_t bucket = row->hash % BUCKETS;
+  struct overlay_row **at = &overlay->buckets[bucket];
+  while (*at != row)
+    at = &(*at)->next;
+  *at = row->next;
+  if (!overlay->buckets[bucket])
+    overlay->occupied[bucket / 64] &= ~(UINT64_C(1) << bucket % 64);
   if (row->value != row->bytes + row->key_size)
     free(row->value);
   free(row);
+  overlay->count--;
 }
 
 static void drop_rows(struct overlay *overlay) {
-  for (size_t i = 0; i < BUCKETS && overlay->count > 0; i++) {
-    while (overlay->buckets[i]) {
-      struct overlay_row *row = overlay->buckets[i];
-      overlay->buckets[i] = row->next;
-      free_row(row);
-      overlay->count--;
-    }
+  for (size_t i = 0; overlay->count > 0;) {
+    i = next_occupied(overlay, i);
+    assert(i < BUCKETS);
+    drop_row(overlay, overlay->buckets[i]);
   }
-  assert(overlay->count == 0);
 }
 
 void overlay_free(struct overlay *overlay) {
   drop_rows(overlay);
   for (size_t i = 0; i < SEALED_LIMIT; i++)
     free(overlay->touched[i].rows);
+  free(overlay->buckets);
   free(overlay->former);
   bytes_free(&overlay->former_values);
   free(overlay);
@@ -98,7 +119,7 @@ bool overlay_is_empty(const struct overlay *overlay) {
 
 static struct overlay_row *find(const struct overlay *overlay, enum table table, const struct row_key *key,
                                 uint32_t hash) {
-  for (struct overlay_row *row = overlay->buckets[hash % BUCKETS]; row; row = row->next)
+  for (struct overlay_row *row = first_row(overlay, hash % BUCKETS); row; row = row->next)
     if (row->hash == hash && row->table == table && row->key_size == key->size &&
         memcmp(row->bytes, key->bytes, key->size) == 0)
       return row;
@@ -130,19 +151,12 @@ static void touch(struct overlay *overlay, struct overlay_row *row) {
   overlay->open_size += row->key_size + ROW_ENCODED_EXTRA;
 }
 
-static struct overlay_row **link_of(struct overlay *overlay, const struct overlay_row *row) {
-  struct overlay_row **at = &overlay->buckets[row->hash % BUCKETS];
-  while (*at != row)
-    at = &(*at)->next;
-  return at;
-}
-
 static struct overlay_row *add(struct overlay *overlay, enum table table, const struct row_key *key,
                                uint32_t hash, size_t value_size) {
   const size_t room = value_size + 4;
   struct overlay_row *row = xmalloc(sizeof *row + key->size + room);
-  struct overlay_row **bucket = &overlay->buckets[hash % BUCKETS];
-  *row = (struct overlay_row){.next = *bucket,
+  const size_t bucket = hash % BUCKETS;
+  *row = (struct overlay_row){.next = first_row(overlay, bucket),
                               .hash = hash,
                               .capacity = (uint32_t)room,
                               .key_size = key->size,
@@ -150,7 +164,8 @@ static struct overlay_row *add(struct overlay *overlay, enum table table, const 
                               .change = ROW_PUT};
   memcpy(row->bytes, key->bytes, key->size);
   row->value = row->bytes + key->size;
-  *bucket = row;
+  overlay->buckets[bucket] = row;
+  overlay->occupied[bucket / 64] |= UINT64_C(1) << bucket % 64;
   overlay->count++;
   return row;
 }
@@ -203,9 +218,7 @@ void overlay_keep(struct overlay *overlay) {
 static void restore(struct overlay *overlay, const struct former *former) {
   struct overlay_row *row = former->row;
   if (former->added) {
-    *link_of(overlay, row) = row->next;
-    free_row(row);
-    overlay->count--;
+    drop_row(overlay, row);
     return;
   }
   row->born_here = former->born_here;
@@ -251,7 +264,7 @@ void overlay_put(struct overlay *overlay, enum table table, const struct row_key
 
 void overlay_each(const struct overlay *overlay, enum table table, const void *prefix, size_t prefix_size,
                   void (*found)(void *context, struct text key, bool deleted), void *context) {
-  for (size_t i = 0; i < BUCKETS; i++)
+  for (size_t i = next_occupied(overlay, 0); i < BUCKETS; i = next_occupied(overlay, i + 1))
     for (const struct overlay_row *row = overlay->buckets[i]; row; row = row->next)
       if (row->table == table && row->key_size >= prefix_size && memcmp(row->bytes, prefix, prefix_size) == 0)
         found(context, text_make(row->bytes, row->key_size), row->change == ROW_DELETE);
@@ -290,9 +303,7 @@ void overlay_release(struct overlay *overlay) {
     struct overlay_row *row = touched->rows[i];
     if (row->batch != overlay->oldest)
       continue;
-    *link_of(overlay, row) = row->next;
-    free_row(row);
-    overlay->count--;
+    drop_row(overlay, row);
   }
   touched->count = 0;
   overlay->oldest++;

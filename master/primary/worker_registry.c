@@ -205,6 +205,8 @@ void worker_registry_clear(struct worker_registry *registry) {
   registry->workers = NULL;
   registry->worker_count = 0;
   for (size_t i = 0; i < SHARDS; i++) {
+    if (!registry->shards[i].slots)
+      continue;
     free(registry->shards[i].blocks);
     free(registry->shards[i].slots);
     registry->shards[i] = (struct shard){0};

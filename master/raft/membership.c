@@ -148,8 +148,14 @@ static enum journal_member_role role_of(const struct driver *driver, const struc
 
 static void describe_member(struct driver *driver, const struct raft_server *server,
                             struct journal_member *member) {
-  *member = (struct journal_member){.id = server->id, .role = role_of(driver, server), .heard_ns = -1};
-  memcpy(member->address, server->address, strnlen(server->address, sizeof member->address - 1));
+  member->id = server->id;
+  member->role = role_of(driver, server);
+  member->match_index = 0;
+  member->heard_ns = -1;
+  size_t size = 0;
+  for (; server->address[size] && size < sizeof member->address - 1; size++)
+    member->address[size] = server->address[size];
+  member->address[size] = 0;
   raft_index match = 0;
   if (!driver_leads(driver))
     return;

@@ -160,7 +160,8 @@ static void send_message(struct driver *driver, const struct raft_message *raft)
   if (!peer || (driver->answers_withheld &&
                 (raft->type == RAFT_REQUEST_VOTE_RESULT || raft->type == RAFT_APPEND_ENTRIES_RESULT)))
     return;
-  struct wire_message message = {.raft = *raft};
+  struct wire_message message; /* type and body are all that is read of it */
+  message.raft = *raft;
   switch (raft->type) {
   case RAFT_APPEND_ENTRIES:
     if (raft->append_entries.n_entries > 0) {

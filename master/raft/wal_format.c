@@ -3,7 +3,6 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 enum { OPENING_RESET = 1, OPENING_JOINS = 2 };
 
@@ -149,10 +148,15 @@ void wal_segment_name(uint64_t number, char name[WAL_NAME_SIZE]) {
 }
 
 bool wal_parse_name(const char *name, uint64_t *number) {
-  char again[WAL_NAME_SIZE];
   if (strncmp(name, "log-", 4) != 0 || strlen(name) != 20)
     return false;
-  *number = strtoull(name + 4, NULL, 16);
-  wal_segment_name(*number, again);
-  return strcmp(name, again) == 0;
+  uint64_t value = 0;
+  for (const char *digit = name + 4; *digit; digit++) {
+    const bool letter = *digit >= 'a' && *digit <= 'f';
+    if (!letter && (*digit < '0' || *digit > '9'))
+      return false;
+    value = value << 4 | (uint64_t)(letter ? *digit - 'a' + 10 : *digit - '0');
+  }
+  *number = value;
+  return true;
 }

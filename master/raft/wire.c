@@ -113,15 +113,11 @@ static void encode_body(struct bytes *head, const struct wire_message *message,
 void wire_encode(struct bytes *head, uint64_t cluster, const struct wire_message *message,
                  struct wal_entry *const *entries) {
   bytes_clear(head);
-  bytes_append_le64(head, 0); /* checksum */
-  bytes_append_le64(head, cluster);
-  bytes_append_le64(head, message->sender);
-  bytes_append_u8(head, WIRE_VERSION);
-  bytes_append_u8(head, (uint8_t)message->type);
-  bytes_append_u8(head, 0);
-  bytes_append_u8(head, 0);
-  bytes_append_le32(head, 0); /* head size */
-  assert(head->size == WIRE_HEADER);
+  unsigned char *header = bytes_reserve(head, WIRE_HEADER); /* its checksum and the head's size come last */
+  le64_store(header + 8, cluster);
+  le64_store(header + 16, message->sender);
+  le32_store(header + 24, WIRE_VERSION | (uint32_t)message->type << 8);
+  head->size = WIRE_HEADER;
   encode_body(head, message, entries);
   le32_store(head->data + 28, (uint32_t)head->size);
   le64_store(head->data, checksum(head->data + 8, head->size - 8));
@@ -290,7 +286,7 @@ static int decode_body(struct reader *head, struct reader *payload, struct wire_
 int wire_decode(const void *frame, size_t size, uint64_t cluster, struct wire_scratch *scratch,
                 struct wire_message *message) {
   const unsigned char *at = frame;
-  *message = (struct wire_message){0};
+  explicit_bzero(message, sizeof *message); /* what compilers put in the place of memset() is slower */
   if (size < WIRE_HEADER)
     return ERR_CORRUPT;
   const uint32_t head_size = le32_load(at + 28);

@@ -123,11 +123,10 @@ static void miss(struct tables *tables, struct wanted *wanted) {
   loads->missed[loads->missed_count++] = wanted;
 }
 
-static struct row_key copy_key(struct text key) {
-  struct row_key copy = {.size = (uint16_t)key.size};
-  assert(key.size <= sizeof copy.bytes);
-  memcpy(copy.bytes, key.data, key.size);
-  return copy;
+static void set_key(struct wanted *wanted, struct text key) {
+  assert(key.size <= sizeof wanted->key.bytes);
+  wanted->key.size = (uint16_t)key.size;
+  memcpy(wanted->key.bytes, key.data, key.size);
 }
 
 static void want(struct tables *tables, enum wanted_kind kind, enum table table, struct text key) {
@@ -142,7 +141,7 @@ static void want(struct tables *tables, enum wanted_kind kind, enum table table,
     wanted->next = *bucket;
     wanted->kind = kind;
     wanted->table = table;
-    wanted->key = copy_key(key);
+    set_key(wanted, key);
     *bucket = wanted;
     if (kind == WANT_ROW && table == TABLE_EDGES && loads->ahead.size > 0)
       bytes_append(&wanted->ahead, loads->ahead.data, loads->ahead.size);
@@ -214,7 +213,7 @@ static void want_piece(struct tables *tables, const struct scan *scan) {
   struct wanted *wanted = xcalloc(1, sizeof *wanted);
   wanted->kind = WANT_SCAN;
   wanted->table = scan->table;
-  wanted->key = copy_key(text_of_bytes(&scan->prefix));
+  set_key(wanted, text_of_bytes(&scan->prefix));
   bytes_append(&wanted->from, scan->from.data, scan->from.size);
   if (scan->rows.size > 0) {
     const struct text last = scan_last_key(scan);

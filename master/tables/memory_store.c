@@ -4,7 +4,6 @@
  * written stays as long as the store itself does, so a crash of a node is: forget the tables, keep the
  * store. */
 #include <assert.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "master/tables/store.h"
@@ -56,9 +55,12 @@ static struct memory_store *memory_of(struct row_store *store) {
   return CONTAINER_OF(store, struct memory_store, store);
 }
 
-static int key_order(enum table table_a, struct text a, enum table table_b, struct text b) {
+static inline int key_order(enum table table_a, struct text a, enum table table_b, struct text b) {
   if (table_a != table_b)
     return table_a < table_b ? -1 : 1;
+  /* Most keys begin with a number, which tells them apart. */
+  if (a.size >= 8 && b.size >= 8 && be64_load(a.data) != be64_load(b.data))
+    return be64_load(a.data) < be64_load(b.data) ? -1 : 1;
   return text_order(a, b);
 }
 
@@ -66,7 +68,7 @@ static struct text key_of(const struct store_row *row) {
   return text_make(row->bytes, row->key_size);
 }
 
-static int row_order(const struct store_row *a, const struct store_row *b) {
+static inline int row_order(const struct store_row *a, const struct store_row *b) {
   return key_order((enum table)a->table, key_of(a), (enum table)b->table, key_of(b));
 }
 
@@ -88,8 +90,12 @@ static size_t lower_bound(const struct memory_store *memory, enum table table, s
   return low;
 }
 
-static struct store_row *copy_row(const struct store_row *row) {
+/* In the memory of the row that it replaces, if there is one and it is large enough. */
+static struct store_row *copy_row(const struct store_row *row, struct store_row *replaced) {
   const size_t size = sizeof *row + row->key_size + row->value_size;
+  if (replaced && replaced->value_size >= row->value_size)
+    return memcpy(replaced, row, size);
+  free(replaced);
   return memcpy(xmalloc(size), row, size);
 }
 
@@ -111,12 +117,14 @@ static void memory_write(struct row_store *store, const struct store_row **rows,
   size_t size = 0, old = 0;
   for (size_t i = 0; i < count; i++) {
     assert(i == 0 || row_order(rows[i - 1], rows[i]) < 0);
-    while (old < memory->count && row_order(memory->rows[old], rows[i]) < 0)
+    int order = -1;
+    while (old < memory->count && (order = row_order(memory->rows[old], rows[i])) < 0)
       merged[size++] = memory->rows[old++];
-    if (old < memory->count && row_order(memory->rows[old], rows[i]) == 0)
-      free(memory->rows[old++]);
-    if (!rows[i]->deleted)
-      merged[size++] = copy_row(rows[i]);
+    struct store_row *replaced = order == 0 ? memory->rows[old++] : NULL;
+    if (rows[i]->deleted)
+      free(replaced);
+    else
+      merged[size++] = copy_row(rows[i], replaced);
   }
   while (old < memory->count)
     merged[size++] = memory->rows[old++];
@@ -173,7 +181,7 @@ static void append_row(struct bytes *content, const struct store_row *row) {
 
 static void end_file(struct memory_checkpoint *taken) {
   struct snapshot_file *file = &taken->files[taken->count];
-  snprintf(file->name, sizeof file->name, "rows-%zu", taken->count);
+  *decimal_put(stpcpy(file->name, "rows-"), taken->count, 1) = 0;
   file->size = taken->contents[taken->count].size;
   file->checksum = content_checksum(&taken->contents[taken->count]);
   taken->count++;

@@ -105,7 +105,8 @@ Test(format, a_segment_has_one_name) {
   }
   cr_assert_str_eq(name, "log-ffffffffffffffff");
   static const char *const others[] = {"log-000000000000000A", "log-0x00000000000001", "log- 000000000000001",
-                                       "log--000000000000001", "log-000000000000000g"};
+                                       "log--000000000000001", "log-000000000000000g", "log-000000000000000`",
+                                       "log-000000000000000/", "log-000000000000000:"};
   for (size_t i = 0; i < ARRAY_SIZE(others); i++)
     cr_assert_not(wal_parse_name(others[i], &number), "%s", others[i]);
 }
