@@ -12,14 +12,16 @@
 
 static void note(struct sim_world *world, const char *kind, size_t node, size_t peer, uint64_t frame,
                  const char *text, size_t size) {
-  if (sim_traced(world))
+  if (world->options.trace)
     sim_tell(world, kind, (int)node, (int)peer, frame, "%s%s%zu bytes", text, *text ? ", " : "", size);
 }
 
 static void note_send(struct sim_world *world, size_t node, size_t peer, uint64_t frame, const void *data,
                       size_t size) {
+  if (!world->options.trace)
+    return;
   char text[200] = "";
-  if (sim_traced(world) && world->options.frame_print)
+  if (world->options.frame_print)
     world->options.frame_print(data, size, text, sizeof text);
   note(world, "send", node, peer, frame, text, size);
 }
@@ -71,9 +73,10 @@ static void deliver(struct sim_event *event, bool happens) {
 
 static int64_t draw_delay(const struct weather *weather, uint64_t *draw) {
   const int64_t delay = weather->delay_ns + draw_up_to(draw, weather->jitter_ns);
-  const bool slow = draw_chance(draw, weather->slow_frame);
-  const int64_t times = 1 + draw_up_to(draw, SLOW_MOST - 1);
-  return slow ? delay * times : delay;
+  if (draw_chance(draw, weather->slow_frame))
+    return delay * (1 + draw_up_to(draw, SLOW_MOST - 1));
+  draw_bits(draw); /* as many draws either way */
+  return delay;
 }
 
 static struct sim_frame *new_frame(struct sim_world_node *from, struct sim_world_node *to,
@@ -224,11 +227,11 @@ void sim_client_message(struct sim_world *world, size_t client, size_t number, b
   struct sim_world_node *node = &world->nodes[number];
   struct client_link *link = &node->clients;
   struct sim_message *message = pool_take(&world->pool, sizeof *message);
-  *message = (struct sim_message){.event = {.kind = EVENT_MESSAGE, .run = arrive},
-                                  .node = node,
-                                  .cuts = link->up ? link->cuts : link->cuts - 1,
-                                  .run = run,
-                                  .owner = owner};
+  message->event = (struct sim_event){.kind = EVENT_MESSAGE, .run = arrive};
+  message->node = node;
+  message->cuts = link->up ? link->cuts : link->cuts - 1;
+  message->run = run;
+  message->owner = owner;
   if (to_node) {
     message->event.node = node;
     message->event.life = node->alive ? node->life : UINT64_MAX;

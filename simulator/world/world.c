@@ -22,7 +22,7 @@ void sim_schedule(struct sim_world *world, struct sim_event *event, int64_t at_n
 void sim_cancel(struct sim_world *world, struct sim_event *event) {
   if (event->list)
     list_remove(event);
-  if (event->position > 0)
+  if (event->queued)
     queue_remove(&world->queue, event);
 }
 
@@ -66,16 +66,16 @@ static struct sim_event *next_event(struct sim_world *world, int64_t until_ns) {
   for (;;) {
     struct sim_event *event = world->ready.first;
     if (!event) {
-      if (world->queue.count == 0 || world->queue.heap[0].at_ns > until_ns)
+      event = queue_next(&world->queue);
+      if (!event || event->at_ns > until_ns)
         return NULL;
-      event = world->queue.heap[0].event;
     }
     struct sim_world_node *node = event->node;
     if (!node || !node->paused)
       return event;
     if (!event->list) {
-      world->now_ns = world->queue.heap[0].at_ns;
-      queue_remove(&world->queue, event);
+      world->now_ns = event->at_ns;
+      queue_remove_next(&world->queue);
     } else {
       list_remove(event);
     }
@@ -99,8 +99,8 @@ bool sim_run(struct sim_world *world, int64_t until_ns, const bool *stop) {
     if (event->list) {
       list_remove(event);
     } else {
-      world->now_ns = world->queue.heap[0].at_ns;
-      queue_remove(&world->queue, event);
+      world->now_ns = event->at_ns;
+      queue_remove_next(&world->queue);
     }
     dispatch(world, event);
   }
@@ -385,8 +385,8 @@ void sim_world_free(struct sim_world *world) {
   }
   end_list(&world->ready);
   while (world->queue.count > 0) {
-    struct sim_event *event = world->queue.heap[0].event;
-    queue_remove(&world->queue, event);
+    struct sim_event *event = queue_next(&world->queue);
+    queue_remove_next(&world->queue);
     event->run(event, false);
   }
   for (size_t i = 0; i < world->node_count; i++) {

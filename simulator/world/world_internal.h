@@ -47,8 +47,10 @@ struct client_link {
 
 /* -- disk.c -- */
 
+#define SIM_NAME_SIZE 64 /* of a file, with the zero at its end */
+
 struct sim_file {
-  char name[64];
+  char name[SIM_NAME_SIZE];
   struct bytes content;      /* what is read */
   struct unsynced *unsynced; /* NULL: all of that is durable */
   bool unnamed;              /* its name is not */
@@ -185,7 +187,8 @@ static inline int64_t draw_up_to(uint64_t *draw, int64_t most) {
 }
 
 static inline bool draw_chance(uint64_t *draw, double probability) {
-  return (double)(draw_bits(draw) >> 11) * 0x1p-53 < probability;
+  const uint64_t bits = draw_bits(draw);
+  return probability > 0 && (double)(bits >> 11) * 0x1p-53 < probability;
 }
 
 /* -- clock.c -- */
