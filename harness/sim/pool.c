@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <malloc.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -25,6 +26,9 @@
 /* Results that wait for those of lower seeds. */
 #define WINDOW 4096
 #define TICK_MS 100
+/* Bytes of free memory that a worker keeps: else the kernel takes back after each seed what the next one
+ * needs. */
+#define SPARE_MEMORY (16 << 20)
 
 struct seed_worker {
   pid_t pid; /* 0: none */
@@ -120,6 +124,7 @@ void pool_become_worker(int words, pid_t parent) {
   if (words >= 0)
     dup2(words, STDERR_FILENO);
   log_open("sim", LOG_LEVEL_ERROR);
+  mallopt(M_TOP_PAD, SPARE_MEMORY);
 }
 
 static int64_t cpu_now_ns(void) {
