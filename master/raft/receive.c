@@ -334,7 +334,7 @@ void driver_frame_received(void *owner, uint64_t peer, const void *frame, size_t
     log_warn("a frame of %zu bytes from node %" PRIu64 " is not understood and dropped", size, peer);
     return;
   }
-  const bool known = driver_peer(driver, peer) || driver->peer_count < STRANGERS_MAX;
+  const bool known = driver->peer_count < STRANGERS_MAX || driver_peer(driver, peer);
   if (message.sender != peer || peer == driver->options.id || !known) {
     log_warn("a frame from node %" PRIu64 " came by way of node %" PRIu64 " and is dropped", message.sender,
              peer);

@@ -44,18 +44,22 @@ static const struct number numbers[][6] = {
 };
 
 static void encode_numbers(struct bytes *head, const struct wire_message *message) {
+  unsigned char *to = bytes_reserve(head, ARRAY_SIZE(numbers[0]) * sizeof(uint64_t));
   for (const struct number *number = numbers[message->type]; number->size > 0; number++) {
     const char *at = (const char *)message + number->at;
     uint64_t eight;
     uint16_t two;
     if (number->size == sizeof eight) {
       memcpy(&eight, at, sizeof eight);
-      bytes_append_le64(head, eight);
+      le64_store(to, eight);
+      to += 8;
     } else {
       memcpy(&two, at, sizeof two);
-      bytes_append_le32(head, two);
+      le32_store(to, two);
+      to += 4;
     }
   }
+  head->size = (size_t)(to - head->data);
 }
 
 static void decode_numbers(struct reader *head, struct wire_message *message) {
@@ -113,13 +117,13 @@ static void encode_body(struct bytes *head, const struct wire_message *message,
 void wire_encode(struct bytes *head, uint64_t cluster, const struct wire_message *message,
                  struct wal_entry *const *entries) {
   bytes_clear(head);
-  unsigned char *header = bytes_reserve(head, WIRE_HEADER); /* its checksum and the head's size come last */
-  le64_store(header + 8, cluster);
-  le64_store(header + 16, message->sender);
-  le32_store(header + 24, WIRE_VERSION | (uint32_t)message->type << 8);
+  bytes_reserve(head, WIRE_HEADER);
   head->size = WIRE_HEADER;
   encode_body(head, message, entries);
-  le32_store(head->data + 28, (uint32_t)head->size);
+  /* Whole words, as the checksum loads them: one that was stored in parts makes the processor wait. */
+  le64_store(head->data + 8, cluster);
+  le64_store(head->data + 16, message->sender);
+  le64_store(head->data + 24, WIRE_VERSION | (uint64_t)message->type << 8 | (uint64_t)head->size << 32);
   le64_store(head->data, checksum(head->data + 8, head->size - 8));
 }
 

@@ -85,9 +85,13 @@ size_t group_prefix_size(enum table table) {
 }
 
 uint64_t group_prefix(enum table table, const void *key) {
-  unsigned char bytes[8] = {0};
-  memcpy(bytes, key, group_prefix_size(table));
-  return be64_load(bytes);
+  const size_t size = group_prefix_size(table);
+  if (size == sizeof(uint64_t))
+    return be64_load(key);
+  uint64_t prefix = 0;
+  for (size_t i = 0; i < size; i++)
+    prefix |= (uint64_t)((const unsigned char *)key)[i] << (56 - 8 * i);
+  return prefix;
 }
 
 static struct group **group_bucket(const struct row_cache *cache, enum table table, uint64_t prefix) {
@@ -135,7 +139,7 @@ struct cached_row *row_cache_find(const struct row_cache *cache, enum table tabl
                                   uint32_t hash) {
   for (struct cached_row *row = cache->buckets[hash & cache->mask]; row; row = row->next)
     if (row->hash == hash && row->content.key_size == key.size && row->content.table == table &&
-        memcmp(row->content.bytes, key.data, key.size) == 0)
+        !bytes_differ((const char *)row->content.bytes, key.data, key.size))
       return row;
   return NULL;
 }
