@@ -13,5 +13,8 @@ add_test(NAME ci-defects-apply COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutate --chec
   ${CMAKE_SOURCE_DIR}/simulator/defects/second)
 add_test(NAME ci-mutate COMMAND /usr/bin/python3 -B -m unittest discover -t . -s mutation -p *_test.py
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/lib)
+# ci/mutate compiles these itself; here they meet our warnings and ci/tidy.
+add_library(mutation-parts OBJECT lib/mutation/probe.c lib/mutation/serve.c lib/mutation/switch.c)
+target_compile_definitions(mutation-parts PRIVATE STATEMENTS=1)
 get_directory_property(names TESTS)
 set_tests_properties(${names} PROPERTIES LABELS ci RUN_SERIAL TRUE TIMEOUT 300 SKIP_RETURN_CODE 77)

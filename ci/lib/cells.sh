@@ -72,7 +72,7 @@ mutants_in_all=26000 # about; for the time that a part is given
 mutants_seconds() { echo $((300 + 10 * $1)); } # COUNT
 plan_mutants() {
   local count=$2 which="--seed $1 --count $2" a_part=$mutants_a_night parts part rest
-  [ "$2" != all ] || count=$mutants_in_all which=--all a_part=100
+  [ "$2" != all ] || count=$mutants_in_all which=--all a_part=1000
   parts=${3:-$(((count + a_part - 1) / a_part))}
   parts=$((parts > count ? count : parts))
   rest="$(mutants_seconds $((count / parts))) $(word "$legs")/mutate $which"

@@ -1,6 +1,6 @@
 """The healthy build, and programs that differ from it in a few object files.
 
-No build system runs for a mutant: its file is compiled, and its programs are linked, by the commands of the healthy build.
+No build system runs for mutants: their files are compiled, and their programs linked, by the commands of the healthy build.
 """
 import fcntl
 import json
@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import IO, Any, Mapping, Sequence
 
 from .errors import Failure
-from .mutant import Mutant, Places
+from .mutant import Definition, Mutant, Places
 from .workspace import Sources, Workspace, call, digest, lock, output_of, say, write_whole
 
 TESTED_FOLDERS = ("master", "simulator")  # whose tests may catch a mutant
@@ -51,8 +51,9 @@ class Build:
             self.in_use = lock(workspace.folder / "use.lock", fcntl.LOCK_SH)
             self.scratch = self.own_scratch()
         entries = json.loads((workspace.build / "compile_commands.json").read_text())
-        self.compilers = {str(Path(entry["file"]).relative_to(workspace.tree)): shlex.split(entry["command"])
-                          for entry in entries}
+        commands = [(str(Path(entry["file"]).relative_to(workspace.tree)), shlex.split(entry["command"])) for entry in entries]
+        self.compilers = dict(commands)
+        self.source_of = {command[command.index("-o") + 1]: file for file, command in commands}  # of an object file
 
     def preparing(self) -> IO[str]:
         return lock(self.workspace.folder / "prepare.lock")
@@ -78,10 +79,21 @@ class Build:
         return {line.rpartition(": ")[0] for line in lines}
 
     @cached_property
-    def linkers(self) -> dict[str, list[str]]:
+    def commands(self) -> dict[str, str]:
+        """By what they make."""
         entries = json.loads(output_of(["ninja", "-t", "compdb"], self.workspace.build))
-        return {entry["output"]: shlex.split(entry["command"].split(" && ")[1]) for entry in entries
-                if entry["output"].startswith(("bin/", "test/", "fuzz/")) and entry["command"].startswith(": && ")}
+        return {entry["output"]: entry["command"] for entry in entries}
+
+    @cached_property
+    def linkers(self) -> dict[str, list[str]]:
+        return {program: shlex.split(command.split(" && ")[1]) for program, command in self.commands.items()
+                if program.startswith(("bin/", "test/", "fuzz/")) and command.startswith(": && ")}
+
+    @cached_property
+    def members(self) -> dict[str, list[str]]:
+        """The object files of each library."""
+        return {library: [word for word in shlex.split(command) if word.endswith(".o")]
+                for library, command in self.commands.items() if library.endswith(".a")}
 
     def files(self, folders: Sequence[str]) -> list[str]:
         """The C files below `folders` that are compiled, and no tests."""
@@ -101,7 +113,8 @@ class Build:
                      if word.startswith(("-I", "-D", "-std", "-isystem")) or before == "-isystem"]
             write_whole(cached, json.dumps(asdict(places.find(self.workspace.tree, file, flags))).encode())
         stored = json.loads(cached.read_text())
-        return Places([Mutant(**mutant) for mutant in stored["mutants"]], stored["statements"])
+        return Places([Mutant(**mutant) for mutant in stored["mutants"]], stored["statements"],
+                      {name: Definition(**function) for name, function in stored["functions"].items()})
 
     def make_tests(self) -> list[Test]:
         """Builds the programs, and the tests that are programs. The caller is preparing()."""
@@ -117,27 +130,31 @@ class Build:
         return [Test(test["name"], programs[test["name"]], tuple(test["command"][1:]))
                 for test in listed() if test["name"] in programs]
 
-    def compile(self, file: str, source: bytes, folder: Path, flags: Sequence[str] = ()) -> Path | None:
-        """`source` in the place of `file`; None if the compiler refuses it. What a mutant leaves unused is no reason."""
+    def compile(self, file: str, source: bytes, folder: Path, flags: Sequence[str] = ()) -> tuple[Path | None, str]:
+        """`source` in the place of `file`, or None if the compiler refuses it; and what that said.
+
+        What a mutant leaves unused is no reason.
+        """
         folder.mkdir(parents=True, exist_ok=True)
         (folder / "source.c").write_bytes(f'#line 1 "{file}"\n'.encode() + source)
         command = self.compilers[file]
-        done = call([*command[:command.index("-o")], "-g0", "-pipe", "-Wno-unused", "-Wno-unused-parameter",
+        done = call(["env", "LC_ALL=C", *command[:command.index("-o")], "-g0", "-pipe", "-Wno-unused", "-Wno-unused-parameter",
                      "-Wno-unused-but-set-parameter", "-Wno-misleading-indentation", *flags, "-c", "source.c"], folder)
         if done.returncode != 0 and f"{file}:" not in done.stderr:  # a full disk, say
             raise Failure(f"the compiler failed in {folder}: {done.stderr.strip()}")
-        return folder / "source.o" if done.returncode == 0 else None
+        return folder / "source.o" if done.returncode == 0 else None, done.stderr
 
     def link(self, program: str, objects: Mapping[str, Path], folder: Path, flags: Sequence[str] = ()) -> Path:
-        """`folder`/`program`, with `objects` for those of their files. As a library before all others they take their place."""
+        """`folder`/`program`, with `objects` for those of their files: as a library before their own, they take their place."""
         linked = folder / program
         if not linked.exists():
             linked.parent.mkdir(parents=True, exist_ok=True)
-            own = {self.compilers[file][self.compilers[file].index("-o") + 1]: str(path)
-                   for file, path in objects.items() if file in self.compilers}
-            compiler, *words = [own.get(word, word) for word in self.linkers[program]]
+            own = {output: str(objects[file]) for output, file in self.source_of.items() if file in objects}
+            words = []
+            for word in self.linkers[program]:
+                if members := [own.pop(member) for member in self.members.get(word, ()) if member in own]:
+                    words += ["-Wl,--start-lib", *members, "-Wl,--end-lib"]
+                words.append(own.get(word, word))
             words[words.index("-o") + 1] = str(linked)
-            library = [path for path in objects.values() if str(path) not in words]
-            output_of([compiler, "-Wl,--strip-debug,--threads=1,--build-id=none", *flags,
-                       "-Wl,--start-lib", *library, "-Wl,--end-lib", *words], self.workspace.build)
+            output_of([words[0], "-Wl,--strip-debug,--threads=1,--build-id=none", *flags, *words[1:]], self.workspace.build)
         return linked

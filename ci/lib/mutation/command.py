@@ -181,7 +181,7 @@ def try_mutants(build: Build, flags: argparse.Namespace, deadline: float) -> tup
     own = lists[index - 1::parts]
     if left := [each for each in own if not measure.is_settled(each, results)]:
         say(f"{len(left)} of {len(own)} mutants are to be tried; results go to {results.path}")
-        measure.settle(left, trials_for(build, lists, flags).of, results, flags.jobs, deadline)
+        measure.settle(left, trials_for(build, lists, flags), results, deadline)
     return list(results.records.values()), len(own)
 
 
@@ -195,7 +195,7 @@ def try_again(build: Build, flags: argparse.Namespace, labels: Mapping[str, summ
             if name not in there:
                 say(f"{name} is there no more: its result stays")
         if lists := [[there[name]] for name in names if name in there]:
-            measure.settle(lists, trials_for(build, lists, flags).of, results, flags.jobs, deadline, {"again": mark})
+            measure.settle(lists, trials_for(build, lists, flags), results, deadline, {"again": mark})
 
 
 def dispatch(flags: argparse.Namespace) -> int:

@@ -1,42 +1,37 @@
-"""Tries many mutants, several at a time, and keeps each result."""
+"""Tries lists of candidates, and keeps each result."""
 import math
-from concurrent.futures import ThreadPoolExecutor
 from time import monotonic
-from typing import Callable, Sequence, TypeVar
+from typing import Sequence
 
 from .mutant import Mutant
 from .results import Record, Results
 from .summary import COUNTED, fate
+from .trial import Trials
 from .workspace import say
-
-Item = TypeVar("Item")
-
-
-def each_of(items: Sequence[Item], work: Callable[[Item], None], jobs: int, deadline: float) -> None:
-    """Begins none after `deadline`, of monotonic(), nor after one has failed."""
-    pool = ThreadPoolExecutor(jobs)
-    try:
-        list(pool.map(lambda item: work(item) if monotonic() < deadline else None, items))
-    finally:
-        pool.shutdown(cancel_futures=True)
 
 
 def is_settled(candidates: Sequence[Mutant], results: Results) -> bool:
     return any(results.records.get(mutant.name, {}).get("settles") for mutant in candidates)
 
 
-def settle(lists: Sequence[Sequence[Mutant]], trial: Callable[[Mutant], Record], results: Results, jobs: int,
-           deadline: float = math.inf, marks: Record = {}) -> None:
+def settle(lists: Sequence[Sequence[Mutant]], trials: Trials, results: Results, deadline: float = math.inf,
+           marks: Record = {}) -> None:
     """Tries the candidates of each list until one counts, or none is left: that record `settles` the list."""
-    def settle_one(candidates: Sequence[Mutant]) -> None:
-        for mutant in candidates:
-            if mutant.name in results.records and not marks:
-                continue
-            record = trial(mutant) | marks
-            record["settles"] = record["outcome"] in COUNTED or mutant is candidates[-1]
-            results.add(record)
-            say(f"{mutant.name} {fate(record)}")
-            if record["settles"]:
-                return
+    behind: dict[Mutant, list[Mutant]] = {}  # those whose turn it is, each with the rest of its list
 
-    each_of(lists, settle_one, jobs, deadline)
+    def offer(candidates: Sequence[Mutant]) -> None:
+        if untried := [mutant for mutant in candidates if marks or mutant.name not in results.records]:
+            behind[untried[0]] = untried[1:]
+
+    def keep(mutant: Mutant, record: Record) -> None:
+        others = behind.pop(mutant)
+        record |= marks | {"settles": record["outcome"] in COUNTED or not others}
+        results.add(record)
+        say(f"{mutant.name} {fate(record)}")
+        if not record["settles"]:
+            offer(others)
+
+    for candidates in lists:
+        offer(candidates)
+    while behind and monotonic() < deadline:
+        trials.run(list(behind), deadline, keep)

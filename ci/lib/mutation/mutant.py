@@ -19,6 +19,10 @@ class Mutant:
     replacement: str
     statement: int  # of its file's: no run that does not come there can tell it from the healthy program
 
+    @property
+    def function(self) -> str:
+        return self.name.split(":")[1]
+
     def applied_to(self, source: bytes) -> bytes:
         return source[:self.start] + self.replacement.encode() + source[self.end:]
 
@@ -42,11 +46,23 @@ class Mutant:
         return short(before[-60:].decode(errors="ignore").encode() + f"[{old.decode()} → {self.replacement}]".encode() + after)
 
 
+@dataclass(frozen=True)
+class Definition:
+    """Of a function; places are bytes of its file."""
+    start: int
+    name: int
+    body: int  # its opening brace
+    end: int
+    parameters: list[str]
+    is_variadic: bool
+
+
 @dataclass
 class Places:
     """Of one file."""
     mutants: list[Mutant] = field(default_factory=list)
     statements: list[tuple[int, int, bool]] = field(default_factory=list)  # start, end, whether it stands in a block
+    functions: dict[str, Definition] = field(default_factory=dict)
 
 
 def draw(mutants: Sequence[Mutant], seed: int, count: int) -> list[list[Mutant]]:

@@ -66,7 +66,7 @@ def try_patch(patch: Path, workspace: Workspace, seeds: range, kept: Path | None
         workspace.make(["assay"])
     except errors.Failure as failure:
         lines = str(failure).splitlines()
-        return {"outcome": "does-not-compile", "text": next((line for line in lines if "error" in line), lines[-1])}
+        return {"outcome": "does-not-compile", "text": next((line for line in lines if ": error: " in line), lines[-1])}
     if kept:
         kept.parent.mkdir(parents=True, exist_ok=True)
         kept.unlink(missing_ok=True)  # it may be running
@@ -91,7 +91,7 @@ def command_for(patch: Path, record: Record, seeds: range) -> str:
 def line_of(record: Record, width: int) -> str:
     if record["outcome"] == "caught":
         what = f"seed {record['seed'] or '?':<6} {record['evidence']:<22} {record['cpu_seconds']:6.1f} s"
-        what += f"\n    again: {record['command']}"
+        what += f"\n    {record['text']}\n    again: {record['command']}"
     elif record["outcome"] == "survived":
         why = ("the seeds went another way than without it, and broke nothing that is checked" if record["other_digest"]
                else "the seeds went as without it: none comes there, or it changes nothing that they see")

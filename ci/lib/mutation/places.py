@@ -13,7 +13,7 @@ from typing import Iterator, Sequence
 from clang.cindex import Cursor, CursorKind, Diagnostic, Index, TokenKind, TypeKind
 
 from .errors import Failure
-from .mutant import Mutant, Places
+from .mutant import Definition, Mutant, Places
 from .workspace import digest
 
 NEIGHBOUR = {"<": "<=", "<=": "<", ">": ">=", ">=": ">", "==": "!=", "!=": "=="}
@@ -221,6 +221,9 @@ def find(tree: Path, file: str, flags: Sequence[str]) -> Places:
         body = list(cursor.get_children())[-1]
         if source[body.extent.start.offset] != ord("{"):  # a macro made it
             continue
+        places.functions[cursor.spelling] = Definition(
+            cursor.extent.start.offset, cursor.location.offset, body.extent.start.offset, body.extent.end.offset,
+            [parameter.spelling for parameter in cursor.get_arguments()], cursor.type.is_function_variadic())
         function, seen = Function(cursor, body, source), Counter[str]()
         for statement, siblings in function.live(function.body):
             head = [function.tokens[at].text for at in function.head(statement)]

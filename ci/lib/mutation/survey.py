@@ -1,10 +1,9 @@
 """What the healthy program does: which statements each test case and each block of seeds reaches, and what it costs."""
 import json
-import re
 import shutil
 import tempfile
 from concurrent.futures import Future, ThreadPoolExecutor
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any, Callable, Mapping, Sequence
 
@@ -12,19 +11,20 @@ from . import sandbox
 from .build import PROGRAMS, TESTED_FOLDERS, Build, Test
 from .errors import Failure
 from .mutant import Mutant, Places
-from .simulator import simulate, spelled
-from .workspace import digest, output_of, say, write_whole
+from .programs import MASTER, SIMULATOR, Programs, own_object
+from .simulator import spelled
+from .workspace import digest, say, write_whole
 
-SEEDS_A_BLOCK = 50
+FIRST_SEEDS, SEEDS_A_BLOCK = 20, 100  # the first catch most of what seeds catch
 HEALTHY_LIMITS = sandbox.Limits(cpu_s=120, wall_s=300)
-SIMULATOR, MASTER = PROGRAMS
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False)
 class Check:
     """What passes on the healthy program."""
+    title: str
     cpu_s: float
-    wall_s: float
+    idle_s: float
     reached: Mapping[str, int]  # program -> a bit for each statement
 
     def reaches(self, statements: int) -> int:
@@ -32,24 +32,16 @@ class Check:
         return sum((bits & statements).bit_count() for bits in self.reached.values())
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False)
 class Case(Check):
     test: Test
     name: str  # SUITE/CASE; empty if the test has no cases
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False)
 class Block(Check):
     seeds: range
     digest: str
-
-
-def run_cases(build: Build, test: Test, names: Sequence[str], folder: Path, limits: sandbox.Limits,
-              sanitized: bool = False, marks: Path | None = None) -> sandbox.Ending:
-    """Runs cases of the program in `folder`, up to the first that fails."""
-    chosen = ["--verbose", "--fail-fast", "--filter", f"@({'|'.join(names)})"] if test.is_criterion else []
-    return sandbox.run([str(folder / test.program), *test.arguments, *chosen], build.workspace.folder, limits,
-                       {"ASSAY_BIN": str(folder / "bin"), "ASSAY_SOURCE": str(build.workspace.tree)}, sanitized, marks)
 
 
 def with_marks(source: bytes, places: Places, first: int) -> bytes:
@@ -76,16 +68,18 @@ class Survey:
         with build.preparing(), ThreadPoolExecutor(build.workspace.jobs) as pool:
             say("building the healthy program and its tests")
             tests = build.make_tests()
-            kept = build.cache / "surveys" / digest(build.sources.fingerprint, json.dumps(self.first), spelled(seeds))
-            blocks = [seeds[at:at + SEEDS_A_BLOCK] for at in range(0, len(seeds), SEEDS_A_BLOCK)]
+            kept = build.cache / "surveys" / digest(build.sources.fingerprint, json.dumps(self.first), spelled(seeds),
+                                                    Path(__file__).read_bytes())
+            ends = [FIRST_SEEDS, *range(SEEDS_A_BLOCK, len(seeds) + SEEDS_A_BLOCK, SEEDS_A_BLOCK)]
+            blocks = [block for start, end in zip([0, *ends], ends) if (block := seeds[start:end])]
             if not kept.exists():
                 say("finding out what each test and each seed reaches")
                 write_whole(kept, json.dumps(self.take(pool, tests, blocks)).encode())
                 shutil.rmtree(self.folder)
         found = json.loads(kept.read_text())
-        self.cases = [Case(*self.cost_and_reach(result), test, name) for test in tests
+        self.cases = [Case(f"{test.name} {name}", *self.cost_and_reach(result), test, name) for test in tests
                       for name, result in found["tests"][test.name].items() if self.passed(f"{test.name} {name}", result)]
-        self.blocks = [Block(*self.cost_and_reach(result), block, result["digest"])
+        self.blocks = [Block(spelled(block), *self.cost_and_reach(result), block, result["digest"])
                        for block, result in zip(blocks, found["blocks"]) if self.passed(f"seeds {spelled(block)}", result)]
         if not self.blocks:
             raise Failure(f"the healthy program fails in the simulator: see assay sim --seeds {spelled(seeds)}")
@@ -93,10 +87,10 @@ class Survey:
     def bit(self, mutant: Mutant) -> int:
         return 1 << self.first[mutant.file] + mutant.statement
 
-    def bits_beside(self, mutant: Mutant) -> int:
-        """The statements of its folder."""
+    def bits_of(self, folder: Path) -> int:
+        """The statements of its files."""
         return sum((1 << len(self.places[file].statements)) - 1 << first for file, first in self.first.items()
-                   if Path(file).parent == Path(mutant.file).parent)
+                   if Path(file).parent == folder)
 
     def passed(self, name: str, result: dict[str, Any]) -> bool:
         if not result["passed"]:
@@ -105,17 +99,15 @@ class Survey:
 
     @staticmethod
     def cost_and_reach(result: dict[str, Any]) -> tuple[float, float, dict[str, int]]:
-        return result["cpu_s"], result["wall_s"], {program: int(bits, 16) for program, bits in result["reached"].items()}
+        return result["cpu_s"], result["idle_s"], {program: int(bits, 16) for program, bits in result["reached"].items()}
 
     # -- taking it --
 
     def take(self, pool: ThreadPoolExecutor, tests: Sequence[Test], blocks: Sequence[range]) -> dict[str, Any]:
         objects = dict(zip(self.places, pool.map(self.marked_object, self.places)))
-        objects["probe"] = self.folder / "probe.o"
-        self.folder.mkdir(exist_ok=True)
-        output_of(["cc", "-O2", f"-DSTATEMENTS={self.statements}", "-c", Path(__file__).with_name("probe.c")], self.folder)
-        programs = [*PROGRAMS, *(test.program for test in tests)]
-        list(pool.map(lambda program: self.build.link(program, objects, self.folder), programs))
+        probe = own_object("probe", self.folder, f"-DSTATEMENTS={self.statements}")
+        self.marked = Programs(self.build, objects, self.folder, beside=[probe])
+        list(pool.map(self.marked.path, [*PROGRAMS, *(test.program for test in tests)]))
         simulator = digest((self.folder / SIMULATOR).read_bytes())
         begun = {test.name: self.of_test(pool, test) for test in tests}
         return {"blocks": list(pool.map(lambda seeds: self.of_block(simulator, seeds), blocks)),
@@ -128,61 +120,44 @@ class Survey:
                    and "/test/" not in name)
         kept = self.build.cache / "marked" / f"{digest(source, *self.build.compilers[file], *headers)}.o"
         if not kept.exists():
-            compiled = self.build.compile(file, source, self.folder / file, ["-w", "-O1"])
+            compiled, _ = self.build.compile(file, source, self.folder / file, ["-w", "-O1"])
             if not compiled:
                 raise Failure(f"{self.folder / file}/source.c, which is {file} with marks, does not compile")
             write_whole(kept, compiled.read_bytes())
         return kept
 
-    def observed(self, key: str, programs: Sequence[str],
-                 run: Callable[[Path], tuple[sandbox.Ending, dict[str, Any]]]) -> dict[str, Any]:
+    def observed(self, key: str, programs: Sequence[str], run: Callable[[Path], dict[str, Any]]) -> dict[str, Any]:
         """What fails gets a second try, and is not kept: the machine may have been busy."""
         kept = self.build.cache / "reached" / key
         if kept.exists():
             return dict(json.loads(kept.read_text()))
         for _ in range(2):
             with tempfile.TemporaryDirectory(dir=self.folder) as marks:
-                ending, result = run(Path(marks))
+                result = run(Path(marks))
                 reached = {program: f"{int(path.read_bytes()[::-1].hex()[1::2], 2):x}" for program in programs
                            if (path := Path(marks, Path(program).name)).exists()}
-            result |= {"cpu_s": ending.cpu_s, "wall_s": ending.wall_s, "reached": reached}
+            result["reached"] = reached
             if result["passed"]:
                 write_whole(kept, json.dumps(result).encode())
                 break
         return result
 
     def of_block(self, simulator: str, seeds: range) -> dict[str, Any]:
-        def run(marks: Path) -> tuple[sandbox.Ending, dict[str, Any]]:
-            simulated = simulate(self.folder / SIMULATOR, seeds, self.build.workspace.folder, HEALTHY_LIMITS, 1, marks)
-            return simulated.ending, {"passed": not simulated.finding, "digest": simulated.digest}
+        def run(marks: Path) -> dict[str, Any]:
+            simulated = self.marked.simulate(seeds, [], HEALTHY_LIMITS, marks)
+            return {"passed": not simulated.finding, "digest": simulated.digest, "cpu_s": simulated.ending.cpu_s, "idle_s": 0}
 
         return self.observed(digest(simulator, spelled(seeds)), [SIMULATOR], run)
 
     def of_test(self, pool: ThreadPoolExecutor, test: Test) -> dict[str, Future[dict[str, Any]]]:
         program = (self.folder / test.program).read_bytes()
-        if b"MUTATION_REACHED" not in program and b"ASSAY_BIN" not in program:  # it has nothing of these files, nor starts it
-            return {}
         started = (self.folder / MASTER).read_bytes() if b"ASSAY_BIN" in program else b""
         data = (content for name, content in self.build.sources.files.items()
                 if name.startswith(TESTED_FOLDERS) and name.endswith((".json", ".zst")))
         key = digest(program, started, *data)
 
         def of_case(name: str) -> dict[str, Any]:
-            def run(marks: Path) -> tuple[sandbox.Ending, dict[str, Any]]:
-                ending = run_cases(self.build, test, [name], self.folder, HEALTHY_LIMITS, marks=marks)
-                return ending, {"passed": ending.status == 0}
+            return self.observed(digest(key, name), [test.program, MASTER], lambda marks: asdict(
+                self.marked.run_case(test, name, [], HEALTHY_LIMITS.cpu_s, HEALTHY_LIMITS.wall_s, marks)))
 
-            return self.observed(digest(key, name), [test.program, MASTER], run)
-
-        return {name: pool.submit(of_case, name) for name in self.names_of_cases(test)}
-
-    def names_of_cases(self, test: Test) -> list[str]:
-        if not test.is_criterion:
-            return [""]
-        names, suite = [], ""
-        for line in output_of([self.folder / test.program, "--list", "--ascii"], self.folder).splitlines():
-            if heading := re.match(r"(\w+): ", line):
-                suite = heading[1]
-            elif case := re.fullmatch(r"\W+(\w+)", line):
-                names.append(f"{suite}/{case[1]}")
-        return names
+        return {name: pool.submit(of_case, name) for name in self.marked.names_of_cases(test)}

@@ -1,196 +1,255 @@
-"""The trial of one mutant: of all that reaches its place, what is cheap and likely first, up to the first catch."""
-import re
+"""The trial of many mutants: of all that reaches the place of each, what is cheap and likely first, up to its first catch.
+
+Most are caught within milliseconds, so each meets the cheapest checks alone. Few of the others are ever caught, so they meet
+the dear checks in groups, and a group that fails is halved. A catch is always of one mutant alone.
+"""
+import shutil
 import tempfile
 import threading
+from dataclasses import dataclass, field
+from functools import cache, partial
 from itertools import zip_longest
 from pathlib import Path
-from typing import Iterator, Sequence
+from time import monotonic
+from typing import Callable, Iterable, Iterator, Sequence
 
-from .build import Build, Test
+from .build import Build
 from .errors import Failure
 from .mutant import Mutant
+from .programs import MASTER, SANITIZERS, Programs
 from .results import Record
-from .sandbox import Ending, Limits
-from .simulator import simulate
-from .survey import MASTER, SIMULATOR, Block, Case, Check, Survey, run_cases
+from .sandbox import Limits
+from .schemata import compile_copies
+from .survey import Block, Case, Check, Survey
+from .workspace import digest, each_of, say
 
-SANITIZERS = ["-fsanitize=address,undefined", "-fno-sanitize-recover=all"]
+BATCH = 4000  # mutants; who is ended in the middle of one tries its survivors again
+LARGEST_GROUP = 64
+ALONE_SHARE, SANITIZED_SHARE = 1 / 20, 1 / 16  # of the test budget
 SANITIZED_SLOWER = 4
-START_SHARE = 0.75  # of a case that does next to nothing: the sandbox and the start of its program
+LEAK_SEARCH_S = 0.02
+THREADS_A_JOB = 3  # cases wait much, and those that hang do nothing else
 
 
-def limits_for(checks: Sequence[Check], slower: float = 1) -> Limits:
-    return Limits(cpu_s=1 + 5 * slower * max(check.cpu_s for check in checks),
-                  wall_s=10 + slower * sum(2 * check.wall_s + 20 * check.cpu_s for check in checks))
-
-
-def price_s(case: Case) -> float:
+def price_s(check: Check, sanitized: bool = False) -> float:
     """Waiting is cheaper than working, and not free."""
-    return case.cpu_s + case.wall_s / 20
+    return check.cpu_s + check.idle_s / 20 + sanitized * LEAK_SEARCH_S
 
 
-def first_within(cases: Sequence[Case], budget_s: float, start_s: float = 0) -> tuple[list[Case], float]:
-    """With their price, in which the cases of one test pay `start_s` once: they are one run of its program."""
-    chosen, started, spent_s = [], set(), 0.0
+def first_within(cases: Iterable[Case], budget_s: float, sanitized: bool = False) -> list[Case]:
+    chosen = []
     for case in cases:
-        own_s = price_s(case) - start_s * (case.test in started)
-        if spent_s + own_s <= budget_s:
-            spent_s += own_s
-            started.add(case.test)
+        if price_s(case, sanitized) <= budget_s:
+            budget_s -= price_s(case, sanitized)
             chosen.append(case)
-    return chosen, spent_s
+    return chosen
 
 
-def by_test(cases: Sequence[Case]) -> dict[Test, list[Case]]:
-    of_test: dict[Test, list[Case]] = {}
-    for case in cases:
-        of_test.setdefault(case.test, []).append(case)
-    return of_test
-
-
-def in_turns(cases: Sequence[Case]) -> list[Case]:
+def in_turns(cases: Iterable[Case]) -> list[Case]:
     """The cheapest of each test, then the next of each: only a test that makes a thing can leak it."""
-    return [case for turn in zip_longest(*by_test(sorted(cases, key=price_s)).values()) for case in turn if case]
+    of_test: dict[str, list[Case]] = {}
+    for case in sorted(cases, key=price_s):
+        of_test.setdefault(case.test.name, []).append(case)
+    return [case for turn in zip_longest(*of_test.values()) for case in turn if case]
 
 
-def failed(ending: Ending) -> bool:
-    """Criterion lets a case pass whose leak is reported when its process ends."""
-    return ending.status != 0 or "Sanitizer" in ending.output
+@dataclass(eq=False)
+class Suspect:
+    """A mutant while it is tried."""
+    mutant: Mutant
+    number: int  # by which it is switched on
+    cases: list[Case] = field(default_factory=list)  # that reach it, the likely and cheap first
+    blocks: list[Block] = field(default_factory=list)
+    passed: set[Check] = field(default_factory=set)
+    other_digest: bool = False
+    cpu_s: float = 0  # of tests and seeds; of a group's, its share
+    is_decided: bool = False
 
 
-class Variant:
-    """The programs with one object file in the place of a file's own; each is linked when it is first needed."""
-
-    def __init__(self, build: Build, file: str, compiled: Path, sanitized: bool) -> None:
-        self.build, self.objects, self.folder, self.sanitized = build, {file: compiled}, compiled.parent, sanitized
-
-    def program(self, name: str) -> Path:
-        return self.build.link(name, self.objects, self.folder, SANITIZERS if self.sanitized else [])
-
-    def run(self, cases: Sequence[Case]) -> Ending:
-        """Cases of one test."""
-        for name in {cases[0].test.program, *(program for case in cases for program in case.reached)}:
-            self.program(name)
-        return run_cases(self.build, cases[0].test, [case.name for case in cases], self.folder,
-                         limits_for(cases, SANITIZED_SLOWER if self.sanitized else 1), sanitized=self.sanitized)
+def next_group(waiting: list[Suspect], size: int) -> list[Suspect]:
+    """Takes them out of `waiting`. A function runs one of its copies at a time."""
+    group: dict[tuple[str, str], Suspect] = {}
+    others = []
+    for suspect in waiting:
+        function = suspect.mutant.file, suspect.mutant.function
+        if suspect.is_decided:
+            continue
+        if len(group) < size and function not in group:
+            group[function] = suspect
+        else:
+            others.append(suspect)
+    waiting[:] = others
+    return list(group.values())
 
 
 class Trials:
     def __init__(self, build: Build, survey: Survey, test_budget_s: float) -> None:
         self.build, self.survey, self.test_budget_s = build, survey, test_budget_s
-        self.start_s = START_SHARE * min(map(price_s, survey.cases), default=0)
-        self.healthy: dict[tuple[str, bool], Path] = {}
-        self.mutex = threading.Lock()
+        self.jobs = build.workspace.jobs
+        self.deciding = threading.Lock()
+        self.catchers: dict[tuple[str, str], set[Check]] = {}  # of a function's mutants so far
+        self.group_sizes: dict[tuple[str, bool], int] = {}  # of a test: doubled by a group that passes, else halved
+        self.cases_for = cache(self.cases_in_order)
+        self.healthy_code = cache(lambda file: self.code_of(file, build.sources.files[file]))
 
-    def healthy_object(self, file: str, sanitized: bool) -> Path:
-        with self.mutex:
-            if (file, sanitized) not in self.healthy:
-                folder = self.build.scratch / ("sanitized" if sanitized else "healthy") / file
-                compiled = self.build.compile(file, self.build.sources.files[file], folder, self.flags(sanitized))
-                if not compiled:
-                    raise Failure(f"{file} does not compile as it is: see {folder}")
-                self.healthy[file, sanitized] = compiled
-            return self.healthy[file, sanitized]
+    def run(self, mutants: Sequence[Mutant], deadline: float, tell: Callable[[Mutant, Record], None]) -> None:
+        """Tells the fate of each that was begun before `deadline`, from any thread."""
+        self.tell = tell
+        suspects = [Suspect(mutant, number) for number, mutant in enumerate(sorted(mutants, key=lambda each: digest(each.name)))]
+        say(f"compiling {len(suspects)} mutants")
+        plain = self.programs_with(suspects, sanitized=False)
+        for first in range(0, len(suspects), BATCH):
+            if monotonic() >= deadline:
+                break
+            self.try_batch(plain, suspects[first:first + BATCH], deadline)
+        shutil.rmtree(plain.folder)
 
-    @staticmethod
-    def flags(sanitized: bool) -> list[str]:
-        return [*SANITIZERS, "-O0", "-w"] if sanitized else []
+    def try_batch(self, plain: Programs, batch: Sequence[Suspect], deadline: float) -> None:
+        begun: list[Suspect] = []
 
-    def of(self, mutant: Mutant) -> Record:
-        with tempfile.TemporaryDirectory(dir=self.build.scratch) as folder:
-            trial = Trial(self, mutant, Path(folder))
-            outcome = trial.run()
-        return {"name": mutant.name, "file": mutant.file, "line": mutant.line, "kind": mutant.kind,
-                "change": mutant.change(self.build.sources.files[mutant.file]), **outcome,
-                "cpu_seconds": round(trial.cpu_s, 2)}
+        def begin(suspect: Suspect) -> None:
+            if monotonic() < deadline and not suspect.is_decided:
+                begun.append(suspect)
+                self.try_alone(plain, suspect)
 
+        each_of(batch, begin, THREADS_A_JOB * self.jobs)
+        plain.end_servers()
+        self.try_in_groups(plain, begun, self.dear_checks)
+        if left := [suspect for suspect in begun if not suspect.is_decided and suspect.cases]:
+            sanitized = self.programs_with(left, sanitized=True)
+            self.try_in_groups(sanitized, left, self.sanitized_cases)
+            shutil.rmtree(sanitized.folder)
+        each_of([suspect for suspect in begun if not suspect.is_decided], self.judge_survivor, self.jobs)
 
-class Trial:
-    def __init__(self, trials: Trials, mutant: Mutant, folder: Path) -> None:
-        self.trials, self.build, self.mutant, self.folder = trials, trials.build, mutant, folder
-        self.cpu_s = 0.0  # of tests and seeds
-        self.other_digest = False
-        self.tried: list[Case] = []
-        self.spent_s = 0.0  # their price
-        place, beside = trials.survey.bit(mutant), trials.survey.bits_beside(mutant)
-        self.blocks = [block for block in trials.survey.blocks if block.reaches(place)]
-        # A case that does little but in the mutant's folder is that folder's own, wherever its file lies.
-        self.cases = sorted((case for case in trials.survey.cases if case.reaches(place)),
-                            key=lambda case: price_s(case) * case.reaches(-1) / case.reaches(beside))
+    def programs_with(self, suspects: Sequence[Suspect], sanitized: bool) -> Programs:
+        """Decides those that do not compile."""
+        folder, objects = Path(tempfile.mkdtemp(dir=self.build.scratch)), {}
 
-    def variant(self, sanitized: bool) -> Variant | None:
-        file = self.mutant.file
-        compiled = self.build.compile(file, self.mutant.applied_to(self.build.sources.files[file]),
-                                      self.folder / ("sanitized" if sanitized else "plain"), self.trials.flags(sanitized))
-        return Variant(self.build, file, compiled, sanitized) if compiled else None
+        def compile_file(file: str) -> None:
+            own = {suspect.number: suspect for suspect in suspects if suspect.mutant.file == file}
+            objects[file], refused = compile_copies(self.build, file, {number: each.mutant for number, each in own.items()},
+                                                    folder, [*SANITIZERS, "-O0", "-w"] if sanitized else [])
+            for number in refused:
+                self.decide(own[number], {"outcome": "does-not-compile"})
 
-    def next_cases(self, share: float) -> list[Case]:
-        """Those not tried yet that fit into that share of the budget, beside those that were."""
-        more, more_s = first_within([case for case in self.cases if case not in self.tried],
-                                    share * self.trials.test_budget_s - self.spent_s, self.trials.start_s)
-        self.tried += more
-        self.spent_s += more_s
-        return more
+        each_of(sorted({suspect.mutant.file for suspect in suspects}), compile_file, self.jobs)
+        return Programs(self.build, dict(sorted(objects.items())), folder, sanitized)
 
-    def run(self) -> Record:
-        plain = self.variant(sanitized=False)
-        if not plain:
-            return {"outcome": "does-not-compile"}
-        if plain.objects[self.mutant.file].read_bytes() == self.trials.healthy_object(self.mutant.file, False).read_bytes():
-            return {"outcome": "same-code"}
-        if catch := next(self.catches(plain), None):
-            return {"outcome": "caught", **catch}
-        tried = len(self.tried)
-        return {"outcome": "survived", "cases": tried, "cases_over_budget": len(self.cases) - tried,
-                "seeds": sum(len(block.seeds) for block in self.blocks), "other_digest": self.other_digest}
+    def decide(self, suspect: Suspect, outcome: Record) -> None:
+        mutant = suspect.mutant
+        with self.deciding:  # two checks may catch it at once
+            is_first, suspect.is_decided = not suspect.is_decided, True
+        if is_first:
+            self.tell(mutant, {"name": mutant.name, "file": mutant.file, "line": mutant.line, "kind": mutant.kind,
+                               "change": mutant.change(self.build.sources.files[mutant.file]), **outcome,
+                               "cpu_seconds": round(suspect.cpu_s, 2)})
 
-    def catches(self, plain: Variant) -> Iterator[Record]:
-        yield from self.by_tests(plain, self.next_cases(0.05))
-        yield from self.by_seeds(plain, self.blocks[:2])
-        yield from self.by_tests(plain, self.next_cases(0.25))
-        yield from self.by_seeds(plain, self.blocks[2:6])
-        few, _ = first_within(in_turns([case for case in self.cases if MASTER not in case.reached]),
-                              self.trials.test_budget_s / 4)
-        if few and (sanitized := self.variant(sanitized=True)):
-            yield from self.by_tests(sanitized, few)
-        yield from self.by_tests(plain, self.next_cases(1 if self.blocks else 3))  # the time of the seeds, too
-        yield from self.by_seeds(plain, self.blocks[6:])
+    # -- what a mutant meets --
 
-    def by_seeds(self, variant: Variant, blocks: Sequence[Block]) -> Iterator[Record]:
-        """A seed is the same run whatever else the machine does, so only processor time bounds it."""
-        for block in blocks:
-            simulated = simulate(variant.program(SIMULATOR), block.seeds, self.build.workspace.folder,
-                                 Limits(limits_for([block]).cpu_s, wall_s=300))
-            self.cpu_s += simulated.ending.cpu_s
-            self.other_digest |= simulated.digest != block.digest
+    def cases_in_order(self, folder: Path) -> list[Case]:
+        """A case that does little but in that folder is the folder's own, wherever its file lies."""
+        beside = self.survey.bits_of(folder)
+        return sorted((case for case in self.survey.cases if case.reaches(beside)),
+                      key=lambda case: price_s(case) * case.reaches(-1) / case.reaches(beside))
+
+    def try_alone(self, programs: Programs, suspect: Suspect) -> None:
+        mutant, place = suspect.mutant, self.survey.bit(suspect.mutant)
+        suspect.cases = [case for case in self.cases_for(Path(mutant.file).parent) if case.reaches(place)]
+        suspect.blocks = [block for block in self.survey.blocks if block.reaches(place)]
+        catchers = self.catchers.get((mutant.file, mutant.function), set())
+        likely = sorted(suspect.cases, key=lambda case: case not in catchers)
+        for check in [*first_within(likely, ALONE_SHARE * self.test_budget_s), *suspect.blocks[:1]]:
+            self.sift(programs, check, [suspect])
+            if suspect.is_decided:
+                return
+
+    def dear_checks(self, suspect: Suspect) -> Iterator[Check]:
+        budget_s = self.test_budget_s * (1 if suspect.blocks else 3)  # the time of the seeds, too
+        return (check for check in [*first_within(suspect.cases, budget_s), *suspect.blocks] if check not in suspect.passed)
+
+    def sanitized_cases(self, suspect: Suspect) -> list[Case]:
+        return first_within(in_turns(case for case in suspect.cases if MASTER not in case.reached),
+                            SANITIZED_SHARE * self.test_budget_s, sanitized=True)
+
+    def try_in_groups(self, programs: Programs, suspects: Sequence[Suspect],
+                      checks_of: Callable[[Suspect], Iterable[Check]]) -> None:
+        waiting: dict[Check, list[Suspect]] = {}
+        for suspect in suspects:
+            for check in () if suspect.is_decided else checks_of(suspect):
+                waiting.setdefault(check, []).append(suspect)
+        each_of(sorted(waiting, key=price_s), partial(self.meet, programs, waiting), THREADS_A_JOB * self.jobs)
+        programs.end_servers()
+
+    def meet(self, programs: Programs, waiting: dict[Check, list[Suspect]], check: Check) -> None:
+        """Each check makes other groups: a mutant that hides another does so once."""
+        left = sorted(waiting[check], key=lambda suspect: digest(check.title, suspect.mutant.name))
+        kind = check.test.name if isinstance(check, Case) else "", programs.sanitized
+        if programs.sanitized and self.failure(programs, check, []):  # as a case does that counts its memory
+            return
+        while group := next_group(left, size := self.group_sizes.get(kind, 4)):
+            self.group_sizes[kind] = min(2 * size, LARGEST_GROUP) if self.sift(programs, check, group) else max(1, size // 2)
+
+    # -- one check --
+
+    def sift(self, programs: Programs, check: Check, group: Sequence[Suspect]) -> bool:
+        """Decides those of `group` that `check` catches. True if the group passed as a whole."""
+        group = [suspect for suspect in group if not suspect.is_decided]
+        failure = self.failure(programs, check, group) if group else None
+        if not failure:
+            for suspect in group:
+                suspect.passed.add(check)
+        elif len(group) > 1:
+            self.sift(programs, check, group[::2])
+            self.sift(programs, check, group[1::2])
+        elif self.is_catch(programs, check, group[0]):
+            self.catchers.setdefault((group[0].mutant.file, group[0].mutant.function), set()).add(check)
+            self.decide(group[0], {"outcome": "caught", **failure})
+        return not failure
+
+    def is_catch(self, programs: Programs, check: Check, suspect: Suspect) -> bool:
+        """A seed is the same run whatever else the machine does. A case must fail again, and then pass without the mutant."""
+        if isinstance(check, Block):
+            return True
+        return bool(self.failure(programs, check, [suspect])) and not self.failure(programs, check, [])
+
+    def failure(self, programs: Programs, check: Check, group: Sequence[Suspect]) -> Record | None:
+        """How it fails with all of `group` switched on, if it does."""
+        numbers, slower = [suspect.number for suspect in group], SANITIZED_SLOWER if programs.sanitized else 1
+        failure: Record | None = None
+        if isinstance(check, Block):
+            simulated = programs.simulate(check.seeds, numbers, Limits(cpu_s=1 + 5 * check.cpu_s, wall_s=300))
+            used_s = simulated.ending.cpu_s
+            if len(group) == 1:
+                group[0].other_digest |= simulated.digest != check.digest
             if found := simulated.finding:
-                yield {"by": "simulator", "seed": found.seed, "evidence": found.evidence, "text": found.text}
+                failure = {"by": "simulator", "seed": found.seed, "evidence": found.evidence, "text": found.text}
+        else:
+            assert isinstance(check, Case)
+            for program in check.reached:
+                programs.path(program)
+            outcome = programs.run_case(check.test, check.name, numbers, slower * (0.25 + 5 * check.cpu_s), 1 + 3 * check.idle_s)
+            used_s = outcome.cpu_s
+            if not outcome.passed:
+                failure = {"by": "sanitizer" if programs.sanitized else "test", "test": check.test.name, "case": check.name}
+        for suspect in group:
+            suspect.cpu_s += used_s / len(group)
+        return failure
 
-    def by_tests(self, variant: Variant, cases: Sequence[Case]) -> Iterator[Record]:
-        for test, left in by_test(cases).items():
-            while left and failed(ending := self.counted(variant.run(left))):
-                suspect = self.suspect(left, ending)
-                if self.is_catch(variant, suspect):
-                    yield {"by": "sanitizer" if variant.sanitized else "test", "test": test.name, "case": suspect.name}
-                left.remove(suspect)
+    # -- survivors --
 
-    def counted(self, ending: Ending) -> Ending:
-        self.cpu_s += ending.cpu_s
-        return ending
+    def code_of(self, file: str, source: bytes) -> bytes | None:
+        with tempfile.TemporaryDirectory(dir=self.build.scratch) as folder:
+            compiled, _ = self.build.compile(file, source, Path(folder))
+            return compiled.read_bytes() if compiled else None
 
-    @staticmethod
-    def suspect(cases: Sequence[Case], ending: Ending) -> Case:
-        """The case that was the last to begin before a report, or at all."""
-        begun = re.findall(r"\[RUN \] (\w+)::(\w+)", re.split(r"Sanitizer|\[FAIL\]", ending.output)[0])
-        return next((case for case in cases if begun and case.name == "/".join(begun[-1])), cases[0])
-
-    def is_catch(self, variant: Variant, case: Case) -> bool:
-        """It fails again alone, and the healthy program then passes it; with time to spare, if time was what ran out."""
-        again = self.counted(variant.run([case]))
-        if not failed(again):
-            return False
-        folder = variant.folder / "healthy"
-        folder.mkdir(exist_ok=True)
-        (folder / "source.o").write_bytes(self.trials.healthy_object(self.mutant.file, variant.sanitized).read_bytes())
-        healthy = self.counted(Variant(self.build, self.mutant.file, folder / "source.o", variant.sanitized).run([case]))
-        return not failed(healthy) and (not again.out_of_time or 2 * healthy.wall_s < again.wall_s)
+    def judge_survivor(self, suspect: Suspect) -> None:
+        """Compiled as the master is, it may prove to be no mutant."""
+        file = suspect.mutant.file
+        if not self.healthy_code(file):
+            raise Failure(f"{file} does not compile as it is")
+        code = self.code_of(file, suspect.mutant.applied_to(self.build.sources.files[file]))
+        tried = len(suspect.passed.intersection(suspect.cases))
+        self.decide(suspect, {"outcome": "does-not-compile"} if not code else
+                    {"outcome": "same-code"} if code == self.healthy_code(file) else
+                    {"outcome": "survived", "cases": tried, "cases_over_budget": len(suspect.cases) - tried,
+                     "seeds": sum(len(block.seeds) for block in suspect.blocks), "other_digest": suspect.other_digest})

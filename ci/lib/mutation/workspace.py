@@ -5,18 +5,30 @@ import os
 import shutil
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import IO, Sequence
+from typing import IO, Callable, Sequence, TypeVar
 
 from .errors import Failure
 
 # What no program or test of the master is made of: changes to it leave results as they are.
 NO_SOURCES = ("ci/", ".ci/", "docs/", "simulator/defects/")
 
+Item = TypeVar("Item")
+
 
 def say(text: str) -> None:
     """Tells of progress; stdout is for results."""
-    print(text, file=sys.stderr, flush=True)
+    print(f"{text}\n", end="", file=sys.stderr, flush=True)  # in one piece, from any thread
+
+
+def each_of(items: Sequence[Item], work: Callable[[Item], None], threads: int) -> None:
+    """Begins none after one has failed."""
+    pool = ThreadPoolExecutor(threads)
+    try:
+        list(pool.map(work, items))
+    finally:
+        pool.shutdown(cancel_futures=True)
 
 
 def digest(*parts: str | bytes) -> str:

@@ -23,16 +23,17 @@ add_subdirectory(master)
 add_subdirectory(simulator)
 """,
     "master/CMakeLists.txt": """add_library(core raft/toy.c)
+add_library(other worker/other.c)
+add_executable(assay-master main.c)
+target_link_libraries(assay-master core)
 add_executable(test-master-toy test/toy_test.c)
 target_link_libraries(test-master-toy core criterion)
 set_target_properties(test-master-toy PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
 add_test(NAME master-toy COMMAND test-master-toy --jobs 1)
 """,
-    "simulator/CMakeLists.txt": """foreach(program assay assay-master)
-  add_executable(${program} main.c)
-  target_link_libraries(${program} core)
-endforeach()
-""",
+    "simulator/CMakeLists.txt": "add_executable(assay main.c)\ntarget_link_libraries(assay core)\n",
+    "master/main.c": "int main(void) {}\n",
+    "master/worker/other.c": "void release(void *memory) {}\nvoid tested(void) {}\n",  # names that another library has
     FILE: """#include <stdlib.h>
 int tested(int a, int b) { return a < b; }
 int simulated(int a, int b) { return a > b; }
@@ -114,6 +115,24 @@ class CommandTest(unittest.TestCase):
         self.assertEqual((totals["percent"], totals["caught_when_tried_again"]), (100.0, 1))
         self.mutate(0, f"{FILE}:same", "--seeds", "1..200", "--output", "build/parts")
         self.assertIn("different sources or flags", self.mutate(3, "--summary", "build/parts").stderr)
+
+    def test_of_a_group_that_fails_only_those_are_caught_that_fail_alone(self) -> None:
+        """Seed 150 needs one mutant, and seed 50 any two of three; the compiler refuses one."""
+        simulator, functions = self.root / "simulator/main.c", ("guard_1", "guard_2", "guard_3", "late")
+        self.addCleanup(simulator.write_text, TOY["simulator/main.c"])
+        simulator.write_text(TOY["simulator/main.c"].replace("  if (first <= 170", r"""
+  int guard_1(int, int), guard_2(int, int), guard_3(int, int), late(int, int);
+  if (guard_1(1, 1) + guard_2(1, 1) + guard_3(1, 1) > 1 && first <= 50 && last >= 50)
+    puts("{\"seed\":50,\"kind\":\"history\",\"text\":\"\"}");
+  if (late(1, 1) && first <= 150 && last >= 150)
+    puts("{\"seed\":150,\"kind\":\"history\",\"text\":\"\"}");
+  if (first <= 170"""))
+        (self.root / FILE).write_text(TOY[FILE] + "".join(f"int {name}(int a, int b) {{ return a < b; }}\n" for name in functions)
+                                      + "int refused(int a) { return sizeof(char[sizeof a - 4]); }\n")
+        records = self.records(1, *(f"{FILE}:{name}" for name in (*functions, "refused")), "--seeds", "1..200")[:-1]
+        (self.root / FILE).write_text(TOY[FILE])
+        self.assertEqual([record.get("seed", record["outcome"]) for record in records[:4]], [*3 * ["survived"], 150])
+        self.assertEqual(sorted(record["outcome"] for record in records[4:]), ["does-not-compile", "survived"])
 
     def test_wrong_usage_names_its_cause(self) -> None:
         for arguments, cause in ((["--part", "3/2", "--all"], "no part"), (["--seed", "3", "--all"], "--count"),

@@ -7,6 +7,8 @@ import unittest
 from pathlib import Path
 
 from mutation import sandbox
+from mutation.errors import Failure
+from mutation.programs import own_object
 
 
 class SandboxTest(unittest.TestCase):
@@ -42,3 +44,46 @@ class SandboxTest(unittest.TestCase):
                 self.assertEqual(heard.readline(), "forked\n")
                 caller.kill()
                 self.assertEqual(heard.read(), "")
+
+
+CASES = """#include <criterion/criterion.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <unistd.h>
+static int steps;
+static void step(void) { steps++; }
+static void fail(void) { cr_assert_fail(); }
+TestSuite(s, .init = step);
+Test(s, is_set_up_anew, .init = step) { cr_assert_eq(steps, 2); }
+Test(s, skips) { cr_skip_test(); fail(); }
+Test(s, litters) {
+  cr_assert(open("/tmp/left", O_CREAT | O_EXCL, 0600) >= 0 && kill(-1, 0) != 0);
+  if (fork() == 0)
+    pause();
+}
+Test(s, expects) { cr_expect(false); }
+Test(s, fails_at_the_end, .fini = fail) {}
+Test(s, leaves) { exit(0); }
+Test(s, crashes) { raise(SIGSEGV); }
+Test(s, loops) { for (;;) {} }
+Test(s, hangs) { pause(); }
+"""
+
+
+class ServerTest(unittest.TestCase):
+    def test_cases_pass_and_fail_as_they_do_under_criterion_and_leave_nothing_to_the_next(self) -> None:
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "cases.c").write_text(CASES)
+        subprocess.run(["cc", "cases.c", own_object("serve", folder), own_object("switch", folder), "-lcriterion"],
+                       cwd=folder, check=True)
+        server = sandbox.Server(str(folder / "a.out"), folder)
+        self.addCleanup(server.close)
+        for name in 2 * ["is_set_up_anew", "skips", "litters"]:
+            self.assertTrue(server.run(f"s/{name}", 60, 60, "none").passed, name)
+        for name in ("expects", "fails_at_the_end", "leaves", "crashes"):
+            self.assertFalse(server.run(f"s/{name}", 60, 60, "none").passed, name)
+        loop, wait = server.run("s/loops", 0.1, 60, "none"), server.run("s/hangs", 60, 0.1, "none")
+        self.assertEqual((loop.passed, loop.idle_s, wait.passed, wait.idle_s >= 0.1), (False, 0, False, True))
+        with self.assertRaisesRegex(Failure, "could not run s/nobody"):
+            server.run("s/nobody", 60, 60, "none")
