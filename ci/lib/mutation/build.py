@@ -116,7 +116,7 @@ class Build:
         return Places([Mutant(**mutant) for mutant in stored["mutants"]], stored["statements"],
                       {name: Definition(**function) for name, function in stored["functions"].items()})
 
-    def make_tests(self) -> list[Test]:
+    def make_programs(self, with_tests: bool) -> list[Test]:
         """Builds the programs, and the tests that are programs. The caller is preparing()."""
         build = self.workspace.build
 
@@ -124,7 +124,7 @@ class Build:
             return [test for folder in TESTED_FOLDERS
                     for test in json.loads(output_of(["ctest", "--show-only=json-v1"], build / folder))["tests"]]
 
-        programs = {test["name"]: program for test in listed()
+        programs = {test["name"]: program for test in listed() if with_tests
                     for program in (f"test/test-{test['name']}", f"fuzz/{test['name']}") if program in self.targets}
         self.workspace.make([*PROGRAMS, *programs.values()])
         return [Test(test["name"], programs[test["name"]], tuple(test["command"][1:]))

@@ -22,10 +22,10 @@ ROOT = Path(__file__).resolve().parents[3]
 LABELS = ROOT / "ci/equivalent-mutants.txt"
 CORE = ["master/raft", "master/primary", "master/tables", "master/namespace"]
 MUTANT_SEEDS, PATCH_SEEDS = range(1, 2001), range(1, 4001)
-TEST_BUDGET_S = 8
+TEST_BUDGET_S = 4
 
 CHOICE = {"names", "all", "count", "seed"}
-EFFORT = {"seeds", "test_budget", "time_budget"}
+EFFORT = {"seeds", "test_budget", "no_tests", "time_budget"}
 # The first of these that is given says what is done, and which flags may stand beside it.
 ALLOWED_WITH: dict[str, set[str]] = {
     "patches": {"seeds", "check", "keep", "output"}, "summary": set(), "again": EFFORT, "show": CHOICE, "list": CHOICE,
@@ -92,6 +92,7 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
     flag("--part", type=part, metavar="I/N", help="the Ith of N parts, which together are the whole")
     flag("--seeds", type=seed_range, metavar="A[..B]", help="of the simulator (default 1..2000, for patches 1..4000)")
     flag("--test-budget", type=positive, metavar="S", help=f"seconds of unit tests for a mutant (default {TEST_BUDGET_S})")
+    flag("--no-tests", action="store_true", help="the simulator alone: what it misses")
     flag("--time-budget", type=positive, metavar="S", help="seconds after which no mutant is begun")
     flag("--check", action="store_true", help="of patches: only say whether they apply")
     flag("--keep", type=absolute, metavar="DIR", help="of patches: keep each program, as DIR/NAME/assay")
@@ -109,6 +110,8 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
             raise errors.WrongUsage(f"{spelled_flag(name)} does not go with {spelled_flag(mode)}")
     if flags.seed and not flags.count:
         raise errors.WrongUsage("--seed draws a sample: say with --count how large (seeds of the simulator: --seeds)")
+    if flags.no_tests and flags.test_budget:
+        raise errors.WrongUsage("--no-tests does not go with --test-budget")
     if flags.names and flags.all:
         raise errors.WrongUsage("--all does not go with names")
     for name in ("work", "output", "keep"):
@@ -163,19 +166,24 @@ def still_there(build: Build, names: Iterable[str]) -> dict[str, Mutant]:
     return {mutant.name: mutant for file in files for mutant in build.places(file).mutants if mutant.name in wanted}
 
 
+def test_budget_s(flags: argparse.Namespace) -> int:
+    return 0 if flags.no_tests else flags.test_budget or TEST_BUDGET_S
+
+
 def trials_for(build: Build, lists: Sequence[Sequence[Mutant]], flags: argparse.Namespace) -> Trials:
     """One survey serves all mutants of the core, and another all of master/."""
     core = build.files(CORE)
     files = core if {mutant.file for each in lists for mutant in each} <= set(core) else build.files(["master"])
-    survey = Survey(build, {file: build.places(file) for file in files}, flags.seeds or MUTANT_SEEDS)
-    return Trials(build, survey, flags.test_budget or TEST_BUDGET_S)
+    survey = Survey(build, {file: build.places(file) for file in files}, flags.seeds or MUTANT_SEEDS,
+                    with_tests=not flags.no_tests)
+    return Trials(build, survey, test_budget_s(flags))
 
 
 def try_mutants(build: Build, flags: argparse.Namespace, deadline: float) -> tuple[list[Record], int]:
     lists, (index, parts) = chosen(build, flags), flags.part or (1, 1)
     run = {"sources": build.sources.fingerprint, "of": flags.names or (["master"] if flags.all else CORE),
            "seed": flags.count and (flags.seed or 1), "count": len(lists), "seeds": spelled(flags.seeds or MUTANT_SEEDS),
-           "test_budget": flags.test_budget or TEST_BUDGET_S}
+           "test_budget": test_budget_s(flags)}
     folder = f"seed-{run['seed']}" if flags.count else "all" if flags.all else digest(*flags.names)
     results = Results((flags.output or flags.work / "results" / folder) / f"mutants-{index}-of-{parts}.jsonl", run)
     own = lists[index - 1::parts]
@@ -187,7 +195,7 @@ def try_mutants(build: Build, flags: argparse.Namespace, deadline: float) -> tup
 
 def try_again(build: Build, flags: argparse.Namespace, labels: Mapping[str, summary.Label], deadline: float) -> None:
     for path in summary.result_files([flags.again]):
-        results, mark = Results(path, None), digest(build.sources.fingerprint, str(flags.seeds), str(flags.test_budget))
+        results, mark = Results(path, None), digest(build.sources.fingerprint, str(flags.seeds), str(test_budget_s(flags)))
         names = [name for name, record in results.records.items()
                  if summary.class_of(record, labels) == "survived" and record.get("again") != mark]
         there = still_there(build, names)

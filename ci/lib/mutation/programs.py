@@ -44,8 +44,10 @@ class Programs:
         with linking:
             return self.build.link(program, self.objects, self.folder, list(map(str, more)))
 
-    def simulate(self, seeds: range, mutants: Sequence[int], limits: sandbox.Limits, marks: Path | None = None) -> Simulated:
-        return simulate(self.path(SIMULATOR), seeds, self.build.workspace.folder, limits, 1, marks, {"MUTANTS": spelled(mutants)})
+    def simulate(self, journal: str, seeds: range, mutants: Sequence[int], limits: sandbox.Limits,
+                 marks: Path | None = None) -> Simulated:
+        return simulate(self.path(SIMULATOR), seeds, self.build.workspace.folder, limits, 1, marks,
+                        {"MUTANTS": spelled(mutants)}, journal)
 
     def names_of_cases(self, test: Test) -> list[str]:
         """SUITE/CASE; one empty name if the test has no cases."""

@@ -6,6 +6,8 @@ from typing import Any, Mapping
 
 from . import sandbox
 
+JOURNALS = ("raft", "shared")
+
 
 @dataclass(frozen=True)
 class Finding:
@@ -27,10 +29,10 @@ def spelled(seeds: range) -> str:
 
 
 def simulate(assay: Path, seeds: range, visible: Path, limits: sandbox.Limits, jobs: int = 1,
-             marks: Path | None = None, environment: Mapping[str, str] = {}) -> Simulated:
+             marks: Path | None = None, environment: Mapping[str, str] = {}, journal: str = JOURNALS[0]) -> Simulated:
     """Runs `seeds` up to the first that fails. A history that stays undecided is no finding."""
     ending = sandbox.run([str(assay), "sim", "--seeds", spelled(seeds), "--jobs", str(jobs), "--stop-at-first",
-                          "--details", "0", "--json"], visible, limits, environment, marks=marks)
+                          "--details", "0", "--json", "--journal", journal], visible, limits, environment, marks=marks)
     objects = [json.loads(line) for line in ending.output.splitlines() if line.startswith('{"') and line.endswith("}")]
     totals: dict[str, Any] = next((each for each in objects if "seeds" in each), {})
     failed = next((each for each in objects if "seed" in each and each["kind"] != "unknown"), None)

@@ -85,7 +85,8 @@ def fate(record: Record) -> str:
     if record["outcome"] != "caught":
         return f"not counted: {record['outcome'].replace('-', ' ')}"
     if record["by"] == "simulator":
-        return f"caught by seed {record['seed'] or '?'}: {record['evidence']}"
+        of_journal = " of --journal shared" if record.get("journal") == "shared" else ""
+        return f"caught by seed {record['seed'] or '?'}{of_journal}: {record['evidence']}"
     return f"caught by {record['test']} {record['case']}" + (" under the sanitizers" if record["by"] == "sanitizer" else "")
 
 

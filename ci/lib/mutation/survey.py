@@ -12,7 +12,7 @@ from .build import PROGRAMS, TESTED_FOLDERS, Build, Test
 from .errors import Failure
 from .mutant import Mutant, Places
 from .programs import MASTER, SIMULATOR, Programs, own_object
-from .simulator import spelled
+from .simulator import JOURNALS, spelled
 from .workspace import digest, say, write_whole
 
 FIRST_SEEDS, SEEDS_A_BLOCK = 20, 100  # the first catch most of what seeds catch
@@ -40,6 +40,7 @@ class Case(Check):
 
 @dataclass(frozen=True, eq=False)
 class Block(Check):
+    journal: str
     seeds: range
     digest: str
 
@@ -57,7 +58,7 @@ def with_marks(source: bytes, places: Places, first: int) -> bytes:
 class Survey:
     """Each result is kept under the digest of the program that gave it: a new test costs its own time and no more."""
 
-    def __init__(self, build: Build, places: Mapping[str, Places], seeds: range) -> None:
+    def __init__(self, build: Build, places: Mapping[str, Places], seeds: range, with_tests: bool) -> None:
         self.build, self.places = build, places
         self.folder = build.scratch / "marked"
         self.first: dict[str, int] = {}
@@ -67,11 +68,12 @@ class Survey:
             self.statements += len(places[file].statements)
         with build.preparing(), ThreadPoolExecutor(build.workspace.jobs) as pool:
             say("building the healthy program and its tests")
-            tests = build.make_tests()
+            tests = build.make_programs(with_tests)
             kept = build.cache / "surveys" / digest(build.sources.fingerprint, json.dumps(self.first), spelled(seeds),
-                                                    Path(__file__).read_bytes())
+                                                    str(with_tests), Path(__file__).read_bytes())
             ends = [FIRST_SEEDS, *range(SEEDS_A_BLOCK, len(seeds) + SEEDS_A_BLOCK, SEEDS_A_BLOCK)]
-            blocks = [block for start, end in zip([0, *ends], ends) if (block := seeds[start:end])]
+            blocks = [(journal, block) for journal in JOURNALS for start, end in zip([0, *ends], ends)
+                      if (block := seeds[start:end])]
             if not kept.exists():
                 say("finding out what each test and each seed reaches")
                 write_whole(kept, json.dumps(self.take(pool, tests, blocks)).encode())
@@ -79,8 +81,9 @@ class Survey:
         found = json.loads(kept.read_text())
         self.cases = [Case(f"{test.name} {name}", *self.cost_and_reach(result), test, name) for test in tests
                       for name, result in found["tests"][test.name].items() if self.passed(f"{test.name} {name}", result)]
-        self.blocks = [Block(spelled(block), *self.cost_and_reach(result), block, result["digest"])
-                       for block, result in zip(blocks, found["blocks"]) if self.passed(f"seeds {spelled(block)}", result)]
+        self.blocks = [Block(title, *self.cost_and_reach(result), journal, block, result["digest"])
+                       for (journal, block), result in zip(blocks, found["blocks"])
+                       if self.passed(title := f"seeds {spelled(block)} of the journal {journal}", result)]
         if not self.blocks:
             raise Failure(f"the healthy program fails in the simulator: see assay sim --seeds {spelled(seeds)}")
 
@@ -103,14 +106,14 @@ class Survey:
 
     # -- taking it --
 
-    def take(self, pool: ThreadPoolExecutor, tests: Sequence[Test], blocks: Sequence[range]) -> dict[str, Any]:
+    def take(self, pool: ThreadPoolExecutor, tests: Sequence[Test], blocks: Sequence[tuple[str, range]]) -> dict[str, Any]:
         objects = dict(zip(self.places, pool.map(self.marked_object, self.places)))
         probe = own_object("probe", self.folder, f"-DSTATEMENTS={self.statements}")
         self.marked = Programs(self.build, objects, self.folder, beside=[probe])
         list(pool.map(self.marked.path, [*PROGRAMS, *(test.program for test in tests)]))
         simulator = digest((self.folder / SIMULATOR).read_bytes())
         begun = {test.name: self.of_test(pool, test) for test in tests}
-        return {"blocks": list(pool.map(lambda seeds: self.of_block(simulator, seeds), blocks)),
+        return {"blocks": list(pool.map(lambda block: self.of_block(simulator, *block), blocks)),
                 "tests": {test: {name: case.result() for name, case in cases.items()} for test, cases in begun.items()}}
 
     def marked_object(self, file: str) -> Path:
@@ -142,12 +145,12 @@ class Survey:
                 break
         return result
 
-    def of_block(self, simulator: str, seeds: range) -> dict[str, Any]:
+    def of_block(self, simulator: str, journal: str, seeds: range) -> dict[str, Any]:
         def run(marks: Path) -> dict[str, Any]:
-            simulated = self.marked.simulate(seeds, [], HEALTHY_LIMITS, marks)
+            simulated = self.marked.simulate(journal, seeds, [], HEALTHY_LIMITS, marks)
             return {"passed": not simulated.finding, "digest": simulated.digest, "cpu_s": simulated.ending.cpu_s, "idle_s": 0}
 
-        return self.observed(digest(simulator, spelled(seeds)), [SIMULATOR], run)
+        return self.observed(digest(simulator, journal, spelled(seeds)), [SIMULATOR], run)
 
     def of_test(self, pool: ThreadPoolExecutor, test: Test) -> dict[str, Future[dict[str, Any]]]:
         program = (self.folder / test.program).read_bytes()

@@ -6,7 +6,7 @@ the dear checks in groups, and a group that fails is halved. A catch is always o
 import shutil
 import tempfile
 import threading
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cache, partial
 from itertools import zip_longest
 from pathlib import Path
@@ -25,7 +25,7 @@ from .workspace import digest, each_of, say
 
 BATCH = 4000  # mutants; who is ended in the middle of one tries its survivors again
 LARGEST_GROUP = 64
-ALONE_SHARE, SANITIZED_SHARE = 1 / 20, 1 / 16  # of the test budget
+ALONE_SHARE, SANITIZED_SHARE = 1 / 20, 1 / 8  # of the test budget
 SANITIZED_SLOWER = 4
 LEAK_SEARCH_S = 0.02
 THREADS_A_JOB = 3  # cases wait much, and those that hang do nothing else
@@ -39,7 +39,7 @@ def price_s(check: Check, sanitized: bool = False) -> float:
 def first_within(cases: Iterable[Case], budget_s: float, sanitized: bool = False) -> list[Case]:
     chosen = []
     for case in cases:
-        if price_s(case, sanitized) <= budget_s:
+        if price_s(case, sanitized) < budget_s:
             budget_s -= price_s(case, sanitized)
             chosen.append(case)
     return chosen
@@ -115,7 +115,7 @@ class Trials:
         each_of(batch, begin, THREADS_A_JOB * self.jobs)
         plain.end_servers()
         self.try_in_groups(plain, begun, self.dear_checks)
-        if left := [suspect for suspect in begun if not suspect.is_decided and suspect.cases]:
+        if left := [suspect for suspect in begun if not suspect.is_decided and self.sanitized_cases(suspect)]:
             sanitized = self.programs_with(left, sanitized=True)
             self.try_in_groups(sanitized, left, self.sanitized_cases)
             shutil.rmtree(sanitized.folder)
@@ -155,7 +155,8 @@ class Trials:
     def try_alone(self, programs: Programs, suspect: Suspect) -> None:
         mutant, place = suspect.mutant, self.survey.bit(suspect.mutant)
         suspect.cases = [case for case in self.cases_for(Path(mutant.file).parent) if case.reaches(place)]
-        suspect.blocks = [block for block in self.survey.blocks if block.reaches(place)]
+        reaching = [block for block in self.survey.blocks if block.reaches(place)]
+        suspect.blocks = [block for block in reaching if block.journal == reaching[0].journal]
         catchers = self.catchers.get((mutant.file, mutant.function), set())
         likely = sorted(suspect.cases, key=lambda case: case not in catchers)
         for check in [*first_within(likely, ALONE_SHARE * self.test_budget_s), *suspect.blocks[:1]]:
@@ -164,7 +165,7 @@ class Trials:
                 return
 
     def dear_checks(self, suspect: Suspect) -> Iterator[Check]:
-        budget_s = self.test_budget_s * (1 if suspect.blocks else 3)  # the time of the seeds, too
+        budget_s = self.test_budget_s * (1 if suspect.blocks else 2)  # the time of the seeds, too
         return (check for check in [*first_within(suspect.cases, budget_s), *suspect.blocks] if check not in suspect.passed)
 
     def sanitized_cases(self, suspect: Suspect) -> list[Case]:
@@ -198,6 +199,12 @@ class Trials:
         if not failure:
             for suspect in group:
                 suspect.passed.add(check)
+        elif len(group) > 1 and isinstance(check, Block) and len(check.seeds) > 1 and (seed := failure["seed"]):
+            self.sift(programs, replace(check, seeds=range(seed, seed + 1), digest=""), group)  # that seed tells who
+            if behind := range(seed + 1, check.seeds.stop):
+                parts = [group] if any(suspect.is_decided for suspect in group) else [group[::2], group[1::2]]
+                for part in parts:
+                    self.sift(programs, replace(check, seeds=behind, digest=""), part)
         elif len(group) > 1:
             self.sift(programs, check, group[::2])
             self.sift(programs, check, group[1::2])
@@ -217,12 +224,12 @@ class Trials:
         numbers, slower = [suspect.number for suspect in group], SANITIZED_SLOWER if programs.sanitized else 1
         failure: Record | None = None
         if isinstance(check, Block):
-            simulated = programs.simulate(check.seeds, numbers, Limits(cpu_s=1 + 5 * check.cpu_s, wall_s=300))
+            simulated = programs.simulate(check.journal, check.seeds, numbers, Limits(cpu_s=1 + 5 * check.cpu_s, wall_s=300))
             used_s = simulated.ending.cpu_s
-            if len(group) == 1:
+            if len(group) == 1 and check.digest:
                 group[0].other_digest |= simulated.digest != check.digest
             if found := simulated.finding:
-                failure = {"by": "simulator", "seed": found.seed, "evidence": found.evidence, "text": found.text}
+                failure = {"by": "simulator", "journal": check.journal, **vars(found)}
         else:
             assert isinstance(check, Case)
             for program in check.reached:

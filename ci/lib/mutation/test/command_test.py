@@ -134,6 +134,10 @@ class CommandTest(unittest.TestCase):
         self.assertEqual([record.get("seed", record["outcome"]) for record in records[:4]], [*3 * ["survived"], 150])
         self.assertEqual(sorted(record["outcome"] for record in records[4:]), ["does-not-compile", "survived"])
 
+    def test_without_tests_the_simulator_alone_catches(self) -> None:
+        records = self.records(1, f"{FILE}:tested", f"{FILE}:simulated", "--no-tests", "--seeds", "1..200")[:-1]
+        self.assertEqual([record.get("seed", record["outcome"]) for record in records], ["survived", 170])
+
     def test_wrong_usage_names_its_cause(self) -> None:
         for arguments, cause in ((["--part", "3/2", "--all"], "no part"), (["--seed", "3", "--all"], "--count"),
                                  (["--all", "--keep", "build/x"], "does not go with"), ([f"{FILE}:nobody"], "--list"),
