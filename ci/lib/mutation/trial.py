@@ -24,7 +24,7 @@ from .survey import Block, Case, Check, Survey
 from .workspace import digest, each_of, say
 
 BATCH = 4000  # mutants; who is ended in the middle of one tries its survivors again
-LARGEST_GROUP = 64
+FIRST_GROUP, LARGEST_GROUP = 12, 64
 ALONE_SHARE, SANITIZED_SHARE = 1 / 20, 1 / 8  # of the test budget
 SANITIZED_SLOWER = 4
 LEAK_SEARCH_S = 0.02
@@ -88,7 +88,7 @@ class Trials:
         self.jobs = build.workspace.jobs
         self.deciding = threading.Lock()
         self.catchers: dict[tuple[str, str], set[Check]] = {}  # of a function's mutants so far
-        self.group_sizes: dict[tuple[str, bool], int] = {}  # of a test: doubled by a group that passes, else halved
+        self.group_sizes: dict[tuple[str, bool], int] = {}  # of a test: such that about one group in four fails
         self.cases_for = cache(self.cases_in_order)
         self.healthy_code = cache(lambda file: self.code_of(file, build.sources.files[file]))
 
@@ -187,8 +187,9 @@ class Trials:
         kind = check.test.name if isinstance(check, Case) else "", programs.sanitized
         if programs.sanitized and self.failure(programs, check, []):  # as a case does that counts its memory
             return
-        while group := next_group(left, size := self.group_sizes.get(kind, 4)):
-            self.group_sizes[kind] = min(2 * size, LARGEST_GROUP) if self.sift(programs, check, group) else max(1, size // 2)
+        while group := next_group(left, size := self.group_sizes.get(kind, FIRST_GROUP)):
+            passed = self.sift(programs, check, group)
+            self.group_sizes[kind] = min(size + size // 4 + 1, LARGEST_GROUP) if passed else (size + 1) // 2
 
     # -- one check --
 
