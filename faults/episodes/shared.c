@@ -38,6 +38,13 @@ static void cut_and_see_late(struct episodes *schedule, int64_t at) {
   cut_from_zookeeper(schedule, WHOM_LAST, at + before);
 }
 
+/* Errors that last for a while mostly meet no write. These begin with one, and what is written behind them
+ * must be found by whoever reads the log. */
+static void write_fails(struct episodes *schedule, int64_t at) {
+  on(add(schedule, FAULT_STORE_ERROR, WHOM_STEPPER, at, span(schedule, 0.05, 1)), STEP_APPEND, 0)->strength =
+      round(scale(&schedule->random, 0.4, 1) * 100) / 100;
+}
+
 static const struct episode episodes[] = {
     {BIT(STORE_SLOW), 0.7, NULL},
     {BIT(STORE_HANG), 1, NULL},
@@ -47,6 +54,7 @@ static const struct episode episodes[] = {
     {BIT(ZOOKEEPER_CUT), 1, NULL},
     {BIT(ZOOKEEPER_KILL), 1, NULL},
     {BIT(ZOOKEEPER_PAUSE), 1, NULL},
+    {BIT(STORE_ERROR), 1, write_fails},
     {BIT(ZOOKEEPER_CUT) | BIT(STORE_ERROR), 1.5, cut_and_fail},
     {BIT(ZOOKEEPER_CUT) | BIT(STORE_HANG), 1.5, cut_and_hang},
     {BIT(ZOOKEEPER_CUT) | BIT(STORE_LATE), 1.5, cut_and_see_late},

@@ -15,6 +15,21 @@ static void figure_eight(struct episodes *schedule, int64_t at) {
   on(add(schedule, FAULT_PARTITION, WHOM_PRIMARY, at, third), STEP_ELECTION, moment(schedule));
 }
 
+/* The same by steps, for as many leaders as come: the first is lost with an entry in flight, and back when
+ * another one is elected; each of the next is lost before it has heard of all, or at once. So logs part at
+ * one index in several terms, and whoever leads has entries of earlier ones to settle. */
+static void leaders_in_turn(struct episodes *schedule, int64_t at) {
+  const double election_ns = (double)schedule->options->election_ns;
+  struct planned_fault *first =
+      on(add(schedule, FAULT_PARTITION, WHOM_PRIMARY, at, whole_us(6 * election_ns)), STEP_APPEND, 0);
+  first->until.set = first->until.next = true;
+  for (int64_t turn = 0, turns = random_between(&schedule->random, 2, 3); turn < turns; turn++) {
+    const int64_t away = whole_us(scale(&schedule->times, 3, 5) * election_ns);
+    const int64_t after = turn == 0 ? 0 : whole_us(scale(&schedule->times, 0.03, 0.8) * election_ns);
+    on(add(schedule, FAULT_PARTITION, WHOM_STEPPER, at, away), STEP_ELECTION, after);
+  }
+}
+
 /* Right after an election somebody falls: the winner, who has told nobody yet, or a voter. */
 static void election_night(struct episodes *schedule, int64_t at) {
   const bool cut = chance(schedule, 0.5);
@@ -123,6 +138,7 @@ static void interrupt(struct episodes *schedule, int64_t at) {
 
 static const struct episode episodes[] = {
     {BIT(PARTITION) | BIT(DISK_SLOW), 1.5, figure_eight, 0.7, NEEDS_LOAD},
+    {BIT(PARTITION), 1, leaders_in_turn},
     {BIT(PARTITION) | BIT(POWER_LOSS), 1, election_night},
     {BIT(DISK_SLOW) | BIT(LINK_MESS) | BIT(PARTITION) | BIT(POWER_LOSS), 1.5, vote_and_fall},
     {BIT(PARTITION) | BIT(PARTITION_CLIENTS) | BIT(DISK_SLOW) | BIT(DISK_FULL), 1.5, write_outlasts, 2.5,
