@@ -15,6 +15,7 @@ assay_test(master-entry-list namespace/test/entry_list_test.c LINK assay-master-
 
 # -- namespace, tables, stores, primary ------------------------------------------------------------------
 add_library(assay-master-core STATIC
+  audit/primary.c audit/tables.c
   namespace/records.c namespace/batch.c namespace/overlay.c namespace/namespace.c namespace/blocks.c namespace/batches.c
   namespace/mounts.c namespace/read.c namespace/workers.c namespace/retries.c namespace/reclaim.c namespace/audit.c
   tables/memory_store.c tables/rocksdb_store.c tables/rocksdb_open.c tables/rocksdb_write.c tables/rocksdb_snapshot.c
@@ -31,6 +32,7 @@ endforeach()
 assay_test(master-upkeep namespace/test/upkeep_test.c namespace/test/bounds_test.c namespace/test/cold_work_test.c
   namespace/test/space.c LINK assay-master-core master-test-counted-memory)
 assay_test(master-worker-registry primary/test/worker_registry_test.c LINK assay-master-core master-test-counted-memory)
+assay_test(master-audit audit/test/tables_test.c LINK assay-master-core)
 assay_test(master-row-cache tables/test/row_cache_test.c LINK assay-master-core)
 assay_test(master-row-cache-work tables/test/row_cache_work_test.c LINK assay-master-core)
 assay_test(master-tables-work tables/test/tables_work_test.c LINK assay-master-core)

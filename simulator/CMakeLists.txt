@@ -3,7 +3,7 @@
 add_subdirectory(world)
 add_library(assay-simulator STATIC
   shrink.c trace.c sequence.c cluster.c membership.c healing.c client.c connection.c sessions.c reports.c invariants.c
-  promises.c storage.c simulation.c
+  promises.c rows.c requests/mounted.c requests/odd.c storage.c simulation.c
   plan/plan.c plan/plan_check.c plan/limits.c plan/plan_json.c plan/parameter.c plan/weather.c plan/faults.c plan/rot.c
   plan/timing.c plan/focus.c)
 target_link_libraries(assay-simulator PUBLIC assay-master-shared assay-faults assay-simulator-world assay-master-messages assay-workloads assay-check assay-histories
@@ -28,6 +28,7 @@ assay_test(simulator-plan test/plan_test.c LINK assay-simulator TIMEOUT 60)
 # With masters of its own in the place of the cluster's.
 assay_test(simulator-client test/client_test.c client.c connection.c LINK assay-simulator-world assay-master-messages assay-master-client)
 assay_test(simulator-invariants test/invariants_test.c LINK assay-simulator)
+assay_test(simulator-rows test/rows_test.c LINK assay-simulator)
 assay_test(simulator-simulation test/simulation_test.c test/lying_journal.c
            LINK assay-simulator assay-master-raft TIMEOUT 120)
 assay_test(simulator-troubles test/troubles_test.c LINK assay-simulator assay-master-raft)

@@ -82,7 +82,7 @@ struct master_client *sim_client_open(struct sim_cluster *cluster, const struct 
       .only_given = true, /* there are no others */
       .request_timeout_ns = cluster->plan->request_timeout_ns,
       .attempt_timeout_ns = cluster->plan->attempt_timeout_ns,
-      .retry = true,
+      .retry = !options->single_attempts,
       .any_node = options->any_node};
   struct error error;
   const int status = client_open(&world, &client_options, &client->client, &error);

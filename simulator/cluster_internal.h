@@ -6,10 +6,13 @@
 
 #include "simulator/cluster.h"
 #include "simulator/invariants.h"
+#include "simulator/rows.h"
 
+struct mounted;
 struct operation;
 struct primary;
 struct sessions;
+struct under_store;
 
 #define CUTS_KEPT 4
 
@@ -22,6 +25,7 @@ struct sim_node {
   bool joins;  /* it is started without a first configuration */
   uint64_t life;
   struct row_store *store;
+  struct under_store *under_store; /* NULL: nothing is mounted */
   struct primary *primary;
   struct journal *journal;
   struct journal_functions refusing;         /* the journal's, if it refuses batches, with … */
@@ -49,6 +53,9 @@ struct sim_cluster {
   bool healed;
   struct sim_node nodes[SIMULATOR_NODES_MAX];
   struct invariants *invariants;
+  struct rows *rows;
+  struct mounted *mounted;   /* NULL: nothing is */
+  double under_store_errors; /* chance, for each piece of a listing */
   struct sessions *sessions;
   struct reports *reports;            /* NULL: none */
   struct sim_connection *connections; /* of clients, open */
@@ -57,6 +64,7 @@ struct sim_cluster {
   char invariant[32], text[512];
   uint64_t violated_at;
   int64_t violated_ns;
+  struct sim_noted noted;       /* the first of cluster_note() */
   void (*elected)(void *owner); /* NULL: nobody asks */
   void *elected_owner;
   void (*offered)(void *owner); /* a node takes a snapshot for another one; NULL: nobody asks */
@@ -69,6 +77,12 @@ struct sim_cluster {
 /* The first one stays; it stops the world. */
 void cluster_violate(struct sim_cluster *cluster, enum evidence evidence, const char *invariant,
                      const char *format, ...) __attribute__((format(printf, 4, 5)));
+
+/* The run goes on, for a harm that comes of it says more: this is the evidence of a run that has no other. */
+void cluster_note(struct sim_cluster *cluster, const char *invariant, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* The node's tables are held against what the entries make. Returns their hash. */
+uint64_t cluster_check_state(struct sim_node *node);
 
 /* Its journal does not keep a former primary from writing. */
 static inline bool cluster_is_weak(const struct sim_cluster *cluster) {
@@ -110,11 +124,13 @@ void sessions_stop(struct sessions *sessions);
 /* They have stopped. Some of them ask once more, from `at_ns` on and within `within_ns`. */
 void sessions_volley(struct sessions *sessions, int64_t at_ns, int64_t within_ns, struct random *random);
 bool sessions_in_volley(const struct sessions *sessions); /* one of those has no answer yet */
-/* Whether the client of an operation of their history waits for one node to lead. */
-bool sessions_knew_one_node(const struct sessions *sessions, const struct operation *operation);
+/* Whether the client of an operation of their history waits for one node to lead, or asks only once. */
+bool sessions_take_chances(const struct sessions *sessions, const struct operation *operation);
 /* The clients that nobody answered since the heal; those that know one node only do not count. */
 size_t sessions_waiting(const struct sessions *sessions, char *names, size_t size);
 /* -- healing.c: everybody is up and has applied the same -- */
+/* Whether a member has left something undone that a cluster at rest has not; `text` says what. */
+bool cluster_is_busy(const struct sim_cluster *cluster, char *text, size_t size);
 void cluster_check_end(struct sim_cluster *cluster);
 
 void sessions_report(struct sessions *sessions, struct simulation_result *result);

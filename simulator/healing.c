@@ -8,6 +8,7 @@
 
 void sim_cluster_healed(struct sim_cluster *cluster) {
   cluster->healed = true;
+  cluster->under_store_errors = 0;
   sessions_healed(cluster->sessions);
 }
 
@@ -61,6 +62,28 @@ void sim_cluster_say_missing(const struct sim_cluster *cluster, char *text, size
   }
 }
 
+/* Of a journal from outside, or one that does not hold, no such thing is expected. */
+static bool comes_to_rest(const struct sim_cluster *cluster) {
+  return !cluster->options->members_fixed && !cluster_is_weak(cluster);
+}
+
+bool cluster_is_busy(const struct sim_cluster *cluster, char *text, size_t size) {
+  if (!comes_to_rest(cluster))
+    return false;
+  for (size_t i = 0; i < cluster->plan->nodes; i++) {
+    const char *left =
+        sim_cluster_is_member(cluster, i) ? primary_busy_with(cluster->nodes[i].primary) : NULL;
+    if (left) {
+      snprintf(text, size, "nothing is asked, and node %zu is still busy with %s", i + 1, left);
+      return true;
+    }
+  }
+  if (rows_detached(cluster->rows) == 0)
+    return false;
+  snprintf(text, size, "nobody reclaims %" PRIu64 " deleted inodes", rows_detached(cluster->rows));
+  return true;
+}
+
 /* Everybody is up, and all members have applied the same. */
 void cluster_check_end(struct sim_cluster *cluster) {
   const int primary = sim_cluster_primary(cluster);
@@ -71,12 +94,17 @@ void cluster_check_end(struct sim_cluster *cluster) {
       continue;
     struct sim_node *node = &cluster->nodes[i];
     struct error error;
-    const uint64_t hash = primary_state_hash(node->primary);
+    const uint64_t hash = cluster_check_state(node);
     sim_fold(cluster->world, hash);
     invariants_state(cluster->invariants, i, hash);
+    if (comes_to_rest(cluster) && !primary_busy_with(node->primary) &&
+        primary_audit_cache(node->primary, &error) != 0)
+      cluster_note(cluster, "cache-coherent", "node %zu: %s", i + 1, error.message);
     if (!cluster_is_weak(cluster) && primary_audit(node->primary, &error) != 0)
       cluster_violate(cluster, EVIDENCE_INVARIANT, "tree", "node %zu: %s", i + 1, error.message);
   }
+  /* Who has one operation at a time says with each that it will ask for none before it. */
+  rows_check_answers(cluster->rows, cluster->plan->outstanding > 1 ? cluster->limits.retry_window + 1 : 1);
 }
 
 const bool *sim_cluster_violated(const struct sim_cluster *cluster) {

@@ -232,11 +232,12 @@ static void note_new_inode(struct invariants *invariants, const struct batch_row
     violate(invariants, "unique-ids", "inode %" PRIu64 " is given out again at index %" PRIu64, inode, index);
   if (inode > invariants->inodes_given)
     invariants->inodes_given = inode;
-  if (inode_decode(row->value, &record) && record.creator != 0)
+  if (inode_decode(row->value, &record) && record.creator != 0 && record.source.size == 0)
     note_operation(invariants, record.creator, index);
 }
 
-/* The first answer of each operation stands in the entry of its effects, and new inodes name their creator.
+/* The first answer of each operation stands in the entry of its effects, and new inodes name their creator;
+ * those of an under-store come in later than their mount.
  */
 static void read_batch(struct invariants *invariants, uint64_t index, uint64_t term, const void *data,
                        size_t size) {

@@ -120,7 +120,7 @@ static struct season season_of(const struct sim_cluster *cluster, const struct w
 
 static bool troubles_clients(const struct plan *plan) {
   return plan->refused_batches > 0 || plan->lost_answers > 0 || plan->late_messages > 0 ||
-         plan->subtree_deletes > 0;
+         plan->subtree_deletes > 0 || plan->odd_operations > 0 || plan->mount_operations > 0;
 }
 
 static void offered(void *owner);
@@ -334,7 +334,7 @@ bool sim_promises_run_volleys(struct sim_promises *promises) {
 /* -- judging -------------------------------------------------------------------------------------------- */
 
 static bool is_exempt(void *context, const struct operation *operation) {
-  return sessions_knew_one_node(context, operation);
+  return sessions_take_chances(context, operation);
 }
 
 static uint64_t judge_season(struct sim_cluster *cluster, const struct season *season) {

@@ -40,7 +40,8 @@ struct reports {
   struct sim_cluster *cluster;
   struct known blocks[BLOCKS_MAX];
   size_t count, oldest;
-  uint64_t moment; /* counts what begins and what comes */
+  uint64_t checked_index; /* the last at which an answer was held against the entries */
+  uint64_t moment;        /* counts what begins and what comes */
   struct asker askers[SIMULATOR_NODES_MAX];
   struct report_call *calls;
   bool ended;
@@ -50,6 +51,10 @@ static void ask_later(struct asker *asker);
 
 static void check_answer(struct asker *asker, const struct reply *reply) {
   struct reports *all = asker->all;
+  const bool of_latest =
+      reply->commit > all->checked_index && reply->commit == rows_index(all->cluster->rows);
+  if (of_latest)
+    all->checked_index = reply->commit;
   for (size_t i = 0; i < all->count; i++) {
     struct known *known = &all->blocks[i];
     bool asked = false, gone = false;
@@ -62,6 +67,11 @@ static void check_answer(struct asker *asker, const struct reply *reply) {
                       "n%zu says that block %" PRIu64 " exists, n%zu had said that it does not: a worker has "
                       "removed it",
                       asker->node + 1, known->block, known->gone_by + 1);
+    if (asked && of_latest && gone == rows_have_block(all->cluster->rows, known->block))
+      cluster_note(all->cluster, "gone-for-good",
+                   "n%zu says that block %" PRIu64 " %s at index %" PRIu64
+                   ", but the entries make it otherwise",
+                   asker->node + 1, known->block, gone ? "is gone" : "exists", reply->commit);
     if (gone && known->gone_at == 0) {
       known->gone_at = all->moment;
       known->gone_by = asker->node;

@@ -16,6 +16,9 @@
 #include "histories/histories.h"
 #include "simulator/client.h"
 #include "simulator/cluster_internal.h"
+#include "simulator/requests/mounted.h"
+#include "simulator/requests/odd.h"
+#include "simulator/requests/told.h"
 #include "workloads/workloads.h"
 
 #define NUMBERS_SPARE 4 /* for clients that meet an info */
@@ -34,7 +37,7 @@ enum volley { VOLLEY_ANY, VOLLEY_READS, VOLLEY_MUTATIONS, VOLLEYS };
 struct team {
   struct master_client *client, *reader; /* reader: for reads, at any node; NULL: none */
   uint32_t number, sequence;             /* of op ids: the number that one of them got last */
-  bool knows_one_node;
+  bool knows_one_node, single_attempts;
 };
 
 struct sim_session {
@@ -49,22 +52,24 @@ struct sim_session {
   struct bytes text;               /* what it points into */
   const struct sim_session *rival; /* whose mutation has woken it; NULL: none has */
   unsigned wave;                   /* 0: its operation is its own; else one more than that of its rival */
-  size_t position;                 /* in the history */
-  bool foreign;                    /* the workload has not drawn it */
-  bool answered;                   /* since the heal */
-  bool in_doubt;                   /* of its last operation: its process can have no other */
-  bool in_volley;                  /* until it is answered */
+  int64_t asked_ns;
+  size_t position; /* in the history */
+  bool foreign;    /* the workload has not drawn it */
+  bool answered;   /* since the heal */
+  bool in_doubt;   /* of its last operation: its process can have no other */
+  bool in_volley;  /* until it is answered */
 };
 
 struct sessions {
   struct sim_cluster *cluster;
   struct generator *generator;
+  struct odd *odd; /* NULL: the plan has no such operations */
   struct history *history;
   struct sim_session *sessions;
   size_t count;
   struct team *teams;
   size_t team_count;
-  struct bytes one_node; /* for each operation of the history: whether its client knows one node only */
+  struct bytes by_chance; /* for each operation of the history: sessions_take_chances() */
   enum volley volley;
   struct master_client *control; /* asks for client numbers */
   uint32_t next_number, number_count;
@@ -210,6 +215,9 @@ static void reserved(void *context, const struct reply *reply) {
   }
   all->reserving = false;
   all->reserved_ns = sim_now_ns(all->cluster->world);
+  if (reply->first_client < all->next_number + all->number_count)
+    cluster_note(all->cluster, "unique-ids", "client number %" PRIu32 " is given out again",
+                 reply->first_client);
   all->next_number = reply->first_client;
   all->number_count = block_size(all);
   provide_numbers(all);
@@ -280,7 +288,7 @@ static void tell(struct sim_session *session, const char *kind, const struct ope
   if (operation)
     operation_print(operation, text, sizeof text);
   else
-    arguments_print(&session->request.asked, text, sizeof text);
+    arguments_print(session->all->history->operations[session->position].arguments, text, sizeof text);
   const uint64_t op_id = session->request.op_id;
   sim_tell(world, kind, -2 - (int)session->index, -1, 0, "%" PRIu32 "-%" PRIu32 " %s",
            op_id ? (uint32_t)(op_id >> 32) : session->number, (uint32_t)op_id, text);
@@ -295,6 +303,17 @@ static void count(struct sessions *all, enum outcome outcome) {
     all->info++;
 }
 
+static void check_answer(const struct sim_session *session, const struct reply *reply) {
+  struct sim_cluster *cluster = session->all->cluster;
+  const int64_t took_ns = sim_now_ns(cluster->world) - session->asked_ns,
+                timeout_ns = cluster->plan->request_timeout_ns;
+  const char *invariant = told_violates(reply, took_ns, timeout_ns, !session->team->single_attempts);
+  if (invariant)
+    cluster_note(cluster, invariant, "the %s of client %zu ends with \"%s\" after %.3f s of its %.3f s",
+                 operation_name(session->request.asked.kind), session->index + 1,
+                 answer_name(reply->answer.code), (double)took_ns / 1e9, (double)timeout_ns / 1e9);
+}
+
 static void answered(void *context, const struct reply *reply) {
   static const char *const kinds[] = {"ok", "fail", "info"};
   struct sim_session *session = context;
@@ -304,7 +323,9 @@ static void answered(void *context, const struct reply *reply) {
   struct sim_world *world = all->cluster->world;
   const struct arguments *asked = &session->request.asked;
   const enum outcome outcome = reply->outcome;
-  history_complete(all->history, session->position, outcome, &reply->answer, sim_now_ns(world));
+  const struct answer specified = mounted_answer_as_specified(asked, &reply->answer);
+  check_answer(session, reply);
+  history_complete(all->history, session->position, outcome, &specified, sim_now_ns(world));
   struct operation *operation = &all->history->operations[session->position];
   operation->node = reply->node ? (int32_t)reply->node : -1;
   operation->term = reply->term;
@@ -338,7 +359,8 @@ static bool is_omitted(struct sessions *all) {
 
 static void draw_operation(struct sim_session *session, struct arguments *drawn) {
   struct sessions *all = session->all;
-  if (session->rival) {
+  /* A workload reads its own names in a destination. */
+  if (session->rival && !(session->rival->foreign && session->rival->request.asked.destination.size > 0)) {
     generator_next_against(all->generator, session->index, &session->rival->request.asked, drawn);
     return;
   }
@@ -351,11 +373,6 @@ static void draw_operation(struct sim_session *session, struct arguments *drawn)
 /* The workloads seldom delete more than a name or two. This takes a whole subtree from under the others'
  * feet, whatever the workload: what they know of it they go on to use while it is reclaimed. */
 static bool delete_above(struct sim_session *session, struct arguments *drawn) {
-  const struct sim_cluster *cluster = session->all->cluster;
-  const double chance = cluster->plan->subtree_deletes;
-  if (chance == 0 || cluster->healed || !operation_is_mutation(drawn->kind) ||
-      !random_chance(&session->random, chance))
-    return false;
   size_t size = 0, above = 0;
   for (size_t i = 1; i < drawn->path.size; i++)
     if (drawn->path.data[i] == '/' && random_below(&session->random, ++above) == 0)
@@ -364,6 +381,23 @@ static bool delete_above(struct sim_session *session, struct arguments *drawn) {
     *drawn = (struct arguments){
         .kind = OPERATION_DELETE, .path = text_make(drawn->path.data, size), .recursive = true};
   return size > 0;
+}
+
+static bool happens(struct sim_session *session, double chance) {
+  return chance > 0 && !session->all->healed && random_chance(&session->random, chance);
+}
+
+/* True when something else takes the place of what the workload has drawn. */
+static bool stray(struct sim_session *session, struct arguments *drawn) {
+  const struct sim_cluster *cluster = session->all->cluster;
+  if (happens(session, cluster->plan->mount_operations))
+    *drawn = mounted_draw(cluster->mounted, &session->random);
+  else if (happens(session, cluster->plan->odd_operations))
+    odd_change(session->all->odd, &session->random, drawn);
+  else
+    return operation_is_mutation(drawn->kind) && happens(session, cluster->plan->subtree_deletes) &&
+           delete_above(session, drawn);
+  return true;
 }
 
 static void start(struct sim_session *session) {
@@ -379,7 +413,7 @@ static void start(struct sim_session *session) {
   }
   draw_operation(session, &drawn);
   session->rival = NULL;
-  session->foreign = delete_above(session, &drawn);
+  session->foreign = stray(session, &drawn);
   if (is_omitted(all)) {
     rest(session);
     return;
@@ -388,9 +422,11 @@ static void start(struct sim_session *session) {
   const bool reads = !operation_is_mutation(drawn.kind);
   request->op_id = reads ? 0 : (uint64_t)team->number << 32 | ++team->sequence;
   arguments_keep(&drawn, bytes_reserve(&session->text, arguments_size(&drawn)), &request->asked);
+  const struct arguments specified = mounted_as_specified(all->cluster->mounted, &request->asked);
+  session->asked_ns = sim_now_ns(world);
   session->position =
-      history_invoke(all->history, session->number, request->op_id, &request->asked, sim_now_ns(world));
-  bytes_append_u8(&all->one_node, team->knows_one_node);
+      history_invoke(all->history, session->number, request->op_id, &specified, session->asked_ns);
+  bytes_append_u8(&all->by_chance, team->knows_one_node || team->single_attempts);
   sim_fold(world, request->op_id << 8 | (uint64_t)drawn.kind);
   fold_text(world, request->asked.path);
   tell(session, "invoke", NULL);
@@ -410,9 +446,11 @@ static void open_team(struct sessions *all, size_t index) {
   const size_t first = workload_knows_one_node(number) ? number / 8 * 2 + number % 2 : number;
   struct sim_client_options options = {.number = index,
                                        .first = first % all->cluster->plan->nodes,
-                                       .only_first = workload_knows_one_node(number)};
-  *team =
-      (struct team){.client = sim_client_open(all->cluster, &options), .knows_one_node = options.only_first};
+                                       .only_first = workload_knows_one_node(number),
+                                       .single_attempts = number == 1 && all->cluster->plan->single_attempts};
+  *team = (struct team){.client = sim_client_open(all->cluster, &options),
+                        .knows_one_node = options.only_first,
+                        .single_attempts = options.single_attempts};
   options.any_node = true;
   if (index < all->cluster->plan->any_readers)
     team->reader = sim_client_open(all->cluster, &options);
@@ -434,6 +472,7 @@ struct sessions *sessions_new(struct sim_cluster *cluster) {
   all->cluster = cluster;
   all->count = plan->clients;
   all->history = history_new();
+  all->odd = plan->odd_operations > 0 ? odd_new() : NULL;
   sim_stream(cluster->world, "pace", 0, &all->pace);
   sim_stream(cluster->world, "meetings", 0, &all->meetings);
   struct random workload;
@@ -470,7 +509,8 @@ void sim_sessions_free(struct sessions *all) {
   master_client_close(all->control, NULL, NULL);
   generator_free(all->generator);
   history_free(all->history);
-  bytes_free(&all->one_node);
+  odd_free(all->odd);
+  bytes_free(&all->by_chance);
   free(all->teams);
   free(all->sessions);
   free(all);
@@ -515,8 +555,8 @@ bool sessions_in_volley(const struct sessions *all) {
   return false;
 }
 
-bool sessions_knew_one_node(const struct sessions *all, const struct operation *operation) {
-  return all->one_node.data[operation - all->history->operations];
+bool sessions_take_chances(const struct sessions *all, const struct operation *operation) {
+  return all->by_chance.data[operation - all->history->operations];
 }
 
 size_t sessions_waiting(const struct sessions *all, char *names, size_t size) {

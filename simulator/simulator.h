@@ -49,18 +49,21 @@ struct plan {
       checkpoint_every; /* entries, of the journal in shared files; 0: from 2 to 17, by snapshot_threshold */
   struct weather weather;
   /* chances, until everything heals */
-  double refused_batches; /* that the journal does not take a batch */
-  double lost_answers;    /* that a client's connection breaks in the place of an answer */
-  double late_messages;   /* that a request or an answer is held, for up to 1.5 request time-outs */
-  double subtree_deletes; /* that in the place of a mutation, a directory above its path is deleted */
+  double refused_batches;  /* that the journal does not take a batch */
+  double lost_answers;     /* that a client's connection breaks in the place of an answer */
+  double late_messages;    /* that a request or an answer is held, for up to 1.5 request time-outs */
+  double subtree_deletes;  /* that in the place of a mutation, a directory above its path is deleted */
+  double odd_operations;   /* … it is changed into one that no workload asks for */
+  double mount_operations; /* … it is a mount, an unmount, or one below a mount */
   /* of the clients */
   const char *workload; /* static */
   size_t clients;
-  size_t any_readers; /* so many of them, the first, read at any node, and not at the primary alone */
-  size_t outstanding; /* so many of them share a connection and a client number; 0: 1 */
-  bool reports;       /* workers report blocks to each node */
-  bool prefix_names;  /* names begin with other names */
-  double races;       /* chance that a mutation wakes clients who rest, to ask at once for what it touches */
+  size_t any_readers;   /* so many of them, the first, read at any node, and not at the primary alone */
+  size_t outstanding;   /* so many of them share a connection and a client number; 0: 1 */
+  bool single_attempts; /* the second client, or those who share its connection, never ask twice */
+  bool reports;         /* workers report blocks to each node */
+  bool prefix_names;    /* names begin with other names */
+  double races; /* chance that a mutation wakes clients who rest, to ask at once for what it touches */
   double election_wakes;        /* chance, for each client who rests, that an election wakes it */
   int64_t think_ns;             /* mean time between an answer and the client's next operation, in a burst */
   int64_t burst_ns, silence_ns; /* mean lengths of the times when clients work and when they rest */
@@ -68,9 +71,12 @@ struct plan {
   uint64_t operations_per_set;
   uint64_t operations; /* the clients stop after so many in all */
   /* of calm weather */
-  bool promises;                /* what it promises is judged */
-  size_t volleys;               /* after healing: so often some clients ask at one moment, */
-  size_t hand_overs;            /* … and so often the primary hands over meanwhile */
+  bool promises;     /* what it promises is judged */
+  size_t volleys;    /* after healing: so often some clients ask at one moment, */
+  size_t hand_overs; /* … and so often the primary hands over meanwhile */
+  /* after healing */
+  bool outage;                  /* a voter is lost, and the others must serve without it */
+  bool restart;                 /* at last all nodes lose power, and must come back with all that they had */
   struct planned_fault *faults; /* in order of at_ns */
   size_t fault_count;
   /* Operations (by number, from 0, in the order they are drawn) that are drawn but not done: what the

@@ -267,3 +267,11 @@ bool applied_decode(struct text row, struct applied_record *applied) {
   counters_decode(&reader, &applied->counters);
   return !reader.failed && reader_left(&reader) == 0;
 }
+
+uint64_t state_hash(uint64_t sum, const struct counters *counters) {
+  struct bytes encoded = {0};
+  counters_encode(&encoded, counters);
+  const uint64_t hash = checksum_fold(sum, encoded.data, encoded.size);
+  bytes_free(&encoded);
+  return hash;
+}

@@ -144,4 +144,14 @@ bool applied_decode(struct text row, struct applied_record *applied);
 void counters_encode(struct bytes *out, const struct counters *counters);
 void counters_decode(struct reader *reader, struct counters *counters);
 
+/* The hash of a state: of the sum of its rows' hashes, so that their order does not matter, and its counters.
+ * A row's is value_hash() of its key_hash(). The row of the applied index is left out. */
+static inline uint64_t key_hash(enum table table, struct text key) {
+  return checksum_fold((uint64_t)table + 1, key.data, key.size);
+}
+static inline uint64_t value_hash(uint64_t of_key, struct text value) {
+  return checksum_fold(of_key, value.data, value.size);
+}
+uint64_t state_hash(uint64_t sum, const struct counters *counters);
+
 #endif

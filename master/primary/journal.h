@@ -238,6 +238,9 @@ struct journal_functions {
    * journal that is not asked. */
   void (*cut)(struct journal *journal);
 
+  /* As primary_busy_with(). NULL: a journal that does not tell. */
+  const char *(*busy_with)(const struct journal *journal);
+
   /* Stops and frees; `done` is called when nothing of the journal is left. */
   void (*close)(struct journal *journal, void (*done)(void *context), void *context);
 };

@@ -98,6 +98,13 @@ uint64_t primary_state_hash(struct primary *primary);
  * inode, no directory is its own ancestor, counts are right. ERR_CORRUPT with what is wrong. Reads all. */
 int primary_audit(struct primary *primary, struct error *error);
 
+/* The same of the rows in memory: they are counted right, and agree with the store. Not while it is busy. */
+int primary_audit_cache(struct primary *primary, struct error *error);
+
+/* Something that it, its tables or its journal have begun and not ended, for people; static. NULL: all are at
+ * rest, as they must come to be in a sound cluster of which nothing is asked. */
+const char *primary_busy_with(const struct primary *primary);
+
 /* Ends every request in flight as unavailable and frees; the journal must be closed before. */
 void primary_free(struct primary *primary);
 

@@ -6,7 +6,7 @@ target_link_libraries(assay-master-raft-formats PUBLIC assay-master-core)
 
 add_library(assay-master-raft STATIC
   apply.c beginning.c change.c compact.c confirm.c driver.c onlooker/frame_print.c membership.c peers.c receive.c snapshot_receive.c snapshot_send.c step.c
-  wal.c wal_recover.c wal_write.c wire.c)
+  wal.c wal_recover.c wal_write.c wire.c ../audit/raft.c)
 target_link_libraries(assay-master-raft PUBLIC assay-master-raft-formats PkgConfig::raft)
 
 add_library(master-test-lone-node OBJECT EXCLUDE_FROM_ALL test/lone_node.c test/lone_state.c test/lone_checks.c test/driver/scenes.c)

@@ -304,6 +304,9 @@ void driver_retry_confirm(void *owner);
 void driver_take_read_query(struct driver *driver, uint64_t peer, const struct wire_read *query);
 void driver_take_read_reply(struct driver *driver, uint64_t peer, const struct wire_read *reply);
 
+/* -- master/audit/raft.c -- */
+const char *driver_busy_with(const struct journal *journal);
+
 /* -- compact.c -- */
 void driver_compact(struct driver *driver);
 

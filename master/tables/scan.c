@@ -186,8 +186,7 @@ struct sum {
 };
 
 static uint64_t hash_of_row(enum table table, struct text key, struct text value) {
-  const uint64_t hash = checksum_fold((uint64_t)table + 1, key.data, key.size);
-  return checksum_fold(hash, value.data, value.size);
+  return value_hash(key_hash(table, key), value);
 }
 
 static bool sum_stored(void *context, struct text key, struct text value) {
@@ -215,9 +214,5 @@ uint64_t tables_hash(struct tables *tables) {
       if (!row->content.deleted &&
           !(row->content.table == TABLE_META && row->content.bytes[0] == APPLIED_PREFIX))
         sum.sum += hash_of_row((enum table)row->content.table, row_key_of(row), row_value_of(row));
-  struct bytes counters = {0};
-  counters_encode(&counters, &tables->applied.counters);
-  const uint64_t hash = checksum_fold(sum.sum, counters.data, counters.size);
-  bytes_free(&counters);
-  return hash;
+  return state_hash(sum.sum, &tables->applied.counters);
 }

@@ -93,6 +93,12 @@ void tables_durable(const struct tables *tables, uint64_t *index, uint64_t *term
 /* A hash of all rows and counters, whatever is in memory and whatever is not. Reads everything, blocking. */
 uint64_t tables_hash(struct tables *tables);
 
+/* Whether what is in memory is counted right, and is what the store has unless it is yet to be written.
+ * ERR_CORRUPT with what is wrong. Reads everything, blocking; no write may be under way. */
+int tables_audit(struct tables *tables, struct error *error);
+/* As primary_busy_with(). */
+const char *tables_busy_with(const struct tables *tables);
+
 /* Those that they were opened with; never NULL. */
 const struct master_limits *tables_limits(const struct tables *tables);
 

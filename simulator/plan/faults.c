@@ -642,6 +642,12 @@ void sim_faults_heal(struct sim_faults *faults) {
   care_soon(faults);
 }
 
+void sim_faults_switch_off(struct sim_faults *faults, size_t node, bool off) {
+  if (off)
+    take_down(&faults->nodes[node], FAULT_POWER_LOSS, 0);
+  faults->nodes[node].down_until_ns = off ? NEVER : 0;
+}
+
 void sim_faults_present(const struct sim_faults *faults, uint64_t kinds[SIMULATOR_NODES_MAX]) {
   memset(kinds, 0, SIMULATOR_NODES_MAX * sizeof *kinds);
   for (const struct running_fault *act = faults->acts; act < faults->acts + faults->plan->fault_count; act++)

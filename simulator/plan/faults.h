@@ -11,6 +11,8 @@ struct sim_faults *sim_faults_new(struct sim_world *world, struct sim_cluster *c
                                   const struct plan *plan);
 /* Undoes whatever is present, calms the weather, starts every node; no fault comes after. */
 void sim_faults_heal(struct sim_faults *faults);
+/* After healing: the node loses power, and is started no sooner than at the next call that says otherwise. */
+void sim_faults_switch_off(struct sim_faults *faults, size_t node, bool off);
 /* Of each node, a bit for each kind of fault that is present and hits it. */
 void sim_faults_present(const struct sim_faults *faults, uint64_t kinds[SIMULATOR_NODES_MAX]);
 /* Calls `struck` whenever a fault takes hold; it lasts `for_ns` from now. */

@@ -182,6 +182,21 @@ static void draw_meetings(struct plan *plan, struct random *random) {
   plan->operations = (uint64_t)((double)plan->operations * (1 + plan->races));
 }
 
+/* What no workload does. Odd operations wreck its directories in time, so it goes on to others. */
+static void draw_strays(struct plan *plan, struct random *random) {
+  plan->odd_operations = draw_trouble(random, 0.2, 0.1, 0.6);
+  plan->mount_operations = draw_trouble(random, 0.1, 0.15, 0.6);
+  plan->single_attempts = random_chance(random, 0.1);
+  if (plan->odd_operations > 0)
+    plan->operations_per_set = (uint64_t)(15 / plan->odd_operations);
+}
+
+static void draw_aftermath(struct plan *plan, struct random *random, unsigned allowed) {
+  const unsigned of_outage = 1u << FAULT_POWER_LOSS | 1u << FAULT_PAUSE | 1u << FAULT_PARTITION;
+  plan->outage = random_chance(random, 0.4) && (allowed & of_outage) == of_outage;
+  plan->restart = random_chance(random, 0.5) && (allowed & 1u << FAULT_POWER_LOSS) != 0;
+}
+
 /* Else workers would have nothing to report, ten times a second. */
 static bool adds_blocks(const char *workload) {
   return strcmp(workload, "blocks") == 0 || strcmp(workload, "mixed") == 0;
@@ -337,7 +352,8 @@ int plan_draw(uint64_t seed, const struct plan_options *options, struct plan *pl
   struct random members = random_split(&root), readers = random_split(&root), reports = random_split(&root),
                 shared = random_split(&root);
   struct random limits = random_split(&root), troubles = random_split(&root), calm = random_split(&root),
-                teams = random_split(&root), meetings = random_split(&root);
+                teams = random_split(&root), meetings = random_split(&root), strays = random_split(&root),
+                aftermath = random_split(&root);
   plan->seed = seed;
   const size_t nodes = random_chance(&size, 0.75) ? 3 : 5;
   plan->nodes = options->nodes ? options->nodes : nodes;
@@ -377,5 +393,9 @@ int plan_draw(uint64_t seed, const struct plan_options *options, struct plan *pl
   }
   plan_focus(plan, needs, &work);
   draw_meetings(plan, &meetings);
+  if (unbound && !(needs & NEEDS_LISTINGS))
+    draw_strays(plan, &strays);
+  if (!options->told)
+    draw_aftermath(plan, &aftermath, allowed);
   return 0;
 }

@@ -43,6 +43,9 @@ const struct parameter plan_parameters[] = {
     PLAN_LATER(lost_answers, PARAMETER_DOUBLE, 0, 1),
     PLAN_LATER(late_messages, PARAMETER_DOUBLE, 0, 1),
     PLAN_LATER(subtree_deletes, PARAMETER_DOUBLE, 0, 1),
+    PLAN_LATER(odd_operations, PARAMETER_DOUBLE, 0, 1),
+    PLAN_LATER(mount_operations, PARAMETER_DOUBLE, 0, 1),
+    PLAN_LATER(single_attempts, PARAMETER_BOOL, 0, 1),
     PLAN_LATER(outstanding, PARAMETER_U64, 0, SIMULATOR_CLIENTS_MAX),
     PLAN_LATER(prefix_names, PARAMETER_BOOL, 0, 1),
     PLAN_LATER(races, PARAMETER_DOUBLE, 0, 1),
@@ -50,6 +53,8 @@ const struct parameter plan_parameters[] = {
     PLAN_LATER(promises, PARAMETER_BOOL, 0, 1),
     PLAN_LATER(volleys, PARAMETER_U64, 0, MOST_VOLLEYS),
     PLAN_LATER(hand_overs, PARAMETER_U64, 0, MOST_VOLLEYS),
+    PLAN_LATER(outage, PARAMETER_BOOL, 0, 1),
+    PLAN_LATER(restart, PARAMETER_BOOL, 0, 1),
 };
 const size_t plan_parameter_count = ARRAY_SIZE(plan_parameters);
 

@@ -20,6 +20,7 @@ struct lying_node {
 
 static enum lie present;
 static bool transferred;
+static size_t started; /* journals */
 static struct lying_node nodes[SIMULATOR_NODES_MAX];
 /* The honest functions, which are the same at all nodes. */
 static struct state_machine told;
@@ -28,6 +29,7 @@ static const struct journal_functions *asked;
 void lying_journal_lie(enum lie lie) {
   present = lie;
   transferred = false;
+  started = 0;
 }
 
 /* ---- What the state machine hears ---- */
@@ -77,11 +79,34 @@ static void confirmed(void *owner) {
   confirmation.done(confirmation.context, confirmation.status, confirmation.index);
 }
 
+static bool misses_member(const struct journal *journal) {
+  struct journal_membership membership;
+  bool misses = false;
+  asked->membership(journal, &membership);
+  for (size_t i = 0; i < membership.count; i++)
+    misses |= membership.members[i].heard_ns > 200 * NS_PER_MS;
+  return present == LIE_NEEDS_ALL && misses;
+}
+
+static int append(struct journal *journal, const void *data, size_t size, void *token) {
+  return misses_member(journal) ? ERR_OVERLOADED : asked->append(journal, data, size, token);
+}
+
+static int start(struct journal *journal, struct error *error) {
+  const bool again = present == LIE_STARTS_ONCE && started++ >= 3;
+  const int status = asked->start(journal, error);
+  return again ? error_set(error, ERR_CORRUPT, "no reason") : status;
+}
+
+static const char *busy_with(const struct journal *journal) {
+  return present == LIE_NEVER_RESTS ? "nothing" : asked->busy_with(journal);
+}
+
 static bool doubts(const struct lying_node *node) {
   const int64_t phase_ns = node->world->now_ns(node->world->context) % (4 * NS_PER_S);
   return (present == LIE_DOUBTS_BRIEFLY && phase_ns < NS_PER_S) ||
          (present == LIE_DOUBTS_LONG && phase_ns < 3 * NS_PER_S) ||
-         (present == LIE_DOUBTS_AFTER_TRANSFER && transferred);
+         (present == LIE_DOUBTS_AFTER_TRANSFER && transferred) || misses_member(node->journal);
 }
 
 static int transfer(struct journal *journal, uint64_t id, journal_changed *changed, void *context,
@@ -155,6 +180,9 @@ struct journal *lying_journal_new(const struct raft_journal_options *options, co
   functions = *asked;
   functions.confirm = confirm;
   functions.status = status;
+  functions.start = start;
+  functions.append = append;
+  functions.busy_with = busy_with;
   functions.transfer = transfer;
   journal->functions = &functions;
   return journal;

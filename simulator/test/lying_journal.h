@@ -23,6 +23,9 @@ enum lie {
   LIE_KEEPS_TRAIL, /* the log behind its snapshots */
   LIE_KEEPS_FILES,
   LIE_KEEPS_SNAPSHOTS, /* as if it sent them */
+  LIE_NEVER_RESTS,
+  LIE_NEEDS_ALL,   /* no leader appends or confirms while it does not hear of a member */
+  LIE_STARTS_ONCE, /* only the first three journals start */
 };
 
 /* What journals made from now on do. */

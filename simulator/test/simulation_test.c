@@ -119,6 +119,37 @@ Test(simulation, every_lie_is_seen_as_what_it_is) {
   expect(LIE_EMPTIES, EVIDENCE_INVARIANT, "state-machine-safety");
   expect(LIE_NEVER_LEADS, EVIDENCE_LIVENESS, "");
   expect(LIE_FATAL, EVIDENCE_FATAL, "");
+  expect(LIE_NEVER_RESTS, EVIDENCE_INVARIANT, "comes-to-rest");
+}
+
+static size_t count_evidence(struct plan plan, enum lie lie, enum evidence evidence) {
+  size_t count = 0;
+  plan.operations = 20;
+  for (plan.seed = 1; plan.seed <= 10; plan.seed++) {
+    struct simulation_result result;
+    lying_journal_lie(lie);
+    simulate(&plan, &(struct simulation_options){.journal = lying_journal_new}, &result);
+    count += result.evidence == evidence;
+    simulation_result_free(&result);
+  }
+  lying_journal_lie(LIE_NONE);
+  return count;
+}
+
+Test(simulation, only_an_outage_shows_that_a_majority_is_not_enough) {
+  struct plan plan = good_day();
+  cr_assert_eq(count_evidence(plan, LIE_NEEDS_ALL, EVIDENCE_NONE), 10);
+  plan.outage = true;
+  cr_assert_eq(count_evidence(plan, LIE_NONE, EVIDENCE_NONE), 10);
+  cr_assert_geq(count_evidence(plan, LIE_NEEDS_ALL, EVIDENCE_LIVENESS), 5);
+}
+
+Test(simulation, only_a_restart_shows_that_nobody_would_start_again) {
+  struct plan plan = good_day();
+  cr_assert_eq(count_evidence(plan, LIE_STARTS_ONCE, EVIDENCE_NONE), 10);
+  plan.restart = true;
+  cr_assert_eq(count_evidence(plan, LIE_NONE, EVIDENCE_NONE), 10);
+  cr_assert_eq(count_evidence(plan, LIE_STARTS_ONCE, EVIDENCE_FATAL), 10);
 }
 
 static void expect_kept(enum lie lie, const char *said) {

@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 
 #include "histories/histories.h"
+#include "simulator/requests/told.h"
 #include "simulator/test/good_day.h"
 
 struct seen {
@@ -90,6 +91,70 @@ static size_t deleted_subtrees(double chance) {
 Test(troubles, subtrees_are_deleted_under_any_workload) {
   cr_assert_eq(deleted_subtrees(0), 0);
   cr_assert_gt(deleted_subtrees(0.1), 10);
+}
+
+/* How many pairs of a kind of operation and an answer there are in the history. */
+static size_t kinds_of_answers(double odd_operations) {
+  bool there[OPERATION_KINDS][ANSWER_CODES] = {{false}};
+  struct plan plan = good_day();
+  plan.workload = plan_workload("register");
+  plan.operations_per_set = 30;
+  plan.odd_operations = odd_operations;
+  struct seen seen = come_through(&plan);
+  size_t count = 0;
+  for (size_t i = 0; i < seen.result.history->count; i++) {
+    const struct operation *operation = &seen.result.history->operations[i];
+    bool *pair = &there[operation->arguments->kind][operation->answer->code];
+    count += !*pair;
+    *pair = true;
+  }
+  simulation_result_free(&seen.result);
+  return count;
+}
+
+Test(troubles, odd_operations_meet_most_errors_of_most_operations) {
+  cr_assert_lt(kinds_of_answers(0), 12);
+  cr_assert_gt(kinds_of_answers(0.6), 40);
+}
+
+Test(troubles, what_is_mounted_is_read_as_if_a_batch_had_made_it) {
+  struct plan plan = good_day();
+  plan.mount_operations = 0.6;
+  struct seen seen = come_through(&plan);
+  size_t mounts = 0, files = 0;
+  for (size_t i = 0; i < seen.result.history->count; i++) {
+    const struct operation *operation = &seen.result.history->operations[i];
+    if (operation->outcome != OUTCOME_OK)
+      continue;
+    mounts += operation->arguments->item_count > 10;
+    files += operation->arguments->kind == OPERATION_STAT &&
+             text_begins(operation->arguments->path, text_of("/m")) && operation->answer->completed;
+  }
+  cr_assert(mounts > 10 && files > 5, "%zu mounts, %zu files", mounts, files);
+  simulation_result_free(&seen.result);
+}
+
+Test(troubles, who_never_asks_twice_is_left_in_doubt) {
+  struct plan plan = good_day();
+  plan.lost_answers = 0.1;
+  cr_assert_eq(counts_of(&plan).result.info, 0);
+  plan.single_attempts = true;
+  cr_assert_gt(counts_of(&plan).result.info, 5);
+}
+
+Test(troubles, an_answer_comes_in_time_and_in_order) {
+  struct list_entry entries[] = {
+      {.name = text_of("a")}, {.name = text_of("\xc3\xa9")}, {.name = text_of("b")}};
+  struct reply reply = {.answer = {.entries = entries, .entry_count = 2}};
+  cr_assert_null(told_violates(&reply, 9, 9, true));
+  cr_assert_str_eq(told_violates(&reply, 10, 9, true), "request-time-out");
+  reply.answer.entry_count = 3;
+  cr_assert_str_eq(told_violates(&reply, 1, 9, true), "names-in-order");
+  reply.answer = (struct answer){.code = ANSWER_OVERLOADED};
+  cr_assert(!told_violates(&reply, 9, 9, true) && !told_violates(&reply, 8, 9, false));
+  cr_assert_str_eq(told_violates(&reply, 8, 9, true), "request-time-out");
+  reply.message = "asking again does not help";
+  cr_assert_null(told_violates(&reply, 8, 9, true));
 }
 
 /* The most mutations of one client number that were outstanding at one time. */

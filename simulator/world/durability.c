@@ -13,15 +13,16 @@
 
 static void note_early(const struct sim_world_node *node, const char *what, uint64_t number) {
   struct sim_world *world = node->sim;
-  struct sim_early_word *early = &world->early;
+  struct sim_noted *early = &world->early;
   if (early->at > 0)
     return;
+  early->invariant = "durable-before-sent";
   early->at = world->transitions;
   early->at_ns = world->now_ns;
   snprintf(early->text, sizeof early->text,
            "node %zu has told a peer of %s %" PRIu64 " before its disk has it", node->number + 1, what,
            number);
-  sim_tell(world, "noted", -1, -1, 0, SIM_EARLY_WORD_INVARIANT ": %s", early->text);
+  sim_tell(world, "noted", -1, -1, 0, "%s: %s", early->invariant, early->text);
 }
 
 /* Within one term nothing that a node has accepted from its leader is replaced, so it is not written again.
@@ -71,6 +72,6 @@ void sim_durability_crash(struct sim_world_node *node) {
   node->log.said_term = node->log.said_stored = 0;
 }
 
-const struct sim_early_word *sim_early_word(const struct sim_world *world) {
+const struct sim_noted *sim_early_word(const struct sim_world *world) {
   return &world->early;
 }

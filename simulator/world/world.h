@@ -84,16 +84,18 @@ bool sim_paused(const struct sim_world *world, size_t node);
 void sim_on_steps(struct sim_world *world, unsigned steps,
                   void (*stepped)(void *owner, size_t node, enum step step), void *owner);
 
+/* What is wrong, though no harm has come of it yet. */
+struct sim_noted {
+  const char *invariant; /* static; NULL: nothing is */
+  char text[256];
+  uint64_t at;
+  int64_t at_ns;
+};
+
 /* Of master/raft: the first frame that spoke of a term, or of entries, before the sender's disk had them
  * (Raft, Figure 2: "updated on stable storage before responding to RPCs"). Only a loss of power at that
  * moment would make harm of it, so the world goes on. */
-struct sim_early_word {
-  uint64_t at; /* number of the transition that showed it; 0: none did */
-  int64_t at_ns;
-  char text[200];
-};
-#define SIM_EARLY_WORD_INVARIANT "durable-before-sent"
-const struct sim_early_word *sim_early_word(const struct sim_world *world);
+const struct sim_noted *sim_early_word(const struct sim_world *world);
 
 /* -- network -- */
 /* A cut loses what is under way in that direction. */

@@ -149,7 +149,7 @@ struct sim_world {
   struct sim_world_options options;
   bool page_cache; /* as in its first weather */
   struct step_listener listener;
-  struct sim_early_word early;
+  struct sim_noted early;
   int64_t now_ns;
   uint64_t transitions, digest, frames;
   const struct sim_world_node *acting;       /* NULL: nobody */

@@ -1,0 +1,181 @@
+#include "simulator/rows.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "master/namespace/batch.h"
+
+struct known_row {
+  uint64_t key;  /* key_hash() */
+  uint64_t hash; /* with its value */
+  /* Never less than before: of an inode its version and mtime, of a client its floor and when it was seen. */
+  uint64_t rising[2];
+  uint64_t above; /* of an inode its parent, of a block its file */
+  uint64_t op_id; /* of an answer; else 0 */
+};
+
+struct rows {
+  invariant_violated *violated;
+  void *context;
+  struct hash_table known; /* struct known_row */
+  uint64_t counts[TABLES], detached;
+  uint64_t sum; /* of the hashes of all rows */
+  struct counters counters;
+  uint64_t *states; /* hashes, by index */
+  size_t state_count, state_capacity;
+  bool lost; /* an entry is missing */
+};
+
+static void __attribute__((format(printf, 3, 4)))
+violate(const struct rows *rows, const char *invariant, const char *format, ...) {
+  char text[256];
+  va_list arguments;
+  va_start(arguments, format);
+  vsnprintf(text, sizeof text, format, arguments);
+  va_end(arguments);
+  rows->violated(rows->context, invariant, text);
+}
+
+static void demand(const struct rows *rows, bool holds, const char *otherwise) {
+  if (!holds)
+    violate(rows, "rows-add-up", "in the entry at index %zu %s", rows->state_count, otherwise);
+}
+
+static const struct known_row *find(const struct rows *rows, enum table table, struct row_key key) {
+  return hash_table_find(&rows->known, sizeof(struct known_row), key_hash(table, key_text(&key)));
+}
+
+static void read_value(const struct batch_row *row, struct known_row *known) {
+  struct inode_record inode;
+  struct client_record client;
+  struct block_record block;
+  if (row->table == TABLE_INODES && inode_decode(row->value, &inode)) {
+    known->rising[0] = inode.version;
+    known->rising[1] = (uint64_t)inode.mtime_ns;
+    known->above = inode.parent;
+  } else if (row->table == TABLE_BLOCKS && block_decode(row->value, &block)) {
+    known->above = block.inode;
+  } else if (row->table == TABLE_OPERATIONS && (uint32_t)be64_load(row->key.data) != 0) {
+    known->op_id = be64_load(row->key.data);
+  } else if (row->table == TABLE_OPERATIONS && client_decode(row->value, &client)) {
+    known->rising[0] = client.floor;
+    known->rising[1] = client.seen_s;
+  }
+}
+
+static void take_row(struct rows *rows, const struct batch_row *row) {
+  const uint64_t key = key_hash(row->table, row->key);
+  const size_t count = rows->known.count;
+  struct known_row *known = hash_table_add(&rows->known, sizeof *known, key);
+  const struct known_row before = *known;
+  rows->sum -= before.hash;
+  if (row->change == ROW_DELETE) {
+    hash_table_remove(&rows->known, sizeof *known, key);
+  } else {
+    known->hash = value_hash(key, row->value);
+    rows->sum += known->hash;
+    read_value(row, known);
+    demand(rows, rows->known.count > count || row->change == ROW_PUT, "a row is put as new that is there");
+    demand(rows, known->rising[0] >= before.rising[0] && known->rising[1] >= before.rising[1],
+           row->table == TABLE_INODES ? "the version or the mtime of an inode goes back"
+                                      : "the floor or the time of a client goes back");
+  }
+  rows->counts[row->table] += rows->known.count - count;
+  if (row->table == TABLE_META && row->key.data[0] == DETACHED_PREFIX)
+    rows->detached += rows->known.count - count;
+}
+
+static void take_counters(struct rows *rows, const struct counters *counters) {
+  const struct counters *before = &rows->counters;
+  demand(rows,
+         counters->next_inode >= before->next_inode && counters->next_client >= before->next_client &&
+             counters->clock_ns >= before->clock_ns,
+         "the next inode, the next client or the clock goes back");
+  demand(rows,
+         counters->inodes == rows->counts[TABLE_INODES] && counters->blocks == rows->counts[TABLE_BLOCKS],
+         "other inodes or blocks are counted than there are");
+  demand(rows, rows->counts[TABLE_INODES] == 1 + rows->counts[TABLE_EDGES] + rows->detached,
+         "the inodes are not as many as have a name or wait to be reclaimed");
+  rows->counters = *counters;
+}
+
+static void keep_state(struct rows *rows, bool changed) {
+  ARRAY_MAKE_ROOM(rows->states, rows->state_count, rows->state_capacity);
+  rows->states[rows->state_count] =
+      changed ? state_hash(rows->sum, &rows->counters) : rows->states[rows->state_count - 1];
+  rows->state_count++;
+}
+
+struct rows *rows_new(invariant_violated *violated, void *context) {
+  struct rows *rows = xmalloc(sizeof *rows);
+  const struct row_key key = inode_key(ROOT_INODE);
+  struct bytes root = {0};
+  *rows = (struct rows){.violated = violated,
+                        .context = context,
+                        .counters = {.next_inode = ROOT_INODE + 1, .next_client = 1, .inodes = 1}};
+  inode_encode(&root, &(struct inode_record){.version = 1});
+  take_row(rows, &(struct batch_row){ROW_PUT, TABLE_INODES, key_text(&key), text_of_bytes(&root)});
+  bytes_free(&root);
+  keep_state(rows, true);
+  return rows;
+}
+
+void rows_free(struct rows *rows) {
+  hash_table_free(&rows->known, sizeof(struct known_row));
+  free(rows->states);
+  free(rows);
+}
+
+void rows_committed(struct rows *rows, uint64_t index, const void *data, size_t size) {
+  rows->lost |= index > rows->state_count;
+  if (rows->lost || index < rows->state_count)
+    return;
+  struct reader reader = reader_make(data, size);
+  struct batch_header header;
+  struct batch_row row;
+  const bool changes = size > 0 && batch_open(&reader, &header);
+  while (changes && batch_next(&reader, &row))
+    take_row(rows, &row);
+  if (changes && header.counters.next_inode != 0)
+    take_counters(rows, &header.counters);
+  keep_state(rows, changes);
+}
+
+void rows_check_state(const struct rows *rows, size_t node, uint64_t index, uint64_t hash) {
+  if (index < rows->state_count && hash != rows->states[index])
+    violate(rows, "state-hash", "node %zu has other tables at index %" PRIu64 " than the entries make",
+            node + 1, index);
+}
+
+void rows_check_answers(const struct rows *rows, uint64_t most) {
+  for (size_t i = 0; i < hash_table_places(&rows->known) && !rows->lost; i++) {
+    const struct known_row *known = hash_table_at(&rows->known, sizeof *known, i);
+    if (!known || known->op_id == 0)
+      continue;
+    const uint64_t op_id = known->op_id, sequence = (uint32_t)op_id;
+    const struct known_row *client = find(rows, TABLE_OPERATIONS, client_key((uint32_t)(op_id >> 32)));
+    const uint64_t floor = client ? client->rising[0] : UINT64_MAX;
+    if (sequence < floor || sequence - floor >= most)
+      violate(rows, "rows-add-up", "the answer to %" PRIu64 "-%" PRIu64 " is kept %s", op_id >> 32, sequence,
+              !client            ? "of a client that is forgotten"
+              : sequence < floor ? "below its client's floor"
+                                 : "with older ones that its client will not ask for");
+  }
+}
+
+uint64_t rows_detached(const struct rows *rows) {
+  return rows->lost ? 0 : rows->detached;
+}
+
+bool rows_have_block(const struct rows *rows, uint64_t block) {
+  const struct known_row *at = find(rows, TABLE_BLOCKS, block_key(block));
+  for (uint64_t left = rows->counts[TABLE_INODES]; at && at->above != ROOT_INODE && left > 0; left--)
+    at = find(rows, TABLE_INODES, inode_key(at->above));
+  return at != NULL;
+}
+
+uint64_t rows_index(const struct rows *rows) {
+  return rows->lost ? 0 : rows->state_count - 1;
+}

@@ -1,0 +1,169 @@
+/* What the entries make: sound ones pass, and each way in which rows do not add up is seen. */
+#include "simulator/rows.h"
+
+#include <criterion/criterion.h>
+#include <stdio.h>
+
+#include "master/namespace/batch.h"
+#include "master/primary/primary.h"
+#include "master/tables/store.h"
+
+#define CLIENT 3
+#define OP_ID(sequence) ((uint64_t)CLIENT << 32 | (sequence))
+#define DIRECTORY 2
+#define FILE_INODE 3
+#define BLOCK OP_ID(1)
+
+static struct rows *rows;
+static char said[300];
+static struct bytes body, value, entry;
+static struct counters counters;
+static uint64_t last_index;
+
+static void keep(void *context, const char *invariant, const char *text) {
+  (void)context;
+  if (said[0] == '\0')
+    snprintf(said, sizeof said, "%s: %s", invariant, text);
+}
+
+static void put(enum row_change change, enum table table, struct row_key key) {
+  batch_append(&body, &(struct batch_row){change, table, key_text(&key), text_of_bytes(&value)});
+  bytes_clear(&value);
+}
+
+static void put_inode(enum row_change change, uint64_t inode, struct inode_record record) {
+  inode_encode(&value, &record);
+  put(change, TABLE_INODES, inode_key(inode));
+}
+
+static void make(uint64_t inode, uint64_t parent) {
+  put_inode(ROW_PUT_FRESH, inode, (struct inode_record){.version = 2, .mtime_ns = 9, .parent = parent});
+  edge_encode(&value, &(struct edge_record){.child = inode});
+  put(ROW_PUT, TABLE_EDGES, edge_key(parent, text_of("a")));
+  counters.inodes++;
+  counters.next_inode++;
+}
+
+static void put_floor(uint32_t floor) {
+  client_encode(&value, &(struct client_record){.floor = floor});
+  put(ROW_PUT, TABLE_OPERATIONS, client_key(CLIENT));
+}
+
+static void put_answer(uint32_t sequence) {
+  operation_encode(&value, &(struct operation_record){.kind = OPERATION_MKDIR});
+  put(ROW_PUT_FRESH, TABLE_OPERATIONS, operation_key(OP_ID(sequence)));
+}
+
+static void commit(void) {
+  bytes_clear(&entry);
+  batch_begin(&entry, &(struct batch_header){.term = 1, .counters = counters});
+  bytes_append(&entry, body.data, body.size);
+  bytes_clear(&body);
+  rows_committed(rows, ++last_index, entry.data, entry.size);
+}
+
+/* /a/a with a block, and a client with one answer. */
+static void begin(void) {
+  rows = rows_new(keep, NULL);
+  counters = (struct counters){.next_inode = 2, .next_client = 4, .inodes = 1, .blocks = 1, .clock_ns = 5};
+  make(DIRECTORY, ROOT_INODE);
+  make(FILE_INODE, DIRECTORY);
+  block_encode(&value, &(struct block_record){.inode = FILE_INODE});
+  put(ROW_PUT_FRESH, TABLE_BLOCKS, block_key(BLOCK));
+  put_floor(2);
+  put_answer(2);
+  commit();
+  rows_check_answers(rows, 1);
+  cr_assert_str_empty(said);
+}
+
+static void end(void) {
+  rows_free(rows);
+  bytes_free(&body);
+  bytes_free(&value);
+  bytes_free(&entry);
+}
+
+TestSuite(rows, .init = begin, .fini = end);
+
+static void expect(const char *words) {
+  cr_assert(strstr(said, words), "\"%s\" is not in \"%s\"", words, said);
+  said[0] = '\0';
+}
+
+static void expect_of_entry(const char *words) {
+  commit();
+  expect(words);
+}
+
+Test(rows, the_state_is_known_at_every_index) {
+  const struct world world = {0};
+  struct row_store *store = memory_store_new(NULL);
+  struct primary *primary;
+  cr_assert_eq(primary_new(&(struct primary_options){.world = &world, .store = store}, &primary, NULL), 0);
+  const uint64_t empty = primary_state_hash(primary);
+  primary_free(primary);
+  row_store_close(store);
+  rows_check_state(rows, 0, 0, empty);
+  rows_check_state(rows, 0, 2, empty);
+  cr_assert_str_empty(said);
+  rows_check_state(rows, 1, 1, empty);
+  expect("state-hash: node 2 has other tables at index 1");
+}
+
+Test(rows, what_is_put_as_new_is_new) {
+  put_answer(2);
+  expect_of_entry("rows-add-up: in the entry at index 2 a row is put as new");
+}
+
+Test(rows, nothing_goes_back) {
+  put_inode(ROW_PUT, DIRECTORY, (struct inode_record){.version = 3, .mtime_ns = 8, .parent = ROOT_INODE});
+  expect_of_entry("of an inode goes back");
+  put_inode(ROW_PUT, DIRECTORY, (struct inode_record){.version = 2, .mtime_ns = 8, .parent = ROOT_INODE});
+  expect_of_entry("of an inode goes back");
+  put_floor(1);
+  expect_of_entry("of a client goes back");
+  counters.clock_ns--;
+  expect_of_entry("the clock goes back");
+}
+
+Test(rows, what_is_counted_is_there) {
+  counters.blocks++;
+  expect_of_entry("are counted than there are");
+}
+
+Test(rows, an_inode_without_a_name_waits_to_be_reclaimed_and_has_no_blocks_any_more) {
+  cr_assert(rows_have_block(rows, BLOCK) && !rows_have_block(rows, BLOCK + 1));
+  put(ROW_DELETE, TABLE_EDGES, edge_key(ROOT_INODE, text_of("a")));
+  put_inode(ROW_PUT, DIRECTORY, (struct inode_record){.version = 2, .mtime_ns = 9});
+  expect_of_entry("as have a name");
+  put(ROW_PUT_FRESH, TABLE_META, detached_key(DIRECTORY));
+  commit();
+  cr_assert_str_empty(said);
+  cr_assert(rows_detached(rows) == 1 && !rows_have_block(rows, BLOCK));
+}
+
+Test(rows, no_answer_is_kept_in_vain) {
+  put_answer(3);
+  commit();
+  rows_check_answers(rows, 2);
+  cr_assert_str_empty(said);
+  rows_check_answers(rows, 1);
+  expect("3-3 is kept with older ones");
+  put_floor(3);
+  commit();
+  rows_check_answers(rows, 1);
+  expect("3-2 is kept below its client's floor");
+  put(ROW_DELETE, TABLE_OPERATIONS, client_key(CLIENT));
+  commit();
+  rows_check_answers(rows, 1);
+  expect("of a client that is forgotten");
+}
+
+Test(rows, nothing_is_judged_behind_a_gap) {
+  last_index++;
+  put_answer(2);
+  commit();
+  cr_assert_str_empty(said);
+  cr_assert_eq(rows_index(rows), 0);
+}
