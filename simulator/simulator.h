@@ -154,6 +154,8 @@ struct simulation_options {
   uint64_t until;    /* ends before transition number `until`; 0: never */
   uint64_t break_at; /* raises SIGTRAP before that transition; 0: never */
   bool keep_history;
+  struct bytes
+      *events; /* faults and roles are appended, as lines of a run's events.jsonl; NULL: they are not */
   void (*trace)(void *context, const struct transition *transition); /* NULL: none */
   void *trace_context;
   /* For simulator/guide: called once, before the first event. NULL: nobody watches. */

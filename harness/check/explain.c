@@ -55,11 +55,21 @@ static void find_beginning(const char *history_path, struct timeline *timeline) 
   free(path);
 }
 
+/* Of a seed that was shrunk, all histories but its whole one are of another run than the events. */
+static bool is_of_shrunk_plan(const char *history_path) {
+  const char *slash = strrchr(history_path, '/');
+  char *shrunk = checked_beside(history_path, "shrunk.json");
+  const bool is = file_exists(shrunk) && strcmp(slash ? slash + 1 : history_path, STORE_HISTORY) != 0;
+  free(shrunk);
+  return is;
+}
+
 static void surroundings_read(const char *history_path, struct surroundings *around) {
   char *events = checked_beside(history_path, "events.jsonl"),
        *parameters = checked_beside(history_path, "test.json");
   *around = (struct surroundings){0};
-  around->known = file_exists(events) && timeline_read(events, &around->timeline, NULL) == 0;
+  around->known = file_exists(events) && !is_of_shrunk_plan(history_path) &&
+                  timeline_read(events, &around->timeline, NULL) == 0;
   if (around->known)
     find_beginning(history_path, &around->timeline);
   json_t *test = file_exists(parameters) ? document_read(parameters, NULL) : NULL;

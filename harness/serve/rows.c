@@ -15,6 +15,8 @@
 #define PROGRESS_TAIL_BYTES (32 << 10) /* three minutes or so */
 
 enum row_kind row_kind_of(const struct place *directory) {
+  if (place_has(directory, STORE_SEED_MARK) && !place_has(directory, "test.json"))
+    return ROW_SEED;
   for (const char *const *mark = store_run_marks; *mark; mark++)
     if (place_has(directory, *mark))
       return ROW_RUN;
@@ -24,7 +26,7 @@ enum row_kind row_kind_of(const struct place *directory) {
   const bool attempt = fnmatch("*/tasks/[0-9]*/*", directory->path, 0) == 0;
   if (place_has(directory, "tasks.txt") || (place_has(directory, "results.jsonl") && !attempt))
     return ROW_NIGHT;
-  return place_has(directory, "plan.json") ? ROW_SEED : ROW_NONE;
+  return ROW_NONE;
 }
 
 const char *row_outcome_file(enum row_kind kind) {

@@ -68,14 +68,23 @@ static int save_text(const char *directory, const char *name, const char *text, 
   return status;
 }
 
-/* One run with everything on. */
-static int trace_run(struct failure_saving *saving, const struct plan *plan, const char *history,
+static int save_events(const char *directory, const struct bytes *events, struct error *error) {
+  char *path = path_join(directory, "events.jsonl");
+  const int status = file_replace(path, events->data, events->size, error);
+  free(path);
+  return status;
+}
+
+/* One run with everything on. The events are those of history.jsonl. */
+static int trace_run(struct failure_saving *saving, const struct plan *plan, bool shrunk,
                      struct error *error) {
   char *trace = path_join(saving->directory, "trace.txt"),
        *sequence = path_join(saving->directory, "sequence.svg");
   struct simulation_options options = sim_run_options(saving->settings);
   struct simulation_result result = {0};
   struct recording recording;
+  struct bytes events = {0};
+  options.events = shrunk ? NULL : &events;
   options.minimise = true;
   options.keep_history = true;
   int status = recording_open(&recording, saving->settings, plan, trace, sequence, &options, error);
@@ -87,12 +96,16 @@ static int trace_run(struct failure_saving *saving, const struct plan *plan, con
     status = recording_close(&recording, &result, saving->record->seed, error);
   }
   if (status == 0)
-    status = save_history(saving->directory, history, result.history, error);
+    status =
+        save_history(saving->directory, shrunk ? "shrunk.jsonl" : "history.jsonl", result.history, error);
+  if (status == 0 && !shrunk)
+    status = save_events(saving->directory, &events, error);
   if (status == 0)
     status = save_history(saving->directory, "counterexample.jsonl", result.counterexample, error);
   if (status == 0)
     status = save_text(saving->directory, "explanation.txt", result.explanation, error);
   simulation_result_free(&result);
+  bytes_free(&events);
   free(trace);
   free(sequence);
   return status;
@@ -110,7 +123,7 @@ static int save_shrunk(struct failure_saving *saving, const struct plan *plan, s
   char *path = path_join(saving->directory, "shrunk.json");
   int status = plan_write(&smaller, path, error);
   if (status == 0)
-    status = trace_run(saving, &smaller, "shrunk.jsonl", error);
+    status = trace_run(saving, &smaller, true, error);
   free(path);
   plan_free(&smaller);
   return status;
@@ -125,7 +138,7 @@ static void make_details(struct failure_saving *saving, bool shrink) {
   if (status == 0) {
     saving->shared->details.faults = plan.fault_count;
     saving->shared->details.operations = saving->record->operations;
-    status = trace_run(saving, &plan, "history.jsonl", &error);
+    status = trace_run(saving, &plan, false, &error);
   }
   if (status == 0 && shrink)
     status = save_shrunk(saving, &plan, &error);

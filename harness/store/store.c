@@ -134,7 +134,7 @@ static void add_run(struct run_list *list, const char *test, const char *time, c
   const char *const *mark = store_run_marks;
   while (*mark && !may_hold(directory, *mark))
     mark++;
-  if (!*mark) {
+  if (!*mark || (may_hold(directory, STORE_SEED_MARK) && !may_hold(directory, "test.json"))) {
     free(directory);
     return;
   }

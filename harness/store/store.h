@@ -72,7 +72,8 @@ struct store_run {
   bool has_result;    /* there is a result.json, whether it can be read or not */
 };
 
-/* A directory that holds one of these is a run. NULL ends them. */
+/* A directory that holds one of these is a run, unless it holds the plan of a simulation. NULL ends them. */
+#define STORE_SEED_MARK "plan.json"
 extern const char *const store_run_marks[];
 
 /* When a run began, in seconds since the epoch, by the name that store_run_new() gave it; -1: it has another.

@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "simulator/plan/events.h"
 #include "simulator/plan/plan.h"
 #include "simulator/plan/timing.h"
 
@@ -544,12 +545,20 @@ static void list_targets(const struct running_fault *act, char *text, size_t siz
       used += (size_t)snprintf(text + used, size - used, "%sn%zu", used > 0 ? ", " : "", i + 1);
 }
 
+static void tell_event(struct running_fault *act) {
+  const struct fault_event event = {act->planned->kind, act->planned->whom,
+                                    act->strength,      (size_t)(act - act->faults->acts) + 1,
+                                    act->targets,       act->cuts};
+  events_fault(act->faults->cluster, &event, act->present);
+}
+
 static void leave(void *owner, bool happens) {
   struct running_fault *act = owner;
   if (!happens || !act->present)
     return;
   struct sim_faults *faults = act->faults;
   act->present = false;
+  tell_event(act);
   sim_tell(faults->world, "fault", -1, -1, 0, "%s is over", fault_kind_name(act->planned->kind));
   apply(faults, act->planned->kind);
   if (act->planned->kind == FAULT_DISK_FULL)
@@ -577,6 +586,7 @@ static void strike(struct running_fault *act) {
              fault_kind_name(planned->kind), targets, (double)planned->for_ns / 1e9, act->strength);
   }
   install(act);
+  tell_event(act);
   sim_at(faults->world, sim_now_ns(faults->world) + planned->for_ns, leave, act);
 }
 
@@ -627,8 +637,11 @@ void sim_faults_heal(struct sim_faults *faults) {
   const int64_t now_ns = sim_now_ns(faults->world);
   sim_tell(faults->world, "fault", -1, -1, 0, "everything heals");
   faults->healed = true;
-  for (size_t i = 0; i < faults->plan->fault_count; i++)
-    faults->acts[i].present = false;
+  for (struct running_fault *act = faults->acts; act < faults->acts + faults->plan->fault_count; act++)
+    if (act->present) {
+      act->present = false;
+      tell_event(act);
+    }
   for (size_t fault = 0; fault < FAULT_KINDS_MODELLED; fault++)
     apply(faults, (enum fault_kind)fault);
   apply_weather(faults);

@@ -105,7 +105,7 @@ output=$(sim --seeds 1..500 --bug no-parent-lock --stop-at-first --shrink-runs 6
 [ $? -eq 1 ] || fail "no-parent-lock was not found: $output"
 found=$(head -n 1 <<<"$output")
 directory=$(field "$found" trace)
-for name in plan.json shrunk.json history.jsonl trace.txt sequence.svg result.json; do
+for name in plan.json shrunk.json history.jsonl events.jsonl trace.txt sequence.svg result.json; do
   [ -s "$directory/$name" ] || fail "no $name in $directory"
 done
 [ "$(field "$(tail -n 1 <<<"$output")" failed)" = 1 ] || fail "totals: $output"
@@ -119,6 +119,13 @@ again=$(sim --seeds 1..500 --bug no-parent-lock --stop-at-first --no-shrink --jo
 output=$(sim --seeds 1..500 --bug info-as-fail --stop-at-first --no-shrink --json 2>/dev/null </dev/null | head -n 1)
 [ "$(field "$output" kind)" = history ] || fail "info-as-fail: $output"
 expect 1 'invalid' "$assay" check "$(field "$output" trace)/counterexample.jsonl"
+
+# Its events tell the story of its whole history, and of no other; they make no run of it.
+output=$(sim --seeds 1..500 --bug local-reads --faults partition-stalled --stop-at-first --shrink-runs 5 --json 2>/dev/null </dev/null | head -n 1)
+directory=$(field "$output" trace)
+expect 1 'fault +partition-stalled n[0-9]' "$assay" explain "$directory/history.jsonl"
+! "$assay" explain "$directory/shrunk.jsonl" | grep -q partition-stalled || fail "the shrunk history is told with the events of the whole one"
+! "$assay" list --store "$store" 2>&1 | grep -q local-reads || fail "a seed is listed as a run"
 
 # The tour shows what its seeds say, but for the time that they take.
 tour=$(awk '/^\$ .*assay sim / { shown = 1 } shown && /^```$/ { exit } shown' "$(dirname "$0")/../../../docs/tour.md")
