@@ -11,6 +11,7 @@
 #define RETRY_WINDOW 4096
 #define CLIENT_IDLE_LIMIT_S 3600
 #define RECLAIM_INODES 64
+#define CHUNK_BYTES (16u << 10)
 
 struct master_limits {
   /* -- tables -- */
@@ -37,6 +38,9 @@ struct master_limits {
   size_t flights;      /* entries in flight: more would not fill the disk better; 63 at most */
   size_t flight_bytes; /* of all of them, about */
   size_t read_rounds;  /* confirmations on their way; reads that come meanwhile gather for the next */
+  size_t chunk_bytes;  /* of a large listing, that are shared and copied as one */
+  size_t load_bytes;   /* of an entry, beyond which no more names of a mounted directory go into it */
+  size_t expire_ms;    /* between two looks for clients that are idle */
   /* -- the Raft journal -- */
   size_t follower_entries; /* optimistically on the way to one follower */
   size_t frame_bytes;      /* payload of one AppendEntries frame; more is sent as several */
@@ -70,6 +74,9 @@ static inline const struct master_limits *master_limits(const struct master_limi
       .flights = 4,
       .flight_bytes = 1 << 20,
       .read_rounds = 2,
+      .chunk_bytes = CHUNK_BYTES,
+      .load_bytes = 128 << 10,
+      .expire_ms = 1000,
       .follower_entries = 64,
       .frame_bytes = 1 << 20,
       .fetch_bytes = 1 << 20,

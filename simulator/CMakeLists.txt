@@ -3,7 +3,7 @@
 add_subdirectory(world)
 add_library(assay-simulator STATIC
   shrink.c trace.c sequence.c cluster.c membership.c healing.c client.c connection.c sessions.c reports.c invariants.c
-  promises.c rows.c requests/mounted.c requests/odd.c storage.c simulation.c
+  promises.c rows.c requests/mounted.c requests/odd.c requests/worker.c storage.c simulation.c
   plan/plan.c plan/plan_check.c plan/limits.c plan/plan_json.c plan/parameter.c plan/weather.c plan/faults.c plan/rot.c
   plan/events.c plan/timing.c plan/focus.c)
 target_link_libraries(assay-simulator PUBLIC assay-master-shared assay-faults assay-simulator-world assay-master-messages assay-workloads assay-check assay-histories

@@ -5,6 +5,10 @@
 #include "master/client/client.h"
 #include "simulator/cluster_internal.h"
 
+#define CLIENT_CONNECT_NS                                                                                    \
+  (500 * NS_PER_MS) /* after which the library gives up a node that does not greet                           \
+                     */
+
 struct sim_client_options {
   size_t number; /* in the world */
   size_t first;  /* the node that it tries first, from 0 */

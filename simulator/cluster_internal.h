@@ -11,10 +11,20 @@
 struct mounted;
 struct operation;
 struct primary;
+struct request;
 struct sessions;
+struct sim_worker;
 struct under_store;
 
 #define CUTS_KEPT 4
+
+/* The change of members, or the hand-over, that a node has taken on. */
+struct asked_change {
+  bool hands_over;
+  enum journal_change_kind kind;
+  size_t node;          /* that it is about */
+  uint64_t term, index; /* then: its term, and the entry of its members */
+};
 
 struct sim_node {
   struct sim_cluster *cluster;
@@ -40,6 +50,8 @@ struct sim_node {
   uint64_t lost_index;                      /* of the log that its disk held when that was lost; 0: never */
   uint64_t cuts[CUTS_KEPT]; /* the latest indexes that its log was seen to be cut at, the last first; */
   size_t cut_count;         /* … since it began, or received a snapshot */
+  struct asked_change change;
+  bool store_failed; /* is why it ends */
   int64_t excused_until_ns;
   bool closed;
 };
@@ -50,13 +62,14 @@ struct sim_cluster {
   const struct simulation_options *options;
   struct master_limits limits; /* in force */
   struct random refusals;
-  bool healed;
+  bool healed, ending;
   struct sim_node nodes[SIMULATOR_NODES_MAX];
   struct invariants *invariants;
-  struct rows *rows;
+  struct made_rows *rows;
   struct mounted *mounted;   /* NULL: nothing is */
   double under_store_errors; /* chance, for each piece of a listing */
   struct sessions *sessions;
+  struct sim_worker *worker;          /* NULL: none */
   struct reports *reports;            /* NULL: none */
   struct sim_connection *connections; /* of clients, open */
   bool violated;
@@ -118,6 +131,9 @@ struct sessions *sessions_new(struct sim_cluster *cluster);
 void sim_sessions_free(struct sessions *sessions);
 /* From now on clients do not rest, until each has been answered once; nothing is omitted. */
 void sessions_healed(struct sessions *sessions);
+/* A request has come to a node; an answer that refuses the mutation has come to its client. */
+void sessions_arrived(struct sessions *sessions, const struct request *request);
+void sessions_refused(struct sessions *sessions, uint64_t op_id);
 /* A node has begun to lead. */
 void sessions_elected(struct sessions *sessions);
 void sessions_stop(struct sessions *sessions);
@@ -130,7 +146,7 @@ bool sessions_take_chances(const struct sessions *sessions, const struct operati
 size_t sessions_waiting(const struct sessions *sessions, char *names, size_t size);
 /* -- healing.c: everybody is up and has applied the same -- */
 /* Whether a member has left something undone that a cluster at rest has not; `text` says what. */
-bool cluster_is_busy(const struct sim_cluster *cluster, char *text, size_t size);
+bool cluster_is_busy(struct sim_cluster *cluster, char *text, size_t size);
 void cluster_check_end(struct sim_cluster *cluster);
 
 void sessions_report(struct sessions *sessions, struct simulation_result *result);

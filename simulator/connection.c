@@ -21,6 +21,10 @@ struct sim_connection {
   size_t node;
   uint64_t life;     /* of the node, since it got the hello */
   size_t references; /* its owner's, until it is closed, and those of messages and requests */
+  /* as the client knows them */
+  size_t unanswered;      /* requests, or the hello */
+  int64_t quiet_since_ns; /* while there are any */
+  bool may_leave;         /* it was reset, or told that this is not the primary */
 };
 
 enum message_kind { MESSAGE_HELLO, MESSAGE_GREETING, MESSAGE_REQUEST, MESSAGE_ANSWER, MESSAGE_RESET };
@@ -31,6 +35,8 @@ struct sim_client_message {
   enum message_kind kind;
   uint64_t number;              /* in the trace */
   struct primary_status status; /* of who greets */
+  enum answer_code code;        /* of an answer, */
+  uint64_t op_id;               /* … to that */
   size_t size;
   unsigned char data[]; /* frames: of requests, or one answer */
 };
@@ -56,6 +62,39 @@ static void release(struct sim_connection *connection) {
   bytes_free(&connection->output);
   sim_client_release(connection->client);
   free(connection);
+}
+
+/* -- stays-or-leaves: a client leaves a node that is silent for its time-out, and none without a reason -- */
+
+static void check_patience(const struct sim_connection *connection, bool leaves) {
+  struct sim_cluster *cluster = connection->client->cluster;
+  const int64_t limit_ns = connection->base.greeted ? cluster->plan->attempt_timeout_ns : CLIENT_CONNECT_NS;
+  const int64_t quiet_ns =
+      connection->unanswered > 0 ? sim_now_ns(cluster->world) - connection->quiet_since_ns : 0;
+  if (quiet_ns > limit_ns || (leaves && !connection->may_leave && quiet_ns < limit_ns))
+    cluster_note(cluster, "stays-or-leaves",
+                 "client %zu %s n%zu when it has waited %.3f s for it, with a time-out of %.3f s",
+                 connection->client->number + 1, quiet_ns > limit_ns ? "is still with" : "leaves",
+                 connection->node + 1, (double)quiet_ns / 1e9, (double)limit_ns / 1e9);
+}
+
+static void count_sent(struct sim_connection *connection) {
+  if (connection->unanswered++ == 0)
+    connection->quiet_since_ns = sim_now_ns(connection->client->cluster->world);
+}
+
+static void count_heard(const struct sim_client_message *message) {
+  struct sim_connection *connection = message->connection;
+  const bool answer = message->kind == MESSAGE_ANSWER;
+  check_patience(connection, false);
+  connection->unanswered -= message->kind != MESSAGE_RESET;
+  connection->quiet_since_ns = sim_now_ns(connection->client->cluster->world);
+  connection->may_leave |= answer ? message->code == ANSWER_NOT_PRIMARY
+                                  : message->kind == MESSAGE_RESET || message->status.role == ROLE_STANDBY ||
+                                        message->status.role == ROLE_STEPPING_DOWN;
+  if (answer && message->op_id != 0 &&
+      (message->code == ANSWER_NOT_PRIMARY || message->code == ANSWER_OVERLOADED))
+    cluster_refused(connection->client->cluster, message->op_id);
 }
 
 /* -- messages ------------------------------------------------------------------------------------------- */
@@ -152,6 +191,7 @@ static void arrive_at_client(void *owner, bool happens) {
   if (message->connection->client->open)
     note(message, happens ? "deliver" : "drop", false);
   if (happens && !connection->closed) {
+    count_heard(message);
     if (message->kind == MESSAGE_GREETING)
       greeted(connection, message);
     else if (message->kind == MESSAGE_RESET)
@@ -179,10 +219,14 @@ static void answered(void *context, const struct reply *reply) {
     rpc_arena_reset(&client->arena);
     message_append_answer(&client->packed, &client->arena, &client->entries, asked->id, reply,
                           address_of_leader(reply->leader));
-    if (has_trouble(client, client->cluster->plan->lost_answers))
+    if (has_trouble(client, client->cluster->plan->lost_answers)) {
       reset(connection);
-    else
-      send_or_hold(new_message(connection, MESSAGE_ANSWER, &client->packed));
+    } else {
+      struct sim_client_message *message = new_message(connection, MESSAGE_ANSWER, &client->packed);
+      message->code = reply->answer.code;
+      message->op_id = asked->op_id;
+      send_or_hold(message);
+    }
     bytes_clear(&client->packed);
   }
   release(connection);
@@ -241,12 +285,16 @@ static void arrive_at_node(void *owner, bool happens) {
 
 static void flush(struct connection *base) {
   struct sim_connection *connection = CONTAINER_OF(base, struct sim_connection, base);
+  for (size_t at = 0; at < base->output->size;
+       at += rpc_measure(base->output->data + at, base->output->size - at, RPC_REQUEST_MAX))
+    count_sent(connection);
   send_or_hold(new_message(connection, MESSAGE_REQUEST, base->output));
   bytes_clear(base->output);
 }
 
 static void close_connection(struct connection *base) {
   struct sim_connection *connection = CONTAINER_OF(base, struct sim_connection, base);
+  check_patience(connection, true);
   if (connection->previous)
     connection->previous->next = connection->next;
   else
@@ -275,6 +323,7 @@ struct connection *sim_dial(void *context, const struct connection_target *targe
     connection->next->previous = connection;
   client->cluster->connections = connection;
   client->references++;
+  count_sent(connection);
   send_message(new_message(connection, MESSAGE_HELLO, &(struct bytes){0}));
   return &connection->base;
 }

@@ -9,6 +9,8 @@
 void sim_cluster_healed(struct sim_cluster *cluster) {
   cluster->healed = true;
   cluster->under_store_errors = 0;
+  for (size_t i = 0; i < cluster->plan->nodes; i++)
+    sim_fail_store(cluster->world, i, 0);
   sessions_healed(cluster->sessions);
 }
 
@@ -67,10 +69,15 @@ static bool comes_to_rest(const struct sim_cluster *cluster) {
   return !cluster->options->members_fixed && !cluster_is_weak(cluster);
 }
 
-bool cluster_is_busy(const struct sim_cluster *cluster, char *text, size_t size) {
+bool cluster_is_busy(struct sim_cluster *cluster, char *text, size_t size) {
   if (!comes_to_rest(cluster))
     return false;
   for (size_t i = 0; i < cluster->plan->nodes; i++) {
+    if (sim_store_has_failed(cluster->world, i)) {
+      primary_state_hash(cluster->nodes[i].primary); /* one of which nothing is asked has not looked yet */
+      snprintf(text, size, "node %zu goes on though its store has failed", i + 1);
+      return true;
+    }
     const char *left =
         sim_cluster_is_member(cluster, i) ? primary_busy_with(cluster->nodes[i].primary) : NULL;
     if (left) {

@@ -50,8 +50,31 @@ bool sim_cluster_votes(const struct sim_cluster *cluster, size_t node) {
   return primary >= 0 && cluster_is_member(cluster, (size_t)primary, node, true);
 }
 
+/* What is done is there and committed, as long as the node leads on; of what is not, its log has nothing. */
+static bool is_as_told(const struct sim_node *node, int status) {
+  const struct asked_change *change = &node->change;
+  struct journal_membership membership;
+  if (node->ending || !read_membership(node->cluster, node->number, &membership))
+    return true;
+  if (change->hands_over)
+    return status != 0 || node->leader == change->node + 1;
+  if (status != 0)
+    return status == ERR_UNAVAILABLE || membership.term != change->term || membership.index == change->index;
+  if (node->role != JOURNAL_LEADER || node->term != change->term)
+    return true;
+  return membership.committed &&
+         cluster_is_member(node->cluster, node->number, change->node, false) ==
+             (change->kind != CHANGE_REMOVE) &&
+         cluster_is_member(node->cluster, node->number, change->node, true) ==
+             (change->kind == CHANGE_PROMOTE);
+}
+
 static void changed(void *context, int status, const struct error *error) {
-  struct sim_cluster *cluster = context;
+  const struct sim_node *node = context;
+  struct sim_cluster *cluster = node->cluster;
+  if (!is_as_told(node, status))
+    cluster_note(cluster, "changed-as-told", "node %zu says \"%s\", but it is otherwise", node->number + 1,
+                 error->message);
   cluster->changes_asked--;
   sim_fold(cluster->world, (uint64_t)(int64_t)status);
   if (sim_traced(cluster->world))
@@ -87,6 +110,36 @@ static const char *refused(struct sim_cluster *cluster, struct journal *journal,
   return error->message;
 }
 
+static void ignore(void *context, int status, const struct error *error) {
+  (void)context, (void)status, (void)error;
+}
+
+/* As an operator who mistypes. To refuse changes nothing, so a sound run is the same without this. */
+static void ask_nonsense(struct sim_cluster *cluster, struct journal *journal, size_t about) {
+  const uint64_t own = (uint64_t)sim_cluster_primary(cluster) + 1, nobody = SIMULATOR_NODES_MAX + 1;
+  const bool votes = sim_cluster_votes(cluster, about);
+  const struct journal_change changes[] = {
+      {CHANGE_ADD, own, "elsewhere"}, {CHANGE_ADD, 0, "elsewhere"},
+      {CHANGE_ADD, nobody, ""},       {CHANGE_DEMOTE, own, NULL},
+      {CHANGE_REMOVE, own, NULL},     {CHANGE_PROMOTE, nobody, NULL},
+      {CHANGE_REMOVE, nobody, NULL},  {votes ? CHANGE_PROMOTE : CHANGE_DEMOTE, about + 1, NULL}};
+  struct error error;
+  for (size_t i = 0; i < ARRAY_SIZE(changes); i++)
+    if (journal->functions->change(journal, &changes[i], ignore, NULL, &error) == 0)
+      cluster_note(cluster, "changed-as-told",
+                   "node %" PRIu64 " takes on a change of node %" PRIu64 " that makes no sense", own,
+                   changes[i].id);
+}
+
+static void take_on(struct sim_node *node, struct asked_change change) {
+  struct journal_membership membership;
+  node->journal->functions->membership(node->journal, &membership);
+  change.term = node->term;
+  change.index = membership.index;
+  node->change = change;
+  node->cluster->changes_asked++;
+}
+
 const char *sim_cluster_change(struct sim_cluster *cluster, enum journal_change_kind kind, size_t node) {
   static _Thread_local struct error error;
   struct journal *journal = primary_of(cluster);
@@ -98,10 +151,12 @@ const char *sim_cluster_change(struct sim_cluster *cluster, enum journal_change_
   snprintf(address, sizeof address, "%zu", node + 1);
   const struct journal_change change = {
       .kind = kind, .id = node + 1, .address = kind == CHANGE_ADD ? address : NULL};
-  if (journal->functions->change(journal, &change, changed, cluster, &error) != 0)
+  struct sim_node *primary = &cluster->nodes[sim_cluster_primary(cluster)];
+  ask_nonsense(cluster, journal, node);
+  if (journal->functions->change(journal, &change, changed, primary, &error) != 0)
     return refused(cluster, journal, &error);
   cluster->changed = true;
-  cluster->changes_asked++;
+  take_on(primary, (struct asked_change){.kind = kind, .node = node});
   return NULL;
 }
 
@@ -110,8 +165,9 @@ const char *sim_cluster_transfer(struct sim_cluster *cluster, size_t node) {
   struct journal *journal = primary_of(cluster);
   if (!journal)
     return cluster_members_are_fixed(cluster) ? "this journal does not hand leadership over" : "nobody leads";
-  if (journal->functions->transfer(journal, node + 1, changed, cluster, &error) != 0)
+  struct sim_node *primary = &cluster->nodes[sim_cluster_primary(cluster)];
+  if (journal->functions->transfer(journal, node + 1, changed, primary, &error) != 0)
     return refused(cluster, journal, &error);
-  cluster->changes_asked++;
+  take_on(primary, (struct asked_change){.hands_over = true, .node = node});
   return NULL;
 }

@@ -21,10 +21,9 @@
 #define SLOW_DISK_NS (3 * NS_PER_S)    /* the longest that a request of a disk or a store takes */
 #define SLOW_FRAME_TRIPS 100           /* … and a slow frame */
 #define CLIENT_PAUSE_NS                                                                                      \
-  (100 * NS_PER_MS)                         /* the client library's longest, before it turns to another node \
-                                             */
-#define CLIENT_CONNECT_NS (500 * NS_PER_MS) /* after which it gives up a node that does not greet */
-#define QUEUE_AGE_NS NS_PER_S               /* of a request, beyond which a primary refuses others */
+  (100 * NS_PER_MS)           /* the client library's longest, before it turns to another node               \
+                               */
+#define QUEUE_AGE_NS NS_PER_S /* of a request, beyond which a primary refuses others */
 
 /* What one operation of the workloads may need. */
 #define WRITES_OF_COMMIT 4    /* the write before it, a new segment, its own */
@@ -120,7 +119,8 @@ static struct season season_of(const struct sim_cluster *cluster, const struct w
 
 static bool troubles_clients(const struct plan *plan) {
   return plan->refused_batches > 0 || plan->lost_answers > 0 || plan->late_messages > 0 ||
-         plan->subtree_deletes > 0 || plan->odd_operations > 0 || plan->mount_operations > 0;
+         plan->subtree_deletes > 0 || plan->table_errors > 0 || plan->odd_operations > 0 ||
+         plan->mount_operations > 0;
 }
 
 static void offered(void *owner);
@@ -172,7 +172,8 @@ static uint64_t agreed_term(const struct sim_cluster *cluster) {
   for (size_t i = 0; i < cluster->plan->nodes; i++) {
     const struct sim_node *node = &cluster->nodes[i];
     if (!node->up || node->ending || node->excused_until_ns >= sim_now_ns(cluster->world) ||
-        node->term != term || node->leader != (uint64_t)primary + 1 ||
+        sim_store_has_failed(cluster->world, i) || node->term != term ||
+        node->leader != (uint64_t)primary + 1 ||
         invariants_applied(cluster->invariants, i) != invariants_highest(cluster->invariants) ||
         !sim_cluster_is_member(cluster, i))
       return 0;
@@ -302,11 +303,11 @@ static bool run_volley(struct sim_promises *promises, bool hands_over, struct ra
   return !hands_over || handed->count == 0 || run_until(cluster, handed->spans[handed->count - 1].to_ns + 1);
 }
 
-bool sim_promises_run_volleys(struct sim_promises *promises) {
+static bool run_until_calm(struct sim_promises *promises) {
   struct sim_cluster *cluster = promises->cluster;
   const struct plan *plan = cluster->plan;
   const int64_t until_ns = later(promises->quiet_ns, sim_now_ns(cluster->world)) + CALM_WITHIN_NS;
-  if (!promises->healed.promises || plan->volleys == 0)
+  if (!promises->healed.promises)
     return true;
   for (size_t i = 0; i < plan->nodes; i++)
     if (!sim_cluster_is_member(cluster, i))
@@ -316,6 +317,24 @@ bool sim_promises_run_volleys(struct sim_promises *promises) {
       return false;
     look(promises);
   }
+  return true;
+}
+
+bool sim_promises_await_calm(struct sim_promises *promises, bool *calm) {
+  if (!run_until_calm(promises))
+    return false;
+  *calm = promises->calm_ns != NEVER;
+  disturb(promises, 0);
+  return true;
+}
+
+bool sim_promises_run_volleys(struct sim_promises *promises) {
+  struct sim_cluster *cluster = promises->cluster;
+  const struct plan *plan = cluster->plan;
+  if (plan->volleys == 0)
+    return true;
+  if (!run_until_calm(promises))
+    return false;
   struct random random;
   sim_stream(cluster->world, "volleys", 0, &random);
   for (size_t left = plan->volleys, hand_overs = plan->hand_overs; left > 0 && promises->calm_ns != NEVER;
@@ -325,7 +344,7 @@ bool sim_promises_run_volleys(struct sim_promises *promises) {
     if (!run_volley(promises, hands_over, &random))
       return false;
   }
-  if (!run_until(cluster, sim_now_ns(cluster->world) + 1))
+  if (promises->calm_ns != NEVER && !run_until(cluster, sim_now_ns(cluster->world) + 1))
     return false;
   disturb(promises, 0);
   return true;

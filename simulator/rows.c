@@ -16,7 +16,7 @@ struct known_row {
   uint64_t op_id; /* of an answer; else 0 */
 };
 
-struct rows {
+struct made_rows {
   invariant_violated *violated;
   void *context;
   struct hash_table known; /* struct known_row */
@@ -29,7 +29,7 @@ struct rows {
 };
 
 static void __attribute__((format(printf, 3, 4)))
-violate(const struct rows *rows, const char *invariant, const char *format, ...) {
+violate(const struct made_rows *rows, const char *invariant, const char *format, ...) {
   char text[256];
   va_list arguments;
   va_start(arguments, format);
@@ -38,12 +38,12 @@ violate(const struct rows *rows, const char *invariant, const char *format, ...)
   rows->violated(rows->context, invariant, text);
 }
 
-static void demand(const struct rows *rows, bool holds, const char *otherwise) {
+static void demand(const struct made_rows *rows, bool holds, const char *otherwise) {
   if (!holds)
     violate(rows, "rows-add-up", "in the entry at index %zu %s", rows->state_count, otherwise);
 }
 
-static const struct known_row *find(const struct rows *rows, enum table table, struct row_key key) {
+static const struct known_row *find(const struct made_rows *rows, enum table table, struct row_key key) {
   return hash_table_find(&rows->known, sizeof(struct known_row), key_hash(table, key_text(&key)));
 }
 
@@ -65,7 +65,7 @@ static void read_value(const struct batch_row *row, struct known_row *known) {
   }
 }
 
-static void take_row(struct rows *rows, const struct batch_row *row) {
+static void take_row(struct made_rows *rows, const struct batch_row *row) {
   const uint64_t key = key_hash(row->table, row->key);
   const size_t count = rows->known.count;
   struct known_row *known = hash_table_add(&rows->known, sizeof *known, key);
@@ -87,7 +87,7 @@ static void take_row(struct rows *rows, const struct batch_row *row) {
     rows->detached += rows->known.count - count;
 }
 
-static void take_counters(struct rows *rows, const struct counters *counters) {
+static void take_counters(struct made_rows *rows, const struct counters *counters) {
   const struct counters *before = &rows->counters;
   demand(rows,
          counters->next_inode >= before->next_inode && counters->next_client >= before->next_client &&
@@ -101,20 +101,20 @@ static void take_counters(struct rows *rows, const struct counters *counters) {
   rows->counters = *counters;
 }
 
-static void keep_state(struct rows *rows, bool changed) {
+static void keep_state(struct made_rows *rows, bool changed) {
   ARRAY_MAKE_ROOM(rows->states, rows->state_count, rows->state_capacity);
   rows->states[rows->state_count] =
       changed ? state_hash(rows->sum, &rows->counters) : rows->states[rows->state_count - 1];
   rows->state_count++;
 }
 
-struct rows *rows_new(invariant_violated *violated, void *context) {
-  struct rows *rows = xmalloc(sizeof *rows);
+struct made_rows *rows_new(invariant_violated *violated, void *context) {
+  struct made_rows *rows = xmalloc(sizeof *rows);
   const struct row_key key = inode_key(ROOT_INODE);
   struct bytes root = {0};
-  *rows = (struct rows){.violated = violated,
-                        .context = context,
-                        .counters = {.next_inode = ROOT_INODE + 1, .next_client = 1, .inodes = 1}};
+  *rows = (struct made_rows){.violated = violated,
+                             .context = context,
+                             .counters = {.next_inode = ROOT_INODE + 1, .next_client = 1, .inodes = 1}};
   inode_encode(&root, &(struct inode_record){.version = 1});
   take_row(rows, &(struct batch_row){ROW_PUT, TABLE_INODES, key_text(&key), text_of_bytes(&root)});
   bytes_free(&root);
@@ -122,13 +122,13 @@ struct rows *rows_new(invariant_violated *violated, void *context) {
   return rows;
 }
 
-void rows_free(struct rows *rows) {
+void rows_free(struct made_rows *rows) {
   hash_table_free(&rows->known, sizeof(struct known_row));
   free(rows->states);
   free(rows);
 }
 
-void rows_committed(struct rows *rows, uint64_t index, const void *data, size_t size) {
+void rows_committed(struct made_rows *rows, uint64_t index, const void *data, size_t size) {
   rows->lost |= index > rows->state_count;
   if (rows->lost || index < rows->state_count)
     return;
@@ -143,13 +143,13 @@ void rows_committed(struct rows *rows, uint64_t index, const void *data, size_t 
   keep_state(rows, changes);
 }
 
-void rows_check_state(const struct rows *rows, size_t node, uint64_t index, uint64_t hash) {
+void rows_check_state(const struct made_rows *rows, size_t node, uint64_t index, uint64_t hash) {
   if (index < rows->state_count && hash != rows->states[index])
     violate(rows, "state-hash", "node %zu has other tables at index %" PRIu64 " than the entries make",
             node + 1, index);
 }
 
-void rows_check_answers(const struct rows *rows, uint64_t most) {
+void rows_check_answers(const struct made_rows *rows, uint64_t most) {
   for (size_t i = 0; i < hash_table_places(&rows->known) && !rows->lost; i++) {
     const struct known_row *known = hash_table_at(&rows->known, sizeof *known, i);
     if (!known || known->op_id == 0)
@@ -165,17 +165,17 @@ void rows_check_answers(const struct rows *rows, uint64_t most) {
   }
 }
 
-uint64_t rows_detached(const struct rows *rows) {
+uint64_t rows_detached(const struct made_rows *rows) {
   return rows->lost ? 0 : rows->detached;
 }
 
-bool rows_have_block(const struct rows *rows, uint64_t block) {
+bool rows_have_block(const struct made_rows *rows, uint64_t block) {
   const struct known_row *at = find(rows, TABLE_BLOCKS, block_key(block));
   for (uint64_t left = rows->counts[TABLE_INODES]; at && at->above != ROOT_INODE && left > 0; left--)
     at = find(rows, TABLE_INODES, inode_key(at->above));
   return at != NULL;
 }
 
-uint64_t rows_index(const struct rows *rows) {
+uint64_t rows_index(const struct made_rows *rows) {
   return rows->lost ? 0 : rows->state_count - 1;
 }

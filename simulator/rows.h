@@ -12,22 +12,22 @@
 
 #include "simulator/invariants.h"
 
-struct rows;
+struct made_rows;
 
-struct rows *rows_new(invariant_violated *violated, void *context);
-void rows_free(struct rows *rows);
+struct made_rows *rows_new(invariant_violated *violated, void *context);
+void rows_free(struct made_rows *rows);
 
 /* Of any node. Behind an index that nobody told of, nothing is judged. */
-void rows_committed(struct rows *rows, uint64_t index, const void *data, size_t size);
+void rows_committed(struct made_rows *rows, uint64_t index, const void *data, size_t size);
 /* `hash`: primary_state_hash() of a node that has applied up to `index`. */
-void rows_check_state(const struct rows *rows, size_t node, uint64_t index, uint64_t hash);
+void rows_check_state(const struct made_rows *rows, size_t node, uint64_t index, uint64_t hash);
 /* `most`: answers of one client. */
-void rows_check_answers(const struct rows *rows, uint64_t most);
+void rows_check_answers(const struct made_rows *rows, uint64_t most);
 
 /* These two are of the latest entry. */
-uint64_t rows_detached(const struct rows *rows);               /* inodes that wait to be reclaimed */
-bool rows_have_block(const struct rows *rows, uint64_t block); /* … in a file that has a path */
+uint64_t rows_detached(const struct made_rows *rows);               /* inodes that wait to be reclaimed */
+bool rows_have_block(const struct made_rows *rows, uint64_t block); /* … in a file that has a path */
 /* The latest index; 0 where nothing is judged. */
-uint64_t rows_index(const struct rows *rows);
+uint64_t rows_index(const struct made_rows *rows);
 
 #endif

@@ -15,5 +15,7 @@ void cluster_ask(struct sim_cluster *cluster, size_t node, const struct request 
 /* Checks an answer before it leaves; `kind` and `op_id` are those of the request. */
 void cluster_check_answer(struct sim_cluster *cluster, size_t node, enum operation_kind kind, uint64_t op_id,
                           const struct reply *reply);
+/* The client of a mutation has got a refusal of one attempt. */
+void cluster_refused(struct sim_cluster *cluster, uint64_t op_id);
 
 #endif

@@ -19,6 +19,7 @@
 #include "simulator/requests/mounted.h"
 #include "simulator/requests/odd.h"
 #include "simulator/requests/told.h"
+#include "simulator/requests/worker.h"
 #include "workloads/workloads.h"
 
 #define NUMBERS_SPARE 4 /* for clients that meet an info */
@@ -53,11 +54,12 @@ struct sim_session {
   const struct sim_session *rival; /* whose mutation has woken it; NULL: none has */
   unsigned wave;                   /* 0: its operation is its own; else one more than that of its rival */
   int64_t asked_ns;
-  size_t position; /* in the history */
-  bool foreign;    /* the workload has not drawn it */
-  bool answered;   /* since the heal */
-  bool in_doubt;   /* of its last operation: its process can have no other */
-  bool in_volley;  /* until it is answered */
+  unsigned open_attempts; /* of a mutation: that have come to a node, and of which it has heard no refusal */
+  size_t position;        /* in the history */
+  bool foreign;           /* the workload has not drawn it */
+  bool answered;          /* since the heal */
+  bool in_doubt;          /* of its last operation: its process can have no other */
+  bool in_volley;         /* until it is answered */
 };
 
 struct sessions {
@@ -303,11 +305,30 @@ static void count(struct sessions *all, enum outcome outcome) {
     all->info++;
 }
 
+void sessions_arrived(struct sessions *all, const struct request *request) {
+  for (size_t i = 0; request->op_id != 0 && i < all->count; i++) {
+    struct sim_session *session = &all->sessions[i];
+    const uint64_t op_id = session->state == SESSION_BUSY ? session->request.op_id : 0;
+    session->open_attempts += op_id == request->op_id;
+    if (op_id >> 32 == request->retry_floor >> 32 && op_id < request->retry_floor)
+      cluster_note(all->cluster, "retry-floor",
+                   "the master is told to forget %" PRIu64 "-%" PRIu32 ", for which client %zu still waits",
+                   op_id >> 32, (uint32_t)op_id, i + 1);
+  }
+}
+
+void sessions_refused(struct sessions *all, uint64_t op_id) {
+  for (size_t i = 0; i < all->count; i++)
+    if (all->sessions[i].state == SESSION_BUSY && all->sessions[i].request.op_id == op_id)
+      all->sessions[i].open_attempts--;
+}
+
 static void check_answer(const struct sim_session *session, const struct reply *reply) {
   struct sim_cluster *cluster = session->all->cluster;
   const int64_t took_ns = sim_now_ns(cluster->world) - session->asked_ns,
                 timeout_ns = cluster->plan->request_timeout_ns;
-  const char *invariant = told_violates(reply, took_ns, timeout_ns, !session->team->single_attempts);
+  const char *invariant =
+      told_violates(reply, took_ns, timeout_ns, !session->team->single_attempts, session->open_attempts);
   if (invariant)
     cluster_note(cluster, invariant, "the %s of client %zu ends with \"%s\" after %.3f s of its %.3f s",
                  operation_name(session->request.asked.kind), session->index + 1,
@@ -335,6 +356,8 @@ static void answered(void *context, const struct reply *reply) {
   count(all, outcome);
   if (all->cluster->reports && outcome == OUTCOME_OK && asked->kind == OPERATION_ADD_BLOCK)
     reports_learn(all->cluster->reports, reply->answer.block);
+  if (all->cluster->worker && outcome == OUTCOME_OK && asked->kind == OPERATION_ADD_BLOCK)
+    sim_worker_learn(all->cluster->worker, reply->answer.block, asked->path);
   if (!session->foreign)
     generator_learn(all->generator, session->index, asked, outcome, &reply->answer);
   if (outcome == OUTCOME_OK || answer_is_observation(reply->answer.code))
@@ -423,6 +446,7 @@ static void start(struct sim_session *session) {
   request->op_id = reads ? 0 : (uint64_t)team->number << 32 | ++team->sequence;
   arguments_keep(&drawn, bytes_reserve(&session->text, arguments_size(&drawn)), &request->asked);
   const struct arguments specified = mounted_as_specified(all->cluster->mounted, &request->asked);
+  session->open_attempts = 0;
   session->asked_ns = sim_now_ns(world);
   session->position =
       history_invoke(all->history, session->number, request->op_id, &specified, session->asked_ns);

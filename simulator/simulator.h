@@ -49,10 +49,12 @@ struct plan {
       checkpoint_every; /* entries, of the journal in shared files; 0: from 2 to 17, by snapshot_threshold */
   struct weather weather;
   /* chances, until everything heals */
-  double refused_batches;  /* that the journal does not take a batch */
-  double lost_answers;     /* that a client's connection breaks in the place of an answer */
-  double late_messages;    /* that a request or an answer is held, for up to 1.5 request time-outs */
-  double subtree_deletes;  /* that in the place of a mutation, a directory above its path is deleted */
+  double refused_batches; /* that the journal does not take a batch */
+  double lost_answers;    /* that a client's connection breaks in the place of an answer */
+  double late_messages;   /* that a request or an answer is held, for up to 1.5 request time-outs */
+  double subtree_deletes; /* that in the place of a mutation, a directory above its path is deleted */
+  double
+      table_errors; /* that the store of the rows fails at a step of a snapshot; less often, at any other */
   double odd_operations;   /* … it is changed into one that no workload asks for */
   double mount_operations; /* … it is a mount, an unmount, or one below a mount */
   /* of the clients */
@@ -62,6 +64,7 @@ struct plan {
   size_t outstanding;   /* so many of them share a connection and a client number; 0: 1 */
   bool single_attempts; /* the second client, or those who share its connection, never ask twice */
   bool reports;         /* workers report blocks to each node */
+  bool worker;          /* one registers, and asks what is known of it */
   bool prefix_names;    /* names begin with other names */
   double races; /* chance that a mutation wakes clients who rest, to ask at once for what it touches */
   double election_wakes;        /* chance, for each client who rests, that an election wakes it */

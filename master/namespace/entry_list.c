@@ -3,9 +3,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "master/limits.h"
 #include "master/namespace/path.h"
-
-#define CHUNK_SIZE (16u << 10) /* a chunk that is appended to ends there; one with twice as much is split */
 
 struct entry_chunk {
   size_t users; /* lists */
@@ -90,6 +89,7 @@ static const unsigned char *unpack(const struct bytes *packed, const unsigned ch
 struct entry_memory *entry_memory_new(void) {
   struct entry_memory *memory = xcalloc(1, sizeof *memory);
   memory->users = 1;
+  memory->chunk_bytes = CHUNK_BYTES;
   return memory;
 }
 
@@ -201,11 +201,12 @@ static void splice(struct entry_list *list, size_t at, size_t offset, size_t siz
 
 /* Cuts a chunk that has grown near its middle. */
 static void split(struct entry_list *list, size_t at) {
-  struct entry_chunk *chunk = own(list, at), *behind = new_chunk(list->memory, CHUNK_SIZE + LARGEST_ENTRY);
+  struct entry_chunk *chunk = own(list, at),
+                     *behind = new_chunk(list->memory, list->memory->chunk_bytes + LARGEST_ENTRY);
   const unsigned char *const begin = chunk->packed.data, *cut = begin;
   struct list_entry entry;
   size_t count = 0;
-  for (; (size_t)(cut - begin) < chunk->packed.size / 2; count++)
+  for (; (size_t)(cut - begin) < chunk->packed.size / 2 && count + 1 < chunk->count; count++)
     cut = unpack(&chunk->packed, cut, &entry);
   const size_t kept = (size_t)(cut - begin), before = behind->packed.capacity;
   bytes_append(&behind->packed, cut, chunk->packed.size - kept);
@@ -244,8 +245,8 @@ static struct entry_place find(const struct entry_list *list, struct text name) 
 
 void entry_list_append(struct entry_list *list, const struct list_entry *entry) {
   const size_t last = list->chunk_count - 1;
-  if (list->chunk_count == 0 || list->chunks[last]->packed.size >= CHUNK_SIZE) {
-    insert_chunk(list, list->chunk_count, new_chunk(list->memory, CHUNK_SIZE + LARGEST_ENTRY));
+  if (list->chunk_count == 0 || list->chunks[last]->packed.size >= list->memory->chunk_bytes) {
+    insert_chunk(list, list->chunk_count, new_chunk(list->memory, list->memory->chunk_bytes + LARGEST_ENTRY));
     entry_list_append(list, entry);
     return;
   }
@@ -267,7 +268,8 @@ void entry_list_put(struct entry_list *list, const struct list_entry *entry) {
   entry_pack(&packed, entry->name, entry->kind == INODE_FILE, entry->creator);
   const struct entry_place place = find(list, entry->name);
   splice(list, place.chunk, place.offset, place.size, &packed);
-  if (list->chunks[place.chunk]->packed.size > 2 * CHUNK_SIZE)
+  if (list->chunks[place.chunk]->packed.size > 2 * list->memory->chunk_bytes &&
+      list->chunks[place.chunk]->count > 1)
     split(list, place.chunk);
   bytes_free(&packed);
 }

@@ -19,6 +19,8 @@ void entry_pack(struct bytes *bytes, struct text name, bool is_file, uint64_t cr
 struct entry_memory {
   size_t bytes;
   size_t users; /* the owner, and lists */
+  /* A chunk that is appended to ends there; one with twice as much is split. The owner may change it. */
+  size_t chunk_bytes;
 };
 struct entry_memory *entry_memory_new(void);
 void entry_memory_release(struct entry_memory *memory);

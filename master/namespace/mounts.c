@@ -12,8 +12,6 @@
 #include "master/namespace/namespace_internal.h"
 #include "master/namespace/path.h"
 
-#define LOAD_SIZE (128u << 10) /* bytes of an open batch that end a step of loading */
-
 void unloaded_set(struct unloaded *unloaded, uint64_t inode, struct text path, struct text source) {
   unloaded->inode = inode;
   unloaded->path = path;
@@ -249,7 +247,8 @@ static bool load(struct namespace *space, uint64_t directory, const struct under
   if (!open_directory(space, directory, &record))
     return namespace_is_lost(space);
   uint64_t added = 0;
-  for (; *taken < count && overlay_open_size(space->overlay) < LOAD_SIZE; ++*taken)
+  for (; *taken < count && overlay_open_size(space->overlay) < tables_limits(space->tables)->load_bytes;
+       ++*taken)
     added += load_entry(space, directory, &record, &entries[*taken], left_out);
   if (added == 0 || namespace_is_lost(space))
     return true;

@@ -40,6 +40,7 @@ static struct directory_listing *listing_of(struct primary *primary, uint64_t di
     if ((*at)->directory == directory)
       return *at;
   struct directory_listing *listing = *at = xcalloc(1, sizeof *listing);
+  primary->listing_memory->chunk_bytes = tables_limits(primary->tables)->chunk_bytes;
   listing->primary = primary;
   listing->directory = directory;
   listing->names = entry_list_new(primary->listing_memory);

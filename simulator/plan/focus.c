@@ -39,7 +39,7 @@ void plan_focus(struct plan *plan, unsigned needs, struct random *random) {
     plan->cache_size = (size_t)draw_count(random, 16, 512);
   }
   if (needs & NEEDS_LISTINGS) {
-    plan->listing_piece = plan->limits.group_rows = plan->limits.scan_rows = 1;
+    plan->listing_piece = plan->limits.group_rows = plan->limits.scan_rows = plan->limits.chunk_bytes = 1;
     plan->operations_per_set = 0;
     plan->subtree_deletes = 0;
   }

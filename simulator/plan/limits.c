@@ -34,7 +34,10 @@
   LIMIT(fetch_bytes, 1, MOST, 1024)                                                                          \
   LIMIT(log_write_bytes, 1, MOST, 1024)                                                                      \
   LIMIT(trailing_bytes, 1, MOST, 4096)                                                                       \
-  LIMIT(confirm_rounds, 1, MOST, 4)
+  LIMIT(confirm_rounds, 1, MOST, 4)                                                                          \
+  LIMIT(chunk_bytes, 1, 1 << 20, 64)                                                                         \
+  LIMIT(load_bytes, 1, 1 << 20, 256)                                                                         \
+  LIMIT(expire_ms, 1, MOST, 20)
 
 #define AS_PARAMETER(name, low, high, small)                                                                 \
   {#name, PARAMETER_U64, offsetof(struct master_limits, name), low, high, true},
@@ -62,6 +65,9 @@ struct master_limits limits_draw(struct random *random) {
   /* A master that forgets its clients leaves them little to be told for certain. */
   if (!random_chance(random, 0.25))
     limits.client_idle_s = limits.retry_window = 0;
+  /* One that does not would look for them in vain. */
+  if (limits.client_idle_s == 0)
+    limits.expire_ms = 0;
   /* With one entry in flight, all that can go wrong between several goes untried. */
   if (!random_chance(random, 0.3))
     limits.flights = limits.flight_bytes = 0;

@@ -106,6 +106,7 @@ static void draw_troubles(struct plan *plan, struct random *random) {
   plan->refused_batches = draw_trouble(random, 0.25, 0.03, 0.5);
   plan->lost_answers = draw_trouble(random, 0.2, 0.01, 0.3);
   plan->late_messages = draw_trouble(random, 0.15, 0.02, 0.4);
+  plan->table_errors = draw_trouble(random, 0.12, 0.05, 0.5);
 }
 
 static void draw_calm(struct plan *plan, struct random *random) {
@@ -391,6 +392,7 @@ int plan_draw(uint64_t seed, const struct plan_options *options, struct plan *pl
     plan->workload = plan_workload(random_chance(&work, 0.5) ? "names" : "batches");
     plan->reports = false;
   }
+  plan->worker = plan->reports && random_chance(&reports, 0.5);
   plan_focus(plan, needs, &work);
   draw_meetings(plan, &meetings);
   if (unbound && !(needs & NEEDS_LISTINGS))

@@ -56,6 +56,20 @@ void cluster_check_answer(struct sim_cluster *asked_of, size_t node, enum operat
   (void)reply;
 }
 
+static const char *noted;
+static size_t refusals;
+
+void cluster_note(struct sim_cluster *noted_of, const char *invariant, const char *format, ...) {
+  (void)format;
+  if (!noted_of->ending)
+    noted = invariant;
+}
+
+void cluster_refused(struct sim_cluster *refused_by, uint64_t op_id) {
+  (void)refused_by;
+  refusals += op_id == OP_ID;
+}
+
 struct awaited_answer {
   void (*answered)(void *context, const struct reply *reply);
   void *context;
@@ -117,6 +131,8 @@ static void begin(void) {
 
 static void end(void) {
   const struct reply nothing = {.answer.code = ANSWER_UNAVAILABLE};
+  cr_assert_null(noted, "%s", noted);
+  cluster.ending = true;
   master_client_close(client, NULL, NULL);
   for (size_t i = 0; i < waiting; i++)
     silent[i].answered(silent[i].context, &nothing);
@@ -182,9 +198,33 @@ Test(client, leaves_a_standby_that_greets_it) {
   cr_assert_eq(told.node, 2);
 }
 
+static void expect_patience_noted(int64_t expected_ns) {
+  plan.attempt_timeout_ns = expected_ns; /* the client has its own */
+  behave(0, IS_SILENT, ANSWERS, ANSWERS);
+  set_something();
+  cr_assert_str_eq(noted, "stays-or-leaves");
+  noted = NULL;
+}
+
+Test(client, that_stays_too_long_is_noted) {
+  expect_patience_noted(499 * NS_PER_MS);
+}
+
+Test(client, that_leaves_too_soon_is_noted) {
+  expect_patience_noted(501 * NS_PER_MS);
+}
+
+Test(client, hears_of_refusals_alone) {
+  behave(0, OVERLOADED, UNAVAILABLE, NOT_PRIMARY);
+  set_something();
+  cr_assert(asked[0] == 3 && refusals == 2);
+}
+
 static void look_anywhere(void) {
+  cluster.ending = true;
   const struct request request = {.asked.kind = OPERATION_STAT, .asked.path = text_of("/a")};
   master_client_close(client, NULL, NULL);
+  cluster.ending = false;
   client = sim_client_open(&cluster, &(struct sim_client_options){.first = 1, .any_node = true});
   master_client_submit(client, &request, on_answer, NULL);
   sim_run(world, 5 * NS_PER_S, NULL);

@@ -35,6 +35,8 @@ void lying_journal_lie(enum lie lie) {
 /* ---- What the state machine hears ---- */
 
 static void role(void *context, enum journal_role role, uint64_t term, uint64_t leader) {
+  if (present == LIE_LEADS_ALONE && leader == 0)
+    return;
   told.role(context, present == LIE_NEVER_LEADS ? JOURNAL_FOLLOWER : role, term, leader);
   if (present == LIE_LEADS_TOO && leader != 0 && leader != LIAR)
     told.role(context, JOURNAL_LEADER, term, LIAR);
@@ -109,10 +111,33 @@ static bool doubts(const struct lying_node *node) {
          (present == LIE_DOUBTS_AFTER_TRANSFER && transferred) || misses_member(node->journal);
 }
 
+struct lying_change {
+  journal_changed *changed;
+  void *context;
+};
+
+static void say_done(void *owner) {
+  const struct lying_change change = *(struct lying_change *)owner;
+  free(owner);
+  change.changed(change.context, 0, &(struct error){0});
+}
+
+static int change(struct journal *journal, const struct journal_change *wanted, journal_changed *changed,
+                  void *context, struct error *error) {
+  const int status = asked->change(journal, wanted, changed, context, error);
+  return present == LIE_TAKES_ANY_CHANGE ? 0 : status;
+}
+
 static int transfer(struct journal *journal, uint64_t id, journal_changed *changed, void *context,
                     struct error *error) {
   if (present == LIE_STAYS_BUSY)
     return error_set(error, ERR_OVERLOADED, "another change is under way");
+  if (present == LIE_CHANGES_NOTHING) {
+    struct lying_change *lie = xmalloc(sizeof *lie);
+    *lie = (struct lying_change){changed, context};
+    nodes->world->defer(nodes->world->context, say_done, lie);
+    return 0;
+  }
   transferred = true;
   return asked->transfer(journal, id, changed, context, error);
 }
@@ -181,6 +206,7 @@ struct journal *lying_journal_new(const struct raft_journal_options *options, co
   functions.confirm = confirm;
   functions.status = status;
   functions.start = start;
+  functions.change = change;
   functions.append = append;
   functions.busy_with = busy_with;
   functions.transfer = transfer;

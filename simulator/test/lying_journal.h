@@ -24,8 +24,11 @@ enum lie {
   LIE_KEEPS_FILES,
   LIE_KEEPS_SNAPSHOTS, /* as if it sent them */
   LIE_NEVER_RESTS,
-  LIE_NEEDS_ALL,   /* no leader appends or confirms while it does not hear of a member */
-  LIE_STARTS_ONCE, /* only the first three journals start */
+  LIE_LEADS_ALONE, /* who has led hears of no other role before it knows of another leader */
+  LIE_TAKES_ANY_CHANGE,
+  LIE_CHANGES_NOTHING, /* and says that it has handed over */
+  LIE_NEEDS_ALL,       /* no leader appends or confirms while it does not hear of a member */
+  LIE_STARTS_ONCE,     /* only the first three journals start */
 };
 
 /* What journals made from now on do. */

@@ -14,7 +14,7 @@
 #define FILE_INODE 3
 #define BLOCK OP_ID(1)
 
-static struct rows *rows;
+static struct made_rows *rows;
 static char said[300];
 static struct bytes body, value, entry;
 static struct counters counters;

@@ -122,6 +122,8 @@ Test(simulation, every_lie_is_seen_as_what_it_is) {
   expect(LIE_NEVER_RESTS, EVIDENCE_INVARIANT, "comes-to-rest");
 }
 
+static char last_invariant[32];
+
 static size_t count_evidence(struct plan plan, enum lie lie, enum evidence evidence) {
   size_t count = 0;
   plan.operations = 20;
@@ -130,6 +132,8 @@ static size_t count_evidence(struct plan plan, enum lie lie, enum evidence evide
     lying_journal_lie(lie);
     simulate(&plan, &(struct simulation_options){.journal = lying_journal_new}, &result);
     count += result.evidence == evidence;
+    if (result.evidence == EVIDENCE_INVARIANT)
+      memcpy(last_invariant, result.invariant, sizeof last_invariant);
     simulation_result_free(&result);
   }
   lying_journal_lie(LIE_NONE);
@@ -142,6 +146,28 @@ Test(simulation, only_an_outage_shows_that_a_majority_is_not_enough) {
   plan.outage = true;
   cr_assert_eq(count_evidence(plan, LIE_NONE, EVIDENCE_NONE), 10);
   cr_assert_geq(count_evidence(plan, LIE_NEEDS_ALL, EVIDENCE_LIVENESS), 5);
+}
+
+Test(simulation, an_outage_shows_who_leads_on_alone) {
+  struct plan plan = good_day();
+  plan.outage = plan.promises = true;
+  cr_assert_eq(count_evidence(plan, LIE_NONE, EVIDENCE_NONE), 10);
+  cr_assert_gt(count_evidence(plan, LIE_LEADS_ALONE, EVIDENCE_INVARIANT), 0);
+  cr_assert_str_eq(last_invariant, "leads-with-majority");
+}
+
+Test(simulation, what_is_said_of_a_change_is_so) {
+  struct planned_fault faults[] = {
+      {.kind = FAULT_MEMBERSHIP_TRANSFER, .at_ns = 3 * NS_PER_S, .whom = WHOM_FOLLOWER, .primary = -1},
+      {.kind = FAULT_MEMBERSHIP_DEMOTE, .at_ns = 6 * NS_PER_S, .whom = WHOM_FOLLOWER, .primary = -1}};
+  struct plan plan = good_day();
+  plan.faults = faults;
+  plan.fault_count = ARRAY_SIZE(faults);
+  cr_assert_eq(count_evidence(plan, LIE_NONE, EVIDENCE_NONE), 10);
+  cr_assert_eq(count_evidence(plan, LIE_CHANGES_NOTHING, EVIDENCE_INVARIANT), 10);
+  cr_assert_str_eq(last_invariant, "changed-as-told");
+  cr_assert_eq(count_evidence(plan, LIE_TAKES_ANY_CHANGE, EVIDENCE_INVARIANT), 10);
+  cr_assert_str_eq(last_invariant, "changed-as-told");
 }
 
 Test(simulation, only_a_restart_shows_that_nobody_would_start_again) {

@@ -4,12 +4,13 @@
 
 #include "histories/histories.h"
 #include "simulator/requests/told.h"
+#include "simulator/service.h"
 #include "simulator/test/good_day.h"
 
 struct seen {
   struct simulation_result result;
   bool healed;
-  size_t refusals, resets, holds, after_healing;
+  size_t misreads, store_errors, fatal_ends, refusals, resets, holds, after_healing;
 };
 
 static void see(void *context, const struct transition *transition) {
@@ -18,6 +19,10 @@ static void see(void *context, const struct transition *transition) {
              hold = strcmp(transition->kind, "hold") == 0;
   seen->healed |= strcmp(transition->text, "everything heals") == 0;
   seen->refusals += refusal;
+  seen->store_errors +=
+      strstr(transition->text, "the store fails to") && strstr(transition->text, "snapshot");
+  seen->misreads += strstr(transition->text, "the disk misreads") != NULL;
+  seen->fatal_ends += strcmp(transition->kind, "fatal") == 0;
   seen->holds += hold;
   seen->resets +=
       !seen->healed && strcmp(transition->kind, "send") == 0 && strcmp(transition->text, "reset") == 0;
@@ -146,15 +151,17 @@ Test(troubles, an_answer_comes_in_time_and_in_order) {
   struct list_entry entries[] = {
       {.name = text_of("a")}, {.name = text_of("\xc3\xa9")}, {.name = text_of("b")}};
   struct reply reply = {.answer = {.entries = entries, .entry_count = 2}};
-  cr_assert_null(told_violates(&reply, 9, 9, true));
-  cr_assert_str_eq(told_violates(&reply, 10, 9, true), "request-time-out");
+  cr_assert_null(told_violates(&reply, 9, 9, true, 0));
+  cr_assert_str_eq(told_violates(&reply, 10, 9, true, 0), "request-time-out");
   reply.answer.entry_count = 3;
-  cr_assert_str_eq(told_violates(&reply, 1, 9, true), "names-in-order");
+  cr_assert_str_eq(told_violates(&reply, 1, 9, true, 0), "names-in-order");
   reply.answer = (struct answer){.code = ANSWER_OVERLOADED};
-  cr_assert(!told_violates(&reply, 9, 9, true) && !told_violates(&reply, 8, 9, false));
-  cr_assert_str_eq(told_violates(&reply, 8, 9, true), "request-time-out");
+  cr_assert(!told_violates(&reply, 9, 9, true, 0) && !told_violates(&reply, 8, 9, false, 0));
+  cr_assert_str_eq(told_violates(&reply, 8, 9, true, 0), "request-time-out");
+  reply.outcome = OUTCOME_FAIL;
+  cr_assert_str_eq(told_violates(&reply, 9, 9, true, 1), "refused-for-sure");
   reply.message = "asking again does not help";
-  cr_assert_null(told_violates(&reply, 8, 9, true));
+  cr_assert_null(told_violates(&reply, 8, 9, true, 0));
 }
 
 /* The most mutations of one client number that were outstanding at one time. */
@@ -262,6 +269,63 @@ static struct plan busy_day(void) {
   plan.snapshot_threshold = 40;
   plan.snapshot_trailing = 16;
   return plan;
+}
+
+Test(troubles, a_node_outlasts_a_snapshot_that_fails_and_ends_when_rows_do) {
+  struct plan plan = busy_day();
+  plan.duration_ns = 60 * NS_PER_S;
+  plan.think_ns = 100 * NS_PER_MS;
+  plan.operations = 2000;
+  plan.snapshot_threshold = plan.snapshot_trailing = 4;
+  plan.row_cache_size = 4000;
+  plan.table_errors = 0.3;
+  const struct seen seen = counts_of(&plan);
+  cr_assert(seen.store_errors > 3 && seen.fatal_ends > 3, "%zu, %zu", seen.store_errors, seen.fatal_ends);
+  cr_assert_gt(seen.misreads, 0);
+}
+
+/* Somebody whom the simulator does not know asks every node, every 10 ms. */
+static struct request strange;
+
+static void ignore(void *context, const struct reply *reply) {
+  (void)context, (void)reply;
+}
+
+static void ask_strangely(void *owner, bool happens) {
+  struct sim_cluster *cluster = owner;
+  if (!happens || cluster->healed)
+    return;
+  for (size_t i = 0; i < cluster->plan->nodes; i++)
+    cluster_ask(cluster, i, &strange, ignore, NULL);
+  sim_at(cluster->world, sim_now_ns(cluster->world) + 10 * NS_PER_MS, ask_strangely, cluster);
+}
+
+static void begin_to_ask(void *context, const struct sim_cluster *cluster, const struct sim_faults *faults) {
+  (void)context, (void)faults;
+  sim_at(cluster->world, NS_PER_S, ask_strangely, (void *)(uintptr_t)cluster);
+}
+
+static void expect_of_stranger(const struct plan *plan, const char *invariant) {
+  struct simulation_result result;
+  counts_of(plan);
+  simulate(plan, &(struct simulation_options){.journal = raft_journal_new, .watch = begin_to_ask}, &result);
+  cr_assert_str_eq(result.invariant, invariant, "%s", result.text);
+  simulation_result_free(&result);
+}
+
+Test(troubles, a_worker_knows_what_may_be_told_of_it) {
+  struct plan plan = good_day();
+  plan.workload = plan_workload("blocks");
+  plan.worker = true;
+  strange = (struct request){.asked.kind = OPERATION_REGISTER_WORKER, .registration = {1, text_of("a:1")}};
+  expect_of_stranger(&plan, "worker-hearsay");
+}
+
+Test(troubles, no_floor_lies_above_what_a_client_waits_for) {
+  const struct plan plan = good_day();
+  const uint64_t op_id = UINT64_C(1) << 32 | 100000;
+  strange = (struct request){.asked.kind = OPERATION_MKDIR, .op_id = op_id, .retry_floor = op_id};
+  expect_of_stranger(&plan, "retry-floor");
 }
 
 Test(troubles, the_master_is_correct_with_each_limit_at_its_least_and_with_all) {

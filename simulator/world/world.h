@@ -155,6 +155,15 @@ struct row_store *sim_store(struct sim_world *world, size_t node);
 /* As long as they hang, no read of rows ends, but for the end of the process; all else goes on. */
 void sim_hang_reads(struct sim_world *world, size_t node, bool hang);
 
+/* From now on, what is asked once for a snapshot fails with this chance: taking it, making a place for it,
+ * preparing and installing it. Pieces of it, writes, and what reads without blocking fail far less often;
+ * and what is read back from the log fails, or has a wrong bit, a tenth as often. */
+void sim_fail_store(struct sim_world *world, size_t node, double chance);
+/* A write or a read of rows has failed in this life: the node must end. */
+bool sim_store_has_failed(const struct sim_world *world, size_t node);
+/* The event at hand has given it such a piece of its log: it may end. */
+bool sim_has_misread(const struct sim_world *world, size_t node);
+
 /* -- what a node that is up keeps on its disk, beside its rows -- */
 struct sim_kept {
   size_t snapshots;        /* that were taken and not closed */

@@ -9,7 +9,7 @@
 #define NODES_MAX SIMULATOR_NODES_MAX
 #define DISK_SLOWEST_NS 3e9 /* a request of a disk that takes longer is one of a disk that has failed */
 /* … one that asks for client numbers, and one that reports to each node */
-#define CLIENTS_MAX (SIMULATOR_CLIENTS_MAX + 1 + SIMULATOR_NODES_MAX)
+#define CLIENTS_MAX (SIMULATOR_CLIENTS_MAX + 2 + SIMULATOR_NODES_MAX)
 
 /* -- clock.c -- */
 
@@ -71,6 +71,7 @@ struct sim_disk {
   struct sim_disk_request *first, **end; /* the first one is under way */
   bool full, refuses_all, sync_broken;
   double factor;
+  uint64_t misread_at; /* the transition in which it last gave wrong bytes, or none; 0: never */
 };
 
 /* -- steps.c -- */
@@ -101,6 +102,7 @@ struct rows {
   struct row_store_functions functions; /* of `open` */
   uint64_t received_index;              /* as in struct sim_kept */
   bool reads_hang;
+  double errors; /* as in sim_fail_store() */
 };
 
 /* -- world.c -- */
