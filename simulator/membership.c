@@ -16,7 +16,7 @@ static bool read_membership(const struct sim_cluster *cluster, size_t node,
 void cluster_observe_membership(struct sim_node *node) {
   struct sim_cluster *cluster = node->cluster;
   struct journal_membership membership;
-  if (!read_membership(cluster, node->number, &membership))
+  if (!cluster->changed || !read_membership(cluster, node->number, &membership))
     return;
   uint64_t members[JOURNAL_MEMBERS_MAX];
   for (size_t i = 0; i < membership.count; i++)

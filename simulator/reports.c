@@ -1,5 +1,5 @@
-/* reports.c: workers, as far as they can be wronged: each node is asked, now and then and for itself, which
- * of the blocks that clients were told of do not exist.
+/* reports.c: workers, as far as they can be wronged: each node is asked, now and then and for itself until
+ * all heals, which of the blocks that clients were told of do not exist.
  *
  * A block that does not exist never will again, so a worker removes what it is told is gone. Whoever says so
  * must be right: a report that begins after that answer must be told the same, by whichever node it asks. A
@@ -91,6 +91,12 @@ static void answered(void *context, const struct reply *reply) {
 
 static void ask(struct asker *asker) {
   struct reports *all = asker->all;
+  if (all->cluster->healed)
+    return;
+  if (all->count == 0) {
+    ask_later(asker);
+    return;
+  }
   asker->count = all->count;
   for (size_t i = 0; i < all->count; i++)
     asker->held[i] = all->blocks[i].block;

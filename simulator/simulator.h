@@ -79,6 +79,7 @@ struct plan {
   size_t hand_overs; /* … and so often the primary hands over meanwhile */
   /* after healing */
   bool outage;                  /* a voter is lost, and the others must serve without it */
+  bool last_hand_over;          /* whoever leads in the end ceases to, and must keep nothing of that */
   bool restart;                 /* at last all nodes lose power, and must come back with all that they had */
   struct planned_fault *faults; /* in order of at_ns */
   size_t fault_count;

@@ -71,6 +71,9 @@ struct master_limits limits_draw(struct random *random) {
   /* With one entry in flight, all that can go wrong between several goes untried. */
   if (!random_chance(random, 0.3))
     limits.flights = limits.flight_bytes = 0;
+  /* Nor, where rows are written behind each entry, what can go wrong with those that wait for a write. */
+  if (!random_chance(random, 0.35))
+    limits.replay_bytes = 0;
   return limits;
 }
 

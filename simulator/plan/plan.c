@@ -183,19 +183,21 @@ static void draw_meetings(struct plan *plan, struct random *random) {
   plan->operations = (uint64_t)((double)plan->operations * (1 + plan->races));
 }
 
-/* What no workload does. Odd operations wreck its directories in time, so it goes on to others. */
+/* What no workload does. Odd operations wreck its directories in time, so it goes on to
+ * others. */
 static void draw_strays(struct plan *plan, struct random *random) {
-  plan->odd_operations = draw_trouble(random, 0.2, 0.1, 0.6);
-  plan->mount_operations = draw_trouble(random, 0.1, 0.15, 0.6);
+  plan->odd_operations = draw_trouble(random, 0.17, 0.1, 0.5);
+  plan->mount_operations = draw_trouble(random, 0.07, 0.15, 0.5);
   plan->single_attempts = random_chance(random, 0.1);
   if (plan->odd_operations > 0)
-    plan->operations_per_set = (uint64_t)(15 / plan->odd_operations);
+    plan->operations_per_set = (uint64_t)(25 / plan->odd_operations);
 }
 
 static void draw_aftermath(struct plan *plan, struct random *random, unsigned allowed) {
   const unsigned of_outage = 1u << FAULT_POWER_LOSS | 1u << FAULT_PAUSE | 1u << FAULT_PARTITION;
-  plan->outage = random_chance(random, 0.4) && (allowed & of_outage) == of_outage;
-  plan->restart = random_chance(random, 0.5) && (allowed & 1u << FAULT_POWER_LOSS) != 0;
+  plan->outage = random_chance(random, 0.35) && (allowed & of_outage) == of_outage;
+  plan->restart = random_chance(random, 0.35) && (allowed & 1u << FAULT_POWER_LOSS) != 0;
+  plan->last_hand_over = random_chance(random, 0.5) && (allowed & 1u << FAULT_MEMBERSHIP_TRANSFER) != 0;
 }
 
 /* Else workers would have nothing to report, ten times a second. */

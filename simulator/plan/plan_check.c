@@ -56,6 +56,7 @@ const struct parameter plan_parameters[] = {
     PLAN_LATER(volleys, PARAMETER_U64, 0, MOST_VOLLEYS),
     PLAN_LATER(hand_overs, PARAMETER_U64, 0, MOST_VOLLEYS),
     PLAN_LATER(outage, PARAMETER_BOOL, 0, 1),
+    PLAN_LATER(last_hand_over, PARAMETER_BOOL, 0, 1),
     PLAN_LATER(restart, PARAMETER_BOOL, 0, 1),
 };
 const size_t plan_parameter_count = ARRAY_SIZE(plan_parameters);

@@ -64,7 +64,8 @@ static bool same(const struct plan *a, const struct plan *b) {
          a->refused_batches == b->refused_batches && a->lost_answers == b->lost_answers &&
          a->late_messages == b->late_messages && a->subtree_deletes == b->subtree_deletes &&
          a->odd_operations == b->odd_operations && a->mount_operations == b->mount_operations &&
-         a->single_attempts == b->single_attempts && a->outage == b->outage && a->worker == b->worker &&
+         a->single_attempts == b->single_attempts && a->outage == b->outage &&
+         a->last_hand_over == b->last_hand_over && a->worker == b->worker &&
          a->table_errors == b->table_errors && a->restart == b->restart && a->outstanding == b->outstanding &&
          a->promises == b->promises && a->volleys == b->volleys && a->hand_overs == b->hand_overs &&
          a->election_timeout_ms == b->election_timeout_ms && a->heartbeat_ms == b->heartbeat_ms &&

@@ -170,6 +170,15 @@ Test(simulation, what_is_said_of_a_change_is_so) {
   cr_assert_str_eq(last_invariant, "changed-as-told");
 }
 
+Test(simulation, a_last_hand_over_is_one_more_election) {
+  struct plan plan = good_day();
+  struct simulation_result result;
+  plan.last_hand_over = true;
+  simulate(&plan, &(struct simulation_options){.journal = raft_journal_new}, &result);
+  cr_assert(result.evidence == EVIDENCE_NONE && result.elections == 2);
+  simulation_result_free(&result);
+}
+
 Test(simulation, only_a_restart_shows_that_nobody_would_start_again) {
   struct plan plan = good_day();
   cr_assert_eq(count_evidence(plan, LIE_STARTS_ONCE, EVIDENCE_NONE), 10);
