@@ -50,7 +50,7 @@ if(TARGET assay-canonical-journal)
   assay_canonical_finds(search ": invariant state-machine-safety |: libraft gave up "
     --seeds 1..5000 --nodes 3 --faults network,process --no-check --stop-at-first)
   if(NOT ASSAY_SANITIZE) # which ends the process in its own way
-    assay_canonical_finds(full-disk-crash ": crash " --seeds 1..5000 --faults full-disk --no-check --stop-at-first)
+    assay_canonical_finds(full-disk-crash ": crash " --seeds 1..40 --faults full-disk --no-check)
   endif()
 endif()
 

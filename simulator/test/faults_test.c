@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "simulator/plan/events.h"
 #include "simulator/plan/faults.h"
 #include "simulator/plan/plan.h"
 
@@ -78,6 +79,10 @@ const char *sim_cluster_transfer(struct sim_cluster *cluster, size_t node) {
 bool sim_cluster_may_wipe(const struct sim_cluster *cluster, const bool losing[SIMULATOR_NODES_MAX]) {
   (void)losing;
   return cluster->may_wipe;
+}
+
+void events_fault(const struct sim_cluster *of, const struct fault_event *fault, bool installed) {
+  (void)of, (void)fault, (void)installed;
 }
 
 void sim_cluster_wiped(struct sim_cluster *cluster, size_t node) {
