@@ -19,7 +19,7 @@ from .trial import Trials
 from .workspace import Sources, Workspace, call, digest, say
 
 ROOT = Path(__file__).resolve().parents[3]
-LABELS = ROOT / "ci/equivalent-mutants.txt"
+LABELS = ROOT / "ci/equivalent-mutants"
 CORE = ["master/raft", "master/primary", "master/tables", "master/namespace"]
 MUTANT_SEEDS, PATCH_SEEDS = range(1, 2001), range(1, 4001)
 TEST_BUDGET_S = 4

@@ -20,15 +20,16 @@ class Label:
     reason: str
 
 
-def read_labels(path: Path) -> dict[str, Label]:
+def read_labels(folder: Path) -> dict[str, Label]:
     labels = {}
-    for number, line in enumerate(path.read_text().splitlines(), 1):
-        words = line.split(maxsplit=2)
-        if not words or line.startswith("#"):
-            continue
-        if len(words) < 3 or words[1] not in CLASSES or words[0] in labels:
-            raise errors.Failure(f"{path}:{number}: a line is a mutant's name (once), {' or '.join(CLASSES)}, and the reason")
-        labels[words[0]] = Label(words[1], words[2])
+    for path in sorted(folder.glob("*.txt")):
+        for number, line in enumerate(path.read_text().splitlines(), 1):
+            words = line.split(maxsplit=2)
+            if not words or line.startswith("#"):
+                continue
+            if len(words) < 3 or words[1] not in CLASSES or words[0] in labels:
+                raise errors.Failure(f"{path}:{number}: a line is a mutant's name (once), {' or '.join(CLASSES)}, and the reason")
+            labels[words[0]] = Label(words[1], words[2])
     return labels
 
 

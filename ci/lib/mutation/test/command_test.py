@@ -13,7 +13,7 @@ ROOT = Path(__file__).resolve().parents[4]
 FILE = "master/raft/toy.c"
 TOY = {
     ".gitignore": "/build/\n",
-    "ci/equivalent-mutants.txt": "",
+    "ci/equivalent-mutants/raft.txt": "",
     "CMakeLists.txt": """cmake_minimum_required(VERSION 3.25)
 project(toy C)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
@@ -103,7 +103,7 @@ class CommandTest(unittest.TestCase):
                           ("release", "sanitizer"), ("same", "same-code")])
         self.assertEqual((totals["mutants"], totals["percent"], totals["missing"]), (4, 75.0, 0))
 
-        labels = self.root / "ci/equivalent-mutants.txt"
+        labels = self.root / "ci/equivalent-mutants/raft.txt"
         for label, percent in (("equivalent", 100.0), ("speed-only", 75.0)):
             labels.write_text(f"{records[2]['name']} {label} for a reason\n")
             self.assertEqual(self.records(0, "--summary", "build/parts")[-1]["percent"], percent)
