@@ -16,6 +16,7 @@
 #include "master/primary/primary_internal.h"
 
 #define LIST_SIZE_LIMIT ((64u << 20) - 4096) /* of one answer: RPC_RESPONSE_MAX less what else is in it */
+#define TOO_LARGE "it has more names than one answer holds (64 MiB)"
 /* Of all lists. Beyond it nobody is given a new one before somebody has read, or was dropped. */
 #define MEMORY_LIMIT (192u << 20)
 
@@ -65,6 +66,24 @@ void primary_leave_listing(struct pending *read) {
     free_listing(listing);
 }
 
+static void complain(struct primary *primary, const char *what) {
+  char more[LOG_MORE_SIZE];
+  if (log_limit_allows(&primary->listing_complaints, primary->world->now_ns(primary->world->context), more))
+    log_warn("the listing of a large directory is refused: %s%s", what, more);
+}
+
+static void refuse(struct directory_listing *listing, enum answer_code status, const char *message) {
+  complain(listing->primary, message);
+  for (struct pending *read; (read = pending_pop(&listing->waiters));) {
+    read->outcome.message = message;
+    primary_reply(listing->primary, read, status);
+  }
+}
+
+static bool is_too_large(const struct directory_listing *listing) {
+  return listing->names->size > LIST_SIZE_LIMIT;
+}
+
 bool primary_await_listing(struct primary *primary, struct pending *read, struct reply *reply) {
   const uint64_t directory = primary->listing.large;
   if (read->listing && read->listing->directory != directory)
@@ -79,6 +98,11 @@ bool primary_await_listing(struct primary *primary, struct pending *read, struct
   if (!listing->whole) {
     pending_push(&listing->waiters, read);
     primary_schedule(primary);
+    return true;
+  }
+  if (is_too_large(listing)) { /* by its last piece, or by entries since */
+    pending_push(&listing->waiters, read);
+    refuse(listing, ANSWER_UNAVAILABLE, TOO_LARGE);
     return true;
   }
   if (listing->names->count != primary->listing.large_count) {
@@ -145,20 +169,6 @@ void primary_change_listings(struct primary *primary, const void *batch, size_t 
 
 /* -- piece by piece -- */
 
-static void complain(struct primary *primary, const char *what) {
-  char more[LOG_MORE_SIZE];
-  if (log_limit_allows(&primary->listing_complaints, primary->world->now_ns(primary->world->context), more))
-    log_warn("the listing of a large directory is refused: %s%s", what, more);
-}
-
-static void refuse(struct directory_listing *listing, enum answer_code status, const char *message) {
-  complain(listing->primary, message);
-  for (struct pending *read; (read = pending_pop(&listing->waiters));) {
-    read->outcome.message = message;
-    primary_reply(listing->primary, read, status);
-  }
-}
-
 static void rows_came(void *context) {
   struct directory_listing *listing = context;
   listing->parked = false;
@@ -177,8 +187,8 @@ static void advance(struct directory_listing *listing) {
   if (listing->whole)
     for (struct pending *read; (read = pending_pop(&listing->waiters));)
       primary_retry(primary, read);
-  else if (listing->names->size > LIST_SIZE_LIMIT)
-    refuse(listing, ANSWER_UNAVAILABLE, "it has more names than one answer holds (64 MiB)");
+  else if (is_too_large(listing))
+    refuse(listing, ANSWER_UNAVAILABLE, TOO_LARGE);
   else if (primary->listing_memory->bytes > MEMORY_LIMIT)
     refuse(listing, ANSWER_OVERLOADED,
            "too many others are being sent, or are not read by who asked for them");

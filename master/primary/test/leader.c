@@ -7,6 +7,7 @@
 
 struct fake_node *node;
 struct fake_answer got[300];
+unsigned corruptions;
 static struct bytes warnings;
 static size_t blocks_before;
 
@@ -89,4 +90,31 @@ void restart_cold(void) {
   fake_quiesce(cluster);
   fake_crash(node);
   lead(0);
+}
+
+void put_row(enum table table, struct row_key key, struct text value) {
+  struct bytes entry = {0};
+  batch_begin(&entry, &(struct batch_header){.term = cluster->term});
+  batch_append(&entry, &(struct batch_row){ROW_PUT, table, key_text(&key), value});
+  node->journal.functions->append(&node->journal, entry.data, entry.size, &entry);
+  cluster->entries[cluster->count - 1].token = NULL;
+  bytes_free(&entry);
+  fake_quiesce(cluster);
+}
+
+void cut_row(enum table table, struct row_key key) {
+  struct text row;
+  cr_assert(tables_get(node->primary->tables, table, &key, &row));
+  put_row(table, key, text_make(row.data, 1));
+}
+
+static void note_fatal(void *context, const struct error *error) {
+  cr_assert(context == &corruptions && error->code == ERR_CORRUPT);
+  cr_assert_eq(primary_status(node->primary).role, ROLE_STEPPING_DOWN);
+  corruptions++;
+}
+
+void expect_corruption(void) {
+  corruptions = 0;
+  primary_on_fatal(node->primary, note_fatal, &corruptions);
 }

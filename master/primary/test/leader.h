@@ -13,6 +13,7 @@
 
 extern struct fake_node *node; /* the primary's */
 extern struct fake_answer got[300];
+extern unsigned corruptions; /* that were told as fatal, since expect_corruption() */
 
 void leader_begin(void);
 void leader_end(void);
@@ -33,5 +34,10 @@ size_t in_flight(void);
 void commit_one(void);
 /* It leads again, with all of its rows in the store and none in memory. */
 void restart_cold(void);
+/* Commits an entry that the primary has not made. */
+void put_row(enum table table, struct row_key key, struct text value);
+/* … that leaves one byte of the row. */
+void cut_row(enum table table, struct row_key key);
+void expect_corruption(void);
 
 #endif

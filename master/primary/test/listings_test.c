@@ -175,37 +175,105 @@ Test(listings, pieces_that_were_listed_leave_a_full_cache) {
   fake_settle(cluster);
 }
 
-static size_t endless_names; /* that were read */
+static void expect_no_names_held(void *context, const struct reply *reply) {
+  cr_assert(reply->answer.code == ANSWER_NOT_FOUND && primary_listing_memory(context) == 0);
+}
 
-/* Of /d, which is inode 2: numbers of the greatest length, without end. */
-static int scan_without_end(struct row_store *store, enum table table, struct text prefix, struct text from,
-                            store_row_found *found, void *context, struct error *error) {
+Test(listings, the_names_of_one_whose_path_leads_nowhere_at_its_end_go_before_the_answer) {
+  make_files("/d/", 30);
+  primary_submit(node->primary, &AT(LIST, "/d"), expect_no_names_held, node->primary);
+  fake_turn(node);
+  fake_confirm(node);
+  ask(0, AT(RENAME, "/d", .asked.destination = TEXT("/e")), &got[0]);
+  while (cluster->count == cluster->commit)
+    fake_run(node);
+  commit_one();
+  cr_assert_gt(primary_listing_memory(node->primary), 0);
+  fake_quiesce(cluster);
+  cr_assert_null(primary_busy_with(node->primary));
+}
+
+/* Of /d, which is inode 2. */
+static void claim_children(size_t count) {
+  struct bytes row = {0};
+  inode_encode(&row, &(struct inode_record){.version = 1, .parent = ROOT_INODE, .child_count = count});
+  put_row(TABLE_INODES, inode_key(2), text_of_bytes(&row));
+  bytes_free(&row);
+}
+
+Test(listings, a_name_that_is_lost_is_fatal_in_the_turn_that_shows_it) {
+  make_files("/d/", 5);
+  claim_children(6);
+  expect_corruption();
+  ask(0, AT(LIST, "/d"), &got[0]);
+  fake_turn(node);
+  fake_confirm(node);
+  while (!tables_failed(node->primary->tables))
+    cr_assert(fake_turn(node));
+  cr_assert_eq(corruptions, 1);
+}
+
+/* -- more names than one answer holds -- */
+
+#define ENTRY_SIZE 256 /* packed, of a name of NAME_SIZE bytes */
+#define NAME_SIZE 250
+#define FIT (((64u << 20) - 4096) / ENTRY_SIZE)
+
+static struct {
+  size_t count;
+  size_t last_extra; /* bytes by which the last name is longer */
+  size_t read;
+} numbers;
+
+/* The names of /d are numbers. */
+static int scan_numbers(struct row_store *store, enum table table, struct text prefix, struct text from,
+                        store_row_found *found, void *context, struct error *error) {
   if (table != TABLE_EDGES)
     return node->delayed.own->scan(store, table, prefix, from, found, context, error);
   char name[NAME_SIZE_LIMIT] = {0};
   struct bytes edge = {0};
   edge_encode(&edge, &(struct edge_record){.child = 3});
   struct row_key key = edge_key(2, text_make(name, sizeof name));
-  endless_names = from.size > 8 ? be64_load(from.data + 8) : 0;
-  do
-    be64_store(key.bytes + 8, ++endless_names);
-  while (found(context, key_text(&key), text_of_bytes(&edge)));
+  numbers.read = from.size > 8 ? be64_load(from.data + 8) : 0;
+  while (numbers.read < numbers.count) {
+    be64_store(key.bytes + 8, ++numbers.read);
+    key.size = (uint16_t)(8 + NAME_SIZE + (numbers.read == numbers.count ? numbers.last_extra : 0));
+    if (!found(context, key_text(&key), text_of_bytes(&edge)))
+      break;
+  }
   bytes_free(&edge);
   return 0;
 }
 
-Test(listings, one_that_no_answer_can_hold_is_refused_when_that_is_known) {
-  const size_t fit = (64u << 20) / (NAME_SIZE_LIMIT + 6), piece = cluster->limits.scan_rows;
-  make_files("/d/", 3);
+static void list_numbers(size_t count, size_t last_extra) {
+  numbers.count = count;
+  numbers.last_extra = last_extra;
+  done(AT(MKDIR, "/d"));
+  claim_children(count);
   restart_cold();
   done(AT(STAT, "/d"));
-  node->delayed.functions.scan = scan_without_end;
-  ask(0, AT(LIST, "/d"), &got[0]);
-  fake_turn(node);
-  fake_confirm(node);
-  node->primary->listing.most = piece;
-  fake_settle(cluster);
-  cr_assert(got[0].status == ANSWER_UNAVAILABLE && got[0].has_message && warned("64 MiB") == 1);
-  cr_assert(endless_names > fit - piece && endless_names < fit + 2 * piece);
+  node->delayed.functions.scan = scan_numbers;
+  node->primary->listing.most = cluster->limits.scan_rows;
+  got[0] = ask_whole(0, AT(LIST, "/d"));
   cr_assert_eq(primary_listing_memory(node->primary), 0);
+}
+
+static bool is_refused_as_too_large(void) {
+  return got[0].status == ANSWER_UNAVAILABLE && got[0].has_message && warned("64 MiB") == 1;
+}
+
+Test(listings, one_that_no_answer_can_hold_is_refused_when_that_is_known) {
+  list_numbers(UINT32_MAX, 0);
+  cr_assert(is_refused_as_too_large());
+  cr_assert(numbers.read > FIT && numbers.read < FIT + 2 * cluster->limits.scan_rows);
+}
+
+Test(listings, one_that_fills_an_answer_is_given) {
+  list_numbers(FIT, 0);
+  cr_assert(got[0].status == ANSWER_OK && got[0].entry_count == FIT);
+}
+
+Test(listings, one_whose_last_name_is_a_byte_too_much_is_refused) {
+  list_numbers(FIT, 1);
+  cr_assert(is_refused_as_too_large());
 }

@@ -56,9 +56,26 @@ Test(pipeline, only_an_answer_that_an_entry_holds_tells_its_index) {
   commit_one();
   cr_assert(answered(2) == 2 && got[0].commit == cluster->commit && got[1].commit == 0);
   cr_assert_eq(done(AT(CREATE, "/f", .op_id = OWN(0))).commit, 0);
+  ask(0, AT(SET, "/f", .op_id = OWN(0) + 1), &got[1]);
   ask(0, AT(CREATE, "no path"), &got[0]);
   fake_turn(node);
   cr_assert(got[0].status == ANSWER_INVALID && got[0].commit == 0 && got[0].term == cluster->term);
+  cr_assert(cluster->count > cluster->commit, "it has not waited for the entry that was being made");
+}
+
+static void ask_again(void *context, const struct reply *reply) {
+  unsigned *answers = context;
+  cr_assert_eq(reply->answer.code, ANSWER_NOT_PRIMARY);
+  if (++*answers < 3)
+    primary_submit(node->primary, &AT(STAT, "/"), ask_again, answers);
+}
+
+Test(pipeline, who_is_refused_may_ask_again_from_the_callback) {
+  unsigned answers = 0;
+  fake_depose(cluster);
+  primary_submit(node->primary, &AT(STAT, "/"), ask_again, &answers);
+  fake_settle(cluster);
+  cr_assert_eq(answers, 3);
 }
 
 static void expect_counted(void *context, const struct reply *reply) {
@@ -79,6 +96,33 @@ Test(pipeline, an_answer_is_counted_before_it_leaves_and_timed_if_the_tables_gav
   }
   cr_assert(answers == 2 && counted->answers[OPERATION_DELETE][ANSWER_NOT_PRIMARY] == 1);
   cr_assert_eq(counted->terms, 1, "it was deposed in the same term");
+}
+
+static void expect_standby_read(void *context, const struct reply *reply) {
+  cr_assert(!context && reply->answer.code == ANSWER_OK);
+  cr_assert_eq(primary_statistics(node->primary)->standby_reads, 1);
+}
+
+Test(pipeline, a_read_at_a_standby_is_counted_too_and_timed_up_to_the_turn_that_answers_it) {
+  restart_cold();
+  lead(1);
+  primary_submit(node->primary, &AT(STAT, "/", .any = true), expect_standby_read, NULL);
+  fake_turn(node);
+  fake_confirm(node);
+  fetch();
+  cluster->now_ns += 3 * NS_PER_MS;
+  fake_turn(node);
+  cr_assert_eq(primary_statistics(node->primary)->reads.sum_ns, 3 * NS_PER_MS);
+}
+
+Test(pipeline, a_read_does_not_wait_for_an_earlier_one_that_is_not_confirmed) {
+  for (size_t i = 0; i < 2; i++) {
+    ask(0, AT(STAT, "/"), &got[i]);
+    fake_turn(node);
+  }
+  const struct fake_confirm later = node->confirms[--node->confirm_count];
+  later.done(later.context, 0, later.read_index);
+  cr_assert(!got[0].answered && got[1].answered && got[1].status == ANSWER_OK);
 }
 
 Test(pipeline, requests_that_wait_hold_256_mib_at_most) {
@@ -265,19 +309,6 @@ Test(pipeline, rows_that_a_read_or_the_audit_has_fetched_leave_a_full_cache) {
 
 /* -- ends -- */
 
-static unsigned fatals;
-
-static void note_fatal(void *context, const struct error *error) {
-  cr_assert(context == &fatals && error->code == ERR_CORRUPT);
-  cr_assert_eq(primary_status(node->primary).role, ROLE_STEPPING_DOWN);
-  fatals++;
-}
-
-static void expect_fatal(void) {
-  fatals = 0;
-  primary_on_fatal(node->primary, note_fatal, &fatals);
-}
-
 /* One thing happens at the primary; false when nothing is left to. */
 static bool one_event(void) {
   if (fake_turn(node))
@@ -313,16 +344,18 @@ static bool end_after(size_t events, enum primary_end how) {
   if (how == FAILED) {
     const size_t entries = cluster->count;
     const unsigned moves = node->durable_moves;
-    expect_fatal();
+    expect_corruption();
     node->machine->fatal(node->machine->context, &(struct error){ERR_CORRUPT, "the log is broken"});
     node->machine->make_durable(node->machine->context);
     fake_settle(cluster);
-    cr_assert(fatals == 1 && cluster->count == entries && node->durable_moves == moves);
+    cr_assert(corruptions == 1 && cluster->count == entries && node->durable_moves == moves);
   }
   if (how == DEPOSED) {
     fake_depose(cluster);
     fake_turn(node);
     cr_assert(!node->primary->listings && !node->primary->loads && node->primary->pending_bytes == 0);
+    fake_quiesce(cluster);
+    cr_assert_null(primary_busy_with(node->primary), "%s", primary_busy_with(node->primary));
   } else {
     fake_crash(node);
   }
@@ -357,26 +390,40 @@ Test(pipeline, after_a_failure_of_the_journal_at_any_moment_it_asks_nothing_of_i
   end_at_every_moment(FAILED);
 }
 
+static void refuse_defer(void *context, void (*run)(void *owner), void *owner) {
+  cr_assert_fail("the loop may never run again: %p %d %p", context, run != NULL, owner);
+}
+
+Test(pipeline, freed_between_turns_it_needs_no_other) {
+  ask(0, AT(CREATE, "/f"), &got[0]);
+  cr_assert_eq(in_flight(), 1);
+  node->world.defer = refuse_defer;
+  fake_crash(node);
+  cr_assert_eq(got[0].status, ANSWER_UNAVAILABLE);
+}
+
+Test(pipeline, tables_that_have_failed_end_it_before_anything_more_is_done_for_a_read) {
+  for (unsigned rounds = 0; rounds < 2; rounds++, leader_end(), leader_begin()) {
+    make_files("/d/", 3);
+    ask(0, AT(LIST, "/d"), &got[0]);
+    if (rounds)
+      fake_turn(node);
+    expect_corruption();
+    tables_fail(node->primary->tables, &(struct error){ERR_CORRUPT, "a row is broken"});
+    fake_turn(node);
+    cr_assert_eq(node->confirm_count, rounds);
+    fake_confirm(node);
+    cr_assert(corruptions == 1 && !node->primary->listings);
+  }
+}
+
 Test(pipeline, an_entry_that_commits_after_the_tables_have_failed_is_not_answered) {
   ask(0, AT(CREATE, "/f"), &got[0]);
   cr_assert_eq(in_flight(), 1);
-  expect_fatal();
+  expect_corruption();
   tables_fail(node->primary->tables, &(struct error){ERR_CORRUPT, "a row is broken"});
   commit_one();
-  cr_assert(fatals == 1 && !got[0].answered);
-}
-
-/* Commits an entry that leaves one byte of the row. */
-static void cut_row(enum table table, struct row_key key) {
-  struct bytes entry = {0};
-  struct text row;
-  cr_assert(tables_get(node->primary->tables, table, &key, &row));
-  batch_begin(&entry, &(struct batch_header){.term = cluster->term});
-  batch_append(&entry, &(struct batch_row){ROW_PUT, table, key_text(&key), text_make(row.data, 1)});
-  node->journal.functions->append(&node->journal, entry.data, entry.size, &entry);
-  cluster->entries[cluster->count - 1].token = NULL;
-  bytes_free(&entry);
-  fake_quiesce(cluster);
+  cr_assert(corruptions == 1 && !got[0].answered);
 }
 
 Test(pipeline, a_damaged_row_is_the_end_and_neither_an_entry_nor_an_answer_is_made_of_it) {
@@ -392,12 +439,14 @@ Test(pipeline, a_damaged_row_is_the_end_and_neither_an_entry_nor_an_answer_is_ma
     cr_assert_eq(ask_whole(0, cases[0].request).status, ANSWER_EXISTS);
     cut_row(cases[i].table, cases[i].key);
     const size_t entries = cluster->count;
-    expect_fatal();
-    ask(0, cases[i].request, &got[0]);
+    expect_corruption();
+    for (size_t twice = 0; twice < 2; twice++)
+      ask(0, cases[i].request, &got[twice]);
     fake_quiesce(cluster);
-    cr_assert(fatals == 1 && cluster->count == entries);
+    cr_assert(corruptions == 1 && cluster->count == entries);
     fake_crash(node);
     cr_assert_eq(got[0].status, ANSWER_UNAVAILABLE, "case %zu: %s", i, answer_name(got[0].status));
+    cr_assert_eq(got[1].status, ANSWER_UNAVAILABLE);
   }
 }
 
