@@ -113,6 +113,34 @@ Test(loads, one_that_waits_for_rows_goes_on_where_it_was) {
   }
 }
 
+Test(loads, a_row_that_it_lacks_is_one_miss) {
+  leader_without_cache();
+  begin_load(true);
+  const uint64_t misses = primary_tables_statistics(node->primary).misses;
+  give(0, 0, true);
+  fake_turn(node);
+  cr_assert_eq(primary_tables_statistics(node->primary).misses, misses + 1);
+}
+
+Test(loads, reclaiming_goes_on_while_a_mutation_waits_for_one) {
+  begin_load(false);
+  make_files("/d/", 3);
+  ask(0, AT(DELETE, "/d", .asked.recursive = true), &got[1]);
+  cr_assert_eq(in_flight(), 1);
+  ask(0, AT(CREATE, "/m/f"), &got[2]);
+  fake_quiesce(cluster);
+  cr_assert(!got[2].answered && primary_status(node->primary).inodes == 2);
+}
+
+Test(loads, a_damaged_row_is_the_end_at_once_and_no_more_is_asked_for) {
+  begin_load(false);
+  cut_row(TABLE_INODES, inode_key(2));
+  expect_corruption();
+  give(0, 0, false);
+  fake_turn(node);
+  cr_assert(corruptions == 1 && under.asked == 1 && in_flight() == 0);
+}
+
 Test(loads, who_waits_for_a_directory_that_is_taken_away_is_answered_when_that_is_committed) {
   for (int committed = 0; committed < 2; committed++, leader_end(), leader_begin()) {
     begin_load(false);
@@ -123,6 +151,8 @@ Test(loads, who_waits_for_a_directory_that_is_taken_away_is_answered_when_that_i
     give(0, 3, false);
     if (!committed) {
       cr_assert(in_flight() == 1 && !got[0].answered && under.lists == 1);
+      ask(0, AT(CREATE, "/later"), &got[2]);
+      cr_assert_eq(in_flight(), 2);
       commit_one();
     }
     expect_end(ANSWER_NOT_FOUND, 0);

@@ -4,6 +4,7 @@
 
 #include "leader.h"
 #include "master/namespace/entry_list.h"
+#include "master/namespace/test/counted_memory.h"
 
 TestSuite(primary_work, .init = leader_begin, .fini = leader_end);
 
@@ -58,6 +59,22 @@ Test(primary_work, reads_gather_while_so_many_rounds_are_on_their_way) {
   cr_assert(answered(10) == 3 && in_flight() == 0 && node->confirm_count == 1);
   fake_confirm(node);
   cr_assert(answered(10) == 10 && node->deferred_count == 0 && !node->primary->rounds);
+}
+
+static void count_answer(void *context, const struct reply *reply) {
+  *(size_t *)context += reply->answer.code == ANSWER_OK;
+}
+
+Test(primary_work, a_read_takes_one_piece_of_memory_and_its_round_another) {
+  done(AT(STAT, "/"));
+  const size_t calls = counted_memory().calls;
+  size_t answers = 0;
+  for (size_t i = 0; i < 10; i++)
+    primary_submit(node->primary, &AT(STAT, "/"), count_answer, &answers);
+  fake_turn(node);
+  fake_confirm(node);
+  const size_t taken = counted_memory().calls - calls;
+  cr_assert(answers == 10 && taken <= 10 + 1, "%zu", taken);
 }
 
 Test(primary_work, a_standby_takes_no_turn_for_an_entry_and_tells_its_journal_of_each_write_once) {
@@ -164,7 +181,13 @@ Test(primary_work, listings_take_turns_of_one_piece_and_who_wants_the_same_share
 
 Test(primary_work, no_listing_goes_on_while_others_hold_too_much_memory) {
   make_files("/d/", 5);
-  node->primary->listing_memory->bytes += 192u << 20;
+  begin_listing("/d", 0);
+  fake_turn(node);
+  const size_t others = (192u << 20) - primary_listing_memory(node->primary);
+  node->primary->listing_memory->bytes += others;
+  fake_settle(cluster);
+  cr_assert_eq(got[0].entry_count, 5, "it is within 192 MiB, to the byte");
+  node->primary->listing_memory->bytes++;
   for (int twice = 0; twice < 2; twice++) {
     ask(0, AT(LIST, "/d"), &got[0]);
     got[1] = ask_whole(0, AT(LIST, "/d"));
@@ -172,7 +195,7 @@ Test(primary_work, no_listing_goes_on_while_others_hold_too_much_memory) {
       cr_assert(got[i].answered && got[i].status == ANSWER_OVERLOADED && got[i].has_message);
   }
   cr_assert_eq(warned("is refused"), 1);
-  node->primary->listing_memory->bytes -= 192u << 20;
+  node->primary->listing_memory->bytes -= others + 1;
   cr_assert(done(AT(LIST, "/d")).entry_count == 5 && primary_listing_memory(node->primary) == 0);
 }
 
@@ -248,6 +271,12 @@ Test(primary_work, each_directory_is_waited_for_ten_seconds) {
     cr_assert_eq(answered(3), i);
   ask(0, AT(STAT, "/m/000"), &got[0]);
   pass(0);
+  cluster->now_ns += 10 * NS_PER_S;
+  node->timers->fired(node->timers->owner);
+  cr_assert_eq(node->timers->at_ns, INT64_MAX, "it wakes once for a directory");
+  pass(0);
+  ask(0, AT(STAT, "/m/000"), &got[0]);
+  pass(0);
   fake_depose(cluster);
   cr_assert(under.open == 0 && node->timers->at_ns == INT64_MAX);
 }
@@ -282,10 +311,13 @@ Test(primary_work, what_may_not_be_read_here_is_refused_with_the_cure_and_withou
 
 /* -- checkpoints -- */
 
+static unsigned cuts_when_done;
+
 static void checkpoint_done(void *context, struct snapshot *snapshot, uint64_t index,
                             const struct error *error) {
   cr_assert(snapshot && index == node->applied && !error);
   node->machine->snapshot_close(snapshot);
+  cuts_when_done = node->cuts;
   ++*(unsigned *)context;
 }
 
@@ -311,6 +343,7 @@ Test(primary_work, the_log_is_cut_for_a_checkpoint_that_asks_for_it_unless_the_n
     primary_checkpoint(node->primary, cut, checkpoint_done, &taken);
     fake_quiesce(cluster);
     cr_assert(taken == cut + 1 && node->cuts == cut);
+    cr_assert_eq(cuts_when_done, cut, "who is told may close the journal");
   }
   primary_checkpoint(node->primary, true, checkpoint_done, &taken);
   fake_crash(node);

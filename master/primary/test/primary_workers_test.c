@@ -235,6 +235,27 @@ Test(primary_workers, the_blocks_of_a_batch_are_found_at_once_unless_it_fails) {
   cr_assert_eq(ASK(0, OPERATION_LOCATE, .asked.path = text_of("/f")).place_count, 2);
 }
 
+Test(primary_workers, a_read_that_waits_for_the_entry_that_commits_a_block_finds_its_worker) {
+  const uint64_t worker = begin_worker(), block = add_block(0, "/f");
+  struct fake_answer committed, located;
+  ask(0, (struct request){.asked = {.kind = OPERATION_COMMIT_BLOCK, .block = block, .worker = worker}},
+      &committed);
+  fake_settle(cluster);
+  cluster->commit = cluster->count;
+  ask(0, (struct request){.asked = {.kind = OPERATION_LOCATE, .path = TEXT("/f")}}, &located);
+  fake_settle(cluster);
+  fake_confirm(&cluster->nodes[0]);
+  cr_assert(!located.answered && fake_deliver(&cluster->nodes[0]));
+  cr_assert(committed.answered && located.place_count == 1);
+}
+
+Test(primary_workers, a_former_run_of_a_worker_takes_no_place_away) {
+  const uint64_t worker = begin_worker(), block = add_block(0, "/f");
+  cr_assert(introduce(0, worker, 99).version == 2 && report(0, worker, 2, &block, 1).registered);
+  const struct worker_report former = {.worker = worker, .epoch = 1, .removed = &block, .removed_count = 1};
+  cr_assert(!ASK(0, OPERATION_WORKER_REPORT, .report = former).registered && places() == 1);
+}
+
 Test(primary_workers, a_report_of_another_epoch_or_one_that_is_invalid_changes_nothing) {
   static const uint64_t removed[REPORT_LIMIT + 1];
   const uint64_t worker = begin_worker(), block = add_block(0, "/f");

@@ -59,9 +59,12 @@ Test(worker_registry, who_is_silent_for_long_is_forgotten) {
 
 Test(worker_registry, places_are_bounded) {
   struct worker_registry *registry = with(10, 3);
-  cr_assert(worker_registry_register(registry, 7, 1, text_of("a:1"), 0));
+  struct worker_state state;
+  cr_assert(worker_registry_register(registry, 7, 0, text_of("a:1"), 0));
   for (uint64_t block = 1; block <= 5; block++)
     worker_registry_add(registry, 7, block);
+  worker_registry_add(registry, 7, 1); /* it is kept, so not missed */
+  cr_assert(worker_registry_look(registry, 7, 0, &state) && state.blocks == 3);
   cr_assert_eq(worker_registry_statistics(registry, 0).places, 3);
   cr_assert_eq(worker_registry_statistics(registry, 0).places_missed, 2);
   worker_registry_remove(registry, 7, 1);
@@ -208,6 +211,18 @@ Test(worker_registry, blocks_spread_over_256_tables_each_of_which_doubles_above_
   worker_registry_register(registry, 8, 1, text_of("b:1"), 1000);
   const struct worker_registry_statistics seen = worker_registry_statistics(registry, 1000);
   cr_assert(seen.live == 1 && seen.lost == 0, "who is forgotten is not counted");
+  worker_registry_free(registry);
+}
+
+Test(worker_registry, no_table_grows_for_a_place_that_is_not_kept) {
+  struct worker_registry *registry = with(10, 48);
+  for (uint64_t id = 1; id <= 49; id++)
+    worker_registry_register(registry, id, 1, text_of("a:1"), 0);
+  for (uint64_t id = 1; id <= 48; id++)
+    worker_registry_add(registry, id, 55);
+  const uint64_t full = memory_of(registry);
+  worker_registry_add(registry, 49, 55);
+  cr_assert_eq(memory_of(registry), full);
   worker_registry_free(registry);
 }
 
