@@ -85,8 +85,7 @@ static void fail_load(struct directory_load *load, const char *why) {
   const int64_t now = now_ns(primary);
   unlink_load(load);
   const uint64_t subject = checksum(load->source.data, load->source.size);
-  if (primary->load_complained_ns == 0 || primary->load_complained_of != subject ||
-      now - primary->load_complained_ns >= COMPLAINT_INTERVAL_NS) {
+  if (primary->load_complained_of != subject || now - primary->load_complained_ns >= COMPLAINT_INTERVAL_NS) {
     log_error(
         "the mounted directory %.*s, %.*s in the namespace, cannot be read: %s; requests that need it are "
         "refused until it can, or until assay admin unmount",
@@ -121,10 +120,8 @@ static void lose_patience(void *owner) {
   const int64_t now = now_ns(primary);
   for (struct directory_load *load = primary->loads, *next; load; load = next) {
     next = load->next;
-    if (load->asked && now - load->asked_ns >= PATIENCE_NS) {
+    if (load->asked && now - load->asked_ns >= PATIENCE_NS)
       fail_load(load, "the file system does not answer");
-      next = primary->loads; /* the list may have changed */
-    }
   }
   set_timer(primary);
 }
@@ -297,5 +294,4 @@ void primary_open_loads(struct primary *primary) {
 void primary_close_loads(struct primary *primary) {
   if (primary->load_timer)
     primary->world->timer_free(primary->load_timer);
-  primary->load_timer = NULL;
 }

@@ -87,8 +87,8 @@ struct primary {
   struct under_store *under_store;
   struct directory_load *loads; /* of mounted directories, the oldest first; loads.c */
   struct timer *load_timer;     /* NULL without an under-store */
-  int64_t load_complained_ns;   /* 0: never */
-  uint64_t load_complained_of;  /* checksum of the directory that was last complained of */
+  uint64_t load_complained_of;  /* checksum of the directory that was last complained of, */
+  int64_t load_complained_ns;   /* … and when; monotonic */
   struct flight *open;          /* the batch being made; NULL: none */
   struct flight *flights, *flights_end;
   size_t flight_count;

@@ -158,14 +158,9 @@ static bool is_live(const struct worker_registry *registry, const struct registe
   return worker->id != 0 && now_ns - worker->heard_ns <= registry->lease_ns;
 }
 
-static void forget_blocks(struct worker_registry *registry, struct registered_worker *worker) {
+static void forget(struct worker_registry *registry, struct registered_worker *worker) {
   if (worker->blocks > 0)
     take_all(registry, slot_of(registry, worker));
-  worker->blocks = 0;
-}
-
-static void forget(struct worker_registry *registry, struct registered_worker *worker) {
-  forget_blocks(registry, worker);
   *worker = (struct registered_worker){.address = worker->address};
 }
 
