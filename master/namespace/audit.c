@@ -4,12 +4,16 @@
 
 #include "master/primary/primary_internal.h"
 
+struct named_inode {
+  uint64_t inode, parent; /* the directory that names it */
+};
+
 struct audit {
   struct tables *tables;
   struct error *error;
   int status;
   struct hash_table found;   /* inodes met */
-  uint64_t *ahead, *parents; /* inodes still to be walked, and the directories that name them */
+  struct named_inode *ahead; /* still to be walked */
   size_t ahead_capacity, ahead_count;
   uint64_t parent;
   uint64_t edges;  /* of `parent`, so far */
@@ -30,13 +34,8 @@ static bool note(struct audit *audit, uint64_t inode) {
 }
 
 static void walk_later(struct audit *audit, uint64_t inode, uint64_t parent) {
-  if (audit->ahead_count == audit->ahead_capacity) {
-    audit->ahead_capacity = audit->ahead_capacity ? 2 * audit->ahead_capacity : 64;
-    audit->ahead = xrealloc(audit->ahead, audit->ahead_capacity * sizeof *audit->ahead);
-    audit->parents = xrealloc(audit->parents, audit->ahead_capacity * sizeof *audit->parents);
-  }
-  audit->parents[audit->ahead_count] = parent;
-  audit->ahead[audit->ahead_count++] = inode;
+  ARRAY_MAKE_ROOM(audit->ahead, audit->ahead_count, audit->ahead_capacity);
+  audit->ahead[audit->ahead_count++] = (struct named_inode){inode, parent};
 }
 
 static bool load(struct audit *audit, uint64_t inode, struct inode_record *record) {
@@ -99,11 +98,11 @@ static bool detached_found(void *context, struct text key, struct text value) {
 /* Everything below the inodes ahead. `counts`: a directory's number of children is right there. */
 static void walk(struct audit *audit, bool counts) {
   while (audit->ahead_count > 0 && audit->status == 0) {
-    const uint64_t inode = audit->ahead[--audit->ahead_count];
+    const uint64_t inode = audit->ahead[--audit->ahead_count].inode;
     struct inode_record record;
     if (!load(audit, inode, &record))
       continue;
-    if (counts && record.parent != audit->parents[audit->ahead_count])
+    if (counts && record.parent != audit->ahead[audit->ahead_count].parent)
       fail(audit, "an inode names another directory as its own than the one that names it", inode);
     if (record.is_file) {
       walk_blocks(audit, inode, &record.blocks, counts);
@@ -147,7 +146,6 @@ int primary_audit(struct primary *primary, struct error *error) {
   const int status = audit_tables(&audit);
   hash_table_free(&audit.found, sizeof(uint64_t));
   free(audit.ahead);
-  free(audit.parents);
   tables_trim(primary->tables);
   return status;
 }

@@ -36,8 +36,7 @@ bool batch_next(struct reader *reader, struct batch_row *row) {
   row->change = (enum row_change)(kind & 3);
   row->key = reader_text(reader);
   row->value = row->change == ROW_DELETE ? (struct text){0} : reader_text(reader);
-  if (row->table >= TABLES || row->key.size == 0 || row->key.size > STORE_KEY_LIMIT ||
-      row->value.size > UINT32_MAX)
+  if (row->table >= TABLES || row->key.size == 0 || row->key.size > STORE_KEY_LIMIT)
     reader->failed = true;
   return !reader->failed;
 }

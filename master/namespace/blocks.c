@@ -90,8 +90,6 @@ enum answer_code namespace_commit_block(struct namespace *space, const struct ar
     return ANSWER_NOT_FOUND;
   if (block.committed)
     return block.length == asked->length ? ANSWER_OK : ANSWER_INVALID;
-  if (namespace_is_lost(space))
-    return ANSWER_UNAVAILABLE;
   block.committed = true;
   block.length = asked->length;
   put_block(space, asked->block, &block, ROW_PUT);
@@ -110,7 +108,6 @@ bool namespace_drop_blocks(struct namespace *space, uint64_t inode, size_t *left
     struct block_record block;
     if (!get_block(space, chain->first, &block)) {
       namespace_corrupt(space->tables, "a block of a file");
-      chain->count = 0;
       return true;
     }
     const struct row_key key = block_key(chain->first);

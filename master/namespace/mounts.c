@@ -117,8 +117,7 @@ enum answer_code namespace_mount(struct namespace *space, const struct arguments
                      &(struct edge_record){.child = inode, .unloaded = true, .creator = space->op_id});
   struct reader reader = read_table(space);
   struct bytes row = {0};
-  if (reader_left(&reader) > 0)
-    bytes_append(&row, reader.at, reader_left(&reader));
+  bytes_append(&row, reader.at, reader_left(&reader));
   mount_encode(&row, &(struct listed_mount){asked->path, asked->destination, space->op_id});
   put_table(space, &row);
   bytes_free(&row);
@@ -171,8 +170,6 @@ enum answer_code namespace_persisted(struct namespace *space, const struct argum
   const bool below =
       mount_above(space, asked->path, &mount) && path_lies_under(asked->destination, mount.directory);
   namespace_load_inode(space, place.child.child, &record);
-  if (namespace_is_lost(space))
-    return ANSWER_UNAVAILABLE;
   if (!below || !record.completed)
     return ANSWER_INVALID;
   record.persisted = true;
@@ -278,7 +275,6 @@ static bool load_end(struct namespace *space, uint64_t directory, struct text pa
   if (!open_directory(space, directory, &record))
     return namespace_is_lost(space);
   record.unloaded = false;
-  record.source = (struct text){0};
   namespace_put_inode(space, directory, &record, ROW_PUT);
   /* Spares those who come by a look at the inode, if the directory was not moved meanwhile. */
   struct path_place place;

@@ -171,8 +171,6 @@ enum answer_code namespace_resolve_parent(struct namespace *space, struct text p
       if (!parents || tables_missed(space->tables) > 0)
         return ANSWER_NOT_FOUND;
       place->missing = whole;
-      while (path_next(&rest, &place->name))
-        continue;
       return ANSWER_OK;
     }
     whole = rest;

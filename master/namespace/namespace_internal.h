@@ -31,7 +31,7 @@ bool namespace_end(struct namespace *space, const struct namespace_mark *mark);
 /* Where a path leads: the directory that holds its last component, and what is there. */
 struct path_place {
   uint64_t parent;          /* the deepest directory that exists */
-  struct text name;         /* the last component; empty: the path is "/" */
+  struct text name;         /* the last component, or the first missing one; empty: the path is "/" */
   struct text missing;      /* the path from the first missing directory on; empty: none is missing */
   bool found;               /* something is at the path */
   struct edge_record child; /* … this */

@@ -17,7 +17,7 @@ struct overlay_row {
   uint32_t value_size, capacity; /* of `value` */
   uint16_t key_size;
   uint8_t table, change;
-  bool born_here;       /* the key was never in the tables before `batch` */
+  bool born_here;       /* of a row of the open batch: its key was never in the tables before */
   unsigned char *value; /* behind the key, or elsewhere once it has outgrown that place */
   unsigned char bytes[];
 };
@@ -25,7 +25,7 @@ struct overlay_row {
 /* What a row was before a change that may be taken back. */
 struct former {
   struct overlay_row *row;
-  bool added, born_here;
+  bool added;
   uint8_t change;
   uint32_t value_size;
   size_t value_at; /* in `former_values` */
@@ -190,7 +190,6 @@ static void note_former(struct overlay *overlay, struct overlay_row *row, bool a
   ARRAY_MAKE_ROOM(overlay->former, overlay->former_count, overlay->former_capacity);
   overlay->former[overlay->former_count++] = (struct former){.row = row,
                                                              .added = added,
-                                                             .born_here = row->born_here,
                                                              .change = row->change,
                                                              .value_size = row->value_size,
                                                              .value_at = overlay->former_values.size,
@@ -221,7 +220,6 @@ static void restore(struct overlay *overlay, const struct former *former) {
     drop_row(overlay, row);
     return;
   }
-  row->born_here = former->born_here;
   row->change = former->change;
   row->batch = former->batch;
   row->value_size = former->value_size; /* its room never shrinks */

@@ -135,8 +135,6 @@ static void read_list(struct read_view *view, const struct edge_record *edge, st
   bytes_clear(&listing->names);
   const struct row_key prefix = inode_key(edge->child);
   tables_scan(tables, TABLE_EDGES, key_text(&prefix), (struct text){0}, add_entry, listing);
-  if (tables_missed(tables) > 0)
-    return;
   if (listing->count != record.child_count)
     namespace_corrupt(tables, "a directory");
   /* The names have their place now that all of them are there. */

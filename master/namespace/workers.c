@@ -141,8 +141,6 @@ void namespace_read_workers(struct tables *tables, struct reply *reply, struct l
   bytes_clear(&listing->names);
   tables_scan(tables, TABLE_WORKERS, text_make(&prefix, 1), (struct text){0}, add_worker,
               &(struct workers_read){tables, listing});
-  if (tables_missed(tables) > 0)
-    return;
   const char *address = (const char *)listing->names.data;
   for (size_t i = 0; i < listing->worker_count; i++) {
     listing->workers[i].address.data = address;
