@@ -165,6 +165,9 @@ Test(bounds, every_worker_is_listed_with_its_last_registration) {
         cr_assert(outcome.status == ANSWER_OK && outcome.version == run && outcome.repeated == twice);
         cr_assert(!outcome.stateless && (overlay_open_size(f.overlay) == 0) == twice);
       }
+    DO(CREATE, numbered("/", worker));
+    commit();
+    look(AT(LIST, "/")); /* leaves names in the listing */
     const struct reply reply = look(AT(WORKERS, "/"));
     cr_assert(reply.answer.code == ANSWER_OK && reply.worker_count == worker);
     for (size_t i = 0; i < worker; i++) {
@@ -229,6 +232,36 @@ Test(bounds, mounts_lie_neither_in_each_other_nor_in_each_others_directories) {
             text_equal(reply.mounts[1].directory, text_of("/v")));
 }
 
+Test(bounds, a_mount_is_made_where_a_directory_could_be) {
+  DO(CREATE, "/f");
+  cr_assert_eq(evaluate(AT(MOUNT, "/f", TO("/u"))).status, ANSWER_EXISTS);
+  cr_assert_eq(evaluate(AT(MOUNT, "/f/m", TO("/u"))).status, ANSWER_NOT_DIRECTORY);
+  cr_assert_eq(evaluate(AT(MOUNT, "/d/m", TO("/u"))).status, ANSWER_NOT_FOUND);
+}
+
+Test(bounds, a_rename_into_a_mount_is_refused_without_loading_it) {
+  DO(CREATE, "/f");
+  mount("/m", "/u");
+  cr_assert(evaluate(AT(RENAME, "/f", TO("/m/f"))).status == ANSWER_INVALID && f.space.unloaded.inode == 0);
+}
+
+Test(bounds, a_name_of_the_under_store_is_loaded_if_a_path_may_have_it) {
+  static const struct {
+    struct text name;
+    bool loaded;
+  } cases[] = {{TEXT("a"), true},  {TEXT(".a"), true},  {TEXT("..."), true},    {TEXT("\xc3\xa9"), true},
+               {TEXT("."), false}, {TEXT(".."), false}, {TEXT("a\xff"), false}, {TEXT("a/b"), false}};
+  const uint64_t directory = mount("/m", "/u");
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    size_t taken, left_out = 0;
+    namespace_load(&f.space, directory, &(struct under_store_entry){.name = cases[i].name}, 1, &taken,
+                   &left_out);
+    cr_assert(left_out == !cases[i].loaded && (overlay_open_size(f.overlay) > 0) == cases[i].loaded,
+              "name %zu", i);
+    commit();
+  }
+}
+
 Test(bounds, a_mount_with_one_name_is_reclaimed_and_takes_no_more_meanwhile) {
   const uint64_t directory = mount("/m", "/u");
   load_whole(directory, 1, "/m");
@@ -249,7 +282,8 @@ Test(bounds, a_mutation_that_meets_an_unloaded_directory_changes_nothing_and_hin
                                      AT(COMPLETE, "/m/d/x"), AT(ADD_BLOCK, "/m/d/x"),
                                      AT(DELETE, "/m/d"),     AT(DELETE, "/m/d/x", .asked.recursive = true),
                                      AT(SET, "/m/d"),        AT(RENAME, "/m/f", TO("/m/d/x")),
-                                     BATCH(items, 2),        AT(PERSISTED, "/m/d/x", TO("/u/x"))};
+                                     BATCH(items, 2),        AT(PERSISTED, "/m/d/x", TO("/u/x")),
+                                     AT(DELETE, "/m/d/x"),   AT(SET, "/m/d/x")};
   for (size_t i = 0; i < ARRAY_SIZE(requests); i++) {
     evaluate(requests[i]);
     const struct unloaded *unloaded = &f.space.unloaded;
@@ -264,9 +298,13 @@ Test(bounds, a_mutation_that_meets_an_unloaded_directory_changes_nothing_and_hin
   evaluate(requests[0]);
   cr_assert(namespace_load_end(&f.space, other, text_of("/n")));
   evaluate(requests[0]);
+  cr_assert(!namespace_load_end(&f.space, other, text_of("/n")), "it is loaded");
+  evaluate(requests[0]);
   DO(DELETE, "/m/d", .asked.recursive = true);
+  cr_assert_eq(f.space.unloaded.inode, 0);
   commit();
-  cr_assert_eq(look(AT(LIST, "/n")).answer.entry_count, 2);
+  cr_assert(look(AT(LIST, "/n/d")).answer.code == ANSWER_UNAVAILABLE && f.listing.unloaded.inode != 0);
+  cr_assert(look(AT(LIST, "/n")).answer.entry_count == 2 && f.listing.unloaded.inode == 0);
   const struct reply file = look(AT(STAT, "/n/f"));
   cr_assert(file.answer.completed && file.answer.length == 7 && file.answer.version == 2);
 }

@@ -122,6 +122,19 @@ Test(cold_work, an_operation_reads_the_rows_that_it_needs_in_few_tries_and_a_try
   }
 }
 
+/* What follows from a row that is missing, or from none at all, is not fetched. */
+Test(cold_work, nothing_is_fetched_on_a_guess) {
+  make_tree();
+  make_cold();
+  is_remembered(OP(1, 0));
+  tables_try(f.tables, NULL);
+  answer_to(AT(MKDIR, "/a/x/y", .asked.parents = true));
+  cr_assert_eq(tried(), 1, "/a; not the root, in which it would be made if it were not there");
+  f.space.under_store = NULL;
+  tables_try(f.tables, NULL);
+  cr_assert(answer_to(AT(MOUNT, "/n", TO("/v"))) == ANSWER_INVALID && tried() == 0);
+}
+
 Test(cold_work, no_directory_is_called_unloaded_by_a_try_that_has_missed_something) {
   make_tree();
   make_cold();
@@ -144,6 +157,17 @@ Test(cold_work, a_report_goes_up_once_from_a_directory_that_blocks_share) {
   const uint64_t before = lookups();
   look(AT(WORKER_REPORT, "", .report = {.held = blocks, .held_count = 2}));
   cr_assert_leq(lookups() - before, 2 * 2 + 2, "each block and its file; /a/b and /a");
+}
+
+Test(cold_work, a_reservation_looks_at_each_number_once) {
+  DO(SET, "/", .op_id = OP(20, 1));
+  commit();
+  uint64_t before = lookups();
+  cr_assert_eq(reserve(30).first_client, 21);
+  const uint64_t past_one = lookups() - before;
+  before = lookups();
+  reserve(50);
+  cr_assert_leq(past_one, lookups() - before);
 }
 
 Test(cold_work, a_floor_that_rises_a_little_looks_rows_up_and_one_that_rises_far_scans_up_to_itself) {

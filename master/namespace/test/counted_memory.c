@@ -1,6 +1,8 @@
 #include "counted_memory.h"
 
 #include <malloc.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 void *__real_malloc(size_t size);
@@ -13,6 +15,8 @@ void *__wrap_calloc(size_t count, size_t size);
 void *__wrap_realloc(void *memory, size_t size);
 char *__wrap_strdup(const char *text);
 void __wrap_free(void *memory);
+
+#define FREED 0xdd /* each byte of what is */
 
 static struct counted_memory counted;
 
@@ -49,9 +53,27 @@ char *__wrap_strdup(const char *text) {
   return taken(__real_strdup(text));
 }
 
+/* Keeps a block until the next one comes, and returns the one before. The address sanitizer does that
+ * better. */
+static void *held_back(void *memory) {
+#ifdef __SANITIZE_ADDRESS__
+  return memory;
+#else
+  static unsigned char *held;
+  unsigned char *const before = held;
+  if (before && (before[0] != FREED || memcmp(before, before + 1, malloc_usable_size(before) - 1) != 0)) {
+    fputs("memory was written to after it was freed\n", stderr);
+    abort();
+  }
+  held = memory;
+  return before;
+#endif
+}
+
 void __wrap_free(void *memory) {
+  if (!memory)
+    return;
   given_back(memory);
-  if (memory)
-    memset(memory, 0xdd, malloc_usable_size(memory));
-  __real_free(memory);
+  memset(memory, FREED, malloc_usable_size(memory));
+  __real_free(held_back(memory));
 }

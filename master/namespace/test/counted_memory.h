@@ -1,5 +1,6 @@
 /* counted_memory.h: stands between a test program of one thread and malloc(), so that a case can say that
- * nothing is left, or that nothing grows, in every build. What is freed is overwritten first. */
+ * nothing is left, or that nothing grows, in every build. What is freed is overwritten first, and
+ * the program aborts if it is written to before the next free(). */
 #ifndef ASSAY_MASTER_NAMESPACE_TEST_COUNTED_MEMORY_H
 #define ASSAY_MASTER_NAMESPACE_TEST_COUNTED_MEMORY_H
 

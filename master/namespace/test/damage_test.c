@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "counted_memory.h"
+#include "master/bugs.h"
 #include "master/namespace/namespace_internal.h"
 #include "master/primary/primary_internal.h"
 
@@ -195,6 +196,8 @@ static uint64_t answer_to(size_t question) {
                            s.space.counters.blocks};
   struct bytes effects = {0};
   bytes_append(&effects, told, sizeof told);
+  for (size_t i = 0; i < answer->entry_count; i++)
+    bytes_append_le64(&effects, answer->entries[i].creator);
   overlay_seal(s.overlay, &effects);
   const struct error *failed = tables_failed(s.tables);
   if (failed && (failed->code != ERR_CORRUPT || !strstr(failed->message, "cannot be read from the tables")))
@@ -389,6 +392,13 @@ static const char *break_the_tree(size_t way) {
   case 10:
     s.space.counters.blocks++;
     return "4 blocks are counted, but the files have 3";
+  case 11:
+    namespace_make(&s.space, &(struct path_place){.parent = B, .name = TEXT("f")}, true, OP(50), false);
+    namespace_delete_edge(&s.space, B, text_of("f"));
+    namespace_change_directory(&s.space, B, -1);
+    namespace_put_edge(&s.space, GONE_FILE, text_of("f"),
+                       &(struct edge_record){.child = s.space.counters.next_inode - 1});
+    return "11 inodes are counted, but 10 can be reached"; /* nothing is below a file */
   default:
     return NULL;
   }
@@ -401,6 +411,78 @@ Test(damage, the_audit_names_the_first_thing_that_is_wrong) {
     cr_expect(audit() == ERR_CORRUPT && strstr(s.error.message, words), "%s", s.error.message);
   }
   close_tables();
+}
+
+/* Opens the tables with a row that no encoder made. */
+static void open_spoiled(enum table table, struct row_key key) {
+  open_whole();
+  put_row(table, key, text_of("\1"));
+  commit();
+}
+
+static void close_failed(void) {
+  cr_expect(tables_failed(s.tables) && overlay_open_size(s.overlay) == 0);
+  close_tables();
+}
+
+Test(damage, nothing_is_taken_away_or_told_because_of_a_row_that_cannot_be_read) {
+  open_spoiled(TABLE_EDGES, edge_key(GONE, text_of("a"))); /* before a sound one */
+  namespace_reclaim(&s.space);
+  close_failed();
+  open_spoiled(TABLE_OPERATIONS, client_key(CLIENT));
+  s.space.counters = (struct counters){.next_client = CLIENT + 1, .clock_ns = UINT64_MAX / 2};
+  namespace_expire(&s.space);
+  close_failed();
+  struct listing listing = {0};
+  struct reply reply;
+  open_spoiled(TABLE_BLOCKS, block_key(held[0]));
+  namespace_read(s.tables,
+                 &(struct request){AT(WORKER_REPORT, ""), .report = {.held = held, .held_count = 1}}, &reply,
+                 &listing);
+  cr_expect_eq(reply.gone_count, 0);
+  close_failed();
+  open_spoiled(TABLE_WORKERS, worker_key(2));
+  namespace_read(s.tables, &(struct request){AT(WORKERS, "")}, &reply, &listing);
+  cr_expect_eq(reply.worker_count, 0);
+  close_failed();
+  listing_free(&listing);
+}
+
+/* Its floor says what must never be done again. */
+Test(damage, an_operation_of_a_client_whose_row_cannot_be_read_fails_the_tables) {
+  open_spoiled(TABLE_OPERATIONS, client_key(CLIENT));
+  namespace_evaluate(&s.space, &(struct request){AT(SET, "/b"), .op_id = OP(50)},
+                     &(struct namespace_outcome){0});
+  cr_expect(tables_failed(s.tables));
+  close_tables();
+}
+
+Test(damage, a_report_does_not_go_up_from_an_inode_that_cannot_be_read, .timeout = 60) {
+  open_whole();
+  namespace_put_inode(
+      &s.space, D, &(struct inode_record){.version = 1, .parent = D, .unloaded = true, .source = TEXT("/u")},
+      ROW_PUT);
+  s.space.scratch.size--;
+  put_row(TABLE_INODES, inode_key(D), text_of_bytes(&s.space.scratch));
+  commit();
+  struct listing listing = {0};
+  namespace_read(s.tables,
+                 &(struct request){AT(WORKER_REPORT, ""), .report = {.held = held, .held_count = 1}},
+                 &(struct reply){0}, &listing);
+  close_failed();
+}
+
+Test(damage, where_entries_may_contradict_a_file_is_reclaimed_without_a_block_that_is_missing) {
+  journal_may_contradict = true;
+  open_whole();
+  const struct row_key key = block_key(OP(9));
+  namespace_delete(&s.space, TABLE_BLOCKS, &key);
+  s.space.counters.blocks--;
+  commit();
+  reclaim_all();
+  cr_expect(!tables_failed(s.tables) && s.space.counters.blocks == 2);
+  cr_expect_eq(audit(), 0, "%s", s.error.message);
+  journal_may_contradict = false;
 }
 
 Test(damage, the_audit_passes_a_wide_directory_and_what_is_half_reclaimed) {

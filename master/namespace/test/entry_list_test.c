@@ -167,6 +167,56 @@ Test(entry_list, keeps_its_order_when_chunks_are_split_before_others) {
   entry_memory_release(memory);
 }
 
+/* A name of up to 204 bytes; they are in the order of their numbers. */
+static struct list_entry uneven(size_t number) {
+  static char name[256];
+  const int size = snprintf(name, sizeof name, "%03zu%0*d", number, 1 + (int)(number % 5) * 50, 0);
+  return (struct list_entry){.name = text_make(name, (size_t)size)};
+}
+
+Test(entry_list, has_no_empty_chunk_and_counts_its_memory_however_the_size_of_chunks_changes) {
+  enum { COUNT = 100 };
+  struct random random;
+  random_seed(&random, 1);
+  struct entry_memory *memory = entry_memory_new();
+  for (int round = 0; round < 20; round++) {
+    struct entry_list *list = entry_list_new(memory);
+    for (size_t step = 0; step < 3 * COUNT; step++) {
+      if (step % 25 == 0)
+        memory->chunk_bytes = (size_t)1 << random_below(&random, 13);
+      const struct list_entry entry = uneven(step < COUNT / 2 ? 2 * step : step * 37 % COUNT);
+      if (step < COUNT / 2)
+        entry_list_append(list, &entry);
+      else if (step < 2 * COUNT)
+        entry_list_put(list, &entry);
+      else
+        entry_list_remove(list, entry.name);
+      for (size_t i = 0; i < list->chunk_count; i++)
+        if (entry_list_chunk(list, i).size == 0)
+          cr_assert_fail("round %d, step %zu", round, step);
+      if (step >= 2 * COUNT && list->count != 3 * COUNT - 1 - step)
+        cr_assert_fail("%zu names at step %zu", list->count, step);
+    }
+    cr_assert_eq(list->chunk_count, 0);
+    entry_list_release(list);
+    cr_assert_eq(memory->bytes, 0);
+  }
+  entry_memory_release(memory);
+}
+
+Test(entry_list, a_chunk_that_is_too_large_is_split_down_to_single_entries) {
+  struct entry_memory *memory = entry_memory_new();
+  memory->chunk_bytes = 1;
+  struct entry_list *list = entry_list_new(memory);
+  for (size_t i = 0; i < 20; i++) {
+    const struct list_entry entry = uneven(i * 7 % 10);
+    entry_list_put(list, &entry);
+    cr_assert_eq(list->chunk_count, list->count);
+  }
+  entry_list_release(list);
+  entry_memory_release(memory);
+}
+
 /* -- what it costs -- */
 
 #define CHUNK (16u << 10)
@@ -207,6 +257,7 @@ Test(entry_list, a_chunk_ends_at_16_kib_and_is_halved_above_twice_that) {
   entry_list_share(list);
   entry_list_remove(list, wide(5002000).name);
   cr_assert_eq(entry_list_chunk(list, 20).data, own, "what nobody else keeps is changed in its place");
+  cr_assert_eq(entry_list_share(list)->count, list->count);
   entry_list_release(list);
   cr_assert_eq(memory->bytes, 0);
   entry_memory_release(memory);
@@ -254,7 +305,7 @@ Test(entry_list, tells_the_memory_that_it_takes_and_outlives_its_owner) {
     }
     const struct counted_memory now = counted_memory();
     const size_t taken = now.bytes - before.bytes;
-    if (taken < memory->bytes || taken > memory->bytes + 32 * (now.blocks - before.blocks) + sizeof *list)
+    if (taken < memory->bytes || taken > memory->bytes + 24 * (now.blocks - before.blocks) + sizeof *list)
       cr_assert_fail("%zu bytes, not %zu", memory->bytes, taken);
   }
   entry_memory_release(memory);

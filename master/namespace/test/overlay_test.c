@@ -176,6 +176,17 @@ static void put_row(struct overlay *overlay, uint64_t inode, size_t size) {
   overlay_put(overlay, TABLE_INODES, &key, ROW_PUT, text_make(value, size));
 }
 
+Test(overlay, the_first_batch_has_its_rows_like_any_other) {
+  struct overlay *overlay = overlay_new();
+  struct bytes batch = {0};
+  put_row(overlay, 1, 0);
+  overlay_seal(overlay, &batch);
+  overlay_release(overlay);
+  cr_assert(batch.size > 0 && overlay_is_empty(overlay));
+  bytes_free(&batch);
+  overlay_free(overlay);
+}
+
 Test(overlay, walks_every_row_with_the_prefix_and_frees_them_all) {
   enum { MANY = 60000 };
   const size_t blocks = counted_memory().blocks;

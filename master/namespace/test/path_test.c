@@ -1,5 +1,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "master/namespace/path.h"
 
@@ -112,6 +114,14 @@ Test(path, nothing_behind_its_end_is_looked_at) {
   cr_assert(!path_lies_under(text_make("/a/b", 2), text_of("/a")));
   cr_assert(!path_valid(text_make("/", 0)) && !path_valid(text_make("/..", 2)));
   cr_assert(path_valid(text_make("/a/", 2)) && path_valid(text_of("/a./.b")));
+  const size_t page = (size_t)sysconf(_SC_PAGESIZE);
+  char *pages = mmap(NULL, 2 * page, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  cr_assert(pages != MAP_FAILED && mprotect(pages + page, page, PROT_NONE) == 0);
+  const struct text whole = TEXT("/\xf0\x9f\x98\x80");
+  for (size_t size = 2; size <= whole.size; size++)
+    cr_assert_eq(path_valid(text_make(memcpy(pages + page - size, whole.data, size), size)),
+                 size == whole.size);
+  munmap(pages, 2 * page);
 }
 
 Test(path, a_fault_is_told_as_what_it_is) {

@@ -2,6 +2,7 @@
  * damage_test.c. */
 #include <criterion/criterion.h>
 
+#include "counted_memory.h"
 #include "master/namespace/batch.h"
 
 static struct bytes row;
@@ -48,6 +49,22 @@ Test(records, those_of_numbers_alone_have_one_size) {
   cr_assert(!client_decode(text_of_bytes(&row), &client), "no sequence is that high");
 }
 
+Test(records, a_file_may_have_blocks_a_source_and_a_value_at_once) {
+  const struct inode_record file = {.is_file = true,
+                                    .completed = true,
+                                    .version = 3,
+                                    .length = 300,
+                                    .blocks = {4, 5, 2, 0, 300},
+                                    .persisted = true,
+                                    .source = TEXT("/u/f"),
+                                    .value = TEXT("value")};
+  struct inode_record decoded;
+  inode_encode(&row, &file);
+  cr_assert(inode_decode(text_of_bytes(&row), &decoded) && decoded.persisted && decoded.length == 300);
+  cr_assert_arr_eq(&decoded.blocks, &file.blocks, sizeof file.blocks);
+  cr_assert(text_equal(decoded.source, file.source) && text_equal(decoded.value, file.value));
+}
+
 Test(records, a_mount_table_ends_with_a_mount) {
   mount_encode(&row, &(struct listed_mount){TEXT("/m"), TEXT("/u"), 300});
   for (size_t size = 0; size <= row.size; size++) {
@@ -56,6 +73,17 @@ Test(records, a_mount_table_ends_with_a_mount) {
     cr_assert(mount_decode(&reader, &mount) == (size == row.size) && !mount_decode(&reader, &mount));
     cr_assert_eq(reader.failed, size > 0 && size < row.size);
   }
+}
+
+Test(records, the_hash_of_a_state_tells_its_rows_and_each_counter) {
+  static const struct counters others[] = {
+      {1, 0, 0, 0, 0}, {0, 1, 0, 0, 0}, {0, 0, 1, 0, 0}, {0, 0, 0, 1, 0}, {0, 0, 0, 0, 1}};
+  const size_t blocks = counted_memory().blocks;
+  const uint64_t hash = state_hash(7, &(struct counters){0});
+  cr_assert_neq(state_hash(8, &(struct counters){0}), hash);
+  for (size_t i = 0; i < ARRAY_SIZE(others); i++)
+    cr_assert_neq(state_hash(7, &others[i]), hash, "counter %zu", i);
+  cr_assert_eq(counted_memory().blocks, blocks);
 }
 
 Test(records, an_entry_of_another_version_is_not_opened) {

@@ -69,7 +69,12 @@ void make_cold(void) {
 
 struct namespace_outcome evaluate(struct request request) {
   static uint64_t numbers[BATCH_ITEMS_LIMIT];
-  struct namespace_outcome outcome = {.numbers = numbers};
+  /* What a try in vain may have left there. */
+  struct namespace_outcome outcome = {.status = ANSWER_UNAVAILABLE,
+                                      .numbers = numbers,
+                                      .detached = true,
+                                      .stateless = true,
+                                      .repeated = true};
   if (request.op_id == 0)
     request.op_id = request.retry_floor = OP(1000, ++f.sequence);
   namespace_evaluate(&f.space, &request, &outcome);

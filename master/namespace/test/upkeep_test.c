@@ -85,6 +85,47 @@ Test(upkeep, numbers_that_were_taken_without_being_given_are_passed_over_and_nev
   cr_assert_eq(reserve(1).first_client, 11);
 }
 
+Test(upkeep, the_first_numbers_in_a_row_that_nobody_has_are_given) {
+  for (uint32_t taken = 0; taken < 1 << 7; taken += 2) /* a bit for each of the clients 1 to 6 */
+    for (uint32_t count = 1; count <= 3; count++, namespace_reset(&f.space)) {
+      for (uint32_t client = 1; client <= 6; client++)
+        if (taken >> client & 1)
+          evaluate(AT(SET, "/", .op_id = OP(client, 1)));
+      uint32_t first = 1;
+      while (taken >> first & ((1u << count) - 1))
+        first++;
+      const struct namespace_outcome outcome = reserve(count);
+      cr_assert(outcome.status == ANSWER_OK && !outcome.stateless && outcome.first_client == first,
+                "%u beside %#x", count, taken);
+    }
+}
+
+Test(upkeep, the_last_client_is_forgotten_up_to_its_last_sequence) {
+  f.space.counters.next_client = UINT32_MAX - 1;
+  const uint32_t client = reserve(1).first_client;
+  DO(SET, "/", .op_id = OP(client, UINT32_MAX));
+  commit();
+  f.space.counters.clock_ns = 4000 * NS_PER_S;
+  f.space.expire_next = client;
+  namespace_expire(&f.space);
+  commit();
+  cr_assert(!is_remembered(OP(client, 0)) && !is_remembered(OP(client, UINT32_MAX)));
+}
+
+Test(upkeep, a_single_client_that_was_missing_is_the_next_to_be_looked_at) {
+  reserve(3);
+  f.space.counters.clock_ns = 4000 * NS_PER_S;
+  make_cold();
+  f.limits.expire_clients = 1;
+  for (size_t step = 0; step < 6; step++) {
+    tables_try(f.tables, NULL);
+    namespace_expire(&f.space);
+    tried();
+    commit();
+    cr_assert_eq(f.rows[TABLE_OPERATIONS][ROW_DELETE], step % 2);
+  }
+}
+
 Test(upkeep, numbers_are_given_within_their_bounds) {
   for (size_t i = 0; i < 3; i++) {
     f.space.counters.next_client = i < 2 ? 1 : UINT32_MAX - 4;
