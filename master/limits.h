@@ -12,6 +12,7 @@
 #define CLIENT_IDLE_LIMIT_S 3600
 #define RECLAIM_INODES 64
 #define CHUNK_BYTES (16u << 10)
+#define IN_FLIGHT_LIMIT (32u << 20)
 
 struct master_limits {
   /* -- tables -- */
@@ -29,6 +30,7 @@ struct master_limits {
   size_t reclaim_inodes; /* detached directories and files of one step, RECLAIM_INODES at most, */
   size_t reclaim_rows;   /* … and edges and blocks */
   size_t expire_clients; /* looked at in one go */
+  size_t expire_bytes;   /* of a batch, beyond which no more of them are */
   size_t step_misses;    /* inodes or clients that a step of either has fetched for the next one */
   size_t floor_steps;    /* sequences that are looked up one by one when a client's floor rises */
   size_t retry_window;   /* answers kept of one client */
@@ -40,6 +42,7 @@ struct master_limits {
   size_t read_rounds;  /* confirmations on their way; reads that come meanwhile gather for the next */
   size_t chunk_bytes;  /* of a large listing, that are shared and copied as one */
   size_t load_bytes;   /* of an entry, beyond which no more names of a mounted directory go into it */
+  size_t open_loads;   /* mounted directories that are read at one time: each holds a piece */
   size_t expire_ms;    /* between two looks for clients that are idle */
   /* -- the Raft journal -- */
   size_t follower_entries; /* optimistically on the way to one follower */
@@ -48,6 +51,9 @@ struct master_limits {
   size_t log_write_bytes;  /* of one write of the log */
   size_t trailing_bytes;   /* payload kept behind a snapshot, for followers that lag a little */
   size_t confirm_rounds;   /* on their way; a call that comes meanwhile joins the next one */
+  size_t read_queries; /* of one follower that wait for a confirmation; more are dropped, and asked again */
+  size_t uncommitted_bytes; /* appended and not yet committed, beyond which no other entry is taken */
+  size_t log_bytes;         /* at which the log is cut, however few its entries */
 };
 
 /* `given`; for NULL, those of production. */
@@ -66,6 +72,7 @@ static inline const struct master_limits *master_limits(const struct master_limi
       .reclaim_inodes = RECLAIM_INODES,
       .reclaim_rows = 512,
       .expire_clients = 64,
+      .expire_bytes = 64 << 10,
       .step_misses = 8,
       .floor_steps = 256,
       .retry_window = RETRY_WINDOW,
@@ -76,6 +83,7 @@ static inline const struct master_limits *master_limits(const struct master_limi
       .read_rounds = 2,
       .chunk_bytes = CHUNK_BYTES,
       .load_bytes = 128 << 10,
+      .open_loads = 256,
       .expire_ms = 1000,
       .follower_entries = 64,
       .frame_bytes = 1 << 20,
@@ -83,6 +91,9 @@ static inline const struct master_limits *master_limits(const struct master_limi
       .log_write_bytes = 8 << 20,
       .trailing_bytes = 64 << 20,
       .confirm_rounds = 2,
+      .read_queries = 8,
+      .uncommitted_bytes = IN_FLIGHT_LIMIT,
+      .log_bytes = 256 << 20,
   };
   return given ? given : &production;
 }

@@ -12,7 +12,6 @@
 
 #include "master/primary/primary_internal.h"
 
-#define LISTINGS_OPEN 256                    /* at one time: each holds a piece */
 #define PATIENCE_NS (10 * NS_PER_S)          /* with the under-store, for one piece */
 #define COMPLAINT_INTERVAL_NS (5 * NS_PER_S) /* in the log */
 
@@ -153,7 +152,8 @@ static void begin_listings(struct primary *primary) {
   size_t open = 0;
   for (const struct directory_load *load = primary->loads; load; load = load->next)
     open += load->listing != NULL;
-  for (struct directory_load *load = primary->loads; load && open < LISTINGS_OPEN; load = load->next) {
+  const size_t most = tables_limits(primary->tables)->open_loads;
+  for (struct directory_load *load = primary->loads; load && open < most; load = load->next) {
     if (load->listing)
       continue;
     load->listing = primary->under_store->functions->list(primary->under_store, text_of_bytes(&load->source),

@@ -5,9 +5,6 @@
 
 #include "master/raft/driver.h"
 
-/* The log is cut when it is this large, however few its entries. */
-#define LOG_SIZE_LIMIT (UINT64_C(256) << 20)
-
 static void cut(struct driver *driver, uint64_t index, uint64_t term) {
   uint64_t kept = driver->options.snapshot_trailing < index ? index - driver->options.snapshot_trailing : 0;
   if (kept < wal_base_index(driver->wal))
@@ -44,7 +41,7 @@ void driver_compact(struct driver *driver) {
     driver->state_machine->make_durable(driver->state_machine->context);
   }
   const bool long_enough = driver->cut_wanted || index - driver->snapshot_index >= threshold ||
-                           wal_disk_size(driver->wal) > LOG_SIZE_LIMIT;
+                           wal_disk_size(driver->wal) > driver->options.limits->log_bytes;
   if (index > driver->snapshot_index && long_enough && !driver_log_is_needed(driver))
     cut(driver, index, term);
   driver->cut_wanted &= driver_log_is_needed(driver);

@@ -24,8 +24,6 @@
 #include "master/raft/wal.h"
 #include "master/raft/wire.h"
 
-/* Appended and not yet committed, bytes. */
-#define IN_FLIGHT_LIMIT (32u << 20)
 /* Frames that wait for a term to become durable, bytes in all. */
 #define HELD_LIMIT (1u << 20)
 /* Rejections that tell of a lost disk before a snapshot is taken for it: the first may be a late frame. */

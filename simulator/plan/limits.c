@@ -39,11 +39,19 @@
   LIMIT(load_bytes, 1, 1 << 20, 256)                                                                         \
   LIMIT(expire_ms, 1, MOST, 20)
 
+/* Those behind which little lies: few plans have them small. */
+#define RARE_LIMITS(LIMIT)                                                                                   \
+  LIMIT(expire_bytes, 1, MOST, 256)                                                                          \
+  LIMIT(open_loads, 1, MOST, 3)                                                                              \
+  LIMIT(read_queries, 1, MOST, 3)                                                                            \
+  LIMIT(uncommitted_bytes, 1, MOST, 2048)                                                                    \
+  LIMIT(log_bytes, 1, MOST, 65536)
+
 #define AS_PARAMETER(name, low, high, small)                                                                 \
   {#name, PARAMETER_U64, offsetof(struct master_limits, name), low, high, true},
 #define AS_SMALL(name, low, high, small) small,
 
-const struct parameter limit_parameters[] = {LIMITS(AS_PARAMETER)};
+const struct parameter limit_parameters[] = {LIMITS(AS_PARAMETER) RARE_LIMITS(AS_PARAMETER)};
 const size_t limit_parameter_count = ARRAY_SIZE(limit_parameters);
 _Static_assert(ARRAY_SIZE(limit_parameters) == sizeof(struct master_limits) / sizeof(size_t),
                "every limit of the master is a number of a plan");
@@ -56,7 +64,7 @@ struct master_limits limits_draw(struct random *random) {
   const double share = shares[random_below(random, ARRAY_SIZE(shares))];
   const double least = random_chance(random, 0.5) ? 0.7 : 0;
   struct master_limits limits = {0};
-  for (size_t i = 0; i < limit_parameter_count; i++) {
+  for (size_t i = 0; i < ARRAY_SIZE(small); i++) {
     const struct parameter *limit = &limit_parameters[i];
     const double drawn = draw_scale(random, limit->low, small[i]);
     if (random_chance(random, share))
@@ -75,6 +83,14 @@ struct master_limits limits_draw(struct random *random) {
   if (!random_chance(random, 0.35))
     limits.replay_bytes = 0;
   return limits;
+}
+
+void limits_draw_rare(struct master_limits *limits, struct random *random) {
+  static const double small[] = {RARE_LIMITS(AS_SMALL)};
+  const struct parameter *rare = limit_parameters + limit_parameter_count - ARRAY_SIZE(small);
+  for (size_t i = 0; i < ARRAY_SIZE(small); i++)
+    if (random_chance(random, 0.6))
+      parameter_set(&rare[i], limits, draw_scale(random, rare[i].low, small[i]));
 }
 
 struct master_limits limits_in_force(const struct master_limits *planned) {

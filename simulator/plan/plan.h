@@ -40,6 +40,8 @@ extern const size_t limit_parameter_count;
 
 /* Those of a seed. */
 struct master_limits limits_draw(struct random *random);
+/* Makes some of those small that limits_draw() leaves alone. */
+void limits_draw_rare(struct master_limits *limits, struct random *random);
 /* What a master is given: the numbers of production where the plan has 0. */
 struct master_limits limits_in_force(const struct master_limits *planned);
 
