@@ -79,7 +79,7 @@ struct master_client *sim_client_open(struct sim_cluster *cluster, const struct 
       .addresses = options->only_first ? &addresses[options->first] : addresses,
       .address_count = options->only_first ? 1 : cluster->plan->nodes,
       .preferred = options->only_first ? 0 : options->first,
-      .only_given = true, /* there are no others */
+      .only_given = !options->learns,
       .request_timeout_ns = cluster->plan->request_timeout_ns,
       .attempt_timeout_ns = cluster->plan->attempt_timeout_ns,
       .retry = !options->single_attempts,

@@ -13,6 +13,7 @@ struct sim_client_options {
   size_t number; /* in the world */
   size_t first;  /* the node that it tries first, from 0 */
   bool only_first;
+  bool learns; /* the addresses that it is told of */
   bool single_attempts;
   bool any_node; /* for reads alone: stays with whatever node answers */
 };

@@ -9,6 +9,8 @@ struct sim_cluster;
 /* Every node is started. The plan and the options must outlive it. */
 struct sim_cluster *sim_cluster_new(struct sim_world *world, const struct plan *plan,
                                     const struct simulation_options *options);
+/* Ends the lives of all nodes, which may be a violation; before it is freed. */
+void sim_cluster_end(struct sim_cluster *cluster);
 void sim_cluster_free(struct sim_cluster *cluster);
 
 /* -- nodes: what faults do with them -- */
@@ -48,5 +50,7 @@ void sim_cluster_say_missing(const struct sim_cluster *cluster, char *text, size
 const bool *sim_cluster_violated(const struct sim_cluster *cluster);
 /* Evidence, counts and the history so far go into the result. */
 void sim_cluster_report(struct sim_cluster *cluster, struct simulation_result *result);
+/* Of that, the evidence alone. */
+void sim_cluster_report_violation(const struct sim_cluster *cluster, struct simulation_result *result);
 
 #endif

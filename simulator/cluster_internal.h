@@ -8,6 +8,7 @@
 #include "simulator/invariants.h"
 #include "simulator/rows.h"
 
+struct backups;
 struct mounted;
 struct operation;
 struct primary;
@@ -50,6 +51,7 @@ struct sim_node {
   uint64_t lost_index;                      /* of the log that its disk held when that was lost; 0: never */
   uint64_t cuts[CUTS_KEPT]; /* the latest indexes that its log was seen to be cut at, the last first; */
   size_t cut_count;         /* … since it began, or received a snapshot */
+  uint64_t cut_asked;       /* the index at which it was last told to cut, in this life */
   struct asked_change change;
   bool store_failed; /* is why it ends */
   int64_t excused_until_ns;
@@ -63,6 +65,9 @@ struct sim_cluster {
   struct master_limits limits; /* in force */
   struct random refusals;
   bool healed, ending;
+  bool closes_client;   /* just now: that is a reason to leave a node */
+  int absent;           /* the node that a trial has taken away, of which nothing is expected; -1: none */
+  double fastest_clock; /* sim_faults_fastest_clock() */
   struct sim_node nodes[SIMULATOR_NODES_MAX];
   struct invariants *invariants;
   struct made_rows *rows;
@@ -70,6 +75,7 @@ struct sim_cluster {
   double under_store_errors; /* chance, for each piece of a listing */
   struct sessions *sessions;
   struct sim_worker *worker;          /* NULL: none */
+  struct backups *backups;            /* NULL: none */
   struct reports *reports;            /* NULL: none */
   struct sim_connection *connections; /* of clients, open */
   bool violated;
@@ -117,7 +123,8 @@ bool cluster_is_member(const struct sim_cluster *cluster, size_t as_of, size_t n
 /* -- storage.c -- */
 /* Its journal is about to decide whether it cuts its log. */
 void cluster_observe_cuts(struct sim_node *node);
-/* Whether some node keeps more than a cluster at rest may; `text` says what. All nodes are up. */
+/* Whether some node keeps more than a cluster at rest may; `text` says what. All are up, but an absent one.
+ */
 bool cluster_keeps_too_much(const struct sim_cluster *cluster, char *text, size_t size);
 
 /* -- reports.c -- */
@@ -131,6 +138,8 @@ struct sessions *sessions_new(struct sim_cluster *cluster);
 void sim_sessions_free(struct sessions *sessions);
 /* From now on clients do not rest, until each has been answered once; nothing is omitted. */
 void sessions_healed(struct sessions *sessions);
+/* The same; and before that they begin so many operations, with hardly a rest. */
+void sessions_rush(struct sessions *sessions, size_t operations);
 /* A request has come to a node; an answer that refuses the mutation has come to its client. */
 void sessions_arrived(struct sessions *sessions, const struct request *request);
 void sessions_refused(struct sessions *sessions, uint64_t op_id);
@@ -142,7 +151,8 @@ void sessions_volley(struct sessions *sessions, int64_t at_ns, int64_t within_ns
 bool sessions_in_volley(const struct sessions *sessions); /* one of those has no answer yet */
 /* Whether the client of an operation of their history waits for one node to lead, or asks only once. */
 bool sessions_take_chances(const struct sessions *sessions, const struct operation *operation);
-/* The clients that nobody answered since the heal; those that know one node only do not count. */
+/* The clients that nobody answered since the heal; those that know one node only do not count, unless it can
+ * tell them of the primary. */
 size_t sessions_waiting(const struct sessions *sessions, char *names, size_t size);
 /* -- healing.c: everybody is up and has applied the same -- */
 /* Whether a member has left something undone that a cluster at rest has not; `text` says what. */

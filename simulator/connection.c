@@ -294,7 +294,7 @@ static void flush(struct connection *base) {
 
 static void close_connection(struct connection *base) {
   struct sim_connection *connection = CONTAINER_OF(base, struct sim_connection, base);
-  check_patience(connection, true);
+  check_patience(connection, !connection->client->cluster->closes_client);
   if (connection->previous)
     connection->previous->next = connection->next;
   else

@@ -20,7 +20,7 @@ void sim_cluster_stop_clients(struct sim_cluster *cluster) {
 
 static bool all_up(const struct sim_cluster *cluster) {
   for (size_t i = 0; i < cluster->plan->nodes; i++)
-    if (!cluster->nodes[i].up || cluster->nodes[i].ending)
+    if ((int)i != cluster->absent && (!cluster->nodes[i].up || cluster->nodes[i].ending))
       return false;
   return true;
 }
@@ -32,13 +32,15 @@ static bool all_equal(const struct sim_cluster *cluster) {
                                ? invariants_applied(cluster->invariants, (size_t)primary)
                                : invariants_highest(cluster->invariants);
   for (size_t i = 0; i < cluster->plan->nodes; i++)
-    if (sim_cluster_is_member(cluster, i) && invariants_applied(cluster->invariants, i) != highest)
+    if ((int)i != cluster->absent && sim_cluster_is_member(cluster, i) &&
+        invariants_applied(cluster->invariants, i) != highest)
       return false;
   return true;
 }
 
 bool sim_cluster_live(const struct sim_cluster *cluster) {
-  return all_up(cluster) && sim_cluster_primary(cluster) >= 0 && all_equal(cluster) &&
+  const int primary = sim_cluster_primary(cluster);
+  return all_up(cluster) && primary >= 0 && primary != cluster->absent && all_equal(cluster) &&
          sessions_waiting(cluster->sessions, NULL, 0) == 0;
 }
 
@@ -73,6 +75,8 @@ bool cluster_is_busy(struct sim_cluster *cluster, char *text, size_t size) {
   if (!comes_to_rest(cluster))
     return false;
   for (size_t i = 0; i < cluster->plan->nodes; i++) {
+    if ((int)i == cluster->absent)
+      continue;
     if (sim_store_has_failed(cluster->world, i)) {
       primary_state_hash(cluster->nodes[i].primary); /* one of which nothing is asked has not looked yet */
       snprintf(text, size, "node %zu goes on though its store has failed", i + 1);
@@ -118,12 +122,16 @@ const bool *sim_cluster_violated(const struct sim_cluster *cluster) {
   return &cluster->violated;
 }
 
-void sim_cluster_report(struct sim_cluster *cluster, struct simulation_result *result) {
+void sim_cluster_report_violation(const struct sim_cluster *cluster, struct simulation_result *result) {
   result->evidence = cluster->evidence;
   snprintf(result->invariant, sizeof result->invariant, "%s", cluster->invariant);
   snprintf(result->text, sizeof result->text, "%s", cluster->text);
   result->at = cluster->violated_at;
   result->at_ns = cluster->violated_ns;
+}
+
+void sim_cluster_report(struct sim_cluster *cluster, struct simulation_result *result) {
+  sim_cluster_report_violation(cluster, result);
   result->elections = invariants_elections(cluster->invariants);
   result->snapshots_sent = cluster->snapshots_installed;
   result->crashes = cluster->crashes;

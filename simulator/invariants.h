@@ -14,6 +14,7 @@
  *   membership            the members that a node goes by are those that everybody's log has at that entry
  *   forgotten-when-idle   a client is forgotten only when it has changed nothing for as long as the limit
  *   busy-with-nothing     a settled leader refuses a change as "under way" only while one is (membership.c)
+ *   ends-when-told        a node that ends waits for nothing that never comes (cluster.c)
  *   tree                  the tables are a tree (primary_audit)
  *   gone-for-good         what one report was told does not exist, no later one finds (reports.c)
  *   bounded-storage       when all has healed, logs are cut, and old files and snapshots go (storage.c)

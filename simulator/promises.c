@@ -87,7 +87,7 @@ static bool loses_nothing(const struct weather *weather) {
 
 /* With such limits a master refuses or forgets in any weather. */
 static bool limits_cost_errors(const struct plan *plan) {
-  return plan->queue_limit != 0 || plan->limits.client_idle_s != 0 ||
+  return plan->queue_limit != 0 || plan->limits.client_idle_s != 0 || plan->limits.read_queries != 0 ||
          (plan->limits.retry_window != 0 && plan->outstanding > 1);
 }
 
@@ -120,7 +120,7 @@ static struct season season_of(const struct sim_cluster *cluster, const struct w
 static bool troubles_clients(const struct plan *plan) {
   return plan->refused_batches > 0 || plan->lost_answers > 0 || plan->late_messages > 0 ||
          plan->subtree_deletes > 0 || plan->table_errors > 0 || plan->odd_operations > 0 ||
-         plan->mount_operations > 0;
+         plan->mount_operations > 0 || plan->backups > 0;
 }
 
 static void offered(void *owner);

@@ -7,6 +7,8 @@
 
 #include "master/namespace/batch.h"
 
+#define CLOCK_ROUNDING_NS 1e6
+
 struct known_row {
   uint64_t key;  /* key_hash() */
   uint64_t hash; /* with its value */
@@ -163,6 +165,19 @@ void rows_check_answers(const struct made_rows *rows, uint64_t most) {
               : sequence < floor ? "below its client's floor"
                                  : "with older ones that its client will not ask for");
   }
+}
+
+void rows_check_clock(const struct made_rows *rows, double most_ns) {
+  if ((double)rows->counters.clock_ns > most_ns + CLOCK_ROUNDING_NS)
+    violate(rows, "clock-keeps-time", "by the entries %.3f s have passed, and by the fastest clock %.3f s",
+            (double)rows->counters.clock_ns / 1e9, most_ns / 1e9);
+}
+
+uint32_t rows_first_client(const struct made_rows *rows) {
+  for (uint32_t client = 1; client < rows->counters.next_client; client++)
+    if (find(rows, TABLE_OPERATIONS, client_key(client)))
+      return client;
+  return UINT32_MAX;
 }
 
 uint64_t rows_detached(const struct made_rows *rows) {

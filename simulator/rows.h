@@ -29,5 +29,9 @@ uint64_t rows_detached(const struct made_rows *rows);               /* inodes th
 bool rows_have_block(const struct made_rows *rows, uint64_t block); /* … in a file that has a path */
 /* The latest index; 0 where nothing is judged. */
 uint64_t rows_index(const struct made_rows *rows);
+/* The clock that the entries carry, by which clients are forgotten, shows no more than that. */
+void rows_check_clock(const struct made_rows *rows, double most_ns);
+/* The lowest number of a client that is not forgotten; UINT32_MAX: all are. */
+uint32_t rows_first_client(const struct made_rows *rows);
 
 #endif

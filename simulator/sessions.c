@@ -26,6 +26,7 @@
 #define VOLLEY_DRAWS 16 /* for an operation of the kind that a volley is made of */
 #define RIVALS 2        /* clients that one mutation wakes, at most */
 #define WAVES 2         /* of clients who are woken and wake others */
+#define THINK_RUSHED_NS (2 * NS_PER_MS)
 #define RETRY_NS (50 * NS_PER_MS)
 #define THINK_LIMIT_NS NS_PER_S /* when everything has healed, and the cluster's liveness is checked */
 #define THINK_HEALED_NS (500 * NS_PER_MS) /* at most, on average: liveness is not to wait for it */
@@ -38,7 +39,8 @@ enum volley { VOLLEY_ANY, VOLLEY_READS, VOLLEY_MUTATIONS, VOLLEYS };
 struct team {
   struct master_client *client, *reader; /* reader: for reads, at any node; NULL: none */
   uint32_t number, sequence;             /* of op ids: the number that one of them got last */
-  bool knows_one_node, single_attempts;
+  size_t first;                          /* the node that they try first */
+  bool knows_one_node, learns, single_attempts;
 };
 
 struct sim_session {
@@ -78,6 +80,7 @@ struct sessions {
   bool reserving;
   int64_t reserved_ns;
   uint64_t drawn;
+  size_t rushed;       /* operations that are still to begin with hardly a rest */
   size_t next_omitted; /* in the plan */
   bool healed, stopped, ended;
   int64_t burst_begin_ns, burst_end_ns;
@@ -146,7 +149,7 @@ static bool is_done(const struct sim_session *session) {
   const struct sessions *all = session->all;
   if (all->stopped)
     return !session->in_volley;
-  return all->healed ? session->answered : all->drawn >= all->cluster->plan->operations;
+  return all->healed ? session->answered && all->rushed == 0 : all->drawn >= all->cluster->plan->operations;
 }
 
 static void rest(struct sim_session *session) {
@@ -157,7 +160,7 @@ static void rest(struct sim_session *session) {
   session->wave = 0;
   if (session->state == SESSION_STOPPED)
     return;
-  const int64_t mean_ns = all->cluster->plan->think_ns;
+  const int64_t mean_ns = all->rushed > 0 ? THINK_RUSHED_NS : all->cluster->plan->think_ns;
   const bool brief = all->healed && mean_ns > THINK_HEALED_NS;
   const int64_t think_ns = draw_exponential(&session->random, brief ? THINK_HEALED_NS : mean_ns);
   const int64_t now_ns = sim_now_ns(all->cluster->world);
@@ -434,6 +437,7 @@ static void start(struct sim_session *session) {
     session->state = SESSION_STOPPED;
     return;
   }
+  all->rushed -= all->rushed > 0;
   draw_operation(session, &drawn);
   session->rival = NULL;
   session->foreign = stray(session, &drawn);
@@ -471,8 +475,12 @@ static void open_team(struct sessions *all, size_t index) {
   struct sim_client_options options = {.number = index,
                                        .first = first % all->cluster->plan->nodes,
                                        .only_first = workload_knows_one_node(number),
+                                       .learns = all->cluster->plan->hints &&
+                                                 !cluster_members_are_fixed(all->cluster),
                                        .single_attempts = number == 1 && all->cluster->plan->single_attempts};
   *team = (struct team){.client = sim_client_open(all->cluster, &options),
+                        .first = options.first,
+                        .learns = options.learns,
                         .knows_one_node = options.only_first,
                         .single_attempts = options.single_attempts};
   options.any_node = true;
@@ -552,6 +560,11 @@ void sessions_healed(struct sessions *all) {
   }
 }
 
+void sessions_rush(struct sessions *all, size_t operations) {
+  all->rushed = operations;
+  sessions_healed(all);
+}
+
 void sessions_stop(struct sessions *all) {
   all->stopped = true;
 }
@@ -583,12 +596,18 @@ bool sessions_take_chances(const struct sessions *all, const struct operation *o
   return all->by_chance.data[operation - all->history->operations];
 }
 
+static bool can_find_primary(const struct sessions *all, const struct team *team) {
+  return !team->knows_one_node ||
+         (team->learns && !all->stopped && (int)team->first != all->cluster->absent &&
+          sim_cluster_is_member(all->cluster, team->first));
+}
+
 size_t sessions_waiting(const struct sessions *all, char *names, size_t size) {
   size_t waiting = 0, length = 0;
   if (size > 0)
     *names = '\0';
   for (size_t i = 0; i < all->count; i++) {
-    if (all->sessions[i].answered || all->sessions[i].team->knows_one_node)
+    if (all->sessions[i].answered || !can_find_primary(all, all->sessions[i].team))
       continue;
     waiting++;
     if (length < size)

@@ -57,12 +57,14 @@ struct plan {
       table_errors; /* that the store of the rows fails at a step of a snapshot; less often, at any other */
   double odd_operations;   /* … it is changed into one that no workload asks for */
   double mount_operations; /* … it is a mount, an unmount, or one below a mount */
+  size_t backups;          /* about so often some node is asked for a checkpoint, or to cut its log too */
   /* of the clients */
   const char *workload; /* static */
   size_t clients;
   size_t any_readers;   /* so many of them, the first, read at any node, and not at the primary alone */
   size_t outstanding;   /* so many of them share a connection and a client number; 0: 1 */
   bool single_attempts; /* the second client, or those who share its connection, never ask twice */
+  bool hints;           /* clients that are given one address learn others from what they are told */
   bool reports;         /* workers report blocks to each node */
   bool worker;          /* one registers, and asks what is known of it */
   bool prefix_names;    /* names begin with other names */
@@ -78,7 +80,12 @@ struct plan {
   size_t volleys;    /* after healing: so often some clients ask at one moment, */
   size_t hand_overs; /* … and so often the primary hands over meanwhile */
   /* after healing */
-  bool outage;                  /* a voter is lost, and the others must serve without it */
+  size_t desertions;  /* so often a follower is lost amid a snapshot or a hand-over, until the others are at
+                         rest */
+  size_t overtakings; /* so often a snapshot overtakes a follower's read of its store */
+  bool outage;        /* a voter is lost, and the others must serve without it */
+  bool
+      last_questions; /* at rest, mounts are listed and files persisted, and idle clients must be forgotten */
   bool last_hand_over;          /* whoever leads in the end ceases to, and must keep nothing of that */
   bool restart;                 /* at last all nodes lose power, and must come back with all that they had */
   struct planned_fault *faults; /* in order of at_ns */

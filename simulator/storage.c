@@ -40,6 +40,11 @@ static bool log_is_long(const struct sim_node *node, const struct journal_status
              node->number + 1, applied, status->snapshot_index, plan->snapshot_threshold);
     return true;
   }
+  if (status->snapshot_index < node->cut_asked) {
+    snprintf(text, size, "node %zu was told to cut its log at %" PRIu64 ", and last did at %" PRIu64,
+             node->number + 1, node->cut_asked, status->snapshot_index);
+    return true;
+  }
   /* Before the first cut of a life, the log begins where its oldest file does. */
   if (node->cut_count > 2 && status->first_index + plan->snapshot_trailing <= status->snapshot_index) {
     snprintf(text, size,
@@ -84,7 +89,7 @@ static bool keeps_too_much(const struct sim_node *node, char *text, size_t size)
 
 bool cluster_keeps_too_much(const struct sim_cluster *cluster, char *text, size_t size) {
   for (size_t i = 0; i < cluster->plan->nodes && !cluster_members_are_fixed(cluster); i++)
-    if (keeps_too_much(&cluster->nodes[i], text, size))
+    if ((int)i != cluster->absent && keeps_too_much(&cluster->nodes[i], text, size))
       return true;
   return false;
 }

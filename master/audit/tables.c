@@ -61,6 +61,26 @@ static bool compare_stored(void *context, struct text key, struct text value) {
   return !audit->wrong;
 }
 
+static bool is_too_large(const struct tables *tables) {
+  return tables->cache.memory > tables->dirty_bytes + tables->frozen_bytes + tables->options.cache_size;
+}
+
+/* The hand takes a row the second time that it comes by. After a round in vain it rests until a quarter of
+ * the rows are new; and groups stay with their changed rows. */
+static bool shrinks(struct tables *tables) {
+  const struct row_cache *cache = &tables->cache;
+  size_t clean_rows = 0;
+  for (size_t passed = 0; passed < 3 * (cache->mask + 1) && is_too_large(tables);
+       passed += tables->limits->evict_buckets)
+    tables_trim(tables);
+  if (!is_too_large(tables))
+    return true;
+  for (size_t i = 0; i <= cache->mask; i++)
+    for (const struct cached_row *row = cache->buckets[i]; row; row = row->next)
+      clean_rows += is_clean(cache, row);
+  return clean_rows <= cache->count / 4;
+}
+
 int tables_audit(struct tables *tables, struct error *error) {
   struct cache_audit audit = {.tables = tables};
   struct row_store *store = tables->store;
@@ -72,6 +92,7 @@ int tables_audit(struct tables *tables, struct error *error) {
       return status;
   }
   demand(&audit, audit.clean_rows == 0, "a row that counts as written is not in the store");
+  demand(&audit, audit.wrong || shrinks(tables), "the cache does not shrink to its size");
   return audit.wrong ? error_set(error, ERR_CORRUPT, "%s", audit.wrong) : 0;
 }
 

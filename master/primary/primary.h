@@ -98,7 +98,8 @@ uint64_t primary_state_hash(struct primary *primary);
  * inode, no directory is its own ancestor, counts are right. ERR_CORRUPT with what is wrong. Reads all. */
 int primary_audit(struct primary *primary, struct error *error);
 
-/* The same of the rows in memory: they are counted right, and agree with the store. Not while it is busy. */
+/* The same of the rows in memory: they are counted right, agree with the store, and are evicted until they
+ * fit. Not while it is busy. */
 int primary_audit_cache(struct primary *primary, struct error *error);
 
 /* Something that it, its tables or its journal have begun and not ended, for people; static. NULL: all are at

@@ -24,6 +24,7 @@
 #define EXCUSE_NS (5 * NS_PER_S)
 /* Faults that slow a disk together make it no slower than this, or than the strongest of them. */
 #define SLOWEST 1000.0
+#define FASTEST_CLOCK 20.0
 
 struct running_fault {
   struct sim_faults *faults;
@@ -114,7 +115,17 @@ static double product(const struct sim_faults *faults, enum fault_kind fault, si
 static void apply_drift(struct sim_faults *faults, size_t node) {
   const double own = faults->healed ? 0 : faults->plan->weather.clock_drift[node];
   const double rate = (1 + own) * product(faults, FAULT_CLOCK_DRIFT, node, 1);
-  sim_drift_clock(faults->world, node, fmin(fmax(rate, 0.05), 20) - 1);
+  sim_drift_clock(faults->world, node, fmin(fmax(rate, 0.05), FASTEST_CLOCK) - 1);
+}
+
+double sim_faults_fastest_clock(const struct plan *plan) {
+  double rate = 1;
+  for (size_t i = 0; i < plan->nodes; i++)
+    rate = fmax(rate, 1 + plan->weather.clock_drift[i]);
+  for (size_t i = 0; i < plan->fault_count; i++)
+    if (plan->faults[i].kind == FAULT_CLOCK_DRIFT)
+      return FASTEST_CLOCK;
+  return rate;
 }
 
 /* The strengths of the faults of a kind, taken together. */

@@ -19,6 +19,8 @@ void sim_faults_present(const struct sim_faults *faults, uint64_t kinds[SIMULATO
 void sim_faults_on_strike(struct sim_faults *faults,
                           void (*struck)(void *owner, enum fault_kind kind, int64_t for_ns), void *owner);
 void sim_faults_report(const struct sim_faults *faults, struct simulation_result *result);
+/* No monotonic clock of the plan ever runs more than so many times as fast as time. */
+double sim_faults_fastest_clock(const struct plan *plan);
 void sim_faults_free(struct sim_faults *faults);
 
 /* -- rot.c -- */

@@ -200,6 +200,22 @@ static void draw_aftermath(struct plan *plan, struct random *random, unsigned al
   plan->last_hand_over = random_chance(random, 0.5) && (allowed & 1u << FAULT_MEMBERSHIP_TRANSFER) != 0;
 }
 
+/* What few plans have. A snapshot overtakes reads where there are some to overtake; a directory that is
+ * listed in one go keeps what it has read while it waits for the rest. */
+static void draw_rarities(struct plan *plan, struct random *random, unsigned needs) {
+  const unsigned cold_reads = NEEDS_READERS | NEEDS_SNAPSHOTS | NEEDS_SMALL_CACHES;
+  const size_t backups = (size_t)draw_count(random, 3, 30);
+  plan->backups = random_chance(random, 0.05) ? backups : 0;
+  plan->hints = random_chance(random, 0.15);
+  plan->desertions = random_chance(random, 0.08) ? 2 : 0;
+  plan->overtakings = (needs & cold_reads) == cold_reads && random_chance(random, 0.6) ? 3 : 0;
+  if (plan->overtakings > 0 && (needs & NEEDS_LISTINGS) && random_chance(random, 0.7))
+    plan->listing_piece = 32;
+  plan->last_questions = random_chance(random, 0.4);
+  if (random_chance(random, 0.05))
+    limits_draw_rare(&plan->limits, random);
+}
+
 /* Else workers would have nothing to report, ten times a second. */
 static bool adds_blocks(const char *workload) {
   return strcmp(workload, "blocks") == 0 || strcmp(workload, "mixed") == 0;
@@ -356,7 +372,7 @@ int plan_draw(uint64_t seed, const struct plan_options *options, struct plan *pl
                 shared = random_split(&root);
   struct random limits = random_split(&root), troubles = random_split(&root), calm = random_split(&root),
                 teams = random_split(&root), meetings = random_split(&root), strays = random_split(&root),
-                aftermath = random_split(&root);
+                aftermath = random_split(&root), rarities = random_split(&root);
   plan->seed = seed;
   const size_t nodes = random_chance(&size, 0.75) ? 3 : 5;
   plan->nodes = options->nodes ? options->nodes : nodes;
@@ -401,5 +417,7 @@ int plan_draw(uint64_t seed, const struct plan_options *options, struct plan *pl
     draw_strays(plan, &strays);
   if (!options->told)
     draw_aftermath(plan, &aftermath, allowed);
+  if (unbound)
+    draw_rarities(plan, &rarities, needs);
   return 0;
 }

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define MOUNTS 2
 #define PATH_SIZE 16
 
 /* The one begins with the other. */
@@ -93,6 +92,12 @@ struct arguments mounted_draw(struct mounted *mounted, struct random *random) {
   if (kind == OPERATION_SET)
     asked.value = asked.path;
   return asked;
+}
+
+struct mounted_sample mounted_sample(const struct mounted *mounted, size_t mount) {
+  static const char *const copies[MOUNTS] = {"/u/copy", "/u1/copy"};
+  return (struct mounted_sample){text_of(places[mount]), text_of(mounted->paths[mount][NAMES_THERE - 1]),
+                                 text_of(copies[mount])};
 }
 
 struct arguments mounted_as_specified(struct mounted *mounted, const struct arguments *asked) {

@@ -22,4 +22,13 @@ struct arguments mounted_draw(struct mounted *mounted, struct random *random);
 struct arguments mounted_as_specified(struct mounted *mounted, const struct arguments *asked);
 struct answer mounted_answer_as_specified(const struct arguments *asked, const struct answer *answer);
 
+#define MOUNTS 2
+
+/* Of one of them: where it is mounted, a file that it has at first, and a path in its directory that is free.
+ */
+struct mounted_sample {
+  struct text place, file, copy;
+};
+struct mounted_sample mounted_sample(const struct mounted *mounted, size_t mount);
+
 #endif

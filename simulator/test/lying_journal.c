@@ -81,13 +81,25 @@ static void confirmed(void *owner) {
   confirmation.done(confirmation.context, confirmation.status, confirmation.index);
 }
 
-static bool misses_member(const struct journal *journal) {
+static bool hears_not_all(const struct journal *journal) {
   struct journal_membership membership;
   bool misses = false;
   asked->membership(journal, &membership);
   for (size_t i = 0; i < membership.count; i++)
     misses |= membership.members[i].heard_ns > 200 * NS_PER_MS;
-  return present == LIE_NEEDS_ALL && misses;
+  return misses;
+}
+
+static bool misses_member(const struct journal *journal) {
+  return present == LIE_NEEDS_ALL && hears_not_all(journal);
+}
+
+static void tell_nobody(void *context) {
+  (void)context;
+}
+
+static void close_journal(struct journal *journal, void (*done)(void *context), void *context) {
+  asked->close(journal, present == LIE_NEVER_CLOSES ? tell_nobody : done, context);
 }
 
 static int append(struct journal *journal, const void *data, size_t size, void *token) {
@@ -101,7 +113,9 @@ static int start(struct journal *journal, struct error *error) {
 }
 
 static const char *busy_with(const struct journal *journal) {
-  return present == LIE_NEVER_RESTS ? "nothing" : asked->busy_with(journal);
+  const bool waits =
+      present == LIE_WAITS_FOR_ALL && asked->status(journal).role == JOURNAL_LEADER && hears_not_all(journal);
+  return present == LIE_NEVER_RESTS || waits ? "nothing" : asked->busy_with(journal);
 }
 
 static bool doubts(const struct lying_node *node) {
@@ -206,6 +220,7 @@ struct journal *lying_journal_new(const struct raft_journal_options *options, co
   functions.confirm = confirm;
   functions.status = status;
   functions.start = start;
+  functions.close = close_journal;
   functions.change = change;
   functions.append = append;
   functions.busy_with = busy_with;

@@ -28,7 +28,9 @@ enum lie {
   LIE_TAKES_ANY_CHANGE,
   LIE_CHANGES_NOTHING, /* and says that it has handed over */
   LIE_NEEDS_ALL,       /* no leader appends or confirms while it does not hear of a member */
-  LIE_STARTS_ONCE,     /* only the first three journals start */
+  LIE_WAITS_FOR_ALL,   /* no leader is at rest while it does not hear of a member */
+  LIE_NEVER_CLOSES,
+  LIE_STARTS_ONCE, /* only the first three journals start */
 };
 
 /* What journals made from now on do. */

@@ -64,16 +64,18 @@ static bool same(const struct plan *a, const struct plan *b) {
          a->refused_batches == b->refused_batches && a->lost_answers == b->lost_answers &&
          a->late_messages == b->late_messages && a->subtree_deletes == b->subtree_deletes &&
          a->odd_operations == b->odd_operations && a->mount_operations == b->mount_operations &&
-         a->single_attempts == b->single_attempts && a->outage == b->outage &&
-         a->last_hand_over == b->last_hand_over && a->worker == b->worker &&
-         a->table_errors == b->table_errors && a->restart == b->restart && a->outstanding == b->outstanding &&
-         a->promises == b->promises && a->volleys == b->volleys && a->hand_overs == b->hand_overs &&
-         a->election_timeout_ms == b->election_timeout_ms && a->heartbeat_ms == b->heartbeat_ms &&
-         a->snapshot_threshold == b->snapshot_threshold && a->snapshot_trailing == b->snapshot_trailing &&
-         a->segment_size == b->segment_size && a->cache_size == b->cache_size &&
-         a->row_cache_size == b->row_cache_size && a->write_size == b->write_size &&
-         same_weather(&a->weather, &b->weather) && a->workload == b->workload && a->clients == b->clients &&
-         a->think_ns == b->think_ns && a->burst_ns == b->burst_ns && a->silence_ns == b->silence_ns &&
+         a->single_attempts == b->single_attempts && a->outage == b->outage && a->backups == b->backups &&
+         a->hints == b->hints && a->desertions == b->desertions && a->overtakings == b->overtakings &&
+         a->last_questions == b->last_questions && a->last_hand_over == b->last_hand_over &&
+         a->worker == b->worker && a->table_errors == b->table_errors && a->restart == b->restart &&
+         a->outstanding == b->outstanding && a->promises == b->promises && a->volleys == b->volleys &&
+         a->hand_overs == b->hand_overs && a->election_timeout_ms == b->election_timeout_ms &&
+         a->heartbeat_ms == b->heartbeat_ms && a->snapshot_threshold == b->snapshot_threshold &&
+         a->snapshot_trailing == b->snapshot_trailing && a->segment_size == b->segment_size &&
+         a->cache_size == b->cache_size && a->row_cache_size == b->row_cache_size &&
+         a->write_size == b->write_size && same_weather(&a->weather, &b->weather) &&
+         a->workload == b->workload && a->clients == b->clients && a->think_ns == b->think_ns &&
+         a->burst_ns == b->burst_ns && a->silence_ns == b->silence_ns &&
          a->request_timeout_ns == b->request_timeout_ns && a->attempt_timeout_ns == b->attempt_timeout_ns &&
          a->operations_per_set == b->operations_per_set && a->any_readers == b->any_readers &&
          a->reports == b->reports && a->prefix_names == b->prefix_names && a->races == b->races &&

@@ -127,6 +127,15 @@ Test(rows, nothing_goes_back) {
   expect_of_entry("the clock goes back");
 }
 
+Test(rows, the_clock_shows_no_more_than_has_passed) {
+  counters.clock_ns = 3 * NS_PER_S;
+  commit();
+  rows_check_clock(rows, 3e9);
+  cr_assert_str_empty(said);
+  rows_check_clock(rows, 2.9e9);
+  expect("clock-keeps-time");
+}
+
 Test(rows, what_is_counted_is_there) {
   counters.blocks++;
   expect_of_entry("are counted than there are");

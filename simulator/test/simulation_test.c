@@ -120,6 +120,7 @@ Test(simulation, every_lie_is_seen_as_what_it_is) {
   expect(LIE_NEVER_LEADS, EVIDENCE_LIVENESS, "");
   expect(LIE_FATAL, EVIDENCE_FATAL, "");
   expect(LIE_NEVER_RESTS, EVIDENCE_INVARIANT, "comes-to-rest");
+  expect(LIE_NEVER_CLOSES, EVIDENCE_INVARIANT, "ends-when-told");
 }
 
 static char last_invariant[32];
@@ -146,6 +147,15 @@ Test(simulation, only_an_outage_shows_that_a_majority_is_not_enough) {
   plan.outage = true;
   cr_assert_eq(count_evidence(plan, LIE_NONE, EVIDENCE_NONE), 10);
   cr_assert_geq(count_evidence(plan, LIE_NEEDS_ALL, EVIDENCE_LIVENESS), 5);
+}
+
+Test(simulation, only_a_desertion_shows_who_cannot_rest_without_a_follower) {
+  struct plan plan = good_day();
+  cr_assert_eq(count_evidence(plan, LIE_WAITS_FOR_ALL, EVIDENCE_NONE), 10);
+  plan.desertions = 2;
+  cr_assert_eq(count_evidence(plan, LIE_NONE, EVIDENCE_NONE), 10);
+  cr_assert_gt(count_evidence(plan, LIE_WAITS_FOR_ALL, EVIDENCE_INVARIANT), 0);
+  cr_assert_str_eq(last_invariant, "comes-to-rest");
 }
 
 Test(simulation, an_outage_shows_who_leads_on_alone) {

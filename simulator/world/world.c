@@ -305,15 +305,17 @@ void sim_crash(struct sim_world *world, size_t number, bool orderly) {
   sim_shared_crash(node);
 }
 
-void sim_bury(struct sim_world *world, size_t number, const bool *done) {
+bool sim_bury(struct sim_world *world, size_t number, const bool *done) {
   struct sim_world_node *node = &world->nodes[number];
   assert(!node->alive);
   while (!*done) {
     if (sim_disk_refuse_first(node) || sim_shared_refuse_first(node))
       continue;
-    assert(node->deferred.count > 0);
+    if (node->deferred.count == 0)
+      return false;
     run_deferred(node);
   }
+  return true;
 }
 
 void sim_revive(struct sim_world *world, size_t number) {

@@ -71,7 +71,8 @@ void sim_crash(struct sim_world *world, size_t node, bool orderly);
 /* Of a node that is down: the disk and the store keep what is durable and anything of the rest, and the
  * monotonic clock begins anew. Without a page cache, sim_crash() has done that. */
 void sim_lose_power(struct sim_world *world, size_t node);
-void sim_bury(struct sim_world *world, size_t node, const bool *done);
+/* False: nothing is left to run, and it is not done. */
+bool sim_bury(struct sim_world *world, size_t node, const bool *done);
 /* A new life. */
 void sim_revive(struct sim_world *world, size_t node);
 bool sim_alive(const struct sim_world *world, size_t node);

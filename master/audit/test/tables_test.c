@@ -80,6 +80,18 @@ Test(audit, a_group_that_lacks_a_row) {
   expect("lacks a row of the store");
 }
 
+Test(audit, a_cache_that_does_not_shrink) {
+  struct pin pin;
+  tables->options.cache_size = 1;
+  row_cache_pin(&tables->cache, &pin);
+  written->stamp = tables->cache.epoch;
+  written->leaf->group->stamp = tables->cache.epoch;
+  expect("does not shrink");
+  row_cache_unpin(&tables->cache, &pin);
+  cr_assert_eq(tables_audit(tables, NULL), 0);
+  cr_assert_gt(tables->cache.evicted, 0);
+}
+
 Test(audit, a_pin_that_stays) {
   struct pin pin;
   row_cache_pin(&tables->cache, &pin);

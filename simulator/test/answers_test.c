@@ -1,0 +1,150 @@
+/* What a primary says outside the history is checked, too. The cluster of this program is compiled to call
+ * the lying_ functions in the place of the primary's. */
+#undef primary_new
+#undef primary_submit
+#undef primary_checkpoint
+
+#include <criterion/criterion.h>
+#include <stdlib.h>
+
+#include "histories/histories.h"
+#include "master/primary/primary.h"
+#include "simulator/test/good_day.h"
+
+__typeof__(primary_new) lying_new;
+__typeof__(primary_submit) lying_submit;
+__typeof__(primary_checkpoint) lying_checkpoint;
+
+static enum {
+  HONEST,
+  REPEATS_NUMBER,
+  NOTHING_IS_GONE,
+  NO_MOUNTS,
+  NO_SOURCE,
+  NEVER_FORGETS,
+  NEVER_CUTS,
+  OLD_CHECKPOINT
+} lie;
+
+int lying_new(const struct primary_options *options, struct primary **primary, struct error *error) {
+  struct primary_options own = *options;
+  if (lie == NEVER_FORGETS)
+    own.limits = NULL;
+  return primary_new(&own, primary, error);
+}
+
+struct asker {
+  primary_callback *answered;
+  void (*taken)(void *context, struct snapshot *snapshot, uint64_t index, const struct error *error);
+  void *context;
+};
+
+static void *keep(struct asker asker) {
+  return memcpy(xmalloc(sizeof asker), &asker, sizeof asker);
+}
+
+static void answered(void *context, const struct reply *reply) {
+  struct asker *asker = context;
+  struct reply told = *reply;
+  told.first_client -= lie == REPEATS_NUMBER && told.first_client > 1;
+  if (lie == NOTHING_IS_GONE)
+    told.gone_count = 0;
+  if (lie == NO_MOUNTS)
+    told.mount_count = 0;
+  if (lie == NO_SOURCE)
+    told.source = (struct text){0};
+  asker->answered(asker->context, &told);
+  free(asker);
+}
+
+void lying_submit(struct primary *primary, const struct request *request, primary_callback *callback,
+                  void *context) {
+  primary_submit(primary, request, answered, keep((struct asker){.answered = callback, .context = context}));
+}
+
+static void taken(void *context, struct snapshot *snapshot, uint64_t index, const struct error *error) {
+  struct asker *asker = context;
+  asker->taken(asker->context, snapshot, lie == OLD_CHECKPOINT ? 0 : index, error);
+  free(asker);
+}
+
+void lying_checkpoint(struct primary *primary, bool cut,
+                      void (*done)(void *context, struct snapshot *snapshot, uint64_t index,
+                                   const struct error *error),
+                      void *context) {
+  primary_checkpoint(primary, cut && lie != NEVER_CUTS, taken,
+                     keep((struct asker){.taken = done, .context = context}));
+}
+
+/* The honest primary comes through each seed, up to one in which the lie is named. */
+static void expect(struct plan plan, int told, const char *invariant, const char *words) {
+  const struct simulation_options options = {.journal = raft_journal_new};
+  bool named = false;
+  for (plan.seed = 1; plan.seed <= 30 && !named; plan.seed++) {
+    struct simulation_result result;
+    lie = HONEST;
+    simulate(&plan, &options, &result);
+    cr_assert_eq(result.evidence, EVIDENCE_NONE, "%s", result.text);
+    lie = (__typeof__(lie))told;
+    simulate(&plan, &options, &result);
+    named = strcmp(result.invariant, invariant) == 0 && strstr(result.text, words);
+  }
+  cr_assert(named, "no seed says \"%s\"", words);
+}
+
+Test(answers, a_client_number_is_given_out_once) {
+  struct plan plan = good_day();
+  plan.operations = 20;
+  plan.outage = true;
+  expect(plan, REPEATS_NUMBER, "unique-ids", "client number");
+}
+
+Test(answers, a_report_is_answered_as_the_entries_make_it) {
+  struct plan plan = good_day();
+  plan.workload = plan_workload("blocks");
+  plan.reports = true;
+  expect(plan, NOTHING_IS_GONE, "gone-for-good", "the entries make it otherwise");
+}
+
+Test(answers, mounts_are_listed_and_files_persisted) {
+  struct plan plan = good_day();
+  plan.operations = 40;
+  plan.mount_operations = 0.3;
+  plan.last_questions = true;
+  expect(plan, NO_MOUNTS, "mounts-as-told", "is not listed");
+  expect(plan, NO_SOURCE, "mounts-as-told", "another source");
+}
+
+Test(answers, idle_clients_are_forgotten) {
+  struct plan plan = good_day();
+  plan.operations = 40;
+  plan.limits.client_idle_s = 5;
+  plan.last_questions = true;
+  expect(plan, NEVER_FORGETS, "forgotten-in-time", "is not forgotten");
+}
+
+Test(answers, a_checkpoint_is_of_now_and_the_log_is_cut_there) {
+  struct plan plan = good_day();
+  plan.backups = 10;
+  expect(plan, OLD_CHECKPOINT, "commit-monotonic", "gives a checkpoint");
+  expect(plan, NEVER_CUTS, "bounded-storage", "was told to cut");
+}
+
+static size_t count_unserved(const struct plan *plan) {
+  struct simulation_result result;
+  size_t count = 0;
+  simulate(plan, &(struct simulation_options){.journal = raft_journal_new, .keep_history = true}, &result);
+  cr_assert_eq(result.evidence, EVIDENCE_NONE, "%s", result.text);
+  for (size_t i = 0; i < result.history->count; i++)
+    count += result.history->operations[i].commit == 0;
+  simulation_result_free(&result);
+  return count;
+}
+
+Test(answers, who_knows_one_node_is_served_if_it_follows_hints) {
+  struct plan plan = good_day();
+  plan.clients = 8;
+  const size_t without = count_unserved(&plan);
+  plan.hints = true;
+  cr_assert_lt(2 * count_unserved(&plan), without);
+}

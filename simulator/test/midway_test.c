@@ -1,0 +1,66 @@
+/* The trials that strike a follower in the middle of something do meet it there. */
+#include <criterion/criterion.h>
+
+#include "simulator/test/good_day.h"
+
+struct story {
+  const char *const *words; /* that lines of the trace have, in this order; NULL ends them */
+  const char *anew;         /* a line that sends it back to the first */
+  size_t told;
+};
+
+static void follow(void *context, const struct transition *transition) {
+  struct story *story = context;
+  if (!story->words[story->told])
+    return;
+  if (strstr(transition->text, story->words[story->told]))
+    story->told++;
+  else if (strstr(transition->text, story->anew))
+    story->told = 0;
+}
+
+static void expect(struct plan plan, const char *const *words, const char *anew) {
+  bool whole = false;
+  plan.operations = 20;
+  plan.duration_ns = 2 * NS_PER_S;
+  for (plan.seed = 1; plan.seed <= 40 && !whole; plan.seed++) {
+    struct story story = {words, anew, 0};
+    struct simulation_result result;
+    simulate(&plan,
+             &(struct simulation_options){
+                 .journal = raft_journal_new, .check = true, .trace = follow, .trace_context = &story},
+             &result);
+    cr_assert_eq(result.evidence, EVIDENCE_NONE, "%s", result.text);
+    whole = !words[story.told];
+    simulation_result_free(&result);
+  }
+  cr_assert(whole);
+}
+
+static struct plan short_log(void) {
+  struct plan plan = good_day();
+  plan.snapshot_threshold = 4;
+  plan.snapshot_trailing = 2;
+  return plan;
+}
+
+Test(midway, a_hand_over_fails_and_the_primary_leads_on) {
+  struct plan plan = good_day();
+  plan.desertions = 1;
+  expect(plan, (const char *const[]){"is handed over", "did not take over in time", NULL}, "leader of");
+}
+
+Test(midway, a_follower_is_lost_until_its_snapshot_is_given_up) {
+  struct plan plan = short_log();
+  plan.desertions = 1;
+  expect(plan, (const char *const[]){"is offered a snapshot", "asks for nothing", NULL}, "no longer");
+}
+
+Test(midway, a_snapshot_overtakes_a_read) {
+  struct plan plan = short_log();
+  plan.overtakings = 2;
+  plan.any_readers = plan.clients;
+  plan.row_cache_size = 1;
+  expect(plan, (const char *const[]){"the reads of", "installed, up to", "hang no longer", NULL},
+         "hang no longer");
+}
