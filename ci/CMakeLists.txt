@@ -10,7 +10,8 @@ add_test(NAME ci-scripts COMMAND ${tests}/scripts_test.sh)
 add_test(NAME ci-links COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs --links)
 add_test(NAME ci-packages COMMAND ${tests}/packages_test.sh ${bin})
 add_test(NAME ci-defects-apply COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutate --check --patches ${CMAKE_SOURCE_DIR}/simulator/defects
-  ${CMAKE_SOURCE_DIR}/simulator/defects/second)
+  ${CMAKE_SOURCE_DIR}/simulator/defects/second ${CMAKE_SOURCE_DIR}/simulator/defects/third
+  ${CMAKE_SOURCE_DIR}/simulator/defects/fourth)
 add_test(NAME ci-mutate COMMAND /usr/bin/python3 -B -m unittest discover -t . -s mutation -p *_test.py
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/lib)
 # ci/mutate compiles these itself; here they meet our warnings and ci/tidy.
