@@ -32,9 +32,14 @@ static void failed(void *owner, const struct error *error) {
   failures++;
 }
 
+static void count_closed(void *counter) {
+  cr_assert_eq(lone.held, 0, "the owner may end the world now");
+  count(counter);
+}
+
 static void close_log(void) {
   unsigned closed = 0;
-  wal_close(wal, count, &closed);
+  wal_close(wal, count_closed, &closed);
   cr_assert_eq(closed, 0);
   lone.disk_waits = false;
   lone_run(1000);
@@ -80,14 +85,18 @@ static void end(void) {
 
 TestSuite(log, .init = begin, .fini = end);
 
-static void append_at(uint64_t index, size_t size) {
+static void append_typed(uint64_t index, size_t size, uint8_t type) {
   struct batch *batch = batch_new(size);
   memset(batch->data, (int)index, size);
   wal_append(wal, index,
-             &(struct wal_entry){wal_term(wal), checksum(batch->data, size), (uint32_t)size, RAFT_COMMAND,
-                                 batch, batch->data},
+             &(struct wal_entry){wal_term(wal), checksum(batch->data, size), (uint32_t)size, type, batch,
+                                 batch->data},
              1);
   batch_drop(batch);
+}
+
+static void append_at(uint64_t index, size_t size) {
+  append_typed(index, size, RAFT_COMMAND);
 }
 
 static void append(unsigned entries, size_t size) {
@@ -230,6 +239,17 @@ Test(log, a_write_takes_one_reference_to_a_batch_however_many_entries_are_in_it)
   }
 }
 
+Test(log, a_write_like_the_last_needs_no_more_memory) {
+  for (unsigned entries = 1; entries <= 8; entries++) {
+    append(entries, 0);
+    flush();
+    const size_t capacity = wal->write.headers.capacity;
+    append(entries, 0);
+    flush();
+    cr_assert_eq(wal->write.headers.capacity, capacity, "%u entries", entries);
+  }
+}
+
 Test(log, entries_fill_a_segment_but_for_an_eighth_or_a_page_and_terms_fill_the_rest) {
   static const uint64_t sizes[][2] = {{4096, 512}, {32760, 4095}, {32768, 4096}, {65536, 4096}};
   for (size_t i = 0; i < ARRAY_SIZE(sizes) * 8; i++) {
@@ -274,6 +294,33 @@ Test(log, whole_segments_go_and_none_that_holds_something_above_the_index) {
   cr_assert(wal_index_within(wal, 0, UINT64_MAX) == second && wal_index_within(wal, 200, 0) == 200);
   wal_compact(wal, UINT64_MAX);
   cr_assert(wal_base_index(wal) == last && wal->segment_count == 1);
+}
+
+Test(log, the_membership_in_force_at_the_base_and_later_ones_outlast_their_segments) {
+  for (uint64_t index = 1; index <= 3; index++)
+    append_typed(index, 1500, RAFT_CHANGE);
+  flush();
+  wal_compact(wal, 2);
+  cr_assert(wal_base_index(wal) == 2 && wal->configuration_count == 2);
+  for (uint64_t index = 2, from; index <= 3; index++) {
+    const struct bytes *members = wal_configuration_at(wal, index, &from);
+    cr_assert(from == index && members->size == 1500 && members->data[0] == index);
+  }
+}
+
+static void accept_and_go_on(void *counter) {
+  wal_reset_accept(wal);
+  append(1, 8);
+  wal_flush(wal);
+  TOLD(1, "entries 10 to 10");
+  count(counter);
+}
+
+Test(log, it_is_written_to_from_the_moment_that_a_reset_is_accepted) {
+  unsigned readies = 0;
+  wal_reset(wal, 9, 1, 0, &(struct bytes){0}, accept_and_go_on, &readies);
+  lone_run(0);
+  cr_assert(readies == 1 && wal_base_index(wal) == 9 && wal_persisted_index(wal) == 10);
 }
 
 /* -- a disk that is full -- */

@@ -173,8 +173,8 @@ Test(wire, every_flipped_bit_and_every_cut_is_refused) {
   for (size_t i = 0; i < count; i++) {
     for (size_t bit = 0; bit < frames[i].size * 8; bit++) {
       frames[i].data[bit / 8] ^= (unsigned char)(1u << bit % 8);
-      cr_assert_neq(decode(frames[i].data, frames[i].size, &scratch, &message), 0, "frame %zu, bit %zu", i,
-                    bit);
+      cr_assert_eq(decode(frames[i].data, frames[i].size, &scratch, &message), ERR_CORRUPT,
+                   "frame %zu, bit %zu", i, bit);
       frames[i].data[bit / 8] ^= (unsigned char)(1u << bit % 8);
     }
     for (size_t size = 0; size < frames[i].size; size++)
@@ -473,6 +473,15 @@ Test(wire, the_last_byte_has_a_bit_for_each_flag_and_a_head_is_used_again) {
     }
   }
   free_all(&head, 1, &scratch);
+}
+
+Test(wire, a_head_that_is_large_enough_does_not_grow_whatever_it_held) {
+  struct bytes head = {0};
+  bytes_reserve(&head, 1000);
+  const size_t capacity = head.size = head.capacity;
+  wire_encode(&head, CLUSTER, &(struct wire_message){WIRE_TERM_QUERY, 1}, NULL);
+  cr_assert_eq(head.capacity, capacity);
+  bytes_free(&head);
 }
 
 Test(wire, entries_share_one_batch_of_their_size_and_the_scratch_grows_only_when_it_must) {

@@ -71,15 +71,15 @@ Test(format, a_frame_is_sound_with_its_own_size_and_number_of_records_alone) {
   }
 }
 
-/* Frame 3 is broken, and a later one stands at any place behind it. */
+/* Frame 3 is broken, and a later one stands at any place from the last word of its header on. */
 Test(format, a_broken_frame_hides_what_is_inside_it_only_if_it_has_a_size_that_frames_have) {
   for (uint64_t size = 0; size <= 210; size++)
-    for (size_t later = FRAME; later <= 160; later += 4) {
+    for (size_t later = FRAME - 8; later <= 160; later += 4) {
       unsigned char bytes[200] = {0};
-      put_header(bytes, 3, 1, size, 0);
       put_header(bytes + later, 4, 0, FRAME, 0);
+      put_header(bytes, 3, 1, size, le64_load(bytes + FRAME - 8));
       uint64_t behind = 0;
-      const bool seen = later % 8 == 0 && (size % 8 != 0 || size <= later);
+      const bool seen = later % 8 == 0 && (size % 8 != 0 || size < FRAME || size <= later);
       const enum wal_end end = wal_classify_end(&(struct bytes){bytes, sizeof bytes}, 0, 1, 3, &behind);
       if (end != (seen ? WAL_END_ROT : WAL_END_TORN) || behind != (seen ? later : 0))
         cr_assert_fail("size %d, later frame at %zu", (int)size, later);

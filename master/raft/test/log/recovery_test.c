@@ -327,6 +327,15 @@ Test(recovery, the_last_segment_is_written_on_whatever_was_replaced_in_it) {
   }
 }
 
+Test(recovery, a_segment_that_begins_behind_the_last_entry_does_not_become_the_first) {
+  cr_assert_eq(open_log((struct step[]){
+                   FIRST, {ENTRY, 6, 2}, {ENTRY, 7, 2}, {OPEN, 7, 2, 3, 2}, {ENTRY, 6, 3}, {END}}),
+               0);
+  wal_compact(wal, UINT64_MAX);
+  cr_assert(wal_base_index(wal) == 5 && wal_term_at(wal, 6) == 3);
+  TOLD(0, "removes");
+}
+
 Test(recovery, payloads_that_the_state_has_yet_to_see_are_in_memory_however_small) {
   options.durable_index = 6;
   cr_assert_eq(
