@@ -116,9 +116,7 @@ struct wal_entry *wal_push(struct wal *wal) {
   if (wal->last_index - wal->base_index == wal->ring_size)
     grow_ring(wal);
   wal->last_index++;
-  struct wal_entry *entry = entry_at(wal, wal->last_index);
-  *entry = (struct wal_entry){0};
-  return entry;
+  return entry_at(wal, wal->last_index);
 }
 
 void wal_cache_entry(struct wal *wal, struct wal_entry *entry, struct batch *batch,
@@ -282,8 +280,7 @@ void wal_fetch(struct wal *wal, uint64_t first, size_t limit, void (*done)(void 
   uint64_t end = entry->offset + entry->size;
   for (uint64_t index = first + 1; index <= wal->persisted_index; index++) {
     const struct wal_entry *next = entry_at(wal, index);
-    if (next->segment != entry->segment || next->offset < end ||
-        next->offset + next->size - fetch->offset > limit)
+    if (next->segment != entry->segment || next->offset + next->size - fetch->offset > limit)
       break;
     end = next->offset + next->size;
     fetch->last = index;

@@ -80,7 +80,7 @@ struct wal {
   void *closed_owner;
 };
 
-/* Makes room for the entry after the last one and returns it, zeroed; the last index moves. */
+/* Makes room for the entry after the last one and returns it, to be set whole; the last index moves. */
 struct wal_entry *wal_push(struct wal *wal);
 /* Drops entries from `index` on. */
 void wal_truncate(struct wal *wal, uint64_t index);

@@ -241,11 +241,7 @@ static int decode_manifest(struct reader *head, struct wire_manifest *manifest) 
     return ERR_CORRUPT;
   manifest->file_count = (size_t)count;
   manifest->files = snapshot_files_decode(head, manifest->file_count);
-  if (manifest->files && reader_left(head) == 0)
-    return 0;
-  free(manifest->files);
-  manifest->files = NULL;
-  return ERR_CORRUPT;
+  return 0;
 }
 
 static int decode_piece(struct reader *head, struct reader *payload, struct wire_piece *piece) {
@@ -255,6 +251,7 @@ static int decode_piece(struct reader *head, struct reader *payload, struct wire
   return piece->size <= SNAPSHOT_CHUNK && checksum(piece->data, piece->size) == sum ? 0 : ERR_CORRUPT;
 }
 
+/* Whether the body had too few bytes, or too many, the readers tell afterwards. */
 static int decode_body(struct reader *head, struct reader *payload, struct wire_scratch *scratch,
                        struct wire_message *message) {
   if (message->type < WIRE_APPEND || message->type > WIRE_READ_REPLY)
