@@ -170,8 +170,7 @@ static void settle_earlier_change(struct driver *driver, const struct wire_messa
   const struct raft_append_entries *append = &message->raft.append_entries;
   const uint64_t earlier = driver->raft.configuration_uncommitted_index, previous = append->prev_log_index;
   if (append->n_entries == 0 || message->entries[0].type != RAFT_CHANGE || earlier == 0 ||
-      earlier > previous || wal_term_at(driver->wal, previous) != append->prev_log_term ||
-      wal_term_at(driver->wal, previous + 1) == message->entries[0].term)
+      earlier > previous || wal_term_at(driver->wal, previous) != append->prev_log_term)
     return;
   uint64_t index;
   const struct bytes *encoded = wal_configuration_at(driver->wal, earlier, &index);

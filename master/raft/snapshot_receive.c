@@ -253,11 +253,8 @@ void driver_retry_reception(void *owner) {
     driver_drop_reception(driver);
     return;
   }
-  if (now - reception->progress_ns < AGAIN_NS)
-    return;
-  reception->file = reception->missing.file;
-  reception->offset = reception->missing.offset;
-  ask(driver, true);
+  if (now - reception->progress_ns >= AGAIN_NS)
+    ask(driver, true);
 }
 
 void driver_forget_reception(struct driver *driver) {

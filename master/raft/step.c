@@ -70,10 +70,8 @@ static int raw_step(struct driver *driver, struct raft_event *event, struct raft
 int driver_step(struct driver *driver, struct raft_event *event, const struct step_entries *entries) {
   struct raft_update update;
   const int code = raw_step(driver, event, &update);
-  if (code == RAFT_SHUTDOWN || code == RAFT_NOMEM || code == RAFT_MALFORMED) {
+  if (code == RAFT_SHUTDOWN || code == RAFT_NOMEM || code == RAFT_MALFORMED)
     step_failed(driver, code);
-    return code;
-  }
   if (code != 0)
     return code;
   if (wal_joins(driver->wal))
