@@ -189,6 +189,24 @@ static void begin(struct driver *driver, uint64_t sender, struct wire_manifest *
   stay_in_touch(driver);
 }
 
+/* The entries are here, and raft answers by itself. But where the last of them is applied with another term,
+ * raft would install the snapshot over what is committed. */
+static void answer_unwanted(struct driver *driver, uint64_t sender, const struct wire_manifest *manifest) {
+  const uint64_t term = wal_term_at(driver->wal, manifest->index);
+  if (manifest->index > driver->snapshot_index && term != manifest->index_term) {
+    struct error error;
+    error_set(&error, ERR_CORRUPT,
+              "node %" PRIu64 " offers a snapshot whose entry %" PRIu64 " is of term %" PRIu64
+              ", and that of term %" PRIu64
+              " is applied here; this node's log contradicts what its cluster has committed",
+              sender, manifest->index, manifest->index_term, term);
+    driver_fail(driver, &error);
+    return;
+  }
+  struct raft_message message = driver_install_message(driver, manifest, sender);
+  driver_step_message(driver, &message);
+}
+
 void driver_take_manifest(struct driver *driver, uint64_t sender, struct wire_manifest *manifest) {
   struct reception *reception = &driver->reception;
   if (raft_state(&driver->raft) == RAFT_LEADER)
@@ -199,10 +217,8 @@ void driver_take_manifest(struct driver *driver, uint64_t sender, struct wire_ma
   }
   driver->leader_heard_ns = driver_now_ns(driver);
   if (!still_wanted(driver, manifest)) {
-    if (!reception->installing) { /* raft answers by itself: the entries are here */
-      struct raft_message message = driver_install_message(driver, manifest, sender);
-      driver_step_message(driver, &message);
-    }
+    if (!reception->installing)
+      answer_unwanted(driver, sender, manifest);
     return;
   }
   if (reception->installing)
