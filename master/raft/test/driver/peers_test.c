@@ -1,0 +1,278 @@
+/* Frames at awkward times: at a bound, from a term that is over, to a journal that ends meanwhile. */
+#include <stdio.h>
+
+#include "master/raft/wal_format.h"
+#include "scenes.h"
+
+TestSuite(peers, .init = lone_new, .fini = lone_free);
+
+static void fail_journal(void) {
+  driver_fail(lone_driver(), &(struct error){ERR_IO, "its end"});
+}
+
+/* Entry 4, which is not committed, makes this node a standby. */
+static void follow_as_standby(void) {
+  follow();
+  lone_hear_append(2, APPEND(.term = 3, AFTER(3, 2)), "s3");
+}
+
+/* -- frames that go out -- */
+
+static void send_piece_of(uint64_t file, size_t frame_size) {
+  static unsigned char data[SNAPSHOT_CHUNK];
+  struct bytes head = {0};
+  wire_encode(&head, LONE_CLUSTER, &(struct wire_message){WIRE_PIECE}, NULL);
+  const struct wire_message message = {WIRE_PIECE, .piece = {7, file, 0, data, frame_size - head.size}};
+  driver_send_payload(lone_driver(), 2, &message, (struct iovec[]){{0}, {data, message.piece.size}}, 2);
+  bytes_free(&head);
+}
+
+Test(peers, a_frame_waits_for_the_term_only_if_all_of_it_has_room) {
+  follow();
+  lone.disk_waits = true;
+  lone_hear_append(3, APPEND(.term = 4, AFTER(3, 2)), "");
+  const struct bytes *held = &lone_driver()->held;
+  while (HELD_LIMIT - held->size >= SNAPSHOT_CHUNK)
+    send_piece_of(1, SNAPSHOT_CHUNK);
+  send_piece_of(2, HELD_LIMIT - held->size + 1);
+  send_piece_of(3, HELD_LIMIT - held->size);
+  TOLD(0, "to 2");
+  lone.disk_waits = false;
+  lone_run(0);
+  TOLD(0, "to 2: file 2");
+  TOLD(1, "to 2: file 3");
+}
+
+/* -- a peer that has lost entries -- */
+
+Test(peers, an_acknowledgement_of_an_earlier_term_does_not_make_up_for_rejections) {
+  lead();
+  lone_hear_result(3, 0, 11);
+  for (size_t times = 1; times <= SHORTFALLS_FOR_SNAPSHOT; times++) {
+    lone_hear(3, (struct wire_message){WIRE_APPEND_RESULT,
+                                       .raft.append_entries_result = {.term = 1, .last_log_index = 11}});
+    lone_hear_result(3, 11, 4);
+    lone_run(50);
+    TOLD(times == SHORTFALLS_FOR_SNAPSHOT, "its disk was lost");
+  }
+}
+
+Test(peers, one_that_has_lost_entries_still_counts_as_being_there) {
+  lead();
+  lone.acknowledging = 0;
+  for (int heartbeats = 0; heartbeats < 20; heartbeats++) {
+    lone_hear_result(2, 11, 4);
+    lone_run(50);
+  }
+  cr_assert_eq(LONE(status).role, JOURNAL_LEADER, "%s", lone_transcript());
+}
+
+Test(peers, one_that_has_lost_its_only_entry_while_it_is_probed_gets_it_again) {
+  lead();
+  lone_hear_result(3, 0, 1);
+  lone_hear_result(3, 11, 1);
+  lone_forget();
+  lone_hear_result(3, 1, 0);
+  TOLD_ONLY("to 3: append term 2, 1/1 after 0/0, commit 11\n");
+}
+
+/* -- entries that come -- */
+
+static void cut_whole_log(void) {
+  lone.limits.trailing_bytes = 1;
+  cut();
+  cr_assert_eq(LONE(status).first_index, LONE(status).last_index + 1);
+}
+
+Test(peers, a_frame_that_contradicts_the_last_entry_of_the_snapshot_is_the_end) {
+  follow();
+  cut_whole_log();
+  lone_hear_append(2, APPEND(.term = 3, AFTER(3, 3)), "3");
+  TOLD(1, "fatal: raft stopped");
+}
+
+Test(peers, a_full_disk_takes_a_frame_whose_new_entries_just_have_room) {
+  static const unsigned char data[LONE_SEGMENT_SIZE];
+  follow();
+  const struct wal *wal = lone_driver()->wal;
+  lone.no_new_files = true;
+  lone_hear_append(2, APPEND(.term = 3, AFTER(3, 2)), "3");
+  while (wal_has_room(wal, 1000))
+    lone_hear_append(2, APPEND(.term = 3, AFTER(LONE(status).last_index, 3)), "33333333");
+  const uint64_t last = LONE(status).last_index;
+  lone_hear_append(2, APPEND(.term = 3, AFTER(last, 3), .leader_commit = last), "");
+  cut_whole_log();
+  uint32_t fits = 0;
+  while (wal_has_room(wal, wal_record_size(fits + 1)))
+    fits++;
+  cr_assert_gt(fits, 0);
+  for (uint32_t size = fits + 1; size >= fits; size--) {
+    struct wal_entry known = {.term = 3, .checksum = checksum("command", 7), .size = 7, .type = RAFT_COMMAND},
+                     added = {
+                         .term = 3, .checksum = checksum(data, size), .size = size, .type = RAFT_COMMAND};
+    known.data = (const unsigned char *)"command";
+    added.data = data;
+    const struct raft_append_entries append = {.term = 3, AFTER(last - 1, 3), .n_entries = 2};
+    lone_hear_entries(2, (struct wire_message){WIRE_APPEND, .raft.append_entries = append},
+                      (struct wal_entry *[]){&known, &added});
+    cr_assert_eq(LONE(status).last_index, last + (size == fits));
+  }
+}
+
+/* The state machine hears of the leader again when the earlier change is settled, before the frame's step. */
+Test(peers, a_journal_that_ends_while_it_settles_a_change_takes_nothing_of_the_frame) {
+  static const char *const frames[] = {"v3", "v3s3"};
+  for (size_t i = 0; i < ARRAY_SIZE(frames); i++, begin_anew()) {
+    follow_as_standby();
+    lone_run(1800);
+    cr_assert_eq(LONE(status).leader, 0);
+    during("follower of term 3, leader 2", fail_journal);
+    lone_hear_append(2, APPEND(.term = 3, AFTER(4, 3)), frames[i]);
+    TOLD(1, "fatal");
+    cr_assert_eq(LONE(status).last_index, 4);
+  }
+}
+
+/* -- whom a standby takes for its leader -- */
+
+static bool grants_pre_vote(void) {
+  VOTE(3, .term = 4, LOG(4, 3), .pre_vote = true);
+  return lone_count("pre-vote granted") > 0;
+}
+
+Test(peers, a_manifest_is_word_of_a_leader_unless_its_term_is_over) {
+  follow_as_standby();
+  lone_run(300);
+  hear_manifest(2, 7, 2, 50, 2);
+  cr_assert(grants_pre_vote());
+  hear_manifest(2, 7, 3, 3, 2); /* of no use */
+  cr_assert(!grants_pre_vote());
+}
+
+Test(peers, a_leader_counts_as_heard_however_early_the_clock_is) {
+  lone.now_ns = 1;
+  follow_as_standby();
+  cr_assert(!grants_pre_vote());
+}
+
+Test(peers, a_standby_that_ends_while_it_takes_over_the_term_does_not_vote) {
+  follow_as_standby();
+  during("follower of term 4", fail_journal);
+  VOTE(3, .term = 4, LOG(4, 3), .disrupt_leader = true);
+  TOLD(1, "fatal");
+  TOLD(0, "granted");
+  cr_assert_eq(wal_vote(lone_driver()->wal), 0);
+}
+
+/* -- snapshots -- */
+
+Test(peers, a_leader_does_not_answer_a_manifest) {
+  lead();
+  for (uint64_t term = 1; term <= 3; term++)
+    hear_manifest(3, 7, term, 50, 1);
+  TOLD_ONLY("");
+}
+
+Test(peers, a_manifest_that_contradicts_what_is_applied_is_the_end) {
+  for (uint64_t index = 2; index <= 3; index++)
+    for (uint64_t term = 1; term <= 3; term += 2, begin_anew()) {
+      char told[200];
+      snprintf(told, sizeof told,
+               "fatal: node 2 offers a snapshot whose entry %d is of term %d, and that of term 2 is applied "
+               "here; this node's log contradicts what its cluster has committed\n",
+               (int)index, (int)term);
+      follow();
+      hear_manifest(2, 7, 3, index, term);
+      TOLD_ONLY(told);
+    }
+}
+
+Test(peers, a_manifest_up_to_its_own_snapshot_is_answered_whatever_the_log_tells) {
+  follow();
+  offer(7);
+  hear_all_pieces(7);
+  lone_forget();
+  hear_manifest(2, 8, 3, 49, 3);
+  hear_manifest(2, 9, 3, 50, 2);
+  TOLD_ONLY("to 2: appended up to 49, term 3\nto 2: appended up to 50, term 3\n");
+}
+
+Test(peers, no_piece_is_taken_behind_what_is_known_to_be_missing) {
+  follow();
+  lone.kept[2] = 1; /* the empty file is here, as a store has it */
+  offer(7);
+  cr_assert_eq(lone.sent[WIRE_PIECES].pieces.end_file, 2);
+  lone.state_waits = true;
+  lone_forget();
+  hear_piece(2, 7, 1, 0, 25);
+  hear_piece(2, 7, 3, 0, 10);
+  TOLD_ONLY("receive_write\n");
+}
+
+Test(peers, a_journal_that_has_failed_gives_up_its_reception) {
+  follow();
+  lone.state_waits = true;
+  offer(7);
+  fail_journal();
+  lone.state_waits = false;
+  lone_run(0);
+  cr_assert(!LONE(status).snapshots.installing);
+}
+
+Test(peers, nobody_is_warned_of_a_snapshot_that_is_not_made_ready_after_the_end) {
+  follow();
+  lone.waiting_state_call = lone.failing_state_call = "receive_prepare";
+  offer(7);
+  hear_all_pieces(7);
+  TOLD(1, "receive_prepare");
+  lone_stop();
+  TOLD(0, "warns");
+}
+
+Test(peers, nobody_is_warned_of_a_piece_that_is_not_read_after_the_end) {
+  lead_and_offer();
+  lone.waiting_state_call = lone.failing_state_call = "snapshot_read";
+  want(1, 0, LONE_FILES, false);
+  fail_journal();
+  lone.state_waits = false;
+  lone_run(0);
+  TOLD_ONLY("snapshot_read\nfatal: its end\n");
+}
+
+Test(peers, a_snapshot_that_fails_to_open_is_begun_and_not_taken) {
+  lone.failing_state_call = "snapshot_open";
+  lead_and_offer();
+  const struct journal_snapshots snapshots = LONE(status).snapshots;
+  cr_assert(snapshots.begun == 1 && snapshots.taken == 0 && !snapshots.taking && !snapshots.sending);
+}
+
+Test(peers, a_leader_that_kept_its_log_for_nobody_does_not_look_at_it_when_it_is_deposed) {
+  lead();
+  const unsigned asked = lone.state_asked;
+  depose();
+  lone_run(0);
+  cr_assert_eq(lone.state_asked, asked);
+}
+
+/* -- for whoever looks on -- */
+
+Test(peers, an_acknowledgement_vouches_for_its_entries_in_any_term) {
+  struct bytes frame = {0};
+  const struct raft_append_entries_result result = {.term = UINT64_MAX, .last_log_index = 6};
+  wire_encode(&frame, LONE_CLUSTER,
+              &(struct wire_message){WIRE_APPEND_RESULT, .raft.append_entries_result = result}, NULL);
+  const struct raft_word word = raft_frame_word(frame.data, frame.size);
+  cr_assert(word.term == UINT64_MAX && word.stored == 6 && !word.votes);
+  bytes_free(&frame);
+}
+
+Test(peers, only_a_sound_frame_in_a_segment_is_a_write_of_the_log) {
+  struct raft_write write;
+  lone_start();
+  lone_stop();
+  struct bytes *segment = lone_file(RAFT_JOURNAL_FIRST_FILE);
+  cr_assert(raft_write_read(RAFT_JOURNAL_FIRST_FILE, segment, &write) && write.opens);
+  cr_assert(!raft_write_read("rows", segment, &write));
+  segment->data[0] ^= 1;
+  cr_assert(!raft_write_read(RAFT_JOURNAL_FIRST_FILE, segment, &write));
+}
