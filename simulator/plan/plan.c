@@ -208,10 +208,12 @@ static void draw_rarities(struct plan *plan, struct random *random, unsigned nee
   plan->backups = random_chance(random, 0.05) ? backups : 0;
   plan->hints = random_chance(random, 0.15);
   plan->desertions = random_chance(random, 0.08) ? 2 : 0;
-  plan->overtakings = (needs & cold_reads) == cold_reads && random_chance(random, 0.6) ? 3 : 0;
+  plan->overtakings =
+      (needs & cold_reads) == cold_reads && random_chance(random, (needs & NEEDS_LISTINGS) ? 0.6 : 0.2) ? 3
+                                                                                                        : 0;
   if (plan->overtakings > 0 && (needs & NEEDS_LISTINGS) && random_chance(random, 0.7))
     plan->listing_piece = 32;
-  plan->last_questions = random_chance(random, 0.4);
+  plan->last_questions = true;
   if (random_chance(random, 0.05))
     limits_draw_rare(&plan->limits, random);
 }
