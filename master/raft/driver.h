@@ -197,6 +197,10 @@ void driver_update_role(struct driver *driver);
 void driver_arm_tick(struct driver *driver);
 /* Frees when nothing is under way any more. */
 void driver_closing_progress(struct driver *driver);
+/* Whether raft and the log can be asked. The log may be closed before the last callers have their answers. */
+static inline bool driver_is_open(const struct driver *driver) {
+  return driver->raft_open && driver->wal;
+}
 static inline bool driver_leads(const struct driver *driver) {
   return driver->state == DRIVER_RUNNING && driver->role == JOURNAL_LEADER;
 }

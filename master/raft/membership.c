@@ -175,7 +175,7 @@ void driver_membership(const struct journal *journal, struct journal_membership 
   struct driver *driver = CONTAINER_OF((struct journal *)(uintptr_t)journal, struct driver, interface);
   membership->index = membership->term = membership->count = 0;
   membership->committed = false;
-  if (!driver->raft_open)
+  if (!driver_is_open(driver))
     return;
   const struct raft_configuration *configuration = &driver->raft.configuration;
   wal_configuration_at(driver->wal, wal_last_index(driver->wal), &membership->index);
