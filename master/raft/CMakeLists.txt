@@ -15,8 +15,8 @@ target_link_options(master-test-lone-node INTERFACE LINKER:--wrap=malloc,--wrap=
 foreach(name follower leader work ends log wire)
   assay_test(master-raft-${name} test/${name}_test.c LINK master-test-lone-node)
 endforeach()
-assay_test(master-raft-driver test/driver/changes_test.c test/driver/entries_test.c test/driver/reads_test.c test/driver/roles_test.c
-  test/driver/peers_test.c test/driver/snapshots_test.c LINK master-test-lone-node)
+assay_test(master-raft-driver test/driver/changes_test.c test/driver/compact_test.c test/driver/entries_test.c test/driver/peers_test.c
+  test/driver/reads_test.c test/driver/roles_test.c test/driver/snapshots_test.c LINK master-test-lone-node)
 assay_test(master-raft-start test/start_test.c test/log/written_log.c LINK master-test-lone-node)
 assay_test(master-raft-segments test/log/cut_test.c test/log/format_test.c test/log/model_test.c test/log/model.c
   test/log/recovery_test.c test/log/written_log.c LINK master-test-lone-node)

@@ -78,6 +78,9 @@ static void check_log(struct driver *driver) {
   HOLDS(driver->applied_index == lone.applied && driver->checked_at <= lone.applied);
   wal_configuration_at(driver->wal, last, &members_index);
   HOLDS(members_index == (raft->configuration_uncommitted_index ?: raft->configuration_committed_index));
+  wal_configuration_at(driver->wal, lone.applied, &members_index);
+  HOLDS(members_index <= raft->configuration_committed_index);
+  HOLDS(raft->last_stored == wal_persisted_index(driver->wal));
   HOLDS(driver->membership_seen == wal_configuration_changes(driver->wal));
   HOLDS(driver->change.stage != CHANGE_WAITING || driver->change.index == 0);
   for (uint64_t index = lone.applied; index <= last; index++) {

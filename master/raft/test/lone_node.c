@@ -16,7 +16,7 @@ static struct {
   struct call calls[4096];
   size_t call_count;
   unsigned depth; /* of events: more than one where `lone.then` brings one about */
-  bool started;
+  bool started, closing;
   long blocks; /* of memory, before it was started */
   void (*receive)(void *owner, uint64_t peer, const void *frame, size_t size);
   void *receiver;
@@ -517,11 +517,19 @@ void lone_start(void) {
 
 static void closed(void *context) {
   cr_assert_eq(context, &lone);
+  cr_assert_eq(lone.held, 0, "it has ended, and not all was given back:\n%s", lone_transcript());
   lone.journal = NULL;
+  own.closing = false;
+}
+
+void lone_close(void) {
+  own.closing = true;
+  LONE(close, closed, &lone);
 }
 
 void lone_stop(void) {
-  LONE(close, closed, &lone);
+  if (!own.closing)
+    lone_close();
   lone.loop_waits = false;
   lone_run(1000);
   lone.disk_waits = lone.state_waits = false;

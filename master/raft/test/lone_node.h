@@ -68,6 +68,9 @@ void lone_free(void);
 /* Returns what the journal's start() does; its error is in the transcript. */
 int lone_try_start(void);
 void lone_start(void);
+/* Asks it to close, and no more: also from inside a callback. */
+void lone_close(void);
+/* Closes it, if nobody has, and waits for its end. */
 void lone_stop(void);
 /* Time passes; all that is due happens. */
 void lone_run(int64_t ms);

@@ -178,19 +178,21 @@ Test(start, a_disk_that_is_full_once_is_asked_again) {
 /* -- other beginnings -- */
 
 Test(start, a_state_from_elsewhere_gets_a_log_that_goes_on_behind_it) {
-  raft_journal_encode_beginning(&lone.options, 70, 4, lone_file(RAFT_JOURNAL_FIRST_FILE));
-  lone.durable = 70;
-  lone.durable_term = 4;
-  lone.acknowledging = 1 << 2;
-  lone_start();
-  struct journal_membership membership;
-  LONE(membership, &membership);
-  cr_assert(membership.index == 70 && membership.count == 3 && membership.members[0].id == 1 &&
-            membership.committed);
-  TOLD(0, "warns");
-  lone_elect();
-  lone_append(1, 9);
-  TOLD(1, "applies 71/5, 9 bytes");
+  for (uint64_t index = 1; index <= 70; index += 69, begin_anew()) {
+    raft_journal_encode_beginning(&lone.options, index, 4, lone_file(RAFT_JOURNAL_FIRST_FILE));
+    lone.durable = index;
+    lone.durable_term = 4;
+    lone.acknowledging = 1 << 2;
+    lone_start();
+    struct journal_membership membership;
+    LONE(membership, &membership);
+    cr_assert(membership.index == index && membership.count == 3 && membership.members[0].id == 1 &&
+              membership.committed);
+    TOLD(0, "warns");
+    lone_elect();
+    lone_append(1, 9);
+    TOLD(1, index == 1 ? "applies 2/5, 9 bytes" : "applies 71/5, 9 bytes");
+  }
 }
 
 Test(start, the_only_voter_leads_when_its_term_is_durable) {
@@ -231,6 +233,7 @@ Test(start, a_node_whose_voters_are_lost_goes_on_alone) {
     noted = (struct journal_recovery){0};
     lone_forget();
     lone_start();
+    LONE(durable_moved);
     lone_run(1000);
     cr_assert(noted.last_index == 6 && noted.last_term == 3 && noted.applied_index == 5);
     cr_assert(noted.member_count == 3 && noted.members[0] == 1 && noted.members[2] == 3);

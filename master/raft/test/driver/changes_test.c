@@ -269,6 +269,21 @@ Test(changes, a_change_waits_while_raft_still_hands_over) {
   TOLD(1, "changed ok: committed at index 13");
 }
 
+Test(changes, a_change_is_given_up_after_ten_seconds_also_while_raft_still_hands_over) {
+  lone.options.election_timeout_ms = 12000;
+  lone.options.heartbeat_ms = 500;
+  lead_voters(3);
+  lone.acknowledging = NODE(2);
+  cr_assert_eq(transfer(3), 0);
+  lone_run(47900);
+  lone_hear_result(3, 0, 12);
+  lone_run(600);
+  TOLD(1, "changed unknown: node 3 was told to lead");
+  lone_forget();
+  cr_assert_eq(change(CHANGE_ADD, 4, "d"), 0);
+  expect_told_after(10000, "changed timeout");
+}
+
 Test(changes, an_end_tells_what_became_of_the_change) {
   for (int appended = 0; appended < 2; appended++, begin_anew()) {
     lead();

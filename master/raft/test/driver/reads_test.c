@@ -111,6 +111,27 @@ Test(reads, nothing_is_confirmed_before_what_was_inherited_is_committed) {
   TOLD(1, "confirmed 5\nto 2: read index 5, round 5, term 4\n");
 }
 
+static void append_one(void) {
+  cr_assert_eq(LONE(append, "x", 1, &lone), 0);
+}
+
+Test(reads, what_is_appended_at_the_news_of_leadership_is_not_inherited) {
+  follow();
+  during("leader of term", append_one);
+  lone_elect();
+  hear_term(2, confirm());
+  TOLD(1, "confirmed 3\n");
+}
+
+Test(reads, who_lost_leadership_before_what_it_inherited_was_committed_asks_the_next_leader) {
+  follow();
+  lone_hear_append(2, APPEND(.term = 3, AFTER(3, 2)), "3");
+  lone_elect();
+  depose();
+  hear_read_reply(3, confirm(), 5, 3, 2);
+  TOLD(1, "confirmed 3\n");
+}
+
 Test(reads, queries_that_wait_do_not_hold_up_one_that_needs_no_round) {
   follow();
   lone_hear_append(2, APPEND(.term = 3, AFTER(3, 2)), "3");
@@ -253,4 +274,13 @@ Test(reads, a_reply_commits_what_the_log_has_and_is_no_heartbeat_otherwise) {
     lone_run(100);
   }
   TOLD(1, "to 2: pre-vote");
+}
+
+Test(reads, a_reply_commits_the_first_entry_of_who_joins) {
+  lone.options.member_count = 0;
+  lone_start();
+  lone_hear_append(2, APPEND(.term = 1), "v1");
+  TOLD(0, "applies");
+  hear_read_reply(2, confirm(), 1, 1, 1);
+  TOLD(1, "applies 1/1, 0 bytes\nconfirmed 1\n");
 }

@@ -70,6 +70,7 @@ Test(roles, frames_that_wait_are_read_before_a_timer_that_is_late) {
   follow();
   lone.loop_waits = true;
   lone_run(5000);
+  lone_hear_result(3, 0, 0); /* a voter does not forget its leader over that */
   lone_hear_append(2, APPEND(.term = 3, AFTER(3, 2)), "");
   lone.loop_waits = false;
   lone_run(299);
@@ -175,6 +176,15 @@ Test(roles, who_has_been_in_a_term_writes_no_first_members) {
   cr_assert(membership.index + membership.term + membership.count == 0 && !membership.committed);
 }
 
+Test(roles, the_first_members_and_their_term_take_one_write) {
+  lone.options.member_count = 0;
+  lone_start(); /* leaves a segment that takes a write at once */
+  lone_stop();
+  lone.options.member_count = 3;
+  lone_start();
+  TOLD(1, "writes");
+}
+
 Test(roles, the_only_voter_takes_over_from_a_leader_that_left_it_alone) {
   follow();
   lone_hear_append(2, APPEND(.term = 3, AFTER(3, 2), .leader_commit = 4), "a3");
@@ -182,6 +192,8 @@ Test(roles, the_only_voter_takes_over_from_a_leader_that_left_it_alone) {
   lone_run(600);
   TOLD(1, "leader of term 4,");
   TOLD(1, "leader of term");
+  VOTE(3, .term = 4, LOG(9, 4), .disrupt_leader = true); /* whatever that writes, it goes on leading */
+  TOLD(0, " of term ");
 }
 
 /* -- joining -- */
@@ -316,6 +328,27 @@ Test(roles, a_leader_tells_what_each_member_has_and_when_it_was_heard) {
   cr_assert_str_eq(now.members[3].address, address);
 }
 
+Test(roles, a_member_is_heard_however_young_the_clock_is) {
+  struct journal_membership now;
+  lone.now_ns = 1;
+  lead_voters(1);
+  cr_assert_eq(change(CHANGE_ADD, 2, "b"), 0);
+  lone_hear_result(2, 0, 12);
+  LONE(membership, &now);
+  cr_assert_eq(now.members[1].heard_ns, 0);
+}
+
+Test(roles, an_address_that_is_too_long_is_told_as_far_as_it_has_room) {
+  char address[2 * JOURNAL_ADDRESS_SIZE] = "";
+  struct journal_membership now;
+  memset(address, 'a', sizeof address - 1);
+  lone.options.addresses = (const char *[]){"c", address, "b"};
+  lone_start();
+  LONE(membership, &now);
+  address[JOURNAL_ADDRESS_SIZE - 1] = '\0';
+  cr_assert_str_eq(now.members[0].address, address);
+}
+
 Test(roles, a_disk_counts_as_full_when_a_large_entry_has_no_room) {
   lone.options.segment_size = 1 << 14;
   lead();
@@ -391,4 +424,63 @@ Test(roles, a_time_out_that_waits_for_its_turn_is_void_when_the_journal_fails) {
   lone.loop_waits = false;
   lone_run(0);
   TOLD_ONLY("fatal: its end\n");
+}
+
+Test(roles, the_timers_of_a_journal_that_has_failed_do_nothing) {
+  follow();
+  confirm();
+  lone_run(299);
+  lone_forget();
+  fail();
+  const unsigned turns = lone.turns;
+  lone_run(1000);
+  TOLD_ONLY("fatal: its end\n");
+  cr_assert_eq(lone.turns, turns);
+}
+
+/* -- closing -- */
+
+/* That it sets no timer either is among the lone node's checks. */
+Test(roles, a_journal_that_is_closed_when_it_comes_to_lead_sends_no_more) {
+  for (int alone = 0; alone < 2; alone++, begin_anew()) {
+    lead_voters(alone ? 1 : 2);
+    cr_assert_eq(change(CHANGE_ADD, 3, "c"), 0);
+    lone_stop();
+    lone_forget();
+    during("leader of term", lone_close);
+    lone_start();
+    while (lone.when && lone_count("pre-vote") == 0)
+      lone_run(10);
+    for (int pre_vote = 1; lone.when && pre_vote >= 0; pre_vote--)
+      lone_hear(2, (struct wire_message){
+                       WIRE_VOTE_RESULT,
+                       .raft.request_vote_result = {.term = 3, .vote_granted = true, .pre_vote = pre_vote}});
+    cr_assert_null(lone.journal);
+    cr_assert_str_eq(strstr(lone_transcript(), "leader of term"), "leader of term 3, leader 1\n");
+  }
+}
+
+Test(roles, the_only_voter_may_be_closed_by_who_is_told_a_read_index) {
+  lead_voters(1);
+  during("confirmed", lone_close);
+  confirm();
+  cr_assert_null(lone.journal);
+  TOLD_ONLY("confirmed 11\n");
+}
+
+static void ask_for_status_and_members(void) {
+  struct journal_membership now;
+  LONE(membership, &now);
+  const struct journal_status status = LONE(status);
+  cr_assert(status.role == JOURNAL_FOLLOWER && status.leader == 0 && status.last_index == 0 &&
+            now.count == 0);
+}
+
+/* As the server does, to name the leader. */
+Test(roles, who_is_answered_by_a_journal_whose_log_is_closed_may_ask_for_its_status) {
+  lead();
+  cr_assert_eq(transfer(3), 0);
+  during("changed unknown", ask_for_status_and_members);
+  lone_stop();
+  cr_assert_null(lone.when);
 }
