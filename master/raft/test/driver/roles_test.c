@@ -448,7 +448,11 @@ Test(roles, a_journal_that_is_closed_when_it_comes_to_lead_sends_no_more) {
     lone_stop();
     lone_forget();
     during("leader of term", lone_close);
+    lone.disk_waits = true;
     lone_start();
+    lone_run(100); /* the only voter's heartbeats wait for its term */
+    lone.disk_waits = false;
+    lone_run(0);
     while (lone.when && lone_count("pre-vote") == 0)
       lone_run(10);
     for (int pre_vote = 1; lone.when && pre_vote >= 0; pre_vote--)
