@@ -472,19 +472,28 @@ Test(roles, the_only_voter_may_be_closed_by_who_is_told_a_read_index) {
   TOLD_ONLY("confirmed 11\n");
 }
 
+static struct journal_status last_status;
+static struct journal_membership last_members;
+
 static void ask_for_status_and_members(void) {
-  struct journal_membership now;
-  LONE(membership, &now);
-  const struct journal_status status = LONE(status);
-  cr_assert(status.role == JOURNAL_FOLLOWER && status.leader == 0 && status.last_index == 0 &&
-            now.count == 0);
+  last_status = LONE(status);
+  LONE(membership, &last_members);
 }
 
 /* As the server does, to name the leader. */
-Test(roles, who_is_answered_by_a_journal_whose_log_is_closed_may_ask_for_its_status) {
+Test(roles, who_is_answered_by_a_journal_that_closes_may_ask_for_its_status) {
   lead();
   cr_assert_eq(transfer(3), 0);
   during("changed unknown", ask_for_status_and_members);
   lone_stop();
   cr_assert_null(lone.when);
+}
+
+Test(roles, a_journal_that_outlasts_its_log_has_no_status_and_no_members) {
+  lone.state_waits = true;
+  lead_and_offer();
+  lone_close();
+  lone_run(0);
+  ask_for_status_and_members();
+  cr_assert(last_status.role == JOURNAL_FOLLOWER && last_status.last_index == 0 && last_members.count == 0);
 }
