@@ -64,6 +64,16 @@ Test(entries, what_is_reported_committed_is_in_flight_no_more) {
   cr_assert_null(lone.when);
 }
 
+Test(entries, a_batch_above_the_limit_of_what_is_in_flight_goes_alone) {
+  static const char batch[100];
+  lone.limits.uncommitted_bytes = sizeof batch - 1;
+  lead();
+  cr_assert_eq(LONE(append, batch, 1, &lone), 0);
+  cr_assert_eq(LONE(append, batch, sizeof batch, &lone), ERR_OVERLOADED);
+  lone_run(0);
+  cr_assert_eq(LONE(append, batch, sizeof batch, &lone), 0);
+}
+
 Test(entries, no_token_is_reported_after_leadership_was_lost) {
   lead();
   lone.acknowledging = 0;
