@@ -23,7 +23,7 @@ from .schemata import compile_copies
 from .survey import Block, Case, Check, Survey
 from .workspace import digest, each_of, say
 
-BATCH = 4000  # mutants; who is ended in the middle of one tries its survivors again
+BATCH = 5000  # mutants, about; who is ended in the middle of one tries its survivors again
 FIRST_GROUP, LARGEST_GROUP = 12, 64
 ALONE_SHARE, SANITIZED_SHARE = 1 / 20, 1 / 8  # of the test budget
 SANITIZED_SLOWER = 4
@@ -98,10 +98,9 @@ class Trials:
         suspects = [Suspect(mutant, number) for number, mutant in enumerate(sorted(mutants, key=lambda each: digest(each.name)))]
         say(f"compiling {len(suspects)} mutants")
         plain = self.programs_with(suspects, sanitized=False)
-        for first in range(0, len(suspects), BATCH):
-            if monotonic() >= deadline:
-                break
-            self.try_batch(plain, suspects[first:first + BATCH], deadline)
+        batches = max(1, round(len(suspects) / BATCH))  # a small last one would cost nearly as much as the others
+        for first in range(batches):
+            self.try_batch(plain, suspects[first::batches], deadline)
         shutil.rmtree(plain.folder)
 
     def try_batch(self, plain: Programs, batch: Sequence[Suspect], deadline: float) -> None:
