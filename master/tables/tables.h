@@ -38,7 +38,7 @@ struct tables_options {
 #define TABLES_CACHE_SIZE_DEFAULT (128u << 20)
 
 int tables_open(const struct tables_options *options, struct tables **tables, struct error *error);
-/* Waits for the write under way; what is dirty is forgotten. */
+/* Waits for the write under way; what is dirty is forgotten. Work that waits must have been given up. */
 void tables_close(struct tables *tables);
 
 /* -- reading -- */
@@ -132,7 +132,8 @@ void tables_trim(struct tables *tables);
 /* -- snapshots -- */
 
 /* Writes everything applied so far, then takes a checkpoint: `done` gets it with the index and term it is
- * complete up to, or NULL and an error. */
+ * complete up to, or NULL and an error. Tables that have failed write nothing: they refuse it as they close.
+ */
 typedef void tables_checkpoint_done(void *context, struct store_checkpoint *checkpoint, uint64_t index,
                                     uint64_t term, const struct error *error);
 void tables_checkpoint(struct tables *tables, tables_checkpoint_done *done, void *context);

@@ -61,6 +61,7 @@ static void checkpoint_came(void *context, struct store_checkpoint *checkpoint, 
                             const struct error *error) {
   cr_assert_eq((uintptr_t)context, f.answered++, "they come in the order in which they were asked for");
   cr_assert(!checkpoint == !!error && !error == !tables_failed(f.tables));
+  cr_assert(!error || tables_statistics(f.tables).frozen_bytes == 0, "the write that failed is over");
   f.answered_index = index;
   f.answered_term = term;
 }
@@ -209,6 +210,18 @@ Test(write_behind, who_is_refused_a_checkpoint_or_told_of_a_failed_write_finds_t
   end_write(&(struct error){ERR_IO, "broken"});
   cr_assert(f.answered == 2 && f.answered_index + f.answered_term == 0 && f.moves == 1 && f.writes == 1);
   cr_assert_str_eq(tables_failed(f.tables)->message, "broken");
+}
+
+/* It would store an index above rows that were lost. */
+Test(write_behind, a_checkpoint_begins_no_write_after_one_that_failed_and_is_refused_at_the_end) {
+  apply(ROW_PUT, 10, 1);
+  tables_make_durable(f.tables);
+  end_write(&(struct error){ERR_IO, "broken"});
+  ask_checkpoint();
+  cr_assert(f.writes == 1 && f.taking_count == 0 && f.answered == 0);
+  tables_close(f.tables);
+  cr_assert_eq(f.answered, 1);
+  cr_assert_eq(tables_open(&f.options, &f.tables, NULL), 0);
 }
 
 Test(write_behind, tables_that_no_write_will_relieve_are_never_full) {

@@ -250,6 +250,7 @@ Test(changes, an_install_forgets_what_is_dirty_and_how_much_would_be_replayed) {
   CALLS("write 2, get m:a");
   const struct tables_statistics told = tables_statistics(f.tables);
   cr_assert(told.memory_bytes == 0 && told.dirty_bytes == 0 && told.frozen_bytes == 0);
+  cr_assert_null(tables_busy_with(f.tables));
   expect_applied(1, TERM, at_first);
   expect_durable(1, TERM);
   f.limits.replay_bytes = entry + 1;
@@ -287,6 +288,32 @@ Test(changes, nothing_is_written_over_a_snapshot_that_cannot_be_read) {
   close_tables();
   CALLS("write 2, get m:a");
   cr_assert_eq(refusal, ERR_UNAVAILABLE);
+}
+
+Test(changes, an_install_begins_no_write_for_tables_that_have_failed) {
+  int refusal = 0;
+  prepare_snapshot();
+  tables_fail(f.tables, &(struct error){ERR_IO, "broken"});
+  tables_checkpoint(f.tables, note_refusal, &refusal);
+  cr_assert_eq(tables_install(f.tables, NULL), 0);
+  close_tables();
+  CALLS("get m:a");
+  cr_assert_eq(refusal, ERR_UNAVAILABLE);
+}
+
+static void find_them_at_rest(void *context, struct store_checkpoint *checkpoint, uint64_t index,
+                              uint64_t term, const struct error *error) {
+  cr_assert(index == 1 && term == TERM && !error && !tables_busy_with(f.tables));
+  f.own->checkpoint_close(f.options.store, checkpoint);
+  *(bool *)context = true;
+}
+
+Test(changes, a_checkpoint_is_over_when_it_is_reported) {
+  bool came = false;
+  apply();
+  tables_checkpoint(f.tables, find_them_at_rest, &came);
+  row_store_poll(f.options.store);
+  cr_assert(came);
 }
 
 Test(changes, closing_waits_for_the_write_under_way_and_tells_nobody_of_it) {
