@@ -102,7 +102,6 @@ static struct store_row *copy_row(const struct store_row *row, struct store_row 
 static void complete(struct memory_store *memory, const struct completion *completion) {
   struct completion *kept = xmalloc(sizeof *kept);
   *kept = *completion;
-  kept->next = NULL;
   *memory->completions_end = kept;
   memory->completions_end = &kept->next;
   if (memory->wake.wake)

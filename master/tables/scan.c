@@ -169,10 +169,8 @@ enum scan_piece tables_scan_piece(struct tables *tables, enum table table, struc
     merge.next = group_find(group, from_key);
   if (scan && (!scan_each(scan, merge_row, &merge) || merge.stopped))
     return SCAN_MORE;
-  if (scan && !scan_is_whole(scan)) {
-    set_key(at, scan_last_key(scan)); /* the row itself may be deleted */
+  if (scan && !scan_is_whole(scan))
     return SCAN_MORE;
-  }
   report_below(&merge, NULL);
   return merge.stopped ? SCAN_MORE : SCAN_WHOLE;
 }

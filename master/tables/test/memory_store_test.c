@@ -1,6 +1,7 @@
 /* The store in memory keeps the promises of store.h on which the simulator's findings rest: it refuses what
  * the real one refuses, and a snapshot that differs little costs little. */
 #include <criterion/criterion.h>
+#include <ctype.h>
 #include <stdlib.h>
 
 #include "master/tables/store.h"
@@ -115,6 +116,8 @@ Test(memory_store, a_snapshot_has_a_file_for_about_four_rows_and_one_changed_row
   struct store_checkpoint *before = checkpoint();
   cr_assert(before->file_count > 80 && before->file_count < 120, "%zu", before->file_count);
   cr_assert_str_neq(before->files[0].name, before->files[1].name);
+  for (const char *letter = before->files[0].name; *letter; letter++)
+    cr_assert(isgraph((unsigned char)*letter));
   write_row(200, 2);
   cr_assert(offer(before->files, before->file_count) == 0 && f.missing.end_file == f.missing.file + 1);
   unsigned char piece[1000];
@@ -204,6 +207,26 @@ Test(memory_store, a_row_is_found_in_its_own_table_alone) {
   }
 }
 
+Test(memory_store, what_lies_behind_a_key_has_no_part_in_its_order) {
+  struct bytes value = {0};
+  cr_assert_eq(install_one("\1\7abcdefg\1z\1\10abcdefgh\1v"), 0);
+  cr_assert(has(TABLE_INODES, "abcdefgh", "v"));
+  cr_assert_eq(f.store->functions->get(f.store, TABLE_INODES, text_make("abcdefgz", 7), &value, NULL), 0);
+  bytes_free(&value);
+}
+
+static void find_the_old_row(void *owner, int status, const struct snapshot_range *missing,
+                             const struct error *error) {
+  cr_assert(has(TABLE_INODES, "k", "v"));
+  received(owner, status, missing, error);
+}
+
+Test(memory_store, who_is_called_before_an_install_finds_the_old_rows) {
+  cr_assert(install_one("\1\1k\1v") == 0 && offer(NULL, 0) == 0 && prepare() == 0);
+  f.store->functions->receive_prepare(f.store, find_the_old_row, NULL);
+  cr_assert(install() == 0 && f.calls == f.wakes && !has(TABLE_INODES, "k", "v"));
+}
+
 Test(memory_store, a_file_that_ends_within_a_row_is_corrupt_wherever_that_is) {
   const char whole[] = "\1\1k\1v\1\2ll\2ww";
   for (size_t size = 1; size < sizeof whole; size++) {
@@ -211,6 +234,9 @@ Test(memory_store, a_file_that_ends_within_a_row_is_corrupt_wherever_that_is) {
     memcpy(cut, whole, size);
     cr_assert_eq(install_one(cut), size == 5 || size == 12 ? 0 : ERR_CORRUPT, "%zu bytes", size);
     cr_assert_eq(has(TABLE_INODES, "ll", "ww"), size == 12);
+    unsigned rows = 0;
+    f.store->functions->scan(f.store, TABLE_INODES, text_of(""), text_of(""), count_row, &rows, NULL);
+    cr_assert_eq(rows, (size >= 5) + (size == 12), "no part of a row is taken");
     cr_assert_eq(prepare(), ERR_BAD_INPUT, "nothing is left of it");
   }
 }

@@ -175,6 +175,23 @@ Test(row_cache, pin_holds_what_is_used_from_then_on) {
   row_cache_free(&fixture.cache);
 }
 
+Test(row_cache, pin_holds_a_row_that_is_replaced_while_it_lasts) {
+  struct row_cache_fixture fixture;
+  row_cache_init(&fixture.cache, 1 << 20);
+  const struct row_key key = key_of(1, 1);
+  struct cached_row *old = insert(&fixture, &key, 10);
+  struct pin none, pin;
+  row_cache_pin(&fixture.cache, &none);
+  row_cache_pin(&fixture.cache, &pin);
+  row_cache_unpin(&fixture.cache, &none);
+  row_cache_replace(&fixture.cache, old, text_of("new"), false);
+  free(old);
+  evict_all(&fixture);
+  cr_assert(find(&fixture, &key));
+  row_cache_unpin(&fixture.cache, &pin);
+  row_cache_free(&fixture.cache);
+}
+
 /* A pin may come to lie where an older one was; that it held everything says nothing of the new one. */
 Test(row_cache, a_new_pin_in_the_place_of_an_old_one_holds_nothing_older) {
   struct row_cache_fixture fixture;

@@ -57,9 +57,14 @@ void *__wrap_calloc(size_t count, size_t size) {
   return note(__real_calloc(count, size), count * size);
 }
 
+/* What grows moves, and takes along no more than it was given. */
 void *__wrap_realloc(void *memory, size_t size) {
-  forget(memory);
-  return note(__real_realloc(memory, size), size);
+  const size_t before = forget(memory);
+  if (before == 0 || before >= size)
+    return note(__real_realloc(memory, size), size);
+  void *moved = memcpy(__wrap_malloc(size), memory, before);
+  __real_free(memset(memory, NONSENSE, before));
+  return moved;
 }
 
 void *__wrap_aligned_alloc(size_t alignment, size_t size) {

@@ -374,6 +374,43 @@ Test(tries, bringing_rows_into_order_takes_turns_that_cost_the_store_nothing) {
   expect_counted(2, 2); /* of each try: whether it had all rows; whether it had to wait */
 }
 
+Test(tries, a_group_is_fetched_before_turns_are_spent_on_its_order) {
+  f.limits.settle_rows = 1;
+  change(ROW_PUT, "e:dir-0001C");
+  change(ROW_PUT, "e:dir-0001D");
+  tables_try(f.tables, NULL);
+  cr_assert_eq(piece("e:dir-0001", &(struct row_key){0}), SCAN_MISSED);
+  tables_give_up(f.tables, tried());
+  CALLS("read, scan e:dir-0001: 2");
+}
+
+Test(tries, a_piece_looks_at_no_tombstone_outside_its_prefix) {
+  struct row_key at = {0};
+  list("e:dir-0001", "");
+  change(ROW_DELETE, "e:dir-0001B");
+  tables_try(f.tables, NULL);
+  cr_assert(piece("e:dir-0001A", &at) == SCAN_WHOLE && !tried());
+  cr_assert(text_equal(key_text(&at), text_of("dir-0001A")));
+}
+
+Test(tries, pieces_go_on_with_the_very_next_key_up_to_the_longest) {
+  struct row_key at = {0};
+  static const char key[sizeof at.bytes] = "dir-0003"; /* and zeros */
+  change(ROW_PUT_OPENING, "i:dir-0003");
+  for (size_t size = sizeof key - 2; size <= sizeof key; size++)
+    tables_put(f.tables, TABLE_EDGES, text_make(key, size), (struct text){0}, true);
+  tables_try(f.tables, NULL);
+  for (size_t size = sizeof key - 2; size <= sizeof key; size++) {
+    cr_assert_eq(tables_scan_piece(f.tables, TABLE_EDGES, text_of(key), &at, 1, goes_on, NULL), SCAN_MORE);
+    cr_assert_eq(at.size, size);
+  }
+  cr_assert_eq(piece("e:dir-0003", &at), SCAN_WHOLE);
+  memcpy(at.bytes, "dir-0002", 8); /* the store is asked for what lies behind such a key */
+  cr_assert_eq(piece("e:dir-0002", &at), SCAN_MISSED);
+  tables_give_up(f.tables, tried());
+  CALLS("read, scan e:dir-0002 from dir-0002: 3");
+}
+
 /* -- snapshots -- */
 
 Test(tries, after_an_install_a_scan_begins_again_once) {
