@@ -55,7 +55,8 @@ master_test_watch(locks pthread_create pthread_join pthread_mutex_init pthread_m
   clock_gettime nanosleep pthread_rwlock_init pthread_rwlock_destroy
   pthread_rwlock_rdlock pthread_rwlock_wrlock pthread_rwlock_unlock rocksdb_pinnableslice_value rocksdb_pinnableslice_destroy rocksdb_iter_destroy)
 master_test_watch(calls log_write open close opendir mkdir remove fstat fstatat pread pwrite ftruncate fsync sync_file_range posix_fadvise rename link
-  rocksdb_open rocksdb_close rocksdb_checkpoint_create rocksdb_sstfilewriter_open rocksdb_ingest_external_file rocksdb_property_int)
+  rocksdb_open rocksdb_close rocksdb_checkpoint_create rocksdb_sstfilewriter_open rocksdb_ingest_external_file rocksdb_property_int
+  rocksdb_property_value)
 foreach(name calls edges threads)
   assay_test(master-store-${name} tables/test/rocksdb/store_${name}_test.c tables/test/rocksdb/watched_store.c
     LINK master-test-watched-calls master-test-watched-locks)

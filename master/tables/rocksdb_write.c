@@ -169,10 +169,13 @@ static bool pause_writer(struct rocksdb_store *store) {
   return go_on;
 }
 
+/* RocksDB has this number as a text only. */
 static bool compaction_behind(struct rocksdb_store *store) {
-  uint64_t files = 0;
-  rocksdb_property_int(store->database, "rocksdb.num-files-at-level0", &files);
-  return files > LEVEL0_LIMIT;
+  char *files = rocksdb_property_value(store->database, "rocksdb.num-files-at-level0");
+  assert(files);
+  const bool behind = strtoull(files, NULL, 10) > LEVEL0_LIMIT;
+  rocksdb_free(files);
+  return behind;
 }
 
 /* Whether the writer has more to do: a checkpoint, which needs no compaction, for writes come one by one. */

@@ -229,9 +229,17 @@ WRAP(void, rocksdb_ingest_external_file, rocksdb_t *database, const char *const 
 
 WRAP(int, rocksdb_property_int, rocksdb_t *database, const char *name, uint64_t *value) {
   const int status = __real_rocksdb_property_int(database, name, value);
+  assert(status == 0 && "RocksDB has no such number");
   if (watched_calls.rows > 0 && strcmp(name, "rocksdb.estimate-num-keys") == 0)
     *value = watched_calls.rows;
-  if (watched_calls.level0 > 0 && strcmp(name, "rocksdb.num-files-at-level0") == 0)
-    *value = watched_calls.level0--;
   return status;
+}
+
+WRAP(char *, rocksdb_property_value, rocksdb_t *database, const char *name) {
+  char *value = __real_rocksdb_property_value(database, name), files[24];
+  if (!value || watched_calls.level0 == 0 || strcmp(name, "rocksdb.num-files-at-level0") != 0)
+    return value;
+  rocksdb_free(value);
+  snprintf(files, sizeof files, "%llu", (unsigned long long)watched_calls.level0--);
+  return xstrdup(files);
 }
