@@ -431,8 +431,7 @@ static int open_content(struct rocksdb_store *store, struct error *error) {
 
 static void store_close(struct row_store *base) {
   struct rocksdb_store *store = rocksdb_store_of(base);
-  if (store->database)
-    rocksdb_store_drain(base, true);
+  rocksdb_store_drain(base, true);
   worker_stop(&store->writer);
   worker_stop(&store->summer);
   for (size_t i = 0; i < READERS; i++)

@@ -1,6 +1,7 @@
 /* The RocksDB store and its threads: who waits for whom, and for how long. A thread is held at one of its
  * calls, so what would be a race has one outcome. */
 #include <errno.h>
+#include <sched.h>
 #include <semaphore.h>
 #include <stdlib.h>
 #include <sys/wait.h>
@@ -102,6 +103,22 @@ Test(store_threads, closing_fails_a_write_that_finds_no_room) {
   ask_write(written);
   close_store();
   cr_assert(strcmp(told, "w") == 0 && f.status == ERR_NO_SPACE && watched_locks.pauses == 0);
+}
+
+/* With the lock of the database, which await_loop() does not allow. */
+static void release_and_await_loop(void) {
+  sem_post(&released);
+  while (watched_locks.rests == rests_before)
+    sched_yield();
+}
+
+Test(store_threads, closing_ends_a_write_whose_database_is_being_opened_again) {
+  fail_times("ingest", 2, ENOSPC);
+  hold("database", release_and_await_loop);
+  ask_write(written);
+  await_release();
+  close_store();
+  cr_assert(strcmp(told, "w") == 0 && f.status == ERR_NO_SPACE && watched_locks.pauses == 1);
 }
 
 static void read_afterwards(void *context, int status, const struct error *error) {
