@@ -47,18 +47,18 @@ static int list_files(struct rocksdb_checkpoint *taken, struct error *error) {
   int status = 0;
   for (struct dirent *entry; status == 0 && (entry = readdir(directory));) {
     struct stat info;
-    if (fstatat(dirfd(directory), entry->d_name, &info, AT_SYMLINK_NOFOLLOW) != 0)
+    if (fstatat(dirfd(directory), entry->d_name, &info, AT_SYMLINK_NOFOLLOW) != 0) {
       status = error_set_errno(error, ERR_IO, "cannot look at %s/%s", taken->path, entry->d_name);
-    else if (!S_ISREG(info.st_mode))
+    } else if (!S_ISREG(info.st_mode)) {
       continue;
-    else if (strlen(entry->d_name) >= sizeof taken->files->name)
+    } else if (strlen(entry->d_name) >= sizeof taken->files->name) {
       status = error_set(error, ERR_UNSUPPORTED, "the name %s is too long", entry->d_name);
-    if (status != 0)
-      break;
-    ARRAY_MAKE_ROOM(taken->files, count, capacity);
-    struct snapshot_file *file = &taken->files[count++];
-    *file = (struct snapshot_file){.size = (uint64_t)info.st_size};
-    memcpy(file->name, entry->d_name, strlen(entry->d_name) + 1);
+    } else {
+      ARRAY_MAKE_ROOM(taken->files, count, capacity);
+      struct snapshot_file *file = &taken->files[count++];
+      *file = (struct snapshot_file){.size = (uint64_t)info.st_size};
+      memcpy(file->name, entry->d_name, strlen(entry->d_name) + 1);
+    }
   }
   closedir(directory);
   if (count > 0)

@@ -114,6 +114,11 @@ Test(store_edges, a_shorter_key_among_the_old_ones_makes_none_of_them_new) {
   cr_assert_eq(write_added(), 1);
 }
 
+Test(store_edges, a_file_that_is_not_taken_in_is_named) {
+  fail_times("ingest", 1, EIO);
+  cr_assert(write_rows(1, 1, false) == ERR_IO && strstr(f.error.message, path_of("write-0.sst")));
+}
+
 /* -- after a crash -- */
 
 static char *newest_table_file(void) {
@@ -217,7 +222,73 @@ Test(store_edges, a_read_of_no_bytes_may_begin_at_the_end_of_a_file) {
   f.store->functions->checkpoint_close(f.store, f.checkpoint);
 }
 
+Test(store_edges, a_read_of_a_file_that_a_checkpoint_has_not_opens_nothing) {
+  char byte;
+  f.store->functions->checkpoint(f.store, taken, NULL);
+  cr_assert_eq(await(), 0);
+  watch();
+  f.store->functions->checkpoint_read(f.store, f.checkpoint, f.checkpoint->file_count, 0, &byte, 1, ended,
+                                      NULL);
+  cr_assert_eq(await(), ERR_BAD_INPUT);
+  CALLED(0, "open ");
+  f.store->functions->checkpoint_close(f.store, f.checkpoint);
+}
+
+Test(store_edges, checksums_are_kept_before_their_checkpoint_is_told_and_computed_again_once_forgotten) {
+  cr_assert_eq(write_rows(1, 1, false), 0);
+  for (size_t round = 0; round < 2; round++) {
+    watch();
+    f.store->functions->checkpoint(f.store, taken, NULL);
+    cr_assert_eq(await(), 0);
+    CALLED(1, "rename sums");
+    f.store->functions->checkpoint_close(f.store, f.checkpoint);
+    settle();
+    rocksdb_known_forget(rocksdb_store_of(f.store));
+  }
+}
+
+Test(store_edges, a_file_is_known_from_when_it_is_listed_until_it_is_forgotten) {
+  static const struct snapshot_file files[] = {{"1.sst", 1, 2}, {"2.sst", 3, 4}};
+  struct rocksdb_store *store = rocksdb_store_of(f.store);
+  char name[sizeof files->name];
+  rocksdb_known_replace(store, store->generation, files, 1);
+  cr_assert(rocksdb_known_name(store, &files[0], name) && strcmp(name, "1.sst") == 0);
+  cr_assert(!rocksdb_known_name(store, &files[1], name));
+  rocksdb_known_forget(store);
+  cr_assert(!rocksdb_known_name(store, &files[0], name));
+}
+
 /* -- files of a reception -- */
+
+Test(store_edges, what_is_longer_than_its_file_does_not_stay) {
+  make_file(0);
+  make_file(2);
+  cr_assert_eq(offer(), 0);
+  close_store();
+  cr_assert_eq(file_replace(path_of("rows-2/1.sst"), "abc", 3, NULL), 0);
+  cr_assert_eq(file_replace(path_of("rows-2/2.sst.part"), "abc", 3, NULL), 0);
+  reopen();
+  cr_assert_eq(receive(), 0);
+  expect_received();
+}
+
+Test(store_edges, files_of_no_offer_do_not_stay) {
+  make_file(1);
+  cr_assert_eq(directory_make(path_of("rows-2/7.sst"), NULL), 0);
+  cr_assert(receive() == 0 && matches("rows-2/*") == 1);
+}
+
+Test(store_edges, an_empty_file_that_cannot_be_made_is_told) {
+  make_file(0);
+  fail_times("create rows-2/1.sst", 1, EIO);
+  cr_assert(offer() == ERR_IO && strstr(f.error.message, "rows-2/1.sst"));
+}
+
+Test(store_edges, a_snapshot_that_is_installed_is_no_longer_on_its_way) {
+  meet_snapshot();
+  cr_assert(receive() == 0 && install() == 0);
+  cr_assert_eq(prepare(), ERR_BAD_INPUT);
+}
 
 Test(store_edges, an_offer_that_is_made_again_touches_no_file_that_is_whole) {
   make_file(0);
@@ -254,6 +325,7 @@ Test(store_edges, a_damaged_file_that_cannot_be_emptied_is_told_so_and_begins_an
   f.contents[0].data[9]++;
   fail_times("ftruncate", 1, EIO);
   cr_assert_eq(give_piece(), ERR_IO);
+  CALLED(0, "hint: write back");
   f.contents[0].data[9]--;
   cr_assert(f.missing.offset == 0 && give_piece() == 0);
   expect_received();
@@ -268,6 +340,7 @@ static bool is_input_closed(void) {
 Test(store_edges, descriptor_0_is_one_like_any_other) {
   cr_assert(write_rows(1, 1, false) == 0 && close(STDIN_FILENO) == 0);
   cr_assert(copy_snapshot() == 0 && is_input_closed());
+  CALLED(f.count, "hint: read ahead checkpoint-");
   make_file(0);
   cr_assert(offer() == 0 && offer() == 0 && receive() == 0 && is_input_closed());
   expect_received();

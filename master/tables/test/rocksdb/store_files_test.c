@@ -66,6 +66,10 @@ Test(store_files, a_list_that_is_cut_changed_or_of_another_database_is_none) {
       cr_assert_eq(listed(5), SIZE_MAX);
       list.data[at] ^= 1;
     }
+    list.size -= 8 + 1; /* its checksum does not stand in for a last byte */
+    bytes_append_le64(&list, checksum(list.data, list.size));
+    put("list", text_of_bytes(&list));
+    cr_assert_eq(listed(5), SIZE_MAX);
     bytes_free(&list);
   }
 }

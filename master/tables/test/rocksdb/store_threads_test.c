@@ -140,6 +140,53 @@ Test(store_threads, an_installation_waits_for_writes_and_then_for_reads_and_ends
   cr_assert(write_rows(3, 1, false) == 0 && has_row(1) && !has_row(7));
 }
 
+static unsigned unlocks_left;
+
+/* When the loop has given back the mutex so many times, the carrier does all that it was given. */
+static void let_carrier_overtake(void) {
+  if (--unlocks_left > 0) {
+    watched_overtake = let_carrier_overtake;
+    return;
+  }
+  struct rocksdb_store *store = rocksdb_store_of(f.store);
+  sem_post(&released);
+  pthread_mutex_lock(&store->mutex);
+  while (store->unfinished[JOB_CARRY] > 0)
+    pthread_cond_wait(&store->changed, &store->mutex);
+  pthread_mutex_unlock(&store->mutex);
+}
+
+static void overtake_after(unsigned unlocks) {
+  unlocks_left = unlocks;
+  watched_overtake = let_carrier_overtake;
+}
+
+Test(store_threads, a_reception_is_forgotten_however_quick_the_carrier_is) {
+  make_file(1);
+  cr_assert_eq(receive(), 0);
+  hold(NULL, NULL);
+  overtake_after(2); /* the job is counted, and given */
+  forget();
+  cr_assert_eq(matches("rows-2"), 0);
+}
+
+static void prepared(void *owner, int status, const struct snapshot_range *missing,
+                     const struct error *error) {
+  (void)missing;
+  read_afterwards(owner, status, error);
+}
+
+Test(store_threads, no_read_is_left_that_a_callback_asks_for_while_reads_are_waited_for) {
+  cr_assert(write_rows(7, 1, false) == 0 && offer() == 0);
+  hold("fsync rows-2", await_release);
+  f.store->functions->receive_prepare(f.store, prepared, NULL);
+  overtake_after(1);
+  rocksdb_store_finish_reads(rocksdb_store_of(f.store));
+  cr_assert_str_neq(told, "w");
+  close_store();
+  cr_assert_str_eq(told, "wr");
+}
+
 /* The table files of the two have the same names, and nothing else in common. */
 Test(store_threads, checksums_that_come_after_an_installation_do_not_replace_its_own) {
   meet_snapshot();

@@ -10,6 +10,7 @@
 #define WORKERS (3 + READERS)
 
 struct watched_locks watched_locks;
+_Thread_local void (*watched_overtake)(void);
 
 /* -- what a thread holds -- */
 
@@ -136,12 +137,20 @@ static void expect_woken(const struct watched_store *watched) {
   assert((!changed || watched->signalled == &store->changed) && "the loop or the writer may sleep on");
 }
 
+/* Known checksums are wrong for whoever reads them without the mutex. */
+static void invert_known(const struct rocksdb_store *store) {
+  for (size_t i = 0; i < store->known_count; i++)
+    store->known[i].checksum = ~store->known[i].checksum;
+}
+
 static void mutex_taken(const pthread_mutex_t *mutex) {
   struct watched_store *watched = store_of(mutex);
   if (!watched)
     return;
   assert((watched->guarded == 0 || watched->guarded == sum_of_guarded(watched->store)) &&
          "what the mutex guards has changed without it");
+  if (watched->guarded != 0)
+    invert_known(watched->store);
   watched->before = awaited_of(watched->store);
   watched->signalled = NULL;
 }
@@ -155,6 +164,12 @@ static void mutex_goes(const pthread_mutex_t *mutex) {
   expect_woken(watched);
   for (const struct store_job *job = store->summer.jobs; job; job = job->next)
     assert(job->kind == JOB_CHECKPOINT && "the summer may end it, and the loop free it, under the writer");
+  for (size_t i = 0; i < WORKERS; i++) {
+    const struct store_worker *worker = worker_of(store, i);
+    assert((!watched->before.has_cause[i] || worker->jobs || worker->jobs_end == &worker->jobs) &&
+           "the next job is lost");
+  }
+  invert_known(store);
   watched->guarded = sum_of_guarded(store);
   rests_seen = watched_locks.rests;
 }
@@ -195,6 +210,18 @@ WRAP(int, pthread_mutex_init, pthread_mutex_t *mutex, const pthread_mutexattr_t 
 WRAP(int, pthread_mutex_destroy, pthread_mutex_t *mutex) {
   watched_locks.open--;
   return __real_pthread_mutex_destroy(mutex);
+}
+
+WRAP(int, pthread_condattr_init, pthread_condattr_t *attributes) {
+  watched_locks.open++;
+  return __real_pthread_condattr_init(attributes);
+}
+
+/* What was set is gone. */
+WRAP(int, pthread_condattr_destroy, pthread_condattr_t *attributes) {
+  watched_locks.open--;
+  pthread_condattr_setclock(attributes, CLOCK_REALTIME);
+  return __real_pthread_condattr_destroy(attributes);
 }
 
 WRAP(int, pthread_cond_init, pthread_cond_t *condition, const pthread_condattr_t *attributes) {
@@ -238,7 +265,13 @@ WRAP(int, pthread_mutex_lock, pthread_mutex_t *mutex) {
 WRAP(int, pthread_mutex_unlock, pthread_mutex_t *mutex) {
   mutex_goes(mutex);
   note_given(mutex);
-  return __real_pthread_mutex_unlock(mutex);
+  const int status = __real_pthread_mutex_unlock(mutex);
+  void (*overtake)(void) = watched_overtake;
+  if (overtake && store_of(mutex)) {
+    watched_overtake = NULL;
+    overtake();
+  }
+  return status;
 }
 
 WRAP(int, pthread_cond_signal, pthread_cond_t *condition) {

@@ -24,6 +24,9 @@ extern struct watched_locks {
   int failing_thread;     /* the one of the next threads that cannot be started, from 1 on; 0: none */
 } watched_locks;
 
+/* If not NULL: called once, as soon as this thread has given back a store's mutex. */
+extern _Thread_local void (*watched_overtake)(void);
+
 /* The loop is about to wait in a way of the test's own. */
 void watched_rest(void);
 /* Of a store's thread: returns when the loop has begun more rests than these. */
