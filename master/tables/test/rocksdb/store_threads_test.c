@@ -170,21 +170,42 @@ Test(store_threads, a_reception_is_forgotten_however_quick_the_carrier_is) {
   cr_assert_eq(matches("rows-2"), 0);
 }
 
+static void (*ask_next)(void);
+
 static void prepared(void *owner, int status, const struct snapshot_range *missing,
                      const struct error *error) {
-  (void)missing;
-  read_afterwards(owner, status, error);
+  cr_assert(!owner && status == 0 && missing && !error);
+  note('p');
+  ask_next();
 }
 
-Test(store_threads, no_read_is_left_that_a_callback_asks_for_while_reads_are_waited_for) {
+/* The carrier ends a job right after the loop has looked next; its callback asks for more. */
+static void end_a_job_late(void (*ask)(void)) {
   cr_assert(write_rows(7, 1, false) == 0 && offer() == 0);
   hold("fsync rows-2", await_release);
+  ask_next = ask;
   f.store->functions->receive_prepare(f.store, prepared, NULL);
   overtake_after(1);
+}
+
+Test(store_threads, waiting_for_reads_leaves_none_that_its_callbacks_have_asked_for) {
+  end_a_job_late(ask_read);
   rocksdb_store_finish_reads(rocksdb_store_of(f.store));
-  cr_assert_str_neq(told, "w");
+  cr_assert_str_neq(told, "p");
   close_store();
-  cr_assert_str_eq(told, "wr");
+  cr_assert_str_eq(told, "pr");
+}
+
+static void ask_noted_write(void) {
+  ask_write(written);
+}
+
+Test(store_threads, a_drain_leaves_no_write_that_its_callbacks_have_asked_for) {
+  end_a_job_late(ask_noted_write);
+  f.store->functions->drain(f.store, false);
+  cr_assert_str_neq(told, "p");
+  close_store();
+  cr_assert_str_eq(told, "pw");
 }
 
 /* The table files of the two have the same names, and nothing else in common. */
