@@ -227,6 +227,13 @@ Test(memory_store, who_is_called_before_an_install_finds_the_old_rows) {
   cr_assert(install() == 0 && f.calls == f.wakes && !has(TABLE_INODES, "k", "v"));
 }
 
+Test(memory_store, who_is_called_as_it_closes_finds_the_rows) {
+  cr_assert_eq(install_one("\1\1k\1v"), 0);
+  f.store->functions->receive_prepare(f.store, find_the_old_row, NULL);
+  row_store_close(f.store);
+  begin();
+}
+
 Test(memory_store, a_file_that_ends_within_a_row_is_corrupt_wherever_that_is) {
   const char whole[] = "\1\1k\1v\1\2ll\2ww";
   for (size_t size = 1; size < sizeof whole; size++) {

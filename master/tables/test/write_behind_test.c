@@ -61,7 +61,7 @@ static void checkpoint_came(void *context, struct store_checkpoint *checkpoint, 
                             const struct error *error) {
   cr_assert_eq((uintptr_t)context, f.answered++, "they come in the order in which they were asked for");
   cr_assert(!checkpoint == !!error && !error == !tables_failed(f.tables));
-  cr_assert(!error || tables_statistics(f.tables).frozen_bytes == 0, "the write that failed is over");
+  cr_assert(!error || f.answered < f.asked || !tables_busy_with(f.tables), "all is over with the last");
   f.answered_index = index;
   f.answered_term = term;
 }
