@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/wait.h>
@@ -256,6 +257,22 @@ Test(store_edges, a_file_is_known_from_when_it_is_listed_until_it_is_forgotten) 
   cr_assert(!rocksdb_known_name(store, &files[1], name));
   rocksdb_known_forget(store);
   cr_assert(!rocksdb_known_name(store, &files[0], name));
+}
+
+static size_t allocated(void) {
+  const struct mallinfo2 heap = mallinfo2();
+  return heap.uordblks + heap.hblkhd;
+}
+
+Test(store_edges, checksums_of_a_database_that_was_replaced_are_not_kept) {
+  static const struct snapshot_file files[1000] = {{"1.sst", 1, 2}};
+  struct rocksdb_store *store = rocksdb_store_of(f.store);
+  char name[sizeof files->name];
+  rocksdb_known_replace(store, store->generation, NULL, 0);
+  const size_t before = allocated();
+  for (size_t i = 0; i < 100; i++)
+    rocksdb_known_replace(store, store->generation - 1, files, ARRAY_SIZE(files));
+  cr_assert(!rocksdb_known_name(store, &files[0], name) && allocated() < before + 50 * sizeof files);
 }
 
 /* -- files of a reception -- */
