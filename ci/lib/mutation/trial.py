@@ -26,6 +26,7 @@ from .workspace import digest, each_of, say
 BATCH = 5000  # mutants, about; who is ended in the middle of one tries its survivors again
 FIRST_GROUP, LARGEST_GROUP = 12, 64
 ALONE_SHARE, SANITIZED_SHARE = 1 / 20, 1 / 8  # of the test budget
+SANITIZED_FLAGS = [*SANITIZERS, "-O0", "-w", "-ftrivial-auto-var-init=pattern"]  # what is not set is seldom 0 then
 SANITIZED_SLOWER = 4
 LEAK_SEARCH_S = 0.02
 THREADS_A_JOB = 3  # cases wait much, and those that hang do nothing else
@@ -127,7 +128,7 @@ class Trials:
         def compile_file(file: str) -> None:
             own = {suspect.number: suspect for suspect in suspects if suspect.mutant.file == file}
             objects[file], refused = compile_copies(self.build, file, {number: each.mutant for number, each in own.items()},
-                                                    folder, [*SANITIZERS, "-O0", "-w"] if sanitized else [])
+                                                    folder, SANITIZED_FLAGS if sanitized else [])
             for number in refused:
                 self.decide(own[number], {"outcome": "does-not-compile"})
 
