@@ -12,7 +12,7 @@
 #define CLIENT_IDLE_LIMIT_S 3600
 #define RECLAIM_INODES 64
 #define CHUNK_BYTES (16u << 10)
-#define IN_FLIGHT_LIMIT (32u << 20)
+#define UNCOMMITTED_BYTES (32u << 20)
 
 struct master_limits {
   /* -- tables -- */
@@ -92,7 +92,7 @@ static inline const struct master_limits *master_limits(const struct master_limi
       .trailing_bytes = 64 << 20,
       .confirm_rounds = 2,
       .read_queries = 8,
-      .uncommitted_bytes = IN_FLIGHT_LIMIT,
+      .uncommitted_bytes = UNCOMMITTED_BYTES,
       .log_bytes = 256 << 20,
   };
   return given ? given : &production;
