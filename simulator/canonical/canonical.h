@@ -19,8 +19,6 @@
 #include "simulator/canonical/canonical_journal.h"
 #include "simulator/canonical/disk_log.h"
 
-/* Appended and not yet committed, bytes. */
-#define IN_FLIGHT_LIMIT (32u << 20)
 #define SERVERS_LIMIT 64
 #define ADDRESS_SIZE 24
 

@@ -392,7 +392,7 @@ static int append(struct journal *journal, const void *data, size_t size, void *
   assert(size > 0 && size <= JOURNAL_APPEND_LIMIT && token);
   if (!canonical_runs(canonical) || canonical->role != JOURNAL_LEADER || canonical->raft.state != RAFT_LEADER)
     return ERR_NOT_PRIMARY;
-  if (canonical->in_flight > 0 && canonical->in_flight + size > IN_FLIGHT_LIMIT)
+  if (canonical->in_flight > 0 && canonical->in_flight + size > UNCOMMITTED_BYTES)
     return ERR_OVERLOADED;
   struct proposal *proposal = xcalloc(1, sizeof *proposal);
   *proposal = (struct proposal){.canonical = canonical, .token = token, .size = size};
