@@ -49,6 +49,8 @@ static void take(struct snapshot_request request) {
   struct snapshot_request *kept = xmalloc(sizeof *kept);
   *kept = request;
   tables_checkpoint(request.primary->tables, checkpoint_taken, kept);
+  if (tables_failed(request.primary->tables))
+    primary_schedule(request.primary);
 }
 
 static void snapshot_open(void *context,

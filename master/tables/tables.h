@@ -132,11 +132,13 @@ void tables_trim(struct tables *tables);
 /* -- snapshots -- */
 
 /* Writes everything applied so far, then takes a checkpoint: `done` gets it with the index and term it is
- * complete up to, or NULL and an error. Tables that have failed write nothing: they refuse it as they close.
- */
+ * complete up to, or NULL and an error. Tables that have failed write nothing: it waits until it is refused,
+ * or they close. */
 typedef void tables_checkpoint_done(void *context, struct store_checkpoint *checkpoint, uint64_t index,
                                     uint64_t term, const struct error *error);
 void tables_checkpoint(struct tables *tables, tables_checkpoint_done *done, void *context);
+/* Ends those that the store was not asked for yet with `error`, before it returns. */
+void tables_refuse_checkpoints(struct tables *tables, const struct error *error);
 
 /* Writes everything applied so far, soon; durable_moved tells of it. */
 void tables_make_durable(struct tables *tables);
