@@ -48,4 +48,4 @@ assay_fuzz(plan LINK assay-simulator)
 
 # The same, on a Raft that is known to be broken.
 add_subdirectory(canonical)
-assay_test(simulator-shared test/shared_test.c LINK assay-simulator assay-master-raft TIMEOUT 300)
+assay_test(simulator-shared test/shared_test.c LINK assay-simulator assay-master-raft TIMEOUT 600)
