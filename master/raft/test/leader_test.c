@@ -123,6 +123,33 @@ Test(leader, what_a_peer_rejects_does_not_count_as_stored) {
   TOLD(1, "applies 13/2, 100 bytes, its own\n");
 }
 
+/* Node 3 was away, so its heartbeats are sent at other moments than those of node 2. */
+Test(leader, an_entry_goes_out_at_once_to_idle_followers_whose_heartbeats_are_out_of_step) {
+  lead();
+  lone_run(20);
+  lone_append(1, 100);
+  lone.acknowledging |= NODE(3);
+  lone_run(500);
+  for (int64_t idle_ms = 1; idle_ms < 400; idle_ms += 37) {
+    lone_run(idle_ms);
+    lone_forget();
+    lone_append(1, 100);
+    TOLD(1, "to 2: append");
+    TOLD(1, "to 3: append");
+  }
+}
+
+Test(leader, it_steps_down_an_election_time_out_after_the_last_answer_and_no_sooner) {
+  lead();
+  lone_run(500);
+  lone.acknowledging = 0;
+  lone_hear_result(2, 0, 11);
+  lone_run(299);
+  cr_assert_eq(LONE(status).role, JOURNAL_LEADER);
+  lone_run(51);
+  cr_assert_eq(LONE(status).role, JOURNAL_FOLLOWER);
+}
+
 Test(leader, no_more_is_in_flight_than_32_mib) {
   lone.options.segment_size = 1 << 16;
   lead();
