@@ -105,7 +105,7 @@ struct seed_record seed_record_of(uint64_t seed, const struct simulation_result 
                                .snapshots_sent = result->snapshots_sent,
                                .crashes = result->crashes};
   snprintf(record.invariant, sizeof record.invariant, "%s", result->invariant);
-  snprintf(record.text, sizeof record.text, "%s", result->text);
+  shown_copy(record.text, sizeof record.text, result->text, true); /* it may quote spoilt names */
   memcpy(record.faults, result->faults, sizeof record.faults);
   return record;
 }
@@ -207,7 +207,7 @@ void pool_last_words(int words, char *out, size_t size) {
     return;
   tail[length] = '\0';
   const char *line = strrchr(tail, '\n');
-  snprintf(out, size, "%s", line ? line + 1 : tail);
+  shown_copy(out, size, line ? line + 1 : tail, false);
 }
 
 static void close_worker(struct seed_worker *worker) {

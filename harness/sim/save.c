@@ -283,11 +283,11 @@ json_t *sim_record_json(const struct sim_settings *settings, const struct seed_r
                         json_string(seed_failed(record)                    ? "invalid"
                                     : record->evidence == EVIDENCE_UNKNOWN ? "unknown"
                                                                            : "valid"));
-  json_t *rest =
-      json_pack("{s:s, s:s?, s:I, s:f, s:s, s:f, s:I, s:s}", "text", record->text, "bug", settings->bug,
-                "transition", (json_int_t)record->at, "at_seconds", (double)record->at_ns / 1e9, "digest",
-                digest, "simulated_seconds", (double)record->simulated_ns / 1e9, "operations",
-                (json_int_t)record->operations, "command", sim_again(settings, record->seed, command));
+  json_t *rest = json_pack("{s:s, s:s?, s:I, s:f, s:s, s:f, s:I, s:s}", "text", record->text, "bug",
+                           settings->bug, "transition", (json_int_t)record->at, "at_seconds",
+                           (double)record->at_ns / 1e9, "digest", digest, "simulated_seconds",
+                           (double)record->simulated_ns / 1e9, "operations", (json_int_t)record->operations,
+                           "command", as_utf8(sim_again(settings, record->seed, command)));
   json_object_update(object, rest);
   json_decref(rest);
   if (directory) {

@@ -126,7 +126,7 @@ int recording_close(struct recording *recording, const struct simulation_result 
   char title[800];
   snprintf(title, sizeof title, "seed %" PRIu64 "%s%s: %s%s%s", seed, bug ? ", " : "", bug ? bug : "",
            result->invariant[0] ? result->invariant : evidence_name(result->evidence),
-           result->text[0] ? ": " : "", result->text);
+           result->text[0] ? ": " : "", shown_lines(result->text));
   const int written = sequence_write(recording->sequence, title, recording->sequence_path, error);
   sequence_free(recording->sequence);
   return status != 0 ? status : written;

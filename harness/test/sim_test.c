@@ -112,6 +112,15 @@ Test(pool, what_failed_decides_the_exit_code) {
                EXIT_INVALID);
 }
 
+Test(sim, evidence_that_quotes_spoilt_bytes_is_told_whole) {
+  const struct simulation_result result = {.evidence = EVIDENCE_INVARIANT, .text = "no name \xff\x1b here"};
+  const struct seed_record record = seed_record_of(7, &result, 0);
+  json_t *object = sim_record_json(&(struct sim_settings){.design = &sim_raft}, &record, NULL, NULL);
+  cr_expect_str_eq(json_string_value(json_object_get(object, "text")), "no name \\xff\\x1b here");
+  cr_expect_str_eq(json_string_value(json_object_get(object, "command")), "assay sim --seed 7");
+  json_decref(object);
+}
+
 Test(sim, the_command_that_repeats_a_seed_restricts_what_is_drawn) {
   char text[SIM_AGAIN_SIZE];
   const struct sim_settings plain = {.design = &sim_raft};
