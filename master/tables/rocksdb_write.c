@@ -178,6 +178,12 @@ static bool compaction_behind(struct rocksdb_store *store) {
   return behind;
 }
 
+static uint64_t failed_compactions(struct rocksdb_store *store) {
+  uint64_t count = 0;
+  rocksdb_property_int(store->database, "rocksdb.background-errors", &count);
+  return count;
+}
+
 /* Whether the writer has more to do: a checkpoint, which needs no compaction, for writes come one by one. */
 static bool is_awaited(struct rocksdb_store *store) {
   pthread_mutex_lock(&store->mutex);
@@ -217,10 +223,13 @@ static void run_write(struct rocksdb_store *store, struct store_job *job) {
     snprintf(name, sizeof name, "write-%zu" TABLE_FILE_SUFFIX, i);
     pieces.items[i].path = path_join(store->path, name);
   }
+  const uint64_t failed = failed_compactions(store);
   write_pieces(store, &pieces, job);
   for (size_t i = 0; i < pieces.count; i++)
     free(pieces.items[i].path);
-  while (job->status == 0 && compaction_behind(store) && !is_awaited(store) && pause_writer(store))
+  /* Compaction that has failed does not go on; the next write is told why. */
+  while (job->status == 0 && compaction_behind(store) && failed_compactions(store) == failed &&
+         !is_awaited(store) && pause_writer(store))
     continue;
   rocksdb_store_finished(store, job);
 }

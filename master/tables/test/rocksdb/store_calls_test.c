@@ -379,6 +379,12 @@ Test(store_calls, the_writer_waits_for_compaction_above_64_files) {
   f.store->functions->checkpoint_close(f.store, f.checkpoint);
 }
 
+Test(store_calls, the_writer_does_not_wait_for_compaction_that_has_failed) {
+  watched_calls.level0 = 100;
+  watched_calls.compaction_fails = 98;
+  cr_assert(write_rows(1, 1, false) == 0 && watched_locks.pauses == 2);
+}
+
 /* As RocksDB has written it down. */
 static const char *option(const char *name) {
   static char value[200];

@@ -232,6 +232,8 @@ WRAP(int, rocksdb_property_int, rocksdb_t *database, const char *name, uint64_t 
   assert(status == 0 && "RocksDB has no such number");
   if (watched_calls.rows > 0 && strcmp(name, "rocksdb.estimate-num-keys") == 0)
     *value = watched_calls.rows;
+  if (watched_calls.level0 < watched_calls.compaction_fails && strcmp(name, "rocksdb.background-errors") == 0)
+    ++*value;
   return status;
 }
 

@@ -22,6 +22,7 @@ extern struct watched_calls {
   int open_error;
   uint64_t rows;              /* if not 0: what RocksDB says that it holds */
   uint64_t level0;            /* if not 0: files that it says to wait for compaction; one less each time */
+  uint64_t compaction_fails;  /* if not 0: it says so once `level0` is below this */
   const char *hooked;         /* before the next call whose line begins so, */
   void (*_Atomic hook)(void); /* … this is called once, on its thread */
   _Atomic int databases;      /* that are open */
