@@ -324,14 +324,16 @@ void row_cache_evict(struct row_cache *cache, size_t bytes) {
   size_t passed = 0;
   if (hopeless(cache))
     return;
+  size_t hand = cache->hand;
   for (; cache->memory > goal && passed < most; passed++) {
-    pass_bucket(cache, cache->hand);
-    cache->hand = (cache->hand + 1) & cache->mask;
-    if (cache->hand % 4 == 0) {
+    pass_bucket(cache, hand);
+    hand = (hand + 1) & cache->mask;
+    if (hand % 4 == 0) {
       pass_group_bucket(cache, cache->group_hand);
       cache->group_hand = (cache->group_hand + 1) & cache->group_mask;
     }
   }
+  cache->hand = hand;
   cache->round.in_vain = cache->memory > goal && passed == around;
   cache->round.frozen = cache->frozen;
   cache->round.generation = cache->generation;
