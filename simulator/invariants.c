@@ -41,8 +41,7 @@ struct committed_client {
 };
 
 struct invariants {
-  invariant_violated *violated;
-  void *context;
+  struct violation_listener listener;
   size_t nodes;
   struct observed_replica replicas[SIMULATOR_NODES_MAX];
   struct committed_slot *slots; /* by index */
@@ -65,8 +64,7 @@ struct invariants *invariants_new(size_t nodes, uint64_t client_idle_s, invarian
   struct invariants *invariants = xcalloc(1, sizeof *invariants);
   invariants->nodes = nodes;
   invariants->client_idle_s = client_idle_s;
-  invariants->violated = violated;
-  invariants->context = context;
+  invariants->listener = (struct violation_listener){violated, context};
   return invariants;
 }
 
@@ -79,14 +77,13 @@ void invariants_free(struct invariants *invariants) {
   free(invariants);
 }
 
-static void __attribute__((format(printf, 3, 4)))
-violate(const struct invariants *invariants, const char *invariant, const char *format, ...) {
+void violate(const struct violation_listener *listener, const char *invariant, const char *format, ...) {
   char text[384];
   va_list arguments;
   va_start(arguments, format);
   vsnprintf(text, sizeof text, format, arguments);
   va_end(arguments);
-  invariants->violated(invariants->context, invariant, text);
+  listener->violated(listener->context, invariant, text);
 }
 
 static struct committed_slot *slot_at(struct invariants *invariants, uint64_t index) {
@@ -99,7 +96,7 @@ static struct committed_slot *slot_at(struct invariants *invariants, uint64_t in
 void invariants_born(struct invariants *invariants, size_t node, uint64_t index) {
   struct observed_replica *replica = &invariants->replicas[node];
   if (index < replica->durable)
-    violate(invariants, "commit-monotonic",
+    violate(&invariants->listener, "commit-monotonic",
             "node %zu starts with tables up to index %" PRIu64 ", but they had been durable up to %" PRIu64,
             node + 1, index, replica->durable);
   *replica = (struct observed_replica){.applied = index, .durable = index};
@@ -112,7 +109,7 @@ void invariants_wiped(struct invariants *invariants, size_t node) {
 void invariants_durable(struct invariants *invariants, size_t node, uint64_t index) {
   struct observed_replica *replica = &invariants->replicas[node];
   if (index < replica->durable || index > replica->applied)
-    violate(invariants, "commit-monotonic",
+    violate(&invariants->listener, "commit-monotonic",
             "node %zu says that its tables are durable up to index %" PRIu64 ", after %" PRIu64
             ", with %" PRIu64 " applied",
             node + 1, index, replica->durable, replica->applied);
@@ -129,7 +126,7 @@ static void check_completeness(struct invariants *invariants, size_t node, uint6
   while (index > 0 && (!invariants->slots[index].known || invariants->slots[index].known_in >= term))
     index--;
   if (last_index < index)
-    violate(invariants, "leader-completeness",
+    violate(&invariants->listener, "leader-completeness",
             "node %zu leads term %" PRIu64 " with a log up to index %" PRIu64 ", but index %" PRIu64
             " was committed in term %" PRIu64 " or before",
             node + 1, term, last_index, index, invariants->slots[index].known_in);
@@ -139,8 +136,8 @@ void invariants_role(struct invariants *invariants, size_t node, enum journal_ro
                      uint64_t last_index) {
   struct observed_replica *replica = &invariants->replicas[node];
   if (term < replica->term)
-    violate(invariants, "election-safety", "node %zu goes back from term %" PRIu64 " to term %" PRIu64,
-            node + 1, replica->term, term);
+    violate(&invariants->listener, "election-safety",
+            "node %zu goes back from term %" PRIu64 " to term %" PRIu64, node + 1, replica->term, term);
   replica->term = term;
   if (role != JOURNAL_LEADER)
     return;
@@ -150,8 +147,8 @@ void invariants_role(struct invariants *invariants, size_t node, enum journal_ro
   if (term < invariants->leader_capacity) {
     uint8_t *leader = &invariants->leaders[term];
     if (*leader != 0 && *leader != node + 1)
-      violate(invariants, "election-safety", "term %" PRIu64 " has two leaders: node %u and node %zu", term,
-              *leader, node + 1);
+      violate(&invariants->listener, "election-safety",
+              "term %" PRIu64 " has two leaders: node %u and node %zu", term, *leader, node + 1);
     *leader = (uint8_t)(node + 1);
   }
   check_completeness(invariants, node, term, last_index);
@@ -167,7 +164,7 @@ void invariants_membership(struct invariants *invariants, size_t node, uint64_t 
     if (known->index != index || known->term != term)
       continue;
     if (known->hash != hash)
-      violate(invariants, "membership",
+      violate(&invariants->listener, "membership",
               "node %zu goes by other members than node %zu did, of the entry at index %" PRIu64
               " of term %" PRIu64 ", which is the last in its log that changes them",
               node + 1, known->node + 1, index, term);
@@ -186,7 +183,7 @@ static void note_operation(struct invariants *invariants, uint64_t op_id, uint64
   if (operation->index == 0)
     operation->index = index;
   if (operation->index != index)
-    violate(invariants, "at-most-once",
+    violate(&invariants->listener, "at-most-once",
             "operation %" PRIu64 "-%" PRIu64 " was done at index %" PRIu64 " and again at %" PRIu64,
             op_id >> 32, op_id & UINT32_MAX, operation->index, index);
 }
@@ -218,7 +215,7 @@ static void note_activity(struct invariants *invariants, const struct batch_row 
   if (!is_client)
     client->active_s = invariants->clock_s;
   else if (client->active_s > 0 && clock_s + limit_s / 60 < client->active_s + limit_s)
-    violate(invariants, "forgotten-when-idle",
+    violate(&invariants->listener, "forgotten-when-idle",
             "client %" PRIu64 " is forgotten at index %" PRIu64 ", at most %" PRIu64
             " s after its latest operation, but the limit is %" PRIu64 " s",
             op_id >> 32, index, clock_s - client->active_s, limit_s);
@@ -229,7 +226,8 @@ static void note_new_inode(struct invariants *invariants, const struct batch_row
   struct inode_record record;
   const uint64_t inode = be64_load(row->key.data);
   if (inode <= given_before)
-    violate(invariants, "unique-ids", "inode %" PRIu64 " is given out again at index %" PRIu64, inode, index);
+    violate(&invariants->listener, "unique-ids", "inode %" PRIu64 " is given out again at index %" PRIu64,
+            inode, index);
   if (inode > invariants->inodes_given)
     invariants->inodes_given = inode;
   if (inode_decode(row->value, &record) && record.creator != 0 && record.source.size == 0)
@@ -247,7 +245,7 @@ static void read_batch(struct invariants *invariants, uint64_t index, uint64_t t
   if (!batch_open(&reader, &header))
     return; /* no violation: replicas refuse it */
   if (header.term != term)
-    violate(invariants, "log-matching",
+    violate(&invariants->listener, "log-matching",
             "the entry at index %" PRIu64 " of term %" PRIu64 " was made by a primary of term %" PRIu64,
             index, term, header.term);
   const uint64_t given_before = invariants->inodes_given;
@@ -282,7 +280,7 @@ static void first_commit(struct invariants *invariants, size_t node, uint64_t in
   if (index > invariants->highest)
     invariants->highest = index;
   if (before->known && before->term > term)
-    violate(invariants, "log-matching",
+    violate(&invariants->listener, "log-matching",
             "node %zu has index %" PRIu64 " of term %" PRIu64 " behind one of term %" PRIu64, node + 1, index,
             term, before->term);
   read_batch(invariants, index, term, data, size);
@@ -292,7 +290,7 @@ void invariants_committed(struct invariants *invariants, size_t node, uint64_t i
                           const void *data, size_t size) {
   struct observed_replica *replica = &invariants->replicas[node];
   if (index != replica->applied + 1) {
-    violate(invariants, "commit-monotonic",
+    violate(&invariants->listener, "commit-monotonic",
             "node %zu is given index %" PRIu64 " when it has applied up to %" PRIu64, node + 1, index,
             replica->applied);
     return;
@@ -304,7 +302,7 @@ void invariants_committed(struct invariants *invariants, size_t node, uint64_t i
     return;
   }
   if (slot->term != term || slot->hash != checksum(data, size))
-    violate(invariants, "state-machine-safety",
+    violate(&invariants->listener, "state-machine-safety",
             "node %zu has other content at index %" PRIu64 " (term %" PRIu64
             ") than node %u had (term %" PRIu64 ")",
             node + 1, index, term, slot->first, slot->term);
@@ -313,12 +311,12 @@ void invariants_committed(struct invariants *invariants, size_t node, uint64_t i
 void invariants_installed(struct invariants *invariants, size_t node, uint64_t index, uint64_t term) {
   struct observed_replica *replica = &invariants->replicas[node];
   if (index <= replica->applied)
-    violate(invariants, "commit-monotonic",
+    violate(&invariants->listener, "commit-monotonic",
             "node %zu installs a snapshot of index %" PRIu64 ", but it has applied up to %" PRIu64, node + 1,
             index, replica->applied);
   const struct committed_slot *slot = slot_at(invariants, index);
   if (slot->known && slot->term != term)
-    violate(invariants, "state-machine-safety",
+    violate(&invariants->listener, "state-machine-safety",
             "node %zu installs a snapshot of index %" PRIu64 " in term %" PRIu64
             ", but node %u had that index in term %" PRIu64,
             node + 1, index, term, slot->first, slot->term);
@@ -336,8 +334,9 @@ void invariants_state(struct invariants *invariants, size_t node, uint64_t hash)
     return;
   }
   if (slot->state_hash != hash)
-    violate(invariants, "state-hash", "node %zu has other tables at index %" PRIu64 " than node %u had",
-            node + 1, index, slot->state_first);
+    violate(&invariants->listener, "state-hash",
+            "node %zu has other tables at index %" PRIu64 " than node %u had", node + 1, index,
+            slot->state_first);
 }
 
 /* -- answers -------------------------------------------------------------------------------------------- */
@@ -347,7 +346,7 @@ void invariants_answered(struct invariants *invariants, size_t node, uint64_t op
       hash_table_find(&invariants->operations, sizeof *operation, op_id);
   const uint64_t committed = !operation ? 0 : operation->index ? operation->index : operation->forgotten;
   if (committed == 0 || (index != 0 && index != committed)) {
-    violate(invariants, "answered-committed",
+    violate(&invariants->listener, "answered-committed",
             "node %zu answers operation %" PRIu64 "-%" PRIu64 " as of index %" PRIu64
             ", but it is committed %s%" PRIu64,
             node + 1, op_id >> 32, op_id & UINT32_MAX, index, committed ? "at " : "nowhere; the highest is ",
@@ -360,14 +359,14 @@ void invariants_answered(struct invariants *invariants, size_t node, uint64_t op
 
 void invariants_read(struct invariants *invariants, size_t node, uint64_t index) {
   if (index > invariants->replicas[node].applied)
-    violate(invariants, "answered-committed",
+    violate(&invariants->listener, "answered-committed",
             "node %zu answers a read as of index %" PRIu64 ", but it has applied up to %" PRIu64, node + 1,
             index, invariants->replicas[node].applied);
 }
 
 void invariants_settled(struct invariants *invariants, uint64_t index) {
   if (index < invariants->acknowledged)
-    violate(invariants, "acknowledged-durable",
+    violate(&invariants->listener, "acknowledged-durable",
             "index %" PRIu64 " was acknowledged, but in the end all replicas agree on %" PRIu64 " alone",
             invariants->acknowledged, index);
 }

@@ -31,6 +31,15 @@ struct invariants;
 
 typedef void invariant_violated(void *context, const char *invariant, const char *text);
 
+struct violation_listener {
+  invariant_violated *violated;
+  void *context;
+};
+
+/* Tells the listener, with a text that is cut to a few lines. */
+void violate(const struct violation_listener *listener, const char *invariant, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
 /* `client_idle_s`: as in struct master_limits. */
 struct invariants *invariants_new(size_t nodes, uint64_t client_idle_s, invariant_violated *violated,
                                   void *context);

@@ -1,7 +1,6 @@
 #include "simulator/rows.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -19,8 +18,7 @@ struct known_row {
 };
 
 struct made_rows {
-  invariant_violated *violated;
-  void *context;
+  struct violation_listener listener;
   struct hash_table known; /* struct known_row */
   uint64_t counts[TABLES], detached;
   uint64_t sum; /* of the hashes of all rows */
@@ -30,19 +28,9 @@ struct made_rows {
   bool lost; /* an entry is missing */
 };
 
-static void __attribute__((format(printf, 3, 4)))
-violate(const struct made_rows *rows, const char *invariant, const char *format, ...) {
-  char text[256];
-  va_list arguments;
-  va_start(arguments, format);
-  vsnprintf(text, sizeof text, format, arguments);
-  va_end(arguments);
-  rows->violated(rows->context, invariant, text);
-}
-
 static void demand(const struct made_rows *rows, bool holds, const char *otherwise) {
   if (!holds)
-    violate(rows, "rows-add-up", "in the entry at index %zu %s", rows->state_count, otherwise);
+    violate(&rows->listener, "rows-add-up", "in the entry at index %zu %s", rows->state_count, otherwise);
 }
 
 static const struct known_row *find(const struct made_rows *rows, enum table table, struct row_key key) {
@@ -114,8 +102,7 @@ struct made_rows *rows_new(invariant_violated *violated, void *context) {
   struct made_rows *rows = xmalloc(sizeof *rows);
   const struct row_key key = inode_key(ROOT_INODE);
   struct bytes root = {0};
-  *rows = (struct made_rows){.violated = violated,
-                             .context = context,
+  *rows = (struct made_rows){.listener = {violated, context},
                              .counters = {.next_inode = ROOT_INODE + 1, .next_client = 1, .inodes = 1}};
   inode_encode(&root, &(struct inode_record){.version = 1});
   take_row(rows, &(struct batch_row){ROW_PUT, TABLE_INODES, key_text(&key), text_of_bytes(&root)});
@@ -147,8 +134,8 @@ void rows_committed(struct made_rows *rows, uint64_t index, const void *data, si
 
 void rows_check_state(const struct made_rows *rows, size_t node, uint64_t index, uint64_t hash) {
   if (index < rows->state_count && hash != rows->states[index])
-    violate(rows, "state-hash", "node %zu has other tables at index %" PRIu64 " than the entries make",
-            node + 1, index);
+    violate(&rows->listener, "state-hash",
+            "node %zu has other tables at index %" PRIu64 " than the entries make", node + 1, index);
 }
 
 void rows_check_answers(const struct made_rows *rows, uint64_t most) {
@@ -160,7 +147,8 @@ void rows_check_answers(const struct made_rows *rows, uint64_t most) {
     const struct known_row *client = find(rows, TABLE_OPERATIONS, client_key((uint32_t)(op_id >> 32)));
     const uint64_t floor = client ? client->rising[0] : UINT64_MAX;
     if (sequence < floor || sequence - floor >= most)
-      violate(rows, "rows-add-up", "the answer to %" PRIu64 "-%" PRIu64 " is kept %s", op_id >> 32, sequence,
+      violate(&rows->listener, "rows-add-up", "the answer to %" PRIu64 "-%" PRIu64 " is kept %s", op_id >> 32,
+              sequence,
               !client            ? "of a client that is forgotten"
               : sequence < floor ? "below its client's floor"
                                  : "with older ones that its client will not ask for");
@@ -169,7 +157,8 @@ void rows_check_answers(const struct made_rows *rows, uint64_t most) {
 
 void rows_check_clock(const struct made_rows *rows, double most_ns) {
   if ((double)rows->counters.clock_ns > most_ns + CLOCK_ROUNDING_NS)
-    violate(rows, "clock-keeps-time", "by the entries %.3f s have passed, and by the fastest clock %.3f s",
+    violate(&rows->listener, "clock-keeps-time",
+            "by the entries %.3f s have passed, and by the fastest clock %.3f s",
             (double)rows->counters.clock_ns / 1e9, most_ns / 1e9);
 }
 
