@@ -12,6 +12,7 @@ set(CMAKE_C_FLAGS_DEBUG "-O0 -g3")
 option(ASSAY_BUGS "Build the named defects of the bug catalogue into the master (never installed)" OFF)
 option(ASSAY_BRANCHES "Count the branches of the master, for assay sim --corpus" OFF)
 option(ASSAY_PACKAGE "Build for Debian's packages: hardened, without debug information and paths of this machine" OFF)
+option(ASSAY_LTO "Optimise what assay sim runs when assay is linked: gcc's release builds only" ON)
 set(ASSAY_SANITIZE "" CACHE STRING "Sanitizers for -fsanitize=, comma-separated")
 
 add_compile_options(-Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes
@@ -29,6 +30,12 @@ if(ASSAY_PACKAGE) # as dpkg-buildflags has it with hardening=+all
   set(CMAKE_C_FLAGS_RELEASE -O2)
   add_compile_options(-fstack-protector-strong -D_FORTIFY_SOURCE=2 -Wformat-security -ffile-prefix-map=${CMAKE_SOURCE_DIR}/=)
   add_link_options(LINKER:-z,relro,-z,now)
+endif()
+if(NOT CMAKE_C_COMPILER_ID STREQUAL GNU OR NOT CMAKE_BUILD_TYPE STREQUAL Release OR ASSAY_SANITIZE OR ASSAY_BRANCHES)
+  set(ASSAY_LTO OFF)
+endif()
+if(ASSAY_LTO)
+  add_link_options(-fno-lto) # but for assay, below: the others take the objects as they were compiled
 endif()
 set(defective .)
 if(ASSAY_BUGS)
@@ -193,6 +200,19 @@ set(ASSAY_TESTS_ALONE TRUE)
 foreach(folder workloads nemesis harness)
   add_subdirectory(${folder})
 endforeach()
+
+# A simulation spends its time in thousands of small functions of these libraries, none of which stands out. To clear or copy
+# a few hundred bytes, libc is faster than the `rep` instructions that gcc would take.
+if(ASSAY_LTO)
+  foreach(library base master-core master-entries master-raft master-raft-formats master-client master-messages master-rpc
+                  master-rpc-generated simulator simulator-world)
+    target_compile_options(assay-${library} PRIVATE -flto -ffat-lto-objects -fno-plt
+                           $<$<STREQUAL:${CMAKE_SYSTEM_PROCESSOR},x86_64>:-mstringop-strategy=libcall>)
+  endforeach()
+  get_target_property(options assay LINK_OPTIONS)
+  list(TRANSFORM options REPLACE -fno-lto -flto=auto)
+  set_target_properties(assay PROPERTIES LINK_OPTIONS "${options};-fno-plt")
+endif()
 
 add_test(NAME refuses-old-libraft COMMAND ${CMAKE_SOURCE_DIR}/ci/refuses-old-libraft)
 

@@ -8,7 +8,8 @@ add_custom_command(OUTPUT ${library}
   COMMAND ${CMAKE_COMMAND} -E make_directory ${CMAKE_BINARY_DIR}/lib
   COMMAND ${CMAKE_LINKER} -r -o ${object} $<TARGET_OBJECTS:assay-check-interface> --start-group $<TARGET_FILE:assay-check>
           $<TARGET_FILE:assay-histories> $<TARGET_FILE:assay-base> --end-group
-  COMMAND ${CMAKE_OBJCOPY} --wildcard --keep-global-symbol=assay_* ${object}
+  COMMAND ${CMAKE_OBJCOPY} --wildcard --keep-global-symbol=assay_* --remove-section=*.gnu.lto_* --remove-section=*.gnu.debuglto_*
+          ${object}
   COMMAND ${CMAKE_COMMAND} -E rm -f ${library}
   COMMAND ${CMAKE_AR} rcs ${library} ${object}
   DEPENDS assay-check-interface assay-check assay-histories assay-base

@@ -111,7 +111,7 @@ class Workspace:
     def configure(self) -> None:
         if not shutil.which("ld.lld"):
             raise Failure("the linker lld is missing: run ci/setup")
-        command = ["cmake", "--preset", "release", "-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=lld"]
+        command = ["cmake", "--preset", "release", "-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=lld", "-DASSAY_LTO=OFF"]
         if call(command, self.tree).returncode != 0:  # as after a move to another folder
             output_of([*command, "--fresh"], self.tree)
 
