@@ -78,6 +78,15 @@ Test(shared, each_fence_holds_or_breaks_as_the_manifest_says) {
   cr_assert_geq(rows, 20);
 }
 
+/* With entries, the count of clients is lost. */
+Test(shared, a_client_number_that_is_given_out_twice_is_evidence_whatever_the_fence) {
+  struct plan plan = read_plan("number-twice");
+  struct simulation_result result = run(&plan, &(struct shared_journal_options){.fence = FENCE_NAMES});
+  cr_expect_str_eq(result.invariant, "unique-ids", "%s", result.text);
+  simulation_result_free(&result);
+  plan_free(&plan);
+}
+
 Test(shared, look_and_slots_hold_under_all_faults) {
   for (enum shared_fence fence = FENCE_LOOK; fence < SHARED_FENCES; fence++) {
     const struct shared_journal_options shared = {.fence = fence};
