@@ -247,6 +247,9 @@ static void receive_append(struct driver *driver, struct wire_message *message) 
   driver->leader_heard_ns = driver_now_ns(driver);
   skip_cut_off(driver, message);
   refuse_without_room(driver, message);
+  if (wal_joins(driver->wal) && wal_last_index(driver->wal) == 0 && append->prev_log_index == 0 &&
+      append->n_entries > 0)
+    wal_set_floor(driver->wal, (struct wal_floor){append->term, append->leader_commit});
   if (append->n_entries > 0 && piece_of(message) < append->n_entries) {
     step_in_pieces(driver, message);
     return;
@@ -261,9 +264,16 @@ static void receive_append(struct driver *driver, struct wire_message *message) 
 /* -- votes of those that are no voters --------------------------------------------------------------------
  */
 
+static bool reaches(const struct raft_request_vote *vote, uint64_t term, uint64_t index) {
+  return vote->last_log_term > term || (vote->last_log_term == term && vote->last_log_index >= index);
+}
+
+/* Who joins may have stored more under its number before, and a removed node may still count on it. So its
+ * own log is not enough to judge by: the candidate must also have all that was committed when it began. */
 static bool is_up_to_date(const struct driver *driver, const struct raft_request_vote *vote) {
-  const uint64_t last = wal_last_index(driver->wal), term = wal_term_at(driver->wal, last);
-  return vote->last_log_term > term || (vote->last_log_term == term && vote->last_log_index >= last);
+  const uint64_t last = wal_last_index(driver->wal);
+  const struct wal_floor floor = wal_floor(driver->wal);
+  return reaches(vote, wal_term_at(driver->wal, last), last) && reaches(vote, floor.term, floor.index);
 }
 
 /* raft does not vote where its own log does not make it a voter. It must all the same: whose vote counts is

@@ -93,7 +93,18 @@ bool wal_joins(const struct wal *wal) {
 
 void wal_set_joins(struct wal *wal, bool joins) {
   wal->joins = joins;
+  wal->floor = (struct wal_floor){0};
   wal->term_unwritten |= wal->term > 0; /* an empty log tells it by being empty */
+}
+
+struct wal_floor wal_floor(const struct wal *wal) {
+  return wal->floor;
+}
+
+void wal_set_floor(struct wal *wal, struct wal_floor floor) {
+  assert(wal->joins);
+  wal->floor = floor;
+  wal->term_unwritten = true;
 }
 
 bool wal_term_is_durable(const struct wal *wal) {

@@ -96,6 +96,14 @@ bool wal_term_is_durable(const struct wal *wal);
 bool wal_joins(const struct wal *wal);
 void wal_set_joins(struct wal *wal, bool joins);
 
+/* Of a node that joins: the term of the leader that sent its first entry, and that leader's commit index
+ * then. Kept as wal_joins() is; a snapshot that replaces the log may end it. Zeros: there is none. */
+struct wal_floor {
+  uint64_t term, index;
+};
+struct wal_floor wal_floor(const struct wal *wal);
+void wal_set_floor(struct wal *wal, struct wal_floor floor);
+
 /* Appends entries at `index`, first dropping those from there on. Takes references to the batches, copies no
  * payload. Terms, types, sizes, checksums, data and batches must be set (batch NULL only when size is 0). */
 void wal_append(struct wal *wal, uint64_t index, const struct wal_entry *entries, size_t count);

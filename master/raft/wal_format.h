@@ -23,9 +23,11 @@
 #define WAL_FRAME_HEADER 40
 #define WAL_RECORD_HEADER 32
 
+#define WAL_FLOOR_SIZE 16 /* the payload of a WAL_TERM that has one: term and index of wal_floor() */
+
 enum wal_record_type {
   WAL_SEGMENT = 1, /* opens a segment: first record of frame 0, and nowhere else */
-  WAL_TERM,        /* term, and in `index` the vote cast in it (0: none); `joins` */
+  WAL_TERM,        /* term, and in `index` the vote cast in it (0: none); `joins`, and then perhaps a floor */
   WAL_ENTRY,       /* a log entry; entries from its index on are void */
 };
 

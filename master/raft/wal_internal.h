@@ -28,10 +28,11 @@ struct wal_write {
   bool refused; /* the disk was full: waits to be tried again */
   struct wal_segment *segment;
   uint64_t offset;
-  uint64_t high;         /* last entry in it that was not truncated since, 0: none */
-  struct bytes headers;  /* frame and record headers with the padding before them */
-  struct bytes opening;  /* payload of the opening record */
-  struct iovec *vectors; /* point into headers, opening and batches */
+  uint64_t high;                       /* last entry in it that was not truncated since, 0: none */
+  struct bytes headers;                /* frame and record headers with the padding before them */
+  struct bytes opening;                /* payload of the opening record */
+  unsigned char floor[WAL_FLOOR_SIZE]; /* … of the term's record */
+  struct iovec *vectors;               /* point into headers, these payloads and batches */
   size_t vector_count, vector_capacity;
   struct batch **batches; /* kept until it is done */
   size_t batch_count, batch_capacity;
@@ -50,7 +51,8 @@ struct wal {
   struct wal_options options;
   uint64_t term, vote;
   bool joins;
-  bool term_unwritten; /* or what is saved with it: vote, joins */
+  struct wal_floor floor;
+  bool term_unwritten; /* or what is saved with it: vote, joins, floor */
   uint64_t base_index, base_term;
   uint64_t last_index, written_index, persisted_index;
   struct wal_entry *ring; /* of index & (ring_size - 1) */

@@ -251,14 +251,41 @@ Test(roles, who_has_joined_is_what_it_was_when_a_change_is_cut_off) {
 
 /* -- votes of a node that is no voter -- */
 
+static bool grants(uint64_t index, uint64_t term) {
+  lone_forget();
+  VOTE(3, .term = LONE(status).term + 1, LOG(index, term), .disrupt_leader = true);
+  return lone_count("to 3: vote granted") > 0;
+}
+
+/* Every vote is written: after some, its first segments are followed by others. */
+Test(roles, who_joins_votes_only_for_a_log_with_all_that_was_committed_when_it_began) {
+  join(3, 9, "v112");
+  lone_hear_append(2, APPEND(.term = 3, .leader_commit = 20), "v1");
+  for (int round = 0; round < 20; round++) {
+    cr_assert(!grants(3, 2) && !grants(30, 2) && !grants(8, 3), "round %d", round);
+    cr_assert(grants(9, 3) && grants(4, 4), "round %d", round);
+    lone_stop();
+    lone_start();
+  }
+}
+
+Test(roles, who_has_joined_judges_candidates_by_its_log_alone) {
+  join(3, 9, "v1");
+  lone_hear_append(2, APPEND(.term = 3, AFTER(1, 1), .leader_commit = 2), "3");
+  cr_assert(grants(2, 3));
+  lone_stop();
+  lone_start();
+  cr_assert(grants(2, 3));
+}
+
 Test(roles, who_has_no_entry_does_not_vote_and_who_has_one_does) {
   join(1, 0, "");
   VOTE(3, .term = 2, LOG(1, 1), .disrupt_leader = true);
   TOLD(1, "to 3: vote refused, term 2\n");
   lone_hear_append(3, APPEND(.term = 2), "s1");
-  VOTE(3, .term = 3, LOG(1, 1), .disrupt_leader = true);
+  VOTE(3, .term = 3, LOG(2, 2), .disrupt_leader = true);
   TOLD(1, "writes term 3, vote 3, entries 0 to 0\nto 3: vote granted, term 3\n");
-  VOTE(2, .term = 3, LOG(1, 1), .disrupt_leader = true);
+  VOTE(2, .term = 3, LOG(2, 2), .disrupt_leader = true);
   TOLD_ONLY("to 2: vote refused, term 3\n");
 }
 
