@@ -12,6 +12,7 @@
 
 static void *or_die(void *memory, size_t size) {
   if (!memory && size > 0) {
+    log_divert(NULL); /* last words are for people */
     log_error("out of memory: %zu bytes could not be had", size);
     _exit(EXIT_HARNESS);
   }

@@ -45,8 +45,10 @@ struct seed_pool {
   struct seed_worker workers[SIM_JOBS_MAX];
   struct seed_record *window; /* by seed % WINDOW */
   bool *waiting;
-  uint64_t again[SIM_JOBS_MAX * AHEAD]; /* given to a worker that died before it began them */
+  uint64_t again[SIM_JOBS_MAX * AHEAD]; /* given to a worker that died before it had answered them */
   size_t again_count;
+  uint64_t killed[SIM_JOBS_MAX]; /* the last seeds whose workers were killed from outside, as a ring */
+  size_t kills;
   uint64_t next, last, commit; /* to give; the last to give; the next whose result counts */
   bool finished;
   int64_t began_ns;
@@ -312,6 +314,18 @@ static int feed_all(struct seed_pool *pool, struct error *error) {
   return status;
 }
 
+/* A person, or a machine that is short of memory, may kill any worker: that says something about the seed
+ * only when it happens to it again. */
+static bool gets_second_try(struct seed_pool *pool, uint64_t seed, int signal) {
+  if (signal != SIGKILL && signal != SIGTERM)
+    return false;
+  for (size_t i = 0; i < pool->kills && i < SIM_JOBS_MAX; i++)
+    if (pool->killed[i] == seed)
+      return false;
+  pool->killed[pool->kills++ % SIM_JOBS_MAX] = seed;
+  return true;
+}
+
 /* The worker is gone: evidence about the seed it was at; those behind it are given to others. */
 static int bury_worker(struct seed_pool *pool, struct seed_worker *worker, struct error *error) {
   int status = 0;
@@ -321,7 +335,9 @@ static int bury_worker(struct seed_pool *pool, struct seed_worker *worker, struc
   pool_last_words(worker->words, words, sizeof words);
   const struct seed_worker dead = *worker;
   close_worker(worker);
-  if (dead.queued == 0 || !WIFSIGNALED(status))
+  if (WIFSIGNALED(status) && dead.queued == 0) /* it waited for a seed */
+    return start_worker(pool, worker, error);
+  if (!WIFSIGNALED(status))
     return error_set(error, ERR_IO, "a worker ended with exit code %d: %s", WEXITSTATUS(status), words);
   struct seed_record record = {.seed = dead.queue[0], .signal = WTERMSIG(status), .stuck = dead.overstayed};
   if (dead.overstayed)
@@ -332,7 +348,10 @@ static int bury_worker(struct seed_pool *pool, struct seed_worker *worker, struc
              words[0] ? ": " : "", words);
   for (size_t i = 1; i < dead.queued; i++)
     pool->again[pool->again_count++] = dead.queue[i];
-  receive_record(pool, &record);
+  if (!dead.overstayed && gets_second_try(pool, record.seed, record.signal))
+    pool->again[pool->again_count++] = record.seed;
+  else
+    receive_record(pool, &record);
   return pool->finished ? 0 : start_worker(pool, worker, error);
 }
 

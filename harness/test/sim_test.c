@@ -1,8 +1,10 @@
 /* Seeds over several processes: the order in which they count, and what becomes of one that ends its process.
  */
 #include <criterion/criterion.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #include "harness/sim/sim.h"
 
@@ -78,6 +80,27 @@ Test(pool, a_seed_that_kills_its_process_is_evidence_about_that_seed) {
     cr_expect_eq(seen.records[i].seed, 5 + i);
     cr_expect_str_eq(seed_kind(&seen.records[i]), "crash");
     cr_expect(strstr(seen.records[i].text, "no reason"), "%s", seen.records[i].text);
+  }
+}
+
+static int *kills_left; /* shared with the workers */
+
+static struct journal *be_killed(const struct raft_journal_options *options, const struct world *world,
+                                 const struct state_machine *state) {
+  if ((*kills_left)-- > 0)
+    raise(SIGKILL);
+  return raft_journal_new(options, world, state);
+}
+
+Test(pool, a_worker_that_is_killed_is_evidence_only_the_second_time) {
+  kills_left = mmap(NULL, sizeof *kills_left, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  for (int kills = 1; kills <= 3; kills++) {
+    struct seen_seeds seen = {0};
+    struct seed_pool_options options = options_of(&seen, 5, 7, 1);
+    options.simulation.journal = be_killed;
+    *kills_left = kills;
+    const struct pool_totals totals = run(&options);
+    cr_expect(totals.seeds == 3 && totals.failed == (kills > 1), "%d kills", kills);
   }
 }
 
