@@ -164,6 +164,11 @@ static inline bool text_begins(struct text text, struct text with) {
   return text.size >= with.size && (with.size == 0 || memcmp(text.data, with.data, with.size) == 0);
 }
 
+/* Bytes of the byte-order mark that some editors put before UTF-8; 0: it has none. */
+static inline size_t text_mark_size(struct text text) {
+  return text_begins(text, text_of("\xef\xbb\xbf")) ? 3 : 0;
+}
+
 /* As bytes_order(). */
 static inline int text_order(struct text a, struct text b) {
   return bytes_order(a.data, a.size, b.data, b.size);

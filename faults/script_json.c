@@ -338,7 +338,8 @@ int script_read(const char *text, size_t size, const char *name, size_t *nodes, 
                 struct error *error) {
   const struct script_place place = {name, 0, *nodes, error};
   json_error_t where;
-  json_t *root = json_loadb(text, size, JSON_REJECT_DUPLICATES, &where);
+  const size_t mark = text_mark_size(text_make(text, size));
+  json_t *root = json_loadb(text + mark, size - mark, JSON_REJECT_DUPLICATES, &where);
   if (!root)
     return refuse(&place, "line %d, column %d: %.200s", where.line, where.column, where.text);
   const json_t *faults = json_object_get(root, "faults");

@@ -24,7 +24,8 @@ json_t *document_read(const char *path, struct error *error) {
     return NULL;
   }
   json_error_t defect;
-  json_t *document = json_loadb((const char *)content.data, content.size, 0, &defect);
+  const size_t mark = text_mark_size(text_make(content.data, content.size));
+  json_t *document = json_loadb((const char *)content.data + mark, content.size - mark, 0, &defect);
   if (!document)
     error_set(error, ERR_BAD_INPUT, "%s:%d: not JSON: %s", path, defect.line, defect.text);
   bytes_free(&content);

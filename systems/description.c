@@ -257,10 +257,9 @@ static void set_usual(char **text, const char *usual) {
 
 /* Changes the text. */
 static int read_text(const char *path, char *text, struct system_description *system, struct error *error) {
-  static const char mark[] = "\xef\xbb\xbf";
   struct reading reading = {.path = path, .error = error};
   name_keys(&reading, system);
-  int status = read_lines(&reading, text + (strncmp(text, mark, 3) == 0 ? 3 : 0));
+  int status = read_lines(&reading, text + text_mark_size(text_of(text)));
   set_usual(&system->model, "register");
   set_usual(&system->peer, "$HOST:$PEER_PORT");
   set_usual(&system->between, " ");

@@ -8,11 +8,6 @@
 #define REPLACEMENT 0xFFFD
 #define BYTE_ORDER_MARK 0xFEFF
 
-size_t encoding_mark_size(struct text text) {
-  static const char mark[] = {'\xEF', '\xBB', '\xBF'};
-  return text.size >= sizeof mark && memcmp(text.data, mark, sizeof mark) == 0 ? sizeof mark : 0;
-}
-
 static unsigned unit_at(enum encoding encoding, const char *at) {
   const unsigned char *bytes = (const unsigned char *)at;
   return encoding == ENCODING_UTF16_LITTLE ? bytes[0] | (unsigned)bytes[1] << 8

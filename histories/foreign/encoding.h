@@ -12,9 +12,6 @@ enum encoding {
   ENCODING_OLD_MAC, /* bytes, but lines end in a carriage return alone */
 };
 
-/* The size of the byte order mark of UTF-8 that `text` begins with, or 0. */
-size_t encoding_mark_size(struct text text);
-
 /* By a byte order mark or, as every history begins with ASCII, by its zeros. */
 enum encoding encoding_recognise(struct text beginning);
 

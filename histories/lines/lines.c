@@ -49,7 +49,7 @@ int lines_look(struct line_source *source, struct error *error) {
   int result = 0;
   while (result == 0 && !source->ended && source->left < LOOK_SIZE)
     result = refill(source, error);
-  const size_t mark = result == 0 ? encoding_mark_size(lines_beginning(source)) : 0;
+  const size_t mark = result == 0 ? text_mark_size(lines_beginning(source)) : 0;
   source->at += mark;
   source->left -= mark;
   return result;

@@ -149,7 +149,7 @@ __attribute__((format(printf, 3, 4))) static bool wrong(struct plan_reader *read
 static json_t *take(struct plan_reader *reader, json_t *object, const char *name) {
   json_t *value = json_incref(json_object_get(object, name));
   if (!value)
-    wrong(reader, name, "it is missing; every member of a plan must be given");
+    wrong(reader, name, "it is missing; the plans in simulator/corpus show what may stand there");
   else
     json_object_del(object, name);
   return value;
@@ -158,7 +158,8 @@ static json_t *take(struct plan_reader *reader, json_t *object, const char *name
 static void nothing_left(struct plan_reader *reader, const json_t *object) {
   void *first = json_object_iter((json_t *)(uintptr_t)object);
   if (first)
-    wrong(reader, json_object_iter_key(first), "there is no such member in a plan; remove it");
+    wrong(reader, json_object_iter_key(first),
+          "there is no such member in a plan; correct its name, or remove it");
 }
 
 static bool to_whole_number(const json_t *value, uint64_t *number) {
@@ -320,7 +321,8 @@ int plan_decode(const void *text, size_t size, const char *path, struct plan *pl
   struct plan_reader reader = {.path = path, .error = error};
   json_error_t why;
   *plan = (struct plan){0};
-  json_t *object = json_loadb(text, size, JSON_REJECT_DUPLICATES, &why);
+  const size_t mark = text_mark_size(text_make(text, size));
+  json_t *object = json_loadb((const char *)text + mark, size - mark, JSON_REJECT_DUPLICATES, &why);
   if (!json_is_object(object))
     reader.status = error_set(error, ERR_BAD_INPUT, "%s: line %d: it is not a plan: %s", path,
                               object ? 1 : why.line, object ? "one JSON object was expected" : why.text);
