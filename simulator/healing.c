@@ -49,7 +49,9 @@ void sim_cluster_say_missing(const struct sim_cluster *cluster, char *text, size
   size_t length = 0;
   const size_t waiting = sessions_waiting(cluster->sessions, names, sizeof names);
   if (waiting > 0)
-    length += (size_t)snprintf(text, size, "nobody answers clients %s; ", names);
+    length += (size_t)snprintf(
+        text, size, "nobody answers clients %s within %g ms of an attempt and %g ms of a request; ", names,
+        (double)cluster->plan->attempt_timeout_ns / 1e6, (double)cluster->plan->request_timeout_ns / 1e6);
   for (size_t i = 0; i < cluster->plan->nodes && length < size; i++) {
     const struct sim_node *node = &cluster->nodes[i];
     const char *end = i + 1 < cluster->plan->nodes ? "; " : "";
@@ -60,9 +62,10 @@ void sim_cluster_say_missing(const struct sim_cluster *cluster, char *text, size
     const struct journal_status status = node->journal->functions->status(node->journal);
     length += (size_t)snprintf(
         text + length, size - length,
-        "node %zu %s term %" PRIu64 ", log to %" PRIu64 ", committed %" PRIu64 ", applied %" PRIu64 "%s",
+        "node %zu %s term %" PRIu64 ", log to %" PRIu64 ", committed %" PRIu64 ", applied %" PRIu64 "%s%s",
         i + 1, status.role == JOURNAL_LEADER ? "leads" : "follows in", status.term, status.last_index,
-        status.commit_index, invariants_applied(cluster->invariants, i), end);
+        status.commit_index, invariants_applied(cluster->invariants, i),
+        status.snapshots.installing ? ", still receives a snapshot" : "", end);
   }
 }
 

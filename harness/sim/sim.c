@@ -75,6 +75,19 @@ static int save(struct seed_batch *batch, const struct seed_record *record, size
   return status;
 }
 
+/* A green run in which nothing broke says less than it seems to. */
+static void tell_if_unharmed(const struct sim_settings *s, const struct pool_totals *totals) {
+  const bool wanted = s->plan_path ? s->plan.fault_count > 0 : s->faults && strcmp(s->faults, "none") != 0;
+  for (size_t i = 0; i < FAULT_KINDS_MODELLED; i++)
+    if (totals->faults[i] > 0)
+      return;
+  if (wanted && totals->seeds > 0 && totals->failed == 0)
+    fprintf(stderr,
+            "%s: no fault was injected: those that were asked for do not apply to this journal, found no "
+            "target, or lie behind the end of the run\n",
+            s->design->program);
+}
+
 static int run_seeds(struct sim_settings *settings) {
   struct seed_batch batch = {
       .settings = settings, .out = settings->json ? stderr : stdout, .part.failures = json_array()};
@@ -96,6 +109,7 @@ static int run_seeds(struct sim_settings *settings) {
     return EXIT_HARNESS;
   }
   sim_totals_print(batch.out, &totals, "seed");
+  tell_if_unharmed(settings, &totals);
   if (settings->json) {
     json_t *object = sim_totals_json(&totals, (size_t)settings->jobs);
     document_print(object);

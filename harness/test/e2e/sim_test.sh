@@ -20,6 +20,9 @@ expect 64 '3 or 5' "$assay" sim --nodes 4
 expect 64 'earthquake' "$assay" sim --faults earthquake
 expect 64 'mixed' "$assay" sim --workload nothing
 expect 64 'cannot open' "$assay" sim --plan "$scratch/nothing.json"
+{ printf '\xef\xbb\xbf'; cat "$(dirname "$0")/../../../simulator/corpus/lost-disk.json"; } >"$scratch/marked.json"
+expect 0 'No violation' sim --plan "$scratch/marked.json"
+expect 0 'no fault was injected' sim --journal shared --faults membership --seeds 1..3
 expect 64 'draws nothing' "$assay" sim --plan "$scratch/nothing.json" --nodes 3
 expect 3 'cannot write' "$assay" sim --seed 1 --trace /proc/nothing
 
