@@ -2,7 +2,7 @@
 # A night as tasks that any machines may run, in any order and any number of times. Knows no scheduler. In $out:
 #
 #   tasks.txt                     the cells (ci/lib/cells.sh); task I is line I
-#   plan.json                     seed, commit and begin; written last, so who sees it has a whole plan
+#   plan.json                     seed, commit, begin, count of tasks; written last, so who sees it has a whole plan
 #   tasks/I/ATTEMPT/              logs, store and packs of one attempt, which no other process writes
 #   tasks/I/ATTEMPT/result.json   its record (ci/lib/run.sh), renamed into place when the cell has run to its end
 #   tasks/I/lost.txt              a line for each attempt that a scheduler has lost
@@ -13,8 +13,8 @@
 write_plan() {
   mkdir -p "$out/tasks"
   printf '%s\n' "$cells" >"$out/tasks.txt"
-  jq -n --arg seed "$1" --arg began "$(now)" --arg commit "$(commit)" --arg id "$1-$SRANDOM" \
-    '{seed: $seed, began: $began, commit: $commit, id: $id}' >"$out/plan.new"
+  jq -n --arg seed "$1" --arg began "$(now)" --arg commit "$(commit)" --arg id "$1-$SRANDOM" --argjson tasks "$(wc -l <"$out/tasks.txt")" \
+    '{seed: $seed, began: $began, commit: $commit, id: $id, tasks: $tasks}' >"$out/plan.new"
   mv "$out/plan.new" "$out/plan.json"
 }
 planned() { jq -r ".$1" "$out/plan.json"; } # MEMBER

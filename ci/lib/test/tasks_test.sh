@@ -68,6 +68,10 @@ mkdir "$scratch/elsewhere" "$out/tasks/2" "$out/tasks/2/half-seen"
 cp "$out"/{plan.json,tasks.txt} "$scratch/elsewhere"
 out=$scratch/elsewhere nightly 0 --task 2
 cp -r "$scratch/elsewhere/tasks" "$out" && rm -r "$scratch/elsewhere"
+cp "$out/tasks.txt" "$scratch/tasks.txt"
+sed -i '$d' "$out/tasks.txt"
+nightly 3 --gather
+cp "$scratch/tasks.txt" "$out/tasks.txt"
 nightly 0 --gather
 is_whole "as tasks"
 [ "$(xmllint --xpath 'string(/testsuites/@tests)' "$out/junit.xml")" = 1 ] || fail "junit.xml: $(cat "$out/junit.xml")"
