@@ -270,7 +270,7 @@ Test(roles, who_joins_votes_only_for_a_log_with_all_that_was_committed_when_it_b
 }
 
 Test(roles, who_has_joined_judges_candidates_by_its_log_alone) {
-  join(3, 9, "v1");
+  join(3, 9, "s1");
   lone_hear_append(2, APPEND(.term = 3, AFTER(1, 1), .leader_commit = 2), "3");
   cr_assert(grants(2, 3));
   lone_stop();
