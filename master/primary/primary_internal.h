@@ -86,7 +86,7 @@ struct primary {
   bool maintenance_parked;
   struct under_store *under_store;
   struct directory_load *loads; /* of mounted directories, the oldest first; loads.c */
-  struct timer *offer_timer;    /* NULL until the journal refuses the first entry of a term */
+  struct timer *offer_timer;    /* NULL until the journal refuses what no request waits for */
   struct timer *load_timer;     /* NULL without an under-store */
   uint64_t load_complained_of;  /* checksum of the directory that was last complained of, */
   int64_t load_complained_ns;   /* … and when; monotonic */

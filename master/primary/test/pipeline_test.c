@@ -210,7 +210,9 @@ Test(pipeline, a_step_of_reclaiming_that_was_refused_is_taken_again) {
   fake_quiesce(cluster);
   cr_assert(inodes() == 7 && primary_statistics(node->primary)->no_space == 1);
   node->append_status = 0;
-  done(AT(STAT, "/"));
+  cluster->now_ns += NS_PER_S; /* and nobody asks for anything */
+  fake_run(node);
+  fake_quiesce(cluster);
   cr_assert_eq(inodes(), 1);
 }
 
