@@ -206,7 +206,7 @@ endforeach()
 if(ASSAY_LTO)
   foreach(library base master-core master-entries master-raft master-raft-formats master-client master-messages master-rpc
                   master-rpc-generated simulator simulator-world)
-    target_compile_options(assay-${library} PRIVATE -flto -ffat-lto-objects -fno-plt
+    target_compile_options(assay-${library} PRIVATE -O3 -fomit-frame-pointer -flto -ffat-lto-objects -fno-plt
                            $<$<STREQUAL:${CMAKE_SYSTEM_PROCESSOR},x86_64>:-mstringop-strategy=libcall>)
   endforeach()
   get_target_property(options assay LINK_OPTIONS)

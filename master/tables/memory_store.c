@@ -286,6 +286,7 @@ static void begin_file(struct memory_store *memory, struct incoming_checkpoint *
 static void memory_receive_begin(struct row_store *store, uint64_t index, const struct snapshot_file *files,
                                  size_t file_count, snapshot_receive_done *done, void *owner) {
   struct memory_store *memory = memory_of(store);
+  assert(file_count < UINT32_MAX);
   struct memory_checkpoint *live = take_checkpoint(memory);
   struct incoming_checkpoint incoming = {.is_there = true, .index = index, .count = file_count};
   incoming.files = xcalloc(file_count + 1, sizeof *incoming.files);
