@@ -128,6 +128,10 @@ static bool acceptable(struct driver *driver, struct wire_message *message) {
   }
   if (message->type == WIRE_VOTE_RESULT && body->request_vote_result.pre_vote)
     return raft_state(raft) == RAFT_CANDIDATE && raft->candidate_state.in_pre_vote;
+  /* raft 0.22.1 reads `in_pre_vote` in every state, to decide whether it takes the term of a vote. In a
+   * follower that is a byte of the pointer to its leader's address. */
+  if (message->type == WIRE_VOTE_RESULT && raft_state(raft) == RAFT_FOLLOWER)
+    return !raft->follower_state.current_leader.address;
   if (message->type == WIRE_APPEND_RESULT && resend_lost(driver, message)) {
     /* raft learns that the peer is there, and nothing else. */
     body->append_entries_result.rejected = 0;

@@ -8,6 +8,7 @@
  * does is the power to find it lost. */
 #include <criterion/criterion.h>
 #include <inttypes.h>
+#include <raft.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -91,6 +92,41 @@ Test(corpus, is_clean_on_the_healthy_master) {
               result.invariant, result.text);
     simulation_result_free(&result);
     plan_free(&plan);
+  }
+}
+
+/* A heap for libraft in which the two lowest bytes of a new address are 0. */
+static void *round_malloc(void *data, size_t size) {
+  (void)data;
+  void *memory;
+  return posix_memalign(&memory, 1 << 16, size) == 0 ? memory : NULL;
+}
+
+static void *round_calloc(void *data, size_t count, size_t size) {
+  void *memory = round_malloc(data, count * size);
+  return memory ? memset(memory, 0, count * size) : NULL;
+}
+
+static uint64_t digest_of(const struct corpus_row *row) {
+  struct plan plan = read_row(row);
+  struct simulation_result result = run_row(row, &plan);
+  const uint64_t digest = result.digest;
+  simulation_result_free(&result);
+  plan_free(&plan);
+  return digest;
+}
+
+Test(corpus, runs_the_same_wherever_memory_lies) {
+  static struct corpus_row rows[ROWS_MAX];
+  const size_t count = read_manifest(rows);
+  struct raft_heap round = *raft_heap_get();
+  round.malloc = round_malloc;
+  round.calloc = round_calloc;
+  for (size_t i = 0; i < count; i++) {
+    const uint64_t usual = digest_of(&rows[i]);
+    raft_heap_set(&round);
+    cr_expect_eq(digest_of(&rows[i]), usual, "%s goes another way at other addresses", rows[i].plan);
+    raft_heap_set_default();
   }
 }
 

@@ -69,6 +69,15 @@ Test(follower, the_answer_to_a_pre_vote_that_is_over_changes_nothing) {
   TOLD(1, "leader of term 4");
 }
 
+Test(follower, a_late_vote_changes_nothing_wherever_the_name_of_the_leader_lies) {
+  static char room[2 << 16];
+  char **address = &lone_driver()->raft.follower_state.current_leader.address, *own = *address;
+  *address = strcpy(room + (-(uintptr_t)room & 0xffff), own);
+  hear_vote_result(3, 4, false, false);
+  TOLD(0, "\n");
+  *address = own;
+}
+
 Test(follower, a_leader_that_contradicts_what_is_committed_is_the_end) {
   lone_hear_append(2, APPEND(.term = 3, .prev_log_index = 1, .prev_log_term = 1), "3");
   TOLD(1, "fatal: raft stopped");
