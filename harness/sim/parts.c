@@ -6,9 +6,12 @@
  * Counts add up. The digest does not, for it is folded seed by seed: a part keeps that of each of its seeds,
  * 16 hexadecimal digits each, and merging folds them again. */
 #include <inttypes.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/version.h"
 #include "harness/document.h"
@@ -66,6 +69,19 @@ static json_t *flags_json(const struct sim_settings *settings) {
   if (settings->schedule_path)
     append_checksum_of(&text, settings->schedule_path);
   return take_text(&text);
+}
+
+int sim_part_prepare(const char *path, struct error *error) {
+  struct stat info;
+  if (path[0] == '\0' || path[strlen(path) - 1] == '/' || (stat(path, &info) == 0 && !S_ISREG(info.st_mode)))
+    return error_set(error, ERR_BAD_INPUT, "--part takes the name of a regular file, not '%s'", path);
+  char *copy = xstrdup(path);
+  const char *directory = dirname(copy);
+  int status = directory_make(directory, error);
+  if (status == 0 && access(directory, W_OK) != 0)
+    status = error_set_errno(error, ERR_IO, "cannot write the part %s", path);
+  free(copy);
+  return status;
 }
 
 void sim_part_add(struct sim_part *part, const struct seed_record *record) {
@@ -200,6 +216,20 @@ static int check_ends(const struct sim_settings *settings, const struct read_par
   return highest->last < settings->last ? missing(highest->last + 1, settings->last, error) : 0;
 }
 
+/* Flags that are given with --merge say what the parts must have been run with. */
+static int check_flags(const struct sim_settings *settings, const struct read_part *part,
+                       struct error *error) {
+  json_t *flags = flags_json(settings);
+  const char *given = json_string_value(flags);
+  const int status = strcmp(given, settings->design->program) == 0 || strcmp(given, part->flags) == 0
+                         ? 0
+                         : error_set(error, ERR_BAD_INPUT,
+                                     "%s is of '%s', not of '%s': give the flags of the parts, or none",
+                                     part->path, part->flags, given);
+  json_decref(flags);
+  return status;
+}
+
 static void tell_failure(const struct sim_settings *settings, json_t *failure, size_t number) {
   FILE *out = settings->json ? stderr : stdout;
   const char *invariant = document_string(failure, "invariant", "");
@@ -243,6 +273,8 @@ int sim_merge_parts(const struct sim_settings *settings) {
     qsort(parts, count, sizeof *parts, by_first_seed);
   for (size_t i = 1; i < count && status == 0; i++)
     status = check_neighbours(&parts[i - 1], &parts[i], &error);
+  if (status == 0)
+    status = check_flags(settings, &parts[0], &error);
   if (status == 0 && settings->seeds_text)
     status = check_ends(settings, &parts[0], &parts[count - 1], &error);
   if (status != 0)

@@ -178,6 +178,10 @@ static void tell_totals(const struct guided_search *search, const struct pool_to
 
 /* ---- The command ---- */
 
+static enum guide_task task_of(const struct sim_settings *s) {
+  return s->merge ? GUIDE_MERGE : s->minimise ? GUIDE_MINIMISE : s->runs == 0 ? GUIDE_REPLAY : GUIDE_SEARCH;
+}
+
 static uint64_t last_run(const struct guided_search *search) {
   const struct sim_settings *s = search->settings;
   const uint64_t replays = guide_replays(search->guide);
@@ -211,9 +215,7 @@ static int run_search(struct guided_search *search, struct pool_totals *totals, 
 
 int sim_search(const struct sim_settings *settings) {
   struct guided_search search = {.settings = settings, .out = settings->json ? stderr : stdout};
-  const struct guide_options options = {.task = settings->merge      ? GUIDE_MERGE
-                                                : settings->minimise ? GUIDE_MINIMISE
-                                                                     : GUIDE_SEARCH,
+  const struct guide_options options = {.task = task_of(settings),
                                         .directory = settings->corpus,
                                         .others = settings->merged,
                                         .other_count = settings->merged_count,
@@ -235,7 +237,7 @@ int sim_search(const struct sim_settings *settings) {
     tell_totals(&search, &totals);
   else
     fprintf(stderr, "%s: %s\n", settings->design->program, error.message);
-  const bool undone = options.task != GUIDE_SEARCH && totals.seeds < guide_replays(search.guide);
+  const bool undone = (settings->merge || settings->minimise) && totals.seeds < guide_replays(search.guide);
   if (status == 0 && undone)
     fprintf(stderr, "%s: not every plan was replayed, so %s is as it was\n", settings->design->program,
             shown(settings->corpus));

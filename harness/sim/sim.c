@@ -89,10 +89,14 @@ static void tell_if_unharmed(const struct sim_settings *s, const struct pool_tot
 }
 
 static int run_seeds(struct sim_settings *settings) {
+  struct error error = {0};
+  if (settings->part_path && sim_part_prepare(settings->part_path, &error) != 0) {
+    fprintf(stderr, "%s: %s\n", settings->design->program, error.message);
+    return EXIT_USAGE;
+  }
   struct seed_batch batch = {
       .settings = settings, .out = settings->json ? stderr : stdout, .part.failures = json_array()};
   struct pool_totals totals;
-  struct error error = {0};
   live_open(&batch.live, settings->progress ? stderr : batch.out);
   stops_hear();
   int status = run_batch(&batch, &totals, &error);

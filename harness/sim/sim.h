@@ -161,6 +161,8 @@ struct sim_part {
   struct bytes digests;
   json_t *failures; /* an array of what sim_record_json makes */
 };
+/* Makes the directory of `path`, and sees that a part can be written there: before its seeds are run. */
+int sim_part_prepare(const char *path, struct error *error);
 /* Every seed, in their order. */
 void sim_part_add(struct sim_part *part, const struct seed_record *record);
 /* To settings->part_path, in one step. */

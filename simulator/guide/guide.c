@@ -43,6 +43,7 @@ struct guide {
   uint64_t prepared, learned;   /* runs */
   uint64_t old_states, old_branches;
   struct bytes failing; /* names of files that have evidence, one a line */
+  bool writable;        /* the corpus */
   struct guide_totals totals;
 };
 
@@ -59,15 +60,19 @@ static int open_directory(struct guide *guide, struct error *error) {
     guide->lock = corpus_lock(directory, error);
     if (guide->lock < 0)
       return guide->lock;
-  } else if (directory_make(directory, error) != 0) {
+  } else if (guide->options.task != GUIDE_REPLAY && directory_make(directory, error) != 0) {
     return ERR_BAD_INPUT;
   }
-  if (access(directory, W_OK) != 0)
+  guide->writable = access(directory, W_OK) == 0;
+  if (!guide->writable && guide->options.task != GUIDE_REPLAY)
     return error_set_errno(error, ERR_BAD_INPUT, "cannot write to the corpus %s", directory);
   return corpus_read(directory, &guide->files, pass_over, guide, error);
 }
 
 int guide_open(const struct guide_options *options, struct guide **opened, struct error *error) {
+  for (size_t i = 0; i < options->other_count; i++) /* before a directory is made */
+    if (access(options->others[i], R_OK) != 0)
+      return error_set_errno(error, ERR_BAD_INPUT, "cannot read the corpus %s", options->others[i]);
   struct slot *slots = mmap(NULL, AHEAD_MAX * sizeof *slots, PROT_READ | PROT_WRITE,
                             MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
   if (slots == MAP_FAILED)
@@ -311,7 +316,7 @@ int guide_finish(struct guide *guide, uint64_t runs, struct error *error) {
   size_t *order = xcalloc(guide->kept.count + 1, sizeof *order);
   if (guide->options.task == GUIDE_MERGE)
     status = merge(guide, order, error);
-  if (status == 0)
+  if (status == 0 && guide->writable)
     status = put_in_order(guide, order, error);
   free(order);
   return status;

@@ -16,6 +16,7 @@
 
 enum guide_task {
   GUIDE_SEARCH,   /* replays the corpus, and goes on without end */
+  GUIDE_REPLAY,   /* replays it, and needs no right to write there */
   GUIDE_MERGE,    /* replays it and the `others`, and takes of those what adds to it */
   GUIDE_MINIMISE, /* replays it, and removes what adds nothing */
 };
@@ -23,7 +24,7 @@ enum guide_task {
 /* What they point to must outlive the guide. */
 struct guide_options {
   enum guide_task task;
-  const char *directory; /* of the corpus; made when it is missing, but to be minimised */
+  const char *directory; /* of the corpus; made when it is missing, but to be replayed or minimised */
   char *const *others;   /* directories, only read */
   size_t other_count;
   uint64_t seed;

@@ -14,7 +14,9 @@ expect 64 'leave out --plan' sim --corpus a --seed 1 --trace
 expect 64 'exclude each other' sim --corpus a --minimise --runs 9
 expect 64 'its name is empty' sim --corpus ''
 expect 64 'cannot read the corpus nowhere' sim --corpus nowhere --minimise
+expect 64 'cannot read the corpus nowhere' sim --corpus nowhere --runs 0
 expect 64 'cannot read the corpus nowhere' sim --corpus a --merge nowhere
+[ ! -e a ] && [ ! -e nowhere ] || fail "a command that was refused made a folder"
 touch file
 expect 64 'cannot make directory file' sim --corpus file
 
@@ -36,7 +38,10 @@ holds "$(totals spent --transition-budget 20000 --jobs 3)" ".digest == $(totals 
 expect 0 'No violation in 1 seed' sim --plan "a/$(head -n 1 a/order.txt)"
 
 # Merged and minimised, it reaches what it reached. What a person has put there stays.
+chmod a-w a
 before=$(totals a --runs 0)
+[ -w a ] || expect 64 'cannot write to the corpus a' sim --corpus a --runs 1
+chmod u+w a
 merged=$(totals a --merge other)
 holds "$merged" ".corpus.kept > 0 and .corpus.kept <= $other.corpus.plans and .corpus.states > $before.corpus.states"
 holds "$(totals a --merge other)" '.corpus.kept == 0'

@@ -62,6 +62,12 @@ part short 1..1000000 --time-budget 10ms
 expect 64 'ended early' merge short
 expect 64 'takes the files' merge
 expect 64 'a whole range' sim --part "$scratch/a" --stop-at-first
+expect 64 "b is of 'assay sim', not of 'assay sim --nodes 5'" merge b --nodes 5
+expect 0 'No violation in 1 seed' merge five --nodes 5
+# Where a part cannot be written, that is said before its seeds are run.
+part new/folder/d 1..1
+expect 64 'cannot make directory' sim --seeds 1..1000000 --part "$scratch/a/d"
+expect 64 'the name of a regular file' sim --seeds 1..1000000 --part "$scratch/new"
 
 # The time that may be spent, and a seed that nobody drew.
 expect 0 'the time is over' sim --seeds 1..1000000 --time-budget 1s
