@@ -138,9 +138,10 @@ struct driver {
    * for fetches that are under way. */
   struct driver_peer **peers;
   size_t peer_count;
-  bool answers_withheld;    /* what raft answers to a vote request, or to entries, is not sent */
-  int64_t leader_heard_ns;  /* when a leader's entries or heartbeat last came */
-  uint64_t membership_seen; /* what wal_configuration_changes() was */
+  bool answers_withheld;      /* what raft answers to a vote request, or to entries, is not sent */
+  int64_t leader_heard_ns;    /* when a leader's entries or heartbeat last came */
+  struct wal_floor announced; /* while it has nothing: the last leader's term, and its highest commit index */
+  uint64_t membership_seen;   /* what wal_configuration_changes() was */
   struct journal_recovery recovery;
   struct membership_change change;
   struct leadership_transfer transfer;
@@ -278,6 +279,8 @@ bool driver_is_sole_voter(const struct driver *driver);
 void driver_raise_term(struct driver *driver);
 /* After each step of a node that joins: it must not stand for election. */
 void driver_stand_back(struct driver *driver);
+/* It joins, and has neither an entry nor a snapshot yet. */
+bool driver_has_nothing(const struct driver *driver);
 /* When a leader has been heard: ends joining as soon as that one's own entries are here. */
 void driver_see_caught_up(struct driver *driver, uint64_t leader_commit);
 

@@ -98,6 +98,10 @@ static int own_role_at(const struct driver *driver, uint64_t index) {
   return role;
 }
 
+bool driver_has_nothing(const struct driver *driver) {
+  return wal_joins(driver->wal) && wal_last_index(driver->wal) == 0;
+}
+
 void driver_see_caught_up(struct driver *driver, uint64_t leader_commit) {
   struct raft *raft = &driver->raft;
   const uint64_t last = wal_last_index(driver->wal);

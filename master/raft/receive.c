@@ -239,6 +239,15 @@ static void step_in_pieces(struct driver *driver, const struct wire_message *who
   batch_drop(batch);
 }
 
+/* It becomes the floor with the first entry, or with a snapshot that comes before any. */
+static void hear_of_floor(struct driver *driver, const struct raft_append_entries *append) {
+  struct wal_floor *announced = &driver->announced;
+  if (append->term != announced->term || append->leader_commit > announced->index)
+    *announced = (struct wal_floor){append->term, append->leader_commit};
+  if (append->prev_log_index == 0 && append->n_entries > 0)
+    wal_set_floor(driver->wal, *announced);
+}
+
 static void receive_append(struct driver *driver, struct wire_message *message) {
   struct raft_append_entries *append = &message->raft.append_entries;
   const bool stale = append->term < raft_current_term(&driver->raft);
@@ -251,9 +260,8 @@ static void receive_append(struct driver *driver, struct wire_message *message) 
   driver->leader_heard_ns = driver_now_ns(driver);
   skip_cut_off(driver, message);
   refuse_without_room(driver, message);
-  if (wal_joins(driver->wal) && wal_last_index(driver->wal) == 0 && append->prev_log_index == 0 &&
-      append->n_entries > 0)
-    wal_set_floor(driver->wal, (struct wal_floor){append->term, append->leader_commit});
+  if (driver_has_nothing(driver))
+    hear_of_floor(driver, append);
   if (append->n_entries > 0 && piece_of(message) < append->n_entries) {
     step_in_pieces(driver, message);
     return;

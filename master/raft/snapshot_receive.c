@@ -126,13 +126,16 @@ static void prepared(void *owner, int status, const struct snapshot_range *missi
   (void)missing;
   if (is_void(driver))
     return;
-  if (status != 0)
+  if (status != 0) {
     give_up(driver, "it could not be made ready", error);
-  else if (!still_wanted(driver, &reception->manifest))
+  } else if (!still_wanted(driver, &reception->manifest)) {
     driver_drop_reception(driver);
-  else
+  } else {
+    if (driver_has_nothing(driver))
+      wal_set_floor(driver->wal, driver->announced);
     wal_reset(driver->wal, reception->manifest.index, reception->manifest.index_term,
               reception->manifest.configuration_index, &reception->configuration, log_is_ready, driver);
+  }
 }
 
 static void stored(void *owner, int status, const struct snapshot_range *missing, const struct error *error) {
@@ -216,6 +219,8 @@ void driver_take_manifest(struct driver *driver, uint64_t sender, struct wire_ma
     return;
   }
   driver->leader_heard_ns = driver_now_ns(driver);
+  if (driver_has_nothing(driver) && driver->announced.term != manifest->term)
+    return; /* its floor needs that leader's commit index: a heartbeat brings it, and the offer comes again */
   if (!still_wanted(driver, manifest)) {
     if (!reception->installing)
       answer_unwanted(driver, sender, manifest);

@@ -96,8 +96,8 @@ bool wal_term_is_durable(const struct wal *wal);
 bool wal_joins(const struct wal *wal);
 void wal_set_joins(struct wal *wal, bool joins);
 
-/* Of a node that joins: the term of the leader that sent its first entry, and that leader's commit index
- * then. Kept as wal_joins() is; a snapshot that replaces the log may end it. Zeros: there is none. */
+/* Of a node that joins: the term of the leader that sent its first entry or snapshot, and that leader's
+ * commit index then. Kept as wal_joins() is. Zeros: there is none. */
 struct wal_floor {
   uint64_t term, index;
 };

@@ -269,6 +269,33 @@ Test(roles, who_joins_votes_only_for_a_log_with_all_that_was_committed_when_it_b
   }
 }
 
+/* Takes the snapshot of 50/3; its leader has committed up to 70. */
+static void judges_by_70_behind_a_snapshot(void) {
+  offer(1);
+  hear_all_pieces(1);
+  cr_assert(LONE(status).snapshot_index == 50);
+  for (int round = 0; round < 3; round++) {
+    lone_stop();
+    lone_start();
+    cr_assert(!grants(50, 3) && !grants(69, 3), "round %d", round);
+    cr_assert(grants(70, 3) && grants(51, 4), "round %d", round);
+  }
+}
+
+Test(roles, who_joins_by_a_snapshot_votes_only_for_a_log_with_all_that_was_committed_then) {
+  join(2, 90, "");
+  offer(1);
+  TOLD(0, "receive_begin"); /* the leader of that term has not told its commit index yet */
+  lone_hear_append(2, APPEND(.term = 3, AFTER(70, 3), .leader_commit = 70), "");
+  lone_hear_append(2, APPEND(.term = 3, AFTER(60, 3), .leader_commit = 60), "");
+  judges_by_70_behind_a_snapshot();
+}
+
+Test(roles, who_joins_keeps_its_floor_when_a_snapshot_replaces_its_log) {
+  join(3, 70, "v1");
+  judges_by_70_behind_a_snapshot();
+}
+
 Test(roles, who_has_joined_judges_candidates_by_its_log_alone) {
   join(3, 9, "s1");
   lone_hear_append(2, APPEND(.term = 3, AFTER(1, 1), .leader_commit = 2), "3");

@@ -288,11 +288,13 @@ Test(recovery, a_single_byte_behind_the_end_is_wiped) {
   cr_assert_str_eq(calls_made(), "read 1, open 1, read 1, zero 1 192-193, rewrite 1 0-192, create 2");
 }
 
-/* The first frame of the first file gets one more record, which has no payload. */
-static void add_to_first_frame(struct wal_record record) {
-  struct bytes *file = lone_file(RAFT_JOURNAL_FIRST_FILE);
+/* The first frame of that segment gets one more record, which has no payload. */
+static void add_to_first_frame(uint64_t segment, struct wal_record record) {
+  char name[WAL_NAME_SIZE];
+  wal_segment_name(segment, name);
+  struct bytes *file = lone_file(name);
   struct wal_frame frame;
-  cr_assert(wal_read_frame(file, 0, 1, &frame));
+  cr_assert(wal_read_frame(file, 0, segment, &frame));
   unsigned char *at = file->data + frame.size;
   record.checksum = checksum(NULL, 0);
   wal_encode_record(at, &record);
@@ -306,11 +308,18 @@ Test(recovery, a_record_that_makes_no_sense_is_not_made_good_by_the_next_of_its_
       {WAL_SEGMENT}, {0}, {WAL_ENTRY + 1}, {WAL_TERM, .term = 2}, {WAL_ENTRY, .index = 7, .term = 3}};
   for (size_t i = 0; i < ARRAY_SIZE(records); i++, end(), begin()) {
     write_log((struct step[]){FIRST, {END}});
-    add_to_first_frame(records[i]);
-    add_to_first_frame((struct wal_record){WAL_TERM, .term = 4});
+    add_to_first_frame(1, records[i]);
+    add_to_first_frame(1, (struct wal_record){WAL_TERM, .term = 4});
     cr_assert_eq(wal_open(&options, &wal, &error), ERR_CORRUPT, "record %zu", i);
     cr_assert(strstr(error.message, "01 at offset 224: "), "%s", error.message);
   }
+}
+
+Test(recovery, the_term_in_the_frame_of_a_reset_may_be_over) {
+  write_log((struct step[]){{OPEN, 2, 1, 3, 2}, {RESET, 5, 2, 2, 0}, {END}});
+  add_to_first_frame(2, (struct wal_record){WAL_TERM, .term = 2});
+  cr_assert_eq(wal_open(&options, &wal, &error), 0, "%s", error.message);
+  cr_assert(wal_base_index(wal) == 5 && wal_term(wal) == 3 && wal_vote(wal) == 2);
 }
 
 Test(recovery, the_last_segment_is_written_on_whatever_was_replaced_in_it) {
