@@ -55,6 +55,25 @@ int directory_sync(const char *path, struct error *error) {
   return status;
 }
 
+int directory_sync_name(const char *path, struct error *error) {
+  struct stat own, above;
+  char *whole = realpath(path, NULL);
+  if (!whole || stat(whole, &own) != 0) {
+    error_set_errno(error, ERR_IO, "cannot make %s durable", path);
+    free(whole);
+    return ERR_IO;
+  }
+  int status = 0;
+  for (char *at = whole; status == 0 && strcmp(at, "/") != 0;) {
+    at = dirname(at);
+    if (stat(at, &above) != 0 || above.st_dev != own.st_dev || access(at, R_OK | W_OK) != 0)
+      break;
+    status = directory_sync(at, error);
+  }
+  free(whole);
+  return status;
+}
+
 static int sync_directory_of(const char *path, struct error *error) {
   char *copy = xstrdup(path);
   const int status = directory_sync(dirname(copy), error);

@@ -23,6 +23,10 @@ int directory_make_private(const char *path, struct error *error);
 /* Makes the names in a directory durable: POSIX promises nothing of them before. */
 int directory_sync(const char *path, struct error *error);
 
+/* Makes durable the name of the directory `path` and those on the way to it, which directory_make() may have
+ * made: as far up as they are on its file system and may be written. */
+int directory_sync_name(const char *path, struct error *error);
+
 /* rm -r; a path that does not exist is no error. Does not follow symbolic links. */
 int directory_remove(const char *path, struct error *error);
 /* Removes all that is in it. */

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -112,12 +111,8 @@ static int check_log(const char *path, uint64_t cluster, uint64_t node, const ch
 
 /* A log whose files are synced is lost all the same when the name of its directory is. */
 static int sync_names(const char *path, struct error *error) {
-  char *copy = xstrdup(path);
-  int status = directory_sync(path, error);
-  if (status == 0)
-    status = directory_sync(dirname(copy), error);
-  free(copy);
-  return status;
+  const int status = directory_sync(path, error);
+  return status == 0 ? directory_sync_name(path, error) : status;
 }
 
 /* The first segment of the log: without it a new node can do nothing, and would only wait. */

@@ -223,7 +223,9 @@ static int write_manifest(struct backup_copy *copy) {
   struct bytes text = {0};
   master_backup_manifest(&text, &copy->backup);
   char *path = path_join(copy->directory, MASTER_BACKUP_MANIFEST);
-  int status = directory_sync(copy->directory, &copy->error);
+  int status = directory_sync_name(copy->directory, &copy->error);
+  if (status == 0)
+    status = directory_sync(copy->directory, &copy->error);
   if (status == 0)
     status = file_replace(path, text.data, text.size, &copy->error);
   free(path);

@@ -48,10 +48,8 @@ static int open_parent(const struct under_roots *roots, struct text path, bool m
     const int directory = open_parent(roots, parent, true, above, error);
     if (directory < 0)
       return -1;
-    if (mkdirat(directory, above, 0755) == 0 || errno == EEXIST) {
-      fsync(directory);
+    if ((mkdirat(directory, above, 0755) == 0 || errno == EEXIST) && fsync(directory) == 0)
       descriptor = under_roots_open(roots, parent);
-    }
     close(directory);
   }
   if (descriptor < 0)

@@ -15,6 +15,7 @@ endif()
 # With a primary of its own, in the place of the core's.
 assay_test(master-server test/server_test.c test/fake_primary.c LINK assay-master-server)
 
+assay_test(master-data-directory test/data_directory_test.c ../data_directory.c LINK master-test-watched-syncs)
 add_library(master-test-nodes STATIC test/nodes.c test/nodes_client.c)
 target_link_libraries(master-test-nodes PUBLIC assay-master-client ${CRITERION_LIBRARY})
 assay_test(master test/master_test.c LINK master-test-nodes THREADS)

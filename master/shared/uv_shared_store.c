@@ -103,6 +103,16 @@ static int open_files(const struct uv_shared_store *store, const struct store_re
   return openat(store->root, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
+/* Of a directory in the root. */
+static int sync_directory(const struct uv_shared_store *store, const char *name) {
+  const int descriptor = openat(store->root, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (descriptor < 0)
+    return status_of(errno);
+  const int status = result(fsync(descriptor));
+  close(descriptor);
+  return status;
+}
+
 static int make_directory_whole(const struct uv_shared_store *store, const struct store_request *request) {
   char made[TEMPORARY_SIZE], path[PATH_SIZE];
   make_temporary_name(made);
@@ -115,9 +125,12 @@ static int make_directory_whole(const struct uv_shared_store *store, const struc
       status == 0 ? openat(store->root, path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : -1;
   if (maker < 0)
     return status ? status : status_of(errno);
-  fsync(maker);
+  status = result(fsync(maker));
   close(maker);
-  status = result(renameat(store->root, made, store->root, request->directory));
+  if (status == 0)
+    status = sync_directory(store, made);
+  if (status == 0)
+    status = result(renameat(store->root, made, store->root, request->directory));
   if (status == 0)
     return result(fsync(store->root));
   unlinkat(store->root, path, 0);
@@ -149,7 +162,9 @@ static int retire_files(const struct uv_shared_store *store, const struct store_
   join(path, request->directory, FILES);
   snprintf(retired, sizeof retired, RETIRED "%llx-%s", (unsigned long long)time_wall_ns(),
            request->directory);
-  const int status = result(renameat(store->root, path, store->root, retired));
+  int status = result(renameat(store->root, path, store->root, retired));
+  if (status == 0)
+    status = sync_directory(store, request->directory);
   remove_retired(store);
   return status == 0 ? result(fsync(store->root)) : status;
 }
@@ -453,7 +468,9 @@ static void close_file(struct shared_file *file) {
 
 int uv_shared_store_open(uv_loop_t *loop, const char *path, struct uv_shared_store **store,
                          struct error *error) {
-  const int status = directory_make_private(path, error);
+  int status = directory_make_private(path, error);
+  if (status == 0)
+    status = directory_sync_name(path, error);
   if (status != 0)
     return status;
   const int root = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -254,6 +254,8 @@ static int make_directories(struct block_store *store, struct error *error) {
 int block_store_open(const char *directory, uint64_t capacity, struct block_store **result,
                      struct error *error) {
   int status = directory_make_private(directory, error);
+  if (status == 0)
+    status = directory_sync_name(directory, error);
   if (status != 0)
     return status;
   struct block_store *store = xcalloc(1, sizeof *store);

@@ -9,6 +9,7 @@
 
 #include "master/mounts/under_file.h"
 #include "master/rpc/block_sum.h"
+#include "master/world/test/watched_syncs.h"
 
 static char root[] = "/tmp/assay-under-file-XXXXXX", outside[] = "/tmp/assay-outside-XXXXXX";
 static struct under_roots roots;
@@ -141,5 +142,17 @@ Test(under_file, one_that_grows_while_it_is_read_is_refused) {
   close(writer);
   cr_assert_eq(under_file_read(descriptor, length, 0, data, sizeof data, &error), ERR_IO);
   close(descriptor);
+  end();
+}
+
+static int make_in_new_directories(unsigned attempt) {
+  char name[32];
+  snprintf(name, sizeof name, "%u/d/f", attempt);
+  return make(below(name), "hello", sum_of("hello"));
+}
+
+Test(under_file, is_durable_when_it_is_made) {
+  begin();
+  assert_each_sync_counts(root, make_in_new_directories);
   end();
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "master/shared/uv_shared_store.h"
+#include "master/world/test/watched_syncs.h"
 
 struct store_under_test {
   uv_loop_t loop;
@@ -158,4 +159,66 @@ Test(shared_store, an_open_log_outlives_its_name) {
   cr_assert_str_eq(test.text, " complete");
   store->close(file);
   close_stores(&test);
+}
+
+/* ---- What is answered is durable ---- */
+
+static struct store_under_test watched;
+
+static int durable_if_done(unsigned attempt) {
+  const int status = answer(&watched);
+  if (attempt == 0)
+    assert_durable(watched.directory);
+  return status;
+}
+
+/* Every kind of change, up to the first that fails. */
+static int live_and_retire(unsigned attempt) {
+  const struct shared_store *store = of(&watched, 0);
+  const struct iovec vector = {(void *)(uintptr_t) "entry", 5};
+  char slots[20];
+  snprintf(slots, sizeof slots, "slots-%u", attempt);
+  store->make_directory(store->context, slots, on_done, &watched);
+  if (durable_if_done(attempt) != 0)
+    return watched.status;
+  store->put(store->context, slots, "0", &vector, 1, on_done, &watched);
+  if (durable_if_done(attempt) != 0)
+    return watched.status;
+  store->open(store->context, slots, "open", SHARED_NEW, on_opened, &watched);
+  if (durable_if_done(attempt) != 0)
+    return watched.status;
+  store->write(watched.file, 0, &vector, 1, on_done, &watched);
+  store->close(watched.file);
+  if (durable_if_done(attempt) != 0)
+    return watched.status;
+  store->rename(store->context, slots, "open", "complete", on_done, &watched);
+  if (durable_if_done(attempt) != 0)
+    return watched.status;
+  store->remove(store->context, slots, "0", on_done, &watched);
+  if (durable_if_done(attempt) != 0)
+    return watched.status;
+  store->retire_directory(store->context, slots, on_done, &watched);
+  return durable_if_done(attempt);
+}
+
+Test(shared_store, what_is_answered_is_durable) {
+  open_stores(&watched);
+  assert_each_sync_counts(watched.directory, live_and_retire);
+  close_stores(&watched);
+}
+
+static int open_in_new_directories(unsigned attempt) {
+  char path[100];
+  struct uv_shared_store *store;
+  snprintf(path, sizeof path, "%s/%u/store", watched.directory, attempt);
+  const int status = uv_shared_store_open(&watched.loop, path, &store, NULL);
+  if (status == 0)
+    uv_shared_store_close(store);
+  return status;
+}
+
+Test(shared_store, its_own_name_is_durable) {
+  open_stores(&watched);
+  assert_each_sync_counts(watched.directory, open_in_new_directories);
+  close_stores(&watched);
 }

@@ -11,6 +11,7 @@
 #include "master/tables/test/failing_files.h"
 #include "master/worker/block_file.h"
 #include "master/worker/block_store.h"
+#include "master/world/test/watched_syncs.h"
 
 static char directory[64];
 
@@ -332,4 +333,26 @@ Test(block, a_round_tells_every_block_that_stays) {
   cr_assert_eq(all, block_store_count(store));
   cr_assert_eq(memcmp(here, told, sizeof here), 0);
   block_store_close(store);
+}
+
+static int store_first_block(unsigned attempt) {
+  char path[100];
+  struct block_store *store;
+  struct block_writer *writer;
+  struct error error;
+  snprintf(path, sizeof path, "%s/%u/worker", directory, attempt);
+  int status = block_store_open(path, 0, &store, &error);
+  if (status != 0)
+    return status;
+  char *temporary = block_store_temporary(store, 7), *name = block_store_path(store, 7);
+  cr_assert_eq(block_writer_open(temporary, 7, &writer, &error), 0);
+  status = block_writer_finish(writer, 0, sum_of(NULL, 0), name, &error);
+  free(temporary);
+  free(name);
+  block_store_close(store);
+  return status;
+}
+
+Test(block, is_durable_with_every_name_on_the_way_to_it) {
+  assert_each_sync_counts(directory, store_first_block);
 }

@@ -10,6 +10,7 @@
 
 #include "master/raft/raft_journal.h"
 #include "master/rpc/certificates.h"
+#include "master/world/test/watched_syncs.h"
 
 #define NODES 3
 
@@ -133,6 +134,41 @@ Test(uv_world, files_are_written_read_and_removed_in_order) {
   interface->disk_close(created.file);
   interface->disk_remove(interface->context, "one");
   close_single(&single);
+}
+
+static struct single watched;
+
+/* Makes a file, writes it, and settles it, up to the first that fails. */
+static int make_and_write(unsigned attempt) {
+  const struct world *interface = watched.interface;
+  struct file_created created = {0}, written = {0};
+  char name[16];
+  snprintf(name, sizeof name, "%u", attempt);
+  interface->disk_create(interface->context, name, 4096, on_created, &created);
+  await(&watched.loop, &created.done);
+  if (created.status != 0)
+    return created.status;
+  if (attempt == 0)
+    assert_durable(watched.directory);
+  interface->disk_write(created.file, 100, &(struct iovec){name, 1}, 1, on_done, &written);
+  await(&watched.loop, &written.done);
+  if (attempt == 0)
+    assert_durable(watched.directory);
+  const int status =
+      written.status ? written.status : interface->disk_settle(created.file, 100, NULL, 1, NULL);
+  interface->disk_close(created.file);
+  return status;
+}
+
+Test(uv_world, what_is_answered_is_durable) {
+  open_single(&watched);
+  assert_each_sync_counts(watched.directory, make_and_write);
+  for (char name[] = "0"; name[0] <= '9'; name[0]++)
+    watched.interface->disk_remove(watched.interface->context, name);
+  close_world(&watched.loop, watched.world);
+  assert_durable(watched.directory);
+  directory_remove(watched.directory, NULL);
+  free(watched.directory);
 }
 
 struct ringing {

@@ -1,0 +1,44 @@
+/* The directory of a node is there after a loss of power, with every name on the way to it. */
+#include "master/data_directory.h"
+
+#include <criterion/criterion.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "master/world/test/watched_syncs.h"
+
+static char root[] = "/tmp/assay-data-directory-XXXXXX";
+
+static void begin(void) {
+  cr_assert(mkdtemp(root));
+}
+
+static void end(void) {
+  directory_remove(root, NULL);
+}
+
+TestSuite(data_directory, .init = begin, .fini = end);
+
+/* Starts twice, with a log that was not synced in between. */
+static int start_anew(unsigned attempt) {
+  char path[100];
+  struct data_directory directory;
+  snprintf(path, sizeof path, "%s/%u/new/n1", root, attempt);
+  int status = data_directory_open(path, 9, 1, &directory, NULL);
+  if (status != 0)
+    return status;
+  if (attempt == 0)
+    assert_durable(root);
+  char *log = path_join(directory.journal, "log-1");
+  fclose(fopen(log, "w"));
+  free(log);
+  data_directory_close(&directory);
+  status = data_directory_open(path, 9, 1, &directory, NULL);
+  if (status == 0)
+    data_directory_close(&directory);
+  return status;
+}
+
+Test(data_directory, is_durable_when_it_is_open) {
+  assert_each_sync_counts(root, start_anew);
+}
