@@ -103,6 +103,10 @@ int check_history(const struct history *history, const struct check_options *opt
                   struct check_result *result, struct error *error);
 void check_result_free(struct check_result *result);
 
+/* Whether the counterexample of this explanation is a core of the solver. It is invalid by itself too, but
+ * mostly for a plainer reason (docs/counterexamples.md). */
+bool explanation_is_of_core(const char *explanation);
+
 /* Appends the certificate of a valid result: the `index` of one invocation a line. */
 void certificate_print(const struct history *history, const struct check_result *result, struct bytes *out);
 /* Writes it to a file. ERR_BAD_INPUT: the result is not valid; ERR_IO. */

@@ -4,8 +4,11 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "checker/checker.h"
+
 #define LINE_BYTES 400
 #define OTHERS_MAX 8 /* that are told by name */
+#define CORE_WORDS ", but no order explains that"
 
 static const struct operation *operation_of(const struct problem *problem, uint32_t step) {
   return &problem->history->operations[problem->steps[step].operation];
@@ -99,7 +102,7 @@ char *explain_core(const struct problem *problem, const uint32_t *steps, uint32_
   explain_name(&text, problem, culprit);
   bytes_append_format(&text, " answered ");
   explain_answer(&text, problem, culprit);
-  bytes_append_format(&text, ", but no order explains that%s", count > 1 ? " together" : "");
+  bytes_append_format(&text, CORE_WORDS "%s", count > 1 ? " together" : "");
   if (count - 1 > OTHERS_MAX) {
     bytes_append_format(&text, " with the %u other answers", count - 1);
   }
@@ -112,6 +115,10 @@ char *explain_core(const struct problem *problem, const uint32_t *steps, uint32_
       &text, ", whichever of the history's other mutations took effect, those of unknown outcome too");
   bytes_append_u8(&text, 0);
   return (char *)text.data;
+}
+
+bool explanation_is_of_core(const char *explanation) {
+  return strstr(explanation, CORE_WORDS) != NULL;
 }
 
 static void add_maker(struct bytes *text, const struct problem *problem, uint32_t maker, uint32_t step) {

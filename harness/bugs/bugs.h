@@ -73,8 +73,8 @@ const char *finding_evidence(const struct finding *finding);
 size_t finding_doubtful(const struct finding *finding);
 json_t *finding_json(const struct finding *finding);
 
-/* Whether the counterexample in a directory, checked by itself, gives this reason. Else a warning says what
- * it gives. */
+/* Whether the counterexample in a directory, checked by itself, gives this reason; of a core of the solver,
+ * any. Else a warning says what it gives. */
 bool bugs_reason_holds(const char *directory, const char *reason);
 
 /* Both look until all is found, their bounds are reached, or somebody wants an end (harness/stops.h): then

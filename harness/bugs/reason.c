@@ -19,8 +19,9 @@ bool bugs_reason_holds(const char *directory, const char *reason) {
                                                           : verdict_name(result.verdict);
   /* A second line is about what the counterexample does not have. */
   const size_t length = strcspn(again, "\n");
-  const bool same = status == 0 && result.verdict == VERDICT_INVALID && length == strcspn(reason, "\n") &&
-                    strncmp(again, reason, length) == 0;
+  const bool same = status == 0 && result.verdict == VERDICT_INVALID &&
+                    (explanation_is_of_core(reason) ||
+                     (length == strcspn(reason, "\n") && strncmp(again, reason, length) == 0));
   if (!same)
     log_warn("%s, checked alone, gives another reason: %s; and not: %s", path, again, reason);
   check_result_free(&result);

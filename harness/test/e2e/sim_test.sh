@@ -144,6 +144,8 @@ difference=$(diff <(tail -n +2 <<<"$tour" | grep -v '^time') <(grep -v '^time' <
   fail "docs/tour.md shows otherwise: $difference"
 
 expect 0 '1 of 1 defects found' "$assay" bugs --bug early-ack --ranges 2 --seeds 100 --store "$store"
+# The counterexample of seed 10038 is a core, which alone gives another reason.
+expect 0 '1 of 1 defects found' "$assay" bugs --bug rename-early-free --ranges 2 --seeds 10037 --store "$store"
 expect 64 'simulator, processes or both' "$assay" bugs --where moon
 expect 64 'there is no defect' "$assay" bugs --bug nonsense
 finish
