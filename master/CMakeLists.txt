@@ -96,8 +96,10 @@ add_library(assay-master-address STATIC world/member_address.c)
 
 add_library(assay-master-world STATIC world/uv_world.c world/uv_disk.c world/uv_peers.c world/uv_incoming.c)
 target_link_libraries(assay-master-world PUBLIC assay-base assay-master-address assay-master-tcp Threads::Threads)
-add_library(master-test-watched-syncs OBJECT EXCLUDE_FROM_ALL world/test/watched_syncs.c)
-target_link_libraries(master-test-watched-syncs PUBLIC assay-base Threads::Threads)
+# Compiled with each test, for under the thread sanitizer some have another Criterion.
+add_library(master-test-watched-syncs INTERFACE)
+target_sources(master-test-watched-syncs INTERFACE ${CMAKE_CURRENT_SOURCE_DIR}/world/test/watched_syncs.c)
+target_link_libraries(master-test-watched-syncs INTERFACE assay-base Threads::Threads)
 target_link_options(master-test-watched-syncs INTERFACE LINKER:--wrap=fsync,--wrap=fdatasync)
 assay_test(master-world world/test/uv_world_test.c LINK assay-master-world assay-master-raft master-test-watched-syncs THREADS)
 # Directories of this machine, for mounts.

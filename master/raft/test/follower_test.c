@@ -72,7 +72,7 @@ Test(follower, the_answer_to_a_pre_vote_that_is_over_changes_nothing) {
 Test(follower, a_late_vote_changes_nothing_wherever_the_name_of_the_leader_lies) {
   static char room[2 << 16];
   char **address = &lone_driver()->raft.follower_state.current_leader.address, *own = *address;
-  *address = strcpy(room + (-(uintptr_t)room & 0xffff), own);
+  *address = memcpy(room + (-(uintptr_t)room & 0xffff), own, strlen(own) + 1);
   hear_vote_result(3, 4, false, false);
   TOLD(0, "\n");
   *address = own;
