@@ -4,6 +4,7 @@
  * keep serving reads. A write to a file that is being synced has to wait, because the kernel serializes the
  * two for FUSE. */
 #include <stdio.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -31,9 +32,24 @@ static void count(struct daemon *daemon, struct disk_counters *counters) {
   inodes_visit(&daemon->volume.inodes, add_dirty, &counters->bytes_dirty);
 }
 
-static void drop_pages(void *context, struct disk_inode *inode) {
+static void append_file_id(void *context, struct disk_inode *inode) {
+  const fuse_ino_t id = (fuse_ino_t)(uintptr_t)inode;
   if (!inode->directory)
-    fuse_lowlevel_notify_inval_inode(context, (fuse_ino_t)(uintptr_t)inode, 0, 0);
+    bytes_append(context, &id, sizeof id);
+}
+
+/* An invalidation waits, uninterruptibly, until all reads of the file are answered. The table must not be
+ * locked meanwhile, because the threads that would answer may all be waiting for it. The kernel ignores the
+ * id of a file that it has forgotten since. */
+static void drop_pages(struct daemon *daemon) {
+  struct bytes ids = {0};
+  inodes_visit(&daemon->volume.inodes, append_file_id, &ids);
+  for (size_t at = 0; at < ids.size; at += sizeof(fuse_ino_t)) {
+    fuse_ino_t id;
+    memcpy(&id, ids.data + at, sizeof id);
+    fuse_lowlevel_notify_inval_inode(daemon->mount.session, id, 0, 0);
+  }
+  bytes_free(&ids);
 }
 
 static struct disk_answer answer_to(struct daemon *daemon, const struct disk_question *question) {
@@ -44,7 +60,7 @@ static struct disk_answer answer_to(struct daemon *daemon, const struct disk_que
     switch_set(&daemon->mount, &question->fault);
     /* Drop the page cache, or cached reads would bypass the fault. */
     if (question->fault.read_error > 0)
-      inodes_visit(&volume->inodes, drop_pages, daemon->mount.session);
+      drop_pages(daemon);
     break;
   case COMMAND_LOSE:
     answer.done.number = -volume_lose(volume, &question->loss);

@@ -63,7 +63,7 @@ void inodes_leave(struct inodes *inodes, struct disk_inode *inode);
 /* Like fstat(), but does not count hidden links. Returns 0 or -errno. */
 int inode_stat(struct inodes *inodes, struct disk_inode *inode, struct stat *info);
 
-/* Calls `visit` for each inode, with the table locked. */
+/* Calls `visit` for each inode, with the table locked. `visit` must not wait for a FUSE request. */
 void inodes_visit(struct inodes *inodes, void (*visit)(void *context, struct disk_inode *inode),
                   void *context);
 
