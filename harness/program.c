@@ -2,14 +2,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/pidfd.h>
-#include <sys/wait.h>
 #include <unistd.h>
+
+#include "harness/stops.h"
 
 char *program_find(const char *name) {
   const char *at = getenv("PATH");
@@ -52,42 +51,17 @@ static int start(char *const *argv, const char *where, int output, int errors, p
   return status;
 }
 
-/* Returns the time left until a deadline, rounded up and clamped to the range that poll() accepts. */
-static int milliseconds_until(int64_t deadline_ns) {
-  const int64_t left_ms = (deadline_ns - time_monotonic_ns() + NS_PER_MS - 1) / NS_PER_MS;
-  if (left_ms < 0)
-    return 0;
-  return left_ms > INT32_MAX ? INT32_MAX : (int)left_ms;
-}
-
-/* Waits for the process to exit. Returns false on timeout. Ctrl-C needs no forwarding, because the terminal
- * signals the child too. */
-static bool await_end(pid_t pid, int64_t timeout_ns) {
-  const int handle = pidfd_open(pid, 0);
-  if (handle < 0)
-    return true; /* without a pidfd, the caller waits with no timeout */
-  const int64_t deadline_ns = time_monotonic_ns() + timeout_ns;
-  struct pollfd ended = {.fd = handle, .events = POLLIN};
-  int count;
-  do {
-    count = poll(&ended, 1, milliseconds_until(deadline_ns));
-  } while (count < 0 && errno == EINTR);
-  close(handle);
-  return count != 0;
-}
-
 int program_run(char *const *argv, const char *where, int output, int errors, int64_t timeout_ns,
                 int *wait_status, struct error *error) {
   pid_t pid;
   const int status = start(argv, where, output, errors, &pid, error);
   if (status != 0)
     return status;
-  const bool in_time = await_end(pid, timeout_ns);
-  if (!in_time)
-    kill(pid, SIGKILL); /* the child is not reaped yet, so its pid cannot have been reused */
-  while (waitpid(pid, wait_status, 0) < 0 && errno == EINTR)
-    continue;
-  return in_time ? 0
-                 : error_set(error, ERR_TIMEOUT, "%s did not exit within %lld s and was killed", argv[0],
-                             (long long)((timeout_ns + NS_PER_S - 1) / NS_PER_S));
+  const enum stops_wait how = stops_reap(pid, timeout_ns, wait_status);
+  if (how == WAIT_STOPPED)
+    return error_set(error, ERR_UNAVAILABLE, "%s was interrupted", argv[0]);
+  if (how == WAIT_TOO_LONG)
+    return error_set(error, ERR_TIMEOUT, "%s did not exit within %lld s and was killed", argv[0],
+                     (long long)((timeout_ns + NS_PER_S - 1) / NS_PER_S));
+  return 0;
 }

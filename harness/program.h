@@ -9,8 +9,8 @@ char *program_find(const char *name);
 
 /* Runs argv[0], searched in PATH, in the directory `where` (NULL for the current one). Standard output goes
  * to `output` and standard error to `errors`; the caller still owns both. Returns ERR_NOT_FOUND if the
- * program does not exist. Kills it and returns ERR_TIMEOUT after `timeout_ns`. On success, *wait_status is
- * the status from wait(). */
+ * program does not exist. Kills it and returns ERR_TIMEOUT after `timeout_ns`, or ERR_UNAVAILABLE after a
+ * stop signal that this process catches (stops.h). On success, *wait_status is the status from wait(). */
 int program_run(char *const *argv, const char *where, int output, int errors, int64_t timeout_ns,
                 int *wait_status, struct error *error);
 

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/base.h"
+#include "base/reap.h"
 
 static const int numbers[] = {SIGINT, SIGTERM, SIGHUP};
 static struct sigaction before[ARRAY_SIZE(numbers)];
@@ -40,6 +41,10 @@ int stops_count(void) {
   return stopped;
 }
 
+static bool is_stopped(void) {
+  return catch_depth > 0 && stopped;
+}
+
 /* Stop signals are unblocked only inside ppoll(), so none can be lost between testing `stopped` and
  * waiting. */
 enum stops_wait stops_wait_for(int fd, int64_t timeout_ns) {
@@ -55,10 +60,10 @@ enum stops_wait stops_wait_for(int fd, int64_t timeout_ns) {
     const int64_t left_ns = end_ns - time_monotonic_ns();
     const struct timespec timeout = {left_ns > 0 ? left_ns / NS_PER_S : 0,
                                      left_ns > 0 ? left_ns % NS_PER_S : 0};
-    if (ppoll(&ended, 1, stopped ? &(struct timespec){0} : &timeout, &mask) > 0)
+    if (ppoll(&ended, 1, is_stopped() ? &(struct timespec){0} : &timeout, &mask) > 0)
       break;
-    if (stopped || left_ns <= 0) {
-      result = stopped ? WAIT_STOPPED : WAIT_TOO_LONG;
+    if (is_stopped() || left_ns <= 0) {
+      result = is_stopped() ? WAIT_STOPPED : WAIT_TOO_LONG;
       break;
     }
   }
@@ -66,12 +71,18 @@ enum stops_wait stops_wait_for(int fd, int64_t timeout_ns) {
   return result;
 }
 
-enum stops_wait stops_wait(pid_t child, int64_t timeout_ns) {
+enum stops_wait stops_reap(pid_t child, int64_t timeout_ns, int *wait_status) {
+  const int64_t deadline_ns = time_monotonic_ns() + timeout_ns;
   const int process = pidfd_open(child, 0);
-  if (process < 0)
-    return WAIT_ENDED;
-  const enum stops_wait result = stops_wait_for(process, timeout_ns);
-  close(process);
+  enum stops_wait result = WAIT_ENDED;
+  if (process >= 0) {
+    result = stops_wait_for(process, timeout_ns);
+    close(process);
+  }
+  if (result == WAIT_ENDED && !reap_by(child, deadline_ns, wait_status))
+    result = WAIT_TOO_LONG;
+  if (result != WAIT_ENDED)
+    kill_and_reap(child, wait_status);
   return result;
 }
 

@@ -25,12 +25,13 @@ void stops_release(void);
 int stops_count(void);
 
 /* stops_wait_for() waits until `fd` is readable or at end of file, and then returns WAIT_ENDED. It returns
- * WAIT_TOO_LONG after `timeout_ns`, and WAIT_STOPPED if a stop signal arrives or has arrived before. */
+ * WAIT_TOO_LONG after `timeout_ns`, and WAIT_STOPPED if a stop signal arrives or has arrived since
+ * stops_catch(). */
 enum stops_wait { WAIT_ENDED, WAIT_TOO_LONG, WAIT_STOPPED };
 enum stops_wait stops_wait_for(int fd, int64_t timeout_ns);
 
-/* Waits up to `timeout_ns` for a child to exit, with the same results as stops_wait_for(). It neither kills
- * nor reaps the child. Returns WAIT_ENDED at once if it cannot open a pidfd for the child. */
-enum stops_wait stops_wait(pid_t child, int64_t timeout_ns);
+/* Waits up to `timeout_ns` for a child to exit, with the same results as stops_wait_for(), and kills it
+ * unless the result is WAIT_ENDED. Reaps it and stores its wait() status. */
+enum stops_wait stops_reap(pid_t child, int64_t timeout_ns, int *wait_status);
 
 #endif

@@ -53,6 +53,9 @@ static int restore(struct nemesis *nemesis, struct error *error) {
     const enum node_state state = cluster_node_state(nemesis->cluster, i);
     if ((state == NODE_STOPPED || state == NODE_PAUSED) && !nemesis->cluster->nodes[i].off)
       status = error_set(error, ERR_IO, "node %s is not running", cluster_node_name(nemesis->cluster, i));
+    else if (nemesis->cluster->nodes[i].killed)
+      status = error_set(error, ERR_TIMEOUT, "node %s did not exit after SIGKILL, so it cannot be restarted",
+                         cluster_node_name(nemesis->cluster, i));
   }
   return status;
 }
@@ -139,7 +142,7 @@ void nemesis_stop(struct nemesis *nemesis,
   assert(!nemesis->stopping);
   report_missed(nemesis);
   nemesis->stopping = true;
-  nemesis->stop_by_ns = time_monotonic_ns() + STOP_TIMEOUT_NS;
+  nemesis->stop_by_ns = time_monotonic_ns() + system_scale_ns(nemesis->cluster->system, STOP_TIMEOUT_NS);
   nemesis->healed = healed;
   nemesis->healed_context = context;
   uv_timer_start(&nemesis->timer, on_stop, 0, 0);

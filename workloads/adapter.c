@@ -146,7 +146,7 @@ static void give_up(struct adapter_program *program, const char *why) {
 
 static void kill_program(struct adapter_program *program, const char *why) {
   program->killed = true;
-  child_signal_all(&program->child, SIGKILL);
+  child_kill(&program->child);
   child_retract(&program->child);
   give_up(program, why);
 }
@@ -523,7 +523,7 @@ void adapter_close(struct adapter *adapter) {
     return;
   adapter->closing = true;
   for (size_t i = 0; i < adapter->program_count; i++)
-    child_signal_all(&adapter->programs[i].child, SIGKILL);
+    child_kill(&adapter->programs[i].child);
   uv_close((uv_handle_t *)&adapter->timer, handle_closed);
   uv_close((uv_handle_t *)&adapter->prepare, handle_closed);
 }

@@ -14,6 +14,7 @@
 
 /* Maximum length of an output line. The longest real line, the status of nine nodes, is far shorter. */
 #define LINE_LIMIT (1u << 20)
+#define ABANDON_AFTER_MS 1000
 
 /* The process, its output and its input close in any order. The owner is notified once, after the last of the
  * three. */
@@ -21,6 +22,11 @@ static void handle_closed(uv_handle_t *handle) {
   struct child *child = handle->data;
   if (--child->handles_open > 0)
     return;
+  if (child->killed && handle != (uv_handle_t *)&child->abandon_timer) {
+    child->handles_open = 1;
+    uv_close((uv_handle_t *)&child->abandon_timer, handle_closed);
+    return;
+  }
   bytes_free(&child->pending);
   child_retract(child);
   close(child->input_peer);
@@ -71,7 +77,7 @@ static void on_output(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
   if (child->pending.size > LINE_LIMIT) {
     child->killed_for_noise = true;
     bytes_clear(&child->pending);
-    child_signal(child, SIGKILL);
+    child_kill(child);
   }
 }
 
@@ -91,7 +97,7 @@ int child_start(uv_loop_t *loop, struct child *child, char **arguments, const ch
   }
   child->input_peer = input[1];
   child->input_bytes = 0;
-  child->input_overran = false;
+  child->input_overran = child->killed = false;
   uv_pipe_init(loop, &child->input, 0);
   uv_pipe_open(&child->input, input[0]);
   uv_pipe_init(loop, &child->output, 0);
@@ -178,9 +184,24 @@ void child_signal(struct child *child, int signal) {
     uv_process_kill(&child->process, signal);
 }
 
-void child_signal_all(const struct child *child, int signal) {
-  if (child->running && child->process.pid > 1)
-    kill(-child->process.pid, signal);
+static void abandon(uv_timer_t *timer) {
+  struct child *child = timer->data;
+  assert(child->running && child->killed);
+  if (!uv_is_closing((uv_handle_t *)&child->output))
+    uv_close((uv_handle_t *)&child->output, handle_closed);
+  if (!uv_is_closing((uv_handle_t *)&child->process))
+    on_process_exit(&child->process, 0, SIGKILL);
+}
+
+void child_kill(struct child *child) {
+  if (!child->running || child->killed || child->process.pid <= 1)
+    return;
+  child->killed = true;
+  kill(-child->process.pid, SIGKILL);
+  uv_update_time(child->process.loop);
+  uv_timer_init(child->process.loop, &child->abandon_timer);
+  child->abandon_timer.data = child;
+  uv_timer_start(&child->abandon_timer, abandon, ABANDON_AFTER_MS, 0);
 }
 
 const char *child_ending(const struct child *child, char *out, size_t size) {

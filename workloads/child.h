@@ -21,11 +21,13 @@ struct child {
   int64_t exit_status;
   int term_signal;
   bool running; /* True from child_start() until `ended` is called. */
+  bool killed;  /* child_kill() was called. */
 
   uint64_t input_bytes; /* Number of bytes written to its standard input and not retracted. */
 
   uv_process_t process;
   uv_pipe_t input, output;
+  uv_timer_t abandon_timer; /* Initialized only if `killed` is set. */
   struct bytes pending;
   int handles_open;
   int input_peer; /* The child's end of its standard input, kept open to see how much it has read. */
@@ -56,8 +58,10 @@ void child_retract(struct child *child);
 void child_close_input(struct child *child);
 
 void child_signal(struct child *child, int signal);
-/* Sends a signal to the child's whole process group. */
-void child_signal_all(const struct child *child, int signal);
+
+/* Sends SIGKILL to the child's process group. `ended` is called within a second, even if the child is stuck
+ * in the kernel or a process outside its group holds its output open. */
+void child_kill(struct child *child);
 
 /* Writes "exit code 3", "signal 9 (Killed)" or similar to `out`, and returns `out`. */
 const char *child_ending(const struct child *child, char *out, size_t size);

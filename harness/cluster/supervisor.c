@@ -104,7 +104,7 @@ static void limit_attempt(struct supervisor *supervisor, int64_t now_ns) {
       now_ns - supervisor->began_ns <= supervisor->setup_limit_ns)
     return;
   supervisor->attempt_killed = true;
-  child_signal_all(&supervisor->setup, SIGKILL);
+  child_kill(&supervisor->setup);
 }
 
 static void run_setup(struct supervisor *supervisor) {
@@ -260,6 +260,6 @@ void supervisor_close(struct supervisor *supervisor, void (*closed)(void *contex
   adapter_close(supervisor->adapter);
   transfer_close(supervisor->transfer);
   digests_close(supervisor->digests);
-  child_signal_all(&supervisor->setup, SIGKILL);
+  child_kill(&supervisor->setup);
   close_when_idle(supervisor);
 }

@@ -60,7 +60,7 @@ static void on_ended(struct child *child) {
 static void on_kill_timer(uv_timer_t *timer) {
   struct workers *workers = timer->data;
   for (size_t i = 0; i < workers->options.count; i++)
-    child_signal(&workers->items[i].child, SIGKILL);
+    child_kill(&workers->items[i].child);
 }
 
 void workers_stop(struct workers *workers, void (*stopped)(void *context), void *context) {

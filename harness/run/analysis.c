@@ -1,6 +1,5 @@
 #include "harness/run/analysis.h"
 
-#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -181,11 +180,7 @@ static bool run_analysis(const struct recorded_run *recorded, struct child_endin
   }
   if (pid < 0)
     return false;
-  ending->how = stops_wait(pid, recorded->settings->time_budget_ns + ANALYSIS_GRACE_NS);
-  if (ending->how != WAIT_ENDED)
-    kill(pid, SIGKILL);
-  while (waitpid(pid, &ending->status, 0) < 0 && errno == EINTR)
-    continue;
+  ending->how = stops_reap(pid, recorded->settings->time_budget_ns + ANALYSIS_GRACE_NS, &ending->status);
   return true;
 }
 

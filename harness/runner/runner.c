@@ -334,7 +334,7 @@ static void on_deadline(uv_timer_t *timer) {
     break;
   case DRAINING:
     for (size_t i = 0; i < runner->client_count; i++)
-      child_signal(&runner->clients[i].child, SIGKILL);
+      child_kill(&runner->clients[i].child);
     runner_fail(runner, "a client did not exit within %d s of being asked to stop: see %s/logs",
                 (int)(DRAIN_TIMEOUT_NS / NS_PER_S), runner->plan->run);
     break;
@@ -346,10 +346,10 @@ static void on_deadline(uv_timer_t *timer) {
     break;
   case ENDING:
     if (!runner->nemesis.running && runner->follower.running) {
-      child_signal(&runner->follower, SIGKILL); /* not an error: the full history is checked later */
+      child_kill(&runner->follower); /* not an error: the full history is checked later */
       break;
     }
-    child_signal(&runner->nemesis, SIGKILL);
+    child_kill(&runner->nemesis);
     runner_fail(runner, "the nemesis did not exit within %d s: see %s/logs/nemesis.log",
                 (int)(end_time_ns(runner) / NS_PER_S), runner->plan->run);
     break;

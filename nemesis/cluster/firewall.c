@@ -15,8 +15,9 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
+
+#include "base/reap.h"
 
 #define TABLE "assay"
 #define TIMEOUT_MS 10000
@@ -96,11 +97,8 @@ static int worker_finish(struct firewall_worker *worker, int64_t deadline_ns, st
       worker->reply.size += (size_t)got;
     more = got > 0;
   }
-  if (worker->pid > 0) {
-    kill(worker->pid, SIGKILL);
-    while (waitpid(worker->pid, NULL, 0) < 0 && errno == EINTR)
-      ;
-  }
+  if (worker->pid > 0)
+    kill_and_reap(worker->pid, NULL);
   if (worker->output >= 0)
     close(worker->output);
   bytes_append_u8(&worker->reply, '\0');

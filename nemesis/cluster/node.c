@@ -22,6 +22,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/reap.h"
 #include "nemesis/cluster/tree.h"
 #include "nemesis/nemesis.h"
 
@@ -209,8 +210,7 @@ int process_start(struct process *process, const struct process_options *options
           error_set_errno(error, ERR_UNSUPPORTED, "cannot watch process %d; Linux >= 5.8 is needed", pid);
   }
   if (pid > 0 && status != 0) {
-    kill(pid, SIGKILL); /* The child has not been reaped, so its pid cannot have been reused. */
-    waitpid(pid, NULL, 0);
+    kill_and_reap(pid, NULL);
     process->pid = -1;
   }
   return status;
@@ -234,7 +234,9 @@ static int send_to_all(const struct process *process, int number) {
   return (int)syscall(SYS_pidfd_send_signal, process->pidfd, number, NULL, 0);
 }
 
-int process_signal(const struct process *process, int number, struct error *error) {
+int process_signal(struct process *process, int number, struct error *error) {
+  if (number == SIGKILL && process->killed_ns == 0)
+    process->killed_ns = time_monotonic_ns();
   if (send_to_all(process, number) == 0)
     return 0;
   return error_set_errno(error, errno == ESRCH ? ERR_NOT_FOUND : ERR_IO,
@@ -274,8 +276,9 @@ int process_await_end(const struct process *process, int timeout_ms, struct erro
 
 int process_reap(struct process *process) {
   int wait_status = 0;
-  while (waitpid(process->pid, &wait_status, 0) < 0)
-    assert(errno == EINTR);
+  const int64_t since_ns = process->killed_ns != 0 ? process->killed_ns : time_monotonic_ns();
+  if (!reap_by(process->pid, since_ns + KILL_TIMEOUT_NS, &wait_status))
+    log_warn("process %d has not exited and is left behind", (int)process->pid);
   if (process->reach == REACH_NAMESPACE && WIFEXITED(wait_status) && WEXITSTATUS(wait_status) > 128 &&
       WEXITSTATUS(wait_status) <= 128 + SIGRTMAX)
     /* Exit code 128 + N means that signal N killed the command. */

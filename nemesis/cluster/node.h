@@ -19,7 +19,11 @@ struct process {
   pid_t pid;
   int pidfd; /* Readable once the process has exited. process_reap() closes it. */
   enum process_reach reach;
+  int64_t killed_ns; /* When SIGKILL was first sent; 0 if never. */
 };
+
+/* How long a process may take to exit after SIGKILL. */
+#define KILL_TIMEOUT_NS (10 * NS_PER_S)
 
 /* Maximum size of a core file. A larger one is truncated. */
 #define CORE_BYTES_MAX (1u << 30)
@@ -47,7 +51,7 @@ int process_start(struct process *process, const struct process_options *options
 pid_t process_command(const struct process *process);
 
 /* Sends a signal. Returns ERR_NOT_FOUND if the process has exited. */
-int process_signal(const struct process *process, int number, struct error *error);
+int process_signal(struct process *process, int number, struct error *error);
 
 /* Waits until an earlier SIGSTOP has stopped every thread. Returns ERR_NOT_FOUND if the process exited
  * instead, or ERR_TIMEOUT. */
@@ -56,7 +60,8 @@ int process_await_stopped(const struct process *process, int timeout_ms, struct 
 /* Waits for the process to exit, without reaping it. May return ERR_TIMEOUT. */
 int process_await_end(const struct process *process, int timeout_ms, struct error *error);
 
-/* Reaps a process that has exited and returns its wait() status. */
+/* Reaps a process that has exited or was killed, and returns its wait() status. A process that still exists
+ * KILL_TIMEOUT_NS after SIGKILL is abandoned and counts as killed. */
 int process_reap(struct process *process);
 
 #endif

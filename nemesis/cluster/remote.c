@@ -10,12 +10,12 @@
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
-#include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/reap.h"
 #include "nemesis/agent/protocol.h"
 
 #define SEND_TIMEOUT_MS 10000
@@ -290,16 +290,10 @@ int remote_take_end(struct remote *remote, int timeout_ms) {
 /* Waits for the child, and kills it after the timeout. Its pid cannot have been reused, because it has not
  * been reaped. */
 static void end_child(struct remote *remote, int timeout_ms) {
-  const int handle = pidfd_open(remote->pid, 0);
-  struct pollfd ended = {.fd = handle, .events = POLLIN};
-  if (handle < 0 || poll(&ended, 1, timeout_ms) != 1) {
-    log_warn("%s: the connection did not close in time; killing it", remote->name);
-    kill(remote->pid, SIGKILL);
-  }
-  while (waitpid(remote->pid, NULL, 0) < 0 && errno == EINTR)
-    ;
-  if (handle >= 0)
-    close(handle);
+  if (reap_by(remote->pid, time_monotonic_ns() + timeout_ms * NS_PER_MS, NULL))
+    return;
+  log_warn("%s: the connection did not close in time; killing it", remote->name);
+  kill_and_reap(remote->pid, NULL);
 }
 
 void remote_hang_up(struct remote *remote) {

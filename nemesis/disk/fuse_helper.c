@@ -9,19 +9,17 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 #include <unistd.h>
+
+#include "base/reap.h"
 
 #define ANSWER_TIMEOUT_MS 5000
 
 void fuse_helper_stop(struct fuse_helper *helper) {
   if (helper->control >= 0)
     close(helper->control);
-  if (helper->pid > 0) {
-    kill(helper->pid, SIGKILL); /* The child has not been reaped, so its pid cannot have been reused. */
-    while (waitpid(helper->pid, NULL, 0) < 0 && errno == EINTR)
-      continue;
-  }
+  if (helper->pid > 0 && !kill_and_reap(helper->pid, NULL))
+    log_warn("the %s (process %d) did not exit after SIGKILL", helper->what, (int)helper->pid);
   helper->control = -1;
   helper->pid = -1;
 }
