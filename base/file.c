@@ -212,6 +212,21 @@ int directory_clear(const char *path, struct error *error) {
   return 0;
 }
 
+DIR *directory_open_at(int parent, const char *path) {
+  const int fd = openat(parent, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  DIR *directory = fd < 0 ? NULL : fdopendir(fd);
+  if (fd >= 0 && !directory)
+    close(fd);
+  return directory;
+}
+
+unsigned long directory_next_number(DIR *directory) {
+  unsigned long number = 0;
+  for (const struct dirent *entry; number == 0 && (entry = readdir(directory)) != NULL;)
+    number = strtoul(entry->d_name, NULL, 10);
+  return number;
+}
+
 bool file_exists(const char *path) {
   return access(path, F_OK) == 0;
 }

@@ -3,6 +3,7 @@
 #ifndef ASSAY_FILE_H
 #define ASSAY_FILE_H
 
+#include <dirent.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -39,6 +40,12 @@ int directory_sync_name(const char *path, struct error *error);
 int directory_remove(const char *path, struct error *error);
 /* Removes the contents of a directory, but not the directory itself. */
 int directory_clear(const char *path, struct error *error);
+
+/* Works like opendir() for a path relative to the directory descriptor `parent`. */
+DIR *directory_open_at(int parent, const char *path);
+
+/* Returns the next entry whose name is a positive number, as in /proc, or 0 at the end. */
+unsigned long directory_next_number(DIR *directory);
 
 bool file_exists(const char *path);
 

@@ -19,20 +19,25 @@
 
 /* Runs `body` in new mount, pid and network namespaces, and in a new user namespace unless the caller is
  * root. The sandbox has its own /proc, a tmpfs on /run and a working loopback. `body` is the child of a small
- * pid 1 that reaps orphans. When `body` returns or the caller is killed, even by SIGKILL, the kernel kills
- * every process inside and releases every namespace, mount, link and firewall rule.
+ * pid 1 that reaps orphans. When `body` returns or the caller is killed, even by SIGKILL, that process kills
+ * all others and aborts their FUSE connections, and the kernel releases every namespace, mount, link and
+ * firewall rule.
  *
  * Blocks until the sandbox ends. The sandbox is a separate session, so Ctrl-C reaches only the caller. The
  * first SIGINT, SIGTERM or SIGHUP that the caller receives is forwarded to `body` alone (SIGHUP as SIGTERM).
  * Another signal at least a second later kills everything at once. *status receives the exit code of `body`,
  * or 128 + the signal that killed it or the sandbox. Returns ERR_UNSUPPORTED, with the reason and the fix, if
- * this machine does not allow sandboxes. `on_started`, which may be NULL, receives the pid (in the caller's
- * namespace) to pass to sandbox_join(). The caller must be single-threaded. */
+ * this machine does not allow sandboxes. Returns ERR_TIMEOUT, with *status set, if processes
+ * remain that SIGKILL does not end; the caller must then not touch their files. `on_started`, which may be
+ * NULL, receives the pid (in the caller's namespace) to pass to sandbox_join(). The caller must be
+ * single-threaded. */
 int sandbox_run(int (*body)(void *context), void *context, void (*on_started)(void *context, pid_t pid),
                 int *status, struct error *error);
 
 /* Like sandbox_run(), but without namespaces. `body` runs in a process with its own session, which ends when
- * the caller does. Processes that `body` starts are not killed automatically. */
+ * the caller does. Processes that `body` starts are killed only if it dies of a signal or returns
+ * SANDBOX_KILLED. */
+#define SANDBOX_KILLED (128 + SIGKILL)
 int sandbox_run_unisolated(int (*body)(void *context), void *context, int *status, struct error *error);
 
 /* Joins the user, network and mount namespaces of a sandbox's pid 1, so that a command can reach the cluster
@@ -42,6 +47,9 @@ int sandbox_join(pid_t pid, struct error *error);
 
 /* Returns 0 if sandboxes work on this machine, or ERR_UNSUPPORTED with the reason and the fix. */
 int sandbox_supported(struct error *error);
+
+/* Returns 0 if a sandbox can abort its FUSE connections, or ERR_UNSUPPORTED with the reason and the fix. */
+int sandbox_can_abort_fuse(struct error *error);
 
 /* ---- Cluster ---- */
 

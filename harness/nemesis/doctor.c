@@ -188,6 +188,8 @@ static json_t *requirements_json(const struct cluster_settings *settings, const 
     no_master = "this installation has no assay-master: test another system (assay run --system NAME), or "
                 "build Assay with the reference master";
   json_array_append_new(items, item_json("reference-master", no_master));
+  json_array_append_new(items,
+                        item_json("fuse-abort", sandbox_can_abort_fuse(&error) == 0 ? NULL : error.message));
   return items;
 }
 

@@ -88,9 +88,18 @@ static int write_parameters(const struct settings *settings, json_t *line, const
  * input closes. */
 static int run_phase(struct runner_plan *plan, struct error *error) {
   int exit_code = 0;
-  return plan->settings->cluster.provider == PROVIDER_NETNS
-             ? sandbox_run(runner_main, plan, NULL, &exit_code, error)
-             : sandbox_run_unisolated(runner_main, plan, &exit_code, error);
+  plan->outcome->interrupted = stops_count() > 0;
+  if (plan->outcome->interrupted)
+    return 0;
+  const int status = plan->settings->cluster.provider == PROVIDER_NETNS
+                         ? sandbox_run(runner_main, plan, NULL, &exit_code, error)
+                         : sandbox_run_unisolated(runner_main, plan, &exit_code, error);
+  /* The signal may have arrived before the runner could catch it. */
+  plan->outcome->interrupted |= exit_code == 128 + SIGINT || exit_code == 128 + SIGTERM;
+  if (status != ERR_TIMEOUT)
+    return status;
+  plan->outcome->teardown = *error;
+  return 0;
 }
 
 /* -- After the run --------------------------------------------------------------------------------------- */
@@ -143,7 +152,10 @@ static int finish(const struct settings *settings, const struct recorded_run *re
   const bool well = refused || ended_well(result);
   if (recorded->outcome->cluster_made)
     collect(settings, recorded->run, !well);
-  if (well) {
+  if (recorded->outcome->teardown.code != 0) {
+    /* Leave the nodes' directories alone, because the stuck mount may be in one of them. */
+    fprintf(stderr, "assay run: warning: %s\n", recorded->outcome->teardown.message);
+  } else if (well) {
     remove_data(settings, recorded->run);
     diagnose_discard(diagnosis, recorded->run);
   } else {

@@ -2,8 +2,8 @@
  * them through the phases of a test, and records their events.
  *
  *   starting ─▶ running ─▶ healing ─▶ recovering ─▶ final ─▶ reading ─▶ draining ─▶ comparing ─▶ ending
- *                 │ Ctrl-C: healing at once                               ▲
- *                 └ a failure: ───────────────────────────────────────────┘ (without comparing)
+ *                 │                                                       ▲
+ *                 └ Ctrl-C, a failure: ───────────────────────────────────┘ (without comparing)
  *
  *   starting    waits until all nodes respond, one is the primary and each client process has had an ok
  *   running     applies the load and injects faults
@@ -14,6 +14,8 @@
  *   draining    waits for the clients to complete their outstanding operations and exit
  *   comparing   compares the state hashes of the replicas
  *   ending      stops the nodes cleanly
+ *
+ * A run that is not live skips `comparing` too. Every phase has a deadline.
  *
  * The runner reports to the outer process through `struct runner_outcome`, their only shared memory, so that
  * even a full disk cannot hide why a run failed. */
@@ -36,7 +38,8 @@ struct runner_outcome {
   bool refused;      /* no node was started, because a required fault cannot be injected */
   bool interrupted;  /* the user interrupted the run; a second interrupt kills it */
   char message[4000];
-  char link[16]; /* link type between nodes: "veth", "netem" or "tap"; "" if Assay made none */
+  struct error teardown; /* names the processes that SIGKILL did not end; code 0 if there are none */
+  char link[16];         /* link type between nodes: "veth", "netem" or "tap"; "" if Assay made none */
 };
 
 struct runner_plan {

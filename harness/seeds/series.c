@@ -159,6 +159,8 @@ static void print_run(struct series *series, int64_t seed, const json_t *result)
   fprintf(series->out, "seed %*" PRId64 "  %-7s  %s\n", width, seed, classes[class_of(result)].name,
           shown(sentence));
   print_crashes(series, notices);
+  if (json_object_get(result, "teardown_error"))
+    fprintf(series->out, "  warning: %s\n", shown(document_string(result, "teardown_error", "")));
   fflush(series->out);
   json_decref(notices);
   free(sentence);

@@ -457,7 +457,7 @@ static int try_system(void *context, struct error *error) {
   status = trial->settings.provider == PROVIDER_NETNS
                ? sandbox_run(run_trial, trial, NULL, &exit_code, error)
                : sandbox_run_unisolated(run_trial, trial, &exit_code, error);
-  if (status == 0 && (exit_code == EXIT_INVALID || exit_code == EXIT_HARNESS))
+  if (status == ERR_TIMEOUT || (status == 0 && (exit_code == EXIT_INVALID || exit_code == EXIT_HARNESS)))
     fprintf(stderr, "assay system try: the logs and the data of the nodes are kept in %s\n",
             shown(trial->directory));
   else

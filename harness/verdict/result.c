@@ -222,6 +222,8 @@ json_t *verdict_result(const struct run_evidence *evidence) {
   json_object_set_new(result, "violation", json_pack("s?", violation_name(decision.violation)));
   json_object_set_new(result, "error",
                       harness_failure(evidence) ? document_text(harness_failure(evidence)) : json_null());
+  if (evidence->outcome->teardown.code != 0)
+    json_object_set_new(result, "teardown_error", document_text(evidence->outcome->teardown.message));
   document_set(result, "seed", evidence->settings->seed);
   if (!evidence->settings->cluster.system->ours)
     json_object_set_new(result, "system", json_string(evidence->settings->cluster.system->name));

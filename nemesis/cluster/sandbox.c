@@ -5,13 +5,11 @@
  *     └── lifeline ─────┘  └─ reaps all orphans in the sandbox
  *
  * The caller keeps the terminal. Init leads a new session, so Ctrl-C reaches only the caller, which forwards
- * it exactly once. Init dies with the caller through PR_SET_PDEATHSIG. The lifeline, a pipe whose write end
- * only the caller holds, covers the case that the caller dies before that is set. When pid 1 exits, the
- * kernel kills every process in its pid namespace and then releases the other namespaces, so no cleanup code
- * has to run.
+ * it exactly once. The lifeline is a pipe whose write end only the caller holds. When it hangs up or the body
+ * exits, init kills all other processes (sandbox_init.h), reports the result and exits. The kernel then
+ * releases the namespaces.
  *
  * Requires Linux >= 5.8 (pidfds) and a single-threaded caller. */
-#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <net/if.h>
@@ -29,12 +27,17 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/reap.h"
+#include "nemesis/cluster/output_relay.h"
 #include "nemesis/cluster/sandbox.h"
+#include "nemesis/cluster/sandbox_init.h"
 #include "nemesis/nemesis.h"
 
 /* A SIGINT, SIGTERM or SIGHUP that arrives this soon after the first one is ignored as a duplicate.
  * timeout(1) signals the process and then its whole group, and terminals and wrappers do the same. */
 #define FORCE_AFTER_NS NS_PER_S
+/* How long init may take to report after the lifeline was closed, and to exit after its report. */
+#define INIT_TIMEOUT_NS (2 * TEARDOWN_TIMEOUT_NS)
 
 #define NAMESPACES (CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWPID)
 
@@ -43,12 +46,18 @@ struct sandbox_start {
   int (*body)(void *context);
   void *context;
   sigset_t mask;   /* The caller's signal mask, which the body inherits. */
-  int lifeline[2]; /* Never written to. It hangs up when the caller exits. */
-  int report[2];   /* Init writes one struct error here, with code 0 if the body was started. */
+  int lifeline[2]; /* Never written to. */
+  int report[2];   /* Init writes a struct init_report when the body has started, and another at the end. */
+  struct output_relay relays[OUTPUT_RELAYS];
   bool unisolated; /* Run without namespaces. */
   bool new_user;
   uid_t uid; /* The caller's user id outside the sandbox. */
   gid_t gid;
+};
+
+struct init_report {
+  struct error error;
+  int exit_code;
 };
 
 static int write_text(const char *path, const char *text) {
@@ -125,29 +134,6 @@ int exit_code_of(int wait_status) {
   return WIFEXITED(wait_status) ? WEXITSTATUS(wait_status) : 128 + WTERMSIG(wait_status);
 }
 
-/* Waits for `body`, while reaping orphans and forwarding SIGINT and SIGTERM to `body`. Returns its exit code,
- * or EXIT_HARNESS if the sandbox's caller has exited or poll() fails. */
-static int init_wait(pid_t body, int signals, int lifeline) {
-  for (;;) {
-    struct pollfd polls[] = {{.fd = signals, .events = POLLIN}, {.fd = lifeline, .events = 0}};
-    if (poll(polls, ARRAY_SIZE(polls), -1) < 0 && errno != EINTR)
-      return EXIT_HARNESS;
-    if (polls[1].revents != 0)
-      return EXIT_HARNESS; /* The caller has exited, so no process needs the result. */
-    struct signalfd_siginfo info;
-    if (!(polls[0].revents & POLLIN) || read(signals, &info, sizeof info) != sizeof info)
-      continue;
-    if (info.ssi_signo != SIGCHLD) {
-      kill(body, (int)info.ssi_signo);
-      continue;
-    }
-    int wait_status;
-    for (pid_t pid; (pid = waitpid(-1, &wait_status, WNOHANG)) > 0;)
-      if (pid == body)
-        return exit_code_of(wait_status);
-  }
-}
-
 static int body_main(const struct sandbox_start *start) {
   for (int number = 1; number < SIGRTMIN; number++)
     if (number != SIGKILL && number != SIGSTOP && number != SIGPIPE)
@@ -158,76 +144,72 @@ static int body_main(const struct sandbox_start *start) {
   return status;
 }
 
-/* Starts a new session and arranges for this process to die with the caller. */
-static void leave_caller(const struct sandbox_start *start) {
-  close(start->lifeline[1]);
-  close(start->report[0]);
-  prctl(PR_SET_PDEATHSIG, SIGKILL);
-  struct pollfd caller = {.fd = start->lifeline[0]};
-  if (poll(&caller, 1, 0) != 0)
-    _exit(EXIT_HARNESS); /* The caller died before PR_SET_PDEATHSIG was set. */
-  setsid();
+static int open_proc(void) {
+  return open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
-__attribute__((noreturn)) static void unisolated_main(const struct sandbox_start *start) {
-  const struct error none = {0};
-  leave_caller(start);
-  if (write(start->report[1], &none, sizeof none) != sizeof none)
-    _exit(EXIT_HARNESS);
-  close(start->report[1]);
-  close(start->lifeline[0]);
-  _exit(body_main(start));
-}
-
-__attribute__((noreturn)) static void init_main(struct sandbox_start *start) {
-  leave_caller(start);
+static int start_body(const struct sandbox_start *start, struct sandbox_init *init, struct error *error) {
   sigset_t watched;
   sigemptyset(&watched);
   sigaddset(&watched, SIGCHLD);
   sigaddset(&watched, SIGINT);
   sigaddset(&watched, SIGTERM);
   sigprocmask(SIG_BLOCK, &watched, NULL);
-  struct error error = {0};
-  int code = EXIT_HARNESS;
-  const int signals = signalfd(-1, &watched, SFD_CLOEXEC);
-  if (signals >= 0 && set_up_namespaces(start, &error) == 0) {
-    /* Use fork(), not a raw clone() as for init: libc caches the thread id and updates it only in fork(). */
-    const pid_t body = fork();
-    if (body == 0) {
-      close(start->lifeline[0]);
-      close(start->report[1]);
-      close(signals);
-      _exit(body_main(start));
-    }
-    if (body < 0)
-      error_set_errno(&error, ERR_IO, "cannot start a process in the sandbox");
-    else if (write(start->report[1], &error, sizeof error) == sizeof error)
-      _exit(init_wait(body, signals, start->lifeline[0]));
-  } else if (error.code == 0) {
-    error_set_errno(&error, ERR_IO, "cannot watch signals in the sandbox");
+  init->signals = signalfd(-1, &watched, SFD_CLOEXEC);
+  if (init->signals < 0)
+    return error_set_errno(error, ERR_IO, "cannot watch signals in the sandbox");
+  if (init->isolated && set_up_namespaces(start, error) != 0)
+    return error->code;
+  init->guard = fuse_guard_new(open_proc(), !init->isolated);
+  /* Use fork(), not a raw clone() as for init: libc caches the thread id and updates it only in fork(). */
+  init->body = fork();
+  if (init->body == 0) {
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    close(start->report[1]);
+    close(init->lifeline);
+    close(init->signals);
+    _exit(body_main(start));
   }
-  if (write(start->report[1], &error, sizeof error) != sizeof error)
-    code = EXIT_HARNESS;
-  _exit(code);
+  return init->body < 0 ? error_set_errno(error, ERR_IO, "cannot start a process in the sandbox") : 0;
+}
+
+__attribute__((noreturn)) static void init_main(struct sandbox_start *start) {
+  close(start->lifeline[1]);
+  close(start->report[0]);
+  output_relays_enter(start->relays);
+  setsid();
+  prctl(PR_SET_CHILD_SUBREAPER, 1);
+  struct sandbox_init init = {
+      .isolated = !start->unisolated, .host_proc = open_proc(), .lifeline = start->lifeline[0]};
+  struct init_report report = {.exit_code = EXIT_HARNESS};
+  const int status = start_body(start, &init, &report.error);
+  signal(SIGPIPE, SIG_IGN); /* The teardown must happen even if the caller is gone. */
+  file_write_all(start->report[1], &report, sizeof report);
+  if (status == 0) {
+    sandbox_init_supervise(&init);
+    sandbox_init_tear_down(&init, &report.error);
+    report.exit_code = init.exit_code;
+    file_write_all(start->report[1], &report, sizeof report);
+  }
+  _exit(0);
 }
 
 /* Creates init. Root first tries without a user namespace, because it needs none and the kernel refuses one
  * inside a chroot. It then tries with one, which root needs without CAP_SYS_ADMIN (in containers). */
-static pid_t clone_init(struct sandbox_start *start, int *pidfd) {
+static pid_t clone_init(struct sandbox_start *start) {
   start->uid = geteuid();
   start->gid = getegid();
   fflush(NULL);
   if (start->unisolated) {
     const pid_t pid = fork();
     if (pid == 0)
-      unisolated_main(start);
-    *pidfd = pid > 0 ? (int)syscall(SYS_pidfd_open, pid, 0) : -1;
+      init_main(start);
     return pid;
   }
   for (int attempt = start->uid == 0 ? 0 : 1; attempt < 2; attempt++) {
     start->new_user = attempt == 1;
     const unsigned long flags = NAMESPACES | (start->new_user ? CLONE_NEWUSER : 0);
-    const long pid = syscall(SYS_clone, flags | CLONE_PIDFD | SIGCHLD, NULL, pidfd, NULL, NULL);
+    const long pid = syscall(SYS_clone, flags | SIGCHLD, NULL, NULL, NULL, NULL);
     if (pid == 0)
       init_main(start);
     if (pid > 0 || errno != EPERM)
@@ -236,29 +218,40 @@ static pid_t clone_init(struct sandbox_start *start, int *pidfd) {
   return -1;
 }
 
-/* Waits for init and returns its exit code. Forwards the first SIGINT, SIGTERM or SIGHUP (SIGHUP as SIGTERM),
- * and kills the sandbox if another arrives at least FORCE_AFTER_NS later. */
-static int caller_wait(pid_t pid, int pidfd, int signals) {
-  int64_t first_signal_ns = 0;
-  for (bool ended = false; !ended;) {
-    struct pollfd polls[] = {{.fd = signals, .events = POLLIN}, {.fd = pidfd, .events = POLLIN}};
-    if (poll(polls, ARRAY_SIZE(polls), -1) < 0)
-      continue;
-    ended = polls[1].revents != 0;
+/* Relays the output until init reports or exits. Forwards the first SIGINT, SIGTERM or SIGHUP (SIGHUP as
+ * SIGTERM), and closes the lifeline if another arrives at least FORCE_AFTER_NS later. Returns false if init
+ * does not react to that. */
+static bool caller_wait(struct sandbox_start *start, pid_t pid, int signals) {
+  int64_t first_signal_ns = 0, deadline_ns = INT64_MAX;
+  while (time_monotonic_ns() < deadline_ns) {
+    struct pollfd polls[2 + OUTPUT_RELAYS] = {{.fd = signals, .events = POLLIN},
+                                              {.fd = start->report[0], .events = POLLIN}};
+    for (size_t i = 0; i < OUTPUT_RELAYS; i++)
+      polls[2 + i] = output_relay_poll(&start->relays[i]);
+    poll(polls, ARRAY_SIZE(polls), deadline_ns == INT64_MAX ? -1 : 100);
+    if (polls[1].revents != 0)
+      return true;
+    for (size_t i = 0; i < OUTPUT_RELAYS; i++)
+      if (polls[2 + i].revents != 0)
+        output_relay_step(&start->relays[i]);
     struct signalfd_siginfo info;
     if (!(polls[0].revents & POLLIN) || read(signals, &info, sizeof info) != sizeof info)
       continue;
     if (first_signal_ns == 0) {
       first_signal_ns = time_monotonic_ns();
       kill(pid, info.ssi_signo == SIGHUP ? SIGTERM : (int)info.ssi_signo);
-    } else if (time_monotonic_ns() - first_signal_ns >= FORCE_AFTER_NS) {
-      kill(pid, SIGKILL);
+    } else if (time_monotonic_ns() - first_signal_ns >= FORCE_AFTER_NS && start->lifeline[1] >= 0) {
+      close(start->lifeline[1]);
+      start->lifeline[1] = -1;
+      deadline_ns = time_monotonic_ns() + INIT_TIMEOUT_NS;
     }
   }
-  int wait_status;
-  while (waitpid(pid, &wait_status, 0) < 0)
-    assert(errno == EINTR);
-  return exit_code_of(wait_status);
+  return false;
+}
+
+/* Returns false if init has exited without a report. */
+static bool read_report(const struct sandbox_start *start, struct init_report *report) {
+  return TEMP_FAILURE_RETRY(read(start->report[0], report, sizeof *report)) == sizeof *report;
 }
 
 /* Fills `set` with SIGINT, SIGTERM and SIGHUP, except those that this process ignores (as under nohup or in a
@@ -275,24 +268,27 @@ static void stop_signals(sigset_t *set) {
 
 static int run_started(struct sandbox_start *start, int signals, void (*on_started)(void *context, pid_t pid),
                        int *status, struct error *error) {
-  int pidfd = -1;
-  const pid_t pid = clone_init(start, &pidfd);
+  const pid_t pid = clone_init(start);
   if (pid < 0)
     return sandbox_explain(error, errno, "cannot create namespaces");
+  signal(SIGPIPE, SIG_IGN);
   close(start->report[1]);
   start->report[1] = -1;
-  struct error report = {0};
-  ssize_t got;
-  do
-    got = read(start->report[0], &report, sizeof report);
-  while (got < 0 && errno == EINTR);
-  if (got != sizeof report)
-    error_set(&report, ERR_IO, "the sandbox's first process exited before it started anything");
-  if (report.code == 0 && on_started)
+  struct init_report report = {.exit_code = EXIT_HARNESS};
+  if (!read_report(start, &report))
+    error_set(&report.error, ERR_IO, "the sandbox's first process exited before it started anything");
+  if (report.error.code == 0 && on_started)
     on_started(start->context, pid);
-  *status = caller_wait(pid, pidfd, signals);
-  close(pidfd);
-  return report.code == 0 ? 0 : error_set(error, report.code, "%s", report.message);
+  if (report.error.code == 0 && !(caller_wait(start, pid, signals) && read_report(start, &report))) {
+    report.exit_code = SANDBOX_KILLED;
+    kill(pid, SIGKILL);
+  }
+  /* The first process of a pid namespace cannot be reaped while another one is stuck. */
+  if (report.error.code != ERR_TIMEOUT && !reap_by(pid, time_monotonic_ns() + INIT_TIMEOUT_NS, NULL))
+    error_set(&report.error, ERR_TIMEOUT, "SIGKILL did not end the sandbox; pstree -p %d lists its processes",
+              (int)pid);
+  *status = report.exit_code;
+  return report.error.code == 0 ? 0 : error_set(error, report.error.code, "%s", report.error.message);
 }
 
 static int run_detached(bool unisolated, int (*body)(void *context), void *context,
@@ -310,10 +306,11 @@ static int run_detached(bool unisolated, int (*body)(void *context), void *conte
   sigset_t stops;
   stop_signals(&stops);
   sigprocmask(SIG_BLOCK, &stops, &start.mask);
-  struct sigaction children, defaults = {.sa_handler = SIG_DFL};
+  struct sigaction children, broken_pipe, defaults = {.sa_handler = SIG_DFL};
   sigaction(SIGCHLD, &defaults, &children);
+  sigaction(SIGPIPE, NULL, &broken_pipe);
   const int signals = signalfd(-1, &stops, SFD_CLOEXEC | SFD_NONBLOCK);
-  if (signals < 0 || pipe2(start.report, O_CLOEXEC) != 0)
+  if (!output_relays_open(start.relays) || signals < 0 || pipe2(start.report, O_CLOEXEC) != 0)
     error_set_errno(error, ERR_IO, "cannot prepare a sandbox");
   else
     result = run_started(&start, signals, on_started, status, error);
@@ -323,6 +320,8 @@ static int run_detached(bool unisolated, int (*body)(void *context), void *conte
     ;
   sigaction(SIGCHLD, &children, NULL);
   sigprocmask(SIG_SETMASK, &start.mask, NULL);
+  output_relays_close(start.relays);
+  sigaction(SIGPIPE, &broken_pipe, NULL);
   const int fds[] = {start.lifeline[0], start.lifeline[1], start.report[0], start.report[1], signals};
   for (size_t i = 0; i < ARRAY_SIZE(fds); i++)
     if (fds[i] >= 0)

@@ -194,6 +194,44 @@ Test(sandbox, kill_9_of_the_caller_leaves_nothing) {
   close(ended);
 }
 
+/* ---- Output ---- */
+
+#define OUTPUT_NUMBERS 100000 /* More than the pipes can buffer. */
+
+static int writes_numbers(void *context) {
+  const struct stat *callers_pipe = context;
+  for (int fd = 0; fd < 1024; fd++) {
+    struct stat info;
+    if (fstat(fd, &info) == 0 && S_ISFIFO(info.st_mode) && info.st_ino == callers_pipe->st_ino)
+      return 2;
+  }
+  for (int i = 0; i < OUTPUT_NUMBERS; i++)
+    if (file_write_all(i % 2 ? STDOUT_FILENO : STDERR_FILENO, &i, sizeof i) != 0)
+      return 3;
+  return 0;
+}
+
+Test(sandbox, all_output_arrives_in_order_although_the_body_lacks_the_callers_pipe) {
+  struct stat info;
+  int status = 1, count = 0;
+  cr_assert(pipe(pipe_ends) == 0 && fstat(pipe_ends[1], &info) == 0);
+  const pid_t caller = fork();
+  if (caller == 0) {
+    close(pipe_ends[0]);
+    dup2(pipe_ends[1], STDOUT_FILENO);
+    dup2(pipe_ends[1], STDERR_FILENO);
+    _exit(sandbox_run_unisolated(writes_numbers, &info, &status, NULL) == 0 ? status : 1);
+  }
+  close(pipe_ends[1]);
+  FILE *output = fdopen(pipe_ends[0], "r");
+  for (int number; fread(&number, sizeof number, 1, output) == 1 && number == count;)
+    count++;
+  fclose(output);
+  cr_assert_eq(waitpid(caller, &status, 0), caller);
+  cr_expect_eq(status, 0, "status %x", status);
+  cr_expect_eq(count, OUTPUT_NUMBERS);
+}
+
 /* ---- Stop signals ---- */
 
 static volatile sig_atomic_t stops_seen;

@@ -22,6 +22,8 @@ static void on_line(struct child *child, const char *text) {
     child_close_input(child);
   if (strcmp(text, "kill me") == 0)
     child_signal(child, SIGTERM);
+  if (strncmp(text, "escaped ", 8) == 0)
+    child_kill(child);
 }
 
 static void on_ended(struct child *child) {
@@ -54,6 +56,17 @@ Test(child, exchanges_lines_and_exits_at_end_of_input) {
   cr_expect_str_eq(output.start, "[ready][hello back]");
   cr_expect_eq(child.exit_status, 7);
   cr_expect_eq(child.term_signal, 0);
+}
+
+Test(child, a_killed_child_ends_although_another_process_holds_its_output) {
+  struct child child;
+  struct child_output output;
+  run("setsid sh -c 'echo escaped $$; sleep 60 >&-; echo late' & wait", &child, &output);
+  cr_expect_eq(child.term_signal, SIGKILL);
+  cr_assert_eq(output.lines, 1, "%s", output.start);
+  const pid_t escaped = (pid_t)strtol(output.start + strlen("[escaped "), NULL, 10);
+  cr_assert_gt(escaped, 1);
+  cr_expect_eq(kill(-escaped, SIGKILL), 0);
 }
 
 Test(child, all_output_arrives_before_the_exit_callback) {
