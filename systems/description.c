@@ -45,7 +45,7 @@ static void name_keys(struct reading *reading, struct system_description *system
       {"stop", FLAG_DURATION, &system->stop_ns, NULL, NULL, 1e6, 600e9},
       {"room", FLAG_SIZE, &system->room, NULL, NULL, 0, 1e12},
       {"setup-time", FLAG_DURATION, &system->setup_ns, NULL, NULL, 1e9, 3600e9},
-      {"time-scale", FLAG_DOUBLE, &system->time_scale, NULL, NULL, 0.1, 100},
+      {"time-scale", FLAG_DOUBLE, &system->time_scale, NULL, NULL, 0.1, TIME_SCALE_MAX},
       {"faults", FLAG_STRING, &system->faults, NULL, NULL, 0, 0},
       {"corrupt", FLAG_STRING, &system->corrupt, NULL, NULL, 0, 0},
       {"log-errors", FLAG_STRING, &system->log_errors, NULL, NULL, 0, 0},

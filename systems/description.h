@@ -81,6 +81,7 @@ char *system_shipped_directory(void);
 
 /* Returns a timeout of the harness multiplied by `time-scale`. A scale below 1 does not shorten it. */
 int64_t system_scale_ns(const struct system_description *system, int64_t timeout_ns);
+#define TIME_SCALE_MAX 100
 
 /* ---- Required programs and files (needs.c) ---- */
 

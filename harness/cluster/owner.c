@@ -17,7 +17,6 @@
 #include "harness/secure.h"
 #include "harness/store/store.h"
 
-#define COMPARE_TIMEOUT_NS (30 * NS_PER_S)
 #define LOG_LINES_SHOWN 10
 /* Limit on the log excerpts of all nodes together, because a run's error message has a limited size. */
 #define LOGS_SHOWN_BYTES 2800
@@ -177,13 +176,13 @@ static void on_digests(void *context, const struct digests_report *report) {
 void owner_compare(struct owner *owner) {
   if (owner->supervisor) {
     if (owner->options.cluster->system->reports_digest)
-      supervisor_compare(owner->supervisor,
-                         system_scale_ns(owner->options.cluster->system, COMPARE_TIMEOUT_NS), on_digests);
+      supervisor_compare(owner->supervisor, system_scale_ns(owner->options.cluster->system, OWNER_COMPARE_NS),
+                         on_digests);
     else
       log_warn("cannot compare the replicas of this system: its client does not report digests");
     return;
   }
-  observer_compare(owner->observer, COMPARE_TIMEOUT_NS, on_compared, owner);
+  observer_compare(owner->observer, OWNER_COMPARE_NS, on_compared, owner);
 }
 
 /* ---- The nemesis ---- */

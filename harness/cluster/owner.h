@@ -65,7 +65,10 @@ int owner_start(uv_loop_t *loop, const struct owner_options *options, struct own
 void owner_start_faults(struct owner *owner);
 /* Heals all faults and restarts stopped nodes. Later calls do nothing. */
 void owner_heal(struct owner *owner);
-void owner_compare(struct owner *owner); /* compares the state of all replicas */
+void owner_compare(struct owner *owner);
+#define OWNER_COMPARE_NS                                                                                     \
+  (30 * NS_PER_S) /* how long replicas may take to agree, before `time-scale` */ /* compares the state of    \
+                                                                                    all replicas */
 void owner_note_operations(struct owner *owner, uint64_t operations);
 
 /* Heals all faults, stops the masters and then everything else. Calls `ended` last. */

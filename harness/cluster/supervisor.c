@@ -222,7 +222,8 @@ void supervisor_append_log(struct bytes *text, const char *path, size_t lines, s
 }
 
 int64_t supervisor_setup_limit_ns(const struct system_description *system) {
-  return system->setup_ns == 0 && system->setup ? DEFAULT_SETUP_NS : system->setup_ns;
+  return system->setup_ns == 0 && system->setup ? system_scale_ns(system, DEFAULT_SETUP_NS)
+                                                : system->setup_ns;
 }
 
 struct supervisor *supervisor_open(uv_loop_t *loop, const struct supervisor_options *options) {
@@ -231,7 +232,7 @@ struct supervisor *supervisor_open(uv_loop_t *loop, const struct supervisor_opti
       (struct supervisor){.options = *options, .loop = loop, .began_ns = time_monotonic_ns(), .primary = -1};
   const int64_t setup_ns = options->system->setup_ns;
   supervisor->setup_limit_ns = supervisor_setup_limit_ns(options->system);
-  supervisor->attempt_limit_ns = setup_ns > 0 ? setup_ns : FIRST_ATTEMPT_NS;
+  supervisor->attempt_limit_ns = setup_ns > 0 ? setup_ns : system_scale_ns(options->system, FIRST_ATTEMPT_NS);
   cluster_export_variables(options->cluster);
   for (size_t i = 0; i < cluster_serving_nodes(options->cluster); i++)
     supervisor->addresses[i] = cluster_client_address(options->cluster, i);

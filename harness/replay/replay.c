@@ -4,11 +4,13 @@
 #include <dirent.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
+#include "harness/check/timeline.h"
 #include "harness/commands.h"
 #include "harness/document.h"
 #include "harness/replay/rerun.h"
@@ -135,11 +137,34 @@ bool replayed_is_invalid(const json_t *result) {
   return strcmp(document_string(result, "verdict", ""), "invalid") == 0;
 }
 
+int64_t replayed_timeout_ns(const struct replayed *replayed, int64_t time_ns) {
+  const double scale = json_number_value(json_object_get(replayed->parameters, "time_scale"));
+  return time_ns + (int64_t)((double)OVERHEAD_NS * fmin(fmax(scale, 1), TIME_SCALE_MAX));
+}
+
+/* Returns how long the recorded load lasted, plus a margin if it ended before `planned_ns`. */
+#define EARLY_END_MARGIN_NS (2 * NS_PER_S)
+static int64_t recorded_time_ns(const struct replayed *replayed, int64_t planned_ns) {
+  struct timeline timeline = {0};
+  char *events = path_join(replayed->run, "events.jsonl");
+  if (store_run_check_files(replayed->run, NULL) == 0)
+    timeline_read(events, &timeline, NULL);
+  const int64_t began_ns = timeline.load_began_ns,
+                ended_ns = timeline.load_ended_ns != 0 ? timeline.load_ended_ns : timeline.drained_ns;
+  timeline_free(&timeline);
+  free(events);
+  const bool ended_early =
+      began_ns > 0 && ended_ns > began_ns && ended_ns - began_ns < planned_ns - EARLY_END_MARGIN_NS;
+  return ended_early ? (ended_ns - began_ns) / NS_PER_MS * NS_PER_MS + EARLY_END_MARGIN_NS : planned_ns;
+}
+
 /* If the triggering event of a fault does not occur, the fault still starts, a few seconds after its recorded
- * time. time_needed_ns() returns the duration that allows for this, or 0 if the recorded duration is
- * enough. */
+ * time. time_needed_ns() returns the duration that allows for this, or 0 to keep the recorded --time. Another
+ * schedule than the recorded one may need all of that time. */
 #define EVENT_GRACE_MS 4000
-static int64_t time_needed_ns(const struct replayed *replayed) {
+static int64_t time_needed_ns(const struct replayed *replayed, bool recorded_schedule) {
+  const int64_t planned_ns = document_integer(replayed->parameters, "time_ns", 0),
+                load_ns = recorded_schedule ? recorded_time_ns(replayed, planned_ns) : planned_ns;
   const json_t *faults = json_object_get(replayed->schedule, "faults"), *fault;
   int64_t last_ms = 0;
   size_t i;
@@ -148,7 +173,8 @@ static int64_t time_needed_ns(const struct replayed *replayed) {
     if (json_object_get(fault, "on") && at_ms + EVENT_GRACE_MS > last_ms)
       last_ms = at_ms + EVENT_GRACE_MS;
   }
-  return last_ms * NS_PER_MS > document_integer(replayed->parameters, "time_ns", 0) ? last_ms * NS_PER_MS : 0;
+  const int64_t needed_ns = last_ms * NS_PER_MS > load_ns ? last_ms * NS_PER_MS : load_ns;
+  return needed_ns == planned_ns ? 0 : needed_ns;
 }
 
 /* ---- The command ---- */
@@ -164,7 +190,8 @@ static struct words replay_words(const struct replayed *replayed, const struct r
   const char *const further[] = {"--store", settings->request.store, json ? "--json" : NULL, NULL};
   if (replayed->keeps_faults)
     return replayed_words(replayed, NULL, 0, further);
-  return replayed_words(replayed, replayed->schedule_path, time_needed_ns(replayed), further);
+  return replayed_words(replayed, replayed->schedule_path,
+                        time_needed_ns(replayed, !settings->request.schedule), further);
 }
 
 static int replay_once(const struct replayed *replayed, const struct replay_settings *settings) {
@@ -176,7 +203,8 @@ static int replay_once(const struct replayed *replayed, const struct replay_sett
 
 static int replay_often(const struct replayed *replayed, const struct replay_settings *settings) {
   struct words words = replay_words(replayed, settings, true);
-  const int64_t timeout_ns = document_integer(replayed->parameters, "time_ns", 0) + OVERHEAD_NS;
+  const int64_t timeout_ns =
+      replayed_timeout_ns(replayed, document_integer(replayed->parameters, "time_ns", 0));
   int64_t tries = 0, ended[EXIT_HARNESS + 1] = {0}; /* Number of tries with each exit code */
   struct error error = {0};
   bool refused = false; /* True if a fault cannot be injected here, so further tries are pointless */

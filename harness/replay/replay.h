@@ -39,6 +39,9 @@ void replayed_close(struct replayed *replayed);
 struct words replayed_words(const struct replayed *replayed, const char *schedule, int64_t time_ns,
                             const char *const *further);
 
+/* Returns the time after which a replay with a load of `time_ns` is interrupted. */
+int64_t replayed_timeout_ns(const struct replayed *replayed, int64_t time_ns);
+
 /* Returns true if the verdict in a run's result is "invalid". */
 bool replayed_is_invalid(const json_t *result);
 

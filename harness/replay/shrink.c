@@ -22,7 +22,6 @@
 
 #define FIRST_FAULT_MS 3000
 #define AFTER_LAST_MS 5000
-#define OVERHEAD_NS (180 * NS_PER_S)
 #define SUFFIX_MAX 3
 #define DEFAULT_OUTPUT "shrunk.jsonl"
 
@@ -93,7 +92,7 @@ static bool reproduces(struct shrink *shrink, const bool *set, int64_t tries) {
   struct words words = replayed_words(&shrink->replayed, shrink->path, time_ns, further);
   document_write(shrink->path, schedule, &shrink->error);
   for (int64_t i = 0; i < tries && !found && !is_over(shrink); i++) {
-    json_t *result = rerun(words.items, time_ns + OVERHEAD_NS, &shrink->error);
+    json_t *result = rerun(words.items, replayed_timeout_ns(&shrink->replayed, time_ns), &shrink->error);
     found = result && replayed_is_invalid(result);
     shrink->runs += result != NULL;
     json_decref(result);

@@ -197,21 +197,33 @@ static void explain_ending(const struct child_ending *ending, const char *run, c
            shell_word(run));
 }
 
+/* Writes a result that holds until the analysis replaces it, because SIGKILL often follows SIGTERM within
+ * seconds. Returns that result, or NULL if the run was not interrupted. */
+static json_t *write_provisional_result(const struct recorded_run *recorded) {
+  if (!recorded->outcome->interrupted)
+    return NULL;
+  json_t *result = verdict_interrupted(recorded->run, recorded->command, recorded->settings->seed);
+  document_write_in(recorded->run, "result.json", result, NULL);
+  return result;
+}
+
 json_t *analyse_run(const struct recorded_run *recorded) {
   char why[sizeof recorded->outcome->message] = "cannot start a process for the analysis";
   struct child_ending ending = {0};
-  json_t *result = NULL;
+  json_t *result = NULL, *provisional = write_provisional_result(recorded);
   if (run_analysis(recorded, &ending)) {
     explain_ending(&ending, recorded->run, why, sizeof why);
     if (recorded->outcome->ending == RUNNER_FAILED && recorded->outcome->message[0] != '\0')
       snprintf(why, sizeof why, "%s", recorded->outcome->message);
     result = document_read_in(recorded->run, "result.json", NULL);
   }
-  if (!result) {
+  if (!result || json_equal(result, provisional)) {
+    json_decref(result);
     result = ending.how == WAIT_STOPPED
                  ? verdict_interrupted(recorded->run, recorded->command, recorded->settings->seed)
                  : verdict_failure(recorded->run, recorded->command, recorded->settings->seed, why);
     document_write_in(recorded->run, "result.json", result, NULL);
   }
+  json_decref(provisional);
   return result;
 }

@@ -136,6 +136,8 @@ json_t *settings_to_json(const struct settings *settings) {
   json_object_set_new(object, "calm", json_string(availability_mode_name(settings->availability)));
   json_object_set_new(object, "master", json_string(cluster->master_path));
   json_object_set_new(object, "journal", json_string(cluster->journal.is_shared ? "shared" : "raft"));
+  if (cluster->system->time_scale != 1)
+    json_object_set_new(object, "time_scale", json_real(cluster->system->time_scale));
   if (cluster->old_master)
     json_object_set_new(object, "old_master", json_string(cluster->old_master_path));
   if (cluster->system->variables.count > 0)

@@ -148,6 +148,8 @@ static void on_nemesis_line(struct child *child, const char *text) {
 
 static void fail_on_exit(struct runner *runner, const struct child *child) {
   char how[128], path[4096 + 64];
+  if (runner->interrupted && child->killed)
+    return;
   snprintf(path, sizeof path, "%s/logs/%s.log", runner->plan->run, child->name);
   char *tail = file_tail(path, 5, "  ");
   runner_fail(runner,

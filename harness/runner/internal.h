@@ -36,7 +36,7 @@ struct runner {
   struct live live;
   struct watch watch; /* stall detector; active from the start of the load */
   enum run_phase phase;
-  bool cluster_ready, settled, interrupted, failed, finished, violated;
+  bool cluster_ready, settled, interrupted, failed, finished, violated, not_live;
   int64_t began_ns, clients_began_ns, healed_ns, load_began_ns;
   int64_t recover_by_ns; /* the deadline for the recovery after the last heal */
   char primary[16];

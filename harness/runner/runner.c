@@ -11,19 +11,24 @@
 #include <uv.h>
 
 #include "harness/availability/bounds.h"
+#include "harness/cluster/owner.h"
 #include "harness/cluster/supervisor.h"
 #include "harness/document.h"
 #include "harness/run/stacks.h"
 #include "harness/runner/internal.h"
+#include "harness/stops.h"
 #include "harness/store/store.h"
 
 #define READY_TIMEOUT_NS (60 * NS_PER_S)
 #define HOSTS_READY_TIMEOUT_NS (180 * NS_PER_S) /* allows for an ssh login on each host */
 #define HEAL_TIMEOUT_NS (60 * NS_PER_S)
 #define DRAIN_TIMEOUT_NS (30 * NS_PER_S)
-#define COMPARE_TIMEOUT_NS (90 * NS_PER_S)
+#define COMPARE_TIMEOUT_NS (3 * OWNER_COMPARE_NS) /* allows for a last round of slow queries */
 #define END_TIMEOUT_NS (30 * NS_PER_S)
 #define READ_SILENCE_NS (60 * NS_PER_S) /* how long the final read may make no progress */
+/* After an interrupt, the clients and then the nemesis each get this long before they are killed. */
+#define INTERRUPTED_TIMEOUT_NS (1500 * NS_PER_MS)
+#define HOSTS_INTERRUPTED_TIMEOUT_NS (10 * NS_PER_S) /* allows for restoring each host */
 #define TICK_MS 250
 static const char *const phase_names[] = {"starting",
                                           "running",
@@ -88,6 +93,10 @@ static void finish(struct runner *runner) {
 
 static void set_deadline(struct runner *runner, int64_t after_ns);
 
+static int64_t scaled_ns(const struct runner *runner, int64_t timeout_ns) {
+  return system_scale_ns(runner->plan->settings->cluster.system, timeout_ns);
+}
+
 static int64_t ready_timeout_ns(const struct runner *runner) {
   const struct settings *settings = runner->plan->settings;
   if (!settings->cluster.system->ours)
@@ -148,6 +157,7 @@ static int64_t recovery_time_ns(const struct runner *runner) {
 }
 
 static void give_up_recovery(struct runner *runner) {
+  runner->not_live = true;
   runner_note(runner, json_pack("{s:s, s:b, s:b, s:b, s:b, s:o}", "event", "live", "live", false, "writes",
                                 !refuses_writes(runner), "settled", runner->settled, "leader",
                                 runner->primary[0] != '\0', "nodes",
@@ -155,19 +165,30 @@ static void give_up_recovery(struct runner *runner) {
   runner_enter(runner, DRAINING);
 }
 
+static int64_t drain_time_ns(const struct runner *runner) {
+  if (runner->interrupted)
+    return INTERRUPTED_TIMEOUT_NS;
+  return scaled_ns(runner, DRAIN_TIMEOUT_NS) + runner->plan->settings->request_timeout_ns;
+}
+
 static int64_t end_time_ns(const struct runner *runner) {
-  return END_TIMEOUT_NS + 2 * runner->plan->settings->cluster.system->stop_ns;
+  const struct cluster_settings *cluster = &runner->plan->settings->cluster;
+  if (runner->interrupted)
+    return cluster->provider == PROVIDER_SSH ? HOSTS_INTERRUPTED_TIMEOUT_NS : INTERRUPTED_TIMEOUT_NS;
+  return scaled_ns(runner, END_TIMEOUT_NS) + 2 * cluster->system->stop_ns;
 }
 
 static int64_t read_silence_ns(const struct runner *runner) {
   const struct settings *settings = runner->plan->settings;
-  return READ_SILENCE_NS + settings->live_within_ns + 5 * settings->request_timeout_ns;
+  return scaled_ns(runner, READ_SILENCE_NS) + settings->live_within_ns + 5 * settings->request_timeout_ns;
 }
 
-/* Returns true if the replicas can be compared: the run has not failed, the cluster became ready, and the
- * system reports digests. */
+/* Returns true if the replicas can be compared: the run was not cut short, the cluster became ready, and the
+ * system reports digests. A replica that has not recovered lags, which digests cannot distinguish from
+ * divergence. */
 static bool can_compare(const struct runner *runner) {
-  return !runner->failed && runner->cluster_ready && runner->plan->settings->cluster.system->reports_digest;
+  return !runner->failed && !runner->interrupted && !runner->not_live && runner->cluster_ready &&
+         runner->plan->settings->cluster.system->reports_digest;
 }
 
 /* Called after every event from a child. */
@@ -225,7 +246,7 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
     break;
   case HEALING:
     child_write(&runner->nemesis, "stop\n");
-    set_deadline(runner, HEAL_TIMEOUT_NS);
+    set_deadline(runner, scaled_ns(runner, HEAL_TIMEOUT_NS));
     break;
   case RECOVERING:
     runner->recover_by_ns = now_ns + recovery_time_ns(runner);
@@ -244,11 +265,11 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
   case DRAINING:
     for (size_t i = 0; i < runner->client_count; i++)
       child_close_input(&runner->clients[i].child);
-    set_deadline(runner, DRAIN_TIMEOUT_NS + runner->plan->settings->request_timeout_ns);
+    set_deadline(runner, drain_time_ns(runner));
     break;
   case COMPARING:
     child_write(&runner->nemesis, "compare\n");
-    set_deadline(runner, COMPARE_TIMEOUT_NS);
+    set_deadline(runner, scaled_ns(runner, COMPARE_TIMEOUT_NS));
     break;
   case ENDING:
     child_write(&runner->nemesis, "end\n");
@@ -263,6 +284,7 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
 static void write_stacks(struct runner *runner) {
   char why[100];
   snprintf(why, sizeof why, "\"%s\" took too long", phase_names[runner->phase]);
+  stops_catch(); /* The loop does not run meanwhile, so it cannot handle a signal. */
   const struct stacks stacks = stacks_begin(runner->plan->run, why);
   stacks_write_masters(&stacks, NULL);
   if (runner->nemesis.running)
@@ -270,6 +292,9 @@ static void write_stacks(struct runner *runner) {
   for (size_t i = 0; i < runner->client_count; i++)
     if (runner->clients[i].child.running)
       stacks_write(&stacks, runner->clients[i].child.name, runner->clients[i].child.process.pid);
+  stops_release();
+  if (stops_count() > 0)
+    raise(SIGTERM);
 }
 
 static void fail_to_start(struct runner *runner) {
@@ -298,9 +323,7 @@ static void fail_to_start(struct runner *runner) {
  * that looked successful. */
 static void end_final_load(struct runner *runner) {
   const int64_t now_ns = time_monotonic_ns();
-  if (runner->interrupted)
-    runner_enter(runner, DRAINING);
-  else if (recovery_is_complete(&runner->recovery, now_ns) && !refuses_writes(runner))
+  if (recovery_is_complete(&runner->recovery, now_ns) && !refuses_writes(runner))
     runner_enter(runner, READING);
   else if (now_ns < runner->recover_by_ns + runner->plan->settings->final_ns)
     set_deadline(runner, TICK_MS * NS_PER_MS);
@@ -310,7 +333,7 @@ static void end_final_load(struct runner *runner) {
 
 static void on_deadline(uv_timer_t *timer) {
   struct runner *runner = timer->data;
-  if (runner->phase != RUNNING && runner->phase != FINAL)
+  if (runner->phase != RUNNING && runner->phase != FINAL && !runner->interrupted)
     write_stacks(runner);
   switch (runner->phase) {
   case STARTING:
@@ -321,7 +344,7 @@ static void on_deadline(uv_timer_t *timer) {
     break;
   case HEALING:
     runner_fail(runner, "the nemesis did not heal its faults within %d s: see %s/logs/nemesis.log",
-                (int)(HEAL_TIMEOUT_NS / NS_PER_S), runner->plan->run);
+                (int)(scaled_ns(runner, HEAL_TIMEOUT_NS) / NS_PER_S), runner->plan->run);
     break;
   case RECOVERING:
     give_up_recovery(runner);
@@ -335,8 +358,9 @@ static void on_deadline(uv_timer_t *timer) {
   case DRAINING:
     for (size_t i = 0; i < runner->client_count; i++)
       child_kill(&runner->clients[i].child);
-    runner_fail(runner, "a client did not exit within %d s of being asked to stop: see %s/logs",
-                (int)(DRAIN_TIMEOUT_NS / NS_PER_S), runner->plan->run);
+    if (!runner->interrupted)
+      runner_fail(runner, "a client did not exit within %d s of being asked to stop: see %s/logs",
+                  (int)(drain_time_ns(runner) / NS_PER_S), runner->plan->run);
     break;
   case COMPARING:
     runner_fail(runner,
@@ -345,13 +369,11 @@ static void on_deadline(uv_timer_t *timer) {
                 runner->plan->run);
     break;
   case ENDING:
-    if (!runner->nemesis.running && runner->follower.running) {
-      child_kill(&runner->follower); /* not an error: the full history is checked later */
-      break;
-    }
+    child_kill(&runner->follower); /* not an error: the full history is checked later */
     child_kill(&runner->nemesis);
-    runner_fail(runner, "the nemesis did not exit within %d s: see %s/logs/nemesis.log",
-                (int)(end_time_ns(runner) / NS_PER_S), runner->plan->run);
+    if (runner->nemesis.running && !runner->interrupted)
+      runner_fail(runner, "the nemesis did not exit within %d s: see %s/logs/nemesis.log",
+                  (int)(end_time_ns(runner) / NS_PER_S), runner->plan->run);
     break;
   }
 }
@@ -404,16 +426,17 @@ static void on_signal(uv_signal_t *handle, int number) {
   if (runner->interrupted)
     return;
   runner->interrupted = runner->plan->outcome->interrupted = true;
-  live_print(&runner->live,
-             "interrupted: healing, stopping and checking the history so far (interrupt again to "
-             "abort)");
+  live_print(&runner->live, "interrupted: stopping and checking the history so far (interrupt again to "
+                            "abort)");
   runner_note(runner, json_pack("{s:s}", "event", "interrupted"));
-  if (runner->phase == STARTING)
+  if (runner->phase == RUNNING)
+    runner_enter(runner, HEALING); /* lets the pending operations complete */
+  if (runner->phase < DRAINING)
     runner_enter(runner, DRAINING);
-  else if (runner->phase == RUNNING)
-    runner_enter(runner, HEALING);
-  else if (runner->phase == READING)
-    runner_enter(runner, DRAINING);
+  else if (runner->phase == COMPARING)
+    runner_enter(runner, ENDING);
+  else
+    set_deadline(runner, runner->phase == DRAINING ? drain_time_ns(runner) : end_time_ns(runner));
 }
 
 static int open_events(struct runner *runner) {
@@ -431,10 +454,19 @@ static int open_events(struct runner *runner) {
   return runner->events ? 0 : -1;
 }
 
+/* A child that was killed could not end the processes that it had started. */
+static bool was_a_child_killed(const struct runner *runner) {
+  for (size_t i = 0; i < runner->client_count; i++)
+    if (runner->clients[i].child.term_signal != 0)
+      return true;
+  return runner->nemesis.term_signal != 0;
+}
+
 int runner_main(void *context) {
   struct runner runner = {.plan = context, .began_ns = time_monotonic_ns()};
   struct runner_outcome *outcome = runner.plan->outcome;
   signal(SIGPIPE, SIG_IGN);
+  stops_release(); /* Undoes the stops_catch() of the parent process. */
   if (open_events(&runner) != 0)
     return EXIT_HARNESS;
   recovery_init(&runner.recovery, runner.plan->settings->cluster.system->time_scale);
@@ -459,5 +491,7 @@ int runner_main(void *context) {
   fclose(runner.events);
   live_record_end(runner.progress);
   json_decref(runner.addresses);
+  if (was_a_child_killed(&runner))
+    return SANDBOX_KILLED;
   return runner.failed ? EXIT_HARNESS : 0;
 }

@@ -20,6 +20,8 @@ endfunction()
 foreach(name system client_queries etcd power foreign clients seeds junit_check released_flags released_histories released_systems released_runs)
   assay_e2e_test(${name})
 endforeach()
+assay_e2e_test(deadlines)
+assay_e2e_test(slow_digest)
 assay_e2e_test(environment)
 assay_e2e_test(nodes)
 assay_e2e_test(released_series)
@@ -30,6 +32,7 @@ endif()
 
 if(NOT ASSAY_SANITIZE) # The calibration measures verdicts, which are the same in every build.
   add_subdirectory(calibration)
+  add_subdirectory(teardown)
 endif()
 
 # ---- The tests below need the reference master ----

@@ -42,6 +42,7 @@ if await_text "$store/early/*/events.jsonl" '"event":"cluster"' "$pid"; then
 fi
 start twice
 if running twice; then
+  pkill -STOP -f -- "$assay_regex (client|nemesis).*$store/twice" # The run must last until the second signal.
   kill -TERM "$pid"
   await_text "$store/twice/*/events.jsonl" '"event":"interrupted"' "$pid"
   sleep 1.1 # Signals within one second count as a single request.

@@ -1,0 +1,50 @@
+#!/usr/bin/env bash
+# Tests that one signal ends every phase of a run, and that a run does not wait for what it no longer needs. Each phase under test
+# would last many minutes by itself.
+source "$(dirname "$0")/lib.sh"
+needs python3 namespaces
+cp -r "$(dirname "$0")/relay" "$scratch/relay"
+cd "$scratch" || exit 1
+echo '{"schedule": 1, "nodes": 2, "faults": [{"fault": "kill-all", "at_ms": 200, "for_ms": 50}]}' >kill.json
+run=(timeout --foreground -s KILL 60 "$assay" run --system ./relay --store "$store" --clients 2 --rate 100 --time 1s --final 100ms)
+server="python3 server.py $scratch"
+never_restarts="mkdir \$DATA/started || sleep 3600; $server"
+
+describe() { # START [LINE...]
+  printf '%s\n' "start $1" 'client python3 client.py' "peer \$HOST:\$PORT" 'nodes 2' 'questions digest' 'time-scale 100' "${@:2}" \
+    >relay/system
+}
+
+interrupt() { # NAME EVENT FLAG...: sends SIGTERM when events.jsonl matches EVENT
+  local name=$1 pid status
+  "${run[@]}" --name "$name" "${@:3}" >output 2>&1 </dev/null &
+  pid=$!
+  await_text "$store/$name/*/events.jsonl" "$2" "$pid"
+  kill -TERM "$pid"
+  wait "$pid"
+  status=$?
+  [ $status -eq 2 ] || fail "$name: exit code $status: $(tail -n 20 output)"
+  expect 0 '' jq -e '.verdict == "unknown" and .interrupted and .error == null and has("provider")' "$store/latest/result.json"
+  expect_nothing_left "$name"
+}
+
+describe "$server" 'setup sleep 3600'
+interrupt starting '"event":"cluster"' --nemesis none
+describe "$server"
+interrupt running '"phase":"running"' --nemesis none --time 3600s
+interrupt final 'load without faults' --nemesis none --final 600s
+FORGETS=n2 interrupt comparing 'comparing replicas' --nemesis none
+
+# The replay of the interrupted run does not last an hour either. It is too short for a pass.
+timeout -s KILL 60 "$assay" replay running/latest --store "$store" --trust >output 2>&1 </dev/null
+expect 0 '' jq -e '.interrupted == false and .history_verdict == "valid"' "$store/latest/result.json"
+
+describe "trap '' TERM; $server" 'stop 600s'
+interrupt stopping 'stopping the nodes' --nemesis none --provider host
+describe "$never_restarts"
+interrupt recovering 'waiting for the cluster' --schedule kill.json
+
+expect 1 '^Not live' "${run[@]}" --schedule kill.json --live-within 2s --request-timeout 1s
+expect 0 '^not compared$' jq -r .replicas "$store/latest/result.json"
+expect_nothing_left "at the end"
+finish
