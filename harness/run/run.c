@@ -149,6 +149,7 @@ static int finish(const struct settings *settings, const struct recorded_run *re
   const int exit_code = verdict_result_exit_code(result);
   summary_add_to_junit(settings, result, time_monotonic_ns() - began_ns);
   stops_release();
+  stops_catch(); /* Only a new signal cuts the following steps short. */
   const bool well = refused || ended_well(result);
   if (recorded->outcome->cluster_made)
     collect(settings, recorded->run, !well);
@@ -161,6 +162,7 @@ static int finish(const struct settings *settings, const struct recorded_run *re
   } else {
     diagnose_write(diagnosis, recorded->run);
   }
+  stops_release();
   print_summary(out, result, refused);
   if (settings->json)
     document_print(result);
@@ -220,7 +222,6 @@ static int run(const struct settings *settings, json_t *line, char **directory, 
                  settings->cluster.master_path[0] ? settings->cluster.master_path : "assay-master");
   struct runner_plan plan = {.settings = settings, .run = *directory, .outcome = outcome};
   struct error cause = {0};
-  stops_catch();
   char *certificates = path_join(*directory, "tls");
   if ((settings->tls && secure_make(certificates, settings->time_ns, &cause) != 0) ||
       run_phase(&plan, &cause) != 0) {
@@ -240,8 +241,10 @@ static int run(const struct settings *settings, json_t *line, char **directory, 
 static int run_here(const struct settings *settings, json_t *line) {
   struct error error = {0};
   char *directory = NULL, *command = settings_command(settings);
+  stops_catch(); /* until finish() */
   int exit_code = run(settings, line, &directory, command, &error);
   if (exit_code < 0) {
+    stops_release();
     fprintf(stderr, "assay run: %s\n", error.message);
     json_t *result = verdict_failure(directory ? directory : "", command, settings->seed, error.message);
     summary_add_to_junit(settings, result, 0);

@@ -291,6 +291,11 @@ static int run_started(struct sandbox_start *start, int signals, void (*on_start
   return report.error.code == 0 ? 0 : error_set(error, report.error.code, "%s", report.error.message);
 }
 
+static int nothing(void *context) {
+  (void)context;
+  return 0;
+}
+
 static int run_detached(bool unisolated, int (*body)(void *context), void *context,
                         void (*on_started)(void *context, pid_t pid), int *status, struct error *error) {
   struct sandbox_start start = {.body = body,
@@ -304,7 +309,9 @@ static int run_detached(bool unisolated, int (*body)(void *context), void *conte
     return error_set_errno(error, ERR_IO, "cannot create a pipe");
   int result = ERR_IO;
   sigset_t stops;
-  stop_signals(&stops);
+  sigemptyset(&stops);
+  if (body != nothing) /* The probe of sandbox_supported() must not swallow a signal. */
+    stop_signals(&stops);
   sigprocmask(SIG_BLOCK, &stops, &start.mask);
   struct sigaction children, broken_pipe, defaults = {.sa_handler = SIG_DFL};
   sigaction(SIGCHLD, &defaults, &children);
@@ -375,11 +382,6 @@ int sandbox_join(pid_t pid, struct error *error) {
   if (status == 0)
     joined = pid;
   return status;
-}
-
-static int nothing(void *context) {
-  (void)context;
-  return 0;
 }
 
 int sandbox_supported(struct error *error) {
