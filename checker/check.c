@@ -259,13 +259,18 @@ int check_history(const struct history *history, const struct check_options *opt
   return status;
 }
 
+struct check_options check_options_with_defaults(const struct check_options *options) {
+  struct check_options given = *options;
+  given.time_budget_ns = given.time_budget_ns > 0 ? given.time_budget_ns : DEFAULT_TIME_BUDGET_NS;
+  given.memory_budget = given.memory_budget > 0 ? given.memory_budget : half_of_memory();
+  return given;
+}
+
 int check_and_claim(const struct history *history, const struct check_options *options,
                     struct check_result *result, struct claim *claim, struct error *error) {
   *claim = (struct claim){0};
   *result = (struct check_result){0};
-  struct check_options given = *options;
-  given.time_budget_ns = given.time_budget_ns > 0 ? given.time_budget_ns : DEFAULT_TIME_BUDGET_NS;
-  given.memory_budget = given.memory_budget > 0 ? given.memory_budget : half_of_memory();
+  const struct check_options given = check_options_with_defaults(options);
   if (!text_equal(history->model, text_of("fs")))
     return check_calls(history, &given, result, error);
   if (given.initial) {

@@ -41,6 +41,9 @@ struct check_options {
   int64_t minimise_time_ns;
 };
 
+/* Returns `options` with the default in place of each budget that is 0. */
+struct check_options check_options_with_defaults(const struct check_options *options);
+
 struct check_counters {
   uint64_t states;   /* configurations visited by the search */
   uint64_t branches; /* visited configurations with more than one alternative */

@@ -22,6 +22,7 @@
 
 #include "base/base.h"
 #include "base/operations/operation.h"
+#include "histories/read_budget.h"
 
 /* These look up an operation kind or a result code by its name in a history. They return -1 for an unknown
  * name. */
@@ -141,9 +142,10 @@ int keys_parse(const char *name, enum keys *keys, struct error *error);
 /* Options for reading. A zero member means that the setting is taken from the file or detected. */
 struct read_options {
   enum history_format format;
-  const char *model; /* Overrides the header's model */
-  enum keys keys;    /* Overrides the header's "keys" */
-  size_t threads;    /* Number of reader threads; 0 means one per processor if the file is large */
+  const char *model;          /* Overrides the header's model */
+  enum keys keys;             /* Overrides the header's "keys" */
+  size_t threads;             /* Number of reader threads; 0 means one per processor if the file is large */
+  struct read_budget *budget; /* If it runs out, reading fails with ERR_BUDGET; NULL for no limits */
 };
 
 /* Reads a history in UTF-8 or UTF-16, optionally compressed with gzip or zstd. A `count` of 0 means a valid

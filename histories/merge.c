@@ -157,7 +157,7 @@ static int open_inputs(const char *const *paths, struct input *inputs, size_t co
   struct bytes other = {0};
   int result = 0;
   for (size_t i = 0; i < count && result == 0; i++) {
-    result = lines_open(&inputs[i].source, paths[i], error);
+    result = lines_open(&inputs[i].source, paths[i], NULL, error);
     if (result == 0)
       result = advance(&inputs[i], &other, error);
     if (result != 0 || other.size == 0)

@@ -42,7 +42,7 @@ static int parse_again(struct line_source *source, const struct read_options *op
   one_thread.threads = 1;
   const char *path = source->name;
   lines_close(source);
-  int result = lines_open(source, path, error);
+  int result = lines_open(source, path, options->budget, error);
   if (result == 0)
     result = lines_look(source, error);
   return result != 0 ? result : parse_source(source, NULL, &one_thread, history, warning, error);
@@ -103,10 +103,12 @@ static int read_foreign(struct line_source *source, enum history_format format,
   struct foreign foreign = {0};
   int result = lines_look_at_all(source, error);
   if (result == 0)
-    result = foreign_translate(source->name, text_make(source->at, source->left), format, &foreign, error);
+    result = foreign_translate(source->name, text_make(source->at, source->left), format, options->budget,
+                               &foreign, error);
   if (result == 0) {
     struct line_source lines;
     lines_from_memory(&lines, source->name, (const char *)foreign.lines.data, foreign.lines.size);
+    lines.budget = options->budget;
     result = parse_source(&lines, (const struct text_place *)(const void *)foreign.places.data, options,
                           history, warning, error);
     lines_close(&lines);
@@ -157,10 +159,11 @@ static int read_layers(struct line_source *source, int layers, const struct read
   struct line_source text;
   bytes_reserve(&inside, 1); /* Make the pointer valid even if the content is empty. */
   if (encoding != ENCODING_UTF8)
-    encoding_convert(encoding, text_make(source->at, source->left), &inside);
+    encoding_convert(encoding, text_make(source->at, source->left), options->budget, &inside);
   else
-    wrapping_undo(wrapping, text_make(source->at, source->left), &inside);
+    wrapping_undo(wrapping, text_make(source->at, source->left), options->budget, &inside);
   lines_from_memory(&text, source->name, (const char *)inside.data, inside.size);
+  text.budget = options->budget;
   result = read_layers(&text, layers + 1, options, history, warning, error);
   lines_close(&text);
   bytes_free(&inside);
@@ -170,11 +173,18 @@ static int read_layers(struct line_source *source, int layers, const struct read
 int history_read_as(const char *path, const struct read_options *options, struct history **history,
                     struct error *warning, struct error *error) {
   struct line_source source;
-  int result = lines_open(&source, path, error);
+  int result = lines_open(&source, path, options->budget, error);
   if (result != 0)
     return result;
-  result = read_layers(&source, 0, options, history, warning, error);
+  struct history *read = NULL;
+  result = read_layers(&source, 0, options, &read, warning, error);
   lines_close(&source);
+  if (read_budget_check(options->budget, path, error) != 0) {
+    history_free(read); /* It may lack operations. */
+    return ERR_BUDGET;
+  }
+  if (result == 0)
+    *history = read;
   return result;
 }
 

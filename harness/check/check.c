@@ -158,20 +158,62 @@ static int choose_engine(const char *name, enum check_engine *engine, struct err
   return error_set(error, ERR_BAD_INPUT, "--engine must be auto, search or frontier, not '%s'", name);
 }
 
+/* Reads a history within the budgets, and sets `options` to check it with what is left of them. The default
+ * time budget does not count waiting for a pipe, because its writer may be a test that is still running. */
+static int read_within_budgets(const struct check_settings *settings, const char *path,
+                               struct history **history, struct check_options *options, struct error *warning,
+                               struct error *error) {
+  static char log_name[300]; /* names the file if an allocation fails, which ends the process */
+  snprintf(log_name, sizeof log_name, "assay check: %s", shown(path));
+  log_open(log_name, log_level());
+  struct read_budget budget;
+  struct read_options reading = settings->history.reading;
+  *options = check_options_with_defaults(&settings->options);
+  read_budget_start(&budget, options->time_budget_ns, options->memory_budget,
+                    settings->options.time_budget_ns > 0);
+  reading.budget = &budget;
+  const int status = history_read_as(path, &reading, history, warning, error);
+  options->time_budget_ns = read_budget_time_left_ns(&budget);
+  options->memory_budget = read_budget_memory_left(&budget);
+  return status;
+}
+
+/* Reports the verdict unknown for a history that could not be read within the budgets. */
+static int give_up_reading(const struct check_settings *settings, const char *path, struct error *why,
+                           double seconds) {
+  const struct check_result result = {.verdict = VERDICT_UNKNOWN, .explanation = why->message};
+  const char *verdict = verdict_name(result.verdict);
+  struct bytes details = {0};
+  add_case(settings,
+           (struct junit_case){.name = path, .verdict = verdict, .message = why->message, .seconds = seconds},
+           &details);
+  bytes_free(&details);
+  if (settings->json)
+    print_json(path, &(struct history){0}, &result, seconds);
+  else
+    printf("%s: %s: %s\n", shown(path), verdict, why->message);
+  fflush(stdout);
+  return EXIT_UNKNOWN;
+}
+
 static int check_file(const struct check_settings *settings, const char *path,
                       struct etcd_client_files *clients) {
   struct history *history = NULL;
   struct error warning = {0}, error = {0};
   const int64_t began_ns = time_monotonic_ns();
-  if (history_read_as(path, &settings->history.reading, &history, &warning, &error) != 0)
-    return fail(settings, path, error.message);
+  struct check_options options;
+  const int status = read_within_budgets(settings, path, &history, &options, &warning, &error);
   const double parse_seconds = (double)(time_monotonic_ns() - began_ns) / 1e9;
+  if (status == ERR_BUDGET)
+    return give_up_reading(settings, path, &error, parse_seconds);
+  if (status != 0)
+    return fail(settings, path, error.message);
   if (warning.code != 0)
     fprintf(stderr, "assay check: %s\n", warning.message);
   struct check_result result = {0};
   int exit_code;
   etcd_client_files_add(clients, path, history);
-  if (checked_decide(path, history, &settings->options, &result, &error) != 0) {
+  if (checked_decide(path, history, &options, &result, &error) != 0) {
     exit_code = fail(settings, path, error.message);
   } else {
     checked_demand_answers(history, &result);
@@ -270,7 +312,7 @@ int check_command(int argc, char **argv) {
        "or frontier (all states at once)",
        0, 0},
       {"time-budget", FLAG_DURATION, &settings.options.time_budget_ns, "TIME",
-       "give up with the verdict unknown after this time (default 60s); a counterexample may "
+       "give up with the verdict unknown after reading and checking a file for this time (default 60s); a counterexample may "
        "take 10 s more",
        1e6, 86400e9},
       {"memory-budget", FLAG_SIZE, &settings.memory_budget, "SIZE",

@@ -29,6 +29,9 @@ assay_e2e_test(untrusted_run)
 if(NOT ASSAY_SANITIZE) # The test links the installed library without a sanitizer's runtime.
   assay_e2e_test(released_header)
 endif()
+if(NOT ASSAY_SANITIZE) # A sanitizer needs more address space than the test allows.
+  assay_e2e_test(budgets)
+endif()
 
 if(NOT ASSAY_SANITIZE) # The calibration measures verdicts, which are the same in every build.
   add_subdirectory(calibration)

@@ -6,6 +6,7 @@
 #include "histories/canonical.h"
 #include "histories/jscan.h"
 #include "histories/lines/encode.h"
+#include "histories/lines/lines.h"
 #include "histories/lines/put.h"
 
 struct edn edn_make(struct text text) {
@@ -237,6 +238,8 @@ static bool take_items(struct edn *edn, struct bytes *out, char close, int depth
       break;
     if (next == '\0')
       return fail(edn, "unterminated list or map");
+    if (out->size - start > LINE_MAX_SIZE)
+      return fail(edn, "a list or map is longer than 64 MiB");
     if (!first)
       PUT(out, ",");
     if (map) {

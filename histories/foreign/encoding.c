@@ -45,9 +45,10 @@ static void put_character(struct bytes *out, unsigned point) {
 }
 
 /* Decodes UTF-16 (RFC 2781, section 2.2). */
-static void convert_utf16(enum encoding encoding, struct text text, struct bytes *out) {
+static void convert_utf16(enum encoding encoding, struct text text, struct read_budget *budget,
+                          struct bytes *out) {
   const char *at = text.data, *end = at + text.size;
-  for (; end - at >= 2; at += 2) {
+  for (; end - at >= 2 && !read_budget_spent(budget); at += 2) {
     const unsigned unit = unit_at(encoding, at), next = end - at >= 4 ? unit_at(encoding, at + 2) : 0;
     if (at == text.data && unit == BYTE_ORDER_MARK)
       continue;
@@ -62,9 +63,10 @@ static void convert_utf16(enum encoding encoding, struct text text, struct bytes
   }
 }
 
-void encoding_convert(enum encoding encoding, struct text text, struct bytes *out) {
+void encoding_convert(enum encoding encoding, struct text text, struct read_budget *budget,
+                      struct bytes *out) {
   if (encoding != ENCODING_OLD_MAC) {
-    convert_utf16(encoding, text, out);
+    convert_utf16(encoding, text, budget, out);
     return;
   }
   char *copy = put_room(out, text.size);
@@ -92,11 +94,13 @@ static const char *skip_utf8(const char *at, const char *end) {
   return at;
 }
 
-bool encoding_sanitise(struct text text, struct bytes *out) {
+bool encoding_sanitise(struct text text, struct read_budget *budget, struct bytes *out) {
   const char *start = text.data, *end = start + text.size, *at = skip_utf8(start, end);
   if (at == end)
     return false;
   for (; at < end; at = skip_utf8(start, end)) {
+    if (read_budget_spent(budget))
+      return true;
     put(out, start, (size_t)(at - start));
     put_character(out, (unsigned char)*at);
     start = at + 1;

@@ -3,6 +3,7 @@
 #define ASSAY_HISTORIES_FOREIGN_ENCODING_H
 
 #include "histories/histories.h"
+#include "histories/read_budget.h"
 
 enum encoding {
   ENCODING_UTF8,
@@ -15,10 +16,11 @@ enum encoding {
 enum encoding encoding_recognise(struct text beginning);
 
 /* Converts `text`, which is not in ENCODING_UTF8, and appends it. An unpaired surrogate becomes U+FFFD. */
-void encoding_convert(enum encoding encoding, struct text text, struct bytes *out);
+void encoding_convert(enum encoding encoding, struct text text, struct read_budget *budget,
+                      struct bytes *out);
 
 /* Returns false if `text` is valid UTF-8. Otherwise appends it with each invalid byte read as Latin-1, so
  * that different texts stay different. */
-bool encoding_sanitise(struct text text, struct bytes *out);
+bool encoding_sanitise(struct text text, struct read_budget *budget, struct bytes *out);
 
 #endif

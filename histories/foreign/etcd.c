@@ -227,7 +227,8 @@ static int add_operation(struct etcd *etcd, const char *name, struct text object
   return 0;
 }
 
-int etcd_translate(const char *name, struct foreign *foreign, struct error *error) {
+int etcd_translate(const char *name, struct read_budget *budget, struct foreign *foreign,
+                   struct error *error) {
   struct etcd etcd = {0};
   const struct text_place *places = (const struct text_place *)(const void *)foreign->places.data;
   const char *at = (const char *)foreign->lines.data, *end = at + foreign->lines.size;
@@ -235,7 +236,9 @@ int etcd_translate(const char *name, struct foreign *foreign, struct error *erro
   for (size_t i = 0; at < end && result == 0; i++) {
     const char *newline = memchr(at, '\n', (size_t)(end - at));
     etcd.calls.place = places[i];
-    result = add_operation(&etcd, name, text_make(at, (size_t)(newline - at)), error);
+    result = read_budget_check(budget, name, error);
+    if (result == 0)
+      result = add_operation(&etcd, name, text_make(at, (size_t)(newline - at)), error);
     at = newline + 1;
   }
   if (result == 0) {

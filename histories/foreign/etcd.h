@@ -12,6 +12,7 @@
 
 /* Replaces the lines of `foreign`, one etcd operation each, with events in time order. Returns ERR_BAD_INPUT
  * with the position of a malformed operation. */
-int etcd_translate(const char *name, struct foreign *foreign, struct error *error);
+int etcd_translate(const char *name, struct read_budget *budget, struct foreign *foreign,
+                   struct error *error);
 
 #endif

@@ -51,7 +51,7 @@ static int translate_edn(struct translation *translation, struct error *error) {
   struct bytes *lines = &translation->foreign->lines;
   const char *start = edn.at;
   bool inside = false;
-  for (char next; (next = edn_peek(&edn)) != '\0';) {
+  for (char next; !read_budget_spent(translation->budget) && (next = edn_peek(&edn)) != '\0';) {
     const size_t size = lines->size;
     start = edn.at;
     if (next == '[' && edn_is_operation(edn)) {
@@ -73,6 +73,8 @@ static int translate_edn(struct translation *translation, struct error *error) {
       break;
     }
   }
+  if (read_budget_check(translation->budget, translation->name, error) != 0)
+    return ERR_BUDGET;
   if (!edn.problem && edn.at < edn.end)
     edn.problem = "unexpected zero byte";
   if (!edn.problem && inside) {
@@ -92,7 +94,8 @@ static int translate_edn(struct translation *translation, struct error *error) {
 /* Translates a sequence of JSON objects. `word` occurs once in each operation. */
 static int translate_objects(struct translation *translation, const char *word, struct error *error) {
   static const char *const separators = " \t\r\n,[]";
-  for (const char *at = translation->begin; at < translation->end;) {
+  for (const char *at = translation->begin;
+       at < translation->end && !read_budget_spent(translation->budget);) {
     if (strchr(separators, *at) && *at != '\0') {
       at++;
       continue;
@@ -122,11 +125,11 @@ static struct text cut_padding(struct text content) {
 }
 
 int foreign_translate(const char *name, struct text content, enum history_format format,
-                      struct foreign *foreign, struct error *error) {
+                      struct read_budget *budget, struct foreign *foreign, struct error *error) {
   *foreign = (struct foreign){0};
   struct bytes sanitised = {0};
   content = cut_padding(content);
-  if (encoding_sanitise(content, &sanitised))
+  if (encoding_sanitise(content, budget, &sanitised))
     content = text_make((const char *)sanitised.data, sanitised.size);
   struct translation translation = {
       .name = name,
@@ -136,9 +139,10 @@ int foreign_translate(const char *name, struct text content, enum history_format
       .line_start = content.data,
       .line = 1,
       .foreign = foreign,
+      .budget = budget,
   };
   int result = 0;
-  if (content.size == 0)
+  if (content.size == 0 || read_budget_spent(budget))
     result = 0;
   else if (format == FORMAT_EDN)
     result = translate_edn(&translation, error);
@@ -147,7 +151,7 @@ int foreign_translate(const char *name, struct text content, enum history_format
   else
     result = translate_objects(&translation, format == FORMAT_ETCD ? "\"Input\"" : "\"type\"", error);
   if (result == 0 && (format == FORMAT_ETCD || translation.is_etcd))
-    result = etcd_translate(name, foreign, error);
+    result = etcd_translate(name, budget, foreign, error);
   bytes_free(&sanitised);
   return result;
 }

@@ -22,7 +22,7 @@ struct foreign {
  * column, if the file is malformed. In FORMAT_LOG, text that has no operation at all is an error too. Free
  * `foreign` in every case. */
 int foreign_translate(const char *name, struct text content, enum history_format format,
-                      struct foreign *foreign, struct error *error);
+                      struct read_budget *budget, struct foreign *foreign, struct error *error);
 void foreign_free(struct foreign *foreign);
 
 #endif

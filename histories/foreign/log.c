@@ -196,7 +196,8 @@ static size_t count_once(const struct place_in_log *places, size_t count) {
 static void find_places(const struct translation *translation, struct bytes *places) {
   struct place_in_log place;
   struct log_context context = {0};
-  for (const char *line = translation->begin, *end; line < translation->end; line = end + 1) {
+  for (const char *line = translation->begin, *end;
+       line < translation->end && !read_budget_spent(translation->budget); line = end + 1) {
     end = memchr(line, '\n', (size_t)(translation->end - line));
     if (!end)
       end = translation->end;
@@ -221,7 +222,7 @@ static int translate_places(struct translation *translation, const struct place_
                               "log, history.txt or history.edn",
                               error);
   count = count_once(places, count);
-  for (size_t i = 0; i < count; i++) {
+  for (size_t i = 0; i < count && !read_budget_spent(translation->budget); i++) {
     const struct place_in_log *place = &places[i];
     if (report_at && place->process > report_at && !place->prefixed)
       continue;
@@ -307,6 +308,7 @@ static int translate_maps(struct translation *translation, struct error *error) 
   const char *last_end = translation->begin;
   bool over_lines = true, are_objects = true;
   for (const char *at = translation->begin;
+       !read_budget_spent(translation->budget) &&
        (at = memchr(at, '{', (size_t)(translation->end - at))) != NULL;) {
     const size_t size = lines->size;
     const char *newline = memchr(at, '\n', (size_t)(translation->end - at)),
@@ -368,7 +370,7 @@ int translate_log(struct translation *translation, struct error *error) {
   else
     result = translate_maps(translation, error);
   bytes_free(&places);
-  if (result == 0 && translation->foreign->places.size == 0)
+  if (result == 0 && translation->foreign->places.size == 0 && !read_budget_spent(translation->budget))
     result = report_no_operations(translation, error);
   return result;
 }

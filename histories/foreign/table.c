@@ -5,6 +5,7 @@
 
 #include "histories/foreign/rows.h"
 #include "histories/foreign/translation.h"
+#include "histories/lines/lines.h"
 
 #define MOST_CELLS 64
 /* A table's header must be within this distance of the start of the file. */
@@ -31,9 +32,9 @@ static struct text cell_at(const struct cells *cells, int number) {
   return trim(text_make((const char *)cells->bytes.data + begin, cells->ends[number] - begin));
 }
 
-/* Reads a quoted cell, in which a quote is doubled. */
+/* Reads a quoted cell, in which a quote is doubled. One that exceeds the limit of a line counts as open. */
 static const char *take_quoted(const char *at, const char *end, struct cells *cells) {
-  for (at++; at < end; at++) {
+  for (at++; at < end && cells->bytes.size <= LINE_MAX_SIZE; at++) {
     if (*at == '"' && (at + 1 == end || at[1] != '"'))
       return at + 1;
     at += *at == '"';
@@ -137,7 +138,8 @@ int translate_table(struct translation *translation, bool *is_table, struct erro
   size_t fewest = cells.count; /* The smallest number of cells in a row so far */
   int result = 0;
   *is_table = at != NULL;
-  for (const char *next; result == 0 && at && at < translation->end; at = next) {
+  for (const char *next;
+       result == 0 && at && at < translation->end && !read_budget_spent(translation->budget); at = next) {
     struct text_row row;
     next = take_row(at, translation->end, table.separator, &cells);
     for (int column = 0; column < COLUMNS; column++)

@@ -38,7 +38,7 @@ void translation_note_text(struct translation *translation, const char *from, co
     const char *newline = memchr(from, '\n', (size_t)(to - from));
     from = newline ? newline + 1 : to;
   }
-  while (from < to && foreign->text_line == 0) {
+  while (from < to && foreign->text_line == 0 && !read_budget_spent(translation->budget)) {
     const char *newline = memchr(from, '\n', (size_t)(to - from)), *end = newline ? newline : to;
     if ((newline || to == translation->end) && !is_ignorable(text_make(from, (size_t)(end - from))))
       foreign->text_line = place_of(translation, from).line;

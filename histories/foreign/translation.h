@@ -11,7 +11,8 @@ struct translation {
   const char *counted, *line_start; /* Lines are counted up to `counted`, whose line starts at `line_start` */
   uint32_t line;
   struct foreign *foreign;
-  bool is_etcd; /* True if the operations found in a log are etcd's */
+  struct read_budget *budget; /* May be NULL */
+  bool is_etcd;               /* True if the operations found in a log are etcd's */
 };
 
 /* Ends the current output line, and records `at` as its origin. */

@@ -38,9 +38,10 @@ static const char *skip_sequence(const char *at, const char *end) {
   return at < end && *at != '\n' ? at + 1 : at;
 }
 
-static void undo_colours(struct text text, struct bytes *out) {
+static void undo_colours(struct text text, struct read_budget *budget, struct bytes *out) {
   const char *at = text.data, *end = at + text.size;
-  for (const char *escape; (escape = memchr(at, '\x1B', (size_t)(end - at))) != NULL;
+  for (const char *escape;
+       !read_budget_spent(budget) && (escape = memchr(at, '\x1B', (size_t)(end - at))) != NULL;
        at = skip_sequence(escape, end))
     put(out, at, (size_t)(escape - at));
   put(out, at, (size_t)(end - at));
@@ -106,12 +107,12 @@ static void put_message(const struct jscan_string *message, struct bytes *out) {
 }
 
 /* Replaces each record with its message. Other lines are copied unchanged. */
-static void undo_records(struct text text, struct bytes *out) {
+static void undo_records(struct text text, struct read_budget *budget, struct bytes *out) {
   struct bytes copy = {0};
   bytes_append(&copy, text.data, text.size);
   bytes_append_u8(&copy, '\n');
   const char *at = (const char *)copy.data, *end = at + text.size;
-  for (const char *newline; at < end; at = newline + 1) {
+  for (const char *newline; at < end && !read_budget_spent(budget); at = newline + 1) {
     struct jscan_string message;
     newline = line_end(at, end);
     if (is_string(at, newline, &message) || find_message(at, newline, &message))
@@ -163,14 +164,14 @@ static const char *find_list(struct text text) {
   return NULL;
 }
 
-static void undo_member(struct text text, struct bytes *out) {
+static void undo_member(struct text text, struct read_budget *budget, struct bytes *out) {
   const char *at = text.data, *list = find_list(text), *end = at + text.size;
   int depth = 0;
   bool string = false;
   for (; at < list; at++)
     if (*at == '\n')
       PUT(out, "\n");
-  for (bool open = true; at < end && open; at++) {
+  for (bool open = true; at < end && open && !read_budget_spent(budget); at++) {
     string ^= *at == '"' && at[-1] != '\\'; /* at[-1] is valid: a colon precedes the list. */
     if (!string)
       depth += (*at == '[') - (*at == ']');
@@ -182,10 +183,10 @@ static void undo_member(struct text text, struct bytes *out) {
 /* ---- Cells ---- */
 
 /* Removes CSV quoting (RFC 4180) and the empty cells at the end of a line. */
-static void undo_cells(struct text text, struct bytes *out) {
+static void undo_cells(struct text text, struct read_budget *budget, struct bytes *out) {
   const char *at = text.data, *end = at + text.size;
   bool quoted = false;
-  while (at < end) {
+  while (at < end && !read_budget_spent(budget)) {
     const char *after = at;
     while (!quoted && after < end && strchr(",;\r", *after))
       after++;
@@ -232,10 +233,10 @@ static const struct quote_spelling quotes[] = {
 };
 static const struct quote_spelling spaces[] = {{"\u00A0", " "}, {"\u202F", " "}};
 
-static void respell(struct text text, const struct quote_spelling *spellings, size_t count,
-                    struct bytes *out) {
+static void respell(struct text text, struct read_budget *budget, const struct quote_spelling *spellings,
+                    size_t count, struct bytes *out) {
   const char *at = text.data, *end = at + text.size;
-  while (at < end) {
+  while (at < end && !read_budget_spent(budget)) {
     size_t i = 0;
     while (i < count && !begins(at, end, spellings[i].written))
       i++;
@@ -362,10 +363,10 @@ static struct text find_prefix(struct text text) {
   return (struct text){0};
 }
 
-static void undo_prefixes(struct text text, struct bytes *out) {
-  const struct text prefix = find_prefix(text);
+static void undo_prefixes(struct text text, struct read_budget *budget, struct bytes *out) {
+  const struct text prefix = find_prefix(text_make(text.data, text.size < LOOK_SIZE ? text.size : LOOK_SIZE));
   const char *end = text.data + text.size;
-  for (const char *at = text.data, *newline; at < end; at = newline + 1) {
+  for (const char *at = text.data, *newline; at < end && !read_budget_spent(budget); at = newline + 1) {
     newline = line_end(at, end);
     const char *after = skip_prefix(prefix, at, newline);
     if (after)
@@ -395,28 +396,28 @@ enum wrapping wrapping_recognise(struct text beginning) {
   return find_prefix(beginning).size > 0 ? WRAPPING_PREFIXES : WRAPPING_NONE;
 }
 
-void wrapping_undo(enum wrapping wrapping, struct text text, struct bytes *out) {
+void wrapping_undo(enum wrapping wrapping, struct text text, struct read_budget *budget, struct bytes *out) {
   switch (wrapping) {
   case WRAPPING_COLOURS:
-    undo_colours(text, out);
+    undo_colours(text, budget, out);
     break;
   case WRAPPING_RECORDS:
-    undo_records(text, out);
+    undo_records(text, budget, out);
     break;
   case WRAPPING_MEMBER:
-    undo_member(text, out);
+    undo_member(text, budget, out);
     break;
   case WRAPPING_CELLS:
-    undo_cells(text, out);
+    undo_cells(text, budget, out);
     break;
   case WRAPPING_QUOTES:
-    respell(text, quotes, ARRAY_SIZE(quotes), out);
+    respell(text, budget, quotes, ARRAY_SIZE(quotes), out);
     break;
   case WRAPPING_SPACES:
-    respell(text, spaces, ARRAY_SIZE(spaces), out);
+    respell(text, budget, spaces, ARRAY_SIZE(spaces), out);
     break;
   case WRAPPING_PREFIXES:
-    undo_prefixes(text, out);
+    undo_prefixes(text, budget, out);
     break;
   default:
     put(out, text.data, text.size);

@@ -4,6 +4,7 @@
 #define ASSAY_HISTORIES_FOREIGN_WRAPPING_H
 
 #include "histories/histories.h"
+#include "histories/read_budget.h"
 
 enum wrapping {
   WRAPPING_NONE,
@@ -20,6 +21,6 @@ enum wrapping {
 enum wrapping wrapping_recognise(struct text beginning);
 
 /* Appends the unwrapped UTF-8 text. Line numbers are preserved. */
-void wrapping_undo(enum wrapping wrapping, struct text text, struct bytes *out);
+void wrapping_undo(enum wrapping wrapping, struct text text, struct read_budget *budget, struct bytes *out);
 
 #endif

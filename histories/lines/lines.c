@@ -1,6 +1,7 @@
 #include "histories/lines/lines.h"
 
 #include <assert.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "histories/foreign/encoding.h"
@@ -12,9 +13,10 @@
 /* Number of bytes needed to detect the type of a file. */
 #define LOOK_SIZE ((size_t)4 << 10)
 
-int lines_open(struct line_source *source, const char *path, struct error *error) {
-  *source = (struct line_source){.name = path};
-  return packed_file_open(path, &source->file, error);
+int lines_open(struct line_source *source, const char *path, struct read_budget *budget,
+               struct error *error) {
+  *source = (struct line_source){.name = path, .budget = budget};
+  return packed_file_open_within(path, budget, &source->file, error);
 }
 
 void lines_from_memory(struct line_source *source, const char *name, const char *data, size_t size) {
@@ -27,20 +29,41 @@ void lines_close(struct line_source *source) {
   source->file = NULL;
 }
 
+/* Makes room for one more read. Unlike bytes_reserve(), it survives a file that exceeds the memory. */
+static int grow_buffer(struct line_source *source, struct error *error) {
+  struct bytes *buffer = &source->buffer;
+  if (buffer->capacity - buffer->size >= READ_SIZE)
+    return 0;
+  const size_t capacity = buffer->capacity > 0 ? 2 * buffer->capacity : READ_SIZE;
+  unsigned char *data = realloc(buffer->data, capacity);
+  if (!data)
+    return error_set(
+        error, ERR_NO_MEMORY,
+        "%s: not enough memory to load more than %zu bytes of it; raise the memory limit, or use the "
+        "JSON lines format, which is read line by line",
+        source->name, buffer->size);
+  buffer->data = data;
+  buffer->capacity = capacity;
+  return 0;
+}
+
 /* Moves the unread bytes to the front of the buffer and reads more after them. */
 static int refill(struct line_source *source, struct error *error) {
   struct bytes *buffer = &source->buffer;
   if (source->left > 0 && source->at != (const char *)buffer->data)
     memmove(buffer->data, source->at, source->left);
   buffer->size = source->left;
-  unsigned char *end = bytes_reserve(buffer, READ_SIZE);
   size_t got;
-  const int result = packed_file_read(source->file, end, READ_SIZE, &got, error);
+  int result = grow_buffer(source, error);
+  source->at = (const char *)buffer->data;
+  if (result == 0)
+    result = read_budget_check(source->budget, source->name, error);
+  if (result == 0)
+    result = packed_file_read(source->file, buffer->data + buffer->size, READ_SIZE, &got, error);
   if (result != 0)
     return result;
   source->ended = got == 0;
   buffer->size += got;
-  source->at = (const char *)buffer->data;
   source->left = buffer->size;
   return 0;
 }
@@ -55,10 +78,34 @@ int lines_look(struct line_source *source, struct error *error) {
   return result;
 }
 
+static int line_too_long(const struct line_source *source, struct error *error) {
+  return error_set(error, ERR_BAD_INPUT, "%s:%llu: the line is longer than %zu bytes: this is not a history",
+                   source->name, (unsigned long long)source->number + 1, LINE_MAX_SIZE);
+}
+
+/* Returns true if the data has the end of a line or of an operation. Other tools write a whole history on one
+ * line, so there the limit applies to each operation. */
+static bool has_boundary(const char *data, size_t size) {
+  for (const char *boundary = "\n}]\r"; *boundary; boundary++)
+    if (memchr(data, *boundary, size))
+      return true;
+  return false;
+}
+
 int lines_look_at_all(struct line_source *source, struct error *error) {
   int result = 0;
-  while (result == 0 && !source->ended && source->left <= WHOLE_MAX_SIZE)
+  size_t unbroken_from = source->left;
+  while (result == 0 && !source->ended && source->left <= WHOLE_MAX_SIZE) {
+    const size_t before = source->left;
     result = refill(source, error);
+    if (result != 0 || has_boundary(source->at + before, source->left - before)) {
+      unbroken_from = source->left;
+    } else if (source->left - unbroken_from > LINE_MAX_SIZE) {
+      for (size_t i = 0; i < unbroken_from; i++)
+        source->number += source->at[i] == '\n';
+      result = line_too_long(source, error);
+    }
+  }
   if (result == 0 && source->left > WHOLE_MAX_SIZE)
     return error_set(error, ERR_BAD_INPUT,
                      "%s: a file of more than %zu bytes must be in the JSON lines format: see "
@@ -69,11 +116,6 @@ int lines_look_at_all(struct line_source *source, struct error *error) {
 
 struct text lines_beginning(const struct line_source *source) {
   return text_make(source->at, source->left < READ_SIZE ? source->left : READ_SIZE);
-}
-
-static int line_too_long(const struct line_source *source, struct error *error) {
-  return error_set(error, ERR_BAD_INPUT, "%s:%llu: the line is longer than %zu bytes: this is not a history",
-                   source->name, (unsigned long long)source->number + 1, LINE_MAX_SIZE);
 }
 
 /* Returns an unterminated last line, with a newline added in the source's own buffer. */
@@ -95,6 +137,8 @@ static int unfinished_line(struct line_source *source, struct line_text *line) {
 
 int lines_next(struct line_source *source, struct line_text *line, struct error *error) {
   size_t searched = 0;
+  if (!source->file && read_budget_check(source->budget, source->name, error) != 0)
+    return ERR_BUDGET; /* For a file, refill() checks the budget. */
   for (;;) {
     const char *end =
         source->left > searched ? memchr(source->at + searched, '\n', source->left - searched) : NULL;
@@ -121,7 +165,8 @@ int lines_next(struct line_source *source, struct line_text *line, struct error 
 
 bool lines_split(struct line_source *source, uint64_t offset, struct line_source *rest) {
   struct line_text line = {0};
-  *rest = (struct line_source){.name = source->name, .file = packed_file_fork(source->file, offset)};
+  *rest = (struct line_source){
+      .name = source->name, .budget = source->budget, .file = packed_file_fork(source->file, offset)};
   const uint64_t held_to = packed_file_position(source->file);
   const bool found = rest->file && lines_next(rest, &line, NULL) > 0 && line.finished;
   const uint64_t cut = found ? offset + line.size + 1 : 0;

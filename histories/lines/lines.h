@@ -12,13 +12,14 @@
 #define LINE_MAX_SIZE ((size_t)64 << 20)
 
 struct line_source {
-  const char *name;         /* Used in messages; owned by the caller */
-  uint64_t number;          /* Number of the last line read, from 1 */
-  struct packed_file *file; /* NULL when reading from memory */
-  const char *at;           /* The bytes not returned yet */
-  size_t left;              /* Number of bytes at `at` */
-  struct bytes buffer;      /* The read buffer; for memory, a copy of an unterminated last line */
-  bool ended;               /* True if no more input follows the bytes at `at` */
+  const char *name;           /* Used in messages; owned by the caller */
+  uint64_t number;            /* Number of the last line read, from 1 */
+  struct packed_file *file;   /* NULL when reading from memory */
+  struct read_budget *budget; /* May be NULL */
+  const char *at;             /* The bytes not returned yet */
+  size_t left;                /* Number of bytes at `at` */
+  struct bytes buffer;        /* The read buffer; for memory, a copy of an unterminated last line */
+  bool ended;                 /* True if no more input follows the bytes at `at` */
 };
 
 /* One line, valid until the next call. `data[size]` is readable and is '\n'. */
@@ -29,7 +30,7 @@ struct line_text {
   bool padded;   /* True if SCAN_SIZE bytes after the newline are readable */
 };
 
-int lines_open(struct line_source *source, const char *path, struct error *error);
+int lines_open(struct line_source *source, const char *path, struct read_budget *budget, struct error *error);
 /* lines_look() reads ahead so that `at` shows at least the first 4 KiB of the file, without a byte order
  * mark. lines_look_at_all() reads the whole rest of the file. */
 int lines_look(struct line_source *source, struct error *error);

@@ -23,6 +23,7 @@ enum packing { PACKING_UNKNOWN, PACKING_NONE, PACKING_GZIP, PACKING_ZSTD };
 struct packed_file {
   const char *path;
   int descriptor;
+  struct read_budget *budget; /* May be NULL */
   /* Size of the file on disk; 0 if it is not a regular file and so must be read sequentially */
   uint64_t size;
   uint64_t offset;     /* File offset of the next read */
@@ -43,21 +44,28 @@ struct packed_file {
 
 /* Tries the plain name first. Compression creates the new name before it removes the old one, so one of them
  * is found. */
-static int open_either(const char *path) {
+static int open_either(const char *path, int flags) {
   char packed[PATH_MAX];
-  const int descriptor = open(path, O_RDONLY | O_CLOEXEC);
+  const int descriptor = open(path, flags);
   if (descriptor >= 0 || errno != ENOENT ||
       snprintf(packed, sizeof packed, "%s" PACKED_SUFFIX, path) >= (int)sizeof packed)
     return descriptor;
-  return open(packed, O_RDONLY | O_CLOEXEC);
+  return open(packed, flags);
 }
 
 int packed_file_open(const char *path, struct packed_file **file, struct error *error) {
-  const int descriptor = open_either(path);
+  return packed_file_open_within(path, NULL, file, error);
+}
+
+/* Without O_NONBLOCK, opening a FIFO would wait for its writer regardless of the budget. */
+int packed_file_open_within(const char *path, struct read_budget *budget, struct packed_file **file,
+                            struct error *error) {
+  const int descriptor = open_either(path, O_RDONLY | O_CLOEXEC | (budget ? O_NONBLOCK : 0));
   if (descriptor < 0)
     return error_set_errno(error, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, "cannot open %s", path);
   *file = xcalloc(1, sizeof **file);
   (*file)->path = path;
+  (*file)->budget = budget;
   (*file)->descriptor = descriptor;
   (*file)->end = UINT64_MAX;
   struct stat status;
@@ -101,6 +109,7 @@ struct packed_file *packed_file_fork(const struct packed_file *file, uint64_t be
     return NULL;
   struct packed_file *other = xcalloc(1, sizeof *other);
   other->path = file->path;
+  other->budget = file->budget;
   other->descriptor = descriptor;
   other->size = file->size;
   other->offset = other->position = other->begin = begin;
@@ -134,10 +143,14 @@ void packed_file_close(struct packed_file *file) {
 
 static int read_file(struct packed_file *file, void *data, size_t size, size_t *got, struct error *error) {
   ssize_t count;
-  do
+  do {
+    if (file->budget && file->size == 0)
+      read_budget_await(file->budget, file->descriptor);
+    if (read_budget_check(file->budget, file->path, error) != 0)
+      return ERR_BUDGET;
     count = file->size > 0 ? pread(file->descriptor, data, size, (off_t)file->offset)
                            : read(file->descriptor, data, size);
-  while (count < 0 && errno == EINTR);
+  } while (count < 0 && (errno == EINTR || errno == EAGAIN));
   if (count < 0)
     return error_set_errno(error, ERR_IO, "cannot read %s", file->path);
   file->ended = count == 0;

@@ -3,6 +3,7 @@
 #define ASSAY_HISTORIES_PACKED_PACKED_FILE_H
 
 #include "base/base.h"
+#include "histories/read_budget.h"
 
 struct packed_file;
 
@@ -12,6 +13,9 @@ struct packed_file;
 /* Opens `path`, or `path`.zst if it does not exist, so a file is found even while it is being compressed.
  * Returns ERR_NOT_FOUND or ERR_IO on failure. `path` is used in messages and must outlive the file. */
 int packed_file_open(const char *path, struct packed_file **file, struct error *error);
+/* Like packed_file_open(), but reads return ERR_BUDGET once `budget`, which may be NULL, is spent. */
+int packed_file_open_within(const char *path, struct read_budget *budget, struct packed_file **file,
+                            struct error *error);
 
 /* Reads up to `size` > 0 bytes; `got` is 0 only at the end. Returns ERR_IO on a read error, and ERR_BAD_INPUT
  * if compressed data is damaged or truncated. For a regular file, no byte is returned before its frame's
