@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/base.h"
-#include "base/reap.h"
+#include "base/process/reap.h"
 
 static const int numbers[] = {SIGINT, SIGTERM, SIGHUP};
 static struct sigaction before[ARRAY_SIZE(numbers)];

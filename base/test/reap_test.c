@@ -3,7 +3,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/reap.h"
+#include "base/process/reap.h"
 
 Test(reap, returns_the_status_of_a_child_that_exits) {
   const pid_t pid = fork();

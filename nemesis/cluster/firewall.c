@@ -17,7 +17,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#include "base/reap.h"
+#include "base/process/reap.h"
 
 #define TABLE "assay"
 #define TIMEOUT_MS 10000

@@ -22,7 +22,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "base/reap.h"
+#include "base/process/reap.h"
 #include "nemesis/cluster/tree.h"
 #include "nemesis/nemesis.h"
 

@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "base/reap.h"
+#include "base/process/reap.h"
 #include "nemesis/agent/protocol.h"
 
 #define SEND_TIMEOUT_MS 10000

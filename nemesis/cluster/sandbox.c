@@ -27,11 +27,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/reap.h"
-#include "nemesis/cluster/output_relay.h"
+#include "base/process/reap.h"
 #include "nemesis/cluster/sandbox.h"
-#include "nemesis/cluster/sandbox_init.h"
 #include "nemesis/nemesis.h"
+#include "nemesis/teardown/output_relay.h"
+#include "nemesis/teardown/sandbox_init.h"
 
 /* A SIGINT, SIGTERM or SIGHUP that arrives this soon after the first one is ignored as a duplicate.
  * timeout(1) signals the process and then its whole group, and terminals and wrappers do the same. */

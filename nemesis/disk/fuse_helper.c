@@ -11,7 +11,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "base/reap.h"
+#include "base/process/reap.h"
 
 #define ANSWER_TIMEOUT_MS 5000
 

@@ -2,8 +2,8 @@
  *
  * Some of them may wait for a dead file server while they hold their memory map or descriptor table. Only
  * files of /proc that need neither lock are read, and no link is followed. */
-#ifndef ASSAY_NEMESIS_CLUSTER_DESCENDANTS_H
-#define ASSAY_NEMESIS_CLUSTER_DESCENDANTS_H
+#ifndef ASSAY_NEMESIS_TEARDOWN_DESCENDANTS_H
+#define ASSAY_NEMESIS_TEARDOWN_DESCENDANTS_H
 
 #include <stdio.h>
 #include <sys/types.h>

@@ -1,4 +1,4 @@
-#include "nemesis/cluster/output_relay.h"
+#include "nemesis/teardown/output_relay.h"
 
 #include <fcntl.h>
 #include <limits.h>

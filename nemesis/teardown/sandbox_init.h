@@ -1,10 +1,10 @@
 /* sandbox_init.h: the work of a sandbox's first process: it supervises the body and then ends all other
  * processes. It runs no code of the system under test and touches none of its files, so it cannot get stuck
  * with them. */
-#ifndef ASSAY_NEMESIS_CLUSTER_SANDBOX_INIT_H
-#define ASSAY_NEMESIS_CLUSTER_SANDBOX_INIT_H
+#ifndef ASSAY_NEMESIS_TEARDOWN_SANDBOX_INIT_H
+#define ASSAY_NEMESIS_TEARDOWN_SANDBOX_INIT_H
 
-#include "nemesis/cluster/fuse_guard.h"
+#include "nemesis/teardown/fuse_guard.h"
 
 /* How long sandbox_init_tear_down() waits for killed processes. */
 #define TEARDOWN_TIMEOUT_NS (5 * NS_PER_S)

@@ -1,4 +1,4 @@
-#include "base/reap.h"
+#include "base/process/reap.h"
 
 #include <assert.h>
 #include <poll.h>

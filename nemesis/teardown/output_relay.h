@@ -3,8 +3,8 @@
  * The reader of a pipe, such as a CI runner, waits until every writer has closed it, and a stuck process
  * never does. The sandbox therefore writes to pipes of its own, which the caller copies to the real ones.
  * Terminals and files are passed on as they are. */
-#ifndef ASSAY_NEMESIS_CLUSTER_OUTPUT_RELAY_H
-#define ASSAY_NEMESIS_CLUSTER_OUTPUT_RELAY_H
+#ifndef ASSAY_NEMESIS_TEARDOWN_OUTPUT_RELAY_H
+#define ASSAY_NEMESIS_TEARDOWN_OUTPUT_RELAY_H
 
 #include <poll.h>
 #include <stdbool.h>

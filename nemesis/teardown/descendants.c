@@ -1,4 +1,4 @@
-#include "nemesis/cluster/descendants.h"
+#include "nemesis/teardown/descendants.h"
 
 #include <dirent.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 /* reap.h: waits for a child process with a deadline. SIGKILL does not end a process that waits in the kernel
  * for a dead disk or file server, so a plain waitpid() after it may never return. */
-#ifndef ASSAY_REAP_H
-#define ASSAY_REAP_H
+#ifndef ASSAY_PROCESS_REAP_H
+#define ASSAY_PROCESS_REAP_H
 
 #include <stdbool.h>
 #include <sys/types.h>

@@ -6,10 +6,10 @@
  *
  * A connection belongs to the sandbox if it is newer than the sandbox and appears in a mount namespace of its
  * processes without having come from the host's. No other connection is ever opened. */
-#ifndef ASSAY_NEMESIS_CLUSTER_FUSE_GUARD_H
-#define ASSAY_NEMESIS_CLUSTER_FUSE_GUARD_H
+#ifndef ASSAY_NEMESIS_TEARDOWN_FUSE_GUARD_H
+#define ASSAY_NEMESIS_TEARDOWN_FUSE_GUARD_H
 
-#include "nemesis/cluster/descendants.h"
+#include "nemesis/teardown/descendants.h"
 
 struct fuse_guard;
 

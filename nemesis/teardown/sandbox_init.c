@@ -1,4 +1,4 @@
-#include "nemesis/cluster/sandbox_init.h"
+#include "nemesis/teardown/sandbox_init.h"
 
 #include <poll.h>
 #include <signal.h>

@@ -1,4 +1,4 @@
-#include "nemesis/cluster/fuse_guard.h"
+#include "nemesis/teardown/fuse_guard.h"
 
 #include <dirent.h>
 #include <fcntl.h>
