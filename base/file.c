@@ -5,6 +5,7 @@
 #include <ftw.h>
 #include <libgen.h>
 #include <limits.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -270,6 +271,22 @@ int file_create_new(const char *path, unsigned mode) {
   if (fd >= 0 || errno != EEXIST || unlink(path) != 0)
     return fd;
   return open(path, flags, mode);
+}
+
+#define STALLED_AFTER_MS 500
+
+void file_drop_stalled_output(void) {
+  const int kept = errno;
+  for (int fd = STDOUT_FILENO; fd <= STDERR_FILENO; fd++) {
+    if (poll(&(struct pollfd){.fd = fd, .events = POLLOUT}, 1, STALLED_AFTER_MS) != 0)
+      continue;
+    const int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
+    if (null < 0)
+      break;
+    dup2(null, fd);
+    close(null);
+  }
+  errno = kept;
 }
 
 bool file_is_same(const char *path, const char *other) {

@@ -61,6 +61,10 @@ int file_create_new(const char *path, unsigned mode);
 /* Writes all the data, with a single write(2) unless the write is short. Returns 0, or -1 with errno set. */
 int file_write_all(int fd, const void *data, size_t size);
 
+/* Redirects standard output and standard error to /dev/null if they accept nothing for half a second. Call it
+ * after a stop signal, so that a stalled reader cannot block the shutdown. It is async-signal-safe. */
+void file_drop_stalled_output(void);
+
 /* Returns true if both paths exist and refer to the same file. */
 bool file_is_same(const char *path, const char *other);
 

@@ -17,6 +17,7 @@ static volatile sig_atomic_t stopped; /* number of stop signals received */
 static void on_stop(int number) {
   (void)number;
   stopped++;
+  file_drop_stalled_output();
 }
 
 void stops_catch(void) {

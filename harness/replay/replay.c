@@ -87,6 +87,13 @@ static bool was_refused(const char *run) {
   return refused;
 }
 
+/* Returns true if the run requested no fault. Its empty schedule would make the replay vacuous. */
+static bool was_faultless(const struct replayed *replayed) {
+  return json_array_size(json_object_get(replayed->schedule, "faults")) == 0 &&
+         strcmp(document_string(replayed->parameters, "nemesis", ""), "none") == 0 &&
+         !json_object_get(replayed->parameters, "told_faults");
+}
+
 int replayed_open(const struct replay_request *request, struct replayed *replayed, struct error *error) {
   *replayed = (struct replayed){0};
   int status = store_run_find(request->store, request->run, &replayed->run, error);
@@ -95,7 +102,7 @@ int replayed_open(const struct replay_request *request, struct replayed *replaye
   if (status == 0)
     status = read_parts(request->schedule, replayed, error);
   if (status == 0) {
-    replayed->keeps_faults = !request->schedule && was_refused(replayed->run);
+    replayed->keeps_faults = !request->schedule && (was_refused(replayed->run) || was_faultless(replayed));
     status = recipe_prepare(&(struct recipe_request){.program = request->program,
                                                      .run = replayed->run,
                                                      .parameters = replayed->parameters,
@@ -188,9 +195,7 @@ struct replay_settings {
 static struct words replay_words(const struct replayed *replayed, const struct replay_settings *settings,
                                  bool json) {
   const char *const further[] = {"--store", settings->request.store, json ? "--json" : NULL, NULL};
-  if (replayed->keeps_faults)
-    return replayed_words(replayed, NULL, 0, further);
-  return replayed_words(replayed, replayed->schedule_path,
+  return replayed_words(replayed, replayed->keeps_faults ? NULL : replayed->schedule_path,
                         time_needed_ns(replayed, !settings->request.schedule), further);
 }
 

@@ -15,8 +15,8 @@ struct replayed {
   json_t *schedule;    /* The contents of schedule.json, or of the file that the user named */
   char *schedule_path; /* Absolute path of that file */
   struct words flags;  /* The recorded flags that a replay uses */
-  /* True if `flags` include the original fault flags instead of a schedule. This is for a run that was
-   * refused because a fault could not be injected, and so recorded no faults. */
+  /* True if `flags` include the original fault flags instead of a schedule. This is for a run that
+   * requested no fault, or was refused because a fault could not be injected. */
   bool keeps_faults;
 };
 

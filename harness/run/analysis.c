@@ -126,7 +126,8 @@ static int analyse(const struct recorded_run *recorded) {
   char *events = path_join(recorded->run, "events.jsonl");
   char *history = path_join(recorded->run, STORE_HISTORY);
   struct error error = {0};
-  if (timeline_read(events, &analysis.timeline, &error) != 0)
+  if (timeline_read(events, &analysis.timeline, &error) != 0 &&
+      (!recorded->outcome->interrupted || file_exists(events)))
     log_warn("%s", error.message);
   write_schedule(&analysis);
   const int merged = parts_merge(recorded->run, &analysis.error);

@@ -239,8 +239,10 @@ static void on_client_line(struct child *child, const char *text) {
     client->last_refused_write_ns = document_integer(event, "last_refused_write_ns", 0);
     handle_answers(runner, json_object_get(event, "nodes"));
     send_operation_count(runner);
-    handle_written(client, document_integer(event, "written_ns", 0));
-    notify_follower(runner, client, client->written_ns);
+    const int64_t written_ns = document_integer(event, "written_ns", 0);
+    if (stats) /* "done" is not periodic: it comes after the client's programs have exited. */
+      handle_written(client, written_ns);
+    notify_follower(runner, client, written_ns);
   }
   if (strcmp(kind, "ready") == 0)
     client->ready = true;

@@ -240,6 +240,7 @@ static bool caller_wait(struct sandbox_start *start, pid_t pid, int signals) {
     if (first_signal_ns == 0) {
       first_signal_ns = time_monotonic_ns();
       kill(pid, info.ssi_signo == SIGHUP ? SIGTERM : (int)info.ssi_signo);
+      file_drop_stalled_output();
     } else if (time_monotonic_ns() - first_signal_ns >= FORCE_AFTER_NS && start->lifeline[1] >= 0) {
       close(start->lifeline[1]);
       start->lifeline[1] = -1;

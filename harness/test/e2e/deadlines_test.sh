@@ -31,13 +31,24 @@ interrupt() { # NAME EVENT FLAG...: sends SIGTERM when events.jsonl matches EVEN
 describe "$server" 'setup sleep 3600'
 interrupt starting '"event":"cluster"' --nemesis none
 describe "$server"
-interrupt running '"phase":"running"' --nemesis none --time 3600s
+interrupt running '"phase":"running"' --nemesis none --time 3600s --floor 1 --clients 4
 interrupt final 'load without faults' --nemesis none --final 600s
 FORGETS=n2 interrupt comparing 'comparing replicas' --nemesis none
 
-# The replay of the interrupted run does not last an hour either. It is too short for a pass.
-timeout -s KILL 60 "$assay" replay running/latest --store "$store" --trust >output 2>&1 </dev/null
-expect 0 '' jq -e '.interrupted == false and .history_verdict == "valid"' "$store/latest/result.json"
+# The replay of the interrupted run does not last an hour either.
+expect 0 '^Linearizable' timeout -s KILL 60 "$assay" replay running/latest --store "$store" --trust
+
+# The reader of the output stalls during the run, and the pipe is full.
+mkfifo stalled
+exec 3<>stalled
+"${run[@]}" --name stalled --nemesis none --time 3600s >stalled 2>&1 </dev/null 3>&- &
+await_text "$store/stalled/*/events.jsonl" '"phase":"running"' $!
+dd if=/dev/zero of=stalled oflag=nonblock bs=4096 count=1000 2>/dev/null
+kill -TERM $!
+wait $!
+[ $? -eq 2 ] || fail "a signal did not end a run whose output is stalled"
+exec 3>&-
+expect 0 '^valid$' jq -r .history_verdict "$store/latest/result.json"
 
 describe "trap '' TERM; $server" 'stop 600s'
 interrupt stopping 'stopping the nodes' --nemesis none --provider host
