@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "workloads/final/cold.h"
+
 #define OPERATIONS_PER_SET_DEFAULT 2000
 #define READER_EVERY 4
 /* A group leaves its working set when this many mutations in a row have failed, over at least this time. */
@@ -26,6 +28,7 @@ struct generator {
   size_t group_count;
   struct note *notes; /* One per client. */
   size_t note_count;
+  struct cold_data cold;
   uint64_t numbers;     /* Number of calls of draw_number() so far. */
   uint64_t largest_set; /* Largest number of operations of any working set. */
   unsigned unsupported; /* See struct draw. */
@@ -222,12 +225,17 @@ static size_t put_top(const struct generator *generator, size_t group, uint64_t 
   return (size_t)(at - top);
 }
 
-static void begin_set(struct generator *generator, size_t group, uint64_t number) {
-  struct working_set *set = &generator->groups[group];
+void generator_begin_set(const struct generator *generator, size_t group, uint64_t number,
+                         struct working_set *set) {
   *set = (struct working_set){.number = number, .prefix_names = generator->options.prefix_names};
   set->top_size = put_top(generator, group, number, set->top);
   if (generator->workload->begin)
     generator->workload->begin(set);
+}
+
+static void begin_set(struct generator *generator, size_t group, uint64_t number) {
+  assert(group < COLD_GROUP);
+  generator_begin_set(generator, group, number, &generator->groups[group]);
 }
 
 const struct workload *generator_workload(const struct generator *generator) {
@@ -235,7 +243,7 @@ const struct workload *generator_workload(const struct generator *generator) {
 }
 
 size_t generator_set_count(const struct generator *generator) {
-  size_t count = 0;
+  size_t count = generator->cold.set_count;
   for (size_t group = 0; group < generator->group_count; group++)
     count += generator->groups[group].number + 1;
   return count;
@@ -243,13 +251,13 @@ size_t generator_set_count(const struct generator *generator) {
 
 void generator_set_top(const struct generator *generator, size_t index, char top[PATH_CAPACITY]) {
   size_t group = 0;
-  while (index > generator->groups[group].number)
+  while (group < generator->group_count && index > generator->groups[group].number)
     index -= generator->groups[group++].number + 1;
-  put_top(generator, group, index, top);
+  put_top(generator, group < generator->group_count ? group : COLD_GROUP, index, top);
 }
 
 uint64_t generator_largest_set(const struct generator *generator) {
-  return generator->largest_set;
+  return generator->largest_set > COLD_ELEMENTS_MAX ? generator->largest_set : COLD_ELEMENTS_MAX;
 }
 
 /* One client in READER_EVERY only reads. A writing client leaves a primary that has lost its quorum as soon
@@ -316,6 +324,7 @@ static void draw_anything(struct draw *draw, const struct workload *workload) {
                         .step = -1,
                         .object = -1,
                         .other = -1,
+                        .can_write = note->can_write,
                         .values = note->values,
                         .held = note->set == draw->set->number ? note->held : 0};
   *draw->arguments = (struct arguments){.kind = OPERATION_STAT};
@@ -374,13 +383,25 @@ static void draw_against(struct draw *draw, const struct arguments *other) {
   draw_allowed(&again);
 }
 
+static struct draw draw_for(struct generator *generator, size_t client, struct working_set *set,
+                            struct arguments *arguments) {
+  return (struct draw){.generator = generator,
+                       .workload = generator->workload,
+                       .unsupported = generator->unsupported,
+                       .random = &generator->random,
+                       .set = set,
+                       .note = &generator->notes[client],
+                       .arguments = arguments,
+                       .text = &generator->text,
+                       .client = client};
+}
+
 void generator_next(struct generator *generator, size_t client, struct arguments *arguments) {
   generator_next_against(generator, client, NULL, arguments);
 }
 
 void generator_next_against(struct generator *generator, size_t client, const struct arguments *other,
                             struct arguments *arguments) {
-  const struct workload *workload = generator->workload;
   struct note *note;
   struct working_set *set = set_of(generator, client, &note);
   const bool reader = generator_only_reads(client);
@@ -390,19 +411,51 @@ void generator_next_against(struct generator *generator, size_t client, const st
   }
   if (++set->operations > generator->largest_set)
     generator->largest_set = set->operations;
-  struct draw draw = {.generator = generator,
-                      .workload = workload,
-                      .unsupported = generator->unsupported,
-                      .random = &generator->random,
-                      .set = set,
-                      .note = note,
-                      .arguments = arguments,
-                      .text = &generator->text,
-                      .client = client};
+  struct draw draw = draw_for(generator, client, set, arguments);
   if (other)
     draw_against(&draw, other);
   else
     draw_allowed(&draw);
+}
+
+/* Only a client whose writes succeed makes cold writes, so none are wasted on followers that refuse them. */
+bool generator_cold_is_due(const struct generator *generator, size_t client, int64_t now_ns) {
+  return client < generator->note_count && generator->notes[client].can_write &&
+         cold_is_due(&generator->cold, now_ns);
+}
+
+bool generator_next_cold(struct generator *generator, size_t client, int64_t now_ns,
+                         struct arguments *arguments) {
+  if (!workload_stores_data(generator->workload))
+    return false;
+  ARRAY_REACH(generator->notes, client, generator->note_count);
+  struct draw draw = draw_for(generator, client, &generator->cold.set, arguments);
+  cold_draw(&generator->cold, &draw, now_ns);
+  return true;
+}
+
+void generator_freeze_last_writes(struct generator *generator) {
+  if (!workload_overwrites(generator->workload))
+    return;
+  for (size_t group = 0; group < generator->group_count; group++) {
+    struct working_set *set = &generator->groups[group];
+    if (set->last_written < 0)
+      continue;
+    memcpy(set->frozen_key, set->keys[set->last_written], KEY_CAPACITY);
+    memcpy(set->keys[set->last_written], cold_take_key(&generator->cold, generator), KEY_CAPACITY);
+    set->versions[set->last_written] = 0;
+    set->last_written = -1;
+  }
+}
+
+void generator_leave_frozen_keys(struct generator *generator) {
+  for (size_t group = 0; group < generator->group_count; group++)
+    generator->groups[group].frozen_key[0] = '\0';
+}
+
+bool workload_is_write(const struct arguments *operation) {
+  return operation->kind == OPERATION_CALL ? !function_answers(operation->function)
+                                           : operation_is_mutation(operation->kind);
 }
 
 void generator_learn(struct generator *generator, size_t client, const struct arguments *arguments,
@@ -410,7 +463,10 @@ void generator_learn(struct generator *generator, size_t client, const struct ar
   const struct workload *workload = generator->workload;
   struct note *note;
   struct working_set *set = set_of(generator, client, &note);
-  if (note->set != set->number || note->above)
+  cold_learn(&generator->cold, note, arguments, outcome);
+  if (workload_is_write(arguments))
+    note->can_write = outcome == OUTCOME_OK;
+  if (note->cold || note->set != set->number || note->above)
     return;
   /* Do not count a failed call towards the rotation. During an outage thousands are refused, and the same
    * keys must still be in use afterwards. A lock held by another client is a normal response. */
@@ -434,7 +490,7 @@ void generator_leave_stuck_set(struct generator *generator, size_t client, const
                                enum outcome outcome, int64_t now_ns) {
   struct note *note;
   struct working_set *set = set_of(generator, client, &note);
-  if (arguments->kind == OPERATION_CALL || !operation_is_mutation(arguments->kind) ||
+  if (arguments->kind == OPERATION_CALL || !operation_is_mutation(arguments->kind) || note->cold ||
       note->set != set->number)
     return;
   if (outcome == OUTCOME_OK)

@@ -19,6 +19,7 @@
 #define OBJECTS_MAX 32
 #define PATH_CAPACITY 160
 #define KEYS_PER_SET 4
+#define KEY_CAPACITY 72
 #define NAMES_MAX 10
 
 #define BLOCKS_KEPT 16
@@ -56,7 +57,10 @@ struct working_set {
   int parents[OBJECTS_MAX];       /* For the moves workload: the believed parent of each directory. */
   struct known_block blocks[BLOCKS_KEPT];
   size_t block_count;
-  uint64_t lengths[OBJECTS_MAX]; /* Believed total length of each file's blocks. */
+  uint64_t lengths[OBJECTS_MAX];         /* Believed total length of each file's blocks. */
+  char keys[KEYS_PER_SET][KEY_CAPACITY]; /* For calls: the key of each object, as JSON. */
+  int last_written; /* The object of the last successful write, or -1 if its key has been frozen. */
+  char frozen_key[KEY_CAPACITY]; /* A former key that is still read but never written, or "". */
 };
 
 /* Per-client state about the last generated operation, used to interpret its response. */
@@ -65,6 +69,8 @@ struct note {
   int step;     /* Index of the setup step, or -1 for an ordinary operation. */
   /* The operation creates an ancestor directory of the setup step's path, not that path itself. */
   bool above;
+  bool cold;         /* The operation is a cold write (final/cold.h). */
+  bool can_write;    /* The client's last write has succeeded. */
   int object, other; /* Indexes of the workload's objects involved; -1 for none. */
   uint64_t values;   /* Number of unique values generated for this client. */
   unsigned held;     /* Bit set of the objects whose locks the client holds. */
@@ -122,12 +128,15 @@ uint64_t draw_number(struct draw *draw);
 
 const struct workload *generator_workload(const struct generator *generator);
 
-/* Returns the number of working sets that all groups have used so far. */
+/* Initializes `set` as the working set `number` of a group. */
+void generator_begin_set(const struct generator *generator, size_t group, uint64_t number,
+                         struct working_set *set);
+/* Returns the number of working sets that have been used so far, including those with cold data. */
 size_t generator_set_count(const struct generator *generator);
 /* Writes the top directory of a working set, NUL-terminated, to `top`. `index` must be less than
  * generator_set_count(). */
 void generator_set_top(const struct generator *generator, size_t index, char top[PATH_CAPACITY]);
-/* Returns the largest number of operations that any working set has received. */
+/* Returns an upper bound for the number of elements that any key has received. */
 uint64_t generator_largest_set(const struct generator *generator);
 
 /* objects.c: returns the key of an object of the set with this top directory, as JSON stored in `text`. */
@@ -139,6 +148,12 @@ const struct workload *workload_of_model(const char *model);
  * returns true if every function is unsupported. */
 int workload_function(const struct workload *workload, struct text function);
 bool workload_is_exhausted(const struct workload *workload, unsigned unsupported);
+/* Returns false for locks. */
+bool workload_stores_data(const struct workload *workload);
+/* Returns true for the models in which a write replaces the value of its key. */
+bool workload_overwrites(const struct workload *workload);
+/* Generates the model's unconditional write of a new value. */
+void draw_plain_write(struct draw *draw, int object);
 /* Updates the locks that the client holds after this response. */
 void learn_locks(struct note *note, const struct arguments *call, enum outcome outcome,
                  const struct answer *answer);

@@ -29,7 +29,8 @@ struct call_function {
 
 struct object_workload {
   struct workload workload;
-  struct call_function functions[FUNCTIONS_MAX]; /* Ends with a NULL name. */
+  bool overwrites;
+  struct call_function functions[FUNCTIONS_MAX]; /* Begins with the plain write, and ends with a NULL name. */
 };
 
 static bool can_take(const struct working_set *set, int object, enum takes takes) {
@@ -56,11 +57,20 @@ struct text object_key(const char *top, int object, struct drawn_text *text) {
   return text_make(text->path, (size_t)size);
 }
 
+static void begin_keys(struct working_set *set) {
+  set->last_written = -1;
+  for (int object = 0; object < KEYS_PER_SET; object++) {
+    struct drawn_text text;
+    const struct text key = object_key(set->top, object, &text);
+    assert(key.size < KEY_CAPACITY);
+    memcpy(set->keys[object], key.data, key.size + 1);
+  }
+}
+
 static void draw_on(struct draw *draw, int object, const char *function) {
   draw->note->object = object;
-  *draw->arguments = (struct arguments){.kind = OPERATION_CALL,
-                                        .function = text_of(function),
-                                        .key = object_key(draw->set->top, object, draw->text)};
+  *draw->arguments = (struct arguments){
+      .kind = OPERATION_CALL, .function = text_of(function), .key = text_of(draw->set->keys[object])};
 }
 
 static uint64_t draw_argument(struct draw *draw, enum takes takes, uint64_t known) {
@@ -76,11 +86,8 @@ static uint64_t draw_argument(struct draw *draw, enum takes takes, uint64_t know
   }
 }
 
-static void draw_call(struct draw *draw) {
-  const struct object_workload *objects = CONTAINER_OF(draw->workload, struct object_workload, workload);
-  const int object = (int)random_below(draw->random, KEYS_PER_SET);
+static void draw_call_of(struct draw *draw, const struct call_function *function, int object) {
   const uint64_t known = draw->set->versions[object];
-  const struct call_function *function = draw_function(draw, objects->functions, object);
   struct arguments *arguments = draw->arguments;
   struct drawn_text *text = draw->text;
   draw_on(draw, object, function->name);
@@ -91,6 +98,20 @@ static void draw_call(struct draw *draw) {
                                                                (unsigned long long)known, new)
                                                     : snprintf(text->value, sizeof text->value, "%llu", new);
   arguments->value = text_make(text->value, (size_t)size);
+}
+
+void draw_plain_write(struct draw *draw, int object) {
+  draw_call_of(draw, &CONTAINER_OF(draw->workload, struct object_workload, workload)->functions[0], object);
+}
+
+static void draw_call(struct draw *draw) {
+  const struct object_workload *objects = CONTAINER_OF(draw->workload, struct object_workload, workload);
+  const int object = (int)random_below(draw->random, KEYS_PER_SET);
+  const struct call_function *function = draw_function(draw, objects->functions, object);
+  draw_call_of(draw, function, object);
+  if (function->reads && draw->set->frozen_key[0] != '\0' &&
+      random_below(draw->random, KEYS_PER_SET + 1) == 0)
+    draw->arguments->key = text_of(draw->set->frozen_key);
 }
 
 /* Returns the last number in a value such as "[17,18]" or "18", which is the object's value after the
@@ -106,8 +127,10 @@ static uint64_t last_number(struct text value) {
 
 static void learn_call(struct working_set *set, const struct note *note, const struct arguments *arguments,
                        enum outcome outcome, const struct answer *answer) {
-  if (outcome != OUTCOME_OK)
+  if (outcome != OUTCOME_OK || !text_equal(arguments->key, text_of(set->keys[note->object])))
     return;
+  if (workload_is_write(arguments))
+    set->last_written = note->object;
   const uint64_t seen = last_number(arguments->value.data ? arguments->value : answer->value);
   if (seen != 0)
     set->versions[note->object] = seen;
@@ -136,19 +159,20 @@ void learn_locks(struct note *note, const struct arguments *call, enum outcome o
 /* -- The models ------------------------------------------------------------------------------------------ */
 
 #define OBJECTS(model, summary)                                                                              \
-  .workload = {.description = {model, summary}, .draw = draw_call, .learn = learn_call}
+  .workload = {.description = {model, summary}, .begin = begin_keys, .draw = draw_call, .learn = learn_call}
 
 static const struct object_workload objects[] = {
-    {OBJECTS("register", "write and read"),
+    {OBJECTS("register", "write and read"), .overwrites = true,
      .functions = {{"write", 50, NEW_VALUE, false}, {"read", 50, NOTHING, true}}},
-    {OBJECTS("cas-register", "write, read and compare-and-set"),
+    {OBJECTS("cas-register", "write, read and compare-and-set"), .overwrites = true,
      .functions = {{"write", 20, CHAIN_START, false},
                    {"cas", 35, KNOWN_AND_NEW, false},
                    {"read", 45, NOTHING, true}}},
-    {OBJECTS("key-value", "put, get, delete and exists"), .functions = {{"put", 40, NEW_VALUE, false},
-                                                                        {"get", 40, NOTHING, true},
-                                                                        {"delete", 10, NOTHING, false},
-                                                                        {"exists", 10, NOTHING, true}}},
+    {OBJECTS("key-value", "put, get, delete and exists"), .overwrites = true,
+     .functions = {{"put", 40, NEW_VALUE, false},
+                   {"get", 40, NOTHING, true},
+                   {"delete", 10, NOTHING, false},
+                   {"exists", 10, NOTHING, true}}},
     {OBJECTS("set", "add, contains and read"), .functions = {{"add", 50, NEW_VALUE, false},
                                                              {"contains", 40, KNOWN_VALUE, true},
                                                              {"read", 10, NOTHING, true}}},
@@ -160,7 +184,7 @@ static const struct object_workload objects[] = {
      .functions = {{"enqueue", 50, NEW_VALUE, false}, {"dequeue", 50, NOTHING, false}}},
     {OBJECTS("stack", "push and pop"),
      .functions = {{"push", 50, NEW_VALUE, false}, {"pop", 50, NOTHING, false}}},
-    {.workload = {.description = {"lock", "acquire and release"}, .draw = draw_lock},
+    {.workload = {.description = {"lock", "acquire and release"}, .begin = begin_keys, .draw = draw_lock},
      .functions = {{"acquire", 50, NOTHING, false}, {"release", 50, NOTHING, false}}},
 };
 
@@ -169,6 +193,14 @@ const struct workload *workload_of_model(const char *model) {
     if (strcmp(objects[i].workload.description.name, model) == 0)
       return &objects[i].workload;
   return NULL;
+}
+
+bool workload_stores_data(const struct workload *workload) {
+  return workload->draw != draw_lock;
+}
+
+bool workload_overwrites(const struct workload *workload) {
+  return workload->draw == draw_call && CONTAINER_OF(workload, struct object_workload, workload)->overwrites;
 }
 
 int workload_function(const struct workload *workload, struct text function) {

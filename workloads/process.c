@@ -101,19 +101,26 @@ static void end_load(struct client_process *process) {
   process_session_ended(process);
 }
 
+static void take_command(struct client_process *process, struct text command) {
+  if (text_equal(command, text_of("fault")) && !process->load_ended)
+    generator_freeze_last_writes(process->generator);
+  else if (text_equal(command, text_of("recovered")))
+    generator_leave_frozen_keys(process->generator);
+  else if (text_equal(command, text_of("read")))
+    end_load(process);
+}
+
 static void take_input(struct client_process *process, char byte) {
   if (byte != '\n') {
     if (process->input.size < INPUT_LINE_MAX)
       bytes_append_u8(&process->input, (uint8_t)byte);
     return;
   }
-  if (text_equal(text_of_bytes(&process->input), text_of("read")))
-    end_load(process);
+  take_command(process, text_of_bytes(&process->input));
   bytes_clear(&process->input);
 }
 
-/* The line "read" starts the final read, and other lines are ignored. The end of the input stops the process.
- */
+/* The end of the input stops the process. */
 static void on_standard_input(uv_poll_t *poll, int status, int events) {
   (void)events;
   char input[256];

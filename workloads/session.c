@@ -235,7 +235,9 @@ void sessions_start_due(struct client_process *process) {
   while (process->started < due && process->idle.first) {
     struct client_session *session = session_queue_pop(&process->idle);
     struct arguments drawn;
-    generator_next(process->generator, session->index, &drawn);
+    if (!generator_cold_is_due(process->generator, session->index, process->last_event_ns) ||
+        !generator_next_cold(process->generator, session->index, process->last_event_ns, &drawn))
+      generator_next(process->generator, session->index, &drawn);
     if (!session_submit(session, &drawn))
       return;
   }
@@ -259,7 +261,7 @@ static void count(struct client_process *process, enum outcome outcome, int64_t 
 
 static void count_write(struct client_process *process, const struct arguments *args,
                         const struct reply *reply, int64_t now_ns) {
-  if (args->kind == OPERATION_CALL ? function_answers(args->function) : !operation_is_mutation(args->kind))
+  if (!workload_is_write(args))
     return;
   if (reply->outcome == OUTCOME_OK) {
     process->writes_ok++;

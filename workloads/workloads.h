@@ -56,6 +56,23 @@ void generator_next(struct generator *generator, size_t client, struct arguments
 void generator_next_against(struct generator *generator, size_t client, const struct arguments *other,
                             struct arguments *arguments);
 
+/* Returns true if the client's next operation should come from generator_next_cold(). */
+bool generator_cold_is_due(const struct generator *generator, size_t client, int64_t now_ns);
+
+/* Like generator_next(), but generates a write of data that the load never touches again (final/cold.h).
+ * Returns false if the model stores no data. */
+bool generator_next_cold(struct generator *generator, size_t client, int64_t now_ns,
+                         struct arguments *arguments);
+
+/* Stops writing the key that each group wrote last, so that no later write hides its loss in a fault that has
+ * just begun or ended. Has no effect on models that do not overwrite keys. The frozen key is still read, to
+ * detect a new leader that lags, until the next one is frozen or generator_leave_frozen_keys() is called. */
+void generator_freeze_last_writes(struct generator *generator);
+void generator_leave_frozen_keys(struct generator *generator);
+
+/* Returns true for a mutation of a file system, or a call that returns no data. */
+bool workload_is_write(const struct arguments *operation);
+
 /* Reports the result of a generated operation, so that the generator can track versions and existing
  * names. */
 void generator_learn(struct generator *generator, size_t client, const struct arguments *arguments,
@@ -124,9 +141,13 @@ struct client_options {
  *   {"event": "one-node", "process": …, "node": …}   for each process number of a single-node client
  *   {"event": "duplicate-id", "message": …}          if the reference master hands out a client number twice
  *
- * The line "read" on standard input ends the load and starts the final read
- * (docs/reference/verdicts-and-results.md). That ends with {"event": "final-read", "items": …, "unread": …},
- * plus "node" and "error" if items are unread. The process then idles until it is stopped. */
+ * It accepts these lines on standard input, and ignores others:
+ *
+ *   fault       A fault has begun or ended; see generator_freeze_last_writes().
+ *   recovered   The system has recovered from the last fault.
+ *   read        Ends the load and starts the final read (docs/reference/verdicts-and-results.md). That ends
+ *               with {"event": "final-read", "items": …, "unread": …}, plus "node" and "error" if items are
+ *               unread. The process then idles until it is stopped. */
 int client_run(const struct client_options *options);
 
 #endif

@@ -17,6 +17,11 @@
 #define START_CRASHES_MAX 3
 #define CRASHES_SHOWN_MAX 5
 
+void runner_send_clients(struct runner *runner, const char *line) {
+  for (size_t i = 0; i < runner->client_count && runner->phase < DRAINING; i++)
+    child_write(&runner->clients[i].child, line);
+}
+
 /* -- Events from the nemesis ----------------------------------------------------------------------------- */
 
 static void fault_text(const json_t *event, char *out, size_t size) {
@@ -34,6 +39,8 @@ static void handle_fault(struct runner *runner, const json_t *event) {
   char text[sizeof runner->faults[0]];
   fault_text(event, text, sizeof text);
   const char *phase = document_string(event, "phase", "");
+  if (strcmp(phase, "skipped") != 0)
+    runner_send_clients(runner, "fault\n");
   runner->had_fault |= strcmp(phase, "installed") == 0;
   if (strcmp(phase, "installed") == 0 && runner->fault_count < FAULTS_SHOWN_MAX)
     memcpy(runner->faults[runner->fault_count++], text, sizeof text);

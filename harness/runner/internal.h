@@ -63,6 +63,9 @@ void runner_enter(struct runner *runner, enum run_phase phase);
 /* Enters the next phase if the current one is complete. */
 void runner_advance(struct runner *runner);
 
+/* Sends a line to every client process; see client_run(). */
+void runner_send_clients(struct runner *runner, const char *line);
+
 void runner_start_nemesis(struct runner *runner);
 
 #endif

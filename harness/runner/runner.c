@@ -255,11 +255,11 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
   case FINAL:
     runner_note(runner, json_pack("{s:s, s:b, s:b}", "event", "live", "live", true, "all_nodes_responded",
                                   recovery_requires_responses(&runner->recovery)));
+    runner_send_clients(runner, "recovered\n");
     set_deadline(runner, runner->plan->settings->final_ns);
     break;
   case READING:
-    for (size_t i = 0; i < runner->client_count; i++)
-      child_write(&runner->clients[i].child, "read\n");
+    runner_send_clients(runner, "read\n");
     set_deadline(runner, read_silence_ns(runner));
     break;
   case DRAINING:

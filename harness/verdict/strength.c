@@ -5,6 +5,7 @@
 
 #include "harness/document.h"
 #include "harness/verdict/crashes.h"
+#include "workloads/workloads.h"
 
 #define LEADER_WRITES 20 /* consecutive writes at one node that identify it as the leader */
 
@@ -21,10 +22,8 @@ static bool is_checked(const struct operation *operation) {
 }
 
 static bool is_successful_write(const struct operation *operation) {
-  const struct arguments *arguments = operation->arguments;
   return operation->outcome == OUTCOME_OK && operation->process >= 0 &&
-         (arguments->kind == OPERATION_CALL ? !function_answers(arguments->function)
-                                            : operation_is_mutation(arguments->kind));
+         workload_is_write(operation->arguments);
 }
 
 /* Returns the number of the node that was the leader when the fault was injected, or 0 if it is unknown. */

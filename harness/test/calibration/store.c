@@ -12,8 +12,8 @@
 #include "harness/test/calibration/calibration.h"
 
 #define LEASE_MS 3
-/* Number of newest keys that survive BUG=forget-old-keys. The clients use the latest four. */
-#define RECENT_KEYS 12
+/* BUG=forget-old-keys keeps the keys of this many last records, which include all keys that are in use. */
+#define RECENT_RECORDS 40
 #define FAULTY_CALL 20 /* Number of the call that triggers BUG=crash and BUG=log-error. */
 
 enum effect { EFFECT_SET = 1, EFFECT_CLEAR, EFFECT_APPEND, EFFECT_REMOVE };
@@ -21,21 +21,19 @@ enum effect { EFFECT_SET = 1, EFFECT_CLEAR, EFFECT_APPEND, EFFECT_REMOVE };
 struct object {
   uint64_t key;
   struct bytes values;
-  size_t age_rank;      /* Position in creation order, starting at 1. */
+  size_t last_record;   /* Number of the last record for this key. */
   int64_t lease_end_ns; /* On a follower, the time until which the cached `values` are valid. */
 };
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static struct hash_table objects;
+static size_t record_count;
 static bool restarted;
 static struct sockaddr_in leader;
 static _Thread_local int leader_connection = -1;
 
 static struct object *object_of(uint64_t key) {
-  struct object *object = hash_table_add(&objects, sizeof *object, key);
-  if (object->age_rank == 0)
-    object->age_rank = objects.count;
-  return object;
+  return hash_table_add(&objects, sizeof(struct object), key);
 }
 
 static size_t count_of(const struct object *object) {
@@ -60,6 +58,7 @@ static bool contains(const struct object *object, uint64_t value) {
 
 static void apply(const struct record *record) {
   struct object *object = object_of(record->key);
+  object->last_record = ++record_count;
   if (record->tag == EFFECT_SET || record->tag == EFFECT_CLEAR)
     bytes_clear(&object->values);
   if (record->tag == EFFECT_SET || record->tag == EFFECT_APPEND)
@@ -69,6 +68,15 @@ static void apply(const struct record *record) {
     object->values.size -= size;
     memmove(object->values.data + at, object->values.data + at + size, object->values.size - at);
   }
+}
+
+/* Loses the last two records of the log. The very last one may not have been acknowledged. */
+static void apply_late(const struct record *record) {
+  static struct record pending[2];
+  if (pending[0].tag != 0)
+    apply(&pending[0]);
+  pending[0] = pending[1];
+  pending[1] = *record;
 }
 
 /* ---- The leader ---- */
@@ -173,7 +181,7 @@ static void release_locks(void) {
 static void forget_old_keys(void) {
   for (size_t i = 0; i < hash_table_places(&objects); i++) {
     struct object *object = hash_table_at(&objects, sizeof *object, i);
-    if (object && object->age_rank + RECENT_KEYS <= objects.count)
+    if (object && object->last_record + RECENT_RECORDS <= record_count)
       bytes_clear(&object->values);
   }
 }
@@ -236,7 +244,7 @@ void store_main(void) {
     hang_if_restarted("follower-never-listens");
     serve(follow, leave_leader);
   }
-  restarted = storage_open(apply);
+  restarted = storage_open(has_bug("forget-last-write") ? apply_late : apply);
   if (has_bug("forget-old-keys"))
     forget_old_keys();
   serve(lead, release_locks);

@@ -1,0 +1,80 @@
+/* cold.c: see cold.h. */
+#include "workloads/final/cold.h"
+
+/* A cold write is due after this many successful operations and this much time. The time bounds the size of
+ * the final read for a fast system. A slow load gives cold writes a larger share. */
+static const struct {
+  uint64_t successes;
+  int64_t interval_ns;
+} paces[] = {{12, 25 * NS_PER_MS}, {4, 250 * NS_PER_MS}};
+
+/* Keys of sets and queues receive several elements, because a broker may create a replicated log for each
+ * key. Each key gets this many more than the previous one, so that a slow load completes some keys too. */
+#define ELEMENTS_STEP 4
+
+bool cold_is_due(const struct cold_data *cold, int64_t now_ns) {
+  for (size_t i = 0; i < ARRAY_SIZE(paces); i++)
+    if (cold->successes >= paces[i].successes && now_ns - cold->written_ns >= paces[i].interval_ns)
+      return true;
+  return false;
+}
+
+static void begin_cold_set(struct cold_data *cold, const struct generator *generator) {
+  generator_begin_set(generator, COLD_GROUP, cold->set_count++, &cold->set);
+  cold->step = 0;
+}
+
+const char *cold_take_key(struct cold_data *cold, const struct generator *generator) {
+  if (cold->set_count == 0 || cold->step == KEYS_PER_SET)
+    begin_cold_set(cold, generator);
+  return cold->set.keys[cold->step++];
+}
+
+static void draw_cold_call(struct cold_data *cold, struct draw *draw) {
+  if (cold->elements_left == 0) {
+    cold_take_key(cold, draw->generator);
+    if (cold->elements_per_key < COLD_ELEMENTS_MAX)
+      cold->elements_per_key += ELEMENTS_STEP;
+    cold->elements_left = workload_overwrites(draw->workload) ? 1 : cold->elements_per_key;
+  }
+  cold->elements_left--;
+  draw_plain_write(draw, (int)cold->step - 1);
+}
+
+/* Step 0 creates the set's directory. Steps 1, 3, … create a file in it, and steps 2, 4, … set its value. */
+static void draw_cold_file(struct cold_data *cold, struct draw *draw) {
+  const char *const *files = draw->workload->files;
+  assert(!files[NAMES_MAX - 1]);
+  if (cold->step > 0 && cold->step % 2 == 0 && !cold->can_set)
+    cold->step++;
+  if (cold->step == 0 || !files[(cold->step - 1) / 2])
+    begin_cold_set(cold, draw->generator);
+  const size_t step = cold->step++;
+  *draw->arguments = (struct arguments){.kind = OPERATION_MKDIR};
+  draw_path(draw, step == 0 ? NULL : files[(step - 1) / 2]);
+  if (step > 0)
+    draw->arguments->kind = step % 2 == 1 ? OPERATION_CREATE : OPERATION_SET;
+  if (draw->arguments->kind == OPERATION_SET)
+    draw_value(draw);
+}
+
+void cold_draw(struct cold_data *cold, struct draw *draw, int64_t now_ns) {
+  assert(draw->set == &cold->set);
+  cold->successes = 0;
+  cold->written_ns = now_ns;
+  draw->note->cold = true;
+  if (draw->workload->setup_count == 0)
+    draw_cold_call(cold, draw);
+  else
+    draw_cold_file(cold, draw);
+}
+
+void cold_learn(struct cold_data *cold, const struct note *note, const struct arguments *arguments,
+                enum outcome outcome) {
+  if (outcome == OUTCOME_OK) {
+    cold->successes++;
+    cold->can_set |= arguments->kind == OPERATION_SET;
+  } else if (note->cold && arguments->kind != OPERATION_CALL) {
+    cold->step = 0; /* The remaining steps depend on this one. */
+  }
+}

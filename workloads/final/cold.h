@@ -1,0 +1,37 @@
+/* cold.h: generates data that the load writes once and only the final read looks at.
+ *
+ * The load overwrites its working sets so often that it would hide the loss of old data. Cold writes go to
+ * the sets of a separate group, with the same functions and the same form of keys and paths. They are spread
+ * over the whole load, so every fault finds both old and recent ones. */
+#ifndef ASSAY_WORKLOADS_FINAL_COLD_H
+#define ASSAY_WORKLOADS_FINAL_COLD_H
+
+#include "workloads/generator.h"
+
+#define COLD_GROUP 999       /* Higher than the group of any client. */
+#define COLD_ELEMENTS_MAX 64 /* Maximum number of elements in one key of a set, queue or stack. */
+
+/* All zero is the initial state. */
+struct cold_data {
+  struct working_set set; /* The set that receives the cold writes. */
+  uint64_t set_count;
+  size_t step; /* Number of keys taken from `set`, or of file system operations on it. */
+  uint64_t elements_per_key, elements_left;
+  bool can_set;       /* A `set` of a file's value has succeeded, so the client supports it. */
+  uint64_t successes; /* Number of successful operations since the last cold write. */
+  int64_t written_ns;
+};
+
+bool cold_is_due(const struct cold_data *cold, int64_t now_ns);
+
+/* Generates the next cold write. `draw->set` must be `&cold->set`. */
+void cold_draw(struct cold_data *cold, struct draw *draw, int64_t now_ns);
+
+/* Records the outcome of any operation of the load. `note` is that of its client. */
+void cold_learn(struct cold_data *cold, const struct note *note, const struct arguments *arguments,
+                enum outcome outcome);
+
+/* Returns an unused key that the final read will cover. It is valid until the next call on `cold`. */
+const char *cold_take_key(struct cold_data *cold, const struct generator *generator);
+
+#endif

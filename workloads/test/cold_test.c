@@ -1,0 +1,150 @@
+/* Checks that a load at any rate leaves data that is never written again, and that the final read covers it.
+ */
+#include <criterion/criterion.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "workloads/final/plan.h"
+#include "workloads/test/file_system.h"
+
+#define OPERATIONS 1200
+#define CLIENTS 6
+
+struct load {
+  struct generator *generator;
+  struct read_plan *plan;
+  struct file_system *files;
+  struct executed {
+    char name[PATH_CAPACITY];
+    bool wrote, cold, read_finally;
+  } log[OPERATIONS];
+  size_t count;
+};
+
+static struct load *load_new(const char *model, const char *workload, uint64_t seed) {
+  struct load *load = xcalloc(1, sizeof *load);
+  const struct generator_options options = {.model = model, .workload = workload, .seed = seed};
+  cr_assert_eq(generator_new(&options, &load->generator, NULL), 0);
+  load->plan = read_plan_new(load->generator);
+  load->files = file_system_new();
+  return load;
+}
+
+static void load_free(struct load *load) {
+  file_system_free(load->files);
+  read_plan_free(load->plan);
+  generator_free(load->generator);
+  free(load);
+}
+
+static struct text name_of(const struct arguments *arguments) {
+  if (arguments->kind == OPERATION_CALL)
+    return arguments->key;
+  return arguments->path.data ? arguments->path : text_of("");
+}
+
+static enum outcome execute(struct load *load, const struct arguments *arguments, struct answer *answer) {
+  *answer = (struct answer){.code = ANSWER_OK};
+  if (arguments->kind != OPERATION_CALL)
+    file_system_execute(load->files, arguments, workload_is_write(arguments) ? load->count + 1 : 0, answer);
+  return answer->code == ANSWER_OK ? OUTCOME_OK : OUTCOME_FAIL;
+}
+
+static void run_until(struct load *load, size_t count, int64_t rate) {
+  for (; load->count < count; load->count++) {
+    const size_t client = load->count % CLIENTS;
+    const int64_t now_ns = NS_PER_S + (int64_t)load->count * NS_PER_S / rate;
+    struct executed *executed = &load->log[load->count];
+    struct arguments arguments;
+    struct answer answer;
+    executed->cold = generator_cold_is_due(load->generator, client, now_ns) &&
+                     generator_next_cold(load->generator, client, now_ns, &arguments);
+    if (!executed->cold)
+      generator_next(load->generator, client, &arguments);
+    const enum outcome outcome = execute(load, &arguments, &answer);
+    const struct text name = name_of(&arguments);
+    memcpy(executed->name, name.data, name.size);
+    executed->wrote = workload_is_write(&arguments) && outcome == OUTCOME_OK;
+    read_plan_learn(load->plan, &arguments, outcome, &answer);
+    generator_learn(load->generator, client, &arguments, outcome, &answer);
+  }
+}
+
+static void read_finally(struct load *load) {
+  struct reading reading = {0};
+  for (size_t item = read_plan_finish(load->plan); item-- > 0;) {
+    reading_begin(&reading, load->plan, item);
+    for (enum reading_state state = READING_CONTINUES; state == READING_CONTINUES;) {
+      const struct arguments arguments = reading_next(&reading);
+      struct answer answer;
+      for (size_t i = 0; i < load->count; i++)
+        load->log[i].read_finally |= text_equal(name_of(&arguments), text_of(load->log[i].name));
+      const enum outcome outcome = execute(load, &arguments, &answer);
+      state = reading_learn(&reading, outcome, &answer);
+    }
+  }
+  reading_free(&reading);
+}
+
+/* `writes_max` is the number of writes that one cold key or path may receive. */
+static void expect_cold_data(const char *model, const char *workload, size_t writes_max) {
+  for (int64_t rate = 3; rate <= 3000; rate *= 10) {
+    struct load *load = load_new(model, workload, (uint64_t)rate);
+    run_until(load, OPERATIONS, rate);
+    read_finally(load);
+    size_t last = 0, count = 0;
+    for (size_t i = 0; i < OPERATIONS; i++) {
+      const struct executed *executed = &load->log[i];
+      cr_assert_lt(i - last, 100 + (size_t)rate / 40, "%s has no cold write before %zu",
+                   model ? model : workload, i);
+      if (!executed->cold)
+        continue;
+      size_t uses = 0;
+      for (size_t k = 0; k < OPERATIONS; k++)
+        uses += strcmp(load->log[k].name, executed->name) == 0 ? (load->log[k].cold ? 1 : OPERATIONS) : 0;
+      cr_assert(executed->wrote && executed->read_finally && uses <= writes_max, "%s", executed->name);
+      last = i;
+      count++;
+    }
+    cr_expect_leq(count, rate < 100 ? OPERATIONS / 4 : OPERATIONS / 12);
+    load_free(load);
+  }
+}
+
+static const char *const registers[] = {"register", "cas-register", "key-value"};
+
+Test(cold, every_load_keeps_leaving_data_for_the_final_read) {
+  static const char *const collections[] = {"set", "queue", "unordered-queue", "at-least-once-queue",
+                                            "stack"};
+  for (size_t i = 0; i < ARRAY_SIZE(registers); i++)
+    expect_cold_data(registers[i], NULL, 1);
+  for (size_t i = 0; i < ARRAY_SIZE(collections); i++)
+    expect_cold_data(collections[i], NULL, 64);
+  for (const struct workload_description *workload = workload_list(); workload->name; workload++)
+    expect_cold_data(NULL, workload->name, 2);
+}
+
+Test(cold, the_last_write_before_a_fault_is_still_read_but_never_overwritten) {
+  enum { BETWEEN_FAULTS = 200 };
+  for (uint64_t seed = 0; seed < 12; seed++) {
+    struct load *load = load_new(registers[seed % ARRAY_SIZE(registers)], NULL, seed);
+    while (load->count < OPERATIONS) {
+      run_until(load, load->count + BETWEEN_FAULTS, 300);
+      generator_freeze_last_writes(load->generator);
+    }
+    read_finally(load);
+    for (size_t fault = BETWEEN_FAULTS; fault < OPERATIONS; fault += BETWEEN_FAULTS) {
+      const struct executed *last = &load->log[fault - 1];
+      while (!last->wrote || last->cold)
+        last--;
+      size_t reads = 0;
+      for (size_t i = fault; i < OPERATIONS; i++) {
+        const bool same = strcmp(load->log[i].name, last->name) == 0;
+        cr_assert(!same || !load->log[i].wrote, "%s is overwritten", last->name);
+        reads += same;
+      }
+      cr_assert(reads > 0 && last->read_finally, "%s", last->name);
+    }
+    load_free(load);
+  }
+}
