@@ -1,8 +1,9 @@
 # The reference master's description is embedded, because the programs are copied to other machines without any data files.
 assay_embed(assay/system system_text_of_assay own)
-add_library(assay-systems STATIC description.c command.c needs.c roles.c ${own})
+add_library(assay-systems STATIC description.c command.c lines.c needs.c roles.c values.c ${own})
 target_link_libraries(assay-systems PUBLIC assay-base)
 assay_test(systems-description test/description_test.c LINK assay-systems)
+assay_test(systems-habits test/habits_test.c LINK assay-systems)
 add_subdirectory(clients)
 assay_script_test(systems-maelstrom COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/maelstrom_test.sh LABELS e2e TIMEOUT 600)
 foreach(name consul dqlite etcd galera mongodb nats patroni rabbitmq redis zookeeper)

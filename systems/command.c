@@ -88,8 +88,10 @@ static const char *find_value(const struct words *variables, const char *name, s
   return NULL;
 }
 
-/* Appends `peer` with $NAME and ${NAME} replaced by the values of a node. */
-static void append_peer(struct bytes *out, const struct system_start *start, size_t node, const char *peer) {
+/* Appends `peer` with $NAME and ${NAME} replaced by the values of a node. Other variables remain, and their
+ * names are added to `unknown` unless it is NULL. */
+static void append_peer(struct bytes *out, const struct system_start *start, size_t node, const char *peer,
+                        struct words *unknown) {
   struct words variables = {0};
   add_identity(&variables, start, node);
   for (const char *at = peer; *at;) {
@@ -104,10 +106,23 @@ static void append_peer(struct bytes *out, const struct system_start *start, siz
       bytes_append_format(out, "%s", value);
       at = name + size + braced;
     } else {
+      if (unknown && size > 0)
+        words_add(unknown, "%.*s", (int)size, name);
       bytes_append_u8(out, (uint8_t)*at++);
     }
   }
   words_free(&variables);
+}
+
+struct words system_unknown_peer_variables(const struct system_role *role) {
+  const struct system_description system = {.roles = {*role}, .role_count = 1, .nodes = role->nodes};
+  const struct system_node node = {.name = "", .host = "", .data = ""};
+  const struct system_start start = {.system = &system, .nodes = &node, .initial_members = 1};
+  struct words unknown = {0};
+  struct bytes entry = {0};
+  append_peer(&entry, &start, 0, role->peer, &unknown);
+  bytes_free(&entry);
+  return unknown;
 }
 
 /* Adds a variable such as "PEERS=n1:7300 n2:7300" for the nodes of `range` other than `except`. */
@@ -119,7 +134,7 @@ static void add_peers(struct words *variables, const char *name, const struct sy
       continue;
     if (peers.size > 0)
       bytes_append_format(&peers, "%s", role->between);
-    append_peer(&peers, start, node, role->peer);
+    append_peer(&peers, start, node, role->peer, NULL);
   }
   words_add(variables, "%s=%.*s", name, (int)peers.size, peers.size > 0 ? (const char *)peers.data : "");
   bytes_free(&peers);

@@ -1,7 +1,6 @@
-/* description.c: parses the file `system` of a folder.
+/* description.c: loads the file `system` of a folder, and checks its keys and values.
  *
- * The file is written by hand, so the parser accepts a byte order mark, any line endings and blank lines.
- * Errors give the line number and, if possible, a suggestion. */
+ * syntax.h splits the text. Errors give the line number and, if possible, a suggestion. */
 #include "systems/description.h"
 
 #include <ctype.h>
@@ -11,58 +10,78 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "systems/syntax.h"
+
 #define KEYS_MAX 40
 #define ROLE_NAME_MAX 24
 #define ROLE_KEYS 6
 #define BUILTIN_CLIENTS 64
 
 struct reading {
-  const char *path;
-  struct flag keys[KEYS_MAX]; /* keys are parsed with the command-line flag code */
-  size_t key_count;
+  struct description_source source;
+  struct description_key keys[KEYS_MAX];
+  int last_line;      /* where a missing key is reported */
   int line[KEYS_MAX]; /* line of each key; 0 if not seen yet */
   char *disk, *questions, *processes, *variables, *tmp, *user, *environment, *needs, *external, *role,
       *client_roles;
   struct system_description *system;
-  int role_line[SYSTEM_NODES_MAX]; /* the line of each `role` */
-  struct error *error;
+  int role_line[SYSTEM_NODES_MAX];     /* the line of each `role` */
+  int peer_line[SYSTEM_NODES_MAX + 1]; /* the line of `peer` before the first role, and in each role */
 };
 
 static void name_keys(struct reading *reading, struct system_description *system) {
-  const struct flag keys[] = {
+  const struct description_key keys[] = {
       /* The first ROLE_KEYS keys belong to a role; begin_role() redirects them in this order. */
-      {"start", FLAG_STRING, &system->start, NULL, NULL, 0, 0},
-      {"bootstrap", FLAG_STRING, &system->bootstrap, NULL, NULL, 0, 0},
-      {"join", FLAG_STRING, &system->join, NULL, NULL, 0, 0},
-      {"peer", FLAG_STRING, &system->peer, NULL, NULL, 0, 0},
-      {"between", FLAG_STRING, &system->between, NULL, NULL, 0, 0},
-      {"nodes", FLAG_INT, &system->nodes, NULL, NULL, 1, SYSTEM_NODES_MAX},
-      {"client", FLAG_STRING, &system->client, NULL, NULL, 0, 0},
-      {"model", FLAG_STRING, &system->model, NULL, NULL, 0, 0},
-      {"setup", FLAG_STRING, &system->setup, NULL, NULL, 0, 0},
-      {"snapshots", FLAG_STRING, &system->snapshots, NULL, NULL, 0, 0},
-      {"clients", FLAG_INT, &system->clients, NULL, NULL, 1, 4096},
-      {"stop", FLAG_DURATION, &system->stop_ns, NULL, NULL, 1e6, 600e9},
-      {"room", FLAG_SIZE, &system->room, NULL, NULL, 0, 1e12},
-      {"setup-time", FLAG_DURATION, &system->setup_ns, NULL, NULL, 1e9, 3600e9},
-      {"time-scale", FLAG_DOUBLE, &system->time_scale, NULL, NULL, 0.1, TIME_SCALE_MAX},
-      {"faults", FLAG_STRING, &system->faults, NULL, NULL, 0, 0},
-      {"corrupt", FLAG_STRING, &system->corrupt, NULL, NULL, 0, 0},
-      {"log-errors", FLAG_STRING, &system->log_errors, NULL, NULL, 0, 0},
-      {"disk", FLAG_STRING, &reading->disk, NULL, NULL, 0, 0},
-      {"processes", FLAG_STRING, &reading->processes, NULL, NULL, 0, 0},
-      {"questions", FLAG_STRING, &reading->questions, NULL, NULL, 0, 0},
-      {"variables", FLAG_STRING, &reading->variables, NULL, NULL, 0, 0},
-      {"tmp", FLAG_STRING, &reading->tmp, NULL, NULL, 0, 0},
-      {"user", FLAG_STRING, &reading->user, NULL, NULL, 0, 0},
-      {"environment", FLAG_STRING, &reading->environment, NULL, NULL, 0, 0},
-      {"needs", FLAG_STRING, &reading->needs, NULL, NULL, 0, 0},
-      {"external", FLAG_STRING, &reading->external, NULL, NULL, 0, 0},
-      {"role", FLAG_STRING, &reading->role, NULL, NULL, 0, 0},
-      {"client-roles", FLAG_STRING, &reading->client_roles, NULL, NULL, 0, 0},
+      {{"start", FLAG_STRING, &system->start, NULL, NULL, 0, 0}, .syntax = VALUE_COMMAND, .per_role = true},
+      {{"bootstrap", FLAG_STRING, &system->bootstrap, NULL, NULL, 0, 0},
+       .syntax = VALUE_COMMAND,
+       .per_role = true},
+      {{"join", FLAG_STRING, &system->join, NULL, NULL, 0, 0}, .syntax = VALUE_COMMAND, .per_role = true},
+      {{"peer", FLAG_STRING, &system->peer, NULL, NULL, 0, 0}, .syntax = VALUE_TEMPLATE, .per_role = true},
+      {{"between", FLAG_STRING, &system->between, NULL, NULL, 0, 0},
+       .syntax = VALUE_SEPARATOR,
+       .per_role = true},
+      {{"nodes", FLAG_INT, &system->nodes, NULL, NULL, 1, SYSTEM_NODES_MAX},
+       .syntax = VALUE_NUMBER,
+       .per_role = true},
+      {{"client", FLAG_STRING, &system->client, NULL, NULL, 0, 0}, .syntax = VALUE_COMMAND},
+      {{"model", FLAG_STRING, &system->model, NULL, NULL, 0, 0}, .syntax = VALUE_WORD},
+      {{"setup", FLAG_STRING, &system->setup, NULL, NULL, 0, 0}, .syntax = VALUE_COMMAND},
+      {{"snapshots", FLAG_STRING, &system->snapshots, NULL, NULL, 0, 0}, .syntax = VALUE_FLAGS},
+      {{"clients", FLAG_INT, &system->clients, NULL, NULL, 1, 4096}, .syntax = VALUE_NUMBER},
+      {{"stop", FLAG_DURATION, &system->stop_ns, NULL, NULL, 1e6, 600e9}, .syntax = VALUE_NUMBER},
+      {{"room", FLAG_SIZE, &system->room, NULL, NULL, 0, 1e12}, .syntax = VALUE_NUMBER},
+      {{"setup-time", FLAG_DURATION, &system->setup_ns, NULL, NULL, 1e9, 3600e9}, .syntax = VALUE_NUMBER},
+      {{"time-scale", FLAG_DOUBLE, &system->time_scale, NULL, NULL, 0.1, TIME_SCALE_MAX},
+       .syntax = VALUE_NUMBER},
+      {{"faults", FLAG_STRING, &system->faults, NULL, NULL, 0, 0}, .syntax = VALUE_LIST},
+      {{"corrupt", FLAG_STRING, &system->corrupt, NULL, NULL, 0, 0}, .syntax = VALUE_GLOBS},
+      {{"log-errors", FLAG_STRING, &system->log_errors, NULL, NULL, 0, 0}, .syntax = VALUE_PATTERN},
+      {{"disk", FLAG_STRING, &reading->disk, NULL, NULL, 0, 0},
+       .syntax = VALUE_WORD,
+       .choices = {"journal", "posix"}},
+      {{"processes", FLAG_STRING, &reading->processes, NULL, NULL, 0, 0},
+       .syntax = VALUE_WORD,
+       .choices = {"tree", "one"}},
+      {{"questions", FLAG_STRING, &reading->questions, NULL, NULL, 0, 0}, .syntax = VALUE_LIST},
+      {{"variables", FLAG_STRING, &reading->variables, NULL, NULL, 0, 0}, .syntax = VALUE_LIST},
+      {{"tmp", FLAG_STRING, &reading->tmp, NULL, NULL, 0, 0},
+       .syntax = VALUE_WORD,
+       .choices = {"private", "shared"}},
+      {{"user", FLAG_STRING, &reading->user, NULL, NULL, 0, 0},
+       .syntax = VALUE_WORD,
+       .choices = {"root", "unprivileged"}},
+      {{"environment", FLAG_STRING, &reading->environment, NULL, NULL, 0, 0},
+       .syntax = VALUE_WORD,
+       .choices = {"all", "prefixed"}},
+      {{"needs", FLAG_STRING, &reading->needs, NULL, NULL, 0, 0}, .syntax = VALUE_LIST},
+      {{"external", FLAG_STRING, &reading->external, NULL, NULL, 0, 0}, .syntax = VALUE_LIST},
+      {{"role", FLAG_STRING, &reading->role, NULL, NULL, 0, 0}, .syntax = VALUE_WORD},
+      {{"client-roles", FLAG_STRING, &reading->client_roles, NULL, NULL, 0, 0}, .syntax = VALUE_LIST},
   };
   memcpy(reading->keys, keys, sizeof keys);
-  reading->key_count = ARRAY_SIZE(keys);
+  reading->source.keys = reading->keys;
+  reading->source.key_count = ARRAY_SIZE(keys);
 }
 
 /* Returns the words as "a, b or c". The caller frees the result. */
@@ -78,14 +97,13 @@ static char *list_words(const char *const *words, size_t count) {
 
 /* Returns the line of a key, or 0 if the file does not have it. */
 static int line_of(const struct reading *reading, const char *key) {
-  for (size_t i = 0; i < reading->key_count; i++)
-    if (strcmp(reading->keys[i].name, key) == 0)
+  for (size_t i = 0; i < reading->source.key_count; i++)
+    if (strcmp(reading->keys[i].flag.name, key) == 0)
       return reading->line[i];
   return 0;
 }
 
-#define REFUSE(reading, line, format, ...)                                                                   \
-  error_set((reading)->error, ERR_BAD_INPUT, "%s:%d: " format, (reading)->path, line, ##__VA_ARGS__)
+#define REFUSE(reading, ...) SOURCE_REFUSE(&(reading)->source, __VA_ARGS__)
 
 /* Splits at blanks; `text` may be NULL. */
 static void split_words(const char *text, struct words *words) {
@@ -133,7 +151,8 @@ static int begin_role(struct reading *reading, const char *name, int line) {
   void *const targets[ROLE_KEYS] = {&role->start, &role->bootstrap, &role->join,
                                     &role->peer,  &role->between,   &role->nodes};
   for (size_t i = 0; i < ROLE_KEYS; i++) {
-    reading->keys[i].target = targets[i];
+    assert(reading->keys[i].per_role);
+    reading->keys[i].flag.target = targets[i];
     reading->line[i] = 0;
   }
   return 0;
@@ -166,6 +185,34 @@ static int order_roles(const struct reading *reading, struct system_description 
   return status;
 }
 
+/* Returns true if the node itself may expand a variable that remains in PEERS. */
+static bool node_may_expand(const struct system_description *system, const struct system_role *role,
+                            const char *name) {
+  for (size_t i = 0; i < system->variables.count; i++)
+    if (strcmp(system->variables.items[i], name) == 0)
+      return true;
+  return !role->start || description_matches(role->start, "eval |envsubst|sh -c \"");
+}
+
+static int check_peer(const struct reading *reading, size_t index) {
+  const struct system_role *role = &reading->system->roles[index];
+  const int line = reading->peer_line[index + 1] ? reading->peer_line[index + 1] : reading->peer_line[0];
+  if (!strchr(role->peer, '$') && description_matches(role->peer, "HOST|[{<%]host"))
+    return REFUSE(reading, line,
+                  "peer has no variable, so it is the same for all nodes: write variables as in $HOST:$PORT");
+  struct words unknown = system_unknown_peer_variables(role);
+  int status = 0;
+  for (size_t i = 0; i < unknown.count && status == 0; i++)
+    if (!node_may_expand(reading->system, role, unknown.items[i]))
+      status = REFUSE(
+          reading, line,
+          "peer cannot use $%.60s: it has NAME, ID, HOST, PORT, PEER_PORT, EXTRA_PORT, DATA and, with roles, ROLE "
+          "and ROLE_ID. If the node expands the variable itself, list it in variables",
+          unknown.items[i]);
+  words_free(&unknown);
+  return status;
+}
+
 /* Gives each role the keys that it inherits. A description without roles gets one that has no name. */
 static int complete_roles(const struct reading *reading, struct system_description *system) {
   if (system->role_count == 0)
@@ -181,6 +228,8 @@ static int complete_roles(const struct reading *reading, struct system_descripti
     system->nodes += role->nodes;
     if (role->name && !role->start)
       return REFUSE(reading, reading->role_line[i], "the role %s has no start command", role->name);
+    if (check_peer(reading, i) != 0)
+      return ERR_BAD_INPUT;
     if (system->nodes > SYSTEM_NODES_MAX)
       return REFUSE(reading, reading->role_line[i], "the role %s makes %d nodes; a cluster has at most %d",
                     role->name, (int)system->nodes, SYSTEM_NODES_MAX);
@@ -188,102 +237,49 @@ static int complete_roles(const struct reading *reading, struct system_descripti
   return order_roles(reading, system);
 }
 
-/* ---- Lines ---- */
+/* ---- Keys ---- */
 
 static int refuse_key(const struct reading *reading, const char *name, int line) {
   const char *names[KEYS_MAX];
   struct name_guess guess = {.given = name};
-  for (size_t i = 0; i < reading->key_count; i++) {
-    names[i] = reading->keys[i].name;
+  for (size_t i = 0; i < reading->source.key_count; i++) {
+    names[i] = reading->keys[i].flag.name;
     name_guess_try(&guess, names[i]);
   }
-  char *known = list_words(names, reading->key_count);
+  char *known = list_words(names, reading->source.key_count);
   if (guess.nearest)
-    error_set(reading->error, ERR_BAD_INPUT, "%s:%d: unknown key '%.60s'; did you mean '%s'?", reading->path,
-              line, name, guess.nearest);
+    REFUSE(reading, line, "unknown key '%.60s'; did you mean '%s'?", name, guess.nearest);
   else
-    error_set(reading->error, ERR_BAD_INPUT, "%s:%d: unknown key '%.60s': a line must begin with %s",
-              reading->path, line, name, known);
+    REFUSE(reading, line, "unknown key '%.60s': a line must begin with %s", name, known);
   free(known);
   return ERR_BAD_INPUT;
 }
 
-/* Parses one key and its value. */
-static int take(struct reading *reading, char *text, int line) {
+/* Stores the value of one key. */
+static int take(void *context, const struct description_key *key, const char *value, int line) {
+  struct reading *reading = context;
   struct error why = {0};
-  char *value = text + strcspn(text, " \t");
-  if (*value != '\0')
-    *value++ = '\0';
-  value += strspn(value, " \t");
-  size_t i = 0;
-  while (i < reading->key_count && strcmp(reading->keys[i].name, text) != 0)
-    i++;
-  if (i == reading->key_count)
-    return refuse_key(reading, text, line);
-  if (reading->line[i] != 0)
-    return error_set(reading->error, ERR_BAD_INPUT, "%s:%d: duplicate key %s, first given in line %d",
-                     reading->path, line, text, reading->line[i]);
+  if (!key)
+    return refuse_key(reading, value, line);
+  const char *name = key->flag.name;
+  int *seen = &reading->line[key - reading->keys];
+  if (*seen != 0)
+    return REFUSE(reading, line, "duplicate key %s, first given in line %d", name, *seen);
   if (*value == '\0')
-    return error_set(reading->error, ERR_BAD_INPUT, "%s:%d: %s has no value", reading->path, line, text);
-  if (strcmp(text, "role") == 0)
+    return REFUSE(reading, line, "%s has no value", name);
+  if (strcmp(name, "role") == 0)
     return begin_role(reading, value, line);
-  reading->line[i] = line;
-  if (flag_assign(&reading->keys[i], value, &why) != 0)
-    return error_set(reading->error, ERR_BAD_INPUT, "%s:%d: %s", reading->path, line,
-                     why.message + strlen("--"));
-  if (reading->keys[i].kind == FLAG_STRING)
-    *(char **)reading->keys[i].target = xstrdup(value);
+  if (strcmp(name, "peer") == 0)
+    reading->peer_line[reading->system->role_count] = line;
+  *seen = line;
+  if (key->choices[0] && strcmp(value, key->choices[0]) != 0 && strcmp(value, key->choices[1]) != 0)
+    return REFUSE(reading, line, "%s must be %s or %s, not '%.60s'", name, key->choices[0], key->choices[1],
+                  value);
+  if (flag_assign(&key->flag, value, &why) != 0)
+    return REFUSE(reading, line, "%s", why.message + strlen("--"));
+  if (key->flag.kind == FLAG_STRING)
+    *(char **)key->flag.target = xstrdup(value);
   return 0;
-}
-
-/* Returns the next line in `*line`, without trailing whitespace. Returns false at the end of the text. */
-static bool next_line(char **rest, char **line) {
-  if (**rest == '\0')
-    return false;
-  *line = *rest;
-  char *end = *rest + strcspn(*rest, "\r\n");
-  *rest = end + (end[0] == '\r' && end[1] == '\n') + (*end != '\0');
-  *end = '\0';
-  while (end > *line && isspace((unsigned char)end[-1]))
-    *--end = '\0';
-  return true;
-}
-
-/* Parses a key and value that were joined from one or more lines. */
-static int take_gathered(struct reading *reading, struct bytes *gathered, int line) {
-  if (gathered->size == 0)
-    return 0;
-  bytes_append_u8(gathered, 0);
-  const int status = take(reading, (char *)gathered->data, line);
-  bytes_clear(gathered);
-  return status;
-}
-
-static int read_lines(struct reading *reading, char *text) {
-  struct bytes gathered = {0};
-  char *line;
-  int status = 0, number = 0, began = 0;
-  while (status == 0 && next_line(&text, &line)) {
-    number++;
-    const char *content = line + strspn(line, " \t");
-    if (*content == '\0' || *content == '#')
-      continue;
-    if (content == line) {
-      status = take_gathered(reading, &gathered, began);
-      began = number;
-      bytes_append_format(&gathered, "%s", line);
-    } else if (gathered.size > 0) {
-      bytes_append_format(&gathered, " %s", content);
-    } else {
-      status = error_set(reading->error, ERR_BAD_INPUT,
-                         "%s:%d: an indented line continues the previous line, but there is none",
-                         reading->path, number);
-    }
-  }
-  if (status == 0)
-    status = take_gathered(reading, &gathered, began);
-  bytes_free(&gathered);
-  return status;
 }
 
 /* ---- One folder ---- */
@@ -293,8 +289,9 @@ static int check_word(const struct reading *reading, const char *key, const char
   for (size_t i = 0; i < count; i++)
     if (strcmp(words[i], word) == 0)
       return 0;
+  const char *subject = strcmp(key, "client") == 0 ? "a built-in client" : key;
   char *known = list_words(words, count);
-  error_set(reading->error, ERR_BAD_INPUT, "%s: %s must be %s, not '%.60s'", reading->path, key, known, word);
+  REFUSE(reading, line_of(reading, key), "%s must be %s, not '%.60s'", subject, known, word);
   free(known);
   return ERR_BAD_INPUT;
 }
@@ -310,7 +307,7 @@ static int find_builtin(const struct reading *reading, struct system_description
   if (!builtin)
     return 0;
   name += strspn(name, " \t");
-  const int status = check_word(reading, "a built-in client", name, clients, ARRAY_SIZE(clients));
+  const int status = check_word(reading, "client", name, clients, ARRAY_SIZE(clients));
   /* The reference master needs no client command: Assay's client processes use its protocol directly. */
   system->ours = strcmp(name, "assay") == 0;
   if (system->ours)
@@ -337,10 +334,9 @@ static int check_questions(const struct reading *reading, struct system_descript
   }
   free(words);
   return status == 0 && system->can_transfer && !system->reports_primary
-             ? error_set(reading->error, ERR_BAD_INPUT,
-                         "%s: questions has transfer without primary, which is needed to verify "
-                         "a transfer",
-                         reading->path)
+             ? REFUSE(reading, line_of(reading, "questions"),
+                      "questions has transfer without primary, which is needed to verify "
+                      "a transfer")
              : status;
 }
 
@@ -350,9 +346,8 @@ static int check_variables(const struct reading *reading, struct system_descript
     const int size = (int)strcspn(name, " \t");
     for (int i = 0; i < size; i++)
       if (!isalpha((unsigned char)name[i]) && name[i] != '_' && (i == 0 || !isdigit((unsigned char)name[i])))
-        return error_set(reading->error, ERR_BAD_INPUT,
-                         "%s: variables takes only names, such as SYNC, not '%.*s'", reading->path,
-                         size > 60 ? 60 : size, name);
+        return REFUSE(reading, line_of(reading, "variables"),
+                      "variables takes only names, such as SYNC, not '%.*s'", size > 60 ? 60 : size, name);
     words_add(&system->variables, "%.*s", size, name);
     name += size;
   }
@@ -362,6 +357,13 @@ static int check_variables(const struct reading *reading, struct system_descript
 static int check_log_errors(const struct reading *reading, const char *pattern) {
   regex_t compiled;
   char cause[200];
+  if (description_matches(pattern, "^[|]|[^\\][|]$"))
+    return REFUSE(
+        reading, line_of(reading, "log-errors"),
+        "log-errors begins or ends with |, so it matches every line: remove it, or write [|] to match it");
+  if (description_matches(pattern, "(^|[^\\])\\\\d"))
+    return REFUSE(reading, line_of(reading, "log-errors"),
+                  "log-errors has \\d, which extended regular expressions do not support: write [0-9]");
   const int code = regcomp(&compiled, pattern, REG_EXTENDED | REG_NOSUB);
   if (code == 0) {
     regfree(&compiled);
@@ -409,33 +411,44 @@ static int check_external(const struct reading *reading, struct system_descripti
   return 0;
 }
 
-/* Checks that an optional key, if given, has one of the two `choices`. Sets `*second` to whether it has
- * choices[1]. */
-static int check_choice(const struct reading *reading, const char *key, const char *value,
-                        const char *const choices[2], bool *second) {
-  *second = value && strcmp(value, choices[1]) == 0;
-  if (!value || *second || strcmp(value, choices[0]) == 0)
-    return 0;
-  return REFUSE(reading, line_of(reading, key), "%s must be %s or %s, not '%.60s'", key, choices[0],
-                choices[1], value);
+static bool is_word(const char *value, const char *word) {
+  return value && strcmp(value, word) == 0;
 }
 
-static int check_choices(const struct reading *reading, struct system_description *system) {
-  bool shared_tmp;
-  const struct {
-    const char *key, *value, *choices[2];
-    bool *second;
-  } keys[] = {{"disk", reading->disk, {"journal", "posix"}, &system->posix_names},
-              {"processes", reading->processes, {"tree", "one"}, &system->one_process},
-              {"user", reading->user, {"root", "unprivileged"}, &system->unprivileged},
-              {"environment", reading->environment, {"all", "prefixed"}, &system->prefixed_only},
-              {"tmp", reading->tmp, {"private", "shared"}, &shared_tmp}};
-  for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
-    if (check_choice(reading, keys[i].key, keys[i].value, keys[i].choices, keys[i].second) != 0)
-      return ERR_BAD_INPUT;
+static void apply_choices(const struct reading *reading, struct system_description *system) {
+  system->posix_names = is_word(reading->disk, "posix");
+  system->one_process = is_word(reading->processes, "one");
+  system->unprivileged = is_word(reading->user, "unprivileged");
+  system->prefixed_only = is_word(reading->environment, "prefixed");
   if (reading->tmp)
-    system->tmp = shared_tmp ? SYSTEM_TMP_SHARED : SYSTEM_TMP_PRIVATE;
-  return 0;
+    system->tmp = is_word(reading->tmp, "shared") ? SYSTEM_TMP_SHARED : SYSTEM_TMP_PRIVATE;
+}
+
+/* Checks the form of the list and its roles. The harness checks the names of the faults. */
+static int check_faults(const struct reading *reading, struct system_description *system) {
+  if (description_matches(system->faults, "[^, \t][ \t]+[^, \t]"))
+    return REFUSE(reading, system->faults_line,
+                  "faults takes names with commas between them, such as pause,kill, not '%.60s'",
+                  system->faults);
+  int status = 0;
+  for (const char *at = system->faults; status == 0 && (at = strchr(at, '@')); at++) {
+    char *role = xstrdup(at + 1);
+    role[strcspn(role, BLANKS ",")] = '\0';
+    if (!find_role(system, role))
+      status = REFUSE(reading, system->faults_line,
+                      "faults names the role '%.60s', but there is no line 'role %.60s'", role, role);
+    free(role);
+  }
+  return status;
+}
+
+static int check_corrupt(const struct reading *reading, const char *globs) {
+  if (!description_matches(globs, "(^|[ \t])([.]?/|[$][{]?DATA)|,([ \t]|$)"))
+    return 0;
+  return REFUSE(
+      reading, line_of(reading, "corrupt"),
+      "corrupt takes patterns relative to $DATA with spaces between them, such as 'wal/*.log snapshots', not '%.60s'",
+      globs);
 }
 
 static int check(const struct reading *reading, struct system_description *system) {
@@ -444,20 +457,23 @@ static int check(const struct reading *reading, struct system_description *syste
   if (reading->external && check_external(reading, system) != 0)
     return ERR_BAD_INPUT;
   if (!system->start && !system->external && system->role_count == 0)
-    return error_set(reading->error, ERR_BAD_INPUT,
-                     "%s: start is missing: the command that runs a node. For a cluster that already runs, "
-                     "write 'external yes'",
-                     reading->path);
+    return REFUSE(reading, reading->last_line,
+                  "start is missing: the command that runs a node. For a cluster that already runs, "
+                  "write 'external yes'");
   if (!system->client)
-    return error_set(reading->error, ERR_BAD_INPUT,
-                     "%s: client is missing: the command that sends operations to a node, one "
-                     "line of JSON each",
-                     reading->path);
+    return REFUSE(reading, reading->last_line,
+                  "client is missing: the command that sends operations to a node, one "
+                  "line of JSON each");
   int status = find_builtin(reading, system);
   if (status == 0)
     status = check_word(reading, "model", system->model, models, ARRAY_SIZE(models));
-  if (status == 0)
-    status = check_choices(reading, system);
+  apply_choices(reading, system);
+  system->faults_line = line_of(reading, "faults");
+  system->needs_line = line_of(reading, "needs");
+  if (status == 0 && system->faults)
+    status = check_faults(reading, system);
+  if (status == 0 && system->corrupt)
+    status = check_corrupt(reading, system->corrupt);
   if (status == 0 && reading->questions)
     status = check_questions(reading, system);
   if (status == 0 && reading->variables)
@@ -471,11 +487,13 @@ static int check(const struct reading *reading, struct system_description *syste
   return status;
 }
 
-/* Parses a description. Modifies `text`. */
-static int read_text(const char *path, char *text, struct system_description *system, struct error *error) {
-  struct reading reading = {.path = path, .system = system, .error = error};
+static int read_text(const char *path, const char *text, struct system_description *system,
+                     struct error *error) {
+  struct reading reading = {
+      .source = {.path = path, .directory = system->directory, .text = text, .error = error},
+      .system = system};
   name_keys(&reading, system);
-  int status = read_lines(&reading, text + text_mark_size(text_of(text)));
+  int status = description_read_lines(&reading.source, take, &reading, &reading.last_line);
   set_default(&system->model, "register");
   set_default(&system->peer, "$HOST:$PEER_PORT");
   set_default(&system->between, " ");
@@ -492,8 +510,12 @@ static int read_text(const char *path, char *text, struct system_description *sy
 static int read_file(const char *path, struct system_description *system, struct error *error) {
   struct bytes content = {0};
   int status = file_read(path, &content, error);
-  if (status == 0 && content.size > 0 && memchr(content.data, 0, content.size))
-    status = error_set(error, ERR_BAD_INPUT, "%s is not UTF-8 text", path);
+  if (status == 0 && content.size > 0 && memchr(content.data, 0, content.size)) {
+    int line = 1;
+    for (const unsigned char *at = content.data; *at; at++)
+      line += *at == '\n';
+    status = error_set(error, ERR_BAD_INPUT, "%s:%d: the file is not UTF-8 text", path, line);
+  }
   bytes_append_u8(&content, 0);
   if (status == 0)
     status = read_text(path, (char *)content.data, system, error);
@@ -560,10 +582,8 @@ const struct system_description *system_own(void) {
     return own;
   own = begin();
   own->name = xstrdup("assay");
-  char *text = xstrdup((const char *)system_text_of_assay);
-  if (read_text("systems/assay/system", text, own, &error) != 0)
+  if (read_text("systems/assay/system", (const char *)system_text_of_assay, own, &error) != 0)
     log_error("%s", error.message);
-  free(text);
   return own;
 }
 

@@ -52,6 +52,7 @@ struct system_description {
   struct words needs;     /* programs and files that must be installed; may contain shell variables */
   bool external;          /* the cluster already runs: Assay starts no node and injects no fault */
   struct words addresses; /* HOST:PORT of each external node; empty if the client finds them itself */
+  int faults_line, needs_line; /* for errors that are found after loading; 0 if the key is absent */
   enum system_tmp tmp;
   bool unprivileged;  /* nodes do not run as uid 0 */
   bool prefixed_only; /* a node's environment has only the variables with the prefix ASSAY_ */
@@ -137,6 +138,9 @@ struct system_start {
  * wrapper shell is not mistaken for the node. */
 #define SYSTEM_PRELOAD "ASSAY_PRELOAD"
 struct words system_node_command(const struct system_start *start);
+
+/* Returns the names of the variables in a role's `peer` that are not properties of a node. */
+struct words system_unknown_peer_variables(const struct system_role *role);
 
 /* Creates symbolic links in a node's working directory to the files in the system's folder. The node thus
  * finds those files, while the files that it creates stay private. */

@@ -95,8 +95,8 @@ int system_check_needs(const struct system_description *system, struct error *er
     char *path = system_find_need(system, system->needs.items[i]);
     if (!path) {
       char *name = expand(system->needs.items[i]);
-      error_set(error, ERR_NOT_FOUND, "the system %s needs %s, which is not installed (see %s/system)",
-                system->name, name, system->directory);
+      error_set(error, ERR_NOT_FOUND, "the system %s needs %s, which is not installed (see %s/system:%d)",
+                system->name, name, system->directory, system->needs_line);
       free(name);
       return ERR_NOT_FOUND;
     }

@@ -29,6 +29,18 @@ static int find_system(struct cluster_settings *settings, struct error *error) {
   return status;
 }
 
+int cluster_settings_check_faults(const struct system_description *system, struct error *error) {
+  struct error why = {0};
+  if (!system->faults)
+    return 0;
+  if (system->external && strcmp(system->faults, "none") != 0)
+    error_set(&why, ERR_BAD_INPUT, "Assay injects no faults into an external system: remove this line");
+  else if (fault_list_check(system->faults, &why) == 0)
+    return 0;
+  return error_set(error, ERR_BAD_INPUT, "%s/system:%d: faults: %s", system->directory, system->faults_line,
+                   why.message);
+}
+
 int cluster_settings_nodes(struct cluster_settings *settings, struct error *error) {
   int status = find_system(settings, error);
   if (status == 0 && strcmp(settings->provider_name, "vagrant") == 0)

@@ -103,6 +103,9 @@ int cluster_settings_resolve(struct cluster_settings *settings, struct error *er
 int refuse_master_flags(const struct flag *flags, size_t count, const char *const *names, const void *object,
                         const void *usual, struct error *error);
 
+/* Checks the key `faults` of a description. An error has its line. */
+int cluster_settings_check_faults(const struct system_description *system, struct error *error);
+
 /* Resolves only the system, the hosts and the number of nodes. cluster_settings_check() includes this
  * step. */
 int cluster_settings_nodes(struct cluster_settings *settings, struct error *error);

@@ -333,10 +333,9 @@ static int choose_crash_policy(struct settings *s, struct error *error) {
  * system's time scale. */
 static int choose_faults(struct settings *s, struct error *error) {
   const struct system_description *system = s->cluster.system;
-  struct error why = {0};
   s->nemesis_given = s->nemesis != NULL;
-  if (!s->nemesis && !s->schedule && system->faults && fault_list_check(system->faults, &why) != 0)
-    return error_set(error, ERR_BAD_INPUT, "%s/system: faults: %s", system->directory, why.message);
+  if (!s->nemesis && !s->schedule && cluster_settings_check_faults(system, error) != 0)
+    return ERR_BAD_INPUT;
   if (!s->nemesis && !s->schedule)
     s->nemesis = system->faults ? system->faults : "partition,pause,kill";
   else if (!s->nemesis)

@@ -435,6 +435,8 @@ static int run_trial(void *context) {
 static int try_system(void *context, struct error *error) {
   struct trial *trial = context;
   int exit_code = EXIT_HARNESS, status = cluster_settings_check(&trial->settings, error);
+  if (status == 0)
+    status = cluster_settings_check_faults(trial->settings.system, error);
   if (status != 0)
     return status == ERR_NOT_FOUND ? ERR_BAD_INPUT : status;
   if (trial->settings.system->ours)

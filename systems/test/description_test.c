@@ -58,7 +58,7 @@ Test(description, whitespace_and_line_endings_do_not_matter) {
     struct system_description *system;
     struct error error = {0};
     cr_assert_eq(read_text(texts[i], &system, &error), 0, "%zu: %s", i, error.message);
-    cr_assert_str_eq(system->start, "a --b \"c d\" # e", "%zu: %s", i, system->start);
+    cr_assert_str_eq(system->start, "a --b \"c d\"", "%zu: %s", i, system->start);
     cr_assert_str_eq(system->client, "f");
     cr_assert_str_eq(system->model, "queue");
     cr_assert_str_eq(system->between, ",");
@@ -110,26 +110,27 @@ Test(description, errors_give_the_line_number) {
   static const struct {
     const char *text, *message;
   } cases[] = {
-      {"", "start is missing"},
-      {"start a\n", "client is missing"},
+      {"", ":1: start is missing"},
+      {"start a\n", ":1: client is missing"},
       {"start a\nclient b\nmodle queue\n", ":3: unknown key 'modle'; did you mean 'model'?"},
       {"start a\nclient b\nbananas 3\n", ":3: unknown key 'bananas': a line must begin with start"},
       {"start a\n\nclient b\nstart c\n", ":4: duplicate key start, first given in line 1"},
       {"start\nclient b\n", ":1: start has no value"},
-      {" start a\n", ":1: an indented line continues"},
+      {" --flag\n", ":1: unknown key"},
       {"start a\nclient b\nnodes many\n", ":3: nodes takes a whole number, not 'many'"},
       {"start a\nclient b\nnodes 99\n", ":3: nodes 99 is out of range"},
       {"start a\nclient b\nstop soon\n", ":3: stop takes a duration"},
-      {"start a\nclient b\nmodel bank\n", "model must be register, cas-register"},
+      {"start a\nclient b\nmodel bank\n", ":3: model must be register, cas-register"},
       {"start a\nclient builtin oracle\n",
-       "a built-in client must be etcd, zookeeper or assay, not 'oracle'"},
-      {"start a\nclient builtin\n", "a built-in client must be etcd, zookeeper or assay, not ''"},
-      {"start a\nclient b\nvariables A SYNC=no\n", "variables takes only names, such as SYNC, not 'SYNC=no'"},
-      {"start a\nclient b\ndisk ssd\n", "disk must be journal or posix, not 'ssd'"},
+       ":2: a built-in client must be etcd, zookeeper or assay, not 'oracle'"},
+      {"start a\nclient builtin\n", ":2: a built-in client must be etcd, zookeeper or assay, not ''"},
+      {"start a\nclient b\nvariables A SYNC=no\n",
+       ":3: variables takes only names, such as SYNC, not 'SYNC=no'"},
+      {"start a\nclient b\ndisk ssd\n", ":3: disk must be journal or posix, not 'ssd'"},
       {"start a\nclient b\nquestions primary leader\n",
-       "questions must be primary, transfer or digest, not 'leader'"},
-      {"start a\nclient b\nquestions transfer digest\n", "transfer without primary"},
-      {"start a\nclient b\nprocesses two\n", "processes must be tree or one, not 'two'"},
+       ":3: questions must be primary, transfer or digest, not 'leader'"},
+      {"start a\nclient b\nquestions transfer digest\n", ":3: questions has transfer without primary"},
+      {"start a\nclient b\nprocesses two\n", ":3: processes must be tree or one, not 'two'"},
       {"start a\nclient b\nuser me\n", ":3: user must be root or unprivileged, not 'me'"},
       {"start a\nlog-errors panic(\nclient b\n", ":2: log-errors is not an extended regular expression"},
       {"start a\nclient b\nexternal yes\n", ":3: Assay does not start an external system"},
