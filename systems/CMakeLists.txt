@@ -4,6 +4,7 @@ add_library(assay-systems STATIC description.c command.c lines.c needs.c roles.c
 target_link_libraries(assay-systems PUBLIC assay-base)
 assay_test(systems-description test/description_test.c LINK assay-systems)
 assay_test(systems-habits test/habits_test.c LINK assay-systems)
+assay_script_test(systems-rabbitmq-client COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/test/rabbitmq_client_test.py)
 add_subdirectory(clients)
 assay_script_test(systems-maelstrom COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/maelstrom_test.sh LABELS e2e TIMEOUT 600)
 foreach(name consul dqlite etcd galera mongodb nats patroni rabbitmq redis zookeeper)
