@@ -52,6 +52,10 @@ static void drop_pages(struct daemon *daemon) {
   bytes_free(&ids);
 }
 
+static bool is_final(enum disk_command command) {
+  return command == COMMAND_LOSE || command == COMMAND_SETTLE;
+}
+
 static struct disk_answer answer_to(struct daemon *daemon, const struct disk_question *question) {
   struct volume *volume = &daemon->volume;
   struct disk_answer answer = {0};
@@ -73,6 +77,10 @@ static struct disk_answer answer_to(struct daemon *daemon, const struct disk_que
   case COMMAND_NONE:
     break;
   }
+  if (is_final(question->command) && answer.done.number == 0) {
+    answer.done.number = -reservations_save(volume);
+    snprintf(answer.done.what, sizeof answer.done.what, "save the preallocated ranges");
+  }
   count(daemon, &answer.counters);
   calls_copy(&daemon->mount.calls, &answer.places);
   return answer;
@@ -91,7 +99,7 @@ void daemon_run(int control, const char *data, const char *hidden, enum disk_nam
   while (!lacking && sent == sizeof answer &&
          recv(control, &question, sizeof question, 0) == sizeof question) {
     answer = answer_to(daemon, &question);
-    const bool is_last = question.command == COMMAND_LOSE || question.command == COMMAND_SETTLE;
+    const bool is_last = is_final(question.command);
     if (is_last)
       volume_mount_close(&daemon->mount);
     sent = send(control, &answer, sizeof answer, MSG_NOSIGNAL);

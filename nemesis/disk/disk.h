@@ -24,6 +24,7 @@
  *     it until the power loss, and no later fsync() covers it, because Linux marks such pages clean.
  *     Directory changes are retried by the next fsync() of their directory.
  *   - A full disk rejects writes that need new space or, like a copy-on-write file system, all writes.
+ *     A write into a range that fallocate() has reserved needs no new space.
  *
  * A power loss does not undo changes of modes, owners and times. Device files are rejected.
  *

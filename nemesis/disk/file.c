@@ -38,11 +38,59 @@ void file_init(struct volume_file *file, struct orders *orders, int fd, uint64_t
 
 void file_free(struct volume_file *file) {
   sectors_free(&file->sectors);
+  ranges_free(&file->reserved);
+  ranges_free(&file->durable_reserved);
   pthread_mutex_destroy(&file->mutex);
 }
 
 static bool is_zero(const unsigned char *bytes, size_t size) {
   return size == 0 || (bytes[0] == 0 && memcmp(bytes, bytes + 1, size - 1) == 0);
+}
+
+/* ---- Preallocated space ---- */
+
+static uint64_t round_down_to_block(uint64_t offset) {
+  return offset - offset % ALLOCATION_SIZE;
+}
+
+static uint64_t round_up_to_block(uint64_t offset) {
+  return round_down_to_block(offset + ALLOCATION_SIZE - 1);
+}
+
+static void touch_reserved(struct volume_file *file) {
+  file->reserved_changed = true;
+  file->reserved_in = file->orders->transaction;
+}
+
+/* Reserves every block that overlaps [from, to). */
+static void reserve(struct volume_file *file, uint64_t from, uint64_t to) {
+  ranges_add(&file->reserved, round_down_to_block(from), round_up_to_block(to));
+  touch_reserved(file);
+}
+
+/* Releases every block that lies entirely in [from, to). */
+static void release(struct volume_file *file, uint64_t from, uint64_t to) {
+  if (file->reserved.count == 0)
+    return;
+  ranges_remove(&file->reserved, round_up_to_block(from), round_down_to_block(to));
+  touch_reserved(file);
+}
+
+static void make_reserved_durable(struct volume_file *file) {
+  if (!file->reserved_changed)
+    return;
+  ranges_free(&file->durable_reserved);
+  ranges_add_all(&file->durable_reserved, &file->reserved);
+  file->reserved_changed = false;
+}
+
+/* Applies a power loss that leaves `size` bytes. An unsynced reservation survives below that size, because a
+ * program may conclude from the size that its fallocate() has survived. */
+static void lose_reserved(struct volume_file *file, uint64_t size) {
+  if (file->cut && file->cut_survives)
+    ranges_remove(&file->durable_reserved, round_up_to_block(file->cut_to), UINT64_MAX);
+  release(file, size, UINT64_MAX);
+  ranges_add_all(&file->reserved, &file->durable_reserved);
 }
 
 /* ---- The journal ---- */
@@ -79,12 +127,14 @@ static void make_size_durable(struct volume_file *file, uint64_t size) {
   file->cut = file->resized = false;
 }
 
-/* Locks the file. If the journal has committed the file's last resize, makes that size durable now, so that a
- * commit need not visit any file. */
+/* Locks the file. If the journal has committed the file's last resize or reservation, makes it durable now,
+ * so that a commit need not visit any file. */
 static void lock(struct volume_file *file) {
   pthread_mutex_lock(&file->mutex);
   if (file->resized && file->resized_in != file->orders->transaction)
     make_size_durable(file, file->resized_to);
+  if (file->reserved_in != file->orders->transaction)
+    make_reserved_durable(file);
 }
 
 /* Returns false only if every block of the range has been written before. The underlying file system cannot
@@ -154,6 +204,7 @@ static int make_dirty(struct volume_file *file, uint64_t offset, uint64_t size) 
 
 static uint64_t settle(struct volume_file *file) {
   make_size_durable(file, file->size);
+  make_reserved_durable(file);
   if (file->allocates_from != UINT64_MAX)
     touch_layout(file);
   file->allocates_from = UINT64_MAX;
@@ -217,6 +268,9 @@ int file_resize(struct volume_file *file, uint64_t size) {
       file_touch(file);
     else
       touch_layout(file);
+    /* As on ext4, a truncation to the current size also releases the space beyond it. */
+    if (size <= file->size)
+      release(file, size, UINT64_MAX);
     set_size(file, size);
     file->written_end = least(file->written_end, size);
     if (size <= file->allocates_from)
@@ -239,6 +293,10 @@ int file_allocate(struct volume_file *file, int mode, uint64_t offset, uint64_t 
     status = -errno;
   if (status == 0 && !(mode & FALLOC_FL_KEEP_SIZE) && offset + size > file->size)
     set_size(file, offset + size);
+  if (status == 0 && (mode & FALLOC_FL_PUNCH_HOLE))
+    release(file, offset, offset + size);
+  else if (status == 0)
+    reserve(file, offset, offset + size);
   if (clears)
     file->written_end = least(file->written_end, offset);
   touch_layout(file);
@@ -246,14 +304,25 @@ int file_allocate(struct volume_file *file, int mode, uint64_t offset, uint64_t 
   return status;
 }
 
-bool file_needs_space(struct volume_file *file, uint64_t offset, size_t size) {
+static bool has_hole(const struct volume_file *file, struct byte_range range) {
+  const off_t hole = lseek(file->fd, (off_t)range.from, SEEK_HOLE);
+  return hole >= 0 && (uint64_t)hole < range.to;
+}
+
+bool file_needs_space(struct volume_file *file, uint64_t offset, uint64_t size) {
+  struct byte_range gap = {.to = offset};
+  bool needs = false;
   lock(file);
-  const bool grows = offset + size > file->size;
+  while (!needs && ranges_next_gap(&file->reserved, gap.to, offset + size, &gap))
+    needs = gap.to > file->size || has_hole(file, gap);
   pthread_mutex_unlock(&file->mutex);
-  if (grows)
-    return true;
-  const off_t hole = lseek(file->fd, (off_t)offset, SEEK_HOLE);
-  return hole >= 0 && (uint64_t)hole < offset + size;
+  return needs;
+}
+
+void file_restore_reserved(struct volume_file *file, struct byte_range range) {
+  assert(!file->reserved_changed);
+  ranges_add(&file->reserved, range.from, range.to);
+  ranges_add(&file->durable_reserved, range.from, range.to);
 }
 
 int file_sync(struct volume_file *file, uint64_t *synced) {
@@ -275,7 +344,8 @@ void file_doom(struct volume_file *file) {
 
 bool file_is_clean(struct volume_file *file) {
   lock(file);
-  const bool clean = file->sectors.count == 0 && !file->cut && file->size == file->durable_size;
+  const bool clean =
+      file->sectors.count == 0 && !file->cut && file->size == file->durable_size && !file->reserved_changed;
   pthread_mutex_unlock(&file->mutex);
   return clean;
 }
@@ -326,5 +396,6 @@ int file_lose(struct volume_file *file, uint64_t *lost) {
   }
   if (status == 0 && ftruncate(file->fd, (off_t)size) != 0)
     status = -errno;
+  lose_reserved(file, size);
   return status;
 }

@@ -15,6 +15,7 @@
 #include <stdatomic.h>
 #include <sys/types.h>
 
+#include "nemesis/disk/ranges.h"
 #include "nemesis/disk/sectors.h"
 
 /* Assigns sequence numbers to unsynced changes, of both files and directories, in the order of writing. */
@@ -43,6 +44,10 @@ struct volume_file {
   uint64_t written_end; /* All blocks before this offset are known to be allocated and written. */
   bool resized;         /* The size `resized_to` becomes durable when transaction `resized_in` commits. */
   uint64_t resized_to, resized_in;
+  /* The blocks that fallocate() has reserved, now and as of the last sync. They may lie beyond `size`. */
+  struct ranges reserved, durable_reserved;
+  bool reserved_changed; /* `reserved` becomes durable when transaction `reserved_in` commits. */
+  uint64_t reserved_in;
 };
 
 void file_init(struct volume_file *file, struct orders *orders, int fd, uint64_t size);
@@ -53,7 +58,9 @@ ssize_t file_write(struct volume_file *file, const void *data, size_t size, uint
 int file_resize(struct volume_file *file, uint64_t size);
 int file_allocate(struct volume_file *file, int mode, uint64_t offset, uint64_t size);
 /* Returns true if a write to this range would allocate new blocks. */
-bool file_needs_space(struct volume_file *file, uint64_t offset, size_t size);
+bool file_needs_space(struct volume_file *file, uint64_t offset, uint64_t size);
+/* Records a durable reservation that an earlier process of the disk has made. */
+void file_restore_reserved(struct volume_file *file, struct byte_range range);
 
 /* Makes all changes durable, except SECTOR_DOOMED sectors. Stores the number of synced bytes in `*synced`. */
 int file_sync(struct volume_file *file, uint64_t *synced);

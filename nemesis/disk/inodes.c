@@ -136,13 +136,15 @@ int inodes_take(struct inodes *inodes, int fd, struct disk_inode **inode) {
   return 0;
 }
 
-/* Frees the inode if nothing refers to it. A file with unsynced data is kept as long as it has a name. The
- * table must be locked. */
+/* Frees the inode if nothing refers to it. A file with unsynced data or preallocated space is kept as long as
+ * it has a name. The table must be locked. */
 static void free_if_unused(struct inodes *inodes, struct disk_inode *inode) {
   struct stat info;
   if (inode->lookups > 0 || inode->pins > 0 || inode->users > 0)
     return;
-  if (!inode->directory && !file_is_clean(&inode->file) && fstat(inode->fd, &info) == 0 && info.st_nlink > 0)
+  const bool has_state =
+      !inode->directory && (!file_is_clean(&inode->file) || inode->file.reserved.count > 0);
+  if (has_state && fstat(inode->fd, &info) == 0 && info.st_nlink > 0)
     return;
   struct disk_inode **link = bucket_of(inodes, inode->number);
   while (*link != inode)

@@ -25,8 +25,8 @@ static void raise_descriptor_limit(void) {
   }
 }
 
-bool volume_open(struct volume *volume, const char *data, const char *hidden,
-                 struct fuse_helper_answer *answer) {
+static bool open_root(struct volume *volume, const char *data, const char *hidden,
+                      struct fuse_helper_answer *answer) {
   umask(0);
   raise_descriptor_limit();
   if (directory_make_private(data, NULL) != 0 || directory_remove(hidden, NULL) != 0 ||
@@ -41,6 +41,18 @@ bool volume_open(struct volume *volume, const char *data, const char *hidden,
   }
   names_init(&volume->names, &volume->orders, &volume->inodes, hidden_fd);
   return false;
+}
+
+bool volume_open(struct volume *volume, const char *data, const char *hidden,
+                 struct fuse_helper_answer *answer) {
+  struct bytes saved = {0};
+  int status = reservations_read(hidden, &saved); /* open_root() empties the hidden directory. */
+  const bool lacking = open_root(volume, data, hidden, answer);
+  if (status == 0 && !lacking)
+    status = reservations_restore(volume, data, &saved);
+  bytes_free(&saved);
+  errno = -status;
+  return lacking || (status != 0 && failed(answer, "restore the preallocated ranges"));
 }
 
 /* Reads the next request. While the mount hangs, requests are left in the kernel's queue, where a process

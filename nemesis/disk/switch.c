@@ -1,4 +1,5 @@
 #include <errno.h>
+#include <linux/falloc.h>
 #include <time.h>
 
 #include "nemesis/disk/volume.h"
@@ -93,6 +94,16 @@ int switch_write(struct volume_mount *mount, struct disk_inode *inode, uint64_t 
   if (number != 0 || !fault.full)
     return number;
   return fault.full_for_all || file_needs_space(&inode->file, offset, size) ? no_space(mount, &fault) : 0;
+}
+
+int switch_allocate(struct volume_mount *mount, struct disk_inode *inode, int mode, uint64_t offset,
+                    uint64_t size) {
+  const int number = calls_record(mount, CALL_RESIZE, inode, NULL);
+  const struct disk_fault fault = present_fault(mount);
+  if (number != 0 || !fault.full)
+    return number;
+  const bool allocates = !(mode & FALLOC_FL_PUNCH_HOLE) && file_needs_space(&inode->file, offset, size);
+  return fault.full_for_all || allocates ? no_space(mount, &fault) : 0;
 }
 
 bool switch_reports_full(struct volume_mount *mount) {

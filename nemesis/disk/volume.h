@@ -91,7 +91,9 @@ void switch_set(struct volume_mount *mount, const struct disk_fault *fault);
 int switch_read(struct volume_mount *mount);
 void switch_list(struct volume_mount *mount);
 int switch_write(struct volume_mount *mount, struct disk_inode *inode, uint64_t offset, size_t size);
-/* Injects faults into a call that creates a name or allocates space. */
+int switch_allocate(struct volume_mount *mount, struct disk_inode *inode, int mode, uint64_t offset,
+                    uint64_t size);
+/* Injects faults into a call that creates a name or an attribute. */
 int switch_grow(struct volume_mount *mount, enum disk_call call, const struct disk_inode *inode,
                 const char *name);
 int switch_sync(struct volume_mount *mount, const struct disk_inode *inode);
@@ -114,6 +116,15 @@ void calls_copy(struct disk_calls *calls, struct disk_places *places);
 
 /* Applies a power loss to the tree. Returns 0 or -errno. No request may be in progress. */
 int volume_lose(struct volume *volume, const struct disk_loss *loss);
+
+/* ---- reservations.c: all functions return 0 or -errno ---- */
+
+/* Saves the preallocated ranges of all files for the next process. No request may be in progress. */
+int reservations_save(struct volume *volume);
+/* Reads the saved ranges, if there are any. The caller frees `saved`. */
+int reservations_read(const char *hidden, struct bytes *saved);
+/* Assigns the saved ranges to the files of the tree `data`, which must not be mounted over. */
+int reservations_restore(struct volume *volume, const char *data, const struct bytes *saved);
 
 /* ---- requests.c ---- */
 

@@ -14,11 +14,6 @@
 
 TestSuite(disk_faults, .init = disk_setup, .fini = disk_teardown);
 
-static void set(struct disk *disk, const struct disk_fault *fault) {
-  struct error error = {0};
-  CHECK(disk_set(disk, fault, &error) == 0, "%s", error.message);
-}
-
 static struct disk_counters counters_of(struct disk *disk) {
   struct disk_counters counters;
   struct error error = {0};
@@ -33,18 +28,18 @@ DISK_TEST(disk_faults, reads_writes_and_syncs_fail_while_they_are_set_to) {
   write_content("f", "abc", true);
   const int fd = must_open(on_disk("f"), O_RDWR);
   CHECK(pread(fd, &byte, 1, 0) == 1, "%s", strerror(errno));
-  set(disk, &(struct disk_fault){.read_error = 1});
+  set_fault(disk, &(struct disk_fault){.read_error = 1});
   CHECK(pread(fd, &byte, 1, 0) < 0 && errno == EIO, "the read was served from the page cache");
   CHECK(pwrite(fd, "x", 1, 0) == 1 && fsync(fd) == 0, "%s", strerror(errno));
-  set(disk, &(struct disk_fault){.write_error = 1});
+  set_fault(disk, &(struct disk_fault){.write_error = 1});
   CHECK(pread(fd, &byte, 1, 0) == 1 && byte == 'x', "%s", strerror(errno));
   CHECK(pwrite(fd, "y", 1, 0) < 0 && errno == EIO, "the write succeeded");
-  set(disk, &(struct disk_fault){.sync_error = 1});
+  set_fault(disk, &(struct disk_fault){.sync_error = 1});
   CHECK(pwrite(fd, "z", 1, 0) == 1, "%s", strerror(errno));
   CHECK(fsync(fd) < 0 && errno == EIO && fdatasync(fd) < 0 && errno == EIO, "the sync succeeded");
   const int directory = must_open(on_disk(""), O_RDONLY | O_DIRECTORY);
   CHECK(fsync(directory) < 0 && errno == EIO, "the sync succeeded");
-  set(disk, NULL);
+  set_fault(disk, NULL);
   CHECK(fsync(directory) == 0 && fsync(fd) == 0 && pwrite(fd, "w", 1, 1) == 1, "%s", strerror(errno));
   close(directory);
   close(fd);
@@ -58,7 +53,7 @@ DISK_TEST(disk_faults, error_rates_are_accurate_and_seeded) {
   int failures[2] = {0};
   for (int round = 0; round < 2; round++) {
     const int fd = must_open(on_disk("f"), O_CREAT | O_RDWR);
-    set(disk, &(struct disk_fault){.write_error = 0.25, .draw = 7});
+    set_fault(disk, &(struct disk_fault){.write_error = 0.25, .draw = 7});
     for (int i = 0; i < 1000; i++)
       failures[round] += pwrite(fd, "x", 1, i) < 0;
     close(fd);
@@ -79,9 +74,9 @@ DISK_TEST(disk_faults, a_later_sync_does_not_cover_what_a_failed_one_lost) {
   for (int written_again = 0; written_again < 2; written_again++) {
     const int fd = must_open(on_disk("f"), O_RDWR);
     CHECK(pwrite(fd, "new", 3, 0) == 3, "%s", strerror(errno));
-    set(disk, &(struct disk_fault){.sync_error = 1});
+    set_fault(disk, &(struct disk_fault){.sync_error = 1});
     CHECK(fsync(fd) < 0 && errno == EIO, "the sync succeeded");
-    set(disk, NULL);
+    set_fault(disk, NULL);
     CHECK(!written_again || pwrite(fd, "new", 3, 0) == 3, "%s", strerror(errno));
     CHECK(fsync(fd) == 0, "%s", strerror(errno));
     close(fd);
@@ -101,16 +96,16 @@ DISK_TEST(disk_faults, a_full_disk_rejects_calls_that_need_space) {
   struct statvfs space;
   write_content("f", "abc", true);
   const int fd = must_open(on_disk("f"), O_RDWR);
-  set(disk, &(struct disk_fault){.full = true});
+  set_fault(disk, &(struct disk_fault){.full = true});
   CHECK(pwrite(fd, "x", 1, 0) == 1 && fsync(fd) == 0, "an overwrite needs no space: %s", strerror(errno));
   CHECK(pwrite(fd, "x", 1, 3) < 0 && errno == ENOSPC, "the file grew");
   CHECK(fallocate(fd, 0, 0, 1 << 20) != 0 && errno == ENOSPC, "space was allocated");
   CHECK(open(on_disk("g"), O_CREAT | O_WRONLY, 0644) < 0 && errno == ENOSPC, "a file was created");
   CHECK(mkdir(on_disk("d"), 0755) != 0 && errno == ENOSPC, "a directory was created");
   CHECK(statvfs(on_disk(""), &space) == 0 && space.f_bavail == 0, "statvfs reports free space");
-  set(disk, &(struct disk_fault){.full = true, .full_for_all = true});
+  set_fault(disk, &(struct disk_fault){.full = true, .full_for_all = true});
   CHECK(pwrite(fd, "x", 1, 0) < 0 && errno == ENOSPC, "the overwrite succeeded");
-  set(disk, NULL);
+  set_fault(disk, NULL);
   CHECK(pwrite(fd, "x", 1, 3) == 1 && fsync(fd) == 0, "%s", strerror(errno));
   CHECK(counters_of(disk).no_space == 5, "%zu refusals", (size_t)counters_of(disk).no_space);
   close(fd);
@@ -141,7 +136,7 @@ DISK_TEST(disk_faults, one_call_fails_on_one_kind_of_file) {
   const int first = must_open(on_disk("logs/log-1"), O_RDWR),
             second = must_open(on_disk("logs/log-22"), O_RDWR),
             other = must_open(on_disk("other"), O_CREAT | O_RDWR);
-  set(disk, &fault);
+  set_fault(disk, &fault);
   CHECK(fsync(other) == 0 && fsync(first) == 0, "%s", strerror(errno));
   CHECK(fsync(second) < 0 && errno == EIO, "the second sync succeeded");
   CHECK(fsync(second) == 0 && fsync(first) == 0, "%s", strerror(errno));
@@ -152,13 +147,13 @@ DISK_TEST(disk_faults, one_call_fails_on_one_kind_of_file) {
                                   .place = {.call = CALL_REMOVE, .files = "logs/log-#"},
                                   .number = EDQUOT,
                                   .for_ns = 3600 * NS_PER_S};
-  set(disk, &fault);
+  set_fault(disk, &fault);
   CHECK(pwrite(other, "abc", 3, 0) == 3, "%s", strerror(errno));
   CHECK(unlink(on_disk("logs/log-1")) != 0 && errno == EDQUOT, "the file was removed");
   CHECK(pwrite(other, "abc", 3, 3) < 0 && errno == EDQUOT, "the write succeeded");
   CHECK(file_replace(on_disk("new"), "abc", 3, NULL) == ERR_NO_SPACE,
         "an exhausted quota must be ERR_NO_SPACE");
-  set(disk, NULL);
+  set_fault(disk, NULL);
   CHECK(pwrite(other, "abc", 3, 3) == 3 && unlink(on_disk("logs/log-1")) == 0, "%s", strerror(errno));
   CHECK(counters_of(disk).once == 2, "%zu calls", (size_t)counters_of(disk).once);
   close(first);
@@ -171,7 +166,7 @@ DISK_TEST(disk_faults, a_random_call_site_is_eventually_hit) {
   for (const char *letter = "abcdefghijklmnopqrst"; *letter; letter++)
     write_content((const char[]){*letter, '\0'}, "abc", true);
   const int fd = must_open(on_disk("log"), O_CREAT | O_RDWR);
-  set(disk, &(struct disk_fault){.once = {.at = 1, .anywhere = true, .number = EIO}, .draw = 1});
+  set_fault(disk, &(struct disk_fault){.once = {.at = 1, .anywhere = true, .number = EIO}, .draw = 1});
   int failed = 0;
   const int64_t end_ns = time_monotonic_ns() + 30 * NS_PER_S;
   while (failed == 0 && time_monotonic_ns() < end_ns) {
@@ -189,14 +184,14 @@ DISK_TEST(disk_faults, all_calls_fail_after_the_last_one) {
   const int fd = must_open(on_disk("f"), O_CREAT | O_RDWR),
             directory = must_open(on_disk(""), O_RDONLY | O_DIRECTORY);
   CHECK(fsync(directory) == 0, "%s", strerror(errno));
-  set(disk,
-      &(struct disk_fault){.once = {.at = 1, .place = {.call = CALL_SYNC, .files = "f"}, .last = true}});
+  set_fault(disk, &(struct disk_fault){
+                      .once = {.at = 1, .place = {.call = CALL_SYNC, .files = "f"}, .last = true}});
   CHECK(pwrite(fd, "abc", 3, 0) == 3 && fsync(fd) == 0, "%s", strerror(errno));
   CHECK(pwrite(fd, "x", 1, 0) < 0 && errno == EIO && fsync(fd) < 0,
         "a write succeeded after the power failed");
   CHECK(open(on_disk("g"), O_CREAT | O_RDWR, 0644) < 0 && unlink(on_disk("f")) < 0,
         "a directory change succeeded");
-  set(disk, NULL);
+  set_fault(disk, NULL);
   CHECK(pwrite(fd, "x", 1, 0) < 0, "the disk recovered without a power loss");
   close(fd);
   close(directory);
@@ -231,13 +226,13 @@ DISK_TEST(disk_faults, a_slow_sync_blocks_no_other_call) {
   write_content("f", "abc", false);
   write_content("g", "abc", false);
   struct syncing syncing = {.fd = must_open(on_disk("f"), O_RDWR)};
-  set(disk, &(struct disk_fault){.sync_delay_ns = 50 * NS_PER_MS});
+  set_fault(disk, &(struct disk_fault){.sync_delay_ns = 50 * NS_PER_MS});
   sync_it(&syncing);
   CHECK(syncing.took_ns >= 50 * NS_PER_MS, "%zu ns", (size_t)syncing.took_ns);
 
   /* A one-minute sync blocks no other call, and returns when the fault is cleared. */
   syncing.over = false;
-  set(disk, &(struct disk_fault){.sync_delay_ns = 60 * NS_PER_S});
+  set_fault(disk, &(struct disk_fault){.sync_delay_ns = 60 * NS_PER_S});
   CHECK(pthread_create(&thread, NULL, sync_it, &syncing) == 0, "no thread");
   while (counters_of(disk).syncs_delayed < 2)
     poll(NULL, 0, 1);
@@ -245,7 +240,7 @@ DISK_TEST(disk_faults, a_slow_sync_blocks_no_other_call) {
   CHECK(pread(fd, &byte, 1, 0) == 1 && pwrite(fd, "x", 1, 0) == 1, "%s", strerror(errno));
   CHECK(pread(syncing.fd, &byte, 1, 0) == 1, "%s", strerror(errno));
   CHECK(!syncing.over, "the sync has already returned");
-  set(disk, NULL);
+  set_fault(disk, NULL);
   pthread_join(thread, NULL);
   close(fd);
   close(syncing.fd);
@@ -260,11 +255,11 @@ DISK_TEST(disk_faults, a_sync_interrupted_by_power_loss_keeps_nothing) {
   close(directory);
   struct syncing syncing = {.fd = must_open(on_disk("f"), O_RDWR), .error = EIO};
   CHECK(pwrite(syncing.fd, "x", 1, 0) == 1, "%s", strerror(errno));
-  set(disk, &(struct disk_fault){.sync_delay_ns = 60 * NS_PER_S});
+  set_fault(disk, &(struct disk_fault){.sync_delay_ns = 60 * NS_PER_S});
   CHECK(pthread_create(&thread, NULL, sync_it, &syncing) == 0, "no thread");
   while (counters_of(disk).syncs_delayed < 1)
     poll(NULL, 0, 1);
-  set(disk, &(struct disk_fault){.off = true});
+  set_fault(disk, &(struct disk_fault){.off = true});
   pthread_join(thread, NULL);
   close(syncing.fd);
   CHECK(disk_lose_power(disk, &(struct disk_loss){.keeps = KEEPS_NOTHING}, &error) == 0, "%s", error.message);
@@ -277,7 +272,7 @@ DISK_TEST(disk_faults, a_sync_interrupted_by_power_loss_keeps_nothing) {
   CHECK(pthread_create(&thread, NULL, sync_it, &syncing) == 0, "no thread");
   while (counters_of(disk).syncs_delayed < 2)
     poll(NULL, 0, 1);
-  set(disk, NULL);
+  set_fault(disk, NULL);
   pthread_join(thread, NULL);
   close(syncing.fd);
 }

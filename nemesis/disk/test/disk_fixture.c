@@ -105,6 +105,11 @@ void write_content(const char *name, const char *text, bool synced) {
   close(fd);
 }
 
+void set_fault(struct disk *disk, const struct disk_fault *fault) {
+  struct error error = {0};
+  CHECK(disk_set(disk, fault, &error) == 0, "%s", error.message);
+}
+
 void lose_all(struct disk *disk) {
   const struct disk_loss loss = {.keeps = KEEPS_NOTHING};
   struct error error = {0};

@@ -28,6 +28,8 @@ void write_content(const char *name, const char *text, bool synced);
 void expect_content(const char *name, const char *text);
 /* Calls fsync() on a directory of the disk. */
 void sync_names(const char *name);
+/* Calls disk_set(), which must succeed. */
+void set_fault(struct disk *disk, const struct disk_fault *fault);
 /* Simulates a power loss that keeps nothing unsynced. */
 void lose_all(struct disk *disk);
 
