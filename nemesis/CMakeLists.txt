@@ -11,6 +11,7 @@ add_library(assay-nemesis STATIC
   link/tap_switch.c link/netem.c
   disk/disk.c disk/fuse_helper.c disk/daemon.c disk/mount.c disk/requests.c disk/switch.c disk/calls.c disk/loss.c disk/file.c disk/sectors.c disk/names.c
   disk/inodes.c disk/local_requests.c disk/device.c disk/rot.c disk/counters.c disk/ranges.c disk/reservations.c
+  disk/sync_all.c disk/sync_filter.c disk/sync_listener.c
   share/share.c share/daemon.c share/requests.c share/listings.c
   clock/clock.c clock/host_clock.c)
 target_link_libraries(assay-nemesis PUBLIC assay-systems assay-faults assay-histories assay-base PkgConfig::libuv
@@ -79,4 +80,5 @@ assay_suite_test(nemesis-disk-ext4 nemesis-disk-journal disk_ext4)
 assay_test(nemesis-expected_exit test/expected_exit_test.c LINK nemesis-test)
 assay_test(nemesis-disk-faults disk/test/disk_faults_test.c LINK disk-test)
 assay_test(nemesis-disk-space disk/test/disk_space_test.c LINK disk-test)
+assay_test(nemesis-disk-sync disk/test/disk_sync_test.c LINK disk-test)
 assay_test(nemesis-share share/test/share_test.c LINK nemesis-test)

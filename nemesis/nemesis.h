@@ -256,6 +256,9 @@ int cluster_count_rules(struct cluster *cluster, size_t *rules, uint64_t *droppe
 /* Returns true if the kernel reports none of Assay's firewall rules and no traffic shaping. */
 bool cluster_links_clear(struct cluster *cluster, struct error *error);
 
+/* Returns a warning if the nodes have simulated disks that cannot receive sync(2) and syncfs(2), or NULL. */
+const char *cluster_disk_warning(const struct cluster *cluster);
+
 /* -- Agent (`assay agent`): runs on a node's host for a PROVIDER_SSH cluster ----------------------------- */
 
 /* Serves the cluster's requests on standard input and output. Returns an exit code. */

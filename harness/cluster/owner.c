@@ -431,6 +431,13 @@ static int start_others(struct owner *owner, struct error *error) {
   return status;
 }
 
+static void emit_disk_warning(struct owner *owner) {
+  const char *warning = cluster_disk_warning(owner->cluster);
+  if (warning)
+    emit(owner, json_pack("{s:s, s:s+, s:s}", "event", "notice", "message", "warning: ", warning,
+                          "disk_warning", warning));
+}
+
 static void emit_cluster(struct owner *owner) {
   json_t *nodes = json_array();
   for (size_t i = 0; i < cluster_initial_size(owner->cluster); i++)
@@ -453,6 +460,7 @@ int owner_start(uv_loop_t *loop, const struct owner_options *options, struct own
   if (status == 0)
     status = options->cluster->system->ours ? start_others(owner, error) : start_supervisor(owner, error);
   if (status == 0) {
+    emit_disk_warning(owner);
     emit_cluster(owner);
     *result = owner;
     return 0;

@@ -6,6 +6,7 @@
  * "time_ns" member.
  *
  *   {"event": "notice", "message"}              some requested faults are unavailable and are left out
+ *   {"event": "notice", "message", "disk_warning"}   see cluster_disk_warning()
  *   {"event": "refused", "link"}                a required fault is unavailable; no node was started
  *   {"event": "cluster", "provider", "link", "nodes": [{"node", "address", "pid"}]}    the nodes started
  *   {"event": "settled", "settled"}             whether all serving nodes respond and one is the primary

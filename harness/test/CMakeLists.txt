@@ -24,6 +24,7 @@ assay_e2e_test(deadlines)
 assay_e2e_test(slow_digest)
 assay_e2e_test(environment)
 assay_e2e_test(nodes)
+assay_e2e_test(sync_warning)
 assay_e2e_test(released_series)
 assay_e2e_test(untrusted_run)
 if(NOT ASSAY_SANITIZE) # The test links the installed library without a sanitizer's runtime.

@@ -142,6 +142,14 @@ static json_t *online_json(const struct timeline *timeline) {
   return online;
 }
 
+static void add_disk_warning(json_t *result, const struct timeline *timeline) {
+  for (size_t i = 0; i < json_array_size(timeline->notices); i++) {
+    json_t *warning = json_object_get(json_array_get(timeline->notices, i), "disk_warning");
+    if (warning)
+      json_object_set(result, "disk_warning", warning);
+  }
+}
+
 static void add_timeline(json_t *result, const struct run_evidence *evidence) {
   const struct timeline *timeline = evidence->timeline;
   json_object_set_new(result, "faults", faults_json(timeline));
@@ -159,6 +167,7 @@ static void add_timeline(json_t *result, const struct run_evidence *evidence) {
     json_object_set_new(result, "refused", json_true());
   if (evidence->settings->online)
     json_object_set_new(result, "online", online_json(timeline));
+  add_disk_warning(result, timeline);
 }
 
 static void add_statistics(json_t *result, const struct run_evidence *evidence) {

@@ -69,6 +69,7 @@ struct provider_functions {
                   struct error *error);
   int (*rot_disk)(struct cluster *cluster, size_t node, const struct disk_rot *rot, struct error *error);
   int (*restore_disk)(struct cluster *cluster, size_t node, struct error *error);
+  const char *(*disk_warning)(const struct cluster *cluster);
   int (*count_disk)(struct cluster *cluster, size_t node, struct disk_counters *counters,
                     struct error *error);
 

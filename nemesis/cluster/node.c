@@ -24,9 +24,18 @@
 #include "base/error.h"
 #include "base/process/reap.h"
 #include "nemesis/cluster/tree.h"
+#include "nemesis/disk/sync_filter.h"
 #include "nemesis/nemesis.h"
 
-enum start_step { STEP_NETWORK, STEP_HOST_NAME, STEP_MOUNTS, STEP_OUTPUT, STEP_DIRECTORY, STEP_RUN };
+enum start_step {
+  STEP_NETWORK,
+  STEP_HOST_NAME,
+  STEP_MOUNTS,
+  STEP_FILTER,
+  STEP_OUTPUT,
+  STEP_DIRECTORY,
+  STEP_RUN
+};
 
 struct start_failure {
   enum start_step step;
@@ -80,6 +89,8 @@ __attribute__((noreturn)) static void child_main(const struct process_start *sta
     child_fail(start, STEP_HOST_NAME);
   if (options->binds && !mount_binds(options->binds))
     child_fail(start, STEP_MOUNTS);
+  if (options->sync_listener && !sync_filter_install(*options->sync_listener))
+    child_fail(start, STEP_FILTER);
   const int null = open("/dev/null", O_RDONLY | O_CLOEXEC);
   if (null < 0 || dup2(null, STDIN_FILENO) < 0 || dup2(start->log, STDOUT_FILENO) < 0 ||
       dup2(start->log, STDERR_FILENO) < 0)
@@ -111,6 +122,8 @@ static int explain(const struct start_failure *failure, const struct process_sta
     return error_set_errno(error, ERR_IO, "cannot set the host name of a node");
   case STEP_MOUNTS:
     return error_set_errno(error, ERR_IO, "cannot mount a node's private /tmp ('tmp shared' avoids this)");
+  case STEP_FILTER:
+    return error_set_errno(error, ERR_IO, "cannot intercept a node's sync(2) and syncfs(2)");
   case STEP_OUTPUT:
     return error_set_errno(error, ERR_IO, "cannot redirect a node's input and output");
   case STEP_DIRECTORY:

@@ -41,6 +41,8 @@ struct process_options {
   /* Pairs of a source and a target directory, ending with NULL; may be NULL. They are bind-mounted in this
    * order in a mount namespace of the process. */
   char *const *binds;
+  /* The socket from disk_sync_listener(), or NULL to leave sync(2) and syncfs(2) to the kernel. */
+  const int *sync_listener;
 };
 
 /* Starts argv[0] in a new session, with /dev/null as input. The process is killed when the calling thread

@@ -2,6 +2,8 @@
 #ifndef ASSAY_NEMESIS_DISK_CONTROL_H
 #define ASSAY_NEMESIS_DISK_CONTROL_H
 
+#include <sys/ioctl.h>
+
 #include "nemesis/disk/disk.h"
 #include "nemesis/disk/fuse_helper.h"
 
@@ -25,5 +27,12 @@ struct disk_answer {
  * serves requests. All descriptors except `control` and standard error must be closed. */
 __attribute__((noreturn)) void daemon_run(int control, const char *data, const char *hidden,
                                           enum disk_names names);
+
+/* An ioctl on the mount that calls volume_sync_all() and returns its result. */
+#define DISK_SYNC_ALL _IO(0xA5, 0x59)
+
+/* The main function of the process that serves sync(2) and syncfs(2) for the disk mounted on `data`. Sends a
+ * struct fuse_helper_answer when it is ready, and then accepts filters (sync_filter.h) from `control`. */
+__attribute__((noreturn)) void sync_listener_run(int control, const char *data);
 
 #endif

@@ -19,8 +19,9 @@ struct disk {
   char *data, *hidden;
   enum disk_names names;
   struct fuse_helper helper;
-  struct disk_counters past; /* Counters of the disk's earlier processes. */
-  int64_t sync_delay_ns;     /* Kept here because it survives a power loss. */
+  struct fuse_helper listener; /* Serves sync(2) and syncfs(2). It is started on demand. */
+  struct disk_counters past;   /* Counters of the disk's earlier processes. */
+  int64_t sync_delay_ns;       /* Kept here because it survives a power loss. */
 };
 
 int disk_supported(struct error *error) {
@@ -41,6 +42,7 @@ int disk_supported(struct error *error) {
 
 static void stop_process(struct disk *disk) {
   fuse_helper_stop(&disk->helper);
+  fuse_helper_stop(&disk->listener); /* It may have been waiting for the disk's process. */
   umount2(disk->data, MNT_DETACH);
 }
 
@@ -62,10 +64,29 @@ static int start_process(struct disk *disk, struct error *error) {
   return status;
 }
 
+static void run_listener(int control, const void *data) {
+  sync_listener_run(control, data);
+}
+
+/* Ends the syncs that the listener still executes for a killed node, without effect, and stops the listener.
+ */
+static int stop_listener(struct disk *disk, struct error *error) {
+  if (disk->listener.pid < 0)
+    return 0;
+  int status = fuse_helper_check(&disk->listener, error);
+  if (status == 0)
+    status = disk_set(disk, &(struct disk_fault){.off = true}, error);
+  if (status == 0)
+    fuse_helper_stop(&disk->listener);
+  return status;
+}
+
 /* Sends a final command, adds the process's counters to `past`, and stops the process. */
 static int stop_process_with(struct disk *disk, const struct disk_question *question, struct error *error) {
   struct disk_answer answer = {0};
-  const int status = send_command(disk, question, &answer, error);
+  int status = stop_listener(disk, error);
+  if (status == 0)
+    status = send_command(disk, question, &answer, error);
   if (status == 0)
     disk->past = disk_counters_sum(&disk->past, &answer.counters);
   disk->past.bytes_dirty = 0;
@@ -81,10 +102,15 @@ int disk_open(const char *name, const char *data, const char *hidden, enum disk_
   if (status != 0)
     return status;
   struct disk *made = xcalloc(1, sizeof *made);
-  *made = (struct disk){
-      .data = xstrdup(data), .hidden = xstrdup(hidden), .names = names, .helper = {.pid = -1, .control = -1}};
+  *made = (struct disk){.data = xstrdup(data),
+                        .hidden = xstrdup(hidden),
+                        .names = names,
+                        .helper = {.pid = -1, .control = -1},
+                        .listener = {.pid = -1, .control = -1}};
   snprintf(made->helper.what, sizeof made->helper.what, "disk of node %s", name);
   snprintf(made->helper.name, sizeof made->helper.name, "assay-disk-%s", name);
+  snprintf(made->listener.what, sizeof made->listener.what, "sync listener of node %s", name);
+  snprintf(made->listener.name, sizeof made->listener.name, "assay-sync-%s", name);
   status = start_process(made, error);
   if (status != 0) {
     disk_close(made);
@@ -102,6 +128,15 @@ void disk_close(struct disk *disk) {
   free(disk->data);
   free(disk->hidden);
   free(disk);
+}
+
+int disk_sync_listener(struct disk *disk, int *socket, struct error *error) {
+  struct fuse_helper_answer answer;
+  int status = fuse_helper_check(&disk->listener, error);
+  if (disk->listener.pid < 0)
+    status = fuse_helper_start(&disk->listener, run_listener, disk->data, &answer, sizeof answer, error);
+  *socket = disk->listener.control;
+  return status;
 }
 
 int disk_set(struct disk *disk, const struct disk_fault *fault, struct error *error) {

@@ -12,7 +12,7 @@
  * The fault model follows POSIX:
  *
  *   - Bytes are durable after a successful fsync(), fdatasync(), msync() or synchronous write of their file.
- *     close() and sync_file_range() make nothing durable, and FUSE does not receive sync() or syncfs().
+ *     close() and sync_file_range() make nothing durable. sync() and syncfs() need disk_sync_listener().
  *     Directory entries and extended attributes are durable as enum disk_names specifies.
  *   - A file is written back without a sync once it has more than 32 MiB of overwritten data or more than
  *     8192 unsynced extents. Beyond 4096 unsynced directory changes, the older half is written back.
@@ -62,6 +62,11 @@ int disk_open(const char *name, const char *data, const char *hidden, enum disk_
               struct disk **disk, struct error *error);
 /* Unmounts the disk, even if it is in use. Unsynced data is kept. Accepts NULL. */
 void disk_close(struct disk *disk);
+
+/* Stores a socket for sync_filter_install(). In a process with that filter, sync(2) and syncfs(2) make this
+ * disk durable. The disk owns the socket. Socket and filter work until the next power loss, corruption or
+ * restore. */
+int disk_sync_listener(struct disk *disk, int *socket, struct error *error);
 
 /* The calls that change the tree or make it durable. */
 enum disk_call {

@@ -342,6 +342,14 @@ void file_doom(struct volume_file *file) {
   pthread_mutex_unlock(&file->mutex);
 }
 
+void file_doom_unreported(struct volume_file *file) {
+  lock(file);
+  if (sectors_count(&file->sectors, SECTOR_DIRTY) > 0)
+    file->unreported_failure = true;
+  sectors_turn(&file->sectors, SECTOR_DIRTY, SECTOR_DOOMED);
+  pthread_mutex_unlock(&file->mutex);
+}
+
 bool file_is_clean(struct volume_file *file) {
   lock(file);
   const bool clean =

@@ -21,7 +21,8 @@
 /* Assigns sequence numbers to unsynced changes, of both files and directories, in the order of writing. */
 struct orders {
   _Atomic uint64_t next;
-  _Atomic uint64_t transaction; /* Number of journal commits. Stays 0 with NAMES_OF_DIRECTORY. */
+  /* Number of journal commits. With NAMES_OF_DIRECTORY, only sync(2) and syncfs(2) commit. */
+  _Atomic uint64_t transaction;
 };
 
 struct volume_file {
@@ -48,6 +49,7 @@ struct volume_file {
   struct ranges reserved, durable_reserved;
   bool reserved_changed; /* `reserved` becomes durable when transaction `reserved_in` commits. */
   uint64_t reserved_in;
+  _Atomic bool unreported_failure; /* The next fsync() of the file must fail. */
 };
 
 void file_init(struct volume_file *file, struct orders *orders, int fd, uint64_t size);
@@ -71,6 +73,8 @@ bool file_needs_commit(const struct volume_file *file, bool data_only);
 /* Simulates a failed sync. Reads still return the dirty sectors, but they will be lost at the next power
  * loss. */
 void file_doom(struct volume_file *file);
+/* Like file_doom(), for a failed sync of the whole disk. Sets `unreported_failure` if the file loses data. */
+void file_doom_unreported(struct volume_file *file);
 /* Returns true if the file has no unsynced changes. Also applies a committed resize, so call it before
  * reading the fields of a file directly. */
 bool file_is_clean(struct volume_file *file);

@@ -73,6 +73,11 @@ static int await_answer(struct fuse_helper *helper, void *answer, size_t size, s
   return error_set_errno(error, error_code_of(head->number), "the %s cannot %s", helper->what, head->what);
 }
 
+int fuse_helper_check(const struct fuse_helper *helper, struct error *error) {
+  struct pollfd state = {.fd = helper->control};
+  return poll(&state, 1, 0) > 0 ? lost_contact(helper, error, ERR_IO, "has exited") : 0;
+}
+
 int fuse_helper_call(struct fuse_helper *helper, const void *question, size_t question_size, void *answer,
                      size_t answer_size, struct error *error) {
   if (helper->control < 0)

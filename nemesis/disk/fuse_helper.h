@@ -28,6 +28,8 @@ int fuse_helper_start(struct fuse_helper *helper, void (*run)(int control, const
 /* Sends a request and waits for the response. Returns ERR_TIMEOUT after a few seconds. */
 int fuse_helper_call(struct fuse_helper *helper, const void *question, size_t question_size, void *answer,
                      size_t answer_size, struct error *error);
+/* Returns an error if the process was started and has exited by itself. */
+int fuse_helper_check(const struct fuse_helper *helper, struct error *error);
 /* Kills and reaps the process, if there is one, and closes the socket. */
 void fuse_helper_stop(struct fuse_helper *helper);
 

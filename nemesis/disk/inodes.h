@@ -16,7 +16,7 @@ struct disk_inode {
   char *path;       /* Path for reopening an idle inode. */
   uint32_t users;   /* Number of users that need the descriptor open. */
   uint64_t lookups; /* Number of lookups that the kernel has not forgotten yet. */
-  uint32_t pins;    /* Number of unsynced directory changes that refer to the inode. */
+  uint32_t pins;    /* Number of unsynced directory changes and running syncs that refer to the inode. */
   /* Number of the inode's links in the hidden directory: names that were removed but that a power loss could
    * restore. */
   uint32_t hidden;

@@ -1,11 +1,12 @@
-/* local_requests.c: symbolic links, O_TMPFILE and extended attributes. The local disk of a node serves these
- * requests; the shared store, which only the reference master uses, does not. */
+/* local_requests.c: symbolic links, O_TMPFILE, extended attributes and DISK_SYNC_ALL. The local disk of a
+ * node serves these requests; the shared store, which only the reference master uses, does not. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "nemesis/disk/control.h"
 #include "nemesis/disk/volume.h"
 
 static void make_symlink(fuse_req_t request, const char *target, fuse_ino_t parent, const char *name) {
@@ -87,6 +88,18 @@ static void list_attributes(fuse_req_t request, fuse_ino_t number, size_t capaci
   get_attribute(request, number, NULL, capacity);
 }
 
+static void serve_ioctl(fuse_req_t request, fuse_ino_t number, unsigned command, void *argument,
+                        struct fuse_file_info *file, unsigned flags, const void *input, size_t input_size,
+                        size_t output_size) {
+  (void)argument, (void)file, (void)flags, (void)input, (void)input_size, (void)output_size;
+  const int result =
+      number == FUSE_ROOT_ID && command == DISK_SYNC_ALL ? volume_sync_all(mount_of(request)) : -ENOTTY;
+  if (result < 0)
+    fuse_reply_err(request, -result);
+  else
+    fuse_reply_ioctl(request, result, NULL, 0);
+}
+
 struct fuse_lowlevel_ops local_disk_requests(void) {
   struct fuse_lowlevel_ops requests = volume_requests;
   requests.symlink = make_symlink;
@@ -96,5 +109,6 @@ struct fuse_lowlevel_ops local_disk_requests(void) {
   requests.removexattr = remove_attribute;
   requests.getxattr = get_attribute;
   requests.listxattr = list_attributes;
+  requests.ioctl = serve_ioctl;
   return requests;
 }

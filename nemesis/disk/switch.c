@@ -106,6 +106,10 @@ int switch_allocate(struct volume_mount *mount, struct disk_inode *inode, int mo
   return fault.full_for_all || allocates ? no_space(mount, &fault) : 0;
 }
 
+bool switch_is_off(struct volume_mount *mount) {
+  return present_fault(mount).off;
+}
+
 bool switch_reports_full(struct volume_mount *mount) {
   const struct disk_fault fault = present_fault(mount);
   return fault.full && !fault.quota;

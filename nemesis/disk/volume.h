@@ -49,6 +49,7 @@ struct volume {
   struct disk_inode *root;
   enum disk_names durable_names;
   uint64_t bytes_lost, names_lost;
+  _Atomic int failed_syncs; /* Number of failed syncs of the whole volume. */
 };
 
 #define KEPT_FOR_EVER INT64_MAX
@@ -97,6 +98,8 @@ int switch_allocate(struct volume_mount *mount, struct disk_inode *inode, int mo
 int switch_grow(struct volume_mount *mount, enum disk_call call, const struct disk_inode *inode,
                 const char *name);
 int switch_sync(struct volume_mount *mount, const struct disk_inode *inode);
+/* Returns true if the power is off. */
+bool switch_is_off(struct volume_mount *mount);
 /* Blocks while the mount hangs. */
 void switch_wait_while_hung(struct volume_mount *mount);
 /* Returns true if statfs() must report no free space. */
@@ -125,6 +128,12 @@ int reservations_save(struct volume *volume);
 int reservations_read(const char *hidden, struct bytes *saved);
 /* Assigns the saved ranges to the files of the tree `data`, which must not be mounted over. */
 int reservations_restore(struct volume *volume, const char *data, const struct bytes *saved);
+
+/* ---- sync_all.c ---- */
+
+/* Makes all data and names durable, as one sync under the mount's faults. Returns `failed_syncs` afterwards,
+ * or -ESHUTDOWN if the power is off. */
+int volume_sync_all(struct volume_mount *mount);
 
 /* ---- requests.c ---- */
 

@@ -92,6 +92,8 @@ int local_start(struct cluster *cluster, size_t index, char *const *argv, struct
   struct words binds = {0};
   int status = isolation ? isolation_prepare(isolation, node, &options, &binds, error) : 0;
   if (status == 0)
+    status = local_disks_prepare(cluster->local->disks, index, &options, error);
+  if (status == 0)
     status = process_start(&node->process, &options, error);
   words_free(&binds);
   clock_environment_free(environment);

@@ -4,10 +4,13 @@
 #include <stdlib.h>
 
 #include "nemesis/cluster/sandbox.h"
+#include "nemesis/disk/sync_filter.h"
 #include "nemesis/provider/local.h"
 
 struct local_disks {
-  struct error lack; /* Why there are no disks. The code is 0 if they are mounted. */
+  struct error lack;    /* Why there are no disks. The code is 0 if they are mounted. */
+  struct error warning; /* The code is 0 unless the disks are mounted and cannot receive sync(2). */
+  int sync_listeners[CLUSTER_NODES_MAX];
   struct disk *disks[CLUSTER_NODES_MAX];
   struct disk_counters begun[CLUSTER_NODES_MAX]; /* Each disk's counters at the start of its last fault. */
   struct disk_rotten rotten[CLUSTER_NODES_MAX];
@@ -35,6 +38,15 @@ static void close_all(struct local_disks *disks) {
   }
 }
 
+static void probe_sync_filter(struct local_disks *disks) {
+  struct error cause = {0};
+  if (sync_filter_supported(&cause) != 0)
+    error_set(
+        &disks->warning, ERR_UNSUPPORTED,
+        "sync(2) and syncfs(2) make nothing durable on the simulated disks, so a system that relies on them can be wrongly reported to lose data: %s",
+        cause.message);
+}
+
 struct local_disks *local_disks_new(const struct cluster *cluster, unsigned needs) {
   struct local_disks *disks = xcalloc(1, sizeof *disks);
   if (!(needs & CAPABILITY_BIT(CAN_DISK)))
@@ -46,6 +58,8 @@ struct local_disks *local_disks_new(const struct cluster *cluster, unsigned need
               "disk faults need a sandbox, which cleans up their mounts: use the netns provider");
   else if (open_all(disks, cluster, &disks->lack) != 0)
     close_all(disks);
+  else
+    probe_sync_filter(disks);
   return disks;
 }
 
@@ -58,7 +72,20 @@ const char *local_disks_lack(const struct local_disks *disks) {
   return disks->lack.code ? disks->lack.message : NULL;
 }
 
+int local_disks_prepare(struct local_disks *disks, size_t node, struct process_options *options,
+                        struct error *error) {
+  if (!disks->disks[node] || disks->warning.code != 0)
+    return 0;
+  options->sync_listener = &disks->sync_listeners[node];
+  return disk_sync_listener(disks->disks[node], &disks->sync_listeners[node], error);
+}
+
 /* ---- Members of struct provider_functions ---- */
+
+const char *local_disk_warning(const struct cluster *cluster) {
+  const struct local_disks *disks = local_disks(cluster);
+  return disks->warning.code != 0 ? disks->warning.message : NULL;
+}
 
 static int begin(struct local_disks *disks, size_t node, struct error *error) {
   return disk_read_counters(disks->disks[node], &disks->begun[node], error);

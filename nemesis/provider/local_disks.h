@@ -13,8 +13,12 @@ struct local_disks *local_disks_new(const struct cluster *cluster, unsigned need
 void local_disks_free(struct local_disks *disks);
 /* Returns NULL if the disks are mounted, or the reason why they are not. */
 const char *local_disks_lack(const struct local_disks *disks);
+/* Sets `options->sync_listener` if the node has a disk and this machine can intercept its syncs. */
+int local_disks_prepare(struct local_disks *disks, size_t node, struct process_options *options,
+                        struct error *error);
 
 /* Members of struct provider_functions. */
+const char *local_disk_warning(const struct cluster *cluster);
 int local_set_disk(struct cluster *cluster, size_t node, const struct disk_fault *fault, struct error *error);
 int local_lose_power(struct cluster *cluster, size_t node, const struct disk_loss *loss, struct error *error);
 bool local_can_rot(const struct cluster *cluster, size_t node, const struct disk_rot *rot,
@@ -26,6 +30,7 @@ int local_count_disk(struct cluster *cluster, size_t node, struct disk_counters 
 
 #define LOCAL_DISKS                                                                                          \
   .set_disk = local_set_disk, .lose_power = local_lose_power, .can_rot = local_can_rot,                      \
-  .rot_disk = local_rot_disk, .restore_disk = local_restore_disk, .count_disk = local_count_disk
+  .rot_disk = local_rot_disk, .restore_disk = local_restore_disk, .count_disk = local_count_disk,            \
+  .disk_warning = local_disk_warning
 
 #endif

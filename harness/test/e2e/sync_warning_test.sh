@@ -1,0 +1,37 @@
+#!/usr/bin/env bash
+# A run with simulated disks warns if it cannot intercept sync(2) and syncfs(2). The node under test calls neither.
+# shellcheck source=harness/test/e2e/lib.sh
+source "$(dirname "$0")/lib.sh"
+needs namespaces fuse python3
+suite=$(dirname "$0")/../calibration
+
+# Runs a command in which seccomp(2) fails with EPERM.
+cat >"$scratch/deny.py" <<'PYTHON'
+import ctypes, errno, os, platform, struct, sys
+seccomp = {"x86_64": 317, "aarch64": 277}[platform.machine()]
+LOAD, EQUAL, RETURN = 0x20, 0x15, 0x06
+code = [(LOAD, 0, 0, 0), (EQUAL, 0, 1, seccomp), (RETURN, 0, 0, 0x50000 | errno.EPERM), (RETURN, 0, 0, 0x7fff0000)]
+rules = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *line) for line in code))
+prctl = ctypes.CDLL(None).prctl
+assert prctl(38, 1, 0, 0, 0) == 0  # PR_SET_NO_NEW_PRIVS
+assert prctl(22, 2, struct.pack("HP", len(code), ctypes.addressof(rules)), 0, 0) == 0  # PR_SET_SECCOMP
+os.execvp(sys.argv[1], sys.argv[1:])
+PYTHON
+python3 "$scratch/deny.py" true 2>/dev/null || skip "the seccomp filter needs x86_64 or aarch64" "ci/setup test"
+
+cp -r "$suite/store" "$scratch/system"
+ln -s "$ASSAY_BIN/../test/assay-calibration" "$scratch/system/calibration"
+run_without_seccomp() {
+  SYNC=fdatasync MODEL=register python3 "$scratch/deny.py" "$assay" run --system "$scratch/system" --clients 4 \
+    --client-processes 1 --rate 200 --final 200ms --seed 1 --store "$store" "$@"
+}
+warning() { jq -r .disk_warning "$store/latest/result.json"; }
+
+expect 0 'warning: sync\(2\) and syncfs\(2\) make nothing durable' \
+  run_without_seccomp --time 2s --schedule "$suite/schedules/power-loss.json"
+[[ $(warning) == 'sync(2)'*'cannot install a seccomp filter'* ]] || fail "result.json lacks the warning: $(warning)"
+
+expect 0 '' run_without_seccomp --time 1s --nemesis none
+[ "$(warning)" = null ] || fail "a run on ordinary disks has a warning: $(warning)"
+expect_nothing_left "at the end"
+finish
