@@ -2,8 +2,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/aio_abi.h>
+#include <linux/filter.h>
 #include <linux/io_uring.h>
+#include <linux/seccomp.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -46,6 +49,43 @@ static bool write_msync(int fd, const void *data, size_t size, off_t offset) {
     return false;
   memcpy(map + within, data, size);
   return msync(map, page, MS_SYNC) == 0 && munmap(map, page) == 0;
+}
+
+/* ---- Whole file systems ---- */
+
+/* Adds a seccomp listener of the kind that Assay needs. Fails with EBUSY if the process already has one. */
+static bool add_listener(void) {
+  const unsigned long wait_killable_recv = 1UL << 5; /* Headers before Linux 5.19 lack this flag. */
+  struct sock_filter allow = BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW);
+  return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+         syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_NEW_LISTENER | wait_killable_recv,
+                 &(struct sock_fprog){1, &allow}) >= 0;
+}
+
+/* Keeps the node from syncing the file systems of the machine. */
+static void require_interception(void) {
+  static bool checked;
+  if (!checked && (add_listener() || errno != EBUSY))
+    stop(EXIT_USAGE, "sync(2) and syncfs(2) are not intercepted: select a disk fault");
+  checked = true;
+}
+
+static bool write_sync(int fd, const void *data, size_t size, off_t offset) {
+  require_interception();
+  if (!write_plain(fd, data, size, offset))
+    return false;
+  sync();
+  return true;
+}
+
+static bool write_syncfs(int fd, const void *data, size_t size, off_t offset) {
+  require_interception();
+  return write_plain(fd, data, size, offset) && syncfs(fd) == 0;
+}
+
+static bool write_syncfs_other(int fd, const void *data, size_t size, off_t offset) {
+  const int other = open("/proc", O_RDONLY | O_DIRECTORY);
+  return other >= 0 && write_plain(fd, data, size, offset) && syncfs(other) == 0 && close(other) == 0;
 }
 
 /* ---- AIO ---- */
@@ -174,6 +214,10 @@ static const struct durable_method methods[] = {
     {"uring-dsync", O_DIRECT | O_DSYNC, write_uring, uring_available},
     {"uring-rwf-dsync", O_DIRECT, write_uring_rwf_dsync, uring_available},
     {"uring-fsync", 0, write_uring_fsync, uring_available},
+    {"sync", 0, write_sync, add_listener},
+    {"syncfs", 0, write_syncfs, add_listener},
+    /* This is a planted bug: it syncs a file system that does not hold the log. */
+    {"syncfs-other", 0, write_syncfs_other},
     /* These two are planted bugs: O_DIRECT bypasses the page cache, but not the cache of the device. */
     {"direct-only", O_DIRECT, write_plain},
     {"aio-only", O_DIRECT, write_aio, aio_available},

@@ -4,6 +4,10 @@
  * file is filled with zeros in advance. A sector is written atomically, so every record is then either valid
  * or zero, and the node detects any flipped bit or truncation.
  *
+ * LAYOUT=fallocate is like fixed, and LAYOUT=keep-size is like append, but both reserve their space with
+ * fallocate() and panic if a write finds none. LAYOUT=sparse is a planted bug: it relies on ftruncate()
+ * instead.
+ *
  * At every start the node writes what it has read to a new file. It must not trust the old one: the last
  * record may be visible and yet not durable, after a kill or a failed fsync. */
 #include <errno.h>
@@ -21,7 +25,7 @@
 static const struct durable_method *method;
 static struct bytes content; /* The records of the log, without the zero padding after them. */
 static size_t stride;        /* Distance between two records, in bytes. */
-static size_t fixed_size;    /* File size with LAYOUT=fixed; 0 with LAYOUT=append. */
+static size_t fixed_size;    /* File size in bytes; 0 if the file grows. */
 static int directory, file;
 
 static void require(bool succeeded, const char *action) {
@@ -29,11 +33,36 @@ static void require(bool succeeded, const char *action) {
     stop(EXIT_STORAGE, "cannot %s: %s", action, strerror(errno));
 }
 
+static bool is_preallocated(void) {
+  return setting_is("LAYOUT", "fallocate") || setting_is("LAYOUT", "keep-size") ||
+         setting_is("LAYOUT", "sparse");
+}
+
+static bool preallocate(int fd) {
+  const off_t size = (off_t)(FIXED_RECORDS * stride);
+  if (setting_is("LAYOUT", "sparse"))
+    return ftruncate(fd, size) == 0;
+  return fallocate(fd, fixed_size > 0 ? 0 : FALLOC_FL_KEEP_SIZE, 0, size) == 0;
+}
+
+/* Also tries to reserve more space after the log. A full disk refuses that, so the fault has an effect. */
+static void write_preallocated(const void *sector, off_t offset) {
+  const off_t ahead = (off_t)(FIXED_RECORDS * stride) + offset;
+  if (fallocate(file, FALLOC_FL_KEEP_SIZE, ahead, (off_t)stride) != 0)
+    require(errno == ENOSPC || errno == EDQUOT, "extend the log");
+  const bool written = method->write(file, sector, stride, offset);
+  if (!written && (errno == ENOSPC || errno == EDQUOT))
+    stop(EXIT_STORAGE, "PANIC: no space in the preallocated log");
+  require(written, "write the log");
+}
+
 static void replace_file(void) {
   const int fd = openat(directory, "log.new", O_WRONLY | O_CREAT | O_TRUNC, 0644);
   require(fd >= 0, "create log.new");
   require(file_write_all(fd, content.data, content.size) == 0, "write log.new");
-  if (fixed_size > content.size) {
+  if (is_preallocated()) {
+    require(preallocate(fd), "preallocate log.new");
+  } else if (fixed_size > content.size) {
     void *zeros = xcalloc(1, fixed_size - content.size);
     require(file_write_all(fd, zeros, fixed_size - content.size) == 0, "fill log.new");
     free(zeros);
@@ -89,10 +118,11 @@ static void before_restart(void) {
 
 bool storage_open(void (*apply)(const struct record *record)) {
   method = durable_method();
-  stride = method->open_flags & O_DIRECT ? SECTOR : sizeof(struct record);
+  stride = (method->open_flags & O_DIRECT) || is_preallocated() ? SECTOR : sizeof(struct record);
   if (has_bug("no-checksum"))
     stride = CHECKED_BYTES;
-  fixed_size = setting_is("LAYOUT", "fixed") ? FIXED_RECORDS * stride : 0;
+  if (setting_is("LAYOUT", "fixed") || (is_preallocated() && !setting_is("LAYOUT", "keep-size")))
+    fixed_size = FIXED_RECORDS * stride;
   directory = open(setting("DATA", ""), O_RDONLY | O_DIRECTORY);
   require(directory >= 0, "open DATA");
 
@@ -122,6 +152,8 @@ void storage_append(struct record record) {
   bytes_append(&content, sector, stride);
   if (has_bug("no-sync"))
     require(pwrite(file, sector, stride, offset) == (ssize_t)stride, "write the log");
+  else if (method->write && is_preallocated())
+    write_preallocated(sector, offset);
   else if (method->write)
     require(method->write(file, sector, stride, offset), "write the log");
   else
