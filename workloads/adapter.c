@@ -41,10 +41,8 @@ struct adapter_call {
   struct bytes line;
   const struct arguments *args; /* Arguments of a file system operation; NULL for a call. */
   int64_t deadline_ns;
-  /* A tenth of the timeout has passed at this time. A later error may be the client's own timeout, so it does
-   * not show that the node responded. */
-  int64_t prompt_until_ns;
-  uint64_t offset; /* Position of the request in the program's input, once it is SENT. */
+  int64_t prompt_until_ns; /* See PROMPT_FAIL_DIVISOR. */
+  uint64_t offset;         /* Position of the request in the program's input, once it is SENT. */
   master_answer_callback *callback;
   void *context;
 };
@@ -501,7 +499,7 @@ void adapter_submit(struct adapter *adapter, size_t client, const struct request
   call->state = WAITING;
   program->waiting++;
   call->deadline_ns = time_monotonic_ns() + adapter->options.timeout_ns;
-  call->prompt_until_ns = call->deadline_ns - adapter->options.timeout_ns / 10 * 9;
+  call->prompt_until_ns = time_monotonic_ns() + adapter->options.timeout_ns / PROMPT_FAIL_DIVISOR;
   call->callback = callback;
   call->context = context;
 }

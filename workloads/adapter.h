@@ -16,6 +16,10 @@
 #include "master/client/client.h"
 #include "systems/description.h"
 
+/* A fail is prompt if it comes within the timeout divided by this. A later one may be the client's own
+ * timeout, so it does not show that the node responded. */
+#define PROMPT_FAIL_DIVISOR 10
+
 struct adapter;
 
 struct adapter_options {
@@ -52,7 +56,7 @@ void adapter_submit(struct adapter *adapter, size_t client, const struct request
 /* The latest results that one node's clients have received. */
 struct adapter_node {
   int64_t ok_ns; /* Time of the last ok; 0 if there was none. */
-  /* Time of the last ok, or of a fail that came within a tenth of the timeout; 0 if there was none. */
+  /* Time of the last ok, or of a prompt fail; 0 if there was none. */
   int64_t response_ns;
   char error[200]; /* The last error since the last ok, or "". */
 };

@@ -3,7 +3,7 @@
 
 #include <jansson.h>
 
-#include "workloads/process.h"
+#include "workloads/final/final_read.h"
 
 static void print_event(json_t *event) {
   char *line = json_dumps(event, JSON_COMPACT);
@@ -23,6 +23,15 @@ void event_one_node(const struct client_session *session) {
                         (json_int_t)session->process_number, "node", (json_int_t)session->only_node));
 }
 
+/* Returns the times of the last responses to reads, or NULL if final_read_probe() does not cover the node. */
+static json_t *reads_json(const struct client_process *process, size_t node) {
+  const struct node_reads *reads = &process->node_reads[node];
+  if (!process->final_read || !final_read_can_probe(process->final_read, node))
+    return NULL;
+  return json_pack("{s:I, s:I}", "answer_ns", (json_int_t)reads->answer_ns, "refusal_ns",
+                   (json_int_t)reads->refusal_ns);
+}
+
 /* Returns the last ok and the last error at each node, or NULL if the process has no open adapter. */
 static json_t *nodes_json(const struct client_process *process) {
   if (!process->adapter || process->closing)
@@ -30,8 +39,9 @@ static json_t *nodes_json(const struct client_process *process) {
   json_t *nodes = json_array();
   for (size_t i = 0; i < process->options->address_count; i++) {
     const struct adapter_node *node = adapter_node(process->adapter, i);
-    json_array_append_new(nodes, json_pack("{s:I, s:I, s:s}", "ok_ns", (json_int_t)node->ok_ns, "response_ns",
-                                           (json_int_t)node->response_ns, "error", as_utf8(node->error)));
+    json_array_append_new(nodes, json_pack("{s:I, s:I, s:s, s:o*}", "ok_ns", (json_int_t)node->ok_ns,
+                                           "response_ns", (json_int_t)node->response_ns, "error",
+                                           as_utf8(node->error), "reads", reads_json(process, i)));
   }
   return nodes;
 }

@@ -101,13 +101,21 @@ static void end_load(struct client_process *process) {
   process_session_ended(process);
 }
 
+static void note_recovery(struct client_process *process) {
+  generator_leave_frozen_keys(process->generator);
+  for (size_t i = 0; i < process->options->address_count; i++)
+    node_reads_forget_recent(&process->node_reads[i]);
+}
+
 static void take_command(struct client_process *process, struct text command) {
   if (text_equal(command, text_of("fault")) && !process->load_ended)
     generator_freeze_last_writes(process->generator);
   else if (text_equal(command, text_of("recovered")))
-    generator_leave_frozen_keys(process->generator);
+    note_recovery(process);
   else if (text_equal(command, text_of("read")))
     end_load(process);
+  else if (text_equal(command, text_of("probe")) && process->final_read)
+    final_read_probe(process->final_read);
 }
 
 static void take_input(struct client_process *process, char byte) {
@@ -231,6 +239,7 @@ int client_run(const struct client_options *options) {
     return fail_startup(&error);
   }
   process.plan = read_plan_new(process.generator);
+  process.node_reads = xcalloc(options->address_count, sizeof *process.node_reads);
   uv_loop_init(&process.loop);
   run_loop(&process);
   uv_loop_close(&process.loop);
@@ -242,6 +251,7 @@ int client_run(const struct client_options *options) {
   event_counts(&process, "done");
   sessions_free(&process);
   final_read_free(process.final_read);
+  free(process.node_reads);
   read_plan_free(process.plan);
   bytes_free(&process.input);
   generator_free(process.generator);

@@ -20,6 +20,7 @@
 
 #include "master/client/client.h"
 #include "workloads/adapter.h"
+#include "workloads/final/node_reads.h"
 #include "workloads/workloads.h"
 
 /* A lock that a client holds or is acquiring (leases.h). */
@@ -49,6 +50,8 @@ struct client_session {
   uint32_t number, sequence;
   struct request request; /* The current operation. */
   struct bytes text;      /* Storage for the strings of `request`. */
+  int64_t invoked_ns;
+  enum read_result last_read; /* The result of the session's last read. */
   struct lease leases[LEASES_MAX];
 };
 
@@ -66,6 +69,7 @@ struct client_process {
   struct generator *generator;
   struct read_plan *plan;
   struct final_read *final_read; /* NULL until the final read begins. */
+  struct node_reads *node_reads; /* Indexed by node. */
   struct history_writer *writer;
   struct client_session *sessions;
   size_t session_count;

@@ -199,6 +199,7 @@ bool session_submit(struct client_session *session, const struct arguments *argu
     process_fail(process, EXIT_HARNESS, &error);
     return false;
   }
+  session->invoked_ns = process->last_event_ns;
   session->busy = true;
   process->busy++;
   process->started++;
@@ -271,6 +272,23 @@ static void count_write(struct client_process *process, const struct arguments *
   }
 }
 
+/* The client library of the reference master changes nodes by itself, so its results describe no node. */
+static void count_read(struct client_session *session, const struct reply *reply, int64_t now_ns) {
+  const struct client_process *process = session->process;
+  const struct arguments *args = &session->request.args;
+  if (!session->adapter || workload_is_write(args) || reply->answer.code == ANSWER_UNSUPPORTED)
+    return;
+  const bool prompt =
+      now_ns - session->invoked_ns < request_timeout_ns(process->options) / PROMPT_FAIL_DIVISOR;
+  if (reading_is_answer(args, reply->outcome, &reply->answer))
+    session->last_read = READ_ANSWERED;
+  else
+    session->last_read = reply->outcome == OUTCOME_FAIL && prompt ? READ_REFUSED : READ_MISSED;
+  assert(reply->node >= 1 && reply->node <= process->options->address_count);
+  node_reads_record(&process->node_reads[reply->node - 1], session->last_read, process->final_read != NULL,
+                    now_ns);
+}
+
 static int write_completion(const struct client_session *session, const struct reply *reply, int64_t now_ns,
                             struct error *error) {
   const struct client_process *process = session->process;
@@ -325,6 +343,7 @@ static void on_answer(void *context, const struct reply *given) {
   }
   count(process, reply->outcome, now_ns);
   count_write(process, &session->request.args, reply, now_ns);
+  count_read(session, reply, now_ns);
   process->busy--;
   session->busy = false;
   session->connected = reply->outcome != OUTCOME_INFO;

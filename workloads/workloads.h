@@ -147,7 +147,8 @@ struct client_options {
  *   recovered   The system has recovered from the last fault.
  *   read        Ends the load and starts the final read (docs/reference/verdicts-and-results.md). That ends
  *               with {"event": "final-read", "items": …, "unread": …}, plus "node" and "error" if items are
- *               unread. The process then idles until it is stopped. */
+ *               unread. The process then idles until it is stopped.
+ *   probe       After the final read, keeps checking that the nodes respond; see final_read_probe(). */
 int client_run(const struct client_options *options);
 
 #endif

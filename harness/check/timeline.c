@@ -126,6 +126,8 @@ static void take_liveness(struct timeline *timeline, json_t *event, int64_t time
   timeline->liveness_known_ns = time_ns;
   timeline->live = document_boolean(event, "live", false);
   timeline->all_nodes_responded = document_boolean(event, "all_nodes_responded", false);
+  if (timeline->live)
+    timeline->recovered_ns = time_ns;
   if (!timeline->live && !timeline->not_live)
     timeline->not_live = json_incref(event);
 }

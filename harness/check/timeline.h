@@ -85,7 +85,8 @@ struct timeline {
   bool liveness_known, live;
   bool all_nodes_responded; /* The recovery check saw a response from every node, and required it. */
   int64_t liveness_known_ns;
-  json_t *not_live; /* The event that names the nodes that did not recover, or NULL */
+  int64_t recovered_ns; /* Time at which the recovery from the last fault was confirmed, or 0 */
+  json_t *not_live;     /* The event that names the nodes that did not recover, or NULL */
   struct timeline_final_read final_read;
   char duplicate_id[300]; /* Describes an id that the system issued twice, or is empty */
   int64_t interrupted_ns; /* Time at which the user interrupted the run, or 0 */

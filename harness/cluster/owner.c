@@ -163,8 +163,9 @@ static void on_digests(void *context, const struct digests_report *report) {
   for (size_t i = 0; i < cluster_serving_nodes(owner->cluster); i++) {
     json_t *parsed = report->digests[i] ? json_loads(report->digests[i], JSON_DECODE_ANY, NULL) : NULL;
     json_array_append_new(nodes,
-                          json_pack("{s:s, s:s*}", "node", cluster_node_name(owner->cluster, i), "hash",
-                                    json_is_string(parsed) ? json_string_value(parsed) : report->digests[i]));
+                          json_pack("{s:s, s:s*, s:o*}", "node", cluster_node_name(owner->cluster, i), "hash",
+                                    json_is_string(parsed) ? json_string_value(parsed) : report->digests[i],
+                                    "stuck", report->stuck[i] ? json_true() : NULL));
     json_decref(parsed);
   }
   if (report->failure)

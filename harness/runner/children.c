@@ -46,6 +46,7 @@ static void handle_fault(struct runner *runner, const json_t *event) {
     memcpy(runner->faults[runner->fault_count++], text, sizeof text);
   if (strcmp(phase, "healed") != 0)
     return;
+  runner->fault_healed_ns = document_integer(event, "time_ns", 0);
   for (size_t i = 0; i < runner->fault_count; i++)
     if (strcmp(runner->faults[i], text) == 0) {
       runner->fault_count--;
@@ -207,6 +208,16 @@ static void handle_written(struct runner_client *client, int64_t written_ns) {
   client->written_ns = written_ns;
 }
 
+/* A client that cannot connect also gets prompt errors, so an error counts as a response only if the node is
+ * listening on its port. */
+static int64_t last_response_ns(const struct runner *runner, const json_t *address, int64_t ok_ns,
+                                int64_t error_ns) {
+  return error_ns > ok_ns && node_is_listening(runner->plan->run, document_string(address, "node", "?"),
+                                               document_string(address, "address", ""))
+             ? error_ns
+             : ok_ns;
+}
+
 /* Feeds a client's per-node results to the recovery check. `nodes` holds the last success and the last error
  * for each address. */
 static void handle_answers(struct runner *runner, const json_t *nodes) {
@@ -215,15 +226,19 @@ static void handle_answers(struct runner *runner, const json_t *nodes) {
     const json_t *address = json_array_get(runner->addresses, i);
     const char *name = document_string(address, "node", "?");
     const int64_t ok_ns = document_integer(node, "ok_ns", 0);
-    int64_t response_ns = document_integer(node, "response_ns", 0);
-    /* A client that cannot connect also gets prompt errors, so count an error as a response only if the node
-     * is listening on its port. */
-    if (response_ns > ok_ns &&
-        !node_is_listening(runner->plan->run, name, document_string(address, "address", "")))
-      response_ns = ok_ns;
-    recovery_note_answer(&runner->recovery, name, ok_ns, response_ns, document_string(node, "error", ""));
+    recovery_note_answer(&runner->recovery, name, ok_ns,
+                         last_response_ns(runner, address, ok_ns, document_integer(node, "response_ns", 0)),
+                         document_string(node, "error", ""));
+    const json_t *reads = json_object_get(node, "reads");
+    const int64_t answer_ns = document_integer(reads, "answer_ns", 0);
+    if (reads)
+      recovery_note_read(
+          &runner->recovery, name, answer_ns,
+          last_response_ns(runner, address, answer_ns, document_integer(reads, "refusal_ns", 0)));
   }
-  recovery_end_round(&runner->recovery, time_monotonic_ns(), runner->fault_count > 0);
+  /* What is required of the nodes follows from the load alone. */
+  if (runner->phase < READING)
+    recovery_end_round(&runner->recovery, time_monotonic_ns(), runner->fault_count > 0);
 }
 
 static void on_client_line(struct child *child, const char *text) {

@@ -13,7 +13,18 @@
 #define RATE_WINDOW 4 /* number of ticks over which the operation rate is averaged */
 #define FAULTS_SHOWN_MAX 16
 
-enum run_phase { STARTING, RUNNING, HEALING, RECOVERING, FINAL, READING, DRAINING, COMPARING, ENDING };
+enum run_phase {
+  STARTING,
+  RUNNING,
+  HEALING,
+  RECOVERING,
+  FINAL,
+  READING,
+  RECHECKING,
+  DRAINING,
+  COMPARING,
+  ENDING
+};
 
 struct runner_client {
   struct child child;
@@ -38,7 +49,8 @@ struct runner {
   enum run_phase phase;
   bool cluster_ready, settled, interrupted, failed, finished, violated, not_live;
   int64_t began_ns, clients_began_ns, healed_ns, load_began_ns;
-  int64_t recover_by_ns; /* the deadline for the recovery after the last heal */
+  int64_t fault_healed_ns; /* the end of the last fault, which may be long before `healed_ns` */
+  int64_t recover_by_ns;   /* the deadline for the recovery after the last heal */
   char primary[16];
   uint64_t term;
   char faults[FAULTS_SHOWN_MAX][96];

@@ -35,6 +35,7 @@ void recovery_note_answer(struct recovery *recovery, const char *name, int64_t o
                           const char *error) {
   struct recovery_node *node = find(recovery, name);
   node->has_clients = true;
+  node->refuses |= response_ns > ok_ns;
   if (error[0] != '\0' || ok_ns > node->ok_ns)
     snprintf(node->error, sizeof node->error, "%s", error);
   if (ok_ns > node->ok_ns)
@@ -78,6 +79,17 @@ void recovery_end_round(struct recovery *recovery, int64_t now_ns, bool fault_ac
     advance(recovery, &recovery->responding, response_ns, now_ns);
 }
 
+void recovery_note_read(struct recovery *recovery, const char *name, int64_t answer_ns, int64_t response_ns) {
+  struct recovery_node *node = find(recovery, name);
+  node->probed |= node->refuses || answer_ns > recovery->healed_ns;
+  if (response_ns > node->read_ns)
+    node->read_ns = response_ns;
+}
+
+void recovery_note_final_read(struct recovery *recovery, int64_t now_ns) {
+  recovery->read_ended_ns = now_ns;
+}
+
 void recovery_note_crash(struct recovery *recovery, const char *name, int64_t now_ns) {
   struct recovery_node *node = find(recovery, name);
   const int64_t started_ns = node->crash_ns > recovery->healed_ns ? node->crash_ns : recovery->healed_ns,
@@ -105,7 +117,9 @@ static const char *state_of(const struct recovery *recovery, const struct recove
     return "crashing";
   if (node->has_clients && recovery->serving.quick == QUICK_ROUNDS && node->ok_ns <= recovery->healed_ns)
     return "not serving";
-  if (node->has_clients && recovery_requires_responses(recovery) && node->response_ns <= recovery->healed_ns)
+  const bool silent =
+      node->response_ns <= recovery->healed_ns || (node->probed && node->read_ns < recovery->read_ended_ns);
+  if (node->has_clients && recovery_requires_responses(recovery) && silent)
     return "not responding";
   return NULL;
 }

@@ -7,6 +7,7 @@
  *     since the heal.
  *   - All nodes were seen to respond at the same time, with an ok or a prompt refusal, and this one has not
  *     responded since the heal. Where only the leader serves, a node that refuses every request is healthy.
+ *   - Under the same condition, it responded to reads at the end of the load, but not after the final read.
  */
 #ifndef ASSAY_HARNESS_RUNNER_RECOVERY_H
 #define ASSAY_HARNESS_RUNNER_RECOVERY_H
@@ -25,6 +26,9 @@ struct recovery_node {
   char error[200];     /* the last error that its clients got since its last success */
   int64_t crash_ns;    /* time of its last crash; 0 if there was none */
   int64_t stable_ns;   /* time at which it counts as recovered, unless it crashes again */
+  bool refuses;        /* it was seen to refuse a request while it listened on its port */
+  bool probed;         /* it gets reads after the final read, and its responses can be recognized */
+  int64_t read_ns;     /* time of its last response to a read, if it is probed */
 };
 
 /* Detects whether all nodes with clients are active at the same time, where active means serving in one
@@ -41,6 +45,7 @@ struct recovery {
   size_t count;
   double time_scale;
   int64_t healed_ns;
+  int64_t read_ended_ns; /* end of the final read; 0 before that */
   struct rounds serving, responding;
 };
 
@@ -51,6 +56,10 @@ void recovery_init(struct recovery *recovery, double time_scale);
 void recovery_note_answer(struct recovery *recovery, const char *node, int64_t ok_ns, int64_t response_ns,
                           const char *error);
 void recovery_end_round(struct recovery *recovery, int64_t now_ns, bool fault_active);
+
+/* Records the last answered read and the last response to a read at a node that the clients will probe. */
+void recovery_note_read(struct recovery *recovery, const char *node, int64_t answer_ns, int64_t response_ns);
+void recovery_note_final_read(struct recovery *recovery, int64_t now_ns);
 
 void recovery_note_crash(struct recovery *recovery, const char *node, int64_t now_ns);
 void recovery_note_reachable(struct recovery *recovery, const char *node, bool reachable);

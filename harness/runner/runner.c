@@ -18,6 +18,7 @@
 #include "harness/runner/internal.h"
 #include "harness/stops.h"
 #include "harness/store/store.h"
+#include "harness/verdict/crashes.h"
 
 #define READY_TIMEOUT_NS (60 * NS_PER_S)
 #define HOSTS_READY_TIMEOUT_NS (180 * NS_PER_S) /* allows for an ssh login on each host */
@@ -36,6 +37,7 @@ static const char *const phase_names[] = {"starting",
                                           "waiting for the cluster to recover",
                                           "load without faults",
                                           "final read",
+                                          "checking recovery again",
                                           "clients finish",
                                           "comparing replicas",
                                           "stopping the nodes"};
@@ -165,6 +167,14 @@ static void give_up_recovery(struct runner *runner) {
   runner_enter(runner, DRAINING);
 }
 
+/* The final load outlasts the time in which the last fault excuses any crash. */
+static int64_t final_load_ns(const struct runner *runner, int64_t now_ns) {
+  const struct settings *settings = runner->plan->settings;
+  const int64_t excused_ns = runner->fault_healed_ns + scaled_ns(runner, CRASH_AFTER_HEAL_NS) - now_ns;
+  return settings->crashes == CRASHES_WITHOUT_FAULT && excused_ns > settings->final_ns ? excused_ns
+                                                                                       : settings->final_ns;
+}
+
 static int64_t drain_time_ns(const struct runner *runner) {
   if (runner->interrupted)
     return INTERRUPTED_TIMEOUT_NS;
@@ -208,6 +218,10 @@ void runner_advance(struct runner *runner) {
     break;
   case READING:
     if (all_clients_have_read(runner))
+      runner_enter(runner, RECHECKING);
+    break;
+  case RECHECKING:
+    if (runner->settled && recovery_is_complete(&runner->recovery, time_monotonic_ns()))
       runner_enter(runner, DRAINING);
     break;
   case DRAINING:
@@ -256,11 +270,17 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
     runner_note(runner, json_pack("{s:s, s:b, s:b}", "event", "live", "live", true, "all_nodes_responded",
                                   recovery_requires_responses(&runner->recovery)));
     runner_send_clients(runner, "recovered\n");
-    set_deadline(runner, runner->plan->settings->final_ns);
+    set_deadline(runner, final_load_ns(runner, now_ns));
     break;
   case READING:
     runner_send_clients(runner, "read\n");
     set_deadline(runner, read_silence_ns(runner));
+    break;
+  case RECHECKING:
+    recovery_note_final_read(&runner->recovery, now_ns);
+    if (!recovery_is_complete(&runner->recovery, now_ns))
+      runner_send_clients(runner, "probe\n");
+    set_deadline(runner, recovery_time_ns(runner));
     break;
   case DRAINING:
     for (size_t i = 0; i < runner->client_count; i++)
@@ -347,6 +367,7 @@ static void on_deadline(uv_timer_t *timer) {
                 (int)(scaled_ns(runner, HEAL_TIMEOUT_NS) / NS_PER_S), runner->plan->run);
     break;
   case RECOVERING:
+  case RECHECKING:
     give_up_recovery(runner);
     break;
   case FINAL:

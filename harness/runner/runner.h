@@ -1,21 +1,19 @@
 /* runner.h: the inner process of a run. It starts the nemesis, which owns the cluster, and the clients, takes
  * them through the phases of a test, and records their events.
  *
- *   starting ─▶ running ─▶ healing ─▶ recovering ─▶ final ─▶ reading ─▶ draining ─▶ comparing ─▶ ending
- *                 │                                                       ▲
- *                 └ Ctrl-C, a failure: ───────────────────────────────────┘ (without comparing)
- *
  *   starting    waits until all nodes respond, one is the primary and each client process has had an ok
  *   running     applies the load and injects faults
  *   healing     waits until the nemesis has healed all faults
  *   recovering  waits for the same conditions as `starting`, counted from the last heal
  *   final       applies the load without faults
  *   reading     performs the final read
+ *   rechecking  waits until the nodes respond after the final read
  *   draining    waits for the clients to complete their outstanding operations and exit
  *   comparing   compares the state hashes of the replicas
  *   ending      stops the nodes cleanly
  *
- * A run that is not live skips `comparing` too. Every phase has a deadline.
+ * A run that is interrupted, fails or is not live continues with `draining` and skips `comparing`. Every
+ * phase has a deadline.
  *
  * The runner reports to the outer process through `struct runner_outcome`, their only shared memory, so that
  * even a full disk cannot hide why a run failed. */

@@ -8,37 +8,42 @@
 
 #include "harness/document.h"
 
-/* A crash this soon after a heal is attributed to the fault, because a system call that failed just before
- * the heal may take a moment to end the process. */
-#define AFTER_HEAL_NS NS_PER_S
 #define INSTALL_NS (250 * NS_PER_MS)
 #define CRASHES_LISTED_MAX 100
 #define LINE_SHOWN_MAX 500
+#define ANY_NODE (-1)
+
+/* The last crash of a node. */
+struct last_crash {
+  const char *cause;
+  int64_t time_ns;
+};
 
 int32_t node_number_of(const char *node) {
   return node[0] == 'n' ? (int32_t)strtol(node + 1, NULL, 10) : 0;
 }
 
-static bool node_served_between(const struct history *history, const char *node, int64_t from_ns,
+static bool node_served_between(const struct history *history, int32_t number, int64_t from_ns,
                                 int64_t to_ns) {
-  const int32_t number = node_number_of(node);
   const size_t first =
       history ? COUNT_WHILE(i, history->count, history->operations[i].invoke_time_ns < from_ns) : 0;
   for (size_t i = first; history && i < history->count && history->operations[i].invoke_time_ns < to_ns;
        i++) {
     const struct operation *operation = &history->operations[i];
-    if (operation->outcome == OUTCOME_OK && operation->node == number && operation->complete_time_ns < to_ns)
+    if (operation->outcome == OUTCOME_OK && (number == ANY_NODE || operation->node == number) &&
+        operation->complete_time_ns < to_ns)
       return true;
   }
   return false;
 }
 
-/* Returns the name of the fault to which a crash is attributed, or NULL. That is a fault that was active at
- * the crash. Otherwise it is the last healed fault, if the heal was at most --live-within ago and either was
- * very recent (AFTER_HEAL_NS) or the node has served no request since. */
+/* Returns the name of the fault to which a crash is attributed, or NULL. The rules are in
+ * docs/reference/verdicts-and-results.md. */
 static const char *cause_of(const struct settings *settings, const struct timeline *timeline,
-                            const struct history *history, const char *node, int64_t time_ns) {
+                            const struct history *history, int32_t node, int64_t time_ns,
+                            const struct last_crash *previous) {
   const char *last = NULL;
+  bool was_affected = node == 0; /* Faults do not record which workers they affect. */
   int64_t healed_ns = 0;
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
@@ -46,23 +51,32 @@ static const char *cause_of(const struct settings *settings, const struct timeli
       continue;
     /* A fault is recorded only after it is installed, so a node that it stops may exit before the recorded
      * time. Allow INSTALL_NS for that if the node is a target. */
-    const bool is_target = timeline_fault_hits(timeline, fault, node_number_of(node));
+    const bool is_target = timeline_fault_hits(timeline, fault, node);
     if (timeline_fault_was_on(fault, time_ns, time_ns + (is_target ? INSTALL_NS : 0)))
       return fault->name;
+    was_affected |= (is_target || json_object_get(fault->event, "links")) &&
+                    timeline_fault_was_on(fault, time_ns - settings->live_within_ns, time_ns);
     if (fault->installed_ns <= time_ns && fault->healed_ns > healed_ns) {
       last = fault->name;
       healed_ns = fault->healed_ns;
     }
   }
-  if (!last || time_ns - healed_ns > settings->live_within_ns)
+  if (!last || time_ns - healed_ns <= system_scale_ns(settings->cluster.system, CRASH_AFTER_HEAL_NS))
+    return last;
+  if ((timeline->recovered_ns != 0 && time_ns > timeline->recovered_ns) ||
+      node_served_between(history, node, healed_ns, time_ns))
     return NULL;
-  const bool at_heal = (double)(time_ns - healed_ns) <= AFTER_HEAL_NS * settings->cluster.system->time_scale;
-  return at_heal || !node_served_between(history, node, healed_ns, time_ns) ? last : NULL;
+  if (previous->cause && time_ns - previous->time_ns <= settings->live_within_ns)
+    return previous->cause;
+  /* A follower may never serve. If no fault has affected it, it has recovered once the cluster has. */
+  const bool recovering = was_affected || !node_served_between(history, ANY_NODE, healed_ns, time_ns);
+  return recovering && time_ns - healed_ns <= settings->live_within_ns ? last : NULL;
 }
 
 json_t *crashes_find(const struct settings *settings, const struct timeline *timeline,
                      const struct history *history) {
   json_t *listed = json_array();
+  struct last_crash last_crashes[CLUSTER_NODES_MAX + 1] = {0};
   json_int_t count = 0, without_fault = 0;
   for (size_t i = 0; i < json_array_size(timeline->notices); i++) {
     const json_t *notice = json_array_get(timeline->notices, i);
@@ -70,7 +84,10 @@ json_t *crashes_find(const struct settings *settings, const struct timeline *tim
       continue;
     const int64_t time_ns = document_integer(notice, "time_ns", 0);
     const char *node = document_string(notice, "node", "?"), *reason = document_string(notice, "reason", "?");
-    const char *cause = cause_of(settings, timeline, history, node, time_ns);
+    const int32_t number = node_number_of(node);
+    struct last_crash *previous = &last_crashes[number > 0 && number <= CLUSTER_NODES_MAX ? number : 0];
+    const char *cause = cause_of(settings, timeline, history, number, time_ns, previous);
+    *previous = (struct last_crash){cause, time_ns};
     /* Many servers exit when they start before their peers, and rely on being restarted. */
     const bool retried_start = (timeline->load_began_ns == 0 || time_ns < timeline->load_began_ns) &&
                                strncmp(reason, "exit", 4) == 0;

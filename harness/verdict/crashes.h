@@ -8,6 +8,10 @@
 #include "harness/run/settings.h"
 #include "histories/histories.h"
 
+/* A crash this soon after a heal is attributed to the fault, because a system call that failed just before
+ * the heal may take a moment to end the process. */
+#define CRASH_AFTER_HEAL_NS NS_PER_S
+
 /* Returns 2 for "n2", and 0 for a name that is not a node's. */
 int32_t node_number_of(const char *node);
 

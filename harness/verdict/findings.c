@@ -11,6 +11,7 @@
 #include "harness/verdict/internal.h"
 
 #define NODES_SHOWN_MAX 3
+#define TRACE_LINES_MAX 100
 
 /* Returns the state hash that most replicas have, or the first one if all differ. */
 static const char *majority_state(const json_t *nodes) {
@@ -58,15 +59,21 @@ static void decide_diverged(const struct run_evidence *evidence, struct decision
                   : "Their data still differs without load or faults");
 }
 
-/* Appends the last line of the node's log. */
+/* Appends the last line of the node's log, or the message of a Go program that ended with a stack trace. */
 static void append_log(const struct run_evidence *evidence, const char *node, struct decision *decision) {
   char path[4096 + 64];
   snprintf(path, sizeof path, "%s/nodes/%s/log", evidence->run, node);
-  char *line = file_tail(path, 1, "");
-  line[strcspn(line, "\n")] = '\0';
-  if (line[0] != '\0')
-    append_text(decision, "; its log ends with \"%.200s\"", line);
-  free(line);
+  char *tail = file_tail(path, TRACE_LINES_MAX, ""), *state = NULL;
+  const char *last = NULL, *panic = NULL;
+  for (char *line = strtok_r(tail, "\n", &state); line; line = strtok_r(NULL, "\n", &state)) {
+    last = line;
+    if (text_begins(text_of(line), text_of("panic: ")) ||
+        text_begins(text_of(line), text_of("fatal error: ")))
+      panic = line;
+  }
+  if (last)
+    append_text(decision, "; its log ends with \"%.200s\"", panic && strstr(last, ".go:") ? panic : last);
+  free(tail);
 }
 
 static const char *last_exit(const struct timeline *timeline, const char *node) {
@@ -129,6 +136,16 @@ static void decide_not_live(const struct run_evidence *evidence, struct decision
   }
 }
 
+static void decide_lagging(const json_t *nodes, struct decision *decision) {
+  conclude(decision, VERDICT_INVALID, VIOLATION_LIVENESS);
+  append_text(decision,
+              "Not live: without load and without faults, some replica did not catch up with the others.");
+  for (size_t i = 0; i < json_array_size(nodes); i++)
+    if (document_boolean(json_array_get(nodes, i), "stuck", false))
+      append_text(decision, " %s no longer applies writes.",
+                  document_string(json_array_get(nodes, i), "node", "?"));
+}
+
 static void decide_crashed(const struct run_evidence *evidence, const json_t *crash,
                            struct decision *decision) {
   const char *node = document_string(crash, "node", "?"), *fault = document_string(crash, "fault", NULL);
@@ -183,9 +200,7 @@ static bool decide_cluster(const struct run_evidence *evidence, struct decision 
   } else if (crash) {
     decide_crashed(evidence, crash, decision);
   } else if (timeline->replicas == REPLICAS_NOT_COMPARABLE) {
-    conclude(decision, VERDICT_INVALID, VIOLATION_LIVENESS);
-    append_text(decision,
-                "Not live: without load and without faults, some replica did not catch up with the others.");
+    decide_lagging(timeline->replica_nodes, decision);
   } else if (json_array_size(evidence->log_errors) > 0) {
     decide_log_error(json_array_get(evidence->log_errors, 0), decision);
   } else if (bounds_violation(evidence->availability)) {

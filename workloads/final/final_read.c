@@ -23,9 +23,10 @@
 #define STALL_MIN_NS (5 * NS_PER_S)
 
 /* The last result for one item at one node. */
-enum item_state { ITEM_UNTRIED, ITEM_ANSWERED, ITEM_REFUSED, ITEM_UNKNOWN, ITEM_ENDLESS };
+enum item_state { ITEM_UNTRIED, ITEM_ANSWERED, ITEM_REFUSED, ITEM_UNKNOWN, ITEM_LATE, ITEM_ENDLESS };
 
 struct node_progress {
+  const struct node_reads *reads;
   uint8_t *items;   /* The enum item_state of each item. */
   size_t next_item; /* Next item to consider; wraps around. */
   size_t left;      /* Number of items not yet considered in this round. */
@@ -48,6 +49,8 @@ struct final_read {
   struct reader_state *readers; /* Indexed by session. */
   size_t reader_count;
   bool progressed; /* Some item was answered in this round. */
+  bool shared;     /* See node_reads_are_shared(). */
+  bool ended;
   int64_t progress_ns;
   uint64_t pause_ms;
 };
@@ -55,18 +58,21 @@ struct final_read {
 /* ---- Which items are read ---- */
 
 /* Returns true if the item counts as unread because of this node, whatever other nodes returned. That is so
- * if the node returned more data than was written, if the outcome was unknown, or if the item was not tried
- * and the node's last miss was a timeout. A client may report every error as an unknown outcome, so an
- * unknown outcome counts as a refusal if the node has answered no item and its last miss was not a
- * timeout. */
-static bool is_open_at(const struct node_progress *node, size_t item) {
+ * if the node has served reads in a system where several nodes do, and has not answered this one. It is also
+ * so if the node returned more data than was written, if the outcome was unknown or a late fail, or if the
+ * item was not tried and the node's last miss was a timeout. A client may report every error as an unknown
+ * outcome, so an unknown outcome counts as a refusal if the node has answered no item and its last miss was
+ * not a timeout. */
+static bool is_open_at(const struct final_read *read, const struct node_progress *node, size_t item) {
+  if (read->shared && node->reads->answer_ns != 0)
+    return node->items[item] != ITEM_ANSWERED;
   switch (node->items[item]) {
   case ITEM_UNTRIED:
     return node->timed_out;
   case ITEM_UNKNOWN:
     return node->timed_out || node->serves;
   default:
-    return node->items[item] == ITEM_ENDLESS;
+    return node->items[item] == ITEM_LATE || node->items[item] == ITEM_ENDLESS;
   }
 }
 
@@ -76,7 +82,7 @@ static const struct node_progress *unread_at(const struct final_read *read, size
   const struct node_progress *failed = read->nodes;
   bool answered = false;
   for (const struct node_progress *node = read->nodes; node < read->nodes + read->node_count; node++) {
-    if (is_open_at(node, item))
+    if (is_open_at(read, node, item))
       return node;
     answered |= node->items[item] == ITEM_ANSWERED;
     if (node->items[item] != ITEM_UNTRIED)
@@ -165,12 +171,48 @@ static void end_round(struct final_read *read) {
   const bool stalled =
       stalled_ns > STALL_MIN_NS && stalled_ns > STALL_TIMEOUTS * request_timeout_ns(process->options);
   if (stalled || !has_work(read)) {
+    read->ended = true;
+    event_counts(process, "stats");
     report(read);
     return;
   }
   uv_timer_start(&process->round_timer, begin_round, read->progressed ? 0 : read->pause_ms, 0);
   if (!read->progressed)
     read->pause_ms = 2 * read->pause_ms < PAUSE_MAX_MS ? 2 * read->pause_ms : PAUSE_MAX_MS;
+}
+
+/* ---- Probes after the end ---- */
+
+bool final_read_can_probe(const struct final_read *read, size_t node) {
+  return read->item_count > 0 && read->nodes[node].reads->responsive;
+}
+
+static void probe_nodes(uv_timer_t *timer) {
+  struct client_process *process = timer->data;
+  struct final_read *read = process->final_read;
+  for (size_t node = 0; node < read->node_count && !process->stopping; node++) {
+    if (!final_read_can_probe(read, node))
+      continue;
+    size_t i = 0;
+    while (process->sessions[i].final_node != node + 1)
+      i++;
+    assert(i < read->reader_count);
+    reading_begin(&read->readers[i].reading, process->plan, 0);
+    const struct arguments probe = reading_probe(&read->readers[i].reading);
+    session_submit(&process->sessions[i], &probe);
+  }
+}
+
+void final_read_probe(struct final_read *read) {
+  if (read->ended && read->process->busy == 0 && !read->process->stopping)
+    uv_timer_start(&read->process->round_timer, probe_nodes, 0, 0);
+}
+
+static void end_probe(struct client_process *process) {
+  if (process->busy > 0)
+    return;
+  event_counts(process, "stats");
+  uv_timer_start(&process->round_timer, probe_nodes, CLIENT_STATS_MS, 0);
 }
 
 /* ---- Results ---- */
@@ -196,11 +238,16 @@ static struct text error_of(const struct client_session *session, const struct r
 
 static void record_miss(struct node_progress *node, size_t item, const struct client_session *session,
                         const struct reply *reply) {
-  node->items[item] = reply->outcome == OUTCOME_INFO ? ITEM_UNKNOWN : ITEM_REFUSED;
+  /* Clients report the timeout of a read as a fail. Some pause after every refusal, so a late fail counts as
+   * a timeout only at a node that responded promptly to the load. */
+  const bool late =
+      reply->outcome == OUTCOME_FAIL && session->last_read == READ_MISSED && node->reads->responsive;
+  const enum item_state failed = late ? ITEM_LATE : ITEM_REFUSED;
+  node->items[item] = reply->outcome == OUTCOME_INFO ? ITEM_UNKNOWN : (uint8_t)failed;
   node->misses++;
   node->timed_out =
-      reply->outcome == OUTCOME_INFO &&
-      (reply->answer.code == ANSWER_TIMEOUT || text_equal(reply->answer.value, text_of("\"timeout\"")));
+      late || (reply->outcome == OUTCOME_INFO && (reply->answer.code == ANSWER_TIMEOUT ||
+                                                  text_equal(reply->answer.value, text_of("\"timeout\""))));
   record_error(node, &session->request.args, error_of(session, reply));
 }
 
@@ -246,6 +293,11 @@ void final_read_answered(struct client_session *session, const struct reply *rep
   struct final_read *read = process->final_read;
   if (process->stopping)
     return;
+  if (read->ended) {
+    end_probe(process);
+    return;
+  }
+  read->shared = node_reads_are_shared(process->node_reads, read->node_count);
   if (take_reply(read, session, reply))
     submit(read, session);
   else
@@ -265,7 +317,9 @@ void final_read_begin(struct client_process *process) {
   process->final_read = read;
   read->nodes = xcalloc(read->node_count, sizeof *read->nodes);
   for (size_t i = 0; i < read->node_count; i++)
-    read->nodes[i].items = xcalloc(read->item_count + 1, sizeof *read->nodes[i].items);
+    read->nodes[i] =
+        (struct node_progress){.reads = &process->node_reads[i],
+                               .items = xcalloc(read->item_count + 1, sizeof *read->nodes[i].items)};
   struct error error;
   if (read->item_count > 0 && sessions_cover_nodes(process, &error) != 0) {
     process_fail(process, EXIT_HARNESS, &error);

@@ -12,6 +12,13 @@ void final_read_begin(struct client_process *process);
 /* Handles the result of the session's operation, which has already been written to the history. */
 void final_read_answered(struct client_session *session, const struct reply *reply);
 
+/* Until the process stops, sends rounds of reads to the nodes for which final_read_can_probe() holds, and
+ * prints the event "stats" after each round. Has no effect before the final read has ended. */
+void final_read_probe(struct final_read *read);
+
+/* Returns true if the node, counted from 0, responded to reads at the end of the load. */
+bool final_read_can_probe(const struct final_read *read, size_t node);
+
 /* Accepts NULL. */
 void final_read_free(struct final_read *read);
 

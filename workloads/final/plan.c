@@ -197,8 +197,8 @@ struct arguments reading_next(struct reading *reading) {
 }
 
 struct arguments reading_probe(struct reading *reading) {
-  assert(read_plan_drains(reading->plan));
-  return call_on(reading, KEYS_PER_SET);
+  const struct read_plan *plan = reading->plan;
+  return plan->calls && plan->reader != CONTAINS ? call_on(reading, KEYS_PER_SET) : reading_next(reading);
 }
 
 bool reading_is_answer(const struct arguments *arguments, enum outcome outcome, const struct answer *answer) {

@@ -52,8 +52,8 @@ void reading_free(struct reading *reading);
 /* Returns the next operation. Its text is valid until the next call on `reading`. */
 struct arguments reading_next(struct reading *reading);
 
-/* Returns a dequeue or pop on a key that the load never uses. It tests a connection without putting an
- * element at risk. Its answer is not passed to reading_learn(). */
+/* Returns a read that tests a connection, if possible of a key that the load never uses. It puts no element
+ * of a queue at risk. Its answer is not passed to reading_learn(). */
 struct arguments reading_probe(struct reading *reading);
 
 /* Returns true if the outcome of `arguments` reports the state: an ok, or an error such as "not-found". */

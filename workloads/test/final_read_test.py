@@ -181,6 +181,21 @@ class FinalRead(unittest.TestCase):
             # On an overloaded machine a client can also time out, and then that is the last error.
             self.assertRegex(event["node"] + " " + event["error"], "^n2 read .*-0-0-2.*: EIO$|timeout$|no-client$")
 
+    def test_a_new_leader_may_take_over_the_final_read(self) -> None:
+        leader = "n1"
+
+        def only_leader(node: str, op: Json) -> Optional[Json]:
+            nonlocal leader
+            if op["f"] == "read" and "-999-" in op["key"]:
+                leader = "n2"
+            return None if node == leader else {"type": "fail", "error": "not the leader"}
+
+        with running("register", only_leader, clients=3) as run:
+            with run.store.changed:
+                self.assertTrue(run.store.changed.wait_for(lambda: any("-999-" in key for key in run.store.data), 120))
+            self.assertEqual(run.read()["unread"], 0)
+            self.assertEqual(leader, "n2")
+
     def test_a_queue_that_never_becomes_empty_is_unread(self) -> None:
         def endless(_: str, op: Json) -> Optional[Json]:
             return {"type": "ok", "value": 1} if op["f"] == "dequeue" and op["key"].endswith("-0-0-2") else None

@@ -49,6 +49,18 @@ static void expect_missing(const struct cluster_model *model, const char *node, 
   json_decref(missing);
 }
 
+Test(recovery, a_follower_must_still_respond_after_the_final_read) {
+  struct cluster_model model = begin();
+  recovery_note_last_heal(&model.recovery, MS(model.now_ms));
+  serve(&model, 1, 2000);
+  recovery_note_read(&model.recovery, "n2", 0, MS(model.now_ms));
+  cr_expect(complete(&model));
+  recovery_note_final_read(&model.recovery, MS(model.now_ms + 1));
+  expect_missing(&model, "n2", "not responding");
+  recovery_note_read(&model.recovery, "n2", 0, MS(model.now_ms + 2));
+  cr_expect(complete(&model));
+}
+
 Test(recovery, if_all_nodes_served_before_each_must_serve_again) {
   struct cluster_model model = begin();
   serve(&model, 7, 2000);

@@ -37,6 +37,7 @@ enum function {
   CALL_TAKE,
   CALL_ACQUIRE,
   CALL_RELEASE,
+  CALL_DIGEST,
 };
 
 struct call {

@@ -34,6 +34,7 @@ static const struct operation {
     {"acquire", CALL_ACQUIRE},
     {"release", CALL_RELEASE},
     {"primary", CALL_READ, RESULT_IS_LEADER},
+    {"digest", CALL_DIGEST, RESULT_VALUE},
     {"transfer", CALL_WRITE},
 };
 

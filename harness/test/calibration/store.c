@@ -14,6 +14,7 @@
 #define LEASE_MS 3
 /* BUG=forget-old-keys keeps the keys of this many last records, which include all keys that are in use. */
 #define RECENT_RECORDS 40
+#define OLD_KEY_MS 2000
 #define FAULTY_CALL 20 /* Number of the call that triggers BUG=crash and BUG=log-error. */
 
 enum effect { EFFECT_SET = 1, EFFECT_CLEAR, EFFECT_APPEND, EFFECT_REMOVE };
@@ -22,6 +23,7 @@ struct object {
   uint64_t key;
   struct bytes values;
   size_t last_record;   /* Number of the last record for this key. */
+  int64_t used_ns;      /* On a follower, the time of the last call; 0 if there was none. */
   int64_t lease_end_ns; /* On a follower, the time until which the cached `values` are valid. */
 };
 
@@ -127,6 +129,9 @@ static enum status execute(const struct call *call, struct bytes *values) {
     if (contains(object, call->value))
       bytes_append_le64(values, call->value);
     return STATUS_OK;
+  case CALL_DIGEST:
+    bytes_append_le64(values, record_count);
+    return STATUS_OK;
   case CALL_WRITE:
     return commit(EFFECT_SET, call->key, call->value);
   case CALL_CAS:
@@ -221,9 +226,41 @@ static void hang_if_restarted(const char *bug) {
     pause();
 }
 
+/* Returns true if this is n2, and no client has used the key there for OLD_KEY_MS. That happens only in the
+ * final read. */
+static bool is_old_at_n2(uint64_t key) {
+  const int64_t now_ns = time_monotonic_ns();
+  pthread_mutex_lock(&mutex);
+  struct object *object = object_of(key);
+  const bool old = object->used_ns != 0 && now_ns - object->used_ns > OLD_KEY_MS * NS_PER_MS;
+  if (!old)
+    object->used_ns = now_ns;
+  pthread_mutex_unlock(&mutex);
+  return old && setting_is("NAME", "n2");
+}
+
+/* Returns true if a planted bug makes the call fail. */
+static bool fails_on_old_key(uint64_t key) {
+  if (!text_begins(text_of(setting("BUG", "")), text_of("old-key-")) || !is_old_at_n2(key))
+    return false;
+  if (has_bug("old-key-crash"))
+    abort();
+  if (has_bug("old-key-deadlock"))
+    pthread_mutex_lock(&mutex);
+  if (has_bug("old-key-timeout"))
+    sleep_ms(300);
+  return true;
+}
+
 static enum status follow(const struct call *call, struct bytes *values) {
   hang_if_restarted("follower-hangs");
-  if (setting_is("FOLLOWERS", "refuse"))
+  if (fails_on_old_key(call->key))
+    return STATUS_REFUSED;
+  if (call->function == CALL_DIGEST && has_bug("n2-stuck") && setting_is("NAME", "n2")) {
+    bytes_append_le64(values, 0);
+    return STATUS_OK;
+  }
+  if (setting_is("FOLLOWERS", "refuse") && call->function != CALL_DIGEST)
     return STATUS_NOT_LEADER;
   if (setting_is("FOLLOWERS", "lease") && call->function == CALL_READ)
     return read_with_lease(call, values);

@@ -32,6 +32,22 @@ static struct timeline one_kill(void) {
   return (struct timeline){.faults = &kill, .fault_count = 1, .node_count = 3, .load_began_ns = MS(1000)};
 }
 
+Test(evidence, a_fault_explains_a_crash_loop_until_recovery_is_confirmed) {
+  const struct settings settings = {.live_within_ns = MS(5000), .cluster = {.system = system_own()}};
+  struct timeline timeline = one_kill();
+  timeline.notices = json_array();
+  for (int at_ms = 8000; at_ms <= 30000; at_ms += 1000)
+    json_array_append_new(timeline.notices, json_pack("{s:b, s:s, s:I}", "crash", true, "node", "n2",
+                                                      "time_ns", (json_int_t)MS(at_ms)));
+  for (int confirmed = 0; confirmed < 2; confirmed++) {
+    timeline.recovered_ns = confirmed ? MS(9500) : 0;
+    json_t *crashes = crashes_find(&settings, &timeline, NULL);
+    cr_expect_eq(document_integer(crashes, "without_fault", -1), confirmed ? 21 : 0);
+    json_decref(crashes);
+  }
+  json_decref(timeline.notices);
+}
+
 Test(evidence, a_crash_fails_the_run_unless_a_fault_explains_it) {
   static const struct {
     const char *node, *reason;
@@ -43,6 +59,7 @@ Test(evidence, a_crash_fails_the_run_unless_a_fault_explains_it) {
       {"n1", "exit status 1", 2000, true},  {"n1", "signal 6", 6000, false},
       {"n1", "signal 6", 7500, false},      {"n1", "signal 6", 9000, true},
       {"n2", "exit status 1", 9000, false}, {"n2", "exit status 1", 40000, true},
+      {"n3", "signal 6", 7500, false},      {"n3", "signal 6", 9000, true},
   };
   const struct settings settings = {.live_within_ns = MS(30000), .cluster = {.system = system_own()}};
   struct history *history = history_new();
