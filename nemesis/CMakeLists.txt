@@ -37,6 +37,9 @@ add_executable(assay-clock-reader test/clock_reader.c)
 add_executable(assay-clock-waits test/clock_waits.c)
 target_link_libraries(assay-clock-waits PRIVATE Threads::Threads)
 set_target_properties(assay-clock-reader assay-clock-waits PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
+# The recording cluster comes first, so the linker prefers its functions to those of the library.
+assay_test(nemesis-parameters inject/test/parameters_test.c inject/test/recording_cluster.c
+           LINK assay-nemesis -Wl,--allow-multiple-definition)
 assay_test(nemesis-exits test/exit_test.c LINK nemesis-test)
 assay_test(nemesis-tree test/tree_test.c LINK nemesis-test)
 assay_test(nemesis-clock test/clock_test.c LINK nemesis-test m)

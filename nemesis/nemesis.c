@@ -207,7 +207,8 @@ static void begin_heal(struct nemesis *nemesis, struct present *present, const j
   const struct fault_ops *ops = fault_ops_of(present->plan.fault);
   if (present->stuck || present->ends || present->failed.code)
     return;
-  nemesis_write_history(nemesis, true, "heal", value, time_monotonic_ns());
+  present->heal_began_ns = time_monotonic_ns();
+  nemesis_write_history(nemesis, true, "heal", value, present->heal_began_ns);
   if (ops->measure)
     present->evidence_count = ops->measure(nemesis->cluster, &present->aim, present->evidence);
 }
@@ -240,7 +241,12 @@ static void report_healed(struct nemesis *nemesis, const struct present *healed,
   } else if (fault_ops_of(healed->plan.fault)->measure) {
     json_object_set_new(value, "evidence", evidence_of(healed));
   }
+  const char *idle = failed ? NULL : present_idle_reason(healed);
+  if (idle)
+    json_object_set_new(value, "no_effect", json_string(idle));
   nemesis_write_history(nemesis, false, failed ? "skip" : "heal", value, now_ns);
+  if (present_awaits_clock(healed))
+    json_object_set_new(value, "drift_ended_ns", json_integer(healed->heal_began_ns));
   if (failed)
     add_start_state(nemesis, healed, value);
   nemesis_emit_fault(nemesis, failed ? "skipped" : "healed", json_incref(value), now_ns);

@@ -327,6 +327,8 @@ struct nemesis;
  *   began_ns  when installed or skipped after several steps: the start time, to which "seen" then refers
  *   step      for an act: its number
  *   evidence  when healed: the measured effects, such as {"packets_dropped": …}
+ *   no_effect when healed: why the fault had no effect, if the evidence shows that
+ *   drift_ended_ns  when a drift is healed: the time at which the clock began its return
  *   reason    when skipped or stuck, and for an act that failed
  *   lacking   true when skipped because the cluster does not support the fault
  *   told      for a scripted fault: its entry number in the schedule, from 1
@@ -375,6 +377,9 @@ void nemesis_revive(struct nemesis *nemesis);
  * could not be undone. May be called only once. */
 void nemesis_stop(struct nemesis *nemesis,
                   void (*healed)(void *context, int status, const struct error *error), void *context);
+/* nemesis_stop() waits until drifted clocks show the true time, and emits {"event": "awaiting-clocks"} every
+ * second meanwhile. This turns that off, for a cluster that is about to end. */
+void nemesis_abandon_clocks(struct nemesis *nemesis);
 /* Closes the history and frees the nemesis, which may be NULL. It heals nothing, so call nemesis_stop()
  * before or cluster_free() afterwards. The loop must run once more to close the handles. */
 void nemesis_free(struct nemesis *nemesis);

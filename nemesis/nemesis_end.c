@@ -60,6 +60,10 @@ static int restore(struct nemesis *nemesis, struct error *error) {
   return status;
 }
 
+static void restart_deadline(struct nemesis *nemesis) {
+  nemesis->stop_by_ns = time_monotonic_ns() + system_scale_ns(nemesis->cluster->system, STOP_TIMEOUT_NS);
+}
+
 /* Heals the active faults in reverse order, because a later fault may depend on an earlier one. A fault whose
  * heal fails twice is dropped; restore() then repairs the state or reports what remains. Heals that are in
  * progress stay in the schedule. */
@@ -70,8 +74,13 @@ static void heal_all(struct nemesis *nemesis) {
     int status = nemesis_heal_present(nemesis, i, &error);
     if (status < 0)
       status = nemesis_heal_present(nemesis, i, &error);
-    if (status < 0)
+    const bool awaits_clock = status == GOES_ON && present_awaits_clock(&schedule->present[i]);
+    if (status < 0 || (awaits_clock && nemesis->abandons_clocks)) {
       schedule_healed(schedule, i, time_monotonic_ns());
+    } else if (awaits_clock) {
+      restart_deadline(nemesis);
+      nemesis_emit_awaiting_clocks(nemesis);
+    }
   }
 }
 
@@ -137,12 +146,16 @@ static void report_missed(struct nemesis *nemesis) {
   }
 }
 
+void nemesis_abandon_clocks(struct nemesis *nemesis) {
+  nemesis->abandons_clocks = true;
+}
+
 void nemesis_stop(struct nemesis *nemesis,
                   void (*healed)(void *context, int status, const struct error *error), void *context) {
   assert(!nemesis->stopping);
   report_missed(nemesis);
   nemesis->stopping = true;
-  nemesis->stop_by_ns = time_monotonic_ns() + system_scale_ns(nemesis->cluster->system, STOP_TIMEOUT_NS);
+  restart_deadline(nemesis);
   nemesis->healed = healed;
   nemesis->healed_context = context;
   uv_timer_start(&nemesis->timer, on_stop, 0, 0);

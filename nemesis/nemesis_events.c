@@ -109,6 +109,14 @@ void nemesis_emit_unavailable(struct nemesis *nemesis, const struct nemesis_opti
   json_decref(reasons);
 }
 
+void nemesis_emit_awaiting_clocks(struct nemesis *nemesis) {
+  const int64_t now_ns = time_monotonic_ns();
+  if (now_ns - nemesis->waiting_reported_ns < NS_PER_S)
+    return;
+  nemesis->waiting_reported_ns = now_ns;
+  emit(nemesis, json_pack("{s:s}", "event", "awaiting-clocks"), now_ns);
+}
+
 void nemesis_emit_node(struct nemesis *nemesis, size_t node, const char *state, const char *reason) {
   const int64_t now_ns = time_monotonic_ns();
   const char *name = cluster_node_name(nemesis->cluster, node);

@@ -32,7 +32,8 @@ struct nemesis {
   struct history_writer *writer; /* NULL after a write error, which also stops the planning of faults. */
   void (*event)(void *context, const char *json);
   void *event_context;
-  bool started, stopping;
+  int64_t waiting_reported_ns; /* Time of the last "awaiting-clocks" event. */
+  bool started, stopping, abandons_clocks;
   void (*healed)(void *context, int status, const struct error *error);
   void *healed_context;
 };
@@ -73,6 +74,9 @@ void nemesis_emit_fault(struct nemesis *nemesis, const char *phase, json_t *valu
 /* Emits {"event": "unavailable", "faults": {FAULT: reason}} if the list or the paces of `options` select
  * faults that the cluster does not support. */
 void nemesis_emit_unavailable(struct nemesis *nemesis, const struct nemesis_options *options);
+
+/* Emits {"event": "awaiting-clocks"}, at most once a second. */
+void nemesis_emit_awaiting_clocks(struct nemesis *nemesis);
 
 /* Writes a node's state change to the history and emits it as an event. */
 void nemesis_emit_node(struct nemesis *nemesis, size_t node, const char *state, const char *reason);

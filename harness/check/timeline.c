@@ -39,6 +39,15 @@ static void take_failed_act(struct timeline *timeline, const json_t *event) {
   snprintf(open->reason, sizeof open->reason, "%s", reason);
 }
 
+static void take_heal(struct timeline_fault *fault, const json_t *event, int64_t time_ns) {
+  const char *no_effect = document_string(event, "no_effect", NULL);
+  fault->healed_ns = time_ns;
+  fault->ended_ns = document_integer(event, "drift_ended_ns", time_ns);
+  fault->idle = no_effect != NULL;
+  if (no_effect)
+    snprintf(fault->reason, sizeof fault->reason, "%s", no_effect);
+}
+
 static void take_fault(struct timeline *timeline, json_t *event, int64_t time_ns) {
   struct timeline_fault fault = {.installed_ns = time_ns, .number = document_integer(event, "number", 0)};
   const char *phase = document_string(event, "phase", "");
@@ -48,7 +57,7 @@ static void take_fault(struct timeline *timeline, json_t *event, int64_t time_ns
   if (strcmp(phase, "healed") == 0) {
     struct timeline_fault *open = open_fault(timeline, fault.number);
     if (open)
-      open->healed_ns = time_ns;
+      take_heal(open, event, time_ns);
     return;
   }
   if (strcmp(phase, "act") == 0)

@@ -11,11 +11,13 @@ struct timeline_fault {
   char name[48];     /* For example "partition-halves" */
   char family[24];   /* For example "partition" */
   char targets[128]; /* For example "n1 n2" */
-  char reason[256];  /* The reason why the fault was skipped or why a later step failed; otherwise empty */
+  char reason[256];  /* The reason why the fault was skipped, partial or idle; otherwise empty */
   int64_t installed_ns, healed_ns; /* `healed_ns` is 0 if it was never healed */
   bool skipped;                    /* If true, `installed_ns` is the time at which it was skipped */
   bool lacking;                    /* True if the fault was skipped because the cluster does not support it */
   bool partial;                    /* True if it was installed but a later step failed; see `reason` */
+  bool idle;                       /* True if it was installed but had no effect; see `reason` */
+  int64_t ended_ns; /* Like `healed_ns`, but before a drifted clock returned to the true time */
   /* Number of the schedule entry that requested the fault, from 1; 0 for a random fault */
   int64_t schedule_entry;
   bool optional; /* True if the schedule marks that entry as optional */
@@ -108,6 +110,11 @@ struct timeline {
    * period ends at `drained_ns`. */
   int64_t longest_without_primary_ns;
 };
+
+/* Returns true if the fault counts as survived. */
+static inline bool timeline_fault_counts(const struct timeline_fault *fault) {
+  return !fault->skipped && !fault->idle;
+}
 
 /* Returns true if the fault was active at some time between the two times. */
 bool timeline_fault_was_on(const struct timeline_fault *fault, int64_t from_ns, int64_t to_ns);

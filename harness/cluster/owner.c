@@ -251,6 +251,7 @@ static void on_observer_closed(void *context) {
 void owner_end(struct owner *owner) {
   owner->ending = true;
   if (!owner->healed) {
+    nemesis_abandon_clocks(owner->nemesis);
     owner_heal(owner);
     return;
   }

@@ -22,7 +22,7 @@ static void set_election_trigger(json_t *entry, const json_t *seen) {
 static json_t *entry_of(const struct timeline *timeline, const struct timeline_fault *fault) {
   const int64_t began_ns = document_integer(fault->event, "began_ns", fault->installed_ns);
   const int64_t held_ns = fault->skipped ? began_ns : fault->installed_ns;
-  const int64_t ended_ns = fault->skipped ? fault->installed_ns : fault->healed_ns;
+  const int64_t ended_ns = fault->skipped ? fault->installed_ns : fault->ended_ns;
   json_t *entry = json_pack("{s:s, s:s, s:I}", "fault", fault->name, "family", fault->family, "at_ms",
                             (json_int_t)((began_ns - timeline->load_began_ns) / NS_PER_MS));
   if (held_ns != began_ns)

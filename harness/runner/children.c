@@ -146,6 +146,8 @@ static void on_nemesis_line(struct child *child, const char *text) {
                             strcmp(document_string(event, "role", ""), "unreachable") != 0);
   else if (strcmp(kind, "healed") == 0)
     handle_healed(runner, event);
+  else if (strcmp(kind, "awaiting-clocks") == 0)
+    runner_await_clocks(runner);
   else if (strcmp(kind, "replicas") == 0)
     handle_replicas(runner);
   else if (strcmp(kind, "error") == 0)

@@ -75,6 +75,9 @@ void runner_enter(struct runner *runner, enum run_phase phase);
 /* Enters the next phase if the current one is complete. */
 void runner_advance(struct runner *runner);
 
+/* Restarts the deadline of the healing phase, because a drifted clock is still returning to the true time. */
+void runner_await_clocks(struct runner *runner);
+
 /* Sends a line to every client process; see client_run(). */
 void runner_send_clients(struct runner *runner, const char *line);
 

@@ -299,6 +299,11 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
   runner_advance(runner);
 }
 
+void runner_await_clocks(struct runner *runner) {
+  if (runner->phase == HEALING)
+    set_deadline(runner, scaled_ns(runner, HEAL_TIMEOUT_NS));
+}
+
 /* Saves the stack traces of all processes when a phase times out, before any of them is killed. They may show
  * the cause. */
 static void write_stacks(struct runner *runner) {

@@ -80,7 +80,7 @@ bool requested_any_fault(const struct settings *settings) {
 size_t requested_count_installed(const struct timeline *timeline) {
   size_t count = 0;
   for (size_t i = 0; i < timeline->fault_count; i++)
-    count += !timeline->faults[i].skipped;
+    count += timeline_fault_counts(&timeline->faults[i]);
   return count;
 }
 
@@ -108,7 +108,7 @@ void requested_describe(const struct timeline *timeline, char *out, size_t size)
     size_t at = 0;
     while (at < count && strcmp(families[at].family, fault->family) != 0)
       at++;
-    if (fault->skipped || at == ARRAY_SIZE(families))
+    if (!timeline_fault_counts(fault) || at == ARRAY_SIZE(families))
       continue;
     if (at == count) {
       families[count].family = fault->family;
@@ -138,7 +138,7 @@ static const char *unavailable_reason(const struct timeline *timeline, const cha
 
 static const char *skip_reason(const struct timeline *timeline, const char *word) {
   for (size_t i = 0; i < timeline->fault_count; i++)
-    if (timeline->faults[i].skipped && (!word || covers(word, &timeline->faults[i])))
+    if (!timeline_fault_counts(&timeline->faults[i]) && (!word || covers(word, &timeline->faults[i])))
       return timeline->faults[i].reason;
   const char *cause = word ? unavailable_reason(timeline, word) : NULL;
   return cause ? cause : "the run ended before it was due";
@@ -150,7 +150,7 @@ const char *requested_skip_reason(const struct timeline *timeline) {
 
 static bool took_effect(const struct timeline *timeline, const char *word) {
   for (size_t i = 0; i < timeline->fault_count; i++)
-    if (!timeline->faults[i].skipped && covers(word, &timeline->faults[i]))
+    if (timeline_fault_counts(&timeline->faults[i]) && covers(word, &timeline->faults[i]))
       return true;
   return false;
 }

@@ -21,6 +21,8 @@ static json_t *faults_json(const struct timeline *timeline) {
     document_set(entry, member, document_integer(entry, member, 0) + 1);
     if (fault->healed_ns != 0)
       document_set(entry, "healed", document_integer(entry, "healed", 0) + 1);
+    if (fault->idle)
+      document_set(entry, "no_effect", document_integer(entry, "no_effect", 0) + 1);
     json_t *reasons = json_object_get(entry, "reasons");
     bool known = fault->reason[0] == '\0';
     for (size_t r = 0; r < json_array_size(reasons); r++)

@@ -63,7 +63,7 @@ static void measure_faults(const struct history *history, const struct timeline 
   bool leader_known = timeline->primary_count > 0;
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
-    if (fault->skipped)
+    if (!timeline_fault_counts(fault))
       continue;
     const int32_t leader = leader_at(history, timeline, fault);
     strength->faults++;

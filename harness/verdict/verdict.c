@@ -287,6 +287,14 @@ static void append_missing_faults(const struct run_evidence *evidence, struct de
   json_decref(missing);
 }
 
+static void append_idle_faults(const struct timeline *timeline, struct decision *decision) {
+  size_t count = 0;
+  for (size_t i = 0; i < timeline->fault_count; i++)
+    count += timeline->faults[i].idle;
+  if (count > 0)
+    append_text(decision, " %zu more %s had no effect.", count, count == 1 ? "fault" : "faults");
+}
+
 static void decide_valid(const struct run_evidence *evidence, struct decision *decision) {
   char count[COUNT_TEXT_SIZE], faults[300];
   requested_describe(evidence->timeline, faults, sizeof faults);
@@ -294,6 +302,7 @@ static void decide_valid(const struct run_evidence *evidence, struct decision *d
   append_text(decision, "Linearizable: one order of all %s checked operations explains every answer, with %s",
               count_text(checked_operations(evidence), count), faults);
   append_missing_faults(evidence, decision);
+  append_idle_faults(evidence->timeline, decision);
   const int64_t missing = document_integer(evidence->losses, "missing", 0);
   if (missing > 0)
     append_text(

@@ -4,7 +4,6 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -17,11 +16,6 @@
 /* A new struct clock_line takes effect this long after it is computed, which is more than the writer usually
  * loses to preemption. */
 #define LEAD_NS (1 * NS_PER_MS)
-/* After a heal, a clock returns to the true time at the most extreme rates that faults use. A clock that is
- * far behind runs even faster, and catches up in about CATCH_UP_NS. */
-#define RETURN_RATE_SLOW 0.1
-#define RETURN_RATE_FAST 10.0
-#define CATCH_UP_NS (2 * NS_PER_S)
 
 int clock_setting_check(const struct clock_setting *setting, struct error *error) {
   if (setting->offset_ns > CLOCK_OFFSET_MAX_NS || setting->offset_ns < -CLOCK_OFFSET_MAX_NS)
@@ -162,11 +156,16 @@ static void wait_until(int64_t true_ns) {
     ;
 }
 
-/* Returns the rate that takes a monotonic clock with this offset back to the true time. */
-static double return_rate(int64_t offset_ns) {
+static bool approaches_true_time(double rate, int64_t offset_ns) {
+  return offset_ns == 0 ? rate == 1 : rate != 1 && (rate < 1) == (offset_ns > 0);
+}
+
+/* Returns the rate that takes a monotonic clock with this rate and offset back to the true time. It differs
+ * from 1 by the same factor as the drift, because a system may be safe only within that bound. */
+static double return_rate(double rate, int64_t offset_ns) {
   if (offset_ns == 0)
     return 1;
-  return offset_ns > 0 ? RETURN_RATE_SLOW : fmax(RETURN_RATE_FAST, (double)-offset_ns / (double)CATCH_UP_NS);
+  return approaches_true_time(rate, offset_ns) ? rate : 1 / rate;
 }
 
 int clock_page_set(struct clock_page *page, const struct clock_setting *setting, struct error *error) {
@@ -182,7 +181,7 @@ int clock_page_set(struct clock_page *page, const struct clock_setting *setting,
                           .monotonic_ns = next.before.monotonic_ns + clock_line_drift(&next.before, from_ns),
                           .rate = setting->rate};
   if (setting->rate == 1) {
-    next.now.rate = return_rate(next.now.monotonic_ns);
+    next.now.rate = return_rate(next.before.rate, next.now.monotonic_ns);
     next.now.wall_ns += next.now.monotonic_ns;
   }
   page->lines[(sequence + 1) & 1] = next;
@@ -201,7 +200,7 @@ struct clock_setting clock_page_get(const struct clock_page *page) {
 
 bool clock_page_seen(const struct clock_page *page) {
   const struct clock_line line = clock_page_read(page).now;
-  const bool heals = line.wall_ns == line.monotonic_ns && line.rate == return_rate(line.monotonic_ns);
+  const bool heals = line.wall_ns == line.monotonic_ns && approaches_true_time(line.rate, line.monotonic_ns);
   return heals || atomic_load_explicit(&page->seen, memory_order_relaxed) ==
                       atomic_load_explicit(&page->sequence, memory_order_relaxed);
 }

@@ -61,9 +61,10 @@ void clock_page_close(struct clock_page *page); /* Keeps the file and the clock 
 /* Sets the node's clock, and blocks for about 1 ms until the setting has taken effect. Calls must not
  * overlap.
  *
- * A setting with rate 1 first returns the monotonic clock to the true time, by running all clocks slow or
- * fast; clock_page_get() reports another rate until that is done. A lasting offset would falsify every
- * deadline that reaches the kernel without the C library (io_uring, inline system calls). */
+ * A setting with rate 1 first returns the monotonic clock to the true time, by running all clocks at the
+ * inverse of their last rate; clock_page_get() reports another rate until that is done. A lasting offset
+ * would falsify every deadline that reaches the kernel without the C library (io_uring, inline system calls).
+ */
 int clock_page_set(struct clock_page *page, const struct clock_setting *setting, struct error *error);
 struct clock_setting clock_page_get(const struct clock_page *page);
 

@@ -30,7 +30,7 @@
 /* Identifies this layout. A shim from an incompatible build rejects the page. */
 #define CLOCK_PAGE_MAGIC UINT64_C(0x32656761706b6c63)
 /* Maximum lead of a node's monotonic clock over the true time. The clock cannot go back, so a heal takes
- * about as long as the lead. */
+ * longer than the lead. */
 #define CLOCK_LEAD_MAX_NS INT64_C(20000000000)
 
 struct clock_line {

@@ -1,4 +1,6 @@
 /* clock.c: injects clock jumps, strobes and drift. */
+#include <math.h>
+
 #include "nemesis/inject/fault_ops.h"
 
 static int set_one(struct cluster *cluster, size_t node, const void *what, struct error *error) {
@@ -23,11 +25,12 @@ static int install(struct cluster *cluster, const struct aim *aim, struct error 
 static int act_strobe(struct cluster *cluster, const struct facts *facts, const struct aim *aim, size_t step,
                       struct error *error) {
   (void)facts;
-  const size_t ticks =
-      (size_t)(aim_get(aim, "every_ms") * (double)NS_PER_MS / (double)aim->fault->act_every_ns);
-  if (ticks == 0 || (step + 1) % ticks != 0)
+  const double tick_ms = (double)aim->fault->act_every_ns / (double)NS_PER_MS,
+               every_ms = fmax(tick_ms, aim_get(aim, "every_ms"));
+  const size_t reversals = (size_t)((double)(step + 1) * tick_ms / every_ms);
+  if (reversals == (size_t)((double)step * tick_ms / every_ms))
     return ACT_QUIET;
-  const int status = set_targets(cluster, aim, (step + 1) / ticks % 2 ? -1 : 1, error);
+  const int status = set_targets(cluster, aim, reversals % 2 ? -1 : 1, error);
   return status != 0 ? status : ACT_QUIET;
 }
 

@@ -43,6 +43,11 @@ extern const struct fault_ops partition_ops, stall_ops, pause_ops, kill_ops, sto
 #define DOWN (IN_STATE(NODE_STOPPED) | IN_STATE(NODE_DIED))
 #define IN_ANY_STATE ~0u
 
+/* Returns a parameter that is given in milliseconds. */
+static inline int64_t aim_get_ns(const struct aim *aim, const char *name) {
+  return (int64_t)(aim_get(aim, name) * (double)NS_PER_MS);
+}
+
 typedef int target_action(struct cluster *cluster, size_t node, const void *what, struct error *error);
 
 /* Calls `action` for every target whose state is in `states`, a mask of IN_STATE() bits. Continues after a

@@ -4,8 +4,8 @@
 #include "nemesis/inject/fault_ops.h"
 
 static struct link_shape shape_of(const struct aim *aim) {
-  return (struct link_shape){.delay_ns = (int64_t)(aim_get(aim, "delay_ms") * (double)NS_PER_MS),
-                             .jitter_ns = (int64_t)(aim_get(aim, "jitter_ms") * (double)NS_PER_MS),
+  return (struct link_shape){.delay_ns = aim_get_ns(aim, "delay_ms"),
+                             .jitter_ns = aim_get_ns(aim, "jitter_ms"),
                              .loss = aim_get(aim, "loss_percent") / 100,
                              .duplicate = aim_get(aim, "duplicate_percent") / 100,
                              .reorder = aim_get(aim, "reorder_percent") / 100,

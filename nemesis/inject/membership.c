@@ -35,8 +35,6 @@ static int install(struct cluster *cluster, const struct aim *aim, struct error 
   const bool joins = kind == FAULT_MEMBERSHIP_ADD;
   const size_t node =
       kind == FAULT_MEMBERSHIP_TRANSFER ? (size_t)aim_get(aim, "to_node") - 1 : target(cluster, aim);
-  if (node >= cluster_size(cluster))
-    return error_set(error, ERR_UNAVAILABLE, "there is no node n%zu", node + 1);
   if (joins && node < cluster_initial_size(cluster))
     return error_set(error, ERR_UNAVAILABLE, "%s is already a member", cluster_node_name(cluster, node));
   int status = expect_member(cluster, node, !joins, error);
@@ -73,8 +71,6 @@ static int install(struct cluster *cluster, const struct aim *aim, struct error 
  * node. */
 static int install_cut(struct cluster *cluster, const struct aim *aim, struct error *error) {
   const size_t voter = (size_t)aim_get(aim, "demoted_node") - 1;
-  if (voter >= cluster_size(cluster))
-    return error_set(error, ERR_UNAVAILABLE, "there is no node n%zu", voter + 1);
   const int status = cluster_set_links(cluster, aim->hears, error);
   if (status != 0)
     return status;

@@ -24,13 +24,12 @@ const struct fault_ops stop_ops = {.install = stop_targets, .heal = start_target
 
 /* ---- Rolling restart ---- */
 
-/* Stores the nodes in the order in which they are restarted, and returns their number. In a system with
- * roles, only the targets are restarted. */
+/* Stores the targets in the order in which they are restarted, and returns their number. */
 static size_t rolling_order(const struct cluster *cluster, const struct aim *aim, size_t *order) {
   size_t count = 0;
   for (size_t i = 0; i < cluster_size(cluster); i++) {
     const size_t node = ((size_t)aim_get(aim, "first_node") - 1 + i) % cluster_size(cluster);
-    if (aim->targets[node] || !cluster_node_role(cluster, node))
+    if (aim->targets[node])
       order[count++] = node;
   }
   return count;
@@ -149,7 +148,10 @@ static int hold_targets(struct cluster *cluster, const struct aim *aim, struct e
 static int act_processor(struct cluster *cluster, const struct facts *facts, const struct aim *aim,
                          size_t step, struct error *error) {
   (void)facts;
-  const size_t running = (size_t)(aim_get(aim, "share_percent") * TICKS / 100);
+  /* Carry fractions of a tick over to later periods. */
+  const size_t period = (step + 1) / TICKS;
+  const double ticks = aim_get(aim, "share_percent") * TICKS / 100;
+  const size_t running = (size_t)(ticks * (double)(period + 1)) - (size_t)(ticks * (double)period);
   const bool runs = (step + 1) % TICKS >= TICKS - running;
   const int status = (runs ? resume_targets : hold_targets)(cluster, aim, error);
   return status != 0 ? status : ACT_QUIET;

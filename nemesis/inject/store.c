@@ -32,13 +32,13 @@ static int set_one(struct cluster *cluster, size_t node, const void *what, struc
 }
 
 static int install(struct cluster *cluster, const struct aim *aim, struct error *error) {
-  const int64_t delay_ns = (int64_t)aim_get(aim, "delay_ms") * NS_PER_MS;
+  const int64_t delay_ns = aim_get_ns(aim, "delay_ms");
   const struct disk_fault fault = {.sync_delay_ns = delay_ns,
                                    .read_delay_ns = delay_ns,
                                    .hangs = aim->fault->kind == FAULT_STORE_HANG,
                                    .write_error = aim_get(aim, "chance"),
                                    .full = aim->fault->kind == FAULT_STORE_FULL,
-                                   .late_ns = (int64_t)aim_get(aim, "late_ms") * NS_PER_MS,
+                                   .late_ns = aim_get_ns(aim, "late_ms"),
                                    .draw = (uint64_t)aim_get(aim, "draw")};
   return for_targets(cluster, aim, IN_ANY_STATE, set_one, &fault, error);
 }

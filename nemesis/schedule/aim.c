@@ -21,6 +21,10 @@ void aim_set(struct aim *aim, const char *name, double value) {
     aim->number_count++;
 }
 
+bool aim_has(const struct aim *aim, const char *name) {
+  return number_at(aim, name) < aim->number_count;
+}
+
 double aim_get(const struct aim *aim, const char *name) {
   const size_t at = number_at(aim, name);
   return at < aim->number_count ? aim->numbers[at].value : 0;
@@ -144,7 +148,7 @@ static struct facts members_of(const struct facts *facts, size_t *numbers) {
   return members;
 }
 
-static bool is_node_number(const char *name) {
+bool aim_names_node(const char *name) {
   const size_t length = strlen(name);
   return length > 5 && strcmp(name + length - 5, "_node") == 0;
 }
@@ -163,7 +167,7 @@ static void map_to_all_nodes(struct aim *aim, const size_t *numbers, size_t memb
     }
   }
   for (size_t i = 0; i < aim->number_count; i++)
-    if (is_node_number(aim->numbers[i].name)) {
+    if (aim_names_node(aim->numbers[i].name)) {
       const size_t at = (size_t)aim->numbers[i].value - 1;
       assert(at < members);
       aim->numbers[i].value = (double)(numbers[at] + 1);

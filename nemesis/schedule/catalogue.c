@@ -72,7 +72,13 @@ int catalogue_select(const char *list, const struct fault **faults, size_t *coun
   int status = 0;
   for (char *word; status == 0 && (word = strsep(&rest, ","));) {
     word += strspn(word, " ");
-    word[strcspn(word, " ")] = '\0';
+    char *space = word + strcspn(word, " ");
+    if (space[strspn(space, " ")] != '\0') {
+      status =
+          error_set(error, ERR_BAD_INPUT, "'%.60s' names several faults: separate them with commas", word);
+      break;
+    }
+    *space = '\0';
     char *role = strchr(word, '@');
     if (role)
       *role = '\0';

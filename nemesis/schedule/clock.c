@@ -49,6 +49,6 @@ static const struct fault faults[] = {
     {CLOCK("drift-fast", "make wall and monotonic clocks run up to 10 times faster"),
      .kind = FAULT_CLOCK_DRIFT, .numbers = {{"rate", DRAW_FASTER, 0.01, 9}}},
     {CLOCK("drift-slow", "make wall and monotonic clocks run up to 10 times slower"),
-     .kind = FAULT_CLOCK_DRIFT, .numbers = {{"rate", DRAW_SLOWER, 0.01, 9}}},
+     .kind = FAULT_CLOCK_DRIFT, .backwards = true, .numbers = {{"rate", DRAW_SLOWER, 0.01, 9}}},
 };
 const struct fault_table clock_faults = {faults, ARRAY_SIZE(faults)};

@@ -126,6 +126,9 @@ struct aim {
 
 /* Adds or replaces a parameter. `name` is not copied and must outlive the aim. */
 void aim_set(struct aim *aim, const char *name, double value);
+bool aim_has(const struct aim *aim, const char *name);
+/* Returns true if the parameter with that name holds a node number. */
+bool aim_names_node(const char *name);
 /* Returns the parameter with that name, or 0 if there is none. */
 double aim_get(const struct aim *aim, const char *name);
 
@@ -189,7 +192,8 @@ struct fault {
   /* A target may exit by itself with EXIT_HARNESS. It then stays down until the fault is healed. If it exits
    * just after the heal, it is restarted at once. */
   bool may_exit;
-  bool backwards; /* The clock is set back instead of forward. */
+  bool backwards; /* The clock is set back or slowed. */
+  bool ring;      /* The partition is a ring of all nodes. */
   bool simulated; /* Only the simulator supports the fault. */
   /* "all" does not select the fault; it must be selected by name or family. Only some clusters support it,
    * and including it would change the plan that a seed produces on the others. */
@@ -226,6 +230,11 @@ bool facts_pick(const struct facts *facts, struct random *random, size_t count, 
 /* Returns true if the two faults must not be active at the same time. */
 bool fault_conflicts(const struct fault *fault, const struct aim *aim, const struct fault *other,
                      const struct aim *other_aim);
+
+/* ---- Faults without effect (effect.c) ---- */
+
+/* Returns ERR_UNAVAILABLE, with the cause, if injecting the aim would change nothing. */
+int aim_check_effect(const struct aim *aim, const struct facts *facts, struct error *error);
 
 /* ---- Roles (roles.c) ---- */
 

@@ -130,7 +130,7 @@ static const struct fault faults[] = {
      .aim = aim_halves},
     {PARTITION("one", "isolate a random node"), .kind = FAULT_PARTITION, .nodes_min = 2, .aim = aim_one},
     {PARTITION("ring", "let each node reach a different majority of the nodes"), .kind = FAULT_PARTITION,
-     .nodes_min = 3, .aim = aim_ring},
+     .nodes_min = 3, .ring = true, .aim = aim_ring},
     {PARTITION("bridge", "split the cluster into two halves that share one node"),
      .kind = FAULT_PARTITION_BRIDGE, .nodes_min = 3, .aim = aim_bridge},
     {PARTITION("one-way", "drop the incoming or the outgoing packets of a node, usually the primary"),

@@ -105,6 +105,10 @@ const struct nemesis_plan *schedule_plan(struct schedule *schedule, size_t which
   return &schedule->scripted_plan;
 }
 
+bool present_awaits_clock(const struct present *present) {
+  return present->ends && !present->stuck && present->plan.fault->kind == FAULT_CLOCK_DRIFT;
+}
+
 int schedule_aim(struct schedule *schedule, size_t which, const struct facts *facts, struct aim *aim,
                  struct error *error) {
   const struct fault *fault = schedule_plan(schedule, which)->fault;
@@ -117,16 +121,20 @@ int schedule_aim(struct schedule *schedule, size_t which, const struct facts *fa
   if (known.drawn && schedule->list &&
       catalogue_pick_role(schedule->list, fault, facts, random_next(&copy), role) && role[0])
     known.role = role;
-  const int status = which == WHICH_DRAWN
-                         ? fault_aim(fault, &known, &schedule->next.aim, aim, error)
-                         : planned_fault_aim(pending_entry(schedule, which), &known, aim, error);
+  int status = which == WHICH_DRAWN ? fault_aim(fault, &known, &schedule->next.aim, aim, error)
+                                    : planned_fault_aim(pending_entry(schedule, which), &known, aim, error);
+  if (status == 0)
+    status = aim_check_effect(aim, facts, error);
   if (status == 0 && schedule->present_count == PRESENT_MAX)
     return error_set(error, ERR_UNAVAILABLE, "%d faults are already active", PRESENT_MAX);
   for (size_t i = 0; status == 0 && i < schedule->present_count; i++) {
     const struct present *present = &schedule->present[i];
-    if (fault_conflicts(fault, aim, present->plan.fault, &present->aim))
-      return error_set(error, ERR_UNAVAILABLE, "conflicts with the active fault %s",
-                       present->plan.fault->description.name);
+    if (!fault_conflicts(fault, aim, present->plan.fault, &present->aim))
+      continue;
+    if (which != WHICH_DRAWN && present_awaits_clock(present))
+      pending_entry(schedule, which)->give_up_ns = 0; /* The wait is finite, so it does not count. */
+    return error_set(error, ERR_UNAVAILABLE, "conflicts with the active fault %s",
+                     present->plan.fault->description.name);
   }
   return status;
 }
@@ -153,7 +161,9 @@ static void add_present(struct schedule *schedule, size_t which, const struct pr
     return;
   }
   struct planned_fault *entry = pending_entry(schedule, which);
-  schedule->present[schedule->present_count - 1].until = entry->until;
+  const struct script_event next_election = {
+      .set = true, .counter = COUNTER_ELECTION, .count = schedule->script.seen.counts[COUNTER_ELECTION] + 1};
+  schedule->present[schedule->present_count - 1].until = entry->until.next ? next_election : entry->until;
   entry->done = true;
 }
 

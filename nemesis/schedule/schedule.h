@@ -46,8 +46,15 @@ struct present {
   bool ends;                                   /* The heal is still in progress. */
   struct aim_number evidence[AIM_NUMBERS_MAX]; /* The fault's effects, measured before the heal. */
   size_t evidence_count;
+  int64_t heal_began_ns;
   bool stuck; /* An attempt to heal the fault has failed. */
 };
+
+/* Returns true while a drifted clock returns to the true time, which can take longer than the drift. */
+bool present_awaits_clock(const struct present *present);
+
+/* effect.c: returns why a fault that is being healed had no effect, or NULL if it had one. */
+const char *present_idle_reason(const struct present *present);
 
 struct schedule {
   struct planner planner;
@@ -101,7 +108,7 @@ enum schedule_turn schedule_turn(const struct schedule *schedule, int64_t now_ns
 const struct nemesis_plan *schedule_plan(struct schedule *schedule, size_t which);
 
 /* Chooses the targets and parameters of fault `which`. Fails like fault_aim(), and also with ERR_UNAVAILABLE
- * while an active fault conflicts with it. */
+ * if the fault would have no effect or an active one conflicts with it. */
 int schedule_aim(struct schedule *schedule, size_t which, const struct facts *facts, struct aim *aim,
                  struct error *error);
 

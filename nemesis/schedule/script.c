@@ -2,6 +2,7 @@
 #include "nemesis/schedule/script.h"
 
 #include <assert.h>
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -319,24 +320,66 @@ static const struct {
     {FAULT_STORE_ERROR, "chance", 1, 0},       {FAULT_STORE_LATE, "late_ms", 1000, 0},
 };
 
+/* A jump back has a negative strength, but a positive `offset_ms`. */
+static double strength_sign(const struct fault *fault) {
+  return fault->kind == FAULT_CLOCK_JUMP && fault->backwards ? -1 : 1;
+}
+
+bool strength_sets(enum fault_kind kind, const char *number) {
+  for (size_t i = 0; i < ARRAY_SIZE(strengths); i++)
+    if (strengths[i].kind == kind && (!number || strcmp(strengths[i].number, number) == 0))
+      return true;
+  return false;
+}
+
 double aim_strength(const struct aim *aim) {
   for (size_t i = 0; i < ARRAY_SIZE(strengths); i++)
     if (strengths[i].kind == aim->fault->kind)
-      return (aim->fault->backwards ? -1 : 1) * (aim_get(aim, strengths[i].number) - strengths[i].plus) /
+      return strength_sign(aim->fault) * (aim_get(aim, strengths[i].number) - strengths[i].plus) /
              strengths[i].times;
   return 0;
 }
 
-static void take_numbers(const struct planned_fault *entry, struct aim *aim) {
+/* Returns the value that the entry gives a parameter, or NULL. */
+static const double *given_number(const struct planned_fault *entry, const char *name) {
+  for (size_t i = 0; i < entry->number_count; i++)
+    if (strcmp(entry->number_names[i], name) == 0)
+      return &entry->numbers[i];
+  return NULL;
+}
+
+double planned_fault_direction(const struct planned_fault *entry) {
+  const double *offset_ms = given_number(entry, "offset_ms"), *rate = given_number(entry, "rate");
+  if (offset_ms)
+    return *offset_ms;
+  return rate ? *rate - 1 : entry->strength;
+}
+
+/* Converts a given parameter to the form that is injected and recorded. The fault's name decides the
+ * direction of a clock: the rates 4 and 0.25 of a slow clock mean the same. */
+static double injected_value(const struct planned_fault *entry, const struct facts *facts, const char *name,
+                             double value) {
+  if (aim_names_node(name) && value >= 1 && value <= (double)facts->nodes)
+    return (double)(relabel(entry, facts, (size_t)value - 1) + 1);
+  if (!entry->fault->backwards)
+    return value;
+  return entry->fault->kind == FAULT_CLOCK_DRIFT && value > 1 ? 1 / value : fabs(value);
+}
+
+static void take_numbers(const struct planned_fault *entry, const struct facts *facts, struct aim *aim) {
+  const double *delay_ms = given_number(entry, "delay_ms");
+  if (delay_ms && aim_has(aim, "jitter_ms")) /* The random jitter is a share of the delay. */
+    aim_set(aim, "jitter_ms",
+            floor(*delay_ms * fmin(1, aim_get(aim, "jitter_ms") / aim_get(aim, "delay_ms"))));
   for (size_t i = 0; i < ARRAY_SIZE(strengths) && entry->strength != 0; i++)
     if (strengths[i].kind == aim->fault->kind)
       aim_set(aim, strengths[i].number,
-              strengths[i].plus +
-                  strengths[i].times * (aim->fault->backwards ? -entry->strength : entry->strength));
-  for (size_t i = 0; i < aim->number_count; i++)
-    for (size_t k = 0; k < entry->number_count; k++)
-      if (strcmp(aim->numbers[i].name, entry->number_names[k]) == 0)
-        aim->numbers[i].value = entry->numbers[k];
+              strengths[i].plus + strengths[i].times * strength_sign(aim->fault) * entry->strength);
+  for (struct aim_number *number = aim->numbers; number < aim->numbers + aim->number_count; number++) {
+    const double *given = given_number(entry, number->name);
+    if (given)
+      number->value = injected_value(entry, facts, number->name, *given);
+  }
 }
 
 /* -- Building the aim ------------------------------------------------------------------------------------ */
@@ -348,6 +391,50 @@ static void take_links(const struct planned_fault *entry, const struct facts *fa
     for (size_t b = 0; b < n; b++)
       links[relabel(entry, facts, a) * n + relabel(entry, facts, b)] =
           entry->links[a * CLUSTER_NODES_MAX + b];
+}
+
+/* Derives the affected links from the targets, keeping the shape that the fault's name promises. */
+static void link_targets(const struct facts *facts, struct random *random, struct aim *aim) {
+  const size_t n = facts->nodes;
+  const bool drops_incoming = random_chance(random, 0.5);
+  size_t sides[CLUSTER_NODES_MAX] = {0}, others = 0; /* Of a bridge: 1 or 2, or 0 for a node in both. */
+  if (aim->fault->ring)
+    return;
+  aim_surround(aim, n);
+  for (size_t i = 0; i < n; i++)
+    if (!aim->targets[i] && !facts->outside[i])
+      sides[i] = 1 + others++ % 2;
+  for (size_t a = 0; a < n; a++)
+    for (size_t b = 0; b < n; b++)
+      if (aim->fault->kind == FAULT_PARTITION_ONE_WAY)
+        aim->hears[a * n + b] |= aim->targets[a] != drops_incoming;
+      else if (aim->fault->kind == FAULT_PARTITION_BRIDGE)
+        aim->hears[a * n + b] = sides[a] == 0 || sides[b] == 0 || sides[a] == sides[b];
+}
+
+/* A snapshot fault targets its lagging node. The entry may have named that node in either way. `drawn` is the
+ * random one. */
+static void target_lagging(const struct planned_fault *entry, size_t nodes, size_t drawn, struct aim *aim) {
+  const bool *first = memchr(aim->targets, true, nodes);
+  if (!first)
+    return;
+  if (entry->whom == WHOM_DRAWN)
+    aim->targets[drawn] = false;
+  else if (!given_number(entry, "lagging_node") && entry->fault->kind != FAULT_SNAPSHOT_KILL_SENDING)
+    aim_set(aim, "lagging_node", (double)(first - aim->targets + 1));
+  aim->targets[(size_t)aim_get(aim, "lagging_node") - 1] = true;
+  aim_surround(aim, nodes);
+}
+
+static int check_nodes(const struct facts *facts, const struct aim *aim, bool named, struct error *error) {
+  for (size_t i = 0; named && i < facts->nodes; i++)
+    if (aim->targets[i] && !facts_allow_role(facts, facts->roles.of[i]))
+      return error_set(error, ERR_UNAVAILABLE, "the target n%zu does not have the role %s", i + 1,
+                       facts->role);
+  for (const struct aim_number *number = aim->numbers; number < aim->numbers + aim->number_count; number++)
+    if (aim_names_node(number->name) && !(number->value >= 1 && number->value <= (double)facts->nodes))
+      return error_set(error, ERR_UNAVAILABLE, "there is no node n%g", number->value);
+  return 0;
 }
 
 int planned_fault_aim(const struct planned_fault *entry, const struct facts *facts, struct aim *aim,
@@ -376,10 +463,16 @@ int planned_fault_aim(const struct planned_fault *entry, const struct facts *fac
   if (has_targets) {
     memcpy(aim->targets, targets, sizeof targets);
     if (!entry->has_links)
-      aim_surround(aim, facts->nodes);
+      link_targets(facts, &random, aim);
   }
+  const size_t lagging_node = (size_t)aim_get(aim, "lagging_node");
+  take_numbers(entry, facts, aim);
+  status = check_nodes(&adjusted, aim, has_targets, error);
+  if (status != 0)
+    return status;
+  if (lagging_node != 0)
+    target_lagging(entry, facts->nodes, lagging_node - 1, aim);
   if (entry->has_links && (aim->cuts || aim->shapes))
     take_links(entry, facts, aim);
-  take_numbers(entry, aim);
   return 0;
 }

@@ -105,7 +105,7 @@ struct planned_fault {
   int64_t after_ns; /* Delay between the event and the injection. */
   int64_t took_ns;  /* Time that the fault needed to take effect in the recorded run; 0 if unknown. */
   int64_t for_ns;   /* Duration. DURATION_UNTIL_END lasts until the run ends or a user heals the fault. */
-  /* Event that heals the fault early. "next-election" works only in the simulator. */
+  /* Event that heals the fault early. */
   struct script_event until;
   uint64_t draw; /* Seed for the random choice of targets and parameters. */
   bool optional; /* It is not an error if the fault is never injected. */
@@ -188,6 +188,12 @@ int planned_fault_find(const struct planned_fault *entry, const struct facts *fa
 int planned_fault_aim(const struct planned_fault *entry, const struct facts *facts, struct aim *aim,
                       struct error *error);
 
+/* Returns a negative number if the entry's strength or parameters set a clock back or slow it. */
+double planned_fault_direction(const struct planned_fault *entry);
+
+/* Returns true if `strength` sets the parameter `number` of this kind, or any parameter if that is NULL. */
+bool strength_sets(enum fault_kind kind, const char *number);
+
 /* Converts the aim's parameters to a `strength` value. Returns 0 if the kind has no strength. */
 double aim_strength(const struct aim *aim);
 
@@ -264,7 +270,8 @@ size_t episodes_draw(const struct episodes_options *options, struct random *rand
 int script_read(const char *text, size_t size, const char *name, size_t *nodes, struct script *script,
                 struct error *error);
 
-/* Like script_read(), for a JSON array of entries. */
+/* Like script_read(), for the entries of a simulation's plan. The simulator generates and mutates them, so
+ * they may have members that do not apply. */
 int script_read_entries(const json_t *faults, const char *name, size_t nodes, struct script *script,
                         struct error *error);
 

@@ -1,4 +1,4 @@
-/* script_json.c: reads and writes schedule files. An unknown member of an entry is an error, unless its name
+/* script_json.c: reads and writes schedule files. An unknown member is an error, unless its name
  * begins with '_'. */
 #include <math.h>
 #include <stdarg.h>
@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nemesis/schedule/script.h"
+#include "nemesis/schedule/script_check.h"
 
 #define FORMAT 1
 #define PLAN_FORMAT 2
@@ -310,8 +310,8 @@ static int check_strength(const struct script_place *place, const struct planned
   return 0;
 }
 
-int script_read_entry(const json_t *object, const char *name, size_t number, size_t nodes,
-                      struct planned_fault *entry, struct error *error) {
+static int parse_entry(const json_t *object, const char *name, size_t number, size_t nodes,
+                       struct planned_fault *entry, struct error *error) {
   const struct script_place place = {name, number, nodes, error};
   *entry = (struct planned_fault){
       .at_ns = -1, .for_ns = DURATION_UNTIL_END, .primary = -1, .draw = number, .due_ns = NEVER};
@@ -324,18 +324,28 @@ int script_read_entry(const json_t *object, const char *name, size_t number, siz
     if (status != 0)
       return status;
   }
-  entry->fault = fault_named(fault, entry->whom, entry->strength);
+  entry->fault = fault_named(fault, entry->whom, planned_fault_direction(entry));
   if (!entry->fault)
     return parse_error(&place, "unknown fault '%.40s'; see assay nemesis list", fault);
   entry->kind = entry->fault->kind;
   return check_strength(&place, entry);
 }
 
-int script_read_entries(const json_t *faults, const char *name, size_t nodes, struct script *script,
-                        struct error *error) {
+int script_read_entry(const json_t *object, const char *name, size_t number, size_t nodes,
+                      struct planned_fault *entry, struct error *error) {
+  struct error why = {0};
+  const int status = parse_entry(object, name, number, nodes, entry, error);
+  if (status != 0 || script_check_members(object, entry, nodes, &why) == 0)
+    return status;
+  return parse_error(&(struct script_place){name, number, nodes, error}, "%s", why.message);
+}
+
+static int read_entries(const json_t *faults, const char *name, size_t nodes, bool generated,
+                        struct script *script, struct error *error) {
   for (size_t i = 0; i < json_array_size(faults); i++) {
     struct planned_fault entry;
-    int status = script_read_entry(json_array_get(faults, i), name, i + 1, nodes, &entry, error);
+    int status = (generated ? parse_entry : script_read_entry)(json_array_get(faults, i), name, i + 1, nodes,
+                                                               &entry, error);
     if (status == 0 && entry.at_ns < 0 && !entry.on.set)
       status = parse_error(&(struct script_place){name, i + 1, nodes, error},
                            "the entry needs a time (at_ms) or an event (on)");
@@ -344,6 +354,41 @@ int script_read_entries(const json_t *faults, const char *name, size_t nodes, st
       status = script_add(script, &entry, 0, NULL, error);
     if (status != 0)
       return status;
+  }
+  return 0;
+}
+
+int script_read_entries(const json_t *faults, const char *name, size_t nodes, struct script *script,
+                        struct error *error) {
+  return read_entries(faults, name, nodes, true, script, error);
+}
+
+static int check_root(const struct script_place *place, json_t *root) {
+  const char *member;
+  const json_t *value;
+  json_object_foreach(root, member, value) {
+    const bool nodes = strcmp(member, "nodes") == 0;
+    if (nodes && (json_integer_value(value) < 1 || json_integer_value(value) > CLUSTER_NODES_MAX))
+      return parse_error(place, "nodes must be a whole number from 1 to %d, without quotes",
+                         CLUSTER_NODES_MAX);
+    if (!nodes && member[0] != '_' && strcmp(member, "schedule") != 0 && strcmp(member, "faults") != 0)
+      return parse_error(
+          place, "unknown member '%.40s'; expected schedule, nodes, faults, or a comment that begins with _",
+          shown(member));
+  }
+  return 0;
+}
+
+/* Refuses a required entry that cannot have an effect. If a node joins, that shows only during the run. */
+static int check_effects(const struct planned_fault *entries, size_t count, struct script_place place) {
+  for (size_t i = 0; i < count; i++)
+    if (entries[i].fault->needs & CAPABILITY_BIT(CAN_SPARE))
+      return 0;
+  for (size_t i = 0; i < count; i++) {
+    struct error why = {0};
+    place.number = i + 1;
+    if (!entries[i].optional && script_check_effect(&entries[i], place.nodes, &why) != 0)
+      return parse_error(&place, "%s", why.message);
   }
   return 0;
 }
@@ -363,13 +408,20 @@ int script_read(const char *text, size_t size, const char *name, size_t *nodes, 
   if ((json_integer_value(json_object_get(root, "schedule")) != FORMAT && (plan < 1 || plan > PLAN_FORMAT)) ||
       !json_is_array(faults))
     status = parse_error(&place, "not a schedule: expected {\"schedule\": %d, \"faults\": […]}", FORMAT);
+  else if (plan == 0 && check_root(&place, root) != 0)
+    status = ERR_BAD_INPUT;
   else if (*nodes == 0)
     *nodes = of > 0 && of <= CLUSTER_NODES_MAX ? (size_t)of : 3;
   else if (json_object_get(root, "nodes") && of != (json_int_t)*nodes)
     status = parse_error(&place, "the schedule is for %lld nodes but the cluster has %zu: use --nodes %lld",
                          (long long)of, *nodes, (long long)of);
+  const size_t before = script->count;
   if (status == 0)
-    status = script_read_entries(faults, name, *nodes, script, error);
+    status = read_entries(faults, name, *nodes, plan != 0, script, error);
+  /* The recording of an earlier release may contain faults without effect. The nemesis skips them. */
+  if (status == 0 && plan == 0 && !json_object_get(root, "_recorded") && script->count > before)
+    status = check_effects(script->entries + before, script->count - before,
+                           (struct script_place){name, 0, *nodes, error});
   json_decref(root);
   return status;
 }

@@ -198,7 +198,12 @@ Test(clock, drift_changes_all_clocks_and_a_heal_leaves_no_offset) {
       usleep(1000);
     cr_expect_eq(clock_page_get(watch.page).offset_ns > 0, rates[i] > 1);
     check_clocks(&watch);
-    set(&watch, 0, 1);
+    for (int heal = 0; heal < 2; heal++) {
+      set(&watch, 0, 1);
+      const struct clock_line back = clock_page_read(watch.page).now;
+      cr_expect_eq(back.rate, back.monotonic_ns == 0 ? 1 : 1 / rates[i],
+                   "the heal must keep the drift's bound");
+    }
     await_true_rate(&watch);
     const struct clock_line line = clock_page_read(watch.page).now;
     cr_expect_eq(line.monotonic_ns + clock_line_drift(&line, time_monotonic_ns()), 0);

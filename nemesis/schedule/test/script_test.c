@@ -436,6 +436,39 @@ Test(script, an_until_event_heals_the_fault) {
   script_free(&schedule.script);
 }
 
+static void install_first(struct schedule *schedule) {
+  const struct facts facts = all_well(3, 0);
+  struct aim aim;
+  cr_assert_eq(schedule_aim(schedule, 0, &facts, &aim, NULL), 0);
+  schedule_installed(schedule, 0, &aim, SECOND);
+}
+
+Test(script, the_next_election_can_heal_a_fault) {
+  struct schedule schedule = begin("{\"fault\": \"kill-one\", \"at_ms\": 0, \"until\": \"next-election\"}");
+  const struct observed_counts before = seen(COUNTER_ELECTION, 2), after = seen(COUNTER_ELECTION, 3);
+  schedule_observe(&schedule, &before, SECOND);
+  install_first(&schedule);
+  schedule_observe(&schedule, &before, 2 * SECOND);
+  cr_assert_eq(schedule_when(&schedule), NEVER);
+  schedule_observe(&schedule, &after, 3 * SECOND);
+  cr_assert_eq(schedule_when(&schedule), 3 * SECOND);
+  script_free(&schedule.script);
+}
+
+Test(script, an_entry_waits_for_a_clock_that_is_returning_to_the_true_time) {
+  struct schedule schedule = begin("{\"fault\": \"clock-drift\", \"at_ms\": 0, \"targets\": \"all\"},"
+                                   "{\"fault\": \"clock-jump\", \"at_ms\": 10}");
+  const struct facts facts = all_well(3, 0);
+  struct aim aim;
+  install_first(&schedule);
+  schedule_ends(&schedule, 0, SECOND);
+  for (int64_t now_ns = 2 * SECOND; now_ns < 60 * SECOND; now_ns += SECOND) {
+    cr_assert_eq(schedule_aim(&schedule, 1, &facts, &aim, NULL), ERR_UNAVAILABLE);
+    cr_assert(schedule_skipped(&schedule, 1, true, now_ns));
+  }
+  script_free(&schedule.script);
+}
+
 /* ---- Mixes, swarm, paces ---- */
 
 Test(mix, every_mix_names_existing_faults) {
