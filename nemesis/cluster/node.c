@@ -24,7 +24,7 @@
 #include "base/error.h"
 #include "base/process/reap.h"
 #include "nemesis/cluster/tree.h"
-#include "nemesis/disk/sync_filter.h"
+#include "nemesis/disk/sync/sync_filter.h"
 #include "nemesis/nemesis.h"
 
 enum start_step {

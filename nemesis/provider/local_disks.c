@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "nemesis/cluster/sandbox.h"
-#include "nemesis/disk/sync_filter.h"
+#include "nemesis/disk/sync/sync_filter.h"
 #include "nemesis/provider/local.h"
 
 struct local_disks {

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nemesis/schedule/script_check.h"
+#include "nemesis/schedule/script/check.h"
 
 #define FORMAT 1
 #define PLAN_FORMAT 2

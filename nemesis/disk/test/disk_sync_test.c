@@ -11,7 +11,7 @@
 #include <sys/syscall.h>
 
 #include "nemesis/cluster/node.h"
-#include "nemesis/disk/sync_filter.h"
+#include "nemesis/disk/sync/sync_filter.h"
 #include "nemesis/disk/test/disk_fixture.h"
 
 TestSuite(disk_sync, .init = disk_setup, .fini = disk_teardown);

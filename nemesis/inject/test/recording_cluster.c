@@ -6,8 +6,7 @@
 
 #include "nemesis/inject/member_changes.h"
 
-#pragma GCC diagnostic ignored "-Wunused-parameter"
-
+#define UNUSED __attribute__((unused))
 #define NODES (RECORDING_MEMBERS + 1)
 
 static struct bytes calls;
@@ -68,41 +67,41 @@ static int change_many(const char *verb, const bool *nodes, enum node_state stat
   return 0;
 }
 
-size_t cluster_size(const struct cluster *cluster) {
+size_t cluster_size(const struct cluster *cluster UNUSED) {
   return NODES;
 }
 
-size_t cluster_initial_size(const struct cluster *cluster) {
+size_t cluster_initial_size(const struct cluster *cluster UNUSED) {
   return RECORDING_MEMBERS;
 }
 
-enum node_state cluster_node_state(const struct cluster *cluster, size_t node) {
+enum node_state cluster_node_state(const struct cluster *cluster UNUSED, size_t node) {
   return states[node];
 }
 
-int cluster_start(struct cluster *cluster, size_t node, struct error *error) {
+int cluster_start(struct cluster *cluster UNUSED, size_t node, struct error *error UNUSED) {
   return change("start", node, NODE_RUNNING);
 }
 
-int cluster_kill(struct cluster *cluster, size_t node, struct error *error) {
+int cluster_kill(struct cluster *cluster UNUSED, size_t node, struct error *error UNUSED) {
   return change("kill", node, NODE_STOPPED);
 }
 
-int cluster_resume(struct cluster *cluster, size_t node, struct error *error) {
+int cluster_resume(struct cluster *cluster UNUSED, size_t node, struct error *error UNUSED) {
   return change("resume", node, NODE_RUNNING);
 }
 
-int cluster_pause_many(struct cluster *cluster, const bool *nodes, struct error *error) {
+int cluster_pause_many(struct cluster *cluster UNUSED, const bool *nodes, struct error *error UNUSED) {
   return change_many("pause", nodes, NODE_PAUSED);
 }
 
-int cluster_set_limit(struct cluster *cluster, size_t node, enum limit limit, double more,
-                      struct error *error) {
+int cluster_set_limit(struct cluster *cluster UNUSED, size_t node, enum limit limit, double more,
+                      struct error *error UNUSED) {
   return record("n%zu gets %g %s", node + 1, more, limit == LIMIT_MEMORY ? "bytes" : "descriptors");
 }
 
-int cluster_set_clock(struct cluster *cluster, size_t node, const struct clock_setting *setting,
-                      struct error *error) {
+int cluster_set_clock(struct cluster *cluster UNUSED, size_t node, const struct clock_setting *setting,
+                      struct error *error UNUSED) {
   return record("clock n%zu %+g ms rate %g", node + 1, ms_of(setting->offset_ns), setting->rate);
 }
 
@@ -117,12 +116,12 @@ static int record_links(const char *verb, const bool *links, bool affected) {
   return record("%s%s", verb, list);
 }
 
-int cluster_set_links(struct cluster *cluster, const bool *hears, struct error *error) {
+int cluster_set_links(struct cluster *cluster UNUSED, const bool *hears, struct error *error UNUSED) {
   return record_links("cut", hears, false);
 }
 
-int cluster_shape_links(struct cluster *cluster, const struct link_shape *shape, const bool *shaped,
-                        struct error *error) {
+int cluster_shape_links(struct cluster *cluster UNUSED, const struct link_shape *shape, const bool *shaped,
+                        struct error *error UNUSED) {
   record_links("shape", shaped, true);
   record_if_set("delay", ms_of(shape->delay_ns));
   record_if_set("jitter", ms_of(shape->jitter_ns));
@@ -150,53 +149,54 @@ static int record_disk(const char *device, size_t node, const struct disk_fault 
   return 0;
 }
 
-int cluster_set_disk(struct cluster *cluster, size_t node, const struct disk_fault *fault,
-                     struct error *error) {
+int cluster_set_disk(struct cluster *cluster UNUSED, size_t node, const struct disk_fault *fault,
+                     struct error *error UNUSED) {
   return record_disk("disk", node, fault);
 }
 
-int cluster_set_store(struct cluster *cluster, size_t node, const struct disk_fault *fault,
-                      struct error *error) {
+int cluster_set_store(struct cluster *cluster UNUSED, size_t node, const struct disk_fault *fault,
+                      struct error *error UNUSED) {
   return record_disk("store", node, fault);
 }
 
-int cluster_lose_power(struct cluster *cluster, const bool *nodes, const struct disk_loss *loss,
-                       struct error *error) {
+int cluster_lose_power(struct cluster *cluster UNUSED, const bool *nodes, const struct disk_loss *loss,
+                       struct error *error UNUSED) {
   static const char *const kept[] = {
       [KEEPS_NOTHING] = "nothing", [KEEPS_PREFIX] = "a prefix", [KEEPS_SUBSET] = "a subset"};
   change_many("power off", nodes, NODE_STOPPED);
   return record("keep %s; draw %d", kept[loss->keeps], (int)loss->draw);
 }
 
-int cluster_rot_disk(struct cluster *cluster, size_t node, const struct disk_rot *rot, struct error *error) {
+int cluster_rot_disk(struct cluster *cluster UNUSED, size_t node, const struct disk_rot *rot,
+                     struct error *error UNUSED) {
   return record("%s n%zu %s; draw %d", rot->cut ? "truncate" : "flip", node + 1, rot->pattern,
                 (int)rot->draw);
 }
 
 /* ---- Members ---- */
 
-enum member_role membership_role(const struct membership *membership, size_t node) {
+enum member_role membership_role(const struct membership *membership UNUSED, size_t node) {
   return node < RECORDING_MEMBERS ? MEMBER_ROLE_VOTER : MEMBER_ROLE_NONE;
 }
 
-void membership_want(struct membership *membership, size_t node, enum member_role role) {
+void membership_want(struct membership *membership UNUSED, size_t node, enum member_role role) {
   static const char *const roles[] = {
       [MEMBER_ROLE_NONE] = "remove", [MEMBER_ROLE_STANDBY] = "standby", [MEMBER_ROLE_VOTER] = "voter"};
   record("%s n%zu", roles[role], node + 1);
 }
 
-void membership_let_stop(struct membership *membership, size_t node) {
+void membership_let_stop(struct membership *membership UNUSED, size_t node) {
   record("stop n%zu", node + 1);
 }
 
-void membership_want_wipe(struct membership *membership, size_t node) {
+void membership_want_wipe(struct membership *membership UNUSED, size_t node) {
   record("wipe n%zu", node + 1);
 }
 
-void membership_want_leader(struct membership *membership, int node) {
+void membership_want_leader(struct membership *membership UNUSED, int node) {
   record("leader n%d", node + 1);
 }
 
-bool membership_ask_to_demote(struct membership *membership, size_t asked, size_t voter) {
+bool membership_ask_to_demote(struct membership *membership UNUSED, size_t asked, size_t voter) {
   return record("n%zu demotes n%zu", asked + 1, voter + 1) == 0;
 }

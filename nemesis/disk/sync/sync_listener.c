@@ -21,7 +21,7 @@
 
 #include "base/containers/hash_table.h"
 #include "nemesis/disk/control.h"
-#include "nemesis/disk/sync_filter.h"
+#include "nemesis/disk/sync/sync_filter.h"
 
 /* The number of failed syncs that syncfs() has reported on one descriptor of one process. */
 struct reported_failures {

@@ -1,5 +1,5 @@
-/* script_check.c: see script_check.h. */
-#include "nemesis/schedule/script_check.h"
+/* check.c: see check.h. */
+#include "nemesis/schedule/script/check.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-/* script_check.h: finds the parts of a scripted fault that its injection would ignore or misread. */
+/* check.h: finds the parts of a scripted fault that its injection would ignore or misread. */
 #ifndef ASSAY_NEMESIS_SCHEDULE_SCRIPT_CHECK_H
 #define ASSAY_NEMESIS_SCHEDULE_SCRIPT_CHECK_H
 

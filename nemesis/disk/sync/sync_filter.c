@@ -1,4 +1,4 @@
-#include "nemesis/disk/sync_filter.h"
+#include "nemesis/disk/sync/sync_filter.h"
 
 #include <errno.h>
 #include <linux/audit.h>
