@@ -508,6 +508,10 @@ const struct adapter_node *adapter_node(const struct adapter *adapter, size_t no
   return &adapter->nodes[node];
 }
 
+bool adapter_has_answered(const struct adapter *adapter) {
+  return adapter->answered;
+}
+
 uint64_t adapter_program(const struct adapter *adapter, size_t client) {
   return adapter->programs[client % adapter->program_count].starts;
 }

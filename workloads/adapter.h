@@ -62,6 +62,9 @@ struct adapter_node {
 };
 const struct adapter_node *adapter_node(const struct adapter *adapter, size_t node);
 
+/* Returns true if some program has sent a valid response. */
+bool adapter_has_answered(const struct adapter *adapter);
+
 /* Returns the incarnation number of the client's program. It changes each time the program is restarted. */
 uint64_t adapter_program(const struct adapter *adapter, size_t client);
 

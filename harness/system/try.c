@@ -127,9 +127,10 @@ int64_t trial_time_limit_ns(const struct trial *trial, bool first) {
 void trial_end_unless_served(struct trial *trial) {
   if (trial->wrong > 0 && !trial->failure[0])
     snprintf(trial->failure, sizeof trial->failure,
-             "the first request got no correct response within %d s: check that the client flushes "
-             "each line and can reach the node",
-             (int)(trial->start_ns / NS_PER_S));
+             "the first request got no correct response within %d s: %s", (int)(trial->start_ns / NS_PER_S),
+             adapter_has_answered(trial->adapter)
+                 ? "see the client's last response above, and the nodes' logs"
+                 : "check that the client flushes each line and can reach the node");
 }
 
 static const char *const outcomes[] = {[OUTCOME_OK] = "ok", [OUTCOME_FAIL] = "fail", [OUTCOME_INFO] = "info"};

@@ -32,23 +32,7 @@ without_namespaces() {
     exec setpriv --bounding-set=-all --inh-caps=-all "$@"' sh "$@"
 }
 
-# A seccomp filter that fails either socket(AF_NETLINK, ..., NETLINK_NETFILTER) or clone(CLONE_NEWUSER).
-cat >"$scratch/deny.py" <<'PYTHON'
-import ctypes, errno, os, platform, struct, sys
-socket, clone = {"x86_64": (41, 56), "aarch64": (198, 220)}[platform.machine()]
-LOAD, EQUAL, HAS_BIT, RETURN = 0x20, 0x15, 0x45, 0x06
-tests, error = {"netfilter": ([(0, EQUAL, socket), (16, EQUAL, 16), (32, EQUAL, 12)], errno.EPROTONOSUPPORT),
-                "userns": ([(0, EQUAL, clone), (16, HAS_BIT, 0x10000000)], errno.EPERM)}[sys.argv[1]]
-code = []
-for i, (offset, jump, value) in enumerate(tests):
-    code += [(LOAD, 0, 0, offset), (jump, 0, 2 * (len(tests) - i) - 1, value)]
-code += [(RETURN, 0, 0, 0x50000 | error), (RETURN, 0, 0, 0x7fff0000)]
-rules = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *line) for line in code))
-prctl = ctypes.CDLL(None).prctl
-assert prctl(38, 1, 0, 0, 0) == 0  # PR_SET_NO_NEW_PRIVS
-assert prctl(22, 2, struct.pack("HP", len(code), ctypes.addressof(rules)), 0, 0) == 0  # PR_SET_SECCOMP
-os.execvp(sys.argv[2], sys.argv[2:])
-PYTHON
+cp "$ASSAY_SOURCE/harness/test/e2e/deny.py" "$scratch"
 without_nftables() { restricted true python3 "$scratch/deny.py" netfilter "$@"; }
 # The filter supplies the refusal, and a tmpfs supplies the sysctl that explains it.
 under_seccomp() { restricted 'mount -t tmpfs tmpfs /proc/sys/kernel' python3 "$scratch/deny.py" userns "$@"; }

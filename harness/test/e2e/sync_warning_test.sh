@@ -4,25 +4,14 @@
 source "$(dirname "$0")/lib.sh"
 needs namespaces fuse python3
 suite=$(dirname "$0")/../calibration
+deny=$(dirname "$0")/deny.py
 
-# Runs a command in which seccomp(2) fails with EPERM.
-cat >"$scratch/deny.py" <<'PYTHON'
-import ctypes, errno, os, platform, struct, sys
-seccomp = {"x86_64": 317, "aarch64": 277}[platform.machine()]
-LOAD, EQUAL, RETURN = 0x20, 0x15, 0x06
-code = [(LOAD, 0, 0, 0), (EQUAL, 0, 1, seccomp), (RETURN, 0, 0, 0x50000 | errno.EPERM), (RETURN, 0, 0, 0x7fff0000)]
-rules = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *line) for line in code))
-prctl = ctypes.CDLL(None).prctl
-assert prctl(38, 1, 0, 0, 0) == 0  # PR_SET_NO_NEW_PRIVS
-assert prctl(22, 2, struct.pack("HP", len(code), ctypes.addressof(rules)), 0, 0) == 0  # PR_SET_SECCOMP
-os.execvp(sys.argv[1], sys.argv[1:])
-PYTHON
-python3 "$scratch/deny.py" true 2>/dev/null || skip "the seccomp filter needs x86_64 or aarch64" "ci/setup test"
+python3 "$deny" seccomp true 2>/dev/null || skip "the seccomp filter needs x86_64 or aarch64" "ci/setup test"
 
 cp -r "$suite/store" "$scratch/system"
 ln -s "$ASSAY_BIN/../test/assay-calibration" "$scratch/system/calibration"
 run_without_seccomp() {
-  SYNC=fdatasync MODEL=register python3 "$scratch/deny.py" "$assay" run --system "$scratch/system" --clients 4 \
+  SYNC=fdatasync MODEL=register python3 "$deny" seccomp "$assay" run --system "$scratch/system" --clients 4 \
     --client-processes 1 --rate 200 --final 200ms --seed 1 --store "$store" "$@"
 }
 warning() { jq -r .disk_warning "$store/latest/result.json"; }
