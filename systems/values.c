@@ -224,6 +224,10 @@ static int join(struct description_value *value, const char *next, bool indented
   if (syntax == VALUE_PATTERN &&
       (*next == '|' || *next == ')' || description_matches(text, "(^|[^\\])[|(]$")))
     return 0;
+  if (syntax == VALUE_PATTERN && !value->backslash && !strchr(text, '|') && !strchr(next, '|'))
+    return REFUSE(
+        value, value->last_line,
+        "may be one pattern or one per line: end this line with | for alternatives, or with a space and \\ to continue it");
   if (value->backslash && !value->blank_before_backslash) {
     if (!indented)
       return 0;

@@ -265,6 +265,7 @@ Test(habits, values_that_cannot_work_are_refused) {
                                       "corrupt $DATA/wal",
                                       "corrupt a, b",
                                       "log-errors a|",
+                                      "log-errors panic\n  fatal",
                                       "log-errors code \\d+",
                                       "log-errors \"a\" \"b\"",
                                       "setup echo 'a",
