@@ -55,7 +55,7 @@ struct runner {
   uint64_t term;
   char faults[FAULTS_SHOWN_MAX][96];
   size_t fault_count;
-  bool had_fault;
+  bool had_fault, awaited_clocks;
   size_t crashes;
   struct recovery recovery;
   int64_t totals[RATE_WINDOW];

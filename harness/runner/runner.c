@@ -300,8 +300,12 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
 }
 
 void runner_await_clocks(struct runner *runner) {
-  if (runner->phase == HEALING)
-    set_deadline(runner, scaled_ns(runner, HEAL_TIMEOUT_NS));
+  if (runner->phase != HEALING)
+    return;
+  if (!runner->awaited_clocks)
+    live_print(&runner->live, "waiting for drifted clocks to return to the true time");
+  runner->awaited_clocks = true;
+  set_deadline(runner, scaled_ns(runner, HEAL_TIMEOUT_NS));
 }
 
 /* Saves the stack traces of all processes when a phase times out, before any of them is killed. They may show

@@ -170,6 +170,7 @@ Test(parameters, an_unknown_or_inapplicable_member_is_refused_by_name) {
       {"kill-one", "'after_ms': 5", "'after_ms'"},
       {"kill-one", "'node': 1", "'node'"},
       {"kill-one", "'primary': 'n1'", "'primary'"},
+      {"pause-one", "'for_ms': 0", "for_ms is 0"},
       {"kill-one", "'at_ns': 5", "at_ms and at_ns"},
       {"kill-rolling", N2("'first_node': 0"), "numbers.first_node"},
       {"disk-power-loss", N2("'keeps': 0.5"), "numbers.keeps"},

@@ -237,6 +237,13 @@ static void take_links(const struct planned_fault *entry, const struct facts *fa
     for (size_t b = 0; b < n; b++)
       links[relabel(entry, facts, a) * n + relabel(entry, facts, b)] =
           entry->links[a * CLUSTER_NODES_MAX + b];
+  if (entry->whom != WHOM_DRAWN || aim->fault->touches != TOUCHES_LINKS)
+    return;
+  /* Replace the random targets with the nodes that drop or send the affected packets. */
+  memset(aim->targets, false, sizeof aim->targets);
+  for (size_t a = 0; a < n; a++)
+    for (size_t b = 0; b < n; b++)
+      aim->targets[a] |= aim->cuts ? !links[a * n + b] : links[b * n + a];
 }
 
 /* Derives the affected links from the targets, keeping the shape that the fault's name promises. */

@@ -164,6 +164,15 @@ int script_check_members(const json_t *object, const struct planned_fault *entry
 int script_check_effect(const struct planned_fault *entry, size_t nodes, struct error *error) {
   struct facts facts = ideal_cluster(nodes);
   struct aim aim;
+  /* A restart or a change of members has an effect however soon it is undone. */
+  const bool only_while_active =
+      entry->kind == FAULT_PAUSE || entry->kind == FAULT_PROCESSOR ||
+      fault_kind_modelled(entry->kind) == FAULT_DISK_FULL ||
+      !(entry->fault->touches & (TOUCHES_PROCESSES | TOUCHES_MEMBERS | TOUCHES_ZOOKEEPER));
+  if (entry->for_ns == 0 && only_while_active)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "it would have no effect, because for_ms is 0: omit it for a fault that lasts until the end");
   if (planned_fault_aim(entry, &facts, &aim, NULL) != 0)
     return 0; /* The targets depend on the real cluster. */
   facts.primary = -1;

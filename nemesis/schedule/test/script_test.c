@@ -206,6 +206,13 @@ Test(script, a_partition_with_targets_isolates_them_from_the_rest) {
       cr_assert_eq(aim.hears[a * 5 + b], (a < 2) == (b < 2));
 }
 
+Test(script, links_without_targets_target_their_senders) {
+  const struct aim aim =
+      aim_of("{\"fault\": \"link-loss\", \"at_ms\": 0, \"links\": {\"n2\": [\"n3\"]}}", 5, 0);
+  for (size_t i = 0; i < 5; i++)
+    cr_assert_eq(aim.targets[i], i == 1);
+}
+
 Test(script, recorded_nodes_are_mapped_relative_to_the_primary) {
   /* n2 was primary and dropped the packets from n3. Now n5 is primary, so it drops those from n1. */
   const struct aim aim = aim_of("{\"fault\": \"partition-one-way\", \"at_ms\": 0, \"primary\": \"n2\", "
