@@ -276,17 +276,19 @@ static void count_write(struct client_process *process, const struct arguments *
 static void count_read(struct client_session *session, const struct reply *reply, int64_t now_ns) {
   const struct client_process *process = session->process;
   const struct arguments *args = &session->request.args;
-  if (!session->adapter || workload_is_write(args) || reply->answer.code == ANSWER_UNSUPPORTED)
+  if (!session->adapter || workload_is_write(args) ||
+      (reply->answer.code == ANSWER_UNSUPPORTED && !process->final_read))
     return;
   const bool prompt =
       now_ns - session->invoked_ns < request_timeout_ns(process->options) / PROMPT_FAIL_DIVISOR;
+  enum read_result result = READ_UNKNOWN;
   if (reading_is_answer(args, reply->outcome, &reply->answer))
-    session->last_read = READ_ANSWERED;
-  else
-    session->last_read = reply->outcome == OUTCOME_FAIL && prompt ? READ_REFUSED : READ_MISSED;
+    result = READ_ANSWERED;
+  else if (reply->outcome == OUTCOME_FAIL)
+    result = prompt ? READ_REFUSED : READ_LATE;
   assert(reply->node >= 1 && reply->node <= process->options->address_count);
-  node_reads_record(&process->node_reads[reply->node - 1], session->last_read, process->final_read != NULL,
-                    now_ns);
+  session->last_read = node_reads_record(&process->node_reads[reply->node - 1], result, reply->answer.value,
+                                         process->final_read != NULL, now_ns);
 }
 
 static int write_completion(const struct client_session *session, const struct reply *reply, int64_t now_ns,

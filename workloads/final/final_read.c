@@ -27,9 +27,10 @@ enum item_state { ITEM_UNTRIED, ITEM_ANSWERED, ITEM_REFUSED, ITEM_UNKNOWN, ITEM_
 
 struct node_progress {
   const struct node_reads *reads;
-  uint8_t *items;   /* The enum item_state of each item. */
-  size_t next_item; /* Next item to consider; wraps around. */
-  size_t left;      /* Number of items not yet considered in this round. */
+  uint8_t *items;       /* The enum item_state of each item. */
+  size_t next_item;     /* Next item to consider; wraps around. */
+  size_t left;          /* Number of items not yet considered in this round. */
+  size_t answered_item; /* The last item that it answered, if it serves. */
   unsigned misses, empty_rounds;
   bool serves;    /* The node has answered at least one item. */
   bool timed_out; /* The node's last miss was a timeout, and it has answered no item since. */
@@ -77,7 +78,7 @@ static bool is_open_at(const struct final_read *read, const struct node_progress
 }
 
 /* Returns NULL if the item has been read: some node has answered it, and is_open_at() is false for all nodes.
- * Otherwise returns a node to blame. */
+ * Otherwise returns a node to blame, preferably the one that served last. */
 static const struct node_progress *unread_at(const struct final_read *read, size_t item) {
   const struct node_progress *failed = read->nodes;
   bool answered = false;
@@ -85,7 +86,7 @@ static const struct node_progress *unread_at(const struct final_read *read, size
     if (is_open_at(read, node, item))
       return node;
     answered |= node->items[item] == ITEM_ANSWERED;
-    if (node->items[item] != ITEM_UNTRIED)
+    if (node->items[item] != ITEM_UNTRIED && node->reads->answer_ns >= failed->reads->answer_ns)
       failed = node;
   }
   return answered ? NULL : failed;
@@ -197,8 +198,11 @@ static void probe_nodes(uv_timer_t *timer) {
     while (process->sessions[i].final_node != node + 1)
       i++;
     assert(i < read->reader_count);
-    reading_begin(&read->readers[i].reading, process->plan, 0);
-    const struct arguments probe = reading_probe(&read->readers[i].reading);
+    struct reading *reading = &read->readers[i].reading;
+    reading_begin(reading, process->plan, read->nodes[node].answered_item);
+    /* After a late fail, ask for an item that the node has answered, because it may own only some keys. */
+    const bool late = process->sessions[i].last_read == READ_LATE && read->nodes[node].serves;
+    const struct arguments probe = late ? reading_next(reading) : reading_probe(reading);
     session_submit(&process->sessions[i], &probe);
   }
 }
@@ -240,8 +244,7 @@ static void record_miss(struct node_progress *node, size_t item, const struct cl
                         const struct reply *reply) {
   /* Clients report the timeout of a read as a fail. Some pause after every refusal, so a late fail counts as
    * a timeout only at a node that responded promptly to the load. */
-  const bool late =
-      reply->outcome == OUTCOME_FAIL && session->last_read == READ_MISSED && node->reads->responsive;
+  const bool late = session->last_read == READ_LATE && node->reads->responsive;
   const enum item_state failed = late ? ITEM_LATE : ITEM_REFUSED;
   node->items[item] = reply->outcome == OUTCOME_INFO ? ITEM_UNKNOWN : (uint8_t)failed;
   node->misses++;
@@ -255,6 +258,7 @@ static void record_answer(struct final_read *read, struct node_progress *node, s
   node->items[item] = ITEM_ANSWERED;
   node->misses = node->empty_rounds = 0;
   node->serves = true;
+  node->answered_item = item;
   node->timed_out = false;
   read->progressed = true;
   read->progress_ns = time_monotonic_ns();
@@ -269,7 +273,8 @@ static bool take_reply(struct final_read *read, struct client_session *session, 
   const size_t item = reader->reading.item;
   if (reader->probing && reply->outcome != OUTCOME_INFO)
     return true;
-  if (reply->answer.code == ANSWER_UNSUPPORTED) { /* The client has no way to read this item. */
+  if (reply->answer.code == ANSWER_UNSUPPORTED && !read_plan_is_supported(read->process->plan)) {
+    /* The client has no way to read this item. */
     record_answer(read, node, item);
     return false;
   }

@@ -3,18 +3,26 @@
 
 #define RECENT_MAX 16
 
-void node_reads_record(struct node_reads *reads, enum read_result result, bool final, int64_t now_ns) {
+enum read_result node_reads_record(struct node_reads *reads, enum read_result result, struct text error,
+                                   bool final, int64_t now_ns) {
   assert(now_ns > 0);
+  const uint64_t sum = result != READ_ANSWERED && error.size > 0 ? checksum(error.data, error.size) : 0;
+  if (result == READ_LATE && sum != 0 && sum == reads->refusal)
+    result = READ_REFUSED;
   if (result == READ_ANSWERED)
     reads->answer_ns = now_ns;
-  if (result == READ_REFUSED)
+  if (result == READ_REFUSED) {
     reads->refusal_ns = now_ns;
+    reads->refusal = sum;
+  }
+  if (!final || reads->recent_count == 0) {
+    reads->recent_count += reads->recent_count < RECENT_MAX;
+    reads->recent_failures = (uint16_t)(reads->recent_failures << 1 | (result != READ_ANSWERED));
+    reads->recent_late = (uint16_t)(reads->recent_late << 1 | (result == READ_LATE));
+  }
   if (!final)
-    reads->responsive = result != READ_MISSED;
-  if (final && reads->recent_count > 0)
-    return;
-  reads->recent_count += reads->recent_count < RECENT_MAX;
-  reads->recent_failures = (uint16_t)(reads->recent_failures << 1 | (result != READ_ANSWERED));
+    reads->responsive = result != READ_UNKNOWN && reads->recent_late == 0;
+  return result;
 }
 
 void node_reads_forget_recent(struct node_reads *reads) {

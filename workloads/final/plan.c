@@ -96,6 +96,10 @@ size_t read_plan_finish(struct read_plan *plan) {
   return plan->reader == CONTAINS ? plan->element_count : sets * KEYS_PER_SET;
 }
 
+bool read_plan_is_supported(const struct read_plan *plan) {
+  return has_succeeded(plan, plan->calls ? (unsigned)plan->reader : OPERATION_STAT);
+}
+
 bool read_plan_drains(const struct read_plan *plan) {
   return plan->calls && (plan->reader == DEQUEUE || plan->reader == POP);
 }

@@ -27,6 +27,9 @@ void read_plan_learn(struct read_plan *plan, const struct arguments *arguments, 
 /* Completes the plan after the load has ended, and returns the number of items. */
 size_t read_plan_finish(struct read_plan *plan);
 
+/* Returns true if the client is known to support the operations of the plan. */
+bool read_plan_is_supported(const struct read_plan *plan);
+
 /* Returns true if reading removes data, so that an unknown outcome can hide a loss. */
 bool read_plan_drains(const struct read_plan *plan);
 

@@ -70,6 +70,10 @@ class Run:
         self.store, self.process = store, process
         self.load_size = 0
 
+    def await_cold_write(self) -> None:
+        with self.store.changed:
+            assert self.store.changed.wait_for(lambda: any("-999-" in key for key in self.store.data), 120), "no cold data"
+
     def request_read(self) -> None:
         with self.store.changed:
             assert self.store.changed.wait_for(lambda: len(self.store.log) >= 150, 120), "the load does not run"
@@ -191,10 +195,36 @@ class FinalRead(unittest.TestCase):
             return None if node == leader else {"type": "fail", "error": "not the leader"}
 
         with running("register", only_leader, clients=3) as run:
-            with run.store.changed:
-                self.assertTrue(run.store.changed.wait_for(lambda: any("-999-" in key for key in run.store.data), 120))
+            run.await_cold_write()
             self.assertEqual(run.read()["unread"], 0)
             self.assertEqual(leader, "n2")
+
+    def test_shards_may_back_off_before_they_refuse(self) -> None:
+        delayed = set()
+
+        def only_owner(node: str, op: Json) -> Optional[Json]:
+            if node == NODES[int(op["key"][-1]) % len(NODES)]:
+                return None
+            if op["f"] == "read" and op["key"].endswith("-999-0-0"):
+                delayed.add(node)
+                time.sleep(0.45)
+            return {"type": "fail", "error": "another shard"}
+
+        with running("register", only_owner, clients=3, timeout="4s") as run:
+            run.await_cold_write()
+            self.assertEqual(run.read()["unread"], 0)
+            self.assertTrue(delayed)
+
+    def test_a_leader_that_calls_old_keys_unsupported_is_blamed(self) -> None:
+        def broken(node: str, op: Json) -> Optional[Json]:
+            if node != "n1":
+                return {"type": "fail", "error": "not the leader"}
+            return {"type": "unsupported"} if op["f"] == "read" and op["key"].endswith("-999-0-0") else None
+
+        with running("register", broken, timeout="1s") as run:
+            run.await_cold_write()
+            event = run.read()
+            self.assertEqual((event["unread"], event["node"]), (1, "n1"))
 
     def test_a_queue_that_never_becomes_empty_is_unread(self) -> None:
         def endless(_: str, op: Json) -> Optional[Json]:
