@@ -8,13 +8,19 @@ static const struct {
   int64_t interval_ns;
 } paces[] = {{12, 25 * NS_PER_MS}, {4, 250 * NS_PER_MS}};
 
+/* Each gap is lengthened by a random share up to this. Clients at a fixed rate take turns, so a constant gap
+ * could send every cold write through the same client and node. */
+#define DELAY_MAX_PERCENT 25
+
 /* Keys of sets and queues receive several elements, because a broker may create a replicated log for each
  * key. Each key gets this many more than the previous one, so that a slow load completes some keys too. */
 #define ELEMENTS_STEP 4
 
 bool cold_is_due(const struct cold_data *cold, int64_t now_ns) {
+  const unsigned percent = 100 + cold->delay_percent;
   for (size_t i = 0; i < ARRAY_SIZE(paces); i++)
-    if (cold->successes >= paces[i].successes && now_ns - cold->written_ns >= paces[i].interval_ns)
+    if (cold->successes >= (paces[i].successes * percent + 50) / 100 &&
+        now_ns - cold->written_ns >= paces[i].interval_ns * percent / 100)
       return true;
   return false;
 }
@@ -62,6 +68,7 @@ void cold_draw(struct cold_data *cold, struct draw *draw, int64_t now_ns) {
   assert(draw->set == &cold->set);
   cold->successes = 0;
   cold->written_ns = now_ns;
+  cold->delay_percent = (unsigned)random_below(draw->random, DELAY_MAX_PERCENT + 1);
   draw->note->cold = true;
   if (draw->workload->setup_count == 0)
     draw_cold_call(cold, draw);

@@ -20,6 +20,7 @@ struct cold_data {
   bool can_set;       /* A `set` of a file's value has succeeded, so the client supports it. */
   uint64_t successes; /* Number of successful operations since the last cold write. */
   int64_t written_ns;
+  unsigned delay_percent; /* Lengthens the gap before the next cold write. */
 };
 
 bool cold_is_due(const struct cold_data *cold, int64_t now_ns);

@@ -124,6 +124,20 @@ Test(cold, every_load_keeps_leaving_data_for_the_final_read) {
     expect_cold_data(NULL, workload->name, 2);
 }
 
+Test(cold, writers_that_take_turns_all_write_cold_data) {
+  for (int64_t rate = 2; rate <= 200; rate *= 10) {
+    struct load *load = load_new("register", NULL, (uint64_t)rate);
+    run_until(load, OPERATIONS, rate);
+    size_t writes[CLIENTS] = {0};
+    for (size_t i = 0; i < OPERATIONS; i++)
+      writes[i % CLIENTS] += load->log[i].cold;
+    for (size_t client = 0; client < CLIENTS; client++)
+      cr_expect(generator_only_reads(client) ? writes[client] == 0 : writes[client] >= 5,
+                "client %zu at rate %d", client, (int)rate);
+    load_free(load);
+  }
+}
+
 Test(cold, the_last_write_before_a_fault_is_still_read_but_never_overwritten) {
   enum { BETWEEN_FAULTS = 200 };
   for (uint64_t seed = 0; seed < 12; seed++) {
