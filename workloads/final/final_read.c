@@ -40,7 +40,7 @@ struct node_progress {
 /* The state of one session. */
 struct reader_state {
   struct reading reading;
-  bool probing;
+  bool probing; /* The last read was of an unused key. */
 };
 
 struct final_read {
@@ -198,11 +198,14 @@ static void probe_nodes(uv_timer_t *timer) {
     while (process->sessions[i].final_node != node + 1)
       i++;
     assert(i < read->reader_count);
-    struct reading *reading = &read->readers[i].reading;
+    struct reader_state *reader = &read->readers[i];
+    struct reading *reading = &reader->reading;
     reading_begin(reading, process->plan, read->nodes[node].answered_item);
-    /* After a late fail, ask for an item that the node has answered, because it may own only some keys. */
+    /* After a late fail on the unused key, ask once for an item that the node has answered, because it may
+     * own only some keys. */
     const bool late = process->sessions[i].last_read == READ_LATE && read->nodes[node].serves;
-    const struct arguments probe = late ? reading_next(reading) : reading_probe(reading);
+    reader->probing = !(late && reader->probing);
+    const struct arguments probe = reader->probing ? reading_probe(reading) : reading_next(reading);
     session_submit(&process->sessions[i], &probe);
   }
 }
