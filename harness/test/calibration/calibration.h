@@ -40,6 +40,9 @@ enum function {
   CALL_DIGEST,
 };
 
+/* This bit of a key is set if the key belongs to the first working set of a load. */
+#define KEY_IN_FIRST_SET UINT64_C(1)
+
 struct call {
   uint64_t function, key, value;
   uint64_t expected; /* Value that CALL_CAS compares with. */

@@ -1,6 +1,7 @@
 /* client.c: the client of both servers. It speaks Assay's line protocol
  * (docs/reference/system-description.md) and executes one operation at a time. It has no time-out of its own:
  * Assay replaces a client that hangs. */
+#include <fnmatch.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -67,10 +68,15 @@ static uint64_t node_index(const char *name) {
   return strtoull(name + 1, NULL, 10) - 1;
 }
 
+static uint64_t key_number(const char *key) {
+  return (uint64_t)checksum(key, strlen(key)) << 1 |
+         (fnmatch("*-0-0-[0-3]", key, 0) == 0 ? KEY_IN_FIRST_SET : 0);
+}
+
 static struct call make_call(const struct operation *operation, const json_t *request) {
   const char *key = json_string_value(json_object_get(request, "key"));
   const json_t *value = json_object_get(request, "value");
-  struct call call = {.function = operation->function, .key = key ? checksum(key, strlen(key)) : LEADER_KEY};
+  struct call call = {.function = operation->function, .key = key ? key_number(key) : LEADER_KEY};
   if (json_is_array(value)) {
     call.expected = (uint64_t)json_integer_value(json_array_get(value, 0));
     value = json_array_get(value, 1);

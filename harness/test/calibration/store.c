@@ -23,7 +23,6 @@ struct object {
   uint64_t key;
   struct bytes values;
   size_t last_record;   /* Number of the last record for this key. */
-  int64_t used_ns;      /* On a follower, the time of the last call; 0 if there was none. */
   int64_t lease_end_ns; /* On a follower, the time until which the cached `values` are valid. */
 };
 
@@ -226,15 +225,15 @@ static void hang_if_restarted(const char *bug) {
     pause();
 }
 
-/* Returns true if this is n2, and no client has used the key there for OLD_KEY_MS. That happens only in the
- * final read. */
+/* Returns true if this is n2, it has served for OLD_KEY_MS, and the key is in the first working set. If
+ * working sets are short, that happens only in the final read. */
 static bool is_old_at_n2(uint64_t key) {
+  static int64_t first_call_ns;
   const int64_t now_ns = time_monotonic_ns();
   pthread_mutex_lock(&mutex);
-  struct object *object = object_of(key);
-  const bool old = object->used_ns != 0 && now_ns - object->used_ns > OLD_KEY_MS * NS_PER_MS;
-  if (!old)
-    object->used_ns = now_ns;
+  if (first_call_ns == 0)
+    first_call_ns = now_ns;
+  const bool old = (key & KEY_IN_FIRST_SET) && now_ns - first_call_ns > OLD_KEY_MS * NS_PER_MS;
   pthread_mutex_unlock(&mutex);
   return old && setting_is("NAME", "n2");
 }
