@@ -216,6 +216,8 @@ static const struct durable_method methods[] = {
     {"uring-fsync", 0, write_uring_fsync, uring_available},
     {"sync", 0, write_sync, add_listener},
     {"syncfs", 0, write_syncfs, add_listener},
+    /* For cases without disk faults whose timing must not depend on the host's disk. */
+    {"none", 0, write_plain},
     /* This is a planted bug: it syncs a file system that does not hold the log. */
     {"syncfs-other", 0, write_syncfs_other},
     /* These two are planted bugs: O_DIRECT bypasses the page cache, but not the cache of the device. */
