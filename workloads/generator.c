@@ -29,10 +29,11 @@ struct generator {
   struct note *notes; /* One per client. */
   size_t note_count;
   struct cold_data cold;
-  uint64_t numbers;     /* Number of calls of draw_number() so far. */
-  uint64_t largest_set; /* Largest number of operations of any working set. */
-  unsigned unsupported; /* See struct draw. */
-  struct bytes lacking; /* The unsupported forms of file system operations; see forms.c. */
+  struct random cold_random; /* Cold writes depend on timing, so they must not advance `random`. */
+  uint64_t numbers;          /* Number of calls of draw_number() so far. */
+  uint64_t largest_set;      /* Largest number of operations of any working set. */
+  unsigned unsupported;      /* See struct draw. */
+  struct bytes lacking;      /* The unsupported forms of file system operations; see forms.c. */
   /* Storage for the last generated operation and, for a batch, its items. */
   struct drawn_text text, item_texts[WORKLOAD_BATCH_MAX];
   struct arguments items[WORKLOAD_BATCH_MAX];
@@ -81,6 +82,7 @@ int generator_new(const struct generator_options *options, struct generator **ge
     made->options.operations_per_set = OPERATIONS_PER_SET_DEFAULT;
   /* Mix in the shard, because all shards of a run have the same seed. */
   random_seed(&made->random, options->seed ^ (options->shard + 1) * UINT64_C(0x9E3779B97F4A7C15));
+  made->cold_random = made->random;
   *generator = made;
   return 0;
 }
@@ -430,6 +432,7 @@ bool generator_next_cold(struct generator *generator, size_t client, int64_t now
     return false;
   ARRAY_REACH(generator->notes, client, generator->note_count);
   struct draw draw = draw_for(generator, client, &generator->cold.set, arguments);
+  draw.random = &generator->cold_random;
   cold_draw(&generator->cold, &draw, now_ns);
   return true;
 }

@@ -233,16 +233,18 @@ void sessions_start_due(struct client_process *process) {
   if (process->stopping || process->load_ended || !process->idle.first)
     return;
   const uint64_t due = due_by_now(process);
+  /* A load with a fixed number of operations ends without a final read, and must not depend on timing. */
+  const bool fixed = process->options->operations > 0;
   while (process->started < due && process->idle.first) {
     struct client_session *session = session_queue_pop(&process->idle);
     struct arguments drawn;
-    if (!generator_cold_is_due(process->generator, session->index, process->last_event_ns) ||
+    if (fixed || !generator_cold_is_due(process->generator, session->index, process->last_event_ns) ||
         !generator_next_cold(process->generator, session->index, process->last_event_ns, &drawn))
       generator_next(process->generator, session->index, &drawn);
     if (!session_submit(session, &drawn))
       return;
   }
-  if (process->options->operations > 0 && process->started >= (uint64_t)process->options->operations)
+  if (fixed && process->started >= (uint64_t)process->options->operations)
     process_stop(process);
 }
 

@@ -138,6 +138,19 @@ Test(cold, writers_that_take_turns_all_write_cold_data) {
   }
 }
 
+Test(cold, cold_writes_do_not_change_what_the_seed_generates) {
+  struct load *plain = load_new("register", NULL, 1), *mixed = load_new("register", NULL, 1);
+  for (int64_t i = 1; i <= 100; i++) {
+    struct arguments expected, actual;
+    cr_assert(generator_next_cold(mixed->generator, 0, i * NS_PER_S, &actual));
+    generator_next(plain->generator, 0, &expected);
+    generator_next(mixed->generator, 0, &actual);
+    cr_assert(text_equal(expected.key, actual.key) && text_equal(expected.function, actual.function));
+  }
+  load_free(plain);
+  load_free(mixed);
+}
+
 Test(cold, the_last_write_before_a_fault_is_still_read_but_never_overwritten) {
   enum { BETWEEN_FAULTS = 200 };
   for (uint64_t seed = 0; seed < 12; seed++) {
