@@ -247,4 +247,10 @@ void answer_print(enum operation_kind kind, const struct answer *answer, char *o
 void path_print(struct bytes *out, struct text path);
 void text_print(struct bytes *out, struct text text);
 
+/* The beginning of a name or value, escaped for a message. */
+struct excerpt {
+  char text[64];
+};
+struct excerpt excerpt_of(struct text text); /* An absent text gives "null" */
+
 #endif

@@ -255,3 +255,14 @@ void history_print(const struct history *history, size_t most, const char *more,
   if (history->count > most)
     bytes_append_format(out, "  … and %zu more%s\n", history->count - most, more);
 }
+
+struct excerpt excerpt_of(struct text text) {
+  struct excerpt excerpt = {"null"};
+  struct bytes escaped = {0};
+  if (!text.data)
+    return excerpt;
+  bytes_reserve(&escaped, 1);
+  bytes_append_shown(&escaped, text.data, text.size < 2 * sizeof excerpt ? text.size : 2 * sizeof excerpt);
+  copy_out(&escaped, excerpt.text, sizeof excerpt.text);
+  return excerpt;
+}

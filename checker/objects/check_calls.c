@@ -4,10 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "checker/common/placement.h"
+#include "checker/objects/decision.h"
 #include "checker/objects/explain/explain.h"
 #include "checker/objects/initial.h"
-#include "checker/objects/order.h"
 #include "histories/jscan.h"
 
 struct calls_check {
@@ -16,91 +15,31 @@ struct calls_check {
   struct check_result *result;
   struct objects objects;
   struct order_budget budget;
-  struct placement *placements;
-  uint32_t placement_count;
-  const struct object_calls *failed; /* The object that is not linearizable, or NULL */
-  uint32_t stuck; /* Index of the call in `failed` whose completion the search could not get past */
-  size_t proved_events;
-  bool searched;       /* True if any object so far needed a search */
+  struct decision decision;
   struct text initial; /* Initial value of the objects as JSON; `data` is NULL if none was given */
 };
-
-/* Records the linearization points of one object's calls. Each call takes effect as early as it can: at its
- * invocation, or right after the previous call in the order. That is always before its own completion. */
-static void record_order(struct calls_check *check, const struct object_calls *part,
-                         const struct order *order) {
-  uint32_t event = 0;
-  for (uint32_t i = 0; i < order->count; i++) {
-    const struct call *call = &part->calls[order->calls[i]];
-    if (call->invoke > event)
-      event = call->invoke;
-    check->placements[check->placement_count++] = (struct placement){event, call->operation};
-  }
-}
 
 /* Merges the orders of all objects into one linearization. An operation that consists of several calls takes
  * the position of its first call. */
 static void merge_orders(const struct calls_check *check) {
   const struct history *history = check->history;
   struct check_result *result = check->result;
-  uint32_t *steps = placements_merge(check->placements, check->placement_count, history->event_count);
+  uint32_t *steps =
+      placements_merge(check->decision.placements, check->decision.placement_count, history->event_count);
   bool *placed = xcalloc(history->count + 1, sizeof *placed);
   result->linearization = xmalloc((history->count + 1) * sizeof *result->linearization);
-  for (uint32_t i = 0; i < check->placement_count; i++) {
+  for (uint32_t i = 0; i < check->decision.placement_count; i++) {
     if (!placed[steps[i]])
       result->linearization[result->linearization_count++] = steps[i];
     placed[steps[i]] = true;
   }
   free(placed);
-  if (result->linearization_count == check->placement_count) {
+  if (result->linearization_count == check->decision.placement_count) {
     free(steps);
     return;
   }
   result->steps = steps;
-  result->step_count = check->placement_count;
-}
-
-/* Time limit of the first search. If the search needs longer, find_order() looks for results that directly
- * contradict each other, which is faster, before it searches again. */
-#define SHORT_SEARCH_NS (NS_PER_S / 4)
-#define SHORT_SEARCH_CALL_NS (10 * NS_PER_MS / 1000) /* Added to the time limit for each call */
-
-static enum order_end find_order(struct calls_check *check, struct object_calls *part, struct order *order) {
-  const struct object_model *model = check->objects.model;
-  const int64_t end_ns = check->budget.deadline_ns,
-                short_ns = time_monotonic_ns() + SHORT_SEARCH_NS + part->count * SHORT_SEARCH_CALL_NS;
-  if (short_ns >= end_ns)
-    return order_find(model, part, &check->budget, order);
-  check->budget.deadline_ns = short_ns;
-  const enum order_end end = order_find(model, part, &check->budget, order);
-  check->budget.deadline_ns = end_ns;
-  if (end != ORDER_BUDGET || time_monotonic_ns() < short_ns)
-    return end;
-  const uint32_t contradicted = explain_refute(model, check->history, part, end_ns);
-  if (contradicted == NONE)
-    return order_find(model, part, &check->budget, order);
-  check->result->method = "refutation";
-  *order = (struct order){.stuck = contradicted};
-  return ORDER_NONE;
-}
-
-/* Checks one object. Returns true if it is linearizable and the check should continue with the next. */
-static bool check_part(struct calls_check *check, struct object_calls *part) {
-  struct order order;
-  const enum order_end end = find_order(check, part, &order);
-  check->searched |= !order.is_direct;
-  if (end == ORDER_FOUND) {
-    record_order(check, part, &order);
-    free(order.calls);
-    return true;
-  }
-  if (end == ORDER_NONE) {
-    check->failed = part;
-    check->stuck = order.stuck;
-    return false;
-  }
-  check->proved_events = check->objects.part_count == 1 ? part->calls[order.stuck].complete : 0;
-  return false;
+  result->step_count = check->decision.placement_count;
 }
 
 /* ---- Explaining an invalid history ---- */
@@ -170,7 +109,8 @@ static void explain_failure(struct calls_check *check) {
   const int64_t start_ns = time_monotonic_ns();
   const int64_t end_ns = check->options->minimise ? start_ns + time_to_reduce(check) : start_ns;
   struct reason reason;
-  explain_calls(check->objects.model, check->history, check->failed, check->stuck, end_ns, &reason);
+  explain_calls(check->objects.model, check->history, check->decision.failed, check->decision.stuck, end_ns,
+                &reason);
   store_reason(check, &reason);
   reason_free(&reason);
   check->result->minimise_seconds = (double)(time_monotonic_ns() - start_ns) / (double)NS_PER_S;
@@ -210,9 +150,11 @@ static void append_flag(struct bytes *text, const char *json) {
 static void suggest_initial(struct calls_check *check) {
   const struct object_model *model = check->objects.model;
   const int64_t now_ns = time_monotonic_ns(), share_ns = check->options->time_budget_ns / 10;
-  char *initial =
-      initial_guess(&check->objects, (uint32_t)(check->failed - check->objects.parts), check->stuck,
-                    check->options->memory_budget, now_ns + (share_ns < NS_PER_S ? share_ns : NS_PER_S));
+  char *initial = NULL;
+  if (check->decision.undecided_count == 0)
+    initial = initial_guess(&check->objects, (uint32_t)(check->decision.failed - check->objects.parts),
+                            check->decision.stuck, check->options->memory_budget,
+                            now_ns + (share_ns < NS_PER_S ? share_ns : NS_PER_S));
   /* Record a null initial value. Checked alone, the counterexample might otherwise suggest a value that does
    * not fit the rest of the history. */
   if (!initial) {
@@ -224,7 +166,7 @@ static void suggest_initial(struct calls_check *check) {
   const char *noun = strrchr(model->name, '-') ? strrchr(model->name, '-') + 1 : model->name;
   const char *which = check->objects.part_count > 1 ? "each" : "the";
   bytes_append_format(&text, "%s\nValid if ", check->result->explanation);
-  if (*initial == '{' && check->failed->key != ATOM_NULL)
+  if (*initial == '{' && check->decision.failed->key != ATOM_NULL)
     bytes_append_format(&text, "the keys initially hold %s", shown(initial));
   else if (model->contents == CONTENTS_PROCESS)
     bytes_append_format(&text, "%s %s is initially held by process %s", which, noun, initial);
@@ -241,12 +183,28 @@ static void suggest_initial(struct calls_check *check) {
   free(initial);
 }
 
-static void explain_unknown(struct calls_check *check, uint32_t part) {
+/* Maximum number of undecided objects that an explanation names. */
+#define UNDECIDED_SHOWN 3u
+
+static void explain_unknown(struct calls_check *check) {
+  const struct decision *decision = &check->decision;
   struct bytes text = {0};
-  bytes_append_format(&text,
-                      "the budget ran out during the search of object %" PRIu32 " of %" PRIu32
-                      "; the objects before it are linearizable",
-                      part + 1, check->objects.part_count);
+  bytes_append_format(&text, "the budget ran out during the search");
+  for (uint32_t i = 0; i < decision->undecided_count && i < UNDECIDED_SHOWN; i++) {
+    const struct object_calls *part = decision->undecided[i].part;
+    const struct call *stuck = &part->calls[decision->undecided[i].stuck];
+    bytes_append_format(&text, "%s", i > 0 ? "," : "");
+    if (check->objects.part_count == 1)
+      check->result->proved_events = stuck->complete;
+    else
+      bytes_append_format(&text, " of key %s", excerpt_of(part->atoms->table.texts[part->key]).text);
+    if (stuck->operation != NO_OPERATION)
+      bytes_append_format(&text, " at index %" PRIu64,
+                          check->history->operations[stuck->operation].invoke_index);
+  }
+  if (check->objects.part_count > 1)
+    bytes_append_format(&text, "; undecided keys: %" PRIu32 ", linearizable keys: %" PRIu32,
+                        decision->undecided_count, check->objects.part_count - decision->undecided_count);
   bytes_append_u8(&text, 0);
   check->result->explanation = (char *)text.data;
 }
@@ -266,29 +224,18 @@ int check_calls(const struct history *history, const struct check_options *optio
   }
   check.budget.deadline_ns = start_ns + options->time_budget_ns;
   check.budget.memory_limit = options->memory_budget;
-  size_t call_count = 0;
-  for (uint32_t i = 0; i < check.objects.part_count; i++)
-    call_count += check.objects.parts[i].count;
-  check.placements = xmalloc((call_count + 1) * sizeof *check.placements);
-  uint32_t part = 0;
-  while (part < check.objects.part_count && check_part(&check, &check.objects.parts[part]))
-    part++;
-  if (part == check.objects.part_count)
+  check.decision = decision_make(history, &check.objects, &check.budget);
+  result->verdict = check.decision.verdict;
+  result->method = check.decision.method;
+  if (result->verdict == VERDICT_VALID)
     merge_orders(&check);
-  if (!check.searched)
-    result->method = "direct";
   result->seconds = (double)(time_monotonic_ns() - start_ns) / (double)NS_PER_S;
-  if (part == check.objects.part_count)
-    result->verdict = VERDICT_VALID;
-  else
-    result->verdict = check.failed ? VERDICT_INVALID : VERDICT_UNKNOWN;
-  if (check.failed)
+  if (result->verdict == VERDICT_INVALID)
     explain_failure(&check);
-  if (check.failed && !check.initial.data && options->minimise)
+  if (result->verdict == VERDICT_INVALID && !check.initial.data && options->minimise)
     suggest_initial(&check);
   else if (result->verdict == VERDICT_UNKNOWN)
-    explain_unknown(&check, part);
-  result->proved_events = check.proved_events;
+    explain_unknown(&check);
   result->peak_bytes = check.budget.peak_bytes;
   result->counters = (struct check_counters){
       .states = check.budget.states,
@@ -297,7 +244,7 @@ int check_calls(const struct history *history, const struct check_options *optio
       .memo_hits = check.budget.seen,
       .components = check.objects.part_count,
   };
-  free(check.placements);
+  decision_free(&check.decision);
   objects_free(&check.objects);
   return 0;
 }

@@ -74,9 +74,12 @@ static void append_verdict(struct bytes *text, const struct history *history,
   bytes_append_format(text, "%s: ", verdict_name(result->verdict));
   if (result->anomaly)
     bytes_append_format(text, "%s; ", result->anomaly);
-  bytes_append_format(text, "%s operation%s, decided in %.3f s %s",
-                      count_text((int64_t)history->count, count), history->count == 1 ? "" : "s",
-                      result->seconds, method_words(result->method));
+  bytes_append_format(text, "%s operation%s, ", count_text((int64_t)history->count, count),
+                      history->count == 1 ? "" : "s");
+  if (result->verdict == VERDICT_UNKNOWN)
+    bytes_append_format(text, "undecided after %.3f s", result->seconds);
+  else
+    bytes_append_format(text, "decided in %.3f s %s", result->seconds, method_words(result->method));
 }
 
 static void append_explanation(struct bytes *text, const struct check_result *result) {
