@@ -278,6 +278,7 @@ int check_and_claim(const struct history *history, const struct check_options *o
                      "a file system always starts empty: an initial value applies only to registers, sets, "
                      "queues and similar models");
   }
+  result->model = "fs";
   int status = validate(history, error);
   if (status != 0)
     return status;
@@ -300,6 +301,7 @@ void check_result_free(struct check_result *result) {
   free(result->explanation);
   free(result->roles);
   free(result->hints);
+  warnings_free(&result->warnings);
   history_free(result->counterexample);
   *result = (struct check_result){0};
 }

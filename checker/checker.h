@@ -99,7 +99,10 @@ struct check_result {
   /* Message that is set if the history is valid but contradicts its own commit indices, which indicates a bug
    * in the system under test. Otherwise NULL. Owned. */
   char *hints;
-  size_t proved_events; /* for an unknown verdict: number of leading client events proved linearizable */
+  size_t proved_events;     /* for an unknown verdict: number of leading client events proved linearizable */
+  const char *model;        /* name of the model that was used */
+  size_t key_count;         /* number of keys; 0 if the operations have none */
+  struct warnings warnings; /* for a valid history: recorded evidence that the model did not use */
 };
 
 /* Returns a static human-readable phrase for a result's method, such as "by replay" or "without a search". */
@@ -110,7 +113,7 @@ extern const char check_model_names[];
 
 /* Checks a history. The history is not modified and may be freed before the result. Returns 0 for every
  * verdict, and an error only if the history cannot be checked at all, for example because its model is
- * unknown. */
+ * unknown or its verdict depends on how it is read. */
 int check_history(const struct history *history, const struct check_options *options,
                   struct check_result *result, struct error *error);
 void check_result_free(struct check_result *result);

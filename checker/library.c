@@ -302,9 +302,16 @@ static int load(const struct assay_history *history, struct history **parsed, st
     *error = history->record_error;
     return error->code;
   }
-  if (history->path)
-    return history_read(history->path, parsed, NULL, error);
-  return history->loaded ? 0 : parse_lines(history, parsed, error);
+  if (history->loaded)
+    return 0;
+  const int status =
+      history->path ? history_read(history->path, parsed, NULL, error) : parse_lines(history, parsed, error);
+  if (status == 0) {
+    (*parsed)->conventions.is_of_library = true;
+    (*parsed)->objection = NULL; /* The recording functions define an omitted value as null. */
+    warnings_free(&(*parsed)->warnings);
+  }
+  return status;
 }
 
 int assay_check(const struct assay_history *history, const struct assay_model *model,
@@ -348,6 +355,10 @@ static int report_result(const struct history *history, const struct check_resul
     history_print(found->counterexample, SHOWN_MAX, "", out);
   if (found->verdict != VERDICT_VALID)
     bytes_append_format(out, "%s", found->explanation);
+  for (size_t i = 0; i < history->warnings.count; i++)
+    bytes_append_format(out, "\nwarning: %s", history->warnings.all[i]);
+  for (size_t i = 0; i < found->warnings.count; i++)
+    bytes_append_format(out, "\nwarning: %s", found->warnings.all[i]);
   return verdict_exit_code(found->verdict);
 }
 

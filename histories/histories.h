@@ -22,7 +22,9 @@
 
 #include "base/base.h"
 #include "base/operations/operation.h"
+#include "histories/dialect/dialect.h"
 #include "histories/read_budget.h"
+#include "histories/warnings.h"
 
 /* These look up an operation kind or a result code by its name in a history. They return -1 for an unknown
  * name. */
@@ -68,13 +70,26 @@ enum keys {
 
 /* The file formats. docs/reference/history-formats.md describes each. */
 enum history_format {
-  FORMAT_ANY,   /* Detect the format from the content */
-  FORMAT_LINES, /* Assay's own format: JSON lines */
-  FORMAT_EDN,   /* Jepsen's history.edn: maps, or one vector of them */
-  FORMAT_ELLE,  /* elle-cli's JSON objects, optionally in one array */
-  FORMAT_LOG,   /* Jepsen's log ("… 3 :invoke :read nil"), tables, or other text with operations */
-  FORMAT_ETCD,  /* operations.json of etcd's robustness tests */
+  FORMAT_ANY,     /* Detect the format from the content */
+  FORMAT_LINES,   /* Assay's own format: JSON lines */
+  FORMAT_EDN,     /* Jepsen's history.edn: maps, or one vector of them */
+  FORMAT_ELLE,    /* elle-cli's JSON objects, optionally in one array */
+  FORMAT_LOG,     /* Jepsen's log ("… 3 :invoke :read nil"), tables, or other text with operations */
+  FORMAT_ETCD,    /* operations.json of etcd's robustness tests */
+  FORMAT_RECORDS, /* One record per operation, with two times, as in Porcupine and fastlin */
   FORMATS
+};
+
+/* What a verdict on a file of FORMAT_ETCD does not cover. */
+#define ETCD_UNCHECKED                                                                                       \
+  "only values are checked, key by key: revisions, conditions and atomicity across keys are not"
+
+/* A member of the invocations that the reader did not use, but that may be their key. */
+struct key_candidate {
+  const char *name;
+  const struct text *keys; /* Its value for each operation, as JSON */
+  bool is_likely;          /* True if its name hardly means anything else */
+  const struct key_candidate *next;
 };
 
 struct history {
@@ -87,9 +102,14 @@ struct history {
   /* Name of the model, from the header; "fs" by default. `data` is NULL for a history of objects that does
    * not name its model. */
   struct text model;
-  enum keys keys;             /* Where the keys of calls are, from the header or the read options */
-  struct text header;         /* The original header line; absent if there was none */
-  enum history_format format; /* The format of the file that it was read from */
+  enum keys keys;                 /* Where the keys of calls are, from the header or the read options */
+  struct text header;             /* The original header line; absent if there was none */
+  enum history_format format;     /* The format of the file that it was read from */
+  struct conventions conventions; /* From the header and the read options */
+  /* The reader's findings. A subset of the history has none. */
+  struct warnings warnings;
+  const char *objection; /* Why a built-in model would misunderstand the operations, with a fix; or NULL */
+  const struct key_candidate *key_candidates;
   struct history_arena *arena;
 };
 
@@ -133,7 +153,8 @@ struct history *history_subset(const struct history *history, const bool *keep, 
 
 /* ---- Reading ---- */
 
-/* Parses "any", "lines", "edn", "elle", "log" or "etcd". Returns ERR_BAD_INPUT for any other name. */
+/* Parses "any", "lines", "edn", "elle", "log", "etcd" or "records". Returns ERR_BAD_INPUT for any other name.
+ */
 int format_parse(const char *name, enum history_format *format, struct error *error);
 
 /* Parses "in-values" or "none". Returns ERR_BAD_INPUT for any other name. */
@@ -146,6 +167,7 @@ struct read_options {
   enum keys keys;             /* Overrides the header's "keys" */
   size_t threads;             /* Number of reader threads; 0 means one per processor if the file is large */
   struct read_budget *budget; /* If it runs out, reading fails with ERR_BUDGET; NULL for no limits */
+  struct dialect dialect;
 };
 
 /* Reads a history in UTF-8 or UTF-16, optionally compressed with gzip or zstd. A `count` of 0 means a valid
@@ -157,9 +179,9 @@ struct read_options {
  * completion has an open invocation of its process, and no process invokes while it has an open operation or,
  * in a file-system history, after an info.
  *
- * A last line that has no newline and does not parse is a torn tail. It is dropped, and reported in `warning`
- * (non-zero `warning->code`) if that is not NULL. In other tools' formats the order of the lines is
- * authoritative, and the times are adjusted to match it. */
+ * A last line that has no newline and does not parse is a torn tail. It is dropped with a warning. The
+ * history has all warnings, and `warning`, unless it is NULL, gets the last one with a non-zero code. In
+ * other tools' formats the order of the lines is authoritative, and the times are adjusted to match it. */
 int history_read(const char *path, struct history **history, struct error *warning, struct error *error);
 int history_read_as(const char *path, const struct read_options *options, struct history **history,
                     struct error *warning, struct error *error);

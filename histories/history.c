@@ -36,6 +36,7 @@ void history_free(struct history *history) {
   share_free(&history->arena->shared);
   pages_free(history->operations, history->arena->operation_capacity * sizeof *history->operations);
   free(history->arena);
+  warnings_free(&history->warnings);
   free(history->nemesis);
   free(history);
 }
@@ -345,6 +346,9 @@ struct history *history_subset(const struct history *history, const bool *keep, 
   free(renumber);
   subset->model = history_copy_text(subset, history->model.data, history->model.size);
   subset->keys = history->keys;
+  subset->conventions = history->conventions;
+  subset->conventions.empty =
+      history_copy_text(subset, history->conventions.empty.data, history->conventions.empty.size);
   subset->header = history_copy_text(subset, history->header.data, history->header.size);
   subset->arena->next_index = history->arena->next_index;
   subset->arena->last_time_ns = history->arena->last_time_ns;

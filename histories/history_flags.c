@@ -5,13 +5,14 @@
 
 #include "base/base.h"
 #include "histories/canonical.h"
+#include "histories/dialect/fields.h"
 
 void history_flags_declare(struct history_flags *history, const char *models, struct flag *flags) {
   static char model_help[300];
   snprintf(model_help, sizeof model_help, "%s (default: from the history)", models);
-  const struct flag declared[HISTORY_FLAGS] = {
+  const struct flag declared[HISTORY_FLAGS - NAMING_FLAGS] = {
       {"format", FLAG_STRING, &history->format, "FORMAT",
-       "input format: lines, edn, elle, log or etcd (default: detect from the content)", 0, 0},
+       "input format: lines, edn, elle, log, etcd or records (default: detect from the content)", 0, 0},
       {"model", FLAG_STRING, &history->reading.model, "MODEL", model_help, 0, 0},
       {"keys", FLAG_STRING, &history->keys, "PLACE",
        "in-values: each value is [key, value]; none: values have no keys (default: detect from "
@@ -21,31 +22,129 @@ void history_flags_declare(struct history_flags *history, const char *models, st
        "the initial value of each object, such as 0, or a list for a set or queue (default: from "
        "the history, or empty)",
        0, 0},
+      {"returns", FLAG_LIST, &history->returns, "F=MEANING",
+       "what a write returns, such as put=previous: previous, changed, written, success or ignored", 0, 0},
+      {"empty", FLAG_STRING, &history->empty, "VALUE",
+       "the result that means that there was no value, such as -1", 0, 0},
   };
   memcpy(flags, declared, sizeof declared);
+  history_flags_declare_naming(history, flags + ARRAY_SIZE(declared));
+}
+
+void history_flags_declare_naming(struct history_flags *history, struct flag *flags) {
+  const struct flag declared[NAMING_FLAGS] = {
+      {"member", FLAG_LIST, &history->members, "NAME=ROLE",
+       "read a member or column as one of Assay's, such as v=value, Input.K=key or tag=ignored", 0, 0},
+      {"function", FLAG_LIST, &history->functions, "NAME=F",
+       "read a function as one of a model's, such as set=put or ping=ignored", 0, 0},
+      {"missing-is-null", FLAG_BOOL, &history->reading.dialect.missing_is_null, NULL,
+       "the recorder omits a value that is null", 0, 0},
+  };
+  memcpy(flags, declared, sizeof declared);
+}
+
+/* Parses the values of a flag, which are lists such as "k=key,v=value". */
+static int take_pairs(const char *flag, const char *example, const struct flag_list *list,
+                      struct bytes *storage, struct name_map *pairs, struct error *error) {
+  for (size_t i = 0; i < list->count; i++)
+    for (const char *at = list->items[i], *end = NULL; !end || *end; at = end + 1) {
+      end = strchrnul(at, ',');
+      const char *sign = memrchr(at, '=', (size_t)(end - at));
+      if (!sign || sign == at || sign + 1 == end)
+        return error_set(error, ERR_BAD_INPUT, "--%s needs pairs such as %s, not '%s'", flag, example,
+                         list->items[i]);
+      const struct name_pair pair = {text_make(at, (size_t)(sign - at)),
+                                     text_make(sign + 1, (size_t)(end - sign) - 1)};
+      for (size_t j = 0; j < pairs->count; j++)
+        if (text_equal(pairs->all[j].theirs, pair.theirs) && !text_equal(pairs->all[j].ours, pair.ours))
+          return error_set(error, ERR_BAD_INPUT, "--%s has two meanings for \"%s\"; give only one", flag,
+                           excerpt_of(pair.theirs).text);
+      bytes_append(storage, &pair, sizeof pair);
+      *pairs = (struct name_map){(const struct name_pair *)(const void *)storage->data, pairs->count + 1};
+    }
+  return 0;
+}
+
+static int take_members(struct history_flags *history, struct error *error) {
+  struct name_map *members = &history->reading.dialect.members;
+  int status = take_pairs("member", "v=value", &history->members, &history->member_renames, members, error);
+  for (size_t i = 0; status == 0 && i < members->count; i++) {
+    if (field_role_named(members->all[i].ours) != FIELD_OTHER)
+      continue;
+    struct bytes roles = {0};
+    for (enum field_role role = FIELD_PROCESS; role < FIELD_ROLES; role++)
+      bytes_append_format(&roles, "%s%s", roles.size ? ", " : "", field_role_name(role));
+    status = error_set(error, ERR_BAD_INPUT,
+                       "--member: \"%s\" is not a role; write the file's name first, and then one of %s",
+                       excerpt_of(members->all[i].ours).text, (const char *)roles.data);
+    bytes_free(&roles);
+  }
+  return status;
+}
+
+static int take_functions(struct history_flags *history, struct error *error) {
+  struct name_map *functions = &history->reading.dialect.functions;
+  int status =
+      take_pairs("function", "set=put", &history->functions, &history->function_renames, functions, error);
+  for (size_t i = 0; status == 0 && i < functions->count; i++) {
+    const struct text ours = functions->all[i].ours;
+    if (function_named(ours) == FUNCTION_OTHER && operation_kind_of(ours) < 0 &&
+        !text_equal(ours, text_of(NAME_IGNORED)))
+      status = error_set(error, ERR_BAD_INPUT,
+                         "--function: no model has \"%s\"; write the file's name first, as in offer=enqueue",
+                         excerpt_of(ours).text);
+  }
+  return status;
+}
+
+static int take_returns(struct history_flags *history, struct error *error) {
+  struct dialect *dialect = &history->reading.dialect;
+  struct bytes storage = {0};
+  struct name_map pairs = {0};
+  struct error problem;
+  int status = take_pairs("returns", "put=previous", &history->returns, &storage, &pairs, error);
+  for (size_t i = 0; status == 0 && i < pairs.count; i++)
+    if (conventions_set_returns(&dialect->conventions, function_renamed(dialect, pairs.all[i].theirs),
+                                pairs.all[i].ours, &problem) != 0)
+      status = error_set(error, ERR_BAD_INPUT, "--returns: %s", problem.message);
+  bytes_free(&storage);
+  return status;
+}
+
+static int take_value(const char *flag, const char *given, struct bytes *json, struct error *error) {
+  if (!given || canonical_take_word(given, json))
+    return 0;
+  return error_set(error, ERR_BAD_INPUT,
+                   "--%s must be JSON or a plain word, such as 0, free or '[1,2]', not '%s'", flag, given);
 }
 
 int history_flags_take(struct history_flags *history, const char *program) {
   struct error error;
   if ((history->format && format_parse(history->format, &history->reading.format, &error) != 0) ||
-      (history->keys && keys_parse(history->keys, &history->reading.keys, &error) != 0)) {
+      (history->keys && keys_parse(history->keys, &history->reading.keys, &error) != 0) ||
+      take_value("initial", history->given_initial, &history->json, &error) != 0 ||
+      take_value("empty", history->empty, &history->empty_json, &error) != 0 ||
+      take_members(history, &error) != 0 || take_functions(history, &error) != 0 ||
+      take_returns(history, &error) != 0) {
     fprintf(stderr, "%s: %s\n", program, error.message);
     return EXIT_USAGE;
   }
-  if (history->given_initial && !canonical_take_word(history->given_initial, &history->json)) {
-    fprintf(stderr, "%s: --initial must be JSON or a plain word, such as 0, free or '[1,2]', not '%s'\n",
-            program, shown(history->given_initial));
-    return EXIT_USAGE;
-  }
+  history->reading.dialect.conventions.empty = text_of((const char *)history->empty_json.data);
+  history->reading.dialect.folds_case = true;
   history->initial = (const char *)history->json.data;
   return 0;
 }
 
 bool history_flags_any(const struct history_flags *history) {
-  return history->format || history->keys || history->given_initial || history->reading.model;
+  return history->format || history->keys || history->given_initial || history->reading.model ||
+         history->empty || history->members.count + history->functions.count + history->returns.count > 0 ||
+         history->reading.dialect.missing_is_null;
 }
 
 void history_flags_free(struct history_flags *history) {
   bytes_free(&history->json);
+  bytes_free(&history->empty_json);
+  bytes_free(&history->member_renames);
+  bytes_free(&history->function_renames);
   *history = (struct history_flags){0};
 }

@@ -1,24 +1,27 @@
-/* history_flags.h: the flags --format, --model, --keys and --initial, shared by all programs that check a
- * history. */
+/* history_flags.h: the flags that say how to read a history, shared by all programs that check one. */
 #ifndef ASSAY_HISTORIES_HISTORY_FLAGS_H
 #define ASSAY_HISTORIES_HISTORY_FLAGS_H
 
 #include "histories/histories.h"
 
-#define HISTORY_FLAGS 4u
+#define HISTORY_FLAGS 9u
+#define NAMING_FLAGS 3u /* Those of them that `assay export` needs */
 
 /* Must be zero-initialised. */
 struct history_flags {
-  const char *format, *keys, *given_initial; /* The flags' raw values, or NULL */
+  const char *format, *keys, *given_initial, *empty; /* The flags' raw values, or NULL */
+  struct flag_list members, functions, returns;
   /* The parsed values for history_read_as() and check_options; valid after history_flags_take(). */
   struct read_options reading;
   const char *initial;
-  struct bytes json; /* Storage for `initial` */
+  struct bytes json, empty_json, member_renames, function_renames; /* Storage for the parsed values */
 };
 
 /* Writes the HISTORY_FLAGS flag definitions to `flags`; their values go into `history`. `models` lists the
  * model names for the help text. */
 void history_flags_declare(struct history_flags *history, const char *models, struct flag *flags);
+/* Writes only the NAMING_FLAGS definitions. */
+void history_flags_declare_naming(struct history_flags *history, struct flag *flags);
 /* Validates the flags after parsing. Returns 0, or EXIT_USAGE after printing an error prefixed with
  * `program`. Call history_flags_free() in either case. */
 int history_flags_take(struct history_flags *history, const char *program);

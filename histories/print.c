@@ -198,14 +198,6 @@ void answer_print(enum operation_kind kind, const struct answer *answer, char *o
   copy_out(&text, out, size);
 }
 
-bool function_answers(struct text function) {
-  static const char *const answering[] = {"read", "get", "exists", "contains", "dequeue", "pop", "drain"};
-  for (size_t i = 0; i < ARRAY_SIZE(answering); i++)
-    if (text_equal(function, text_of(answering[i])))
-      return true;
-  return false;
-}
-
 /* Appends a call's result, such as: ok 5, ok null, fail "mismatch". */
 static void print_call_result(struct bytes *out, const struct operation *call) {
   static const char *const outcomes[] = {

@@ -4,6 +4,7 @@
 #include "histories/arena.h"
 #include "histories/foreign/encoding.h"
 #include "histories/foreign/recognise.h"
+#include "histories/foreign/records.h"
 #include "histories/foreign/wrapping.h"
 #include "histories/lines/parser.h"
 #include "histories/lines/parts.h"
@@ -11,17 +12,19 @@
 /* Minimum number of bytes that justifies another reader thread. */
 #define SIZE_PER_THREAD ((uint64_t)32 << 20)
 
-static void warn_of_torn_end(const char *name, uint64_t line, const char *what, struct error *warning) {
-  error_set(warning, ERR_CORRUPT,
-            "%s:%" PRIu64 ": the last %s is incomplete and was dropped: its writer was stopped in the middle",
-            name, line, what);
+static void warn_of_torn_end(const char *name, uint64_t line, const char *what, struct history *history) {
+  warnings_add(&history->warnings,
+               "%s:%" PRIu64
+               ": the last %s is incomplete and was dropped: its writer was stopped in the middle",
+               name, line, what);
 }
 
 /* Returns the number of reader threads. Only large file-system histories in Assay's own format are read in
  * parallel. */
 static size_t choose_threads(const struct parser *parser, const struct line_source *source, size_t threads) {
   const uint64_t size = packed_file_size(source->file);
-  if (parser->subject != SUBJECT_FILE_SYSTEM || parser->places || size == 0)
+  if (parser->subject != SUBJECT_FILE_SYSTEM || parser->places || size == 0 ||
+      parser->dialect.members.count + parser->dialect.functions.count > 0)
     return 1;
   if (threads > 0)
     return threads;
@@ -32,12 +35,11 @@ static size_t choose_threads(const struct parser *parser, const struct line_sour
 }
 
 static int parse_source(struct line_source *source, const struct text_place *places,
-                        const struct read_options *options, struct history **history, struct error *warning,
-                        struct error *error);
+                        const struct read_options *options, struct history **history, struct error *error);
 
 /* Parses the file again from the start, with one thread. */
 static int parse_again(struct line_source *source, const struct read_options *options,
-                       struct history **history, struct error *warning, struct error *error) {
+                       struct history **history, struct error *error) {
   struct read_options one_thread = *options;
   one_thread.threads = 1;
   const char *path = source->name;
@@ -45,19 +47,20 @@ static int parse_again(struct line_source *source, const struct read_options *op
   int result = lines_open(source, path, options->budget, error);
   if (result == 0)
     result = lines_look(source, error);
-  return result != 0 ? result : parse_source(source, NULL, &one_thread, history, warning, error);
+  return result != 0 ? result : parse_source(source, NULL, &one_thread, history, error);
 }
 
 static int parse_source(struct line_source *source, const struct text_place *places,
-                        const struct read_options *options, struct history **history, struct error *warning,
-                        struct error *error) {
+                        const struct read_options *options, struct history **history, struct error *error) {
   struct error own = {0};
   struct parser parser;
-  if (warning)
-    *warning = (struct error){0};
   parser_open(&parser, source->name, options->model, &own);
   parser.history->keys = options->keys;
   parser.places = places;
+  parser.dialect = options->dialect;
+  struct conventions *conventions = &parser.history->conventions;
+  *conventions = options->dialect.conventions;
+  conventions->empty = history_copy_text(parser.history, conventions->empty.data, conventions->empty.size);
   int result = parser_next(&parser, source);
   const size_t threads = result > 0 ? choose_threads(&parser, source, options->threads) : 1;
   if (threads > 1)
@@ -65,12 +68,9 @@ static int parse_source(struct line_source *source, const struct text_place *pla
   while (result == 1)
     result = parser_next(&parser, source);
   if (result == 0)
-    result = parser_check_times(&parser, warning);
-  if (parser.text_line != 0)
-    error_set(warning, ERR_CORRUPT, "%s:%" PRIu64 ": this line is not an operation and was skipped",
-              parser.name, parser.text_line);
+    result = parser_check_times(&parser) ?: parser_conclude(&parser);
   if (parser.torn)
-    warn_of_torn_end(parser.name, parser.line_number, "line", warning);
+    warn_of_torn_end(parser.name, parser.line_number, "line", parser.history);
   struct history *parsed = parser_close(&parser);
   if (result == 0) {
     *history = parsed;
@@ -78,7 +78,7 @@ static int parse_source(struct line_source *source, const struct text_place *pla
   }
   history_free(parsed);
   if (result == PARTS_UNSURE)
-    return parse_again(source, options, history, warning, error);
+    return parse_again(source, options, history, error);
   if (error)
     *error = own;
   return result;
@@ -98,38 +98,52 @@ static int check_text(const char *name, const struct foreign *foreign, const str
 }
 
 static int read_foreign(struct line_source *source, enum history_format format,
-                        const struct read_options *options, struct history **history, struct error *warning,
-                        struct error *error) {
+                        const struct read_options *options, struct history **history, struct error *error) {
   struct foreign foreign = {0};
   int result = lines_look_at_all(source, error);
   if (result == 0)
-    result = foreign_translate(source->name, text_make(source->at, source->left), format, options->budget,
-                               &foreign, error);
+    result = foreign_translate(source->name, text_make(source->at, source->left), format, options, &foreign,
+                               error);
   if (result == 0) {
     struct line_source lines;
     lines_from_memory(&lines, source->name, (const char *)foreign.lines.data, foreign.lines.size);
     lines.budget = options->budget;
-    result = parse_source(&lines, (const struct text_place *)(const void *)foreign.places.data, options,
-                          history, warning, error);
+    struct read_options remaining = *options;
+    if (foreign.format == FORMAT_RECORDS) /* Its lines have our names already. */
+      remaining.dialect.members = remaining.dialect.functions = (struct name_map){0};
+    result = parse_source(&lines, (const struct text_place *)(const void *)foreign.places.data, &remaining,
+                          history, error);
     lines_close(&lines);
     if (result == 0 && (result = check_text(source->name, &foreign, *history, error)) != 0) {
       history_free(*history);
       *history = NULL;
     }
   }
+  if (result == 0)
+    (*history)->format = foreign.format;
+  for (size_t i = 0; result == 0 && i < foreign.warnings.count; i++)
+    warnings_add(&(*history)->warnings, "%s", foreign.warnings.all[i]);
   if (result == 0 && foreign.torn_line != 0)
-    warn_of_torn_end(source->name, foreign.torn_line, "operation", warning);
+    warn_of_torn_end(source->name, foreign.torn_line, "operation", *history);
   foreign_free(&foreign);
   return result;
 }
 
 /* Reads unwrapped UTF-8 text in any format. */
 static int read_text(struct line_source *source, const struct read_options *options, struct history **history,
-                     struct error *warning, struct error *error) {
-  const enum history_format format =
-      options->format == FORMAT_ANY ? recognise_format(lines_beginning(source)) : options->format;
-  const int result = format == FORMAT_LINES ? parse_source(source, NULL, options, history, warning, error)
-                                            : read_foreign(source, format, options, history, warning, error);
+                     struct error *error) {
+  enum history_format format = options->format;
+  if (format == FORMAT_ANY || format == FORMAT_RECORDS) {
+    format = recognise_format(lines_beginning(source));
+    /* Records must be sorted, so they cannot be parsed line by line. */
+    if (format == FORMAT_LINES &&
+        (options->format == FORMAT_RECORDS ||
+         records_recognise(lines_beginning(source), &options->dialect.members) != FORMAT_ANY))
+      format = FORMAT_LOG;
+  }
+  if (format != FORMAT_LINES)
+    return read_foreign(source, format, options, history, error);
+  const int result = parse_source(source, NULL, options, history, error);
   if (result == 0)
     (*history)->format = format;
   return result;
@@ -141,7 +155,7 @@ static int read_text(struct line_source *source, const struct read_options *opti
 
 /* Reads `source`, removing its encodings and wrappings one layer at a time. */
 static int read_layers(struct line_source *source, int layers, const struct read_options *options,
-                       struct history **history, struct error *warning, struct error *error) {
+                       struct history **history, struct error *error) {
   int result = lines_look(source, error);
   const struct text beginning = lines_beginning(source);
   if (result == 0)
@@ -151,7 +165,7 @@ static int read_layers(struct line_source *source, int layers, const struct read
   const enum encoding encoding = encoding_recognise(beginning);
   const enum wrapping wrapping = encoding == ENCODING_UTF8 ? wrapping_recognise(beginning) : WRAPPING_NONE;
   if (layers == MOST_LAYERS || (encoding == ENCODING_UTF8 && wrapping == WRAPPING_NONE))
-    return read_text(source, options, history, warning, error);
+    return read_text(source, options, history, error);
   result = lines_look_at_all(source, error);
   if (result != 0)
     return result;
@@ -164,10 +178,17 @@ static int read_layers(struct line_source *source, int layers, const struct read
     wrapping_undo(wrapping, text_make(source->at, source->left), options->budget, &inside);
   lines_from_memory(&text, source->name, (const char *)inside.data, inside.size);
   text.budget = options->budget;
-  result = read_layers(&text, layers + 1, options, history, warning, error);
+  result = read_layers(&text, layers + 1, options, history, error);
   lines_close(&text);
   bytes_free(&inside);
   return result;
+}
+
+static void copy_last_warning(const struct history *history, struct error *warning) {
+  if (warning)
+    *warning = (struct error){0};
+  if (history && history->warnings.count > 0)
+    error_set(warning, ERR_CORRUPT, "%s", history->warnings.all[history->warnings.count - 1]);
 }
 
 int history_read_as(const char *path, const struct read_options *options, struct history **history,
@@ -177,7 +198,8 @@ int history_read_as(const char *path, const struct read_options *options, struct
   if (result != 0)
     return result;
   struct history *read = NULL;
-  result = read_layers(&source, 0, options, &read, warning, error);
+  result = read_layers(&source, 0, options, &read, error);
+  copy_last_warning(read, warning);
   lines_close(&source);
   if (read_budget_check(options->budget, path, error) != 0) {
     history_free(read); /* It may lack operations. */
@@ -196,7 +218,8 @@ int history_parse(const char *name, const char *data, size_t size, struct histor
                   struct error *warning, struct error *error) {
   struct line_source source;
   lines_from_memory(&source, name, data, size);
-  const int result = read_layers(&source, 0, &(struct read_options){0}, history, warning, error);
+  const int result = read_layers(&source, 0, &(struct read_options){0}, history, error);
+  copy_last_warning(result == 0 ? *history : NULL, warning);
   lines_close(&source);
   return result;
 }

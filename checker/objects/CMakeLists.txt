@@ -1,9 +1,9 @@
 target_sources(assay-check PRIVATE
-  atoms.c check_calls.c decision.c initial.c initial_guess.c objects.c order.c recognise.c reduce.c
+  atoms.c caveats.c check_calls.c choose.c decision.c doubts.c initial.c initial_guess.c objects.c order.c recognise.c reduce.c results.c
   explain/cell.c explain/clash.c explain/confirm.c explain/culprit.c explain/explain.c explain/lock.c explain/mutex.c explain/queue.c explain/set.c
   explain/subset.c explain/text.c explain/value.c explain/values.c explain/version.c explain/words.c
   models/at_least_once_queue.c models/key_value.c models/lock.c models/queue.c models/register.c models/set.c models/stack.c models/takers.c
-  models/unordered_queue.c models/versioned_register.c)
+  models/stored_value.c models/unordered_queue.c models/versioned_register.c)
 target_sources(assay-check PRIVATE
   registers/accesses.c registers/failures.c registers/graph.c registers/moves.c registers/pieces.c registers/position.c
   registers/search.c registers/supply.c registers/versions.c registers/zones.c)
@@ -11,6 +11,8 @@ target_sources(assay-check PRIVATE
 assay_test(checker-models test/models_test.c test/small_calls.c LINK assay-check)
 assay_test(checker-explain_calls test/explain_test.c test/small_calls.c LINK assay-check)
 assay_test(checker-decision test/decision_test.c LINK assay-check)
+assay_test(checker-results test/results_test.c LINK assay-check-bench)
+assay_test(checker-members test/members_test.c test/small_calls.c LINK assay-check)
 assay_test(checker-drain test/drain_test.c LINK assay-check)
 assay_test(checker-at_least_once test/at_least_once_test.c LINK assay-check-bench)
 assay_test(checker-anomaly test/anomaly_test.c LINK assay-check)

@@ -4,13 +4,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "checker/objects/caveats.h"
 #include "checker/objects/decision.h"
+#include "checker/objects/doubts.h"
 #include "checker/objects/explain/explain.h"
 #include "checker/objects/initial.h"
+#include "histories/dialect/fields.h"
 #include "histories/jscan.h"
 
 struct calls_check {
   const struct history *history;
+  struct history *copy; /* `history`, if it is another reading that this struct owns */
   const struct check_options *options;
   struct check_result *result;
   struct objects objects;
@@ -57,24 +61,52 @@ static bool is_one_of(const struct jscan_string *name, const char *const *names)
   return *names != NULL;
 }
 
-/* Returns the header for a counterexample: the header of the whole history, plus the model, key format and
- * initial value that this check was given or detected. The counterexample is then read in the same way on its
- * own. */
+/* Fixes the meaning of the results in a counterexample, whose few operations might suggest another. */
+static void fix_conventions(const struct calls_check *check, struct history *subset) {
+  const struct objects *objects = &check->objects;
+  const struct object_calls *part = check->decision.failed;
+  struct conventions *conventions = &subset->conventions;
+  for (enum known_function function = 0; function < FUNCTION_OTHER; function++)
+    conventions->returns[function] = objects->results[function].meaning;
+  for (uint32_t i = 0; i < part->count && !conventions->empty.data; i++)
+    if (doubts_may_mean_empty(objects, &part->calls[i]))
+      conventions->empty = text_of("null");
+  for (size_t i = 0; i < subset->count; i++) {
+    const struct arguments *arguments = subset->operations[i].arguments;
+    const struct text result = subset->operations[i].answer->value;
+    const bool takes_value = function_forms[function_named(arguments->function)].takes_value;
+    if (arguments->value.data ? *arguments->value.data == '[' || !takes_value
+                              : result.data && *result.data == '[')
+      subset->keys = objects->form.keys_in_values ? KEYS_IN_VALUES : KEYS_NONE;
+  }
+}
+
+static void append_conventions(struct bytes *header, const struct conventions *conventions) {
+  const size_t start = header->size;
+  for (enum known_function function = 0; function < FUNCTION_OTHER; function++)
+    if (conventions->returns[function] != RETURNS_GUESSED)
+      bytes_append_format(header, "%s\"%s\":\"%s\"", header->size == start ? ",\"returns\":{" : ",",
+                          function_forms[function].name.data, returns_names[conventions->returns[function]]);
+  if (header->size > start)
+    bytes_append_u8(header, '}');
+  member_append(header, text_of("empty"), conventions->empty);
+}
+
+/* Returns the header for a counterexample: the header of the whole history, plus the model, key format,
+ * conventions and initial value that this check was given or detected. The counterexample is then read in the
+ * same way on its own. */
 static struct text header_of(const struct calls_check *check, struct history *subset) {
-  static const char *const own[] = {"history", "model", "keys", "initial", NULL};
+  static const char *const own[] = {"history", "model", "keys", "initial", "returns", "empty", NULL};
   const struct text old = check->history->header;
   struct bytes header = {0};
   struct jscan json = jscan_make(old.data, old.size);
   struct jscan_string name;
   struct text value;
-  bool lists = false;
-  for (size_t i = 0; i < subset->count; i++)
-    lists |=
-        subset->operations[i].arguments->value.data && *subset->operations[i].arguments->value.data == '[';
   bytes_append_format(&header, "{\"history\":1,\"model\":\"%s\"", check->objects.model->name);
-  if (lists)
+  if (subset->keys != KEYS_GUESSED)
     bytes_append_format(&header, ",\"keys\":\"%s\"",
                         check->objects.form.keys_in_values ? "in-values" : "none");
+  append_conventions(&header, &subset->conventions);
   if (check->initial.data)
     bytes_append_format(&header, ",\"initial\":%.*s", (int)check->initial.size, check->initial.data);
   if (old.data && jscan_begin_object(&json))
@@ -98,6 +130,7 @@ static void store_reason(struct calls_check *check, const struct reason *reason)
     result->roles[i] = reason->operations[i].role;
   }
   result->counterexample = history_subset(history, keep, NULL);
+  fix_conventions(check, result->counterexample);
   result->counterexample->model = text_of(check->objects.model->name);
   result->counterexample->header = header_of(check, result->counterexample);
   result->explanation = strndup((const char *)reason->text.data, reason->text.size);
@@ -209,42 +242,93 @@ static void explain_unknown(struct calls_check *check) {
   check->result->explanation = (char *)text.data;
 }
 
+/* ---- Deciding ---- */
+
+static void check_free(struct calls_check *check) {
+  decision_free(&check->decision);
+  if (check->objects.parts)
+    objects_free(&check->objects);
+  history_free(check->copy);
+  free(check);
+}
+
+/* Returns a new check of `history` with the settings and the budget of `like`. */
+static struct calls_check *check_new(const struct calls_check *like, const struct history *history) {
+  struct calls_check *check = xmalloc(sizeof *check);
+  *check = (struct calls_check){
+      .history = history, .options = like->options, .result = like->result, .budget = like->budget};
+  return check;
+}
+
+static int decide(struct calls_check *check, struct error *error) {
+  const int status = objects_make(check->history, check->options->object_model, &check->objects, error)
+                         ?: apply_initial_value(check, error);
+  if (status == 0)
+    check->decision = decision_make(check->history, &check->objects, &check->budget);
+  return status;
+}
+
+/* Returns ERR_BAD_INPUT unless all plausible readings have the same verdict. May replace `*check` with a
+ * reading that explains a violation better. */
+static int resolve_doubts(struct calls_check **check, struct error *error) {
+  struct doubts doubts = {.candidate = (*check)->history->key_candidates};
+  const enum verdict verdict = (*check)->decision.verdict;
+  for (struct doubt doubt; doubts_next(&doubts, (*check)->history, &(*check)->objects, verdict, &doubt);) {
+    struct calls_check *other = check_new(*check, doubt.other);
+    other->copy = doubt.other;
+    const bool is_possible = !doubt.other || decide(other, NULL) == 0,
+               agrees = doubt.other && other->decision.verdict == verdict;
+    if (is_possible && agrees && doubt.is_better && verdict == VERDICT_INVALID) {
+      check_free(*check);
+      *check = other;
+    } else {
+      check_free(other);
+    }
+    if (is_possible && !agrees)
+      return error_set(error, ERR_BAD_INPUT, "%s", doubt.refusal.message);
+  }
+  return 0;
+}
+
+static void store_result(struct calls_check *check, int64_t start_ns) {
+  struct check_result *result = check->result;
+  result->verdict = check->decision.verdict;
+  result->method = check->decision.method;
+  result->model = check->objects.model->name;
+  result->key_count = objects_key_count(&check->objects);
+  if (result->verdict == VERDICT_VALID) {
+    merge_orders(check);
+    caveats_add(check->history, &check->objects, &result->warnings);
+  }
+  result->seconds = (double)(time_monotonic_ns() - start_ns) / (double)NS_PER_S;
+  if (result->verdict == VERDICT_INVALID)
+    explain_failure(check);
+  if (result->verdict == VERDICT_INVALID && !check->initial.data && check->options->minimise)
+    suggest_initial(check);
+  else if (result->verdict == VERDICT_UNKNOWN)
+    explain_unknown(check);
+  result->peak_bytes = check->budget.peak_bytes;
+  result->counters = (struct check_counters){
+      .states = check->budget.states,
+      .branches = check->budget.branches,
+      .absorbed = check->budget.absorbed,
+      .memo_hits = check->budget.seen,
+      .components = check->objects.part_count,
+  };
+}
+
 int check_calls(const struct history *history, const struct check_options *options,
                 struct check_result *result, struct error *error) {
   *result = (struct check_result){.method = "search"};
-  struct calls_check check = {.history = history, .options = options, .result = result};
   const int64_t start_ns = time_monotonic_ns();
-  int status = objects_make(history, options->object_model, &check.objects, error);
-  if (status != 0)
-    return status;
-  status = apply_initial_value(&check, error);
-  if (status != 0) {
-    objects_free(&check.objects);
-    return status;
-  }
-  check.budget.deadline_ns = start_ns + options->time_budget_ns;
-  check.budget.memory_limit = options->memory_budget;
-  check.decision = decision_make(history, &check.objects, &check.budget);
-  result->verdict = check.decision.verdict;
-  result->method = check.decision.method;
-  if (result->verdict == VERDICT_VALID)
-    merge_orders(&check);
-  result->seconds = (double)(time_monotonic_ns() - start_ns) / (double)NS_PER_S;
-  if (result->verdict == VERDICT_INVALID)
-    explain_failure(&check);
-  if (result->verdict == VERDICT_INVALID && !check.initial.data && options->minimise)
-    suggest_initial(&check);
-  else if (result->verdict == VERDICT_UNKNOWN)
-    explain_unknown(&check);
-  result->peak_bytes = check.budget.peak_bytes;
-  result->counters = (struct check_counters){
-      .states = check.budget.states,
-      .branches = check.budget.branches,
-      .absorbed = check.budget.absorbed,
-      .memo_hits = check.budget.seen,
-      .components = check.objects.part_count,
-  };
-  decision_free(&check.decision);
-  objects_free(&check.objects);
-  return 0;
+  const struct calls_check settings = {
+      .options = options,
+      .result = result,
+      .budget = {.deadline_ns = start_ns + options->time_budget_ns, .memory_limit = options->memory_budget}};
+  struct calls_check *check = check_new(&settings, history);
+  const int status = decide(check, error) ?: resolve_doubts(&check, error);
+  if (status == 0)
+    store_result(check, start_ns);
+  check_free(check);
+  return status;
 }

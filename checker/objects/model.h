@@ -24,6 +24,14 @@ struct function {
   enum effect effect;
 };
 
+/* What the result of a write says about the state before it. */
+enum report {
+  REPORT_NONE,
+  REPORT_PREVIOUS,  /* The output is the previous value */
+  REPORT_CHANGED,   /* An add found its element absent, or a remove or delete found it present */
+  REPORT_UNCHANGED, /* The opposite */
+};
+
 #define NO_OPERATION UINT32_MAX
 
 /* One operation as its model sees it. A failed call is included only if the object's state caused the
@@ -34,9 +42,10 @@ struct call {
   uint32_t invoke, complete; /* Event numbers; `complete` is NO_EVENT if the outcome is unknown */
   enum outcome outcome;      /* OUTCOME_FAIL means that the state caused the failure */
   uint32_t function;         /* Index in the model's `functions` */
-  enum effect effect;        /* Effect of the function; EFFECT_NONE if the call failed */
+  enum effect effect; /* Effect of the function; EFFECT_NONE if the call failed, EFFECT_ANY with a report */
   int64_t process;
   struct value input, output;
+  enum report report : 8;
   /* The remaining fields are private to the model and set by its prepare(). */
   bool watched, leads; /* Used by the set, queue and stack models */
   uint32_t slot, rank;
@@ -47,6 +56,11 @@ struct call {
     } taker; /* Events of the call that removes this value (queue, stack) */
   };
 };
+
+/* Returns the call's report, unless its outcome was removed. */
+static inline enum report call_report(const struct call *call) {
+  return call->outcome == OUTCOME_OK ? call->report : REPORT_NONE;
+}
 
 /* A call index that refers to no call. */
 #define NO_CALL UINT32_MAX
@@ -133,10 +147,11 @@ struct object_model {
    * linearization, or `calls` is NULL and `stuck` is set. Returns false if the search must decide.
    * Optional. */
   bool (*decide)(struct object_calls *part, struct order_budget *budget, struct order *order);
-  /* Replaces order_find() for a model that has its own search. Such a model needs no state and no `apply`.
-   * Optional. */
+  /* Replaces order_find() for a model that has its own search. Optional. */
   enum order_end (*find_order)(const struct object_calls *part, struct order_budget *budget,
                                struct order *order);
+  /* Returns true for calls that `find_order` cannot decide, so that the general search must. Optional. */
+  bool (*needs_apply)(const struct object_calls *part);
   /* Returns true if linearizing `other` before `call`, rather than later, can help `call` or any other call.
    * Optional: the default is always true. */
   bool (*is_of_use)(const struct call *call, const struct call *other);
@@ -146,6 +161,12 @@ struct object_model {
   /* Explains a simple contradiction among calls that have no linearization (explain.h). Optional. */
   bool (*explain)(struct reason *reason);
 };
+
+/* Returns true if the function can fail because of the state, with the model's `refusal`. */
+static inline bool model_can_refuse(const struct object_model *model, enum known_function function) {
+  return model->refusal &&
+         has_word(" cas dequeue drain pop acquire release lapse ", function_forms[function].name);
+}
 
 extern const struct object_model register_model, cas_register_model, versioned_register_model,
     key_value_model, set_model, queue_model, unordered_queue_model, at_least_once_queue_model, stack_model,

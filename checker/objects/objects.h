@@ -4,16 +4,51 @@
 
 #include "checker/objects/recognise.h"
 
+/* The results of one function that writes. */
+struct write_results {
+  enum returns meaning; /* Remains RETURNS_GUESSED if they are only acknowledgements */
+  bool is_guessed;
+  uint32_t example;   /* If guessed: the position of an operation that led to the guess */
+  size_t ineffective; /* Number of calls that were left out because they returned false */
+};
+
+/* The calls collected so far, in history order, which is invocation order. */
+struct call_list {
+  struct call *calls;
+  uint32_t *keys; /* The key of each call */
+  size_t count, capacity;
+};
+
 struct objects {
   const struct object_model *model;
   struct form form; /* Format of the calls' values */
   struct atoms atoms;
   struct text_table functions; /* Function names, for a model that accepts any function */
   struct call *calls;          /* All calls, grouped by object */
+  size_t call_count;
   struct object_calls *parts;
   uint32_t part_count;
   bool filled; /* True if objects_fill() gave each part its own array of calls */
+  enum known_function known[KNOWN_FUNCTIONS]; /* For each of the model's functions */
+  struct write_results results[KNOWN_FUNCTIONS];
+  uint32_t empty; /* The atom of a result that stands for null */
+  /* A write that was left out because neither its outcome nor its value is known, or NULL */
+  const struct operation *unknown_write;
 };
+
+static inline enum known_function objects_function(const struct objects *objects, const struct call *call) {
+  return objects->model->functions ? objects->known[call->function] : FUNCTION_OTHER;
+}
+
+/* Returns the canonical text of an atom. */
+static inline struct text objects_json(const struct objects *objects, uint32_t atom) {
+  return objects->atoms.table.texts[atom];
+}
+
+/* Returns the number of objects, or 0 if no call has a key. */
+static inline uint32_t objects_key_count(const struct objects *objects) {
+  return objects->part_count == 1 && objects->parts[0].key == ATOM_NULL ? 0 : objects->part_count;
+}
 
 /* Builds the calls of each object. If `model` is NULL, uses the model that the history names, or else the
  * first model that has all of the history's functions. Returns ERR_BAD_INPUT if no model fits or a call is

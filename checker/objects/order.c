@@ -426,7 +426,7 @@ static void search_free(struct order_search *search) {
 
 enum order_end order_find(const struct object_model *model, struct object_calls *part,
                           struct order_budget *budget, struct order *order) {
-  if (model->find_order)
+  if (model->find_order && !(model->needs_apply && model->needs_apply(part)))
     return model->find_order(part, budget, order);
   struct order_search search;
   *order = (struct order){.stuck = NO_CALL};

@@ -5,12 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "histories/canonical.h"
 #include "histories/jscan.h"
 #include "histories/transaction.h"
-
-static bool is_null(struct text value) {
-  return !value.data || text_equal(value, text_of("null"));
-}
 
 /* Stores up to `most` items of a JSON list in `items`. Returns the number of items, capped at `most` + 1, or
  * 0 if the value is not a list. */
@@ -60,7 +57,7 @@ static bool has_versions(const struct history *history, bool keys_in_values, boo
     const struct operation *operation = &history->operations[i];
     struct text value = operation->arguments->value, version;
     if ((keys_in_values && !split_pair(value, &version, &value)) || !split_pair(value, &version, &value) ||
-        !is_null(version) || (is_called(operation, "read") && !is_null(value)) ||
+        !spells_null(version) || (is_called(operation, "read") && !spells_null(value)) ||
         (is_called(operation, "cas") && !is_pair(value)))
       return false;
     /* Without keys, a write of [null, 1] proves nothing: the register may simply hold that list. */
@@ -142,19 +139,19 @@ static int guess_keys(const struct history *history, const struct object_model *
   for (size_t i = 0; i < history->count; i++) {
     const struct operation *operation = &history->operations[i];
     struct text key, value;
-    if (is_register(model) && !operation->arguments->key.data && is_flat_cas(operation)) {
+    if (model->functions && !operation->arguments->key.data && is_flat_cas(operation)) {
       has_flat_cas = true;
       continue;
     }
     if (operation->arguments->key.data || !split_pair(operation->arguments->value, &key, &value))
       return 0;
-    const bool cas = is_register(model) && is_called(operation, "cas");
+    const bool cas = model->functions && is_called(operation, "cas");
     if (cas && !is_pair(value))
       return 0;
     has_cas |= cas;
-    if (is_register(model) && !is_called(operation, "read"))
+    if (is_register(model) && !is_called(operation, "read") && !is_called(operation, "delete"))
       continue;
-    has_null_argument |= is_null(value);
+    has_null_argument |= spells_null(value);
   }
   *keys = has_null_argument || has_flat_cas;
   return *keys || !has_cas ? 0 : guess_without_reads(history, atoms, keys, error);
@@ -172,7 +169,7 @@ static int refuse_unclear_items(const struct history *history, struct atoms *ato
     const bool takes = is_called(operation, "dequeue") || is_called(operation, "pop"),
                answered = takes && operation->outcome == OUTCOME_OK;
     struct text key, value;
-    if (operation->arguments->key.data || (takes && !is_null(operation->arguments->value)) ||
+    if (operation->arguments->key.data || (takes && !spells_null(operation->arguments->value)) ||
         (answered && !is_pair(operation->answer->value)))
       return 0;
     taken |= answered;
@@ -225,7 +222,7 @@ static int strip_key(const struct operation *operation, const struct object_mode
                      struct error *error) {
   struct text key, value;
   if (!split_pair(content->output, &key, &value) ||
-      (model == &set_model && is_called(operation, "read") && !is_null(value) && *value.data != '['))
+      (model == &set_model && is_called(operation, "read") && !spells_null(value) && *value.data != '['))
     return 0;
   if (!content->key.data)
     content->key = key;
@@ -260,9 +257,16 @@ int split_call(const struct form *form, const struct operation *operation, const
     content->output = operation->answer->value;
   int result = 0;
   if (form->keys_in_values && is_flat_cas(operation)) {
+    if (canonical_equal(content->input, content->output))
+      content->output = (struct text){0};
     split_flat_cas(atoms, content);
   } else if (form->keys_in_values) {
-    split_pair(content->input, &content->key, &content->input);
+    /* A function without an argument may have the bare key in its place. */
+    if (!split_pair(content->input, &content->key, &content->input) && !content->key.data && function &&
+        !function_forms[function_named(operation->arguments->function)].takes_value) {
+      content->key = content->input;
+      content->input = (struct text){0};
+    }
     result = strip_key(operation, model, function, atoms, content, error);
   }
   struct text version;
@@ -301,22 +305,13 @@ static const struct {
                         "Knossos checks them (its model multi-register)", " multi-register ", " "},
     [LISTS] = {"appends to lists", "Elle and elle-cli check them as transactions (--model list-append)",
                " append ", " "},
-    [LOG] = {"operations on a Kafka-style log", "Jepsen's own workload checks them", " kafka ",
-             " send poll "},
+    [LOG] = {"operations on a Kafka-style log", "Jepsen's own workload checks them", " kafka ", " send "},
     [UNIQUE_IDS] = {"requests for unique ids", "Jepsen's own checker unique-ids checks them", " unique-ids ",
                     " generate "},
     [BROADCAST] = {"broadcasts", "Maelstrom checks them", " broadcast ", " broadcast "},
     [COMMENTS] = {"inserts that are read together", "elle-cli checks them (--model comments, sequential)",
                   " comments sequential ", " "},
 };
-
-static bool has_word(const char *words, struct text word) {
-  char spaced[40];
-  if (word.size == 0 || word.size + 3 > sizeof spaced)
-    return false;
-  snprintf(spaced, sizeof spaced, " %.*s ", (int)word.size, word.data);
-  return strstr(words, spaced) != NULL;
-}
 
 /* Features of a history's functions and values that identify some workloads. */
 struct traits {
@@ -339,6 +334,28 @@ static struct traits find_traits(const struct history *history) {
     traits.reads_numbers |= strchr("-0123456789", *answer.data) != NULL;
   }
   return traits;
+}
+
+/* Returns true if every read returns [its key, a number]. That is a counter and not a set of two elements,
+ * except that both readings agree on the adds [0, 0] and [0, n] alone. */
+static bool has_keyed_counters(const struct history *history) {
+  size_t adds = 0, counts = 0;
+  bool adds_zero = false;
+  for (size_t i = 0; i < history->count && history->keys != KEYS_NONE; i++) {
+    const struct operation *operation = &history->operations[i];
+    struct text key, value, read_key;
+    if (!split_pair(operation->arguments->value, &key, &value))
+      return false;
+    adds += is_called(operation, "add");
+    adds_zero |= text_equal(key, text_of("0")) && text_equal(value, key);
+    if (!is_called(operation, "read") || operation->outcome != OUTCOME_OK || !operation->answer->value.data)
+      continue;
+    if (!split_pair(operation->answer->value, &read_key, &value) || !canonical_equal(key, read_key) ||
+        *value.data == '[')
+      return false;
+    counts += !spells_null(value);
+  }
+  return counts > 0 && !(adds == 2 && adds_zero);
 }
 
 /* Returns the unsupported workload that an operation belongs to, or WORKLOAD_COUNT if there is none. */
@@ -372,7 +389,7 @@ int reject_unsupported_workload(const struct history *history, struct error *err
   const struct traits traits = find_traits(history);
   if (traits.only_reads && traits.reads_objects)
     return refuse(BANK, "", error);
-  if (traits.adds && traits.reads_numbers)
+  if (traits.adds && (traits.reads_numbers || has_keyed_counters(history)))
     return refuse(COUNTER, "", error);
   return traits.appends && traits.reads ? refuse(LISTS, "", error) : 0;
 }

@@ -90,6 +90,8 @@ static bool has_order(const struct history *history, struct bytes *certificate, 
 
 /* Gives one operation the result of another of the same kind, if there are two such operations. */
 static void confuse_answers(struct history *history, struct random *random) {
+  history->conventions.is_of_run =
+      true; /* Writes only repeat their arguments, so their results mean nothing. */
   for (int tries = 0; tries < 30; tries++) {
     struct operation *a = &history->operations[random_below(random, history->count)];
     const struct operation *b = &history->operations[random_below(random, history->count)];

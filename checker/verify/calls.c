@@ -3,10 +3,11 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "checker/verify/results.h"
 #include "histories/canonical.h"
 #include "histories/jscan.h"
 
-#define FUNCTIONS_MAX 5
+#define FUNCTIONS_MAX 6
 
 static const struct {
   const char *name, *other_name;
@@ -15,10 +16,11 @@ static const struct {
   /* The error of a call that failed because of the state, as JSON; NULL if the model has none */
   const char *refusal;
 } models[VERIFIED_MODELS] = {
-    [MODEL_REGISTER] = {"register", NULL, {"read", "write"}, 0, NULL},
-    [MODEL_CAS_REGISTER] = {"cas-register", NULL, {"read", "write", "cas"}, 2, "\"mismatch\""},
+    [MODEL_REGISTER] = {"register", NULL, {"read", "write", "delete"}, 0, NULL},
+    [MODEL_CAS_REGISTER] = {"cas-register", NULL, {"read", "write", "delete", "cas"}, 3, "\"mismatch\""},
     [MODEL_VERSIONED_REGISTER] = {"versioned-register", NULL, {"read", "write", "cas"}, 2, "\"mismatch\""},
-    [MODEL_KEY_VALUE] = {"key-value", NULL, {"get", "put", "append", "delete", "exists"}, 0, NULL},
+    [MODEL_KEY_VALUE] =
+        {"key-value", NULL, {"get", "put", "append", "delete", "exists", "cas"}, 5, "\"mismatch\""},
     [MODEL_SET] = {"set", "set-full", {"add", "remove", "contains", "read"}, 0, NULL},
     [MODEL_QUEUE] = {"queue", "fifo-queue", {"enqueue", "dequeue", "drain"}, 1, "\"empty\""},
     [MODEL_UNORDERED_QUEUE] = {"unordered-queue", NULL, {"enqueue", "dequeue", "drain"}, 1, "\"empty\""},
@@ -142,7 +144,7 @@ static bool has_keys_in_values(const struct history *history, bool of_registers)
   bool shown = false, has_cas = false;
   for (size_t i = 0; i < history->count; i++) {
     const struct operation *operation = &history->operations[i];
-    const bool cas = of_registers && invokes(operation, "cas");
+    const bool cas = invokes(operation, "cas");
     struct text items[3];
     if (operation->arguments->key.data)
       return false;
@@ -152,7 +154,7 @@ static bool has_keys_in_values(const struct history *history, bool of_registers)
     }
     if (!verified_list_split(operation->arguments->value, items, 2))
       return false;
-    shown |= !items[1].data && (!of_registers || invokes(operation, "read"));
+    shown |= !items[1].data && (!of_registers || invokes(operation, "read") || invokes(operation, "delete"));
     has_cas |= cas;
     if (cas && !verified_list_split(items[1], items, 2))
       return false;
@@ -181,6 +183,10 @@ static const char *strip_key(enum verified_model model, struct verified_call *ca
   if (verified_list_split(call->input, pair, 2)) {
     call->key = pair[0];
     call->input = pair[1];
+  } else if (!call->key.data &&
+             has_word(" read get delete exists dequeue drain pop acquire release ", call->function)) {
+    call->key = call->input;
+    call->input = (struct text){0};
   }
   /* A result may omit its key. In particular, a set of two elements is not [key, value]. */
   if (!verified_list_split(call->output, pair, 2) ||
@@ -217,6 +223,8 @@ static const char *split_values(const struct verified_calls *read, struct verifi
     fault = strip_version(call);
   if (fault || !cas)
     return fault;
+  if (flat && canonical_equal(call->input, call->output))
+    call->output = (struct text){0};
   if (flat)
     call->key = items[0];
   else if (!verified_list_split(call->input, items + 1, 2))
@@ -262,13 +270,21 @@ static const char *read_call(const struct verified_calls *read, const struct ope
     return "the model has no such operation; choose another with --model";
   if (call->end == END_DONE)
     call->output = verified_unless_null(operation->answer->value);
-  return split_values(read, call) ?: find_fault(read->model, call);
+  return split_values(read, call);
+}
+
+static int reject(const struct verified_calls *read, const struct operation *operation, const char *fault,
+                  struct error *error) {
+  return error_set(error, ERR_BAD_INPUT, "index %" PRIu64 ": %.40s of a %s: %s", operation->invoke_index,
+                   shown(operation->arguments->function.data), models[read->model].name, fault);
 }
 
 int verified_calls_read(const struct history *history, struct verified_calls *read, struct error *error) {
   *read = (struct verified_calls){0};
   if (choose_model(history, &read->model, error) != 0)
     return ERR_BAD_INPUT;
+  if (history->objection)
+    return error_set(error, ERR_BAD_INPUT, "%s", history->objection);
   choose_form(history, read);
   read->count = history->count;
   read->calls = xmalloc((history->count + 1) * sizeof *read->calls);
@@ -276,8 +292,16 @@ int verified_calls_read(const struct history *history, struct verified_calls *re
     const struct operation *operation = &history->operations[i];
     const char *fault = read_call(read, operation, &read->calls[i]);
     if (fault)
-      return error_set(error, ERR_BAD_INPUT, "index %" PRIu64 ": %.40s of a %s: %s", operation->invoke_index,
-                       shown(operation->arguments->function.data), models[read->model].name, fault);
+      return reject(read, operation, fault, error);
+  }
+  const size_t unclear = verified_results_apply(&history->conventions, read);
+  if (unclear < read->count)
+    return reject(read, &history->operations[unclear],
+                  "the meaning of its result is unclear; give it with --returns", error);
+  for (size_t i = 0; i < history->count; i++) {
+    const char *fault = read->calls[i].end == END_NOTHING ? NULL : find_fault(read->model, &read->calls[i]);
+    if (fault)
+      return reject(read, &history->operations[i], fault, error);
     read->has_keys |= read->calls[i].end != END_NOTHING && read->calls[i].key.data;
   }
   return 0;

@@ -49,6 +49,8 @@ struct verified_call {
   struct text expected; /* The value that a cas expects */
   struct text output;   /* The result, if `end` is END_DONE */
   struct text version;  /* The version in the result of a versioned register */
+  enum returns returns; /* For a write: what `output` means, if it is to be checked */
+  bool only_reads;      /* True for a cas that returned a previous value other than the expected one */
 };
 
 struct verified_calls {

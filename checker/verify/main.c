@@ -66,13 +66,12 @@ static int refuse_directory(const char *path, const char *what, const char *name
 static int verify(const char *history_path, const char *certificate_path, const struct history_flags *flags,
                   bool json) {
   struct history *history;
-  struct error error, warning;
+  struct error error;
   if (refuse_directory(history_path, "history", "history.jsonl", &error) != 0 ||
       refuse_directory(certificate_path, "certificate", "certificate", &error) != 0 ||
-      history_read_as(history_path, &flags->reading, &history, &warning, &error) != 0)
+      history_read_as(history_path, &flags->reading, &history, NULL, &error) != 0)
     return fail(&error);
-  if (warning.code)
-    fprintf(stderr, "assay-verify: %s\n", warning.message);
+  warnings_print(&history->warnings, "assay-verify");
   int code = EXIT_HARNESS;
   struct bytes certificate = {0};
   struct verification verification;
@@ -112,7 +111,7 @@ int main(int argc, char **argv) {
       .program = "assay-verify",
       .summary =
           "Checks a certificate of linearizability against its history, independently of the checker.\n"
-          "Pass the same --format, --model, --keys and --initial as to assay check.\n"
+          "Pass the same flags for reading the history as to assay check.\n"
           "Exit codes: 0 accepted, 1 refused, 2 accepted but the history has no operations,\n"
           "3 an input cannot be read, 64 wrong usage.",
       .positional = "HISTORY CERTIFICATE",

@@ -118,22 +118,33 @@ static bool answers_flag(struct verified_objects *objects, const struct verified
          mismatch_because(objects, flag ? "it is present" : "it is absent");
 }
 
+/* Checks the result of an add, remove or delete that says whether it changed anything. */
+static bool reports_change(struct verified_objects *objects, const struct verified_call *call,
+                           bool is_present) {
+  const bool changes = is_present != verified_call_is(call, "add");
+  return call->returns != RETURNS_CHANGED || changes == text_equal(call->output, text_of("true")) ||
+         mismatch_because(objects, is_present ? "it is present" : "it is absent");
+}
+
 /* ---- Registers ---- */
 
 static bool on_register(struct verified_objects *objects, struct verified_object *object,
                         const struct verified_call *call) {
   const bool versioned = objects->calls->model == MODEL_VERSIONED_REGISTER;
-  if (verified_call_is(call, "read")) {
+  if (!reports_change(objects, call, object->value.data != NULL))
+    return false;
+  if (verified_call_is(call, "read") || call->returns == RETURNS_PREVIOUS) {
     const bool has_result = call->end == END_DONE && (call->output.data || !versioned);
     if (has_result && value_of(objects, call->output).number != object->value.number)
       return mismatch(objects, "the register holds ", object->value, "");
-  } else {
+  }
+  if (!verified_call_is(call, "read") && !call->only_reads) {
     const bool possible =
-        verified_call_is(call, "write") || value_of(objects, call->expected).number == object->value.number;
+        !verified_call_is(call, "cas") || value_of(objects, call->expected).number == object->value.number;
     if (call->end == (possible ? END_REFUSED : END_DONE))
       return mismatch(objects, "the register holds ", object->value, "");
     if (possible) {
-      object->value = value_of(objects, call->input);
+      object->value = verified_call_is(call, "delete") ? (struct text){0} : value_of(objects, call->input);
       object->version++;
     }
   }
@@ -154,27 +165,42 @@ static void append_to_key(struct verified_objects *objects, struct verified_obje
   object->is_there = true;
 }
 
+static bool key_reads_as(struct verified_objects *objects, const struct verified_object *object,
+                         struct text json) {
+  const struct text read = content_of(value_of(objects, json));
+  return json.data ? bytes_order(read.data, read.size, object->text.data, object->text.size) == 0
+                   : !object->is_there;
+}
+
+static bool key_mismatch(struct verified_objects *objects, const struct verified_object *object) {
+  if (!object->is_there)
+    return mismatch_because(objects, "there is no such key");
+  bytes_append_format(objects->found, "the key holds \"");
+  bytes_append(objects->found, object->text.data, object->text.size);
+  return mismatch_because(objects, "\"");
+}
+
 static bool on_key(struct verified_objects *objects, struct verified_object *object,
                    const struct verified_call *call) {
   if (verified_call_is(call, "exists"))
     return !call->output.data || answers_flag(objects, call, object->is_there);
-  if (verified_call_is(call, "get")) {
-    const struct text read = content_of(value_of(objects, call->output));
-    if (call->end != END_DONE ||
-        (call->output.data ? bytes_order(read.data, read.size, object->text.data, object->text.size) == 0
-                           : !object->is_there))
-      return true;
-    if (!object->is_there)
-      return mismatch_because(objects, "there is no such key");
-    bytes_append_format(objects->found, "the key holds \"");
-    bytes_append(objects->found, object->text.data, object->text.size);
-    return mismatch_because(objects, "\"");
-  }
+  const bool is_get = verified_call_is(call, "get");
+  if (call->end == END_DONE && (is_get || call->returns == RETURNS_PREVIOUS) &&
+      !key_reads_as(objects, object, call->output))
+    return key_mismatch(objects, object);
+  if (is_get || call->only_reads)
+    return true;
+  if (verified_call_is(call, "cas") && !key_reads_as(objects, object, call->expected))
+    return call->end != END_DONE || key_mismatch(objects, object);
+  if (call->end == END_REFUSED) /* A cas that expects "" may fail on a missing key. */
+    return (call->expected.data && !object->is_there) || key_mismatch(objects, object);
+  if (!reports_change(objects, call, object->is_there))
+    return false;
   if (!verified_call_is(call, "append")) {
     bytes_clear(&object->text);
     object->is_there = false;
   }
-  if (!verified_call_is(call, "delete"))
+  if (!verified_call_is(call, "delete") && call->input.data)
     append_to_key(objects, object, call->input);
   return true;
 }
@@ -209,6 +235,8 @@ static bool read_set(struct verified_objects *objects, struct verified_object *o
 static bool on_set(struct verified_objects *objects, struct verified_object *object,
                    const struct verified_call *call) {
   const struct text value = value_of(objects, call->input);
+  if (!reports_change(objects, call, find_member(object, value) != NULL))
+    return false;
   if (verified_call_is(call, "add"))
     add_member(object, value);
   else if (verified_call_is(call, "remove"))

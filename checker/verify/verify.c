@@ -58,13 +58,17 @@ static bool answer_fits(const struct answer *recorded, const struct answer *righ
   return true;
 }
 
+/* Returns true if the operation had no effect and did not observe the state. */
+static bool is_void(const struct certificate_check *check, const struct operation *operation) {
+  if (check->objects)
+    return check->calls.calls[operation - check->history->operations].end == END_NOTHING;
+  return operation->outcome == OUTCOME_FAIL && !answer_is_observation(operation->answer->code);
+}
+
 /* Returns true if the operation's result must be checked: it succeeded, or failed with an error that observed
  * the state. */
 static bool is_definite(const struct certificate_check *check, const struct operation *operation) {
-  if (operation->outcome != OUTCOME_FAIL)
-    return operation->outcome == OUTCOME_OK;
-  return check->objects ? check->calls.calls[operation - check->history->operations].end == END_REFUSED
-                        : answer_is_observation(operation->answer->code);
+  return operation->outcome != OUTCOME_INFO && !is_void(check, operation);
 }
 
 /* ---- The steps ---- */
@@ -127,7 +131,7 @@ static bool place(struct certificate_check *check, uint64_t index, bool ends) {
                   "the operation of index %" PRIu64 " has a +, but only a drain takes several steps", index);
   check->placed[position] = ends;
   const struct operation *operation = &check->history->operations[position];
-  if (operation->outcome == OUTCOME_FAIL && !is_definite(check, operation))
+  if (is_void(check, operation))
     return true;
   if (!keeps_real_time(check, operation))
     return false;

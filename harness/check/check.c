@@ -54,14 +54,15 @@ static int fail(const struct check_settings *settings, const char *path, const c
 
 static void print_json(const char *path, const struct history *history, const struct check_result *result,
                        double parse_seconds) {
-  document_print(json_pack("{s:s, s:s, s:s?, s:I, s:f, s:f, s:I, s:s, s:o, s:s?, s:f, s:I, s:s?, s:s?}",
-                           "file", as_utf8(path), "verdict", verdict_name(result->verdict), "anomaly",
-                           result->anomaly, "operations", (json_int_t)history->count, "seconds",
-                           result->seconds, "parse_seconds", parse_seconds, "peak_bytes",
-                           (json_int_t)result->peak_bytes, "method", result->method ? result->method : "",
-                           "counterexample", checked_indexes(result->counterexample), "explanation",
-                           result->explanation, "minimise_seconds", result->minimise_seconds, "proved_events",
-                           (json_int_t)result->proved_events, "hints", result->hints, "pass", result->pass));
+  json_t *object = json_pack(
+      "{s:s, s:s, s:s?, s:I, s:f, s:f, s:I, s:s, s:o, s:s?, s:f, s:I, s:s?, s:s?}", "file", as_utf8(path),
+      "verdict", verdict_name(result->verdict), "anomaly", result->anomaly, "operations",
+      (json_int_t)history->count, "seconds", result->seconds, "parse_seconds", parse_seconds, "peak_bytes",
+      (json_int_t)result->peak_bytes, "method", result->method ? result->method : "", "counterexample",
+      checked_indexes(result->counterexample), "explanation", result->explanation, "minimise_seconds",
+      result->minimise_seconds, "proved_events", (json_int_t)result->proved_events, "hints", result->hints,
+      "pass", result->pass);
+  document_print(checked_add_basis(object, history, result));
 }
 
 /* Maximum number of operations to print from a counterexample that could not be minimised. */
@@ -96,7 +97,9 @@ static void print_text(const char *path, const struct history *history, const st
   struct bytes text = {0};
   bytes_append_format(&text, "%s: ", shown(path));
   append_verdict(&text, history, result);
-  bytes_append_format(&text, " (read in %.3f s)\n", parse_seconds);
+  bytes_append_format(&text, " (read in %.3f s)", parse_seconds);
+  checked_append_basis(&text, history, result);
+  bytes_append_u8(&text, '\n');
   append_explanation(&text, result);
   fwrite(text.data, 1, text.size, stdout);
   fflush(stdout);
@@ -104,22 +107,25 @@ static void print_text(const char *path, const struct history *history, const st
 }
 
 static void add_verdict(const struct check_settings *settings, const char *path,
-                        const struct history *history, const struct check_result *result, const char *warning,
-                        int64_t began_ns) {
+                        const struct history *history, const struct check_result *result, int64_t began_ns) {
   if (!settings->junit)
     return;
-  struct bytes message = {0}, details = {0};
+  struct bytes message = {0}, details = {0}, warnings = {0};
+  for (size_t i = 0; i < result->warnings.count; i++)
+    bytes_append_format(&warnings, "%s%s", i > 0 ? "\n" : "", result->warnings.all[i]);
   append_verdict(&message, history, result);
   if (result->explanation && result->verdict != VERDICT_VALID)
     bytes_append_format(&message, ": %.*s", (int)strcspn(result->explanation, "\n"), result->explanation);
+  checked_append_basis(&message, history, result);
   append_explanation(&details, result);
   add_case(settings,
            (struct junit_case){.name = path,
                                .verdict = verdict_name(result->verdict),
                                .message = (const char *)message.data,
-                               .warnings = warning,
+                               .warnings = (const char *)warnings.data,
                                .seconds = (double)(time_monotonic_ns() - began_ns) / 1e9},
            &details);
+  bytes_free(&warnings);
   bytes_free(&message);
   bytes_free(&details);
 }
@@ -164,8 +170,7 @@ static int choose_engine(const char *name, enum check_engine *engine, struct err
 /* Reads a history within the budgets, and sets `options` to check it with what is left of them. The default
  * time budget does not count waiting for a pipe, because its writer may be a test that is still running. */
 static int read_within_budgets(const struct check_settings *settings, const char *path,
-                               struct history **history, struct check_options *options, struct error *warning,
-                               struct error *error) {
+                               struct history **history, struct check_options *options, struct error *error) {
   static char log_name[300]; /* names the file if an allocation fails, which ends the process */
   snprintf(log_name, sizeof log_name, "assay check: %s", shown(path));
   log_open(log_name, log_level());
@@ -175,7 +180,7 @@ static int read_within_budgets(const struct check_settings *settings, const char
   read_budget_start(&budget, options->time_budget_ns, options->memory_budget,
                     settings->options.time_budget_ns > 0);
   reading.budget = &budget;
-  const int status = history_read_as(path, &reading, history, warning, error);
+  const int status = history_read_as(path, &reading, history, NULL, error);
   options->time_budget_ns = read_budget_time_left_ns(&budget);
   options->memory_budget = read_budget_memory_left(&budget);
   return status;
@@ -202,27 +207,27 @@ static int give_up_reading(const struct check_settings *settings, const char *pa
 static int check_file(const struct check_settings *settings, const char *path,
                       struct etcd_client_files *clients) {
   struct history *history = NULL;
-  struct error warning = {0}, error = {0};
+  struct error error = {0};
   const int64_t began_ns = time_monotonic_ns();
   struct check_options options;
-  const int status = read_within_budgets(settings, path, &history, &options, &warning, &error);
+  const int status = read_within_budgets(settings, path, &history, &options, &error);
   const double parse_seconds = (double)(time_monotonic_ns() - began_ns) / 1e9;
   if (status == ERR_BUDGET)
     return give_up_reading(settings, path, &error, parse_seconds);
   if (status != 0)
     return fail(settings, path, error.message);
-  if (warning.code != 0)
-    fprintf(stderr, "assay check: %s\n", warning.message);
   struct check_result result = {0};
   int exit_code;
   etcd_client_files_add(clients, path, history);
   if (checked_decide(path, history, &options, &result, &error) != 0) {
+    warnings_print(&history->warnings, "assay check");
     exit_code = fail(settings, path, error.message);
   } else {
+    warnings_print(&result.warnings, "assay check");
     checked_demand_answers(history, &result);
     store_demand_whole(path, history, &result);
     exit_code = verdict_exit_code(result.verdict);
-    add_verdict(settings, path, history, &result, warning.code != 0 ? warning.message : NULL, began_ns);
+    add_verdict(settings, path, history, &result, began_ns);
     if (settings->json)
       print_json(path, history, &result, parse_seconds);
     else
@@ -286,8 +291,10 @@ static int check_all(struct check_settings *settings, char *const *names, int co
     junit_add_error(settings->junit, error.message);
     return EXIT_USAGE;
   }
-  if (history_flags_take(&settings->history, "assay check") != 0)
+  if (history_flags_take(&settings->history, "assay check") != 0) {
+    history_flags_free(&settings->history);
     return EXIT_USAGE;
+  }
   settings->options.memory_budget = (uint64_t)settings->memory_budget;
   settings->options.threads = (unsigned)settings->threads;
   settings->options.initial = settings->history.initial;
@@ -331,9 +338,10 @@ int check_command(int argc, char **argv) {
   history_flags_declare(&settings.history, check_model_names, flags + OWN_FLAGS);
   const struct flag_set set = {
       .program = "assay check",
-      .summary = "Decides whether recorded histories are linearizable. Exit codes: 0 valid, 1 invalid,\n"
-                 "2 unknown (also if a run's history is truncated) or vacuous (no operation succeeded),\n"
-                 "3 a history cannot be read, 64 wrong usage. With several files, the worst applies.",
+      .summary =
+          "Decides whether recorded histories are linearizable. Exit codes: 0 valid, 1 invalid,\n"
+          "2 unknown (also if a run's history is truncated) or vacuous (no operation succeeded),\n"
+          "3 a history is unreadable or ambiguous, 64 wrong usage. With several files, the worst applies.",
       .positional = "FILE|RUN…",
       .flags = flags,
       .count = ARRAY_SIZE(flags),

@@ -36,7 +36,45 @@ int checked_decide(const char *path, const struct history *history, const struct
                    struct check_result *result, struct error *error) {
   struct error own = {0};
   const int status = check_history(history, options, result, &own);
-  return status == 0 ? 0 : error_set(error, status, "%s: %s", path, own.message);
+  if (status != 0)
+    return error_set(error, status, "%s: %s", path, own.message);
+  struct warnings all = {0};
+  for (size_t i = 0; i < history->warnings.count; i++)
+    warnings_add(&all, "%s", history->warnings.all[i]);
+  for (size_t i = 0; i < result->warnings.count; i++)
+    warnings_add(&all, "%s: %s", path, result->warnings.all[i]);
+  warnings_free(&result->warnings);
+  result->warnings = all;
+  return 0;
+}
+
+static bool is_model_guessed(const struct history *history, const struct check_result *result) {
+  return result->model && !history->model.data;
+}
+
+void checked_append_basis(struct bytes *text, const struct history *history,
+                          const struct check_result *result) {
+  char count[COUNT_TEXT_SIZE];
+  if (history->format == FORMAT_ETCD)
+    bytes_append_format(text, "; " ETCD_UNCHECKED);
+  else if (is_model_guessed(history, result))
+    bytes_append_format(text, "; guessed model: %s, %s key%s", result->model,
+                        result->key_count ? count_text((int64_t)result->key_count, count) : "no",
+                        result->key_count == 1 ? "" : "s");
+}
+
+json_t *checked_add_basis(json_t *object, const struct history *history, const struct check_result *result) {
+  json_t *warnings = json_array();
+  for (size_t i = 0; i < result->warnings.count; i++)
+    json_array_append_new(warnings, json_string(result->warnings.all[i]));
+  json_t *unchecked = history->format == FORMAT_ETCD
+                          ? json_pack("[sss]", "revisions", "conditions", "atomicity")
+                          : json_array();
+  json_object_update_new(object,
+                         json_pack("{s:s?, s:b, s:I, s:o, s:o}", "model", result->model, "model_guessed",
+                                   is_model_guessed(history, result), "keys", (json_int_t)result->key_count,
+                                   "unchecked", unchecked, "warnings", warnings));
+  return object;
 }
 
 /* etcd names a client's file TEST/client-3/operations.json. */
@@ -81,15 +119,14 @@ int checked_open(const char *program, const char *store, const char *argument,
   const struct read_options reading = flags ? flags->reading : (struct read_options){0};
   const struct check_options options = {
       .minimise = true, .threads = processor_count(), .initial = flags ? flags->initial : NULL};
-  struct error warning = {0}, error = {0};
+  struct error error = {0};
   *checked = (struct checked){0};
   if (store_history_find(store, argument, &checked->path, &error) == 0 &&
-      history_read_as(checked->path, &reading, &checked->history, &warning, &error) == 0 &&
+      history_read_as(checked->path, &reading, &checked->history, NULL, &error) == 0 &&
       checked_decide(checked->path, checked->history, &options, &checked->result, &error) == 0) {
     checked_demand_answers(checked->history, &checked->result);
     store_demand_whole(checked->path, checked->history, &checked->result);
-    if (warning.code != 0)
-      fprintf(stderr, "%s: %s\n", program, warning.message);
+    warnings_print(&checked->result.warnings, program);
     return 0;
   }
   manual_print_error(program, error.message);
@@ -105,10 +142,14 @@ void checked_close(struct checked *checked) {
 }
 
 void checked_print_good(const struct checked *checked) {
+  struct bytes basis = {0};
+  checked_append_basis(&basis, checked->history, &checked->result);
+  bytes_append_u8(&basis, 0);
   if (checked->result.verdict == VERDICT_VALID)
-    printf("%s is linearizable: no violation was found\n", shown(checked->path));
+    printf("%s is linearizable: no violation was found%s\n", shown(checked->path), (const char *)basis.data);
   else
     printf("%s: no violation was found: %s\n", shown(checked->path), checked->result.explanation);
+  bytes_free(&basis);
 }
 
 char *checked_sibling_path(const char *path, const char *name) {

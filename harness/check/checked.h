@@ -22,7 +22,15 @@ int checked_open(const char *program, const char *store, const char *argument,
                  const struct history_flags *flags, struct checked *checked);
 void checked_close(struct checked *checked);
 
-/* Like check_history(), but prefixes an error with `path`. */
+/* Appends what a verdict rests on, such as "; guessed model: register, 3 keys", if the user did not say it.
+ */
+void checked_append_basis(struct bytes *text, const struct history *history,
+                          const struct check_result *result);
+/* Adds the same to a JSON object, with the warnings. Returns `object`. */
+json_t *checked_add_basis(json_t *object, const struct history *history, const struct check_result *result);
+
+/* Like check_history(), but prefixes an error and the warnings with `path`, and adds the reader's warnings.
+ */
 int checked_decide(const char *path, const struct history *history, const struct check_options *options,
                    struct check_result *result, struct error *error);
 

@@ -79,10 +79,11 @@ static json_t *make_explanation(const struct checked *checked, const struct surr
 
 static void print_json(const struct checked *checked, const struct surroundings *around) {
   const struct check_result *result = &checked->result;
-  document_print(json_pack("{s:s, s:s, s:s?, s:s?, s:o, s:o?}", "file", as_utf8(checked->path), "verdict",
-                           verdict_name(result->verdict), "anomaly", result->anomaly, "explanation",
-                           result->explanation, "counterexample", checked_indexes(result->counterexample),
-                           "story", result->counterexample ? make_explanation(checked, around) : NULL));
+  json_t *object = json_pack("{s:s, s:s, s:s?, s:s?, s:o, s:o?}", "file", as_utf8(checked->path), "verdict",
+                             verdict_name(result->verdict), "anomaly", result->anomaly, "explanation",
+                             result->explanation, "counterexample", checked_indexes(result->counterexample),
+                             "story", result->counterexample ? make_explanation(checked, around) : NULL);
+  document_print(checked_add_basis(object, checked->history, result));
 }
 
 static void print_reason(const struct checked *checked, const struct surroundings *around) {

@@ -41,7 +41,8 @@ static int read_whole(const struct recheck *recheck, struct history **history, s
   struct history *all = NULL;
   int status = history_merge((const char *const *)recheck->paths, recheck->count, merged, NULL, error);
   if (status == 0)
-    status = history_read(merged, &all, NULL, error);
+    status = history_read_as(merged, &(struct read_options){.dialect.conventions.is_of_run = true}, &all,
+                             NULL, error);
   unlink(merged);
   if (status == 0)
     *history = cut_off(all, whole_until_ns(recheck));

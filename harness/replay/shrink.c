@@ -260,8 +260,9 @@ static int shrink_faults(struct shrink *shrink, struct error *error) {
 
 static int shrink_schedule(struct shrink *shrink, struct error *error) {
   if (history_flags_any(&shrink->history))
-    return error_set(error, ERR_BAD_INPUT,
-                     "--format, --model, --keys and --initial are for histories, not for --schedule");
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "flags such as --format, --model, --keys and --initial are for histories, not for --schedule");
   const struct replay_request request = {
       .program = "assay shrink", .store = shrink->store, .run = shrink->of, .trust = shrink->trust};
   if (replayed_open(&request, &shrink->replayed, error) != 0)

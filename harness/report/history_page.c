@@ -84,6 +84,8 @@ static void append_head(struct bytes *page, const struct checked *checked) {
   html_format(page, " · %zu %s", processes, processes == 1 ? "process" : "processes");
   if (duration_ns > 0)
     html_format(page, " · %s", duration_text(duration_ns, duration));
+  if (!checked->history->model.data && checked->result.model)
+    html_format(page, " · guessed model: %s", checked->result.model);
   html_raw(page, "</p>\n");
 }
 
@@ -211,6 +213,8 @@ int history_page_write(const char *path, const struct checked *checked, const ch
                        struct error *error) {
   struct bytes page = {0};
   append_head(&page, checked);
+  for (size_t i = 0; i < checked->result.warnings.count; i++)
+    html_element(&page, "p", "class=\"warning\"", checked->result.warnings.all[i]);
   append_reading(&page, checked->history);
   append_history(&page, checked, initial);
   append_tallies(&page, checked->history);

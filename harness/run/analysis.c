@@ -39,7 +39,8 @@ struct analysis {
 static void read_history(struct analysis *analysis, const char *path) {
   struct error warning = {0};
   const int64_t began_ns = time_monotonic_ns();
-  if (history_read(path, &analysis->history, &warning, &analysis->error) != 0)
+  if (history_read_as(path, &(struct read_options){.dialect.conventions.is_of_run = true}, &analysis->history,
+                      &warning, &analysis->error) != 0)
     return;
   if (warning.code != 0)
     log_warn("%s", warning.message);

@@ -191,7 +191,8 @@ char *store_run_history(const char *run) {
 
 /* Returns the path of an Assay or Jepsen history in the directory, or NULL. */
 static char *history_in(const char *directory) {
-  static const char *const names[] = {STORE_HISTORY, "history.edn", "history.txt"};
+  static const char *const names[] = {STORE_HISTORY,      "history.edn",    "history.txt",
+                                      "history.jsonl.gz", "history.edn.gz", "history.txt.gz"};
   char *path = NULL;
   for (size_t i = 0; i < ARRAY_SIZE(names) && !path; i++)
     path = store_run_file(directory, names[i]);

@@ -65,7 +65,7 @@ Test(history_page, a_null_result_is_shown) {
   char *page = render("{\"type\":\"invoke\",\"process\":0,\"f\":\"write\",\"value\":9}\n"
                       "{\"type\":\"ok\",\"process\":0,\"f\":\"write\"}\n"
                       "{\"type\":\"invoke\",\"process\":0,\"f\":\"read\"}\n"
-                      "{\"type\":\"ok\",\"process\":0,\"f\":\"read\"}\n");
+                      "{\"type\":\"ok\",\"process\":0,\"f\":\"read\",\"value\":null}\n");
   cr_expect_not_null(strstr(page, "<code>write 9 -&gt; ok</code>"));
   cr_expect_not_null(strstr(page, "<code>read -&gt; ok null</code>"));
   free(page);

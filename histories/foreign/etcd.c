@@ -189,9 +189,17 @@ static void add_transaction(struct etcd *etcd, struct text request, struct text 
 /* ---- Operations ---- */
 
 static int refuse(const struct etcd *etcd, const char *name, const char *problem, struct error *error) {
-  return error_set(error, ERR_BAD_INPUT,
-                   "%s:%" PRIu32 ":%" PRIu32 ": %s; see docs/reference/history-formats.md for the formats",
-                   name, etcd->calls.place.line, etcd->calls.place.column, problem);
+  return foreign_defect(name, etcd->calls.place, error, "%s", problem);
+}
+
+static bool is_request(struct text input) {
+  return has_word(" range txn leaseGrant leaseRevoke defragment compact ",
+                  without_quotes(member(input, "Type"))) ||
+         (input.data && (memmem(input.data, input.size, "\"Txn\"", 5) || member(input, "Range").data));
+}
+
+bool etcd_is_operation(struct text object) {
+  return is_request(member(object, "Input"));
 }
 
 static int add_operation(struct etcd *etcd, const char *name, struct text object, struct error *error) {
@@ -213,7 +221,7 @@ static int add_operation(struct etcd *etcd, const char *name, struct text object
     return refuse(etcd, name, not_an_operation, error);
   find_members(fields[INPUT], inner, INPUT_MEMBERS, request);
   find_members(fields[OUTPUT], inner, OUTPUT_MEMBERS, response);
-  if (!request[RANGE].data && !request[TXN].data && !member(fields[INPUT], "Type").data)
+  if (!request[RANGE].data && !request[TXN].data && !is_request(fields[INPUT]))
     return refuse(etcd, name, not_an_operation, error);
   const bool unknown = is_given(response[ERROR]) || !fields[OUTPUT].data || !fields[RETURN].data;
   etcd->calls.interval = (struct interval){number(fields[CALL]), number(fields[RETURN]), unknown};

@@ -15,4 +15,7 @@
 int etcd_translate(const char *name, struct read_budget *budget, struct foreign *foreign,
                    struct error *error);
 
+/* Returns true if the JSON object has a request of etcd's, and not that of another user of Porcupine. */
+bool etcd_is_operation(struct text object);
+
 #endif

@@ -3,7 +3,7 @@
 #ifndef ASSAY_HISTORIES_FOREIGN_ETCD_CALLS_H
 #define ASSAY_HISTORIES_FOREIGN_ETCD_CALLS_H
 
-#include "histories/foreign/foreign.h"
+#include "histories/foreign/intervals.h"
 
 /* The interval in which an operation ran. */
 struct interval {
@@ -29,7 +29,8 @@ struct etcd_list {
 /* The collected calls. A zeroed struct is valid and empty. Texts point into the file, which must outlive
  * it. */
 struct etcd_calls {
-  struct bytes lines, events;
+  struct intervals intervals;
+  struct bytes members; /* Scratch buffer */
   int64_t count;
   struct bytes changes; /* Array of struct etcd_change */
   struct bytes lists;   /* Array of struct etcd_list */

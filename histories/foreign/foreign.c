@@ -1,15 +1,18 @@
 #include "histories/foreign/foreign.h"
 
+#include <inttypes.h>
+#include <stdarg.h>
 #include <string.h>
 
 #include "histories/foreign/edn.h"
 #include "histories/foreign/encoding.h"
 #include "histories/foreign/etcd.h"
+#include "histories/foreign/records.h"
 #include "histories/foreign/translation.h"
 
 static const char *const names[FORMATS] = {
-    [FORMAT_ANY] = "any",   [FORMAT_LINES] = "lines", [FORMAT_EDN] = "edn",
-    [FORMAT_ELLE] = "elle", [FORMAT_LOG] = "log",     [FORMAT_ETCD] = "etcd",
+    [FORMAT_ANY] = "any", [FORMAT_LINES] = "lines", [FORMAT_EDN] = "edn",         [FORMAT_ELLE] = "elle",
+    [FORMAT_LOG] = "log", [FORMAT_ETCD] = "etcd",   [FORMAT_RECORDS] = "records",
 };
 
 int format_parse(const char *name, enum history_format *format, struct error *error) {
@@ -18,8 +21,8 @@ int format_parse(const char *name, enum history_format *format, struct error *er
       *format = (enum history_format)i;
       return 0;
     }
-  return error_set(error, ERR_BAD_INPUT, "unknown format '%s'; the formats are lines, edn, elle, log, etcd",
-                   name);
+  return error_set(error, ERR_BAD_INPUT,
+                   "unknown format '%s'; the formats are lines, edn, elle, log, etcd, records", name);
 }
 
 /* ---- Jepsen's EDN: maps, or vectors of them ---- */
@@ -124,9 +127,28 @@ static struct text cut_padding(struct text content) {
   return content;
 }
 
+/* If the lines of `foreign` are whole operations, splits them into invocations and completions. */
+static int translate_records(const char *name, const struct read_options *options, struct foreign *foreign,
+                             struct error *error) {
+  enum history_format format = options->format;
+  if (format != FORMAT_ETCD && format != FORMAT_RECORDS)
+    format = records_recognise(text_of_bytes(&foreign->lines), &options->dialect.members);
+  if (format == FORMAT_ETCD) {
+    foreign->format = FORMAT_ETCD;
+    warnings_add(&foreign->warnings, "%s: " ETCD_UNCHECKED, name);
+    return etcd_translate(name, options->budget, foreign, error);
+  }
+  if (format == FORMAT_RECORDS)
+    return records_translate(name, options, foreign, error);
+  if (foreign->format == FORMAT_ETCD) /* Only the name of a member suggested it. */
+    foreign->format = FORMAT_ELLE;
+  return 0;
+}
+
 int foreign_translate(const char *name, struct text content, enum history_format format,
-                      struct read_budget *budget, struct foreign *foreign, struct error *error) {
-  *foreign = (struct foreign){0};
+                      const struct read_options *options, struct foreign *foreign, struct error *error) {
+  struct read_budget *budget = options->budget;
+  *foreign = (struct foreign){.format = format};
   struct bytes sanitised = {0};
   content = cut_padding(content);
   if (encoding_sanitise(content, budget, &sanitised))
@@ -140,6 +162,7 @@ int foreign_translate(const char *name, struct text content, enum history_format
       .line = 1,
       .foreign = foreign,
       .budget = budget,
+      .dialect = &options->dialect,
   };
   int result = 0;
   if (content.size == 0 || read_budget_spent(budget))
@@ -150,13 +173,31 @@ int foreign_translate(const char *name, struct text content, enum history_format
     result = translate_log(&translation, error);
   else
     result = translate_objects(&translation, format == FORMAT_ETCD ? "\"Input\"" : "\"type\"", error);
-  if (result == 0 && (format == FORMAT_ETCD || translation.is_etcd))
-    result = etcd_translate(name, budget, foreign, error);
+  if (result == 0 && foreign->format != FORMAT_RECORDS)
+    result = translate_records(name, options, foreign, error);
   bytes_free(&sanitised);
   return result;
 }
 
+void foreign_add_line(struct foreign *foreign, struct text line, struct text_place place) {
+  bytes_append(&foreign->lines, line.data, line.size);
+  bytes_append_u8(&foreign->lines, '\n');
+  bytes_append(&foreign->places, &place, sizeof place);
+}
+
+int foreign_defect(const char *name, struct text_place place, struct error *error, const char *format, ...) {
+  char problem[480];
+  va_list arguments;
+  va_start(arguments, format);
+  vsnprintf(problem, sizeof problem, format, arguments);
+  va_end(arguments);
+  return error_set(error, ERR_BAD_INPUT,
+                   "%s:%" PRIu32 ":%" PRIu32 ": %s; see docs/reference/history-formats.md for the formats",
+                   name, place.line, place.column, problem);
+}
+
 void foreign_free(struct foreign *foreign) {
+  warnings_free(&foreign->warnings);
   bytes_free(&foreign->lines);
   bytes_free(&foreign->places);
 }

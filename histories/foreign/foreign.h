@@ -11,6 +11,8 @@ struct text_place {
 };
 
 struct foreign {
+  enum history_format format;
+  struct warnings warnings;
   struct bytes lines;  /* JSON lines; `time` and `index` may be missing */
   struct bytes places; /* Array of struct text_place: the origin of each line in the file */
   /* In a file of JSON objects: the number of the first line that has text but no operation, or 0 */
@@ -18,11 +20,15 @@ struct foreign {
   uint32_t torn_line; /* The line at which a dropped, incomplete last operation begins, or 0 */
 };
 
-/* Translates a file. `format` must not be FORMAT_ANY or FORMAT_LINES. Returns ERR_BAD_INPUT, with a line and
- * column, if the file is malformed. In FORMAT_LOG, text that has no operation at all is an error too. Free
- * `foreign` in every case. */
+/* Translates a file. `format` must not be FORMAT_ANY, FORMAT_LINES or FORMAT_RECORDS: records can stand in
+ * any of the others. Returns ERR_BAD_INPUT, with a line and column, if the file is malformed. In FORMAT_LOG,
+ * text that has no operation at all is an error too. Free `foreign` in every case. */
 int foreign_translate(const char *name, struct text content, enum history_format format,
-                      struct read_budget *budget, struct foreign *foreign, struct error *error);
+                      const struct read_options *options, struct foreign *foreign, struct error *error);
+void foreign_add_line(struct foreign *foreign, struct text line, struct text_place place);
+/* Returns ERR_BAD_INPUT with a problem at a place of the file `name`. */
+int foreign_defect(const char *name, struct text_place place, struct error *error, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
 void foreign_free(struct foreign *foreign);
 
 #endif

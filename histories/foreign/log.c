@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "histories/foreign/edn.h"
+#include "histories/foreign/records.h"
 #include "histories/foreign/rows.h"
 #include "histories/foreign/translation.h"
-#include "histories/jscan.h"
 
 /* ---- Columns ---- */
 
@@ -145,7 +145,7 @@ static void split_rest(struct text rest, bool tabs, struct text_row *row) {
   row->cells[COLUMN_VALUE] = trim(text_make(rest.data, (size_t)(edn.at - rest.data)));
   row->cells[COLUMN_ERROR] = trim(text_make(edn.at, (size_t)(end - edn.at)));
   if (tabs && is_missing(row->cells[COLUMN_VALUE]))
-    row->cells[COLUMN_VALUE] = text_make("", 0);
+    row->cells[COLUMN_VALUE] = text_of("nil");
 }
 
 /* Appends the operation. Returns an error message, or NULL on success. */
@@ -244,39 +244,28 @@ static int translate_places(struct translation *translation, const struct place_
 
 /* ---- Maps and objects ---- */
 
-enum {
-  MEMBER_PROCESS = 1,
-  MEMBER_TYPE = 2,
-  MEMBER_F = 4,
-  MEMBERS_OF_OPERATION = 7,
-  MEMBER_HEADER = 8,
-  MEMBER_INPUT = 16
-};
-
-static unsigned member_flag(const struct jscan_string *key) {
-  static const struct {
-    const char *name;
-    unsigned flag;
-  } members[] = {{"process", MEMBER_PROCESS}, {"client", MEMBER_PROCESS},
-                 {"type", MEMBER_TYPE},       {"f", MEMBER_F},
-                 {"history", MEMBER_HEADER},  {"Input", MEMBER_INPUT}};
-  for (size_t i = 0; i < ARRAY_SIZE(members); i++)
-    if (jscan_string_is(key, members[i].name))
-      return members[i].flag;
-  return 0;
-}
-
-/* Returns the MEMBER_* flags of the object that runs from `offset` to the end of `lines`. */
-static unsigned find_members(struct bytes *lines, size_t offset) {
-  bytes_append_u8(lines, '\n');
-  lines->size--;
-  struct jscan json = jscan_make((const char *)lines->data + offset, lines->size - offset);
-  struct jscan_string key;
-  unsigned found = 0;
-  jscan_begin_object(&json);
-  while (jscan_next_member(&json, &key) && jscan_skip(&json, NULL))
-    found |= member_flag(&key);
-  return found;
+/* Returns true if the object from `offset` to the end of the lines is a header or may be an operation. The
+ * parser reports what such an operation lacks. */
+static bool belongs_to_history(const struct translation *translation, struct fields *fields, size_t offset) {
+  struct bytes *lines = &translation->foreign->lines;
+  *bytes_reserve(lines, 1) = '\n';
+  fields_read(fields, text_make(lines->data + offset, lines->size - offset), &translation->dialect->members,
+              NAMES_OF_RECORDS);
+  int own = 0;
+  bool has_type = false, has_function = false;
+  for (size_t i = 0; i < fields->count; i++) {
+    const struct field *field = &fields->all[i];
+    if (text_begins(field->path, text_of("Input")) ||
+        (offset == 0 && text_equal(field->path, text_of("history"))))
+      return true;
+    own += field->is_renamed ? field->role <= FIELD_F : has_word(" process client type f ", field->path);
+    has_type |= has_word(" invoke ok fail info ", without_quotes(field->json));
+    has_function |= function_named(without_quotes(field->json)) != FUNCTION_OTHER;
+  }
+  const bool has_time = fields_get(fields, FIELD_CALL).data || fields_get(fields, FIELD_RETURN).data;
+  return (own >= 2 && (has_function || fields_get(fields, FIELD_PROCESS).data)) ||
+         (has_function && (has_type || has_time)) || (has_time && fields_get(fields, FIELD_F).data) ||
+         fields_are_record(fields);
 }
 
 /* Appends the map or object at `at`, and returns its end. Returns NULL if it is neither, or is not closed
@@ -301,11 +290,14 @@ static bool holds(const char *at, const char *end, const char *word) {
   return memmem(at, (size_t)(end - at), word, strlen(word)) != NULL;
 }
 
+/* A damaged map that shares this many bytes with the start of the previous operation is an operation too. */
+#define LIKENESS_SIZE 6
+
 /* Extracts the maps that are operations, and skips other maps entirely. After the first unterminated map,
  * every map must end on its own line, so that the text is not scanned repeatedly. */
-static int translate_maps(struct translation *translation, struct error *error) {
+static int translate_maps(struct translation *translation, struct fields *fields, struct error *error) {
   struct bytes *lines = &translation->foreign->lines;
-  const char *last_end = translation->begin;
+  const char *last_end = translation->begin, *previous = NULL;
   bool over_lines = true, are_objects = true;
   for (const char *at = translation->begin;
        !read_budget_spent(translation->budget) &&
@@ -314,14 +306,15 @@ static int translate_maps(struct translation *translation, struct error *error) 
     const char *newline = memchr(at, '\n', (size_t)(translation->end - at)),
                *line_end = newline ? newline : translation->end;
     const char *after = take_map(at, over_lines ? translation->end : line_end, lines);
-    if (!after && (holds(at, line_end, ":process") || holds(at, line_end, "\"process\"")))
+    const bool begins_like_previous =
+        previous && line_end - at >= LIKENESS_SIZE && memcmp(at, previous, LIKENESS_SIZE) == 0;
+    if (!after &&
+        (begins_like_previous || holds(at, line_end, ":process") || holds(at, line_end, "\"process\"")))
       return translation_end_torn(translation, at, "process", at, "unterminated operation", error);
-    const unsigned members = after ? find_members(lines, size) : 0;
-    translation->is_etcd |= (members & MEMBER_INPUT) && size == 0;
-    if ((members & MEMBERS_OF_OPERATION) == MEMBERS_OF_OPERATION ||
-        ((members & MEMBER_HEADER) && size == 0) || (translation->is_etcd && (members & MEMBER_INPUT))) {
+    if (after && belongs_to_history(translation, fields, size)) {
       translation_note_text(translation, last_end, at);
       translation_end_line(translation, at);
+      previous = at;
       last_end = after;
       are_objects &= !holds(at, after, ":process");
     } else {
@@ -357,18 +350,22 @@ static int report_no_operations(const struct translation *translation, struct er
 }
 
 int translate_log(struct translation *translation, struct error *error) {
-  bool is_table = false;
-  int result = translate_table(translation, &is_table, error);
-  if (is_table)
+  bool is_done = false;
+  int result = translate_fastlin(translation, &is_done, error);
+  if (!is_done)
+    result = translate_table(translation, &is_done, error);
+  if (is_done)
     return result;
   struct bytes places = {0};
+  struct fields fields = {0};
   find_places(translation, &places);
   const size_t count = places.size / sizeof(struct place_in_log);
   if (count > 0)
     result =
         translate_places(translation, (const struct place_in_log *)(const void *)places.data, count, error);
   else
-    result = translate_maps(translation, error);
+    result = translate_maps(translation, &fields, error);
+  fields_free(&fields);
   bytes_free(&places);
   if (result == 0 && translation->foreign->places.size == 0 && !read_budget_spent(translation->budget))
     result = report_no_operations(translation, error);

@@ -75,11 +75,11 @@ static const char *append_value(const struct text_row *row, struct bytes *lines)
 }
 
 const char *row_append(const struct text_row *row, struct bytes *lines) {
-  static const struct text names[COLUMNS] = {TEXT("\"process\":"), TEXT(",\"type\":"),  TEXT(",\"f\":"),
-                                             TEXT(",\"value\":"),  TEXT(",\"error\":"), TEXT(",\"key\":"),
+  static const struct text names[COLUMNS] = {TEXT(",\"process\":"), TEXT(",\"type\":"),  TEXT(",\"f\":"),
+                                             TEXT(",\"value\":"),   TEXT(",\"error\":"), TEXT(",\"key\":"),
                                              TEXT(",\"time\":")};
   const char *problem = NULL;
-  PUT(lines, "{");
+  const size_t start = lines->size;
   for (size_t column = 0; column < COLUMNS; column++) {
     const struct text cell = row->cells[column];
     if (cell.size > 0 && column == COLUMN_VALUE) {
@@ -89,6 +89,15 @@ const char *row_append(const struct text_row *row, struct bytes *lines) {
       append_cell(cell, lines);
     }
   }
+  for (size_t i = 0; i < row->other_count; i++) {
+    PUT(lines, ",");
+    encode_string(lines, row->other_names[i]);
+    PUT(lines, ":");
+    append_cell(row->other_cells[i], lines);
+  }
+  if (lines->size == start)
+    PUT(lines, ",");
+  lines->data[start] = '{';
   PUT(lines, "}");
   return problem;
 }

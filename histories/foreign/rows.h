@@ -15,10 +15,11 @@ enum column {
   COLUMNS
 };
 
-/* The text of each column: EDN, or plain words. An empty cell is omitted; the process cell must not be
- * empty. */
+/* The text of each column: EDN, or plain words. An empty cell is omitted. */
 struct text_row {
   struct text cells[COLUMNS];
+  const struct text *other_names, *other_cells; /* Further columns; these cells are not empty */
+  size_t other_count;
 };
 
 /* Appends the row as a JSON object. Returns an error message if the argument or result of a client's

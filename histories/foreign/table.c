@@ -1,8 +1,8 @@
 /* table.c: reads a table with one operation per row, separated by commas, semicolons or tabs (RFC 4180).
  * Spreadsheets and Python data frames write such files. */
 #include <string.h>
-#include <strings.h>
 
+#include "histories/dialect/fields.h"
 #include "histories/foreign/rows.h"
 #include "histories/foreign/translation.h"
 #include "histories/lines/lines.h"
@@ -12,17 +12,19 @@
 #define LOOK_LINES 20
 #define LOOK_SIZE ((size_t)64 << 10)
 
-struct table_layout {
-  char separator;
-  int columns[COLUMNS]; /* The cell index of each column, or -1 */
-};
-
 struct cells {
   struct bytes bytes; /* The contents of all cells, concatenated */
   size_t ends[MOST_CELLS];
   bool quoted[MOST_CELLS];
   size_t count;
   bool open; /* True if the last cell has an opening quote but no closing one */
+};
+
+struct table_layout {
+  char separator;
+  int columns[COLUMNS];      /* The cell index of each column, or -1 */
+  struct cells head;         /* The names of the columns; empty if there is no header */
+  bool is_other[MOST_CELLS]; /* True for a named cell that is not in `columns` */
 };
 
 static struct text cell_at(const struct cells *cells, int number) {
@@ -76,13 +78,6 @@ static const char *take_row(const char *at, const char *end, char separator, str
   return at;
 }
 
-static bool is_any(struct text cell, const char *const *words, size_t count) {
-  for (size_t i = 0; i < count; i++)
-    if (cell.size == strlen(words[i]) && strncasecmp(cell.data, words[i], cell.size) == 0)
-      return true;
-  return false;
-}
-
 /* Returns a cell, or an empty text if it is an unquoted marker for a missing value. */
 static struct text known_cell_at(const struct cells *cells, int number) {
   const struct text cell = cell_at(cells, number);
@@ -91,22 +86,52 @@ static struct text known_cell_at(const struct cells *cells, int number) {
 
 /* Returns true if the row is a header, or an operation in the fixed column order of history.txt. Sets the
  * layout. */
-static bool is_head(const struct cells *cells, struct table_layout *table, bool *is_operation) {
-  static const char *const names[COLUMNS] = {"process", "type", "f", "value", "error", "key", "time"},
-                           *const types[] = {":invoke", ":ok", ":fail", ":info"};
-  static const char *const client = "client"; /* Another name for the process column */
-  *is_operation = is_any(cell_at(cells, 1), types, ARRAY_SIZE(types)) && cell_at(cells, 0).size > 0;
-  for (int column = 0; column < COLUMNS; column++) {
+static bool is_head(const struct cells *cells, const struct name_map *renames, struct table_layout *table,
+                    bool *is_operation) {
+  static const char *const names[COLUMNS] = {" process client ", " type ", " f ",   " value ",
+                                             " error ",          " key ",  " time "};
+  bool has[FIELD_ROLES] = {false};
+  *is_operation = has_word(" :invoke :ok :fail :info ", cell_at(cells, 1)) && cell_at(cells, 0).size > 0;
+  for (int column = 0; column < COLUMNS; column++)
     table->columns[column] = *is_operation && column < COLUMN_KEY ? column : -1;
-    for (size_t i = 0; i < cells->count && !*is_operation; i++)
-      if (is_any(cell_at(cells, (int)i), &names[column], 1))
-        table->columns[column] = (int)i;
+  for (int i = 0; i < (int)cells->count && !*is_operation; i++) {
+    const struct text name = cell_at(cells, i), renamed = name_map_find(renames, name);
+    if (name.size > 0 && strchr("{[", *name.data))
+      return false;
+    has[renamed.data ? field_role_named(renamed) : field_role_guessed(name)] = true;
+    table->is_other[i] = name.size > 0 && (renamed.data || !has_word(" index ", name));
+    for (int column = 0; column < COLUMNS && !renamed.data; column++) {
+      if (!has_word(names[column], name))
+        continue;
+      table->is_other[i] = false;
+      if (table->columns[column] < 0 || !has_word(" client ", name))
+        table->columns[column] = i;
+    }
   }
-  for (size_t i = 0; i < cells->count && table->columns[COLUMN_PROCESS] < 0; i++)
-    if (is_any(cell_at(cells, (int)i), &client, 1))
-      table->columns[COLUMN_PROCESS] = (int)i;
-  return table->columns[COLUMN_PROCESS] >= 0 && table->columns[COLUMN_TYPE] >= 0 &&
-         table->columns[COLUMN_F] >= 0;
+  return *is_operation || (has[FIELD_PROCESS] && has[FIELD_TYPE] && has[FIELD_F]) ||
+         (has[FIELD_CALL] && has[FIELD_RETURN] && (has[FIELD_F] || has[FIELD_TYPE]));
+}
+
+/* Appends a row as a JSON object. A table cannot omit a cell, so an empty result is null. Returns an error
+ * message or NULL. */
+static const char *append_row(const struct table_layout *table, const struct cells *cells,
+                              struct bytes *lines) {
+  struct text names[MOST_CELLS], others[MOST_CELLS];
+  struct text_row row = {.other_names = names, .other_cells = others};
+  for (int column = 0; column < COLUMNS; column++)
+    row.cells[column] = known_cell_at(cells, table->columns[column]);
+  const int value = table->columns[COLUMN_VALUE];
+  if (value >= 0 && row.cells[COLUMN_VALUE].size == 0 &&
+      (cell_at(cells, value).size > 0 || !has_word(" invoke :invoke ", row.cells[COLUMN_TYPE])))
+    row.cells[COLUMN_VALUE] = text_of("nil");
+  for (int i = 0; i < (int)table->head.count; i++) {
+    if (!table->is_other[i])
+      continue;
+    const struct text cell = known_cell_at(cells, i);
+    names[row.other_count] = cell_at(&table->head, i);
+    others[row.other_count++] = cell.size > 0 ? cell : text_of("nil");
+  }
+  return row_append(&row, lines);
 }
 
 /* Returns the first operation row, or NULL if the text is not a table. Tab-separated rows without a header
@@ -122,8 +147,12 @@ static const char *find_table(const struct translation *translation, struct cell
     for (size_t line = 0; line < LOOK_LINES && at < end; line++) {
       const char *next = take_row(at, end, *separator, cells);
       bool is_operation;
-      if (is_head(cells, table, &is_operation) && (*separator != '\t' || !is_operation || *at == '"'))
+      if (is_head(cells, &translation->dialect->members, table, &is_operation) &&
+          (*separator != '\t' || !is_operation || *at == '"')) {
+        if (!is_operation)
+          take_row(at, end, *separator, &table->head);
         return is_operation ? at : next;
+      }
       at = next;
     }
   }
@@ -132,7 +161,7 @@ static const char *find_table(const struct translation *translation, struct cell
 
 int translate_table(struct translation *translation, bool *is_table, struct error *error) {
   struct cells cells = {0};
-  struct table_layout table;
+  struct table_layout table = {0};
   struct bytes *lines = &translation->foreign->lines;
   const char *at = find_table(translation, &cells, &table);
   size_t fewest = cells.count; /* The smallest number of cells in a row so far */
@@ -140,10 +169,7 @@ int translate_table(struct translation *translation, bool *is_table, struct erro
   *is_table = at != NULL;
   for (const char *next;
        result == 0 && at && at < translation->end && !read_budget_spent(translation->budget); at = next) {
-    struct text_row row;
     next = take_row(at, translation->end, table.separator, &cells);
-    for (int column = 0; column < COLUMNS; column++)
-      row.cells[column] = known_cell_at(&cells, table.columns[column]);
     if (is_fence(at, translation->end))
       break;
     const bool is_torn = next == translation->end && next[-1] != '\n' && (cells.open || cells.count < fewest);
@@ -154,18 +180,13 @@ int translate_table(struct translation *translation, bool *is_table, struct erro
     if (trim(text_make((const char *)cells.bytes.data, cells.bytes.size)).size == 0)
       continue;
     fewest = cells.count < fewest ? cells.count : fewest;
-    const char *problem;
-    if (cells.open)
-      problem = "unterminated quoted cell";
-    else if (row.cells[COLUMN_PROCESS].size == 0)
-      problem = "the row has no process";
-    else
-      problem = row_append(&row, lines);
+    const char *problem = cells.open ? "unterminated quoted cell" : append_row(&table, &cells, lines);
     if (problem)
       result = translation_defect(translation, at, problem, error);
     else
       translation_end_line(translation, at);
   }
   bytes_free(&cells.bytes);
+  bytes_free(&table.head.bytes);
   return result;
 }

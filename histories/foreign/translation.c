@@ -1,11 +1,10 @@
 #include "histories/foreign/translation.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 #include "histories/foreign/rows.h"
 
-static struct text_place place_of(struct translation *translation, const char *at) {
+struct text_place translation_place(struct translation *translation, const char *at) {
   const char *newline;
   while ((newline = memchr(translation->counted, '\n', (size_t)(at - translation->counted))) != NULL) {
     translation->line++;
@@ -16,9 +15,7 @@ static struct text_place place_of(struct translation *translation, const char *a
 }
 
 void translation_end_line(struct translation *translation, const char *at) {
-  const struct text_place place = place_of(translation, at);
-  bytes_append_u8(&translation->foreign->lines, '\n');
-  bytes_append(&translation->foreign->places, &place, sizeof place);
+  foreign_add_line(translation->foreign, text_of(""), translation_place(translation, at));
 }
 
 bool is_fence(const char *line, const char *end) {
@@ -41,21 +38,26 @@ void translation_note_text(struct translation *translation, const char *from, co
   while (from < to && foreign->text_line == 0 && !read_budget_spent(translation->budget)) {
     const char *newline = memchr(from, '\n', (size_t)(to - from)), *end = newline ? newline : to;
     if ((newline || to == translation->end) && !is_ignorable(text_make(from, (size_t)(end - from))))
-      foreign->text_line = place_of(translation, from).line;
+      foreign->text_line = translation_place(translation, from).line;
     from = newline ? newline + 1 : to;
   }
 }
 
 int translation_defect(struct translation *translation, const char *at, const char *problem,
                        struct error *error) {
-  const struct text_place place = place_of(translation, at);
-  return error_set(error, ERR_BAD_INPUT,
-                   "%s:%" PRIu32 ":%" PRIu32 ": %s; see docs/reference/history-formats.md for the formats",
-                   translation->name, place.line, place.column, problem);
+  return foreign_defect(translation->name, translation_place(translation, at), error, "%s", problem);
 }
 
 /* Returns true if no other operation begins after the one at `at`. */
 static bool is_last(const struct translation *translation, const char *at, const char *word) {
+  /* If the operations lack the word, their first member serves instead. */
+  char first[32] = "";
+  if (!memmem(translation->begin, (size_t)(at - translation->begin), word, strlen(word))) {
+    const char *colon = memchr(at + 1, *word == ':' ? ' ' : ':', (size_t)(translation->end - at) - 1);
+    if (colon && colon > at + 1)
+      word = memcpy(first, at + 1,
+                    colon - at < (ptrdiff_t)sizeof first ? (size_t)(colon - at) : sizeof first - 1);
+  }
   const size_t size = strlen(word);
   const char *own = memmem(at, (size_t)(translation->end - at), word, size);
   return !own || !memmem(own + size, (size_t)(translation->end - own) - size, word, size);
@@ -66,7 +68,7 @@ int translation_end_torn(struct translation *translation, const char *at, const 
   struct foreign *foreign = translation->foreign;
   if (foreign->places.size == 0 || (word && !is_last(translation, at, word)))
     return translation_defect(translation, problem_at, problem, error);
-  foreign->torn_line = place_of(translation, at).line;
+  foreign->torn_line = translation_place(translation, at).line;
   return 0;
 }
 

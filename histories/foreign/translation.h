@@ -12,9 +12,10 @@ struct translation {
   uint32_t line;
   struct foreign *foreign;
   struct read_budget *budget; /* May be NULL */
-  bool is_etcd;               /* True if the operations found in a log are etcd's */
+  const struct dialect *dialect;
 };
 
+struct text_place translation_place(struct translation *translation, const char *at);
 /* Ends the current output line, and records `at` as its origin. */
 void translation_end_line(struct translation *translation, const char *at);
 /* Records the first non-blank line between two operations, or between an operation and an end of the file.
@@ -40,5 +41,8 @@ int translate_log(struct translation *translation, struct error *error);
 
 /* Translates a table of operations, such as CSV. Sets `is_table` to false if the text is not a table. */
 int translate_table(struct translation *translation, bool *is_table, struct error *error);
+
+/* Translates a file of fastlin or fptlin. Sets `is_fastlin` to false if the text is not one. */
+int translate_fastlin(struct translation *translation, bool *is_fastlin, struct error *error);
 
 #endif

@@ -67,8 +67,11 @@ search_member(struct jscan *json, struct json_members *members, unsigned member)
     if (member == 0) {
       if (json->strict)
         jscan_fail(json, "unknown key");
+      members->has_unknown = true;
       jscan_skip(json, NULL);
-    } else if (!jscan_null(json)) {
+    } else if (jscan_null(json)) {
+      members->nulls |= member;
+    } else {
       if ((members->present & member) == 0) {
         members->present |= member;
         return member;

@@ -68,6 +68,8 @@ struct json_members {
   size_t count;
   unsigned known;   /* Bits of the members that are valid here */
   unsigned present; /* Bits of the members read so far */
+  unsigned nulls;   /* Bits of the members that were null */
+  bool has_unknown; /* True if a member that is not valid here was skipped */
   /* Index at which to start looking for the next member, because they usually come in order */
   size_t expected;
 };

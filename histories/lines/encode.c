@@ -286,6 +286,16 @@ static void put_json_member(struct bytes *out, const char *name, struct text val
   put(out, value.data, value.size);
 }
 
+/* Returns the argument or the result. Null is explicit where a reader would miss the value. */
+static struct text value_of_call(const struct operation *call, bool completion) {
+  const struct text value = completion ? call->answer->value : call->arguments->value;
+  if (value.data)
+    return value;
+  const struct function_form *form = &function_forms[function_named(call->arguments->function)];
+  const bool is_needed = completion ? form->result != RESULT_OF_WRITE : form->takes_value;
+  return is_needed ? text_of("null") : value;
+}
+
 void encode_call(struct bytes *out, const struct operation *call, bool completion) {
   static const char *const types[] = {
       [OUTCOME_OK] = "\"ok\"", [OUTCOME_FAIL] = "\"fail\"", [OUTCOME_INFO] = "\"info\""};
@@ -301,10 +311,10 @@ void encode_call(struct bytes *out, const struct operation *call, bool completio
   PUT(out, ",\"f\":");
   encode_string(out, call->arguments->function);
   put_json_member(out, ",\"key\":", call->arguments->key);
-  if (completion)
-    put_json_member(out, call->outcome == OUTCOME_OK ? ",\"value\":" : ",\"error\":", call->answer->value);
+  if (completion && call->outcome != OUTCOME_OK)
+    put_json_member(out, ",\"error\":", call->answer->value);
   else
-    put_json_member(out, ",\"value\":", call->arguments->value);
+    put_json_member(out, ",\"value\":", value_of_call(call, completion));
   if (completion && call->node >= 0)
     put_number_member(out, &(bool){false}, "\"node\":", (uint64_t)call->node);
   PUT(out, "}\n");

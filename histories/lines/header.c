@@ -22,6 +22,40 @@ void parser_choose_model(struct parser *parser, struct text model) {
   parser->subject = text_equal(model, text_of("fs")) ? SUBJECT_FILE_SYSTEM : SUBJECT_CALLS;
 }
 
+static int take_returns(struct parser *parser, struct jscan *json) {
+  struct jscan_string function;
+  struct text meaning;
+  struct error problem;
+  jscan_begin_object(json);
+  while (jscan_next_member(json, &function) && jscan_skip(json, &meaning))
+    if (conventions_set_returns(&parser->history->conventions, function.raw, without_quotes(meaning),
+                                &problem) != 0) {
+      parser_defect(parser, "in \"returns\": %s", problem.message);
+      return ERR_BAD_INPUT;
+    }
+  return 0;
+}
+
+/* Reads the conventions of the header that the read options have not set. */
+static int take_conventions(struct parser *parser) {
+  struct conventions *conventions = &parser->history->conventions;
+  struct jscan json = jscan_make(parser->history->header.data, parser->history->header.size);
+  struct jscan_string key;
+  int of_run = 0, of_part = 0; /* The members that `assay run` writes to a run's history and to its parts */
+  jscan_begin_object(&json);
+  while (jscan_next_member(&json, &key)) {
+    of_run += has_word(" test nodes seed ", key.raw);
+    of_part += has_word(" shard clients seed ", key.raw);
+    if (!jscan_string_is(&key, "returns") || jscan_peek(&json) != '{')
+      jscan_skip(&json,
+                 jscan_string_is(&key, "empty") && !conventions->empty.data ? &conventions->empty : NULL);
+    else if (take_returns(parser, &json) != 0)
+      return ERR_BAD_INPUT;
+  }
+  conventions->is_of_run |= of_run == 3 || of_part == 3;
+  return 0;
+}
+
 int parser_take_header(struct parser *parser, const struct line_text *text) {
   struct jscan *json = &parser->decoder.json;
   struct jscan_string key, model = {0}, keys = {0};
@@ -59,7 +93,7 @@ int parser_take_header(struct parser *parser, const struct line_text *text) {
     keys_parse(word, &parser->history->keys, NULL);
   }
   parser->history->header = history_copy_text(parser->history, text->data, text->size);
-  return 1;
+  return take_conventions(parser) ?: 1;
 }
 
 void parser_open(struct parser *parser, const char *name, const char *model, struct error *error) {
@@ -73,6 +107,9 @@ struct history *parser_close(struct parser *parser) {
   hash_table_free(&parser->processes.states, sizeof(struct process_state));
   id_set_free(&parser->op_ids);
   bytes_free(&parser->leftovers);
+  bytes_free(&parser->renamed);
+  fields_free(&parser->fields);
+  census_free(&parser->census);
   bytes_free(&parser->decoder.scratch);
   bytes_free(&parser->decoder.string);
   numbered_texts_trim(&history->arena->texts);

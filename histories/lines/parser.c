@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "histories/arena.h"
+#include "histories/canonical.h"
 #include "histories/foreign/recorders.h"
 #include "histories/lines/parser.h"
 #include "histories/lines/quick.h"
@@ -144,7 +145,7 @@ static bool read_process(struct parser *parser, struct parsed_line *line) {
   if (jscan_peek(json) == '"') {
     if (!jscan_take_string(json, &word))
       return false;
-    line->nemesis = jscan_string_is(&word, "nemesis");
+    line->nemesis = is_nemesis(word.raw) || jscan_string_is(&word, "nemesis");
   } else if (!jscan_signed(json, &line->process)) {
     json->problem = NULL;
     json->at = at;
@@ -339,7 +340,10 @@ static void lower_name(struct parser *parser, struct parsed_line *line) {
  * none. */
 static bool find_operation(struct parser *parser, struct parsed_line *line, char value) {
   char room[32];
-  if (line->is_uppercase && (line->present & LINE_F))
+  if ((line->present & LINE_F) &&
+      (line->is_uppercase ||
+       (parser->dialect.folds_case && parser->subject != SUBJECT_FILE_SYSTEM &&
+        isupper((unsigned char)*line->f.raw.data) && function_named(line->f.raw) != FUNCTION_OTHER)))
     lower_name(parser, line);
   if (!(line->present & LINE_F)) {
     line->state = process_find(&parser->processes, line->process);
@@ -350,8 +354,8 @@ static bool find_operation(struct parser *parser, struct parsed_line *line, char
   int kind = operation_kind_of(jscan_resolve(&line->f, room, sizeof room));
   if (parser->subject == SUBJECT_UNDECIDED) {
     /* The arguments of a file-system operation are always an object. */
-    const bool call =
-        (line->present & LINE_KEY) || kind < 0 || (parser->places && value != 0 && value != '{');
+    const bool may_be_call = has_word(" delete exists set ", line->f.raw) || (parser->places && value != 0);
+    const bool call = (line->present & LINE_KEY) || kind < 0 || (may_be_call && value != '{');
     parser->subject = call ? SUBJECT_CALLS : SUBJECT_FILE_SYSTEM;
     if (parser->subject == SUBJECT_CALLS)
       parser->history->model = (struct text){0};
@@ -392,10 +396,17 @@ static bool missing_member(struct parser *parser, const struct parsed_line *line
                          "\"%s\" is missing; also, this is a transaction of several reads and "
                          "writes, which no model supports: Elle and elle-cli check them",
                          name);
-  return parser_defect(parser,
-                       "\"%s\" is missing; every line except the header needs %s\"process\", "
-                       "\"type\" and \"f\"",
-                       name, is_strict(parser, line) ? "\"time\", " : "");
+  struct bytes flags = {0};
+  parser_suggest_members(parser, &flags);
+  if (flags.size == 0)
+    bytes_append_format(&flags, " --member NAME=%s", name);
+  parser_defect(parser,
+                "\"%s\" is missing; every line except the header needs %s\"process\", "
+                "\"type\" and \"f\"; for other names, pass%s",
+                name, parser->subject == SUBJECT_FILE_SYSTEM && !parser->places ? "\"time\", " : "",
+                (const char *)flags.data);
+  bytes_free(&flags);
+  return false;
 }
 
 /* Checks that lines are sorted by time, with invocations before completions at equal times, and by index. */
@@ -438,7 +449,7 @@ static bool check_order(struct parser *parser, struct parsed_line *line) {
 }
 
 static bool finish_nemesis(struct parser *parser, struct parsed_line *line) {
-  if (line->type != TYPE_INVOKE && line->type != TYPE_INFO)
+  if (line->type != TYPE_INVOKE && line->type != TYPE_INFO && is_strict(parser, line))
     return parser_defect(parser, "a nemesis line must have the type invoke (before it acts) or info (after)");
   struct nemesis_event *event = history_next_nemesis(parser->history);
   event->time_ns = line->time_ns;
@@ -518,6 +529,14 @@ static bool finish_completion(struct parser *parser, struct parsed_line *line) {
     return parser_defect(parser,
                          "the completion has op id %" PRIu64 ", but its invocation has op id %" PRIu64,
                          line->op_id, operation->op_id);
+  const struct text key = operation->arguments->key;
+  if (line->state->kind == OPERATION_CALL && line->type == TYPE_OK && !spells_zero(line->key) &&
+      !text_equal(line->key, key) && !canonical_equal(line->key, key))
+    return parser_defect(
+        parser,
+        "the completion has the key %s, but its invocation has %s; the invocation must name the key, "
+        "or pass --member key=" NAME_IGNORED,
+        excerpt_of(line->key).text, key.data ? excerpt_of(key).text : "none");
   if (line->type != TYPE_OK && line->state->kind == OPERATION_CALL) {
     parser->answer.code = line->type == TYPE_FAIL ? ANSWER_REFUSED : ANSWER_OTHER;
   } else if (line->type != TYPE_OK) {
@@ -562,7 +581,10 @@ static bool finish_line(struct parser *parser, struct parsed_line *line) {
   const bool known = (line->present & required) == required;
   if (known && !line->nemesis && !read_deferred(parser, line))
     return false;
-  if (line->odd && is_strict(parser, line)) {
+  /* Many recorders call the function "op". */
+  const bool has_other_names =
+      line->odd && !known && parser->subject == SUBJECT_UNDECIDED && *line->odd_at == '"';
+  if (line->odd && is_strict(parser, line) && !has_other_names) {
     json->at = line->odd_at;
     json->member = line->odd_member;
     return jscan_fail(json, line->odd);
@@ -629,6 +651,36 @@ static bool take_sanitised(struct parser *parser, const struct line_text *text) 
   return taken;
 }
 
+static bool is_line_member(const struct jscan_string *key) {
+  char room[64];
+  const struct text name = jscan_resolve(key, room, sizeof room);
+  for (size_t i = 0; i < ARRAY_SIZE(line_members); i++)
+    if (text_equal(name, text_make(line_members[i].quoted + 1, line_members[i].size - (size_t)3)))
+      return true;
+  return false;
+}
+
+static void take_census(struct parser *parser, const struct line_text *text, const struct parsed_line *line,
+                        const struct json_members *members) {
+  struct history *history = parser->history;
+  assert(line->state);
+  const struct census_line counted = {.operation = &history->operations[line->state->operation],
+                                      .is_invocation = line->type == TYPE_INVOKE,
+                                      .has_value = ((line->present | members->nulls) & LINE_VALUE) != 0,
+                                      .number = parser_file_line(parser)};
+  census_add_line(&parser->census, history, &counted);
+  const bool has_stray_error = line->type == TYPE_OK && (line->present & LINE_ERROR);
+  if (!members->has_unknown && !has_stray_error)
+    return;
+  struct jscan json = jscan_make(text->data, text->size);
+  struct jscan_string key;
+  struct text value;
+  jscan_begin_object(&json);
+  while (jscan_next_member(&json, &key) && jscan_skip(&json, &value))
+    if (!is_line_member(&key) || (has_stray_error && jscan_string_is(&key, "error") && !spells_zero(value)))
+      census_add_member(&parser->census, history, &counted, key.raw, value);
+}
+
 bool parser_take(struct parser *parser, const struct line_text *text) {
   struct jscan *json = &parser->decoder.json;
   struct parsed_line line;
@@ -651,9 +703,11 @@ bool parser_take(struct parser *parser, const struct line_text *text) {
   }
   if (!json->problem)
     json->member = (struct text){0};
-  if (jscan_end(json) && finish_line(parser, &line))
-    return true;
-  return take_sanitised(parser, text) || parser_defect_of_json(parser);
+  if (!jscan_end(json) || !finish_line(parser, &line))
+    return take_sanitised(parser, text) || parser_defect_of_json(parser);
+  if (parser->subject == SUBJECT_CALLS && !line.nemesis)
+    take_census(parser, text, &line, &members);
+  return true;
 }
 
 /* ---- Whole files ---- */
@@ -667,10 +721,7 @@ static bool is_torn_line(const struct parser *parser, const struct line_text *te
     return true;
   if (!jscan_begin_object(&json) || !jscan_next_member(&json, &key))
     return false;
-  for (size_t i = 0; i < ARRAY_SIZE(line_members); i++)
-    if (text_equal(key.raw, text_make(line_members[i].quoted + 1, line_members[i].size - (size_t)3)))
-      return true;
-  return jscan_string_is(&key, "history");
+  return is_line_member(&key) || jscan_string_is(&key, "history");
 }
 
 int parser_next(struct parser *parser, struct line_source *source) {
@@ -696,5 +747,5 @@ int parser_next(struct parser *parser, struct line_source *source) {
     if (header != 0)
       return header;
   }
-  return parser_take(parser, &line) || parser_leave_text(parser, &line) ? 1 : ERR_BAD_INPUT;
+  return parser_take_or_skip(parser, line) ? 1 : ERR_BAD_INPUT;
 }

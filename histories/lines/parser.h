@@ -6,6 +6,7 @@
 #ifndef ASSAY_HISTORIES_LINES_PARSER_H
 #define ASSAY_HISTORIES_LINES_PARSER_H
 
+#include "histories/dialect/census.h"
 #include "histories/foreign/foreign.h"
 #include "histories/lines/decode.h"
 #include "histories/lines/lines.h"
@@ -28,10 +29,16 @@ struct parser {
   const struct text_place
       *places; /* For a translated file, the original position of each line; otherwise NULL */
   uint64_t line_number;
-  uint64_t text_line; /* The first line that was skipped as not an operation, or 0 */
-  bool torn;          /* True if the last line was incomplete and was dropped */
-  bool is_timeless;   /* True once a line had no time; from then on only the order of the lines counts */
-  bool is_sanitised;  /* True while parsing a repaired copy of a malformed line (recorders.h) */
+  struct dialect dialect;
+  struct census census;
+  struct fields fields;                 /* Scratch space for the members of a line */
+  struct bytes renamed;                 /* The current line with our names */
+  uint64_t skipped_count, skipped_line; /* The number of lines that are not operations, and the first one */
+  struct error skipped_error;           /* Why one of them is not an operation */
+  bool has_skipped_invocation;
+  bool torn;         /* True if the last line was incomplete and was dropped */
+  bool is_timeless;  /* True once a line had no time; from then on only the order of the lines counts */
+  bool is_sanitised; /* True while parsing a repaired copy of a malformed line (recorders.h) */
   struct decoder decoder;
   struct history *history;
   struct arguments arguments; /* Arguments of the current line, if it is an invocation */
@@ -61,12 +68,18 @@ void parser_choose_model(struct parser *parser, struct text model);
 bool parser_defect(struct parser *parser, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Like parser_defect(), for the error that the JSON scanner found. */
 bool parser_defect_of_json(struct parser *parser);
-/* Skips an unparsable line if it is other output that a tool printed between operations. Returns false,
- * keeping the error, if it may be a damaged operation. */
-bool parser_leave_text(struct parser *parser, const struct line_text *line);
-/* Checks the times after the last line. Fails if they show that the lines are out of order, and sets
- * `warning` if they may be. */
-int parser_check_times(struct parser *parser, struct error *warning);
+/* Like parser_take(), but applies the dialect's names, and skips other output that a tool printed between
+ * operations. Fails for a line that may be a damaged operation. */
+bool parser_take_or_skip(struct parser *parser, struct line_text line);
+/* Checks the times after the last line. Fails if they show that the lines are out of order, and adds
+ * a warning if they may be. */
+int parser_check_times(struct parser *parser);
+/* Reports the skipped lines and unused members after the last line. Fails if all lines were skipped. */
+int parser_conclude(struct parser *parser);
+/* Returns the number of the current line in the original file. */
+uint64_t parser_file_line(const struct parser *parser);
+/* Appends " --member p=process" for each member of the current line that seems to stand for a missing one. */
+void parser_suggest_members(struct parser *parser, struct bytes *flags);
 /* Frees the parser and returns the history, which the caller owns. */
 struct history *parser_close(struct parser *parser);
 

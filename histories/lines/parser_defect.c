@@ -42,21 +42,11 @@ bool parser_is_ours(const struct history *history) {
   return history->header.data || text_equal(history->model, text_of("fs"));
 }
 
-static bool has_word(const struct line_text *line, const char *word) {
-  return memmem(line->data, line->size, word, strlen(word)) != NULL;
+uint64_t parser_file_line(const struct parser *parser) {
+  return parser->places ? parser->places[parser->line_number - 1].line : parser->line_number;
 }
 
-bool parser_leave_text(struct parser *parser, const struct line_text *line) {
-  if (parser->places || parser->subject != SUBJECT_CALLS || parser_is_ours(parser->history) ||
-      has_word(line, "\"process\"") || has_word(line, "\"type\"") || has_word(line, "\"f\""))
-    return false;
-  *parser->error = (struct error){0};
-  if (parser->text_line == 0)
-    parser->text_line = parser->line_number;
-  return true;
-}
-
-int parser_check_times(struct parser *parser, struct error *warning) {
+int parser_check_times(struct parser *parser) {
   struct fall fall;
   const enum times_verdict verdict = times_check(&parser->times, &fall);
   if (verdict == TIMES_FIT)
@@ -70,9 +60,9 @@ int parser_check_times(struct parser *parser, struct error *warning) {
                   fall.to, fall.from);
     return ERR_BAD_INPUT;
   }
-  error_set(
-      warning, ERR_CORRUPT,
-      "%s:%" PRIu64 ": time %.15g comes after time %.15g; the order of the lines is assumed to be right",
-      parser->name, parser->places ? parser->places[fall.line - 1].line : fall.line, fall.to, fall.from);
+  warnings_add(&parser->history->warnings,
+               "%s:%" PRIu64
+               ": time %.15g comes after time %.15g; the order of the lines is assumed to be right",
+               parser->name, parser_file_line(parser), fall.to, fall.from);
   return 0;
 }

@@ -193,7 +193,7 @@ static const struct {
      "op id 5 was already used by an earlier operation"},
     {AT(1, 1, "\"op\":5," DO("delete", "{\"path\":\"/a\"}")) AT(2, 1, "\"op\":6," OK("delete", "{}")),
      "the completion has op id 6, but its invocation has op id 5"},
-    {"{\"time\":1,\"process\":\"nemesis\",\"type\":\"ok\",\"f\":\"heal\"}\n",
+    {"{\"history\":1,\"model\":\"fs\"}\n{\"time\":1,\"process\":\"nemesis\",\"type\":\"ok\",\"f\":\"heal\"}\n",
      "a nemesis line must have the type invoke"},
 };
 

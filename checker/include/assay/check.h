@@ -15,10 +15,10 @@
  *     assay_result_free(&result);
  *     assay_history_free(history);
  *
- * The built-in models are "fs" (a file system), "register", "cas-register", "key-value", "set", "queue",
- * "unordered-queue", "at-least-once-queue", "stack", "lock" and "mutex". You can also define your own. Values
- * are JSON texts. docs/reference/history-formats.md describes the operations of each model and the supported
- * file formats.
+ * The built-in models are "fs" (a file system), "register", "cas-register", "versioned-register",
+ * "key-value", "set", "queue", "unordered-queue", "at-least-once-queue", "stack", "lock" and "mutex". You can
+ * also define your own. Values are JSON texts. docs/reference/history-formats.md describes the operations of
+ * each model and the supported file formats.
  *
  * A test suite can record into a file with assay_history_record(), from any number of threads, and get the
  * verdict from assay_close().
@@ -71,7 +71,8 @@ void assay_invoke(struct assay_history *history, int64_t process, const char *ke
                   const char *value);
 
 /* Records that the open operation of client `process` completes. `value` is the result, or the error if the
- * operation failed, as JSON or NULL. */
+ * operation failed, as JSON or NULL. The built-in models also check the result of a write if it is true,
+ * false or a previous value (docs/reference/other-recorders.md); pass NULL to prevent that. */
 void assay_complete(struct assay_history *history, int64_t process, enum assay_outcome outcome,
                     const char *value);
 

@@ -5,6 +5,8 @@ static bool result_is(const struct object_calls *part, const struct call *call, 
 }
 
 static enum set_act act_of(const struct object_calls *part, const struct call *call) {
+  if (call_report(call) == REPORT_UNCHANGED)
+    return call->function == SET_ADD ? ACT_FIND : ACT_MISS;
   if (call->function == SET_ADD || call->function == SET_REMOVE)
     return call->function == SET_ADD ? ACT_ADD : ACT_REMOVE;
   if (call->outcome != OUTCOME_OK)
@@ -41,7 +43,8 @@ static void number_elements(struct region *memory, struct set_calls *set) {
     const enum set_act act = set->acts[i] = act_of(part, &part->calls[i]);
     set->starts[i + 1] =
         set->starts[i] + (act == ACT_READ ? part->calls[i].output.count : act != ACT_NOTHING);
-    if (act == ACT_MISS && !result_is(part, &part->calls[i], "false"))
+    if (act == ACT_MISS && part->calls[i].function == SET_CONTAINS &&
+        !result_is(part, &part->calls[i], "false"))
       mark_impossible(set, i);
   }
   set->named = region_take(memory, set->starts[part->count] * sizeof *set->named);

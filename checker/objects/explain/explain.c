@@ -345,7 +345,7 @@ static void append_result(struct reason *reason, uint32_t at) {
   } else if (reason->model->contents == CONTENTS_LIST && call->effect == EFFECT_ANY &&
              call->output.atom == ATOM_NULL) {
     reason_append(reason, " returned nothing");
-  } else if (call->effect == EFFECT_NONE ||
+  } else if (call->effect == EFFECT_NONE || call_report(call) != REPORT_NONE ||
              (call->output.atom != ATOM_NULL && call->output.atom != call->input.atom)) {
     reason_append(reason, " returned ");
     reason_value(reason, call->output.atom);

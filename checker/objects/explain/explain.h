@@ -78,8 +78,7 @@ void reason_text(struct reason *reason, struct text text);
 void reason_append_failed_write(struct reason *reason, uint32_t reader, uint32_t atom);
 /* Returns when and where the call ran. */
 struct access_span reason_span(const struct reason *reason, uint32_t call);
-/* reason_knows() returns true if the model has the function, and reason_is() if the call invokes it. */
-bool reason_knows(const struct reason *reason, const char *function);
+/* Returns true if the call invokes the function. */
 bool reason_is(const struct reason *reason, uint32_t call, const char *function);
 
 /* Returns the process whose hold on the lock a call affects. For a `lapse` call this is the process in its

@@ -55,6 +55,11 @@ static bool observe(const struct reason *reason, uint32_t at, struct observation
   } else {
     return false;
   }
+  if (call_report(call) == REPORT_PREVIOUS || call_report(call) == REPORT_UNCHANGED) {
+    observation->seen = call->report == REPORT_PREVIOUS ? value_of(reason, call->output.atom) : ATOM_NULL;
+    if (observation->written == observation->seen)
+      observation->written = NOT_ANY;
+  }
   return true;
 }
 
@@ -104,8 +109,25 @@ static void forget_impossible(const struct reason *reason, struct observation *o
   free(known);
 }
 
+/* Returns true if a key has a write with a condition, together with appends or with an empty string as an
+ * argument. The short reasons cover neither. */
+static bool has_inexact_swap(const struct reason *reason) {
+  const struct object_calls *part = reason->part;
+  bool swaps = false, is_inexact = false;
+  for (uint32_t i = 0; i < part->count && reason->model == &key_value_model; i++) {
+    const struct value input = part->calls[i].input;
+    swaps |= reason_is(reason, i, "cas") || call_report(&part->calls[i]) != REPORT_NONE;
+    is_inexact |= reason_is(reason, i, "append") || value_of(reason, input.atom) != input.atom;
+    for (uint32_t item = input.first; item < input.first + input.count; item++)
+      is_inexact |= value_of(reason, part->atoms->items[item]) != part->atoms->items[item];
+  }
+  return swaps && is_inexact;
+}
+
 bool explain_value(struct reason *reason) {
   const struct object_calls *part = reason->part;
+  if (has_inexact_swap(reason))
+    return false;
   struct observation *observations = xmalloc((part->count + (size_t)1) * sizeof *observations);
   const struct cell cell = {observations, part->count, part->atoms->table.count, ATOM_NULL};
   bool known = true;

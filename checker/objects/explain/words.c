@@ -58,13 +58,6 @@ struct access_span reason_span(const struct reason *reason, uint32_t at) {
   return (struct access_span){call->invoke, call->complete, node};
 }
 
-bool reason_knows(const struct reason *reason, const char *function) {
-  const struct function *known = reason->model->functions;
-  while (known->name && strcmp(known->name, function) != 0)
-    known++;
-  return known->name != NULL;
-}
-
 /* ---- Operations ---- */
 
 static void add(struct reason *reason, uint32_t operation, enum reason_role role) {

@@ -1,4 +1,4 @@
-/* key_value.c: a store of one string per key, with get, put, append, delete and exists. Each key is a
+/* key_value.c: a store of one string per key, with get, put, append, delete, exists and cas. Each key is a
  * separate object. A missing key reads as null or "", and an append treats it as "".
  *
  * A string that is not a prefix of any read result can never become one by appending. So the values of a key
@@ -9,24 +9,31 @@
 #include <stdlib.h>
 
 #include "checker/objects/explain/explain.h"
+#include "checker/objects/models/stored_value.h"
 #include "checker/objects/registers/accesses.h"
 #include "checker/objects/registers/pieces.h"
 
-enum { GET, PUT, APPEND, DELETE, EXISTS };
+enum { GET, PUT, APPEND, DELETE, EXISTS, CAS };
 
-static const struct function functions[] = {{"get", EFFECT_NONE},     {"put", EFFECT_OVERWRITE},
-                                            {"append", EFFECT_BLIND}, {"delete", EFFECT_OVERWRITE},
-                                            {"exists", EFFECT_NONE},  {0}};
+static const struct function functions[] = {{"get", EFFECT_NONE},
+                                            {"put", EFFECT_OVERWRITE},
+                                            {"append", EFFECT_BLIND},
+                                            {"delete", EFFECT_OVERWRITE},
+                                            {"exists", EFFECT_NONE},
+                                            {"cas", EFFECT_ANY},
+                                            {0}};
 
 enum { VALUE_ABSENT = VALUE_OTHER + 1, VALUE_EMPTY, VALUE_NEVER, FIRST_TEXT_VALUE };
 
 static const char *find_fault(const struct call *call) {
   if ((call->function == PUT || call->function == APPEND) && call->input.atom == ATOM_NULL)
     return "\"value\" is missing: a put or append needs a value to write";
+  if (call->function == CAS && call->input.count != 2)
+    return "the \"value\" of a cas must be a list of two: [expected, new]";
   return NULL;
 }
 
-/* A sorted array of strings, each numbered with the index of its call. */
+/* A sorted array of strings, each numbered with its index in `numbers`. */
 struct key_texts {
   struct piece *all;
   uint32_t count;
@@ -39,25 +46,49 @@ struct key_reading {
   struct key_texts whole;  /* The strings that were put or read */
   struct key_texts pieces; /* The distinct appended strings; the index is the piece number */
   uint32_t longest_piece;
-  uint32_t *numbers; /* For each call: the value that it puts or reads, or the piece that it appends */
-  uint32_t *values;  /* For each prefix length of the current string: its value, or VALUE_OTHER */
+  /* For each call, the value that it puts or the piece that it appends; then, for each call, the value that
+   * it observes */
+  uint32_t *numbers;
+  uint32_t *values; /* For each prefix length of the current string: its value, or VALUE_OTHER */
   uint32_t value_capacity;
   bool can_be_empty; /* True if the key can exist with an empty string */
 };
 
 /* ---- Strings ---- */
 
+/* Returns the atom that a call observes or expects, or ATOM_NULL. */
+static uint32_t observed_by(const struct object_calls *part, const struct call *call) {
+  if (call->function == CAS)
+    return part->atoms->items[call->input.first];
+  return call->function == GET || call_report(call) == REPORT_PREVIOUS ? call->output.atom : ATOM_NULL;
+}
+
+/* Returns the atom that a call puts or appends, or ATOM_NULL. */
+static uint32_t written_by(const struct object_calls *part, const struct call *call) {
+  if (call->function == CAS)
+    return part->atoms->items[call->input.first + 1];
+  return call->function == PUT || call->function == APPEND ? call->input.atom : ATOM_NULL;
+}
+
+static bool is_empty_string(const struct object_calls *part, uint32_t atom) {
+  return atom != ATOM_NULL && atoms_text(part->atoms, atom).size == 0;
+}
+
+static void gather_text(struct key_reading *reading, struct key_texts *texts, uint32_t atom,
+                        uint32_t number) {
+  reading->numbers[number] = VALUE_ABSENT;
+  if (atom != ATOM_NULL)
+    texts->all[texts->count++] = (struct piece){atoms_text(reading->part->atoms, atom), number};
+}
+
 static void gather_texts(struct key_reading *reading) {
   const struct object_calls *part = reading->part;
   for (uint32_t i = 0; i < part->count; i++) {
     const struct call *call = &part->calls[i];
-    const uint32_t atom = call->function == GET ? call->output.atom : call->input.atom;
-    if (call->function > APPEND || atom == ATOM_NULL)
-      continue;
-    struct key_texts *texts = call->function == APPEND ? &reading->pieces : &reading->whole;
-    const struct text text = atoms_text(part->atoms, atom);
-    texts->all[texts->count++] = (struct piece){text, i};
-    reading->can_be_empty |= call->function != GET && text.size == 0;
+    gather_text(reading, call->function == APPEND ? &reading->pieces : &reading->whole,
+                written_by(part, call), i);
+    gather_text(reading, &reading->whole, observed_by(part, call), part->count + i);
+    reading->can_be_empty |= is_empty_string(part, written_by(part, call));
   }
   pieces_sort(reading->whole.all, reading->whole.count);
   pieces_sort(reading->pieces.all, reading->pieces.count);
@@ -142,7 +173,7 @@ static void extend_by_nothing(struct key_reading *reading) {
 static struct access answer_of(const struct key_reading *reading, uint32_t at) {
   const struct call *call = &reading->part->calls[at];
   const struct text answer = reading->part->atoms->table.texts[call->output.atom];
-  uint32_t value = call->output.atom == ATOM_NULL ? VALUE_ABSENT : reading->numbers[at];
+  uint32_t value = reading->numbers[reading->part->count + at];
   /* An `exists` that reports neither true nor false constrains nothing. */
   if (call->function == EXISTS && call->output.atom == ATOM_NULL)
     return (struct access){.kind = ACCESS_REFUSAL, .from = VALUE_NEVER};
@@ -157,16 +188,34 @@ static struct access answer_of(const struct key_reading *reading, uint32_t at) {
 }
 
 static struct access access_of(const struct key_reading *reading, uint32_t at) {
-  switch (reading->part->calls[at].function) {
-  case PUT:
-    return (struct access){.kind = ACCESS_WRITE, .to = reading->numbers[at]};
-  case APPEND:
-    return (struct access){.kind = ACCESS_APPEND, .from = reading->numbers[at]};
-  case DELETE:
-    return (struct access){.kind = ACCESS_WRITE, .to = VALUE_ABSENT};
-  default:
+  const struct call *call = &reading->part->calls[at];
+  const uint32_t written = reading->numbers[at], observed = reading->numbers[reading->part->count + at];
+  if (call->function == GET || call->function == EXISTS)
     return answer_of(reading, at);
+  if (call->function == APPEND)
+    return (struct access){.kind = ACCESS_APPEND, .from = written};
+  if (call->outcome == OUTCOME_FAIL)
+    return (struct access){.kind = ACCESS_REFUSAL, .from = observed};
+  if (call->function != CAS && call_report(call) == REPORT_NONE)
+    return (struct access){.kind = ACCESS_WRITE, .to = written};
+  assert(observed != VALUE_EMPTY || !reading->can_be_empty);
+  return access_of_swap(observed == VALUE_EMPTY ? VALUE_ABSENT : observed, written);
+}
+
+/* An access with a condition can only replace one known value by another. The search on accesses also assumes
+ * that an append satisfies every refusal, which holds for `exists` but not for a failed cas. */
+static bool needs_apply(const struct object_calls *part) {
+  bool writes_empty = false, replaces_empty = false, appends = false, refuses = false;
+  for (uint32_t i = 0; i < part->count; i++) {
+    const struct call *call = &part->calls[i];
+    if (call_report(call) == REPORT_CHANGED || (call->function == APPEND && call_report(call) != REPORT_NONE))
+      return true;
+    appends |= call->function == APPEND;
+    refuses |= call->outcome == OUTCOME_FAIL;
+    writes_empty |= is_empty_string(part, written_by(part, call));
+    replaces_empty |= call->function != GET && is_empty_string(part, observed_by(part, call));
   }
+  return (writes_empty && replaces_empty) || (appends && refuses);
 }
 
 static enum order_end find_order(const struct object_calls *part, struct order_budget *budget,
@@ -175,9 +224,9 @@ static enum order_end find_order(const struct object_calls *part, struct order_b
   struct key_reading reading = {
       .part = part,
       .accesses = accesses_make(part, VALUE_ABSENT, FIRST_TEXT_VALUE),
-      .whole.all = region_take(&memory, part->count * sizeof(struct piece)),
+      .whole.all = region_take(&memory, part->count * sizeof(struct piece[2])),
       .pieces.all = region_take(&memory, part->count * sizeof(struct piece)),
-      .numbers = region_take(&memory, part->count * sizeof(uint32_t)),
+      .numbers = region_take(&memory, part->count * sizeof(uint32_t[2])),
   };
   gather_texts(&reading);
   number_pieces(&reading);
@@ -191,18 +240,22 @@ static enum order_end find_order(const struct object_calls *part, struct order_b
 }
 
 static void find_seen(const struct object_calls *part, const struct call *call, struct bytes *atoms) {
-  (void)part;
-  if (call->function == GET && call->outcome == OUTCOME_OK)
-    bytes_append(atoms, &call->output.atom, sizeof call->output.atom);
+  const uint32_t atom = observed_by(part, call);
+  if (call->outcome == OUTCOME_OK && atom != ATOM_NULL)
+    bytes_append(atoms, &atom, sizeof atom);
 }
 
 const struct object_model key_value_model = {
     .name = "key-value",
     .functions = functions,
+    .refusal = "\"mismatch\"",
     .contents = CONTENTS_TEXT,
     .filling = PUT,
     .find_seen = find_seen,
     .find_fault = find_fault,
     .find_order = find_order,
+    .needs_apply = needs_apply,
+    .compared = sizeof(struct stored_value),
+    .apply = stored_value_apply,
     .explain = explain_value,
 };

@@ -1,12 +1,18 @@
-/* register.c: the register and cas-register models: one value with read, write and compare-and-set. */
+/* register.c: the register and cas-register models: one value with read, write, delete and compare-and-set.
+ */
 #include "checker/objects/explain/explain.h"
+#include "checker/objects/models/stored_value.h"
 #include "checker/objects/registers/accesses.h"
 
-enum { READ, WRITE, CAS };
+enum { READ, WRITE, DELETE, CAS };
 
-static const struct function functions[] = {
-    {"read", EFFECT_NONE}, {"write", EFFECT_OVERWRITE}, {"cas", EFFECT_ANY}, {0}};
-static const struct function plain_functions[] = {{"read", EFFECT_NONE}, {"write", EFFECT_OVERWRITE}, {0}};
+static const struct function functions[] = {{"read", EFFECT_NONE},
+                                            {"write", EFFECT_OVERWRITE},
+                                            {"delete", EFFECT_OVERWRITE},
+                                            {"cas", EFFECT_ANY},
+                                            {0}};
+static const struct function plain_functions[] = {
+    {"read", EFFECT_NONE}, {"write", EFFECT_OVERWRITE}, {"delete", EFFECT_OVERWRITE}, {0}};
 
 static const char *find_fault(const struct call *call) {
   if (call->function == CAS && call->input.count != 2)
@@ -14,7 +20,7 @@ static const char *find_fault(const struct call *call) {
   return NULL;
 }
 
-enum { VALUE_NEVER = VALUE_OTHER + 1, VALUE_NULL };
+enum { VALUE_NULL = VALUE_OTHER + 1 };
 
 static uint32_t value_of(struct accesses *accesses, struct key_table *values, uint32_t atom) {
   uint32_t *value = key_table_place(values, atom);
@@ -30,13 +36,16 @@ static struct access access_of(struct accesses *accesses, struct key_table *valu
     const uint32_t expected = value_of(accesses, values, pair[0]);
     if (call->outcome == OUTCOME_FAIL)
       return (struct access){.kind = ACCESS_REFUSAL, .from = expected};
-    const uint32_t new = value_of(accesses, values, pair[1]);
-    return (struct access){.kind = new == expected ? ACCESS_READ : ACCESS_CAS, .from = expected, .to = new};
+    return access_of_swap(expected, value_of(accesses, values, pair[1]));
   }
-  if (call->outcome == OUTCOME_FAIL) /* A failed read or write constrains nothing. */
-    return (struct access){.kind = ACCESS_REFUSAL, .from = VALUE_NEVER};
-  if (call->function == WRITE)
-    return (struct access){.kind = ACCESS_WRITE, .to = value_of(accesses, values, call->input.atom)};
+  assert(call->outcome != OUTCOME_FAIL);
+  if (call->function != READ) {
+    const uint32_t new = value_of(accesses, values, call->function == WRITE ? call->input.atom : ATOM_NULL);
+    if (call_report(call) == REPORT_NONE)
+      return (struct access){.kind = ACCESS_WRITE, .to = new};
+    return access_of_swap(
+        call->report == REPORT_PREVIOUS ? value_of(accesses, values, call->output.atom) : new, new);
+  }
   const uint32_t value = value_of(accesses, values, call->output.atom);
   return (struct access){.kind = ACCESS_READ, .from = value, .to = value};
 }
@@ -52,8 +61,15 @@ static enum order_end find_order(const struct object_calls *part, struct order_b
   return accesses_order(&accesses, part, budget, order);
 }
 
+static bool needs_apply(const struct object_calls *part) {
+  for (uint32_t i = 0; i < part->count; i++)
+    if (call_report(&part->calls[i]) == REPORT_CHANGED)
+      return true;
+  return false;
+}
+
 static void find_seen(const struct object_calls *part, const struct call *call, struct bytes *atoms) {
-  if (call->function == READ && call->outcome == OUTCOME_OK)
+  if ((call->function == READ && call->outcome == OUTCOME_OK) || call_report(call) == REPORT_PREVIOUS)
     bytes_append(atoms, &call->output.atom, sizeof call->output.atom);
   if (call->function == CAS && call->outcome == OUTCOME_OK)
     bytes_append(atoms, part->atoms->items + call->input.first, sizeof(uint32_t));
@@ -67,6 +83,9 @@ const struct object_model register_model = {
     .find_fault = find_fault,
     .find_seen = find_seen,
     .find_order = find_order,
+    .needs_apply = needs_apply,
+    .compared = sizeof(struct stored_value),
+    .apply = stored_value_apply,
     .explain = explain_value,
 };
 
@@ -79,5 +98,8 @@ const struct object_model cas_register_model = {
     .find_fault = find_fault,
     .find_seen = find_seen,
     .find_order = find_order,
+    .needs_apply = needs_apply,
+    .compared = sizeof(struct stored_value),
+    .apply = stored_value_apply,
     .explain = explain_value,
 };

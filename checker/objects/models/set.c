@@ -5,6 +5,8 @@
 
 #include <stdlib.h>
 
+#include "checker/objects/order.h"
+
 enum { ADD = SET_ADD, REMOVE = SET_REMOVE, CONTAINS = SET_CONTAINS, READ = SET_READ };
 
 static const struct function functions[] = {
@@ -44,7 +46,8 @@ static void find_watched(struct object_calls *part) {
     const struct call *call = &part->calls[i];
     for (uint32_t j = 0; call->function == READ && j < call->output.count; j++)
       *key_table_place(&seen, part->atoms->items[call->output.first + j]) = 0;
-    if (call->function == REMOVE || (call->function == CONTAINS && is_true(part->atoms, call->output.atom)))
+    if (call->function == REMOVE || call_report(call) != REPORT_NONE ||
+        (call->function == CONTAINS && is_true(part->atoms, call->output.atom)))
       *key_table_place(&seen, call->input.atom) = 0;
   }
   for (uint32_t i = 0; i < part->count; i++)
@@ -88,6 +91,36 @@ static void toggle(struct object_state *state, struct set_content *members, cons
   *present = !*present;
 }
 
+static bool fits_report(const struct call *call, bool present) {
+  const bool changes = present != (call->function == ADD);
+  return call_report(call) == REPORT_NONE || changes == (call->report == REPORT_CHANGED);
+}
+
+/* decide_set() does not require that an add or remove which reports a change makes one. Its refutations hold
+ * anyway, and its order is used if it happens to fit. */
+static bool decide(struct object_calls *part, struct order_budget *budget, struct order *order) {
+  if (!decide_set(part, budget, order))
+    return false;
+  bool has_report = false, fits = true;
+  for (uint32_t i = 0; i < part->count && order->calls; i++)
+    has_report |= call_report(&part->calls[i]) != REPORT_NONE;
+  struct key_table present = {0};
+  for (uint32_t i = 0; has_report && fits && i < part->given + order->count; i++) {
+    const struct call *call = &part->calls[i < part->given ? i : order->calls[i - part->given]];
+    if (call->function != ADD && call->function != REMOVE)
+      continue;
+    uint32_t *flag = key_table_place(&present, call->input.atom);
+    fits = fits_report(call, *flag == true);
+    *flag = call->function == ADD;
+  }
+  key_table_free(&present);
+  if (!fits) {
+    free(order->calls);
+    *order = (struct order){.stuck = NO_CALL};
+  }
+  return fits;
+}
+
 static bool apply(struct object_state *state, const struct call *call) {
   struct set_content *members = state->memory;
   const bool present = members->present[call->slot];
@@ -100,6 +133,8 @@ static bool apply(struct object_state *state, const struct call *call) {
     return call->outcome != OUTCOME_OK ||
            text_equal(state->atoms->table.texts[call->output.atom], text_of(present ? "true" : "false"));
   default:
+    if (!fits_report(call, present))
+      return false;
     if (present != (call->function == ADD))
       toggle(state, members, call);
     return true;
@@ -122,7 +157,7 @@ const struct object_model set_model = {
     .find_fault = find_fault,
     .prepare = prepare,
     .compared = sizeof(struct set_content),
-    .decide = decide_set,
+    .decide = decide,
     .is_of_use = is_of_use,
     .apply = apply,
     .explain = explain_set,

@@ -52,6 +52,11 @@ struct accesses {
   uint32_t initial;                  /* The initial value */
 };
 
+/* Returns the access that finds `from` and leaves `to`. */
+static inline struct access access_of_swap(uint32_t from, uint32_t to) {
+  return (struct access){.kind = from == to ? ACCESS_READ : ACCESS_CAS, .from = from, .to = to};
+}
+
 static inline bool access_is_definite(const struct access *access) {
   return access->complete != NO_EVENT;
 }

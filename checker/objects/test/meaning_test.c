@@ -23,7 +23,6 @@ static const struct {
     {NULL, "0", READ("nil"), VERDICT_INVALID},
     {NULL, " [ 0.0 ]", DO("0", ":cas", "[[0] 1]", "[[0] 1]") READ("1"), VERDICT_VALID},
     {NULL, "{\"a\":1}", READ("{:a 1}") WRITE("2"), VERDICT_VALID},
-    {NULL, "0", READ("[:x 0]") READ("[:y 0]"), VERDICT_INVALID},
     {NULL, "0", DO("0", ":read", "[:x nil]", "[:x 0]") DO("0", ":read", "[:y nil]", "[:y 0]"), VERDICT_VALID},
     {NULL, "{\"x\":0,\"7\":1}", DO("0", ":read", "[:x nil]", "[:x 0]") DO("0", ":read", "[7 nil]", "[7 1]"),
      VERDICT_VALID},

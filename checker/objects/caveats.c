@@ -1,0 +1,109 @@
+#include "checker/objects/caveats.h"
+
+#include <inttypes.h>
+
+/* A recorder that never writes the model's error probably has another word for it, or none. */
+static void add_failures(const struct history *history, const struct object_model *model,
+                         struct warnings *warnings) {
+  const struct operation *first = NULL;
+  size_t count = 0;
+  for (const struct operation *at = history->operations; at < history->operations + history->count; at++) {
+    if (at->outcome != OUTCOME_FAIL || !model_can_refuse(model, function_named(at->arguments->function)))
+      continue;
+    if (text_equal(at->answer->value, text_of(model->refusal)))
+      return;
+    if (history->conventions.is_of_run && at->answer->value.data)
+      continue;
+    first = first ? first : at;
+    count++;
+  }
+  if (first)
+    warnings_add(warnings,
+                 "index %" PRIu64
+                 ": a failed %s is checked only if its \"error\" is %s, so %zu %s not checked",
+                 first->invoke_index, first->arguments->function.data, model->refusal, count,
+                 count == 1 ? "failure was" : "failures were");
+}
+
+static void add_results(const struct history *history, const struct objects *objects,
+                        struct warnings *warnings) {
+  for (enum known_function function = 0; function < FUNCTION_OTHER; function++) {
+    const struct write_results *results = &objects->results[function];
+    const char *name = function_forms[function].name.data;
+    if (results->is_guessed && (results->meaning == RETURNS_IGNORED || results->ineffective > 0))
+      warnings_add(warnings,
+                   "index %" PRIu64
+                   ": %s returned %s, which was taken for %s and not checked; --returns %s=%s confirms that",
+                   history->operations[results->example].invoke_index, name,
+                   excerpt_of(history->operations[results->example].answer->value).text,
+                   results->ineffective > 0 ? "a failure" : "a status code", name,
+                   returns_names[results->meaning]);
+  }
+}
+
+/* Knossos copies the result of a read into its invocation, so such an argument is no evidence. */
+static void add_arguments(const struct history *history, const struct objects *objects,
+                          struct warnings *warnings) {
+  for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
+    const struct function_form *form = &function_forms[objects_function(objects, call)];
+    if (form->takes_value || call->outcome != OUTCOME_OK ||
+        spells_zero(objects_json(objects, call->input.atom)) ||
+        (form->result != RESULT_OF_WRITE && call->input.atom == call->output.atom))
+      continue;
+    const struct operation *operation = &history->operations[call->operation];
+    if (!text_equal(operation->arguments->function, form->name))
+      continue;
+    warnings_add(warnings, "index %" PRIu64 ": %s takes no argument, so %s was not used%s",
+                 operation->invoke_index, form->name.data,
+                 excerpt_of(objects_json(objects, call->input.atom)).text,
+                 objects_key_count(objects) == 0 ? "; if it is a key, pass --keys in-values" : "");
+    return;
+  }
+}
+
+/* An empty cell of a table is null, so a column that lacks all results is noticed only here. */
+static void add_null_results(const struct objects *objects, struct warnings *warnings) {
+  bool reads = false;
+  for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
+    if (call->outcome != OUTCOME_OK ||
+        function_forms[objects_function(objects, call)].result == RESULT_OF_WRITE)
+      continue;
+    if (call->output.atom != ATOM_NULL)
+      return;
+    reads = true;
+  }
+  if (reads)
+    warnings_add(warnings, "every read returned null, so no value was compared");
+}
+
+static void add_for_store(const struct history *history, const struct objects *objects,
+                          struct warnings *warnings) {
+  bool was_put[2] = {false}, was_read[2] = {false}; /* Indexed by whether the value is a string */
+  for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
+    const enum known_function function = objects_function(objects, call);
+    const struct text result = objects_json(objects, call->output.atom);
+    if (function == FUNCTION_PUT || function == FUNCTION_APPEND)
+      was_put[function == FUNCTION_APPEND || *objects_json(objects, call->input.atom).data == '"'] = true;
+    else if (function == FUNCTION_GET && !spells_zero(result))
+      was_read[*result.data == '"'] = true;
+  }
+  if (!history->conventions.is_of_run && was_put[0] != was_put[1] && was_read[was_put[0]])
+    warnings_add(warnings,
+                 "the model key-value compares values as text, so 1 and \"1\" were taken to be equal");
+  if (objects->call_count > 0 && objects_key_count(objects) == 0 && history->keys != KEYS_NONE)
+    warnings_add(warnings,
+                 "no operation has a \"key\", so all were checked on one key; --keys none confirms that");
+}
+
+void caveats_add(const struct history *history, const struct objects *objects, struct warnings *warnings) {
+  if (!objects->model->functions || history->count == 0)
+    return;
+  add_failures(history, objects->model, warnings);
+  add_results(history, objects, warnings);
+  if (history->format == FORMAT_LOG || history->format == FORMAT_RECORDS)
+    add_null_results(objects, warnings);
+  if (history->keys != KEYS_NONE)
+    add_arguments(history, objects, warnings);
+  if (objects->model == &key_value_model)
+    add_for_store(history, objects, warnings);
+}

@@ -1,0 +1,10 @@
+/* caveats.h: warns of recorded evidence that a check did not use. */
+#ifndef ASSAY_CHECKER_OBJECTS_CAVEATS_H
+#define ASSAY_CHECKER_OBJECTS_CAVEATS_H
+
+#include "checker/objects/objects.h"
+
+/* Adds a warning for each reason why the check of `objects` may have missed a violation in `history`. */
+void caveats_add(const struct history *history, const struct objects *objects, struct warnings *warnings);
+
+#endif

@@ -1,0 +1,192 @@
+#include "checker/objects/choose.h"
+
+#include <inttypes.h>
+
+#include "checker/checker.h"
+#include "checker/objects/recognise.h"
+
+const struct object_model *const object_models[] = {&register_model,
+                                                    &cas_register_model,
+                                                    &versioned_register_model,
+                                                    &key_value_model,
+                                                    &set_model,
+                                                    &queue_model,
+                                                    &unordered_queue_model,
+                                                    &at_least_once_queue_model,
+                                                    &stack_model,
+                                                    &lock_model,
+                                                    &mutex_model,
+                                                    NULL};
+
+/* The names that other tools use for some models. */
+static const struct {
+  const char *name;
+  const struct object_model *model;
+} model_aliases[] = {{"fifo-queue", &queue_model}, {"set-full", &set_model}};
+
+const char check_model_names[] =
+    "fs, register, cas-register, versioned-register, key-value, set (or set-full), queue (or fifo-queue), "
+    "unordered-queue, at-least-once-queue, stack, lock, mutex";
+
+int model_function(const struct object_model *model, struct text name) {
+  for (int i = 0; model->functions[i].name; i++)
+    if (text_equal(name, text_of(model->functions[i].name)))
+      return i;
+  return -1;
+}
+
+static bool suggests_model(const struct object_model *model, struct text name) {
+  const int function = model_function(model, name);
+  return function >= 0 && !(model->drain_is_odd && function == (int)model->drain);
+}
+
+static void append_names(struct bytes *out, const struct function *functions) {
+  for (; functions->name; functions++)
+    bytes_append_format(out, "%s%s", functions[0].name, functions[1].name ? ", " : "");
+}
+
+int reject_function(const struct object_model *model, const struct operation *operation,
+                    struct error *error) {
+  struct bytes known = {0};
+  append_names(&known, model->functions);
+  bytes_append_u8(&known, 0);
+  const int result = error_set(
+      error, ERR_BAD_INPUT,
+      "index %" PRIu64
+      ": the model %s has no function \"%.40s\"; its functions are %s; --function NAME=F reads a name as one of them",
+      operation->invoke_index, model->name, operation->arguments->function.data, (const char *)known.data);
+  bytes_free(&known);
+  return result;
+}
+
+static bool is_known(struct text function) {
+  for (const struct object_model *const *model = object_models; *model; model++)
+    if (model_function(*model, function) >= 0)
+      return true;
+  return false;
+}
+
+/* Appends the distinct function names of the operations 0 to `count`, inclusive, as in: "enqueue", "dequeue"
+ * and "push". */
+static void append_function_names(struct bytes *out, const struct history *history, size_t count) {
+  for (size_t i = 0; i <= count; i++) {
+    const struct text function = history->operations[i].arguments->function;
+    size_t first = 0;
+    while (!text_equal(history->operations[first].arguments->function, function))
+      first++;
+    const char *separator = i == count ? " and " : ", ";
+    if (first == i)
+      bytes_append_format(out, "%s\"%s\"", i == 0 ? "" : separator, function.data);
+  }
+}
+
+/* Returns the flags that give all functions of the history the model's names. They are empty if a function
+ * has no synonym in the model. */
+static struct bytes renames_for(const struct object_model *model, const struct history *history) {
+  struct bytes flags = {0};
+  struct text_table seen = {0};
+  for (size_t i = 0; i < history->count; i++) {
+    const struct text name = history->operations[i].arguments->function;
+    const uint32_t count = seen.count;
+    if (text_table_add(&seen, name) < count || model_function(model, name) >= 0)
+      continue;
+    const struct function *function = model->functions;
+    while (function->name &&
+           !has_word(function_forms[function_named(text_of(function->name))].synonyms, name))
+      function++;
+    if (!function->name) {
+      bytes_free(&flags);
+      break;
+    }
+    bytes_append_format(&flags, " --function %s=%s", name.data, function->name);
+  }
+  text_table_free(&seen);
+  return flags;
+}
+
+/* Suggests the shortest renaming that fits a model, or else lists the models. */
+static void append_remedy(struct bytes *out, const struct history *history) {
+  struct bytes best = {0};
+  const char *name = NULL;
+  for (const struct object_model *const *model = object_models; *model; model++) {
+    struct bytes flags = renames_for(*model, history);
+    if (flags.size > 0 && (!name || flags.size < best.size)) {
+      bytes_free(&best);
+      best = flags;
+      name = (*model)->name;
+    } else {
+      bytes_free(&flags);
+    }
+  }
+  if (name) {
+    bytes_append_format(out, "; for the model %s, pass%s", name, (const char *)best.data);
+    bytes_free(&best);
+    return;
+  }
+  bytes_append_format(out, "; the models are ");
+  for (const struct object_model *const *model = object_models; *model; model++) {
+    if (has_word(" versioned-register unordered-queue at-least-once-queue mutex ", text_of((*model)->name)))
+      continue;
+    bytes_append_format(out, "%s%s (", model == object_models ? "" : ", ", (*model)->name);
+    append_names(out, (*model)->functions);
+    bytes_append_format(out, ")");
+  }
+  bytes_append_format(out, " and their variants; --function NAME=F renames a function, and NAME=" NAME_IGNORED
+                           " drops it");
+}
+
+/* Reports that no model has all functions of the operations 0 to `count`, inclusive. */
+static int no_model(const struct history *history, size_t count, struct error *error) {
+  const struct operation *operation = &history->operations[count];
+  struct bytes what = {0};
+  for (size_t i = 0; i < history->count && what.size == 0; i++)
+    if (!is_known(history->operations[i].arguments->function)) {
+      operation = &history->operations[i];
+      bytes_append_format(&what, "no model has the function \"%.40s\"", operation->arguments->function.data);
+    }
+  if (what.size == 0) {
+    bytes_append_format(&what, "no model has all of ");
+    append_function_names(&what, history, count);
+  }
+  append_remedy(&what, history);
+  bytes_append_u8(&what, 0);
+  const int result = error_set(error, ERR_BAD_INPUT, "index %" PRIu64 ": %s", operation->invoke_index,
+                               (const char *)what.data);
+  bytes_free(&what);
+  return result;
+}
+
+static const struct object_model *named_model(struct text name) {
+  for (size_t i = 0; i < ARRAY_SIZE(model_aliases); i++)
+    if (text_equal(name, text_of(model_aliases[i].name)))
+      return model_aliases[i].model;
+  for (const struct object_model *const *model = object_models; *model; model++)
+    if (text_equal(name, text_of((*model)->name)))
+      return *model;
+  return NULL;
+}
+
+int choose_model(const struct history *history, const struct object_model **model, struct error *error) {
+  if (history->model.data) {
+    *model = named_model(history->model);
+    const int result = *model ? 0 : reject_unsupported_model(history->model, error);
+    return *model || result != 0
+               ? result
+               : error_set(error, ERR_BAD_INPUT, "unknown model \"%.40s\"; the models are %s",
+                           history->model.data, check_model_names);
+  }
+  const int result = reject_unsupported_workload(history, error);
+  if (result != 0)
+    return result;
+  size_t furthest = 0;
+  for (const struct object_model *const *known = object_models; *known; known++) {
+    size_t i = 0;
+    while (i < history->count && suggests_model(*known, history->operations[i].arguments->function))
+      i++;
+    *model = *known;
+    if (i == history->count)
+      return 0;
+    furthest = i > furthest ? i : furthest;
+  }
+  return no_model(history, furthest, error);
+}

@@ -1,0 +1,280 @@
+#include "checker/objects/doubts.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "checker/objects/results.h"
+
+struct doubted {
+  const struct history *history;
+  const struct objects *objects;
+};
+
+static struct history *copy_of(const struct history *history) {
+  bool *keep = memset(xmalloc(history->count + 1), true, history->count);
+  struct history *copy = history_subset(history, keep, NULL);
+  free(keep);
+  return copy;
+}
+
+static uint64_t index_of(const struct doubted *doubted, const struct call *call) {
+  return doubted->history->operations[call->operation].invoke_index;
+}
+
+/* ---- Keys ---- */
+
+static void doubt_member(const struct history *history, const struct key_candidate *candidate,
+                         struct doubt *doubt) {
+  doubt->other = copy_of(history);
+  doubt->is_better = candidate->is_likely;
+  for (size_t i = 0; i < history->count; i++)
+    if (candidate->keys[i].data)
+      history_change_arguments(doubt->other, i)->key =
+          history_text(doubt->other, candidate->keys[i].data, candidate->keys[i].size);
+  const char *word = shell_word(candidate->name);
+  error_set(&doubt->refusal, ERR_BAD_INPUT,
+            "the verdict depends on whether the member \"%s\" is a key; pass --member %s=key if it is, or "
+            "--member %s=" NAME_IGNORED,
+            candidate->name, word, word);
+}
+
+static bool is_own_process(const struct objects *objects, const struct call *call) {
+  char process[24];
+  snprintf(process, sizeof process, "%" PRId64, call->process);
+  return text_equal(objects_json(objects, call->input.atom), text_of(process));
+}
+
+/* All arguments are pairs, and every other call names a key in its argument or result. */
+static bool doubt_keys_in_values(const struct doubted *doubted, struct doubt *doubt) {
+  const struct objects *objects = doubted->objects;
+  const struct call *example = NULL;
+  const bool is_lock = objects->model == &lock_model || objects->model == &mutex_model;
+  if (doubted->history->keys != KEYS_GUESSED || objects->form.keys_in_values || objects->form.versioned ||
+      objects_key_count(objects) > 0 || doubted->history->conventions.is_of_library)
+    return false;
+  for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
+    const enum known_function function = objects_function(objects, call);
+    if (function_forms[function].takes_value) {
+      if (call->input.count != 2 && (function != FUNCTION_CAS || call->input.count != 3))
+        return false;
+    } else if (call->input.atom != ATOM_NULL) {
+      if (!doubt->is_better && !(is_lock && is_own_process(objects, call))) {
+        example = call;
+        doubt->is_better = true;
+      }
+    } else if (call->outcome != OUTCOME_INFO) {
+      if (call->output.count != 2)
+        return false;
+      example = example ? example : call;
+    }
+  }
+  if (!example)
+    return false;
+  doubt->other = copy_of(doubted->history);
+  doubt->other->keys = KEYS_IN_VALUES;
+  error_set(&doubt->refusal, ERR_BAD_INPUT,
+            "index %" PRIu64
+            ": the verdict depends on whether %s names a key; choose with --keys in-values or --keys none",
+            index_of(doubted, example),
+            excerpt_of(objects_json(objects, example->input.atom ?: example->output.atom)).text);
+  return true;
+}
+
+/* ---- Results ---- */
+
+bool doubts_may_mean_empty(const struct objects *objects, const struct call *call) {
+  const struct text result = objects_json(objects, call->output.atom);
+  return function_forms[objects_function(objects, call)].result == RESULT_VALUE &&
+         call->output.atom != ATOM_NULL &&
+         (spells_absence(result) || has_word(" -1 0 false \"\" [] {} ", result));
+}
+
+static uint32_t written_by(const struct objects *objects, const struct call *call) {
+  const enum known_function function = objects_function(objects, call);
+  if (function == FUNCTION_CAS)
+    return objects->atoms.items[call->input.first + 1];
+  return function_forms[function].takes_value && function != FUNCTION_CONTAINS ? call->input.atom : ATOM_NULL;
+}
+
+/* A result such as "empty" or -1 was never written. A number is taken for a value if nothing removes values
+ * or other results are null, and 0 also if the model was named. */
+static bool doubt_empty(const struct doubted *doubted, struct doubt *doubt) {
+  const struct objects *objects = doubted->objects;
+  const struct call *end = objects->calls + objects->call_count, *example = NULL;
+  if (doubted->history->conventions.empty.data || doubted->history->conventions.is_of_library)
+    return false;
+  bool *is_written = xcalloc(objects->atoms.table.count, sizeof *is_written), removes = false,
+       has_null = false;
+  for (const struct call *call = objects->calls; call < end; call++) {
+    is_written[written_by(objects, call)] = true;
+    has_null |= function_forms[objects_function(objects, call)].result == RESULT_VALUE &&
+                call->outcome != OUTCOME_INFO && call->output.atom == ATOM_NULL;
+    removes =
+        removes || has_word(" dequeue pop delete ", function_forms[objects_function(objects, call)].name);
+  }
+  for (const struct call *call = objects->calls; call < end && !example; call++) {
+    const struct text result = objects_json(objects, call->output.atom);
+    const bool is_value =
+        !removes || has_null || (text_equal(result, text_of("0")) && doubted->history->model.data);
+    if (!is_written[call->output.atom] && doubts_may_mean_empty(objects, call) &&
+        (!is_value || spells_absence(result)))
+      example = call;
+  }
+  free(is_written);
+  if (!example)
+    return false;
+  const struct text marker = objects_json(objects, example->output.atom);
+  doubt->other = copy_of(doubted->history);
+  doubt->other->conventions.empty = history_text(doubt->other, marker.data, marker.size);
+  doubt->is_better = spells_absence(marker) || text_equal(marker, text_of("-1"));
+  const bool is_word = spells_absence(marker) && !has_word(" \"null\" ", marker);
+  error_set(&doubt->refusal, ERR_BAD_INPUT,
+            "index %" PRIu64
+            ": the verdict depends on whether the result %s means that there was no value; pass "
+            "--empty %s if it does, or --empty null",
+            index_of(doubted, example), excerpt_of(marker).text,
+            shell_word(excerpt_of(is_word ? without_quotes(marker) : marker).text));
+  return true;
+}
+
+/* True and false may say only whether an add or remove succeeded. */
+static bool doubt_changed(const struct doubted *doubted, struct doubt *doubt) {
+  struct bytes changed = {0}, success = {0};
+  for (enum known_function function = 0; function < FUNCTION_OTHER; function++) {
+    const struct write_results *results = &doubted->objects->results[function];
+    if (!results->is_guessed || results->meaning != RETURNS_CHANGED)
+      continue;
+    doubt->other = doubt->other ? doubt->other : copy_of(doubted->history);
+    doubt->other->conventions.returns[function] = RETURNS_SUCCESS;
+    bytes_append_format(&changed, "%s%s=changed", changed.size ? "," : "",
+                        function_forms[function].name.data);
+    bytes_append_format(&success, "%s%s=success", success.size ? "," : "",
+                        function_forms[function].name.data);
+  }
+  if (doubt->other && doubted->history->conventions.is_of_library)
+    error_set(
+        &doubt->refusal, ERR_BAD_INPUT,
+        "the history is invalid if true and false say whether an operation changed anything; record NULL if they do not");
+  else if (doubt->other)
+    error_set(
+        &doubt->refusal, ERR_BAD_INPUT,
+        "the history is invalid if true and false say whether an operation changed anything; pass --returns %s "
+        "if they do, or --returns %s if they say only whether it succeeded",
+        (const char *)changed.data, (const char *)success.data);
+  doubt->is_better = true;
+  bytes_free(&changed);
+  bytes_free(&success);
+  return doubt->other != NULL;
+}
+
+/* A result that is not the previous value may be anything, even an error. */
+static bool doubt_previous(const struct doubted *doubted, struct doubt *doubt) {
+  for (enum known_function function = 0; function < FUNCTION_OTHER; function++) {
+    const struct write_results *results = &doubted->objects->results[function];
+    if (results->is_guessed && results->meaning == RETURNS_PREVIOUS)
+      return results_refuse(doubted->history, doubted->objects, function,
+                            ", and the history is invalid if such results are previous values",
+                            &doubt->refusal) != 0;
+  }
+  return false;
+}
+
+static bool doubt_unknown_write(const struct doubted *doubted, struct doubt *doubt) {
+  const struct operation *write = doubted->objects->unknown_write;
+  if (write)
+    error_set(&doubt->refusal, ERR_BAD_INPUT,
+              "index %" PRIu64
+              ": the history is invalid without this %s, whose outcome and value are both unknown; "
+              "record the value in the invocation",
+              write->invoke_index, write->arguments->function.data);
+  return write != NULL;
+}
+
+/* ---- A guessed model ---- */
+
+/* After a timeout, a client of Jepsen releases its lock under a new process number. */
+static bool doubt_holders(const struct doubted *doubted, struct doubt *doubt) {
+  const struct objects *objects = doubted->objects;
+  if (doubted->history->model.data || objects->model != &lock_model)
+    return false;
+  for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
+    if (call->outcome != OUTCOME_INFO)
+      continue;
+    doubt->other = copy_of(doubted->history);
+    doubt->other->model = text_of(mutex_model.name);
+    doubt->is_better = true;
+    error_set(&doubt->refusal, ERR_BAD_INPUT,
+              "index %" PRIu64
+              ": after this unknown outcome, a client may have continued as another process; pass "
+              "--model mutex if any process may release the lock, or --model lock",
+              index_of(doubted, call));
+    return true;
+  }
+  return false;
+}
+
+enum shape { SHAPE_NONE = 0, SHAPE_SCALAR = 1, SHAPE_LIST = 2, SHAPE_OBJECT = 4 };
+
+static enum shape shape_of(const struct objects *objects, uint32_t atom) {
+  const char first = *objects_json(objects, atom).data;
+  if (atom == ATOM_NULL)
+    return SHAPE_NONE;
+  if (first == '[')
+    return SHAPE_LIST;
+  return first == '{' ? SHAPE_OBJECT : SHAPE_SCALAR;
+}
+
+/* No read returns the kind of value that is written, as when numbers are written and lists are read. */
+static bool doubt_shapes(const struct doubted *doubted, struct doubt *doubt) {
+  const struct objects *objects = doubted->objects;
+  const struct call *read = NULL;
+  unsigned written_shapes = 0, read_shapes = 0;
+  uint32_t written = ATOM_NULL;
+  if (doubted->history->model.data || objects->form.versioned)
+    return false;
+  for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
+    written = written ?: written_by(objects, call);
+    written_shapes |= shape_of(objects, written_by(objects, call));
+    uint32_t seen = call->output.atom;
+    if (objects->model == &set_model)
+      seen = call->output.count > 0 ? objects->atoms.items[call->output.first] : ATOM_NULL;
+    if (function_forms[objects_function(objects, call)].result != RESULT_VALUE || seen == ATOM_NULL)
+      continue;
+    read = read ? read : call;
+    read_shapes |= shape_of(objects, seen);
+  }
+  if (!read || written_shapes == 0 || (written_shapes & read_shapes) != 0)
+    return false;
+  error_set(
+      &doubt->refusal, ERR_BAD_INPUT,
+      "index %" PRIu64 ": the functions suggest the model %s, but values such as %s are written, and all "
+      "results are of another kind, such as %s; no model supports that, unless --model %s is right after all",
+      index_of(doubted, read), objects->model->name, excerpt_of(objects_json(objects, written)).text,
+      excerpt_of(objects_json(objects, read->output.atom)).text, objects->model->name);
+  return true;
+}
+
+bool doubts_next(struct doubts *doubts, const struct history *history, const struct objects *objects,
+                 enum verdict verdict, struct doubt *doubt) {
+  static bool (*const of_invalid[])(const struct doubted *doubted, struct doubt *doubt) = {
+      doubt_keys_in_values, doubt_empty,    doubt_shapes,       doubt_changed,
+      doubt_holders,        doubt_previous, doubt_unknown_write};
+  const struct doubted doubted = {history, objects};
+  *doubt = (struct doubt){0};
+  if (history->conventions.is_of_run || !objects->model->functions)
+    return false;
+  while (doubts->candidate && !objects->form.keys_in_values) {
+    const struct key_candidate *candidate = doubts->candidate;
+    doubts->candidate = candidate->next;
+    if (verdict == VERDICT_INVALID || (verdict == VERDICT_VALID && candidate->is_likely)) {
+      doubt_member(history, candidate, doubt);
+      return true;
+    }
+  }
+  while (verdict == VERDICT_INVALID && doubts->kind < ARRAY_SIZE(of_invalid)) {
+    *doubt = (struct doubt){0};
+    if (of_invalid[doubts->kind++](&doubted, doubt))
+      return true;
+  }
+  return false;
+}

@@ -1,0 +1,207 @@
+#include "checker/objects/results.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+/* The results of the successful calls of one function. */
+struct result_tally {
+  size_t all, zeros, ones;
+  /* The following count only results that are more than an acknowledgement. */
+  size_t trues, falses, others;
+  size_t without_argument; /* Of the others */
+};
+
+static bool is_write_result(const struct objects *objects, const struct call *call) {
+  return call->outcome == OUTCOME_OK && function_forms[objects_function(objects, call)].returns != 0;
+}
+
+/* Returns true if the result only repeats the request or confirms it. */
+static bool is_plain(const struct objects *objects, const struct call *call, uint32_t key) {
+  const uint32_t result = call->output.atom;
+  if (result == ATOM_NULL || result == call->input.atom)
+    return true;
+  const enum known_function function = objects_function(objects, call);
+  if (function == FUNCTION_CAS && call->input.count == 2 &&
+      result == objects->atoms.items[call->input.first + 1])
+    return !spells_flag(objects_json(objects, result));
+  return (result == key && !function_forms[function].takes_value) ||
+         spells_acknowledgement(objects_json(objects, result));
+}
+
+static void count_results(struct objects *objects, const struct call_list *list,
+                          struct result_tally *tallies) {
+  for (size_t i = 0; i < list->count; i++) {
+    const struct call *call = &list->calls[i];
+    if (!is_write_result(objects, call))
+      continue;
+    const enum known_function function = objects_function(objects, call);
+    const struct text result = objects_json(objects, call->output.atom);
+    struct result_tally *tally = &tallies[function];
+    tally->all++;
+    tally->zeros += text_equal(result, text_of("0"));
+    tally->ones += text_equal(result, text_of("1"));
+    if (is_plain(objects, call, list->keys[i]))
+      continue;
+    if (tally->falses + tally->others == 0)
+      objects->results[function].example = call->operation;
+    if (spells_flag(result)) {
+      ++*(*result.data == 't' ? &tally->trues : &tally->falses);
+    } else {
+      tally->others++;
+      tally->without_argument += call->input.atom == ATOM_NULL;
+    }
+  }
+}
+
+/* Returns RETURNS_GUESSED if no meaning is likely enough. */
+static enum returns guess_meaning(enum known_function function, const struct result_tally *tally) {
+  const bool may_change = function_may_return(function, RETURNS_CHANGED),
+             may_return_previous = function_may_return(function, RETURNS_PREVIOUS),
+             is_conditional =
+                 function == FUNCTION_CAS || function == FUNCTION_ACQUIRE || function == FUNCTION_RELEASE;
+  if (tally->without_argument > 0 && function_may_return(function, RETURNS_WRITTEN))
+    return RETURNS_WRITTEN;
+  if (tally->others == 0 && may_change)
+    return RETURNS_CHANGED;
+  /* A write or put that returns false may have failed, or may have replaced a value. */
+  if (tally->others == 0)
+    return tally->falses == 0 || is_conditional || !may_return_previous ? RETURNS_SUCCESS : RETURNS_GUESSED;
+  if (!may_change && !is_conditional && (tally->zeros == tally->all || tally->ones == tally->all))
+    return RETURNS_IGNORED; /* A constant status code */
+  return may_return_previous ? RETURNS_PREVIOUS : RETURNS_GUESSED;
+}
+
+/* Returns true if the function returned something that is neither a flag nor a value of the history. */
+static bool returns_receipt(const struct objects *objects, const struct call_list *list,
+                            enum known_function function) {
+  bool *is_value = xcalloc(objects->atoms.table.count, sizeof *is_value), found = false;
+  for (size_t i = 0; i < list->count && function_may_return(function, RETURNS_PREVIOUS); i++) {
+    const struct value input = list->calls[i].input;
+    is_value[input.atom] = true;
+    for (uint32_t item = 0; item < input.count; item++)
+      is_value[objects->atoms.items[input.first + item]] = true;
+  }
+  for (size_t i = 0; i < list->count; i++) {
+    const struct call *call = &list->calls[i];
+    found |= objects_function(objects, call) == function && !is_plain(objects, call, list->keys[i]) &&
+             !is_value[call->output.atom] && !spells_flag(objects_json(objects, call->output.atom));
+  }
+  free(is_value);
+  return found;
+}
+
+int results_refuse(const struct history *history, const struct objects *objects, enum known_function function,
+                   const char *why, struct error *error) {
+  const struct operation *example = &history->operations[objects->results[function].example];
+  const struct write_results *results = &objects->results[function];
+  const char *name = function_forms[function].name.data;
+  struct bytes choices = {0};
+  if (history->conventions.is_of_library)
+    return error_set(error, ERR_BAD_INPUT,
+                     "index %" PRIu64 ": %s returned %s%s; record NULL if the result is not to be checked",
+                     example->invoke_index, name, excerpt_of(example->answer->value).text, why);
+  returns_append_choices(&choices, function);
+  error_set(error, ERR_BAD_INPUT,
+            "index %" PRIu64
+            ": %s returned %s%s; say what it returns, as with --returns %s=%s (the choices are %s)",
+            example->invoke_index, name, excerpt_of(example->answer->value).text, why, name,
+            returns_names[results->is_guessed && results->meaning ? results->meaning : RETURNS_IGNORED],
+            (const char *)choices.data);
+  bytes_free(&choices);
+  return ERR_BAD_INPUT;
+}
+
+static int choose_meanings(const struct history *history, struct objects *objects,
+                           const struct call_list *list, struct error *error) {
+  const struct conventions *conventions = &history->conventions;
+  struct result_tally tallies[KNOWN_FUNCTIONS] = {0};
+  count_results(objects, list, tallies);
+  for (enum known_function function = 0; function < FUNCTION_OTHER; function++) {
+    const struct result_tally *tally = &tallies[function];
+    struct write_results *results = &objects->results[function];
+    results->meaning = conventions->returns[function];
+    if (results->meaning != RETURNS_GUESSED || conventions->is_of_run ||
+        tally->trues + tally->falses + tally->others == 0)
+      continue;
+    results->is_guessed = true;
+    results->meaning = guess_meaning(function, tally);
+    if (conventions->is_of_library && results->meaning != RETURNS_WRITTEN &&
+        returns_receipt(objects, list, function))
+      results->meaning = RETURNS_IGNORED;
+    if (results->meaning == RETURNS_GUESSED)
+      return results_refuse(history, objects, function, ", which has no meaning in the model", error);
+  }
+  return 0;
+}
+
+/* ---- Changing the calls ---- */
+
+static void take_previous(const struct objects *objects, struct call *call) {
+  if (call->output.atom == objects->empty)
+    call->output = (struct value){0};
+  call->report = REPORT_PREVIOUS;
+  call->effect = EFFECT_ANY;
+  if (objects_function(objects, call) != FUNCTION_CAS || call->input.count != 2)
+    return;
+  call->report = REPORT_NONE;
+  if (call->output.atom != objects->atoms.items[call->input.first]) { /* It failed, and so only read. */
+    call->function = 0;
+    call->effect = EFFECT_NONE;
+    assert(function_forms[objects_function(objects, call)].result == RESULT_VALUE);
+  }
+}
+
+/* Returns false if the result is not a flag. */
+static bool take_flag(const struct objects *objects, struct call *call, uint32_t key) {
+  const struct write_results *results = &objects->results[objects_function(objects, call)];
+  const struct text result = objects_json(objects, call->output.atom);
+  const bool is_true = has_word(" true 1 ", result);
+  if (is_plain(objects, call, key) && results->is_guessed)
+    return true;
+  if (!is_true && !has_word(" false 0 ", result))
+    return is_plain(objects, call, key);
+  if (results->meaning == RETURNS_CHANGED) {
+    call->report = is_true ? REPORT_CHANGED : REPORT_UNCHANGED;
+    call->effect = EFFECT_ANY;
+  } else if (!is_true) {
+    call->outcome = OUTCOME_FAIL;
+    call->effect = EFFECT_NONE;
+  }
+  return true;
+}
+
+int results_interpret(const struct history *history, struct objects *objects, struct call_list *list,
+                      struct error *error) {
+  if (!objects->model->functions || objects->model == &versioned_register_model)
+    return 0; /* These models check all results themselves. */
+  if (choose_meanings(history, objects, list, error) != 0)
+    return ERR_BAD_INPUT;
+  size_t kept = 0;
+  for (size_t i = 0; i < list->count; i++) {
+    struct call *call = &list->calls[i];
+    const enum known_function function = objects_function(objects, call);
+    struct write_results *results = &objects->results[function];
+    const enum returns meaning = call->outcome == OUTCOME_OK ? results->meaning : RETURNS_IGNORED;
+    if (meaning == RETURNS_PREVIOUS) {
+      take_previous(objects, call);
+    } else if (meaning == RETURNS_WRITTEN && call->output.atom != ATOM_NULL &&
+               (call->input.atom == ATOM_NULL || !is_plain(objects, call, list->keys[i]))) {
+      call->input = call->output;
+    } else if ((meaning == RETURNS_CHANGED || meaning == RETURNS_SUCCESS) &&
+               !take_flag(objects, call, list->keys[i])) {
+      results->example = call->operation;
+      return results_refuse(history, objects, function, ", which is neither true nor false", error);
+    }
+    if (results->meaning == RETURNS_WRITTEN && call->outcome == OUTCOME_INFO &&
+        call->input.atom == ATOM_NULL) {
+      objects->unknown_write = &history->operations[call->operation];
+    } else if (call->outcome == OUTCOME_FAIL && !model_can_refuse(objects->model, function)) {
+      results->ineffective++;
+    } else {
+      list->keys[kept] = list->keys[i];
+      list->calls[kept++] = *call;
+    }
+  }
+  list->count = kept;
+  return 0;
+}

@@ -1,0 +1,18 @@
+/* results.h: decides what the results of writes mean, and makes them part of the calls.
+ * docs/reference/other-recorders.md has the rules. */
+#ifndef ASSAY_CHECKER_OBJECTS_RESULTS_H
+#define ASSAY_CHECKER_OBJECTS_RESULTS_H
+
+#include "checker/objects/objects.h"
+
+/* Sets `objects->results` and changes the calls accordingly. A call that reports that it had no effect gets
+ * OUTCOME_FAIL. Returns ERR_BAD_INPUT if the meaning of a result is unknown. */
+int results_interpret(const struct history *history, struct objects *objects, struct call_list *list,
+                      struct error *error);
+
+/* Returns ERR_BAD_INPUT with a request to specify what `function` returns. `why` continues the sentence "put
+ * returned 7". */
+int results_refuse(const struct history *history, const struct objects *objects, enum known_function function,
+                   const char *why, struct error *error);
+
+#endif

@@ -1,0 +1,91 @@
+#include "checker/verify/results.h"
+
+#include "histories/canonical.h"
+
+static bool only_confirms(const struct verified_call *call) {
+  struct text pair[2];
+  const bool cas = verified_call_is(call, "cas");
+  if (cas && verified_list_split(call->output, pair, 2) && canonical_equal(pair[0], call->expected) &&
+      canonical_equal(pair[1], call->input))
+    return true;
+  return !call->output.data || spells_acknowledgement(call->output) ||
+         (canonical_equal(call->output, call->input) && !(cas && spells_flag(call->output))) ||
+         (has_word(" delete acquire release ", call->function) && canonical_equal(call->output, call->key));
+}
+
+static enum returns guess(const struct verified_calls *read, struct text function) {
+  bool has_flag = false, has_false = false, has_value = false, is_zero = true, is_one = true;
+  for (const struct verified_call *call = read->calls; call < read->calls + read->count; call++) {
+    if (call->end != END_DONE || !text_equal(call->function, function))
+      continue;
+    is_zero = is_zero && canonical_equal(call->output, text_of("0"));
+    is_one = is_one && canonical_equal(call->output, text_of("1"));
+    if (only_confirms(call))
+      continue;
+    if (!call->input.data && !spells_flag(call->output) && has_word(" write put add enqueue push ", function))
+      return RETURNS_WRITTEN;
+    has_flag |= spells_flag(call->output);
+    has_false |= text_equal(call->output, text_of("false"));
+    has_value |= !spells_flag(call->output);
+  }
+  if (!(has_flag || has_value) ||
+      ((is_zero || is_one) && has_word(" write put append enqueue push ", function)))
+    return RETURNS_IGNORED;
+  if (has_value)
+    return has_word(" write put append delete cas ", function) ? RETURNS_PREVIOUS : RETURNS_GUESSED;
+  if (has_word(" add remove delete ", function))
+    return RETURNS_CHANGED;
+  return has_false && has_word(" write put append ", function) ? RETURNS_GUESSED : RETURNS_SUCCESS;
+}
+
+/* Returns false if the result cannot have this meaning. */
+static bool apply(struct verified_call *call, enum returns meaning, bool is_guessed) {
+  if (meaning == RETURNS_WRITTEN && call->end == END_UNKNOWN && !call->input.data)
+    call->end = END_NOTHING;
+  if (call->end != END_DONE || meaning == RETURNS_IGNORED)
+    return true;
+  if (meaning == RETURNS_WRITTEN) {
+    if (!call->input.data || !only_confirms(call))
+      call->input = call->output;
+    return true;
+  }
+  if (meaning == RETURNS_PREVIOUS) {
+    call->returns = meaning;
+    if (verified_call_is(call, "cas") && !canonical_equal(call->output, call->expected))
+      call->only_reads = true;
+    return true;
+  }
+  const bool is_true =
+                 canonical_equal(call->output, text_of("1")) || text_equal(call->output, text_of("true")),
+             is_false =
+                 canonical_equal(call->output, text_of("0")) || text_equal(call->output, text_of("false"));
+  if (meaning == RETURNS_GUESSED || (is_guessed && only_confirms(call)) || is_true == is_false)
+    return only_confirms(call);
+  call->returns = meaning;
+  call->output = text_of(is_true ? "true" : "false");
+  if (meaning == RETURNS_SUCCESS && is_false)
+    call->end = has_word(" cas acquire release ", call->function) ? END_REFUSED : END_NOTHING;
+  return true;
+}
+
+size_t verified_results_apply(const struct conventions *conventions, struct verified_calls *read) {
+  enum returns meanings[KNOWN_FUNCTIONS] = {0};
+  bool is_chosen[KNOWN_FUNCTIONS] = {false};
+  for (size_t i = 0; i < read->count; i++) {
+    struct verified_call *call = &read->calls[i];
+    const enum known_function function = function_named(call->function);
+    const enum returns given = conventions->returns[function];
+    if (function_forms[function].returns != 0 && read->model != MODEL_VERSIONED_REGISTER) {
+      if (!is_chosen[function])
+        meanings[function] =
+            given ?: (conventions->is_of_run ? RETURNS_IGNORED : guess(read, call->function));
+      is_chosen[function] = true;
+    }
+    if ((function_forms[function].result == RESULT_VALUE || meanings[function] == RETURNS_PREVIOUS) &&
+        conventions->empty.data && canonical_equal(call->output, conventions->empty))
+      call->output = (struct text){0};
+    if (is_chosen[function] && !apply(call, meanings[function], given == RETURNS_GUESSED))
+      return i;
+  }
+  return read->count;
+}

@@ -1,0 +1,211 @@
+#!/usr/bin/env bash
+# Tests `assay check` on the files of other recorders: each gets the right verdict, or a refusal whose flags lead to it.
+source "$(dirname "$0")/lib.sh"
+examples=$(realpath "$(dirname "$0")/../../../histories/examples")
+cd "$scratch" || exit 1
+
+# Writes sequential operations to the file h. Each is "F ARGUMENT RESULT [MEMBERS [MEMBERS OF THE COMPLETION]]". A value
+# of - is omitted, and the result ? is an unknown outcome.
+calls() {
+  local operation f argument result both last type process=0
+  for operation; do
+    read -r f argument result both last <<<"$operation"
+    [ "$both" != - ] || both=
+    type=ok
+    [ "$result" != '?' ] || { type=info result=-; }
+    echo "{\"process\":$process,\"type\":\"invoke\",\"f\":\"$f\",\"value\":$argument${both:+,$both}}"
+    echo "{\"process\":$process,\"type\":\"$type\",\"f\":\"$f\",\"value\":$result${both:+,$both}${last:+,$last}}"
+    [ $type = ok ] || process=$((process + 1))
+  done | sed -E 's/,"value":-([,}])/\1/' >h
+}
+lines() { printf '%s\n' "$@" >h; }
+
+# Checks h. The certificate must be accepted, and the counterexample must be invalid without flags.
+gives() { # CODE TEXT FLAG…
+  local before=$failures
+  expect "$1" "$2" "$assay" check h --certificate order --counterexample few "${@:3}"
+  [ "$1" != 0 ] || expect 0 accepted "$ASSAY_BIN/assay-verify" h order "${@:3}"
+  [ "$1" != 1 ] || expect 1 invalid "$assay" check few
+  [ "$failures" = "$before" ] || cat h >&2
+}
+# Checks that h is refused with advice to pass the flags, and has this exit code with them.
+needs_flags() { # CODE FLAG…
+  gives 3 "${*:2}"
+  gives "$1" '' "${@:2}"
+}
+json_has() { # FILE CONDITION
+  [ "$("$assay" check --json "$1" 2>/dev/null | jq "$2")" = true ] || fail "$1: not $2"
+}
+
+# ---- Members and functions
+calls 'write - - "v":1' 'write - - "v":2' 'read - - - "v":1'
+needs_flags 1 --member v=value
+expect 3 '--member v=value' "$assay" export h
+expect 0 ':value 2' "$assay" export h --member v=value
+: >order
+expect 3 '--member v=value' "$ASSAY_BIN/assay-verify" h order
+calls 'write - - "zq":1' 'read - - - "zq":2'
+needs_flags 1 --member zq=value
+calls 'write 1 -' 'read null null - "result":1'
+needs_flags 0 --member result=result
+calls 'write 1 -' 'cas [2,3] [2,3] - "swapped":false' 'read - 1'
+needs_flags 0 --member swapped=success
+calls 'write 1 -' 'cas - - "from":1,"to":2' 'read - 2'
+needs_flags 0 --member from=expected --member to=value
+calls 'write 1 -' 'read - -'
+needs_flags 1 --missing-is-null
+calls 'read - -' 'write 1 -' 'read - 1'
+gives 0 'h:2: "value" is missing'
+calls 'write 1 -' 'write null -' 'read - 1'
+gives 1 'stale read'
+lines process,type,f,arg,result 0,invoke,write,1, 0,ok,write,1, 1,invoke,read,, 1,ok,read,,2
+needs_flags 1 --member arg=value --member result=result
+lines '{"seed":1}' '{"p":0,"t":"invoke","op":"write","v":1}' '{"p":0,"t":"ok","op":"write"}'
+needs_flags 0 --member p=process --member t=type --member op=f --member v=value
+calls 'write 1 - "k":"a"' 'write 2 - "k":"b"' 'read - 1 "k":"a"'
+needs_flags 0 --member k=key
+gives 1 stale --member k=ignored
+calls 'write 1 - "k":"a"' 'read - 1 "k":"b"'
+needs_flags 1 --member k=key
+calls 'write 1 - "account":7' 'write 2 - "account":8' 'read - 1 "account":7'
+needs_flags 0 --member account=key
+calls 'write 1 - "host":"a"' 'write 2 - "host":"b"' 'read - 1 "host":"a" "latency_ms":3'
+gives 1 'stale read'
+json_has h '.warnings == []'
+calls 'write 1 - - "key":"a"'
+gives 3 'the completion has the key "a"'
+calls 'put {"k":1,"v":2} -' 'get {"k":1} 2'
+gives 0 '1 key' --member value.k=key,value.v=value
+calls 'set 1 - "key":1' 'get - 1 "key":1'
+needs_flags 0 --function set=put
+calls 'offer 1 true' 'poll - 2'
+needs_flags 1 --function offer=enqueue --function poll=dequeue
+calls 'PUT 1 -' 'ping - -' 'Get - 1'
+gives 0 '2 operations' --function ping=ignored
+for flag in --member=v --member=value=v --member=v=key,v=value --function=put=offer --returns=get=previous \
+  --returns=push=changed '--empty=[1'; do
+  gives 64 "${flag%%=*}" "$flag"
+done
+
+# ---- Keys in values, and empty results
+calls 'write ["a",5] -' 'write ["b",6] -' 'read "a" ["a",5]'
+needs_flags 0 --keys in-values
+calls 'read - ["x",0]' 'read - ["y",0]'
+gives 3 '--keys in-values' --initial 0
+gives 1 '' --initial 0 --keys none
+calls 'acquire "a" -' 'acquire "b" -'
+needs_flags 0 --keys in-values
+gives 1 '' --keys none
+calls 'dequeue - "empty"' 'enqueue 1 1' 'dequeue - 1'
+needs_flags 0 --empty empty
+calls 'pop - -1'
+needs_flags 0 --empty -1
+gives 1 '' --empty null
+calls 'push 1 -' 'pop - -1'
+gives 1 'pop -> ok -1'
+
+# ---- Results of writes
+calls 'add 1 true' 'add 1 true'
+needs_flags 1 --returns add=changed
+gives 0 '' --returns add=success
+calls 'add 1 true' 'add 1 false' 'remove 1 true' 'remove 1 false'
+gives 0 ''
+calls 'add 1 true' 'read - []'
+gives 1 lacks
+calls 'put 7 null' 'put 8 7' 'delete - 8'
+gives 0 ''
+calls 'put 7 null' 'put 8 7' 'put 9 7'
+needs_flags 1 --returns put=previous
+calls 'write 1 -' 'delete - true' 'delete - true'
+needs_flags 1 --returns delete=changed
+calls 'write 1 "OK"' 'cas [2,3] false' 'cas [1,4] true' 'read - 4'
+gives 0 ''
+calls 'write 1 true' 'cas [1,3] false'
+gives 1 failed
+calls 'write 1 0' 'write 2 0' 'read - 2'
+gives 0 'status code'
+calls 'enqueue 1 true' 'enqueue 2 false' 'dequeue - 1' 'dequeue - null'
+gives 0 'taken for a failure'
+calls 'enqueue 2 false' 'dequeue - 2'
+gives 1 ''
+calls 'enqueue 1 17' 'enqueue 2 18'
+needs_flags 0 --returns enqueue=ignored
+gives 3 'neither true nor false' --returns enqueue=success
+calls 'acquire - true' 'acquire - false'
+gives 0 ''
+calls 'write null 4' 'write - 5' 'read - 5'
+gives 0 ''
+calls 'write null 4' 'write null 5' 'read - 4'
+gives 1 stale
+calls 'write null 4' 'write null ?' 'read - 5'
+gives 3 'outcome and value are both unknown'
+# The client protocol gives the result of a write no meaning.
+calls 'write 1 17' 'read - 1'
+sed -i '1i {"history":1,"model":"register","test":"t","nodes":3,"seed":1}' h
+gives 0 ''
+
+# ---- Models
+calls 'delete - -' 'write 1 -' 'delete - -' 'read - null'
+gives 0 'guessed model: register, no keys'
+json_has h '.model == "register" and .model_guessed and .keys == 0 and .unchecked == []'
+calls 'put [1,"a"] -' 'cas [1,["a","b"]] -' 'cas [1,"b","c"] [1,"b","c"]' 'get [1,null] [1,"c"]'
+gives 0 'guessed model: key-value, 1 key'
+calls 'write 0 0' 'write 1 1' 'read - [0,1]'
+needs_flags 1 --model register
+calls 'acquire - ?' 'release - -'
+needs_flags 0 --model mutex
+calls 'put 1 - "key":1' 'get - "1" "key":1'
+gives 0 'compares values as text'
+expect 0 'valid: .*revisions' "$assay" check "$examples/operations.json"
+json_has "$examples/operations.json" '.unchecked | contains(["revisions"])'
+
+# ---- Lines that are not operations
+for remark in '{"type":"meta","seed":4}' '{"seed":4}' '{"type":"info","event":"up"}' '{"process":"nemesis","type":"ok","f":"kill"}' \
+  '{"process":0,"type":"info","f":"note"}' '{"process":0,"type":"log","msg":"x"}' '{"process":"nemesis","type":"info"}'; do
+  for line in 1 2 3; do
+    calls 'write 1 -' 'read - 2'
+    sed -i -e '4s/"f":"read",//' -e "${line}i $remark" h
+    gives 1 '2 operations'
+  done
+done
+for damaged in '{"process":0,"type":"okay","f":"write"}' '{"type":"ok","f":"write"}' '{"process":5,"type":"info","f":"write"}'; do
+  calls 'write 1 -'
+  sed -i "2c $damaged" h
+  gives 3 'h:2: '
+done
+calls 'write 1 -'
+mkdir folder
+gzip <h >folder/history.edn.gz
+expect 0 valid "$assay" check folder
+
+# ---- One record per operation
+porcupine() { echo "{\"ClientId\":0,\"Input\":{\"Op\":$1,\"Key\":\"x\",\"Value\":\"$2\"},\"Call\":$3,\"Output\":{$5},\"Return\":$4}"; }
+lines "[$(porcupine 0 '' 7 9 '"Value":""')," "$(porcupine 1 a 1 5 '"Value":""')]"
+gives 3 '--function'
+gives 1 'which is stale' --function 0=get,1=put
+lines "$(porcupine '"put"' a 1 5 '')" "$(porcupine '"get"' '' 5 9 '"Value":""')"
+gives 0 '2 operations'
+lines "$(porcupine '"put"' a 1 5 '"Err":"timeout"')" "$(porcupine '"get"' '' 7 9 '"Value":"","Err":""')"
+gives 0 'unknown outcome'
+lines "$(porcupine '"put"' a 1 5 '"Ok":true')" "$(porcupine '"put"' b 6 7 '"Ok":false')" "$(porcupine '"get"' '' 8 9 '"Value":"a"')"
+needs_flags 0 --member Output.Ok=type
+lines "$(porcupine '"put"' a 5 4 '')"
+gives 3 'returns before it is called'
+lines thread,op,value,start_ns,end_ns 1,read,1,1790000000000000005,1790000000000000006 \
+  0,write,1,1790000000000000001,1790000000000000002 0,write,2,1790000000000000003,1790000000000000004
+gives 1 'stale read'
+lines '{"f":"acquire","start":0.5,"end":0.75}' '{"f":"release","start":1,"end":1.5}'
+needs_flags 0 --model mutex
+lines '{"f":"write","value":1,"call":1,"return":2}' '{"f":"write","value":2,"call":3' '{"f":"read","value":1,"call":5,"return":6}'
+gives 3 'h:2:1: '
+lines '# queue' 'enq 1 1 2' 'enq 2 2 3' 'deq 2 4 5'
+gives 1 'out-of-order'
+lines '# stack' 'push 1 1 4' 'pop -1 2 3' 'peek 1 5 6' 'pop 1 7 8'
+needs_flags 0 --function peek=ignored
+lines '# set' '0 1 2 INSERT 5 1' '1 3 4 INSERT 5 0' '1 5 6 REMOVE 5 1' '0 7 8 CONTAINS 5 0'
+gives 0 '4 operations'
+lines '# set' 'insert 5 1 2' 'remove 5 3 4' 'remove 5 5 6'
+gives 1 ''
+lines '# queue' 'enq 1 1 2' 'deq 1 3'
+gives 3 'h:3:1: '
+finish

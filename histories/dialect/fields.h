@@ -1,0 +1,88 @@
+/* fields.h: lists the members of a JSON object with their roles in an operation, and renames them. */
+#ifndef ASSAY_HISTORIES_DIALECT_FIELDS_H
+#define ASSAY_HISTORIES_DIALECT_FIELDS_H
+
+#include "base/containers/hash_table.h"
+#include "histories/histories.h"
+
+/* docs/reference/other-recorders.md defines the roles. */
+enum field_role {
+  FIELD_OTHER,
+  FIELD_PROCESS,
+  FIELD_TYPE,
+  FIELD_F,
+  FIELD_KEY,
+  FIELD_VALUE,
+  FIELD_ERROR,
+  FIELD_TIME,
+  FIELD_NODE,
+  FIELD_RESULT, /* This role and the later ones have no member of their own in Assay's lines. */
+  FIELD_EXPECTED,
+  FIELD_SUCCESS,
+  FIELD_FOUND,
+  FIELD_UNKNOWN,
+  FIELD_CALL,
+  FIELD_RETURN,
+  FIELD_IGNORED,
+  FIELD_ROLES
+};
+
+const char *field_role_name(enum field_role role);
+/* Returns the role with exactly this name, or FIELD_OTHER. */
+enum field_role field_role_named(struct text name);
+/* Returns the role that recorders commonly give a member with this path, or FIELD_OTHER. FIELD_IGNORED stands
+ * for circumstances, such as a latency or a host. */
+enum field_role field_role_guessed(struct text path);
+/* Return true for the path of a member inside a request, such as "Input.Key", or inside a response. */
+bool field_is_of_input(struct text path);
+bool field_is_of_output(struct text path);
+
+struct field {
+  struct text path; /* The names from the outermost object on, joined by dots; still escaped as in JSON */
+  struct text json;
+  enum field_role role;
+  bool is_renamed; /* True if the user assigned the role */
+};
+
+struct field_guess {
+  uint64_t path; /* Its text number */
+  enum field_role role;
+};
+
+/* A zeroed struct is empty. It can be reused for many objects. */
+struct fields {
+  struct field *all;
+  size_t count, capacity;
+  struct history *paths;     /* Owns the paths */
+  struct hash_table guesses; /* Table of struct field_guess */
+};
+
+enum field_naming {
+  NAMES_OF_LINES,  /* Only the names of Assay's lines have a role. */
+  NAMES_OF_RECORDS /* Roles are guessed, and the objects of the request and the response are opened. */
+};
+
+/* Lists the members of `object`, which must be followed by a sentinel (jscan.h). A nested object is replaced
+ * by its members if `renames` has one of them. Returns false if `object` is not a valid JSON object. */
+bool fields_read(struct fields *fields, struct text object, const struct name_map *renames,
+                 enum field_naming naming);
+/* Returns the value of a role, or an absent text. Renamed members take precedence, and then those that are
+ * not null. */
+struct text fields_get(const struct fields *fields, enum field_role role);
+void fields_free(struct fields *fields);
+
+/* Appends `,"name":json`, or nothing if `json` is absent. */
+void member_append(struct bytes *out, struct text name, struct text json);
+/* Appends the member "value" of an invocation. For a cas, it includes `expected` unless that is absent. */
+void member_append_argument(struct bytes *out, enum known_function function, struct text expected,
+                            struct text value);
+/* Returns the result of an operation, given the values of the roles "result", "success" and "found". */
+struct text result_of_members(enum known_function function, struct text result, struct text success,
+                              struct text found);
+/* Returns our name for the function `json`, without quotes. */
+struct text function_renamed(const struct dialect *dialect, struct text json);
+
+/* Appends an invocation or completion with our names. Returns false if its function is ignored. */
+bool fields_write_line(const struct fields *fields, const struct dialect *dialect, struct bytes *out);
+
+#endif

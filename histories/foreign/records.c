@@ -1,0 +1,348 @@
+#include "histories/foreign/records.h"
+
+#include <inttypes.h>
+#include <math.h>
+#include <stdlib.h>
+
+#include "histories/foreign/etcd.h"
+#include "histories/foreign/intervals.h"
+
+/* ---- Detection ---- */
+
+static bool has_type(const struct fields *fields, const char *types) {
+  for (size_t i = 0; i < fields->count; i++)
+    if (fields->all[i].role == FIELD_TYPE && has_word(types, without_quotes(fields->all[i].json)))
+      return true;
+  return false;
+}
+
+static bool has_request(const struct fields *fields) {
+  for (size_t i = 0; i < fields->count; i++) {
+    const struct field *field = &fields->all[i];
+    if (field_is_of_input(field->path) || has_word(" input ", field->path) ||
+        ((field->role == FIELD_F || field->role == FIELD_TYPE) &&
+         function_named(without_quotes(field->json)) != FUNCTION_OTHER))
+      return true;
+  }
+  return false;
+}
+
+bool fields_are_record(const struct fields *fields) {
+  const bool is_of_client = fields_get(fields, FIELD_RETURN).data &&
+                            (fields_get(fields, FIELD_PROCESS).data || fields_get(fields, FIELD_VALUE).data);
+  return fields_get(fields, FIELD_CALL).data && (has_request(fields) || is_of_client) &&
+         !is_nemesis(without_quotes(fields_get(fields, FIELD_PROCESS)));
+}
+
+enum history_format records_recognise(struct text lines, const struct name_map *members) {
+  enum history_format format = FORMAT_ANY;
+  struct fields fields = {0};
+  struct bytes line = {0};
+  for (size_t at = 0; at < lines.size && format == FORMAT_ANY; at += line.size + 1) {
+    const char *begin = lines.data + at, *newline = memchr(begin, '\n', lines.size - at);
+    bytes_clear(&line);
+    bytes_append(&line, begin, newline ? (size_t)(newline - begin) : lines.size - at);
+    *bytes_reserve(&line, 1) = '\0';
+    fields_read(&fields, text_of_bytes(&line), members, NAMES_OF_RECORDS);
+    if (has_type(&fields, " invoke ") && !is_nemesis(without_quotes(fields_get(&fields, FIELD_PROCESS))))
+      break;
+    if (etcd_is_operation(text_of_bytes(&line)))
+      format = FORMAT_ETCD;
+    else if (fields_are_record(&fields))
+      format = FORMAT_RECORDS;
+  }
+  bytes_free(&line);
+  fields_free(&fields);
+  return format;
+}
+
+/* ---- The roles of a record's members ---- */
+
+struct record_reader {
+  const char *name;
+  const struct read_options *options;
+  struct fields fields;
+  struct text_place place;
+  struct field roles[FIELD_ROLES]; /* The member that has each role in the current record; zeroed if none */
+  struct bytes invocation, completion;
+  struct intervals intervals;
+  /* A flag such as "ok" on a plain read or write: whether it was ever true, and its first false. */
+  bool has_success;
+  struct error unclear_failure;
+  bool has_return;
+  uint32_t error_line; /* The first record whose error was taken for an unknown outcome, or 0 */
+  struct error *error;
+};
+
+static const char ok_words[] = " ok true success succeeded done completed committed ",
+                  fail_words[] = " fail failed failure aborted rejected ",
+                  info_words[] =
+                      " info false unknown timeout timed-out timed_out indeterminate pending error ";
+
+static int outcome_named(struct text json) {
+  const struct text word = without_quotes(json);
+  if (has_word(ok_words, word))
+    return OUTCOME_OK;
+  if (has_word(fail_words, word))
+    return OUTCOME_FAIL;
+  return has_word(info_words, word) ? OUTCOME_INFO : -1;
+}
+
+static struct text last_name(struct text path) {
+  const char *dot = memrchr(path.data, '.', path.size);
+  return dot ? text_of(dot + 1) : path;
+}
+
+/* Corrects a role that the member's name suggests too weakly. */
+static enum field_role role_in_record(const struct field *field) {
+  if (field->is_renamed)
+    return field->role;
+  if (field->role == FIELD_KEY && !has_word(" key k ", last_name(field->path)))
+    return FIELD_OTHER;
+  if (field->role == FIELD_TYPE && has_word(" type ", last_name(field->path)) &&
+      outcome_named(field->json) < 0)
+    return FIELD_F;
+  return field->role;
+}
+
+static bool precedes(const struct field *field, const struct field *other) {
+  if (field->is_renamed != other->is_renamed)
+    return field->is_renamed;
+  if (field->role == FIELD_F)
+    return has_word(" f ", field->path);
+  if (field->role == FIELD_PROCESS)
+    return has_word(" process client clientid client_id ", field->path);
+  return field->role != FIELD_CALL && field->role != FIELD_RETURN && spells_zero(other->json) &&
+         !spells_null(field->json);
+}
+
+static int assign_roles(struct record_reader *reader) {
+  memset(reader->roles, 0, sizeof reader->roles);
+  for (size_t i = 0; i < reader->fields.count; i++) {
+    struct field *field = &reader->fields.all[i];
+    field->role = role_in_record(field);
+    struct field *holder = &reader->roles[field->role];
+    if (field->role == FIELD_OTHER || field->role == FIELD_IGNORED || field->role == FIELD_TIME)
+      continue;
+    if (!holder->json.data || precedes(field, holder))
+      *holder = *field;
+    else if (!precedes(holder, field) && !text_equal(holder->json, field->json))
+      return foreign_defect(
+          reader->name, reader->place, reader->error,
+          "both \"%s\" and \"%s\" may have the role %s; give one of them another with --member "
+          "NAME=ROLE, such as result or " NAME_IGNORED,
+          excerpt_of(holder->path).text, excerpt_of(field->path).text, field_role_name(field->role));
+  }
+  return 0;
+}
+
+/* ---- One operation ---- */
+
+static int missing(const struct record_reader *reader, enum field_role role, const char *what) {
+  return foreign_defect(reader->name, reader->place, reader->error,
+                        "the operation has no %s; name its member with --member NAME=%s", what,
+                        field_role_name(role));
+}
+
+static int read_time(const struct record_reader *reader, enum field_role role, long double *time) {
+  const struct field *field = &reader->roles[role];
+  const struct text number = without_quotes(field->json);
+  char *end;
+  *time = strtold(number.data, &end);
+  if (number.size > 0 && end == number.data + number.size &&
+      (role == FIELD_RETURN ? !isnan(*time) : fabsl(*time) < INT64_MAX))
+    return 0;
+  return foreign_defect(reader->name, reader->place, reader->error,
+                        "the time \"%s\" is %s; write it as a number below 2^63, such as nanoseconds",
+                        excerpt_of(field->path).text, excerpt_of(field->json).text);
+}
+
+/* Sets the times, and makes the outcome unknown if the operation never returned. */
+static int read_times(struct record_reader *reader, struct timed_operation *operation) {
+  if (spells_null(reader->roles[FIELD_CALL].json))
+    return missing(reader, FIELD_CALL, "call time");
+  operation->return_time = INT64_MAX;
+  reader->has_return |= reader->roles[FIELD_RETURN].json.data != NULL;
+  if (read_time(reader, FIELD_CALL, &operation->call_time) != 0 ||
+      (!spells_null(reader->roles[FIELD_RETURN].json) &&
+       read_time(reader, FIELD_RETURN, &operation->return_time) != 0))
+    return ERR_BAD_INPUT;
+  const bool is_early = operation->return_time < operation->call_time;
+  if (is_early && operation->return_time != 0 && operation->return_time != -1)
+    return foreign_defect(
+        reader->name, reader->place, reader->error,
+        "the operation returns before it is called; take both times from one monotonic clock");
+  if (is_early || operation->return_time >= INT64_MAX)
+    operation->outcome = OUTCOME_INFO;
+  return 0;
+}
+
+static int read_outcome(struct record_reader *reader, enum outcome *outcome) {
+  const struct field *type = &reader->roles[FIELD_TYPE];
+  const struct text error = reader->roles[FIELD_ERROR].json;
+  *outcome = OUTCOME_OK;
+  if (text_equal(reader->roles[FIELD_UNKNOWN].json, text_of("true"))) {
+    *outcome = OUTCOME_INFO;
+  } else if (!spells_null(type->json)) {
+    const int named = outcome_named(type->json);
+    if (named < 0)
+      return foreign_defect(
+          reader->name, reader->place, reader->error,
+          "the outcome %s is not ok, fail or info; if \"%s\" is no outcome, pass --member %s=" NAME_IGNORED,
+          excerpt_of(type->json).text, excerpt_of(type->path).text, shell_word(type->path.data));
+    *outcome = (enum outcome)named;
+  } else if (has_word(" \"mismatch\" \"empty\" \"held\" ", error)) {
+    *outcome = OUTCOME_FAIL;
+  } else if (!spells_zero(error) && !has_word(" \"ok\" false ", error)) {
+    *outcome = OUTCOME_INFO;
+    reader->error_line = reader->error_line ?: reader->place.line;
+  }
+  return 0;
+}
+
+/* A plain read or write cannot be refused. If its flag is always false, the recorder does not set it. */
+static void note_plain_success(struct record_reader *reader) {
+  const struct field *success = &reader->roles[FIELD_SUCCESS];
+  if (spells_null(success->json) || success->is_renamed)
+    return;
+  if (!has_word(" false 0 ", success->json))
+    reader->has_success = true;
+  else if (reader->unclear_failure.code == 0)
+    foreign_defect(
+        reader->name, reader->place, &reader->unclear_failure,
+        "it is unclear why \"%s\" is false; pass --member %s=type if the outcome is unknown, or give it "
+        "the role found if there was no value, or " NAME_IGNORED,
+        excerpt_of(success->path).text, shell_word(success->path.data));
+}
+
+static void append_values(struct record_reader *reader, enum known_function function, enum outcome outcome) {
+  const struct function_form *form = &function_forms[function];
+  const struct field *roles = reader->roles;
+  struct text argument = roles[FIELD_VALUE].json, result = roles[FIELD_RESULT].json,
+              success = roles[FIELD_SUCCESS].json, found = roles[FIELD_FOUND].json;
+  if (!form->takes_value && function != FUNCTION_OTHER) {
+    const struct text path = roles[FIELD_VALUE].path;
+    const bool is_result = form->result != RESULT_OF_WRITE && argument.data && !result.data &&
+                           !field_is_of_input(path) && !has_word(" input in arg args argument ", path);
+    result = is_result ? argument : result;
+    if (is_result || spells_zero(argument))
+      argument = (struct text){0};
+  }
+  member_append_argument(&reader->invocation, function, roles[FIELD_EXPECTED].json, argument);
+  if (outcome != OUTCOME_OK) {
+    member_append(&reader->completion, text_of("error"), roles[FIELD_ERROR].json);
+    return;
+  }
+  if (function != FUNCTION_CAS && !spells_zero(roles[FIELD_EXPECTED].json))
+    member_append(&reader->completion, roles[FIELD_EXPECTED].path, roles[FIELD_EXPECTED].json);
+  if (has_word(" read get write put append ", form->name)) {
+    note_plain_success(reader);
+    success = roles[FIELD_SUCCESS].is_renamed ? success : (struct text){0};
+  } else if (form->result == RESULT_VALUE && !found.data) {
+    found = success;
+  }
+  member_append(&reader->completion, text_of("value"), result_of_members(function, result, success, found));
+}
+
+/* Passes the members without a role on, so that the parser reports them. */
+static void append_others(struct record_reader *reader) {
+  for (size_t i = 0; i < reader->fields.count; i++) {
+    const struct field *field = &reader->fields.all[i];
+    if (field->role == FIELD_OTHER && !field_is_of_output(field->path))
+      member_append(&reader->invocation, field->path, field->json);
+    if (field->role == FIELD_OTHER && !field_is_of_input(field->path))
+      member_append(&reader->completion, field->path, field->json);
+  }
+}
+
+static int add_record(struct record_reader *reader) {
+  if (assign_roles(reader) != 0)
+    return ERR_BAD_INPUT;
+  const struct text name = function_renamed(&reader->options->dialect, reader->roles[FIELD_F].json),
+                    process = reader->roles[FIELD_PROCESS].json;
+  if (!name.data)
+    return missing(reader, FIELD_F, "function");
+  if (text_equal(name, text_of(NAME_IGNORED)))
+    return 0;
+  const enum known_function function = function_named(name);
+  struct timed_operation operation = {.process = spells_null(process) ? (struct text){0} : process,
+                                      .needs_process =
+                                          function == FUNCTION_ACQUIRE || function == FUNCTION_RELEASE,
+                                      .place = reader->place};
+  if (read_outcome(reader, &operation.outcome) != 0 || read_times(reader, &operation) != 0)
+    return ERR_BAD_INPUT;
+  bytes_clear(&reader->invocation);
+  bytes_clear(&reader->completion);
+  bytes_append_format(&reader->invocation, ",\"f\":\"%.*s\"", (int)name.size, name.data);
+  bytes_append(&reader->completion, reader->invocation.data, reader->invocation.size);
+  member_append(&reader->invocation, text_of("key"), reader->roles[FIELD_KEY].json);
+  member_append(&reader->completion, text_of("node"), reader->roles[FIELD_NODE].json);
+  append_values(reader, function, operation.outcome);
+  append_others(reader);
+  operation.invocation = text_of_bytes(&reader->invocation);
+  operation.completion = text_of_bytes(&reader->completion);
+  intervals_add(&reader->intervals, operation);
+  return 0;
+}
+
+/* ---- The file ---- */
+
+/* Adds a record, or copies any other object to `out`, where the parser takes it as a header or skips it. */
+static int add_line(struct record_reader *reader, struct text line, struct foreign *out) {
+  struct fields *fields = &reader->fields;
+  if (!fields_read(fields, line, &reader->options->dialect.members, NAMES_OF_RECORDS))
+    return foreign_defect(reader->name, reader->place, reader->error, "the record is not valid JSON");
+  const bool is_timed_call = fields_get(fields, FIELD_F).data && fields_get(fields, FIELD_CALL).data &&
+                             !is_nemesis(without_quotes(fields_get(fields, FIELD_PROCESS)));
+  if (is_timed_call || has_request(fields) || fields_are_record(fields))
+    return add_record(reader);
+  if (out->lines.size > 0 || !memmem(line.data, line.size, "\"history\"", strlen("\"history\"")))
+    line = text_of("{}");
+  foreign_add_line(out, line, reader->place);
+  return 0;
+}
+
+static int finish(struct record_reader *reader, struct foreign *out) {
+  if (reader->has_success && reader->unclear_failure.code != 0)
+    return error_set(reader->error, ERR_BAD_INPUT, "%s", reader->unclear_failure.message);
+  if (!reader->has_return)
+    return missing(reader, FIELD_RETURN, "return time");
+  if (reader->error_line != 0)
+    warnings_add(&out->warnings,
+                 "%s:%" PRIu32
+                 ": operations with an error were taken to have an unknown outcome; add a \"type\" of "
+                 "ok or fail where it is known",
+                 reader->name, reader->error_line);
+  const struct text_place moved = intervals_write(&reader->intervals, out);
+  if (moved.line == 0 || text_equal(text_of(reader->options->model), text_of("mutex")))
+    return 0;
+  return foreign_defect(
+      reader->name, moved, reader->error,
+      "the holder of the lock is unclear, because this operation has no process or overlaps "
+      "another one of its process; pass --model mutex to check without holders");
+}
+
+int records_translate(const char *name, const struct read_options *options, struct foreign *foreign,
+                      struct error *error) {
+  struct record_reader reader = {.name = name, .options = options, .error = error};
+  struct foreign out = {.format = FORMAT_RECORDS, .torn_line = foreign->torn_line};
+  const struct text_place *places = (const struct text_place *)(const void *)foreign->places.data;
+  int result = 0;
+  for (size_t i = 0, at = 0; at < foreign->lines.size && result == 0; i++) {
+    const char *line = (const char *)foreign->lines.data + at;
+    const size_t size = (size_t)((const char *)memchr(line, '\n', foreign->lines.size - at) - line);
+    reader.place = places[i];
+    result =
+        read_budget_check(options->budget, name, error) ?: add_line(&reader, text_make(line, size), &out);
+    at += size + 1;
+  }
+  if (result == 0 && foreign->lines.size > 0)
+    result = finish(&reader, &out);
+  foreign_free(foreign);
+  *foreign = out;
+  intervals_free(&reader.intervals);
+  fields_free(&reader.fields);
+  bytes_free(&reader.invocation);
+  bytes_free(&reader.completion);
+  return result;
+}

@@ -1,0 +1,139 @@
+/* other_lines.c: handles the lines of other recorders: renames their members, and skips those that are not
+ * operations. */
+#include <inttypes.h>
+
+#include "histories/foreign/recorders.h"
+#include "histories/lines/parser.h"
+
+static bool contains(const struct line_text *line, const char *word) {
+  return memmem(line->data, line->size, word, strlen(word)) != NULL;
+}
+
+/* Returns true if a line that is not a JSON object is other output, and not a damaged operation. */
+static bool is_text(const struct parser *parser, const struct line_text *line) {
+  const struct name_map *members = &parser->dialect.members;
+  if (parser->places || parser->history->header.data ||
+      (parser->subject != SUBJECT_CALLS && parser->skipped_count == 0))
+    return false;
+  return !contains(line, "\"process\"") && !contains(line, "\"type\"") && !contains(line, "\"f\"") &&
+         (members->count == 0 || !contains(line, "\":"));
+}
+
+/* The function of a custom model is recognised if one of this many latest operations has it. */
+#define RECENT_OPERATIONS 64u
+
+static bool is_function(const struct parser *parser, struct text name) {
+  const struct history *history = parser->history;
+  for (size_t back = 1; back <= history->count && back <= RECENT_OPERATIONS; back++)
+    if (text_equal(history->operations[history->count - back].arguments->function, name))
+      return true;
+  return function_named(name) != FUNCTION_OTHER ||
+         (parser->subject == SUBJECT_UNDECIDED && name.data && operation_kind_of(name) >= 0);
+}
+
+/* Returns true if the JSON object in `parser->fields`, which the parser rejected, is a remark on the run. */
+static bool is_remark(const struct parser *parser) {
+  const struct fields *fields = &parser->fields;
+  const struct text type = without_quotes(fields_get(fields, FIELD_TYPE)),
+                    f = without_quotes(fields_get(fields, FIELD_F));
+  struct text process = fields_get(fields, FIELD_PROCESS);
+  for (size_t i = 0; i < fields->count; i++) {
+    if (text_equal(fields->all[i].path, text_of("history")))
+      return false; /* Another history begins here. */
+    if (spells_null(process) && field_role_guessed(fields->all[i].path) == FIELD_PROCESS)
+      process = fields->all[i].json;
+  }
+  if (is_nemesis(without_quotes(process)))
+    return true;
+  if (has_word(" info ", type)) /* A write without an invocation may still have taken effect. */
+    return !is_function(parser, f) || function_answers(f);
+  if (is_function(parser, f))
+    return false;
+  const bool has_value = !spells_null(fields_get(fields, FIELD_VALUE));
+  if (has_word(" invoke ok fail ", type))
+    return spells_null(process) && (!spells_null(f) || !has_value);
+  return spells_null(process) || !spells_null(f) || !has_value;
+}
+
+static bool skip(struct parser *parser, const struct line_text *line) {
+  if (parser->subject == SUBJECT_FILE_SYSTEM)
+    return false;
+  const bool is_object =
+      fields_read(&parser->fields, text_make(line->data, line->size), &(struct name_map){0}, NAMES_OF_LINES);
+  if (is_object ? parser->history->conventions.is_of_run || !is_remark(parser) : !is_text(parser, line))
+    return false;
+  if (parser->skipped_count++ == 0)
+    parser->skipped_line = parser_file_line(parser);
+  /* If the file turns out to have no operation, the error should be about a line that looks like one. */
+  if (parser->skipped_count == 1 || (!parser->has_skipped_invocation && contains(line, "\"invoke\"")))
+    parser->skipped_error = *parser->error;
+  parser->has_skipped_invocation |= contains(line, "\"invoke\"");
+  *parser->error = (struct error){0};
+  return true;
+}
+
+bool parser_take_or_skip(struct parser *parser, struct line_text line) {
+  const struct dialect *dialect = &parser->dialect;
+  if (dialect->members.count + dialect->functions.count > 0) {
+    struct bytes sanitised = {0};
+    sanitise_json(text_make(line.data, line.size), &sanitised);
+    *bytes_reserve(&sanitised, 1) = '\0';
+    bytes_clear(&parser->renamed);
+    const bool is_object =
+        fields_read(&parser->fields, text_of_bytes(&sanitised), &dialect->members, NAMES_OF_LINES);
+    const bool is_ignored = is_object && !fields_write_line(&parser->fields, dialect, &parser->renamed);
+    bytes_free(&sanitised);
+    if (is_ignored)
+      return true;
+    if (is_object)
+      line = (struct line_text){.data = (const char *)parser->renamed.data, .size = parser->renamed.size};
+  }
+  const enum history_subject subject = parser->subject;
+  const struct text model = parser->history->model;
+  if (parser_take(parser, &line))
+    return true;
+  parser->subject = subject;
+  parser->history->model = model;
+  return skip(parser, &line);
+}
+
+int parser_conclude(struct parser *parser) {
+  struct history *history = parser->history;
+  const bool is_strict = parser->subject == SUBJECT_FILE_SYSTEM && !parser->places;
+  if (parser->skipped_count > 0 && (history->count == 0 || is_strict)) {
+    *parser->error = parser->skipped_error;
+    return ERR_BAD_INPUT;
+  }
+  if (parser->skipped_count == 1)
+    warnings_add(&history->warnings, "%s:%" PRIu64 ": this line is not an operation and was skipped",
+                 parser->name, parser->skipped_line);
+  else if (parser->skipped_count > 1)
+    warnings_add(&history->warnings,
+                 "%s:%" PRIu64 ": this line is not an operation and was skipped, like %" PRIu64 " more",
+                 parser->name, parser->skipped_line, parser->skipped_count - 1);
+  enum omission omission = OMISSION_UNEXPLAINED;
+  if (parser->dialect.missing_is_null)
+    omission = OMISSION_NULL;
+  else if (history->header.data && !parser->is_timeless)
+    omission = OMISSION_LIKELY_NULL;
+  census_conclude(&parser->census, history, parser->name, omission);
+  return 0;
+}
+
+void parser_suggest_members(struct parser *parser, struct bytes *flags) {
+  const struct jscan *json = &parser->decoder.json;
+  struct fields *fields = &parser->fields;
+  fields_read(fields, text_make(json->begin, (size_t)(json->end - json->begin)), &(struct name_map){0},
+              NAMES_OF_LINES);
+  for (size_t i = 0; i < fields->count; i++) {
+    struct field *field = &fields->all[i];
+    enum field_role role = field_role_guessed(field->path);
+    if (has_word(" invoke ok fail info ", without_quotes(field->json)))
+      role = FIELD_TYPE;
+    if (field->role != FIELD_OTHER || role == FIELD_OTHER || role > FIELD_VALUE ||
+        !spells_null(fields_get(fields, role)))
+      continue;
+    field->role = role;
+    bytes_append_format(flags, " --member %s=%s", shell_word(field->path.data), field_role_name(role));
+  }
+}
