@@ -25,6 +25,17 @@ static void add_failures(const struct history *history, const struct object_mode
                  count == 1 ? "failure was" : "failures were");
 }
 
+static void add_failed_reads(const struct history *history, struct warnings *warnings) {
+  for (const struct operation *at = history->operations; at < history->operations + history->count; at++)
+    if (at->outcome == OUTCOME_FAIL && spells_absence(at->answer->value) &&
+        has_word(" read get ", at->arguments->function)) {
+      warnings_add(warnings,
+                   "index %" PRIu64 ": a %s that fails with %s is not checked; record it as ok with null",
+                   at->invoke_index, at->arguments->function.data, at->answer->value.data);
+      return;
+    }
+}
+
 static void add_results(const struct history *history, const struct objects *objects,
                         struct warnings *warnings) {
   for (enum known_function function = 0; function < FUNCTION_OTHER; function++) {
@@ -99,6 +110,7 @@ void caveats_add(const struct history *history, const struct objects *objects, s
   if (!objects->model->functions || history->count == 0)
     return;
   add_failures(history, objects->model, warnings);
+  add_failed_reads(history, warnings);
   add_results(history, objects, warnings);
   if (history->format == FORMAT_LOG || history->format == FORMAT_RECORDS)
     add_null_results(objects, warnings);

@@ -27,10 +27,20 @@ static void doubt_member(const struct history *history, const struct key_candida
                          struct doubt *doubt) {
   doubt->other = copy_of(history);
   doubt->is_better = candidate->is_likely;
-  for (size_t i = 0; i < history->count; i++)
-    if (candidate->keys[i].data)
-      history_change_arguments(doubt->other, i)->key =
-          history_text(doubt->other, candidate->keys[i].data, candidate->keys[i].size);
+  struct bytes key = {0};
+  for (size_t i = 0; i < history->count; i++) {
+    const struct text own = history->operations[i].arguments->key;
+    if (!candidate->keys[i].data)
+      continue;
+    bytes_clear(&key);
+    if (own.data)
+      bytes_append_format(&key, "[%s,%s]", candidate->keys[i].data, own.data);
+    else
+      bytes_append(&key, candidate->keys[i].data, candidate->keys[i].size);
+    history_change_arguments(doubt->other, i)->key =
+        history_text(doubt->other, (const char *)key.data, key.size);
+  }
+  bytes_free(&key);
   const char *word = shell_word(candidate->name);
   error_set(&doubt->refusal, ERR_BAD_INPUT,
             "the verdict depends on whether the member \"%s\" is a key; pass --member %s=key if it is, or "
@@ -167,6 +177,21 @@ static bool doubt_changed(const struct doubted *doubted, struct doubt *doubt) {
   return doubt->other != NULL;
 }
 
+/* All functions share the response of a record, so a flag that is always false may never have been set. */
+static bool doubt_unset(const struct doubted *doubted, struct doubt *doubt) {
+  for (enum known_function function = 0; function < FUNCTION_OTHER; function++) {
+    const struct write_results *results = &doubted->objects->results[function];
+    if (doubted->history->format != FORMAT_RECORDS || !results->is_always_false || function == FUNCTION_CAS)
+      continue;
+    doubt->other = doubt->other ? doubt->other : copy_of(doubted->history);
+    doubt->other->conventions.returns[function] = RETURNS_IGNORED;
+    results_refuse(doubted->history, doubted->objects, function,
+                   " every time, as if the recorder did not set that member", RETURNS_IGNORED,
+                   &doubt->refusal);
+  }
+  return doubt->other != NULL;
+}
+
 /* A result that is not the previous value may be anything, even an error. */
 static bool doubt_previous(const struct doubted *doubted, struct doubt *doubt) {
   for (enum known_function function = 0; function < FUNCTION_OTHER; function++) {
@@ -174,7 +199,7 @@ static bool doubt_previous(const struct doubted *doubted, struct doubt *doubt) {
     if (results->is_guessed && results->meaning == RETURNS_PREVIOUS)
       return results_refuse(doubted->history, doubted->objects, function,
                             ", and the history is invalid if such results are previous values",
-                            &doubt->refusal) != 0;
+                            RETURNS_PREVIOUS, &doubt->refusal) != 0;
   }
   return false;
 }
@@ -263,6 +288,10 @@ bool doubts_next(struct doubts *doubts, const struct history *history, const str
   *doubt = (struct doubt){0};
   if (history->conventions.is_of_run || !objects->model->functions)
     return false;
+  const bool is_first = !doubts->has_begun;
+  doubts->has_begun = true;
+  if (is_first && verdict != VERDICT_UNKNOWN && doubt_unset(&doubted, doubt))
+    return true;
   while (doubts->candidate && !objects->form.keys_in_values) {
     const struct key_candidate *candidate = doubts->candidate;
     doubts->candidate = candidate->next;

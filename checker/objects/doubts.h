@@ -18,6 +18,7 @@ struct doubt {
 /* The position in the sequence of doubts. It starts zeroed, with the history's key candidates. */
 struct doubts {
   const struct key_candidate *candidate;
+  bool has_begun;
   size_t kind;
 };
 

@@ -8,8 +8,9 @@
 struct write_results {
   enum returns meaning; /* Remains RETURNS_GUESSED if they are only acknowledgements */
   bool is_guessed;
-  uint32_t example;   /* If guessed: the position of an operation that led to the guess */
-  size_t ineffective; /* Number of calls that were left out because they returned false */
+  bool is_always_false; /* Set only if the meaning is guessed */
+  uint32_t example;     /* If guessed: the position of an operation that led to the guess */
+  size_t ineffective;   /* Number of calls that were left out because they returned false */
 };
 
 /* The calls collected so far, in history order, which is invocation order. */

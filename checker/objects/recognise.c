@@ -261,10 +261,11 @@ int split_call(const struct form *form, const struct operation *operation, const
       content->output = (struct text){0};
     split_flat_cas(atoms, content);
   } else if (form->keys_in_values) {
-    /* A function without an argument may have the bare key in its place. */
+    /* A function without an argument may have the bare key, or [key], in its place. */
     if (!split_pair(content->input, &content->key, &content->input) && !content->key.data && function &&
         !function_forms[function_named(operation->arguments->function)].takes_value) {
-      content->key = content->input;
+      if (split_list(content->input, &content->key, 1) != 1)
+        content->key = content->input;
       content->input = (struct text){0};
     }
     result = strip_key(operation, model, function, atoms, content, error);
@@ -301,8 +302,10 @@ static const struct {
     [BANK] = {"bank transfers", "elle-cli checks them (--model bank)", " bank ", " transfer "},
     [COUNTER] = {"counter operations", "elle-cli checks them (--model counter)",
                  " counter g-counter pn-counter ", " incr decr inc dec increment decrement "},
-    [MULTI_REGISTER] = {"accesses to several registers at once",
-                        "Knossos checks them (its model multi-register)", " multi-register ", " "},
+    [MULTI_REGISTER] =
+        {"accesses to several registers at once",
+         "Knossos checks them (its model multi-register); for one key per operation, pass flags such as --member value.k=key",
+         " multi-register ", " "},
     [LISTS] = {"appends to lists", "Elle and elle-cli check them as transactions (--model list-append)",
                " append ", " "},
     [LOG] = {"operations on a Kafka-style log", "Jepsen's own workload checks them", " kafka ", " send "},

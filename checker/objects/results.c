@@ -68,7 +68,7 @@ static enum returns guess_meaning(enum known_function function, const struct res
     return tally->falses == 0 || is_conditional || !may_return_previous ? RETURNS_SUCCESS : RETURNS_GUESSED;
   if (!may_change && !is_conditional && (tally->zeros == tally->all || tally->ones == tally->all))
     return RETURNS_IGNORED; /* A constant status code */
-  return may_return_previous ? RETURNS_PREVIOUS : RETURNS_GUESSED;
+  return may_return_previous && tally->zeros + tally->ones < tally->all ? RETURNS_PREVIOUS : RETURNS_GUESSED;
 }
 
 /* Returns true if the function returned something that is neither a flag nor a value of the history. */
@@ -91,9 +91,8 @@ static bool returns_receipt(const struct objects *objects, const struct call_lis
 }
 
 int results_refuse(const struct history *history, const struct objects *objects, enum known_function function,
-                   const char *why, struct error *error) {
+                   const char *why, enum returns likely, struct error *error) {
   const struct operation *example = &history->operations[objects->results[function].example];
-  const struct write_results *results = &objects->results[function];
   const char *name = function_forms[function].name.data;
   struct bytes choices = {0};
   if (history->conventions.is_of_library)
@@ -105,8 +104,7 @@ int results_refuse(const struct history *history, const struct objects *objects,
             "index %" PRIu64
             ": %s returned %s%s; say what it returns, as with --returns %s=%s (the choices are %s)",
             example->invoke_index, name, excerpt_of(example->answer->value).text, why, name,
-            returns_names[results->is_guessed && results->meaning ? results->meaning : RETURNS_IGNORED],
-            (const char *)choices.data);
+            returns_names[likely] ?: "MEANING", (const char *)choices.data);
   bytes_free(&choices);
   return ERR_BAD_INPUT;
 }
@@ -128,8 +126,17 @@ static int choose_meanings(const struct history *history, struct objects *object
     if (conventions->is_of_library && results->meaning != RETURNS_WRITTEN &&
         returns_receipt(objects, list, function))
       results->meaning = RETURNS_IGNORED;
+    results->is_always_false = tally->falses == tally->all;
+    if (function == FUNCTION_ADD && results->meaning == RETURNS_WRITTEN && !history->model.data)
+      return results_refuse(
+          history, objects, function,
+          " without an argument, as in a counter or a sequence, which no model supports, or else in a set",
+          RETURNS_WRITTEN, error);
+    const enum returns of_flag =
+        function_may_return(function, RETURNS_CHANGED) ? RETURNS_CHANGED : RETURNS_SUCCESS;
     if (results->meaning == RETURNS_GUESSED)
-      return results_refuse(history, objects, function, ", which has no meaning in the model", error);
+      return results_refuse(history, objects, function, ", whose meaning is unclear",
+                            tally->zeros + tally->ones == tally->all ? of_flag : RETURNS_GUESSED, error);
   }
   return 0;
 }
@@ -190,7 +197,8 @@ int results_interpret(const struct history *history, struct objects *objects, st
     } else if ((meaning == RETURNS_CHANGED || meaning == RETURNS_SUCCESS) &&
                !take_flag(objects, call, list->keys[i])) {
       results->example = call->operation;
-      return results_refuse(history, objects, function, ", which is neither true nor false", error);
+      return results_refuse(history, objects, function, ", which is neither true nor false", RETURNS_GUESSED,
+                            error);
     }
     if (results->meaning == RETURNS_WRITTEN && call->outcome == OUTCOME_INFO &&
         call->input.atom == ATOM_NULL) {

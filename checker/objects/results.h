@@ -11,8 +11,8 @@ int results_interpret(const struct history *history, struct objects *objects, st
                       struct error *error);
 
 /* Returns ERR_BAD_INPUT with a request to specify what `function` returns. `why` continues the sentence "put
- * returned 7". */
+ * returned 7". `likely` is the meaning to suggest, or RETURNS_GUESSED. */
 int results_refuse(const struct history *history, const struct objects *objects, enum known_function function,
-                   const char *why, struct error *error);
+                   const char *why, enum returns likely, struct error *error);
 
 #endif

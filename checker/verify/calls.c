@@ -185,7 +185,7 @@ static const char *strip_key(enum verified_model model, struct verified_call *ca
     call->input = pair[1];
   } else if (!call->key.data &&
              has_word(" read get delete exists dequeue drain pop acquire release ", call->function)) {
-    call->key = call->input;
+    call->key = verified_list_split(call->input, pair, 1) ? pair[0] : call->input;
     call->input = (struct text){0};
   }
   /* A result may omit its key. In particular, a set of two elements is not [key, value]. */

@@ -14,12 +14,14 @@ static bool only_confirms(const struct verified_call *call) {
 }
 
 static enum returns guess(const struct verified_calls *read, struct text function) {
-  bool has_flag = false, has_false = false, has_value = false, is_zero = true, is_one = true;
+  bool has_flag = false, has_false = false, has_value = false, is_zero = true, is_one = true, is_bit = true;
   for (const struct verified_call *call = read->calls; call < read->calls + read->count; call++) {
     if (call->end != END_DONE || !text_equal(call->function, function))
       continue;
     is_zero = is_zero && canonical_equal(call->output, text_of("0"));
     is_one = is_one && canonical_equal(call->output, text_of("1"));
+    is_bit = is_bit &&
+             (canonical_equal(call->output, text_of("0")) || canonical_equal(call->output, text_of("1")));
     if (only_confirms(call))
       continue;
     if (!call->input.data && !spells_flag(call->output) && has_word(" write put add enqueue push ", function))
@@ -32,7 +34,8 @@ static enum returns guess(const struct verified_calls *read, struct text functio
       ((is_zero || is_one) && has_word(" write put append enqueue push ", function)))
     return RETURNS_IGNORED;
   if (has_value)
-    return has_word(" write put append delete cas ", function) ? RETURNS_PREVIOUS : RETURNS_GUESSED;
+    return !is_bit && has_word(" write put append delete cas ", function) ? RETURNS_PREVIOUS
+                                                                          : RETURNS_GUESSED;
   if (has_word(" add remove delete ", function))
     return RETURNS_CHANGED;
   return has_false && has_word(" write put append ", function) ? RETURNS_GUESSED : RETURNS_SUCCESS;

@@ -21,10 +21,11 @@ struct unused_member {
   uint64_t argument_line;    /* An invocation that has this member but not the argument that it needs */
   uint64_t read_result_line; /* The completion of a read that has this member but no result */
   uint64_t
-      write_result_line; /* The completion of a write where this member is more than an acknowledgement */
-  bool is_beside_result; /* True if it occurs on a read that has a result */
-  bool is_on_invocation;
-  struct bytes keys; /* Array of struct text: its value for each invocation without "key" */
+      write_result_line;   /* The completion of a write where this member is more than an acknowledgement */
+  bool is_beside_result;   /* True if it occurs on a read that has a result */
+  size_t invocations;      /* Number of invocations that have it */
+  uint64_t condition_line; /* A write other than a cas that has it as an expected value */
+  struct bytes keys;       /* Array of struct text: its value for each invocation */
 };
 
 /* An invocation that needs an argument and has no "value". */
@@ -89,13 +90,15 @@ static void note_on_invocation(struct unused_member *member, struct history *his
                                const struct census_line *line, struct text json) {
   const struct arguments *arguments = line->operation->arguments;
   const enum known_function function = function_of(line->operation);
-  member->is_on_invocation = true;
+  member->invocations++;
+  if (member->condition_line == 0 && member->role == FIELD_EXPECTED && !spells_zero(json) &&
+      !has_word(" from ", member->name) && has_word(" write put delete ", arguments->function))
+    member->condition_line = line->number;
   if (member->argument_line == 0 && function_forms[function].takes_value &&
       (!arguments->value.data || (function == FUNCTION_CAS && *arguments->value.data != '[')))
     member->argument_line = line->number;
   const size_t offset = (size_t)(line->operation - history->operations) * sizeof json;
-  if (arguments->key.data || member->keys.size > offset ||
-      (member->keys.size < offset && member->role != FIELD_KEY))
+  if (member->keys.size > offset || (member->keys.size < offset && member->role != FIELD_KEY))
     return;
   while (member->keys.size < offset)
     bytes_append(&member->keys, &(struct text){0}, sizeof json);
@@ -126,7 +129,8 @@ static void note_on_write(struct unused_member *member, const struct census_line
 void census_add_member(struct census *census, struct history *history, const struct census_line *line,
                        struct text name, struct text json) {
   struct unused_member *member = spells_null(json) ? NULL : find_member(census, history, name);
-  if (!member || suggests_circumstance(member->role))
+  if (!member || suggests_circumstance(member->role) ||
+      (member->role == FIELD_ERROR && line->operation->outcome != OUTCOME_OK))
     return;
   if (member->line == 0) {
     member->line = line->number;
@@ -160,13 +164,13 @@ static enum field_role needed_role(const struct census *census, const struct unu
   *line = member->argument_line;
   if (*line != 0 && (member->role == FIELD_VALUE || member->role == FIELD_EXPECTED))
     return member->role;
-  const bool is_only_result = member->role == FIELD_OTHER && !census->has_result && !member->is_on_invocation;
+  const bool is_only_result = member->role == FIELD_OTHER && !census->has_result && member->invocations == 0;
   *line = member->read_result_line;
   if (*line != 0 && !member->is_beside_result && (suggests_value(member->role) || is_only_result))
     return FIELD_RESULT;
   *line = member->write_result_line;
   if (*line == 0 || !suggests_value(member->role) ||
-      (member->is_on_invocation && member->role != FIELD_RESULT))
+      (member->invocations > 0 && member->role != FIELD_RESULT))
     return FIELD_OTHER;
   return member->role == FIELD_SUCCESS || member->role == FIELD_FOUND ? member->role : FIELD_RESULT;
 }
@@ -177,6 +181,12 @@ static void object_to_members(const struct census *census, struct history *histo
   size_t count = 0;
   for (size_t i = 0; i < census->member_count && count < MEMBERS_SHOWN; i++) {
     const struct unused_member *member = &census->members[i];
+    if (member->condition_line != 0)
+      object(history,
+             "line %" PRIu64
+             ": this write has an expected value, which only a cas can have; record it as a cas, "
+             "or use --member to give that value the role result or " NAME_IGNORED,
+             member->condition_line);
     const enum field_role role = needed_role(census, member, &line);
     if (role != FIELD_OTHER && line < first)
       first = line;
@@ -327,9 +337,8 @@ static void conclude_unused(const struct census *census, struct history *history
         member->role == FIELD_KEY ? member->keys.size > 0 : behaves_like_key(member, history);
     if (may_be_key)
       add_candidate(history, member);
-    const bool may_be_result =
-        !member->is_on_invocation && member->read_result_line + member->write_result_line > 0;
-    if (!member->varies && !suggests_value(member->role) && !may_be_result)
+    const bool is_constant = !member->varies && member->invocations == history->count;
+    if (member->line == 0 || (is_constant && !suggests_value(member->role)))
       continue;
     line = line ?: member->line;
     if (count++ < MEMBERS_SHOWN)

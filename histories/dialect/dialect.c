@@ -95,9 +95,17 @@ bool spells_acknowledgement(struct text json) {
 }
 
 bool spells_absence(struct text json) {
+  char letters[24];
+  size_t size = 0;
+  if (json.size == 0 || json.size > sizeof letters || *json.data != '"')
+    return false;
+  for (size_t i = 0; i < json.size; i++)
+    if (!strchr("\" _-()<>", json.data[i]))
+      letters[size++] = json.data[i];
   return has_word(
-      " empty none nil null (nil) <nil> nothing absent missing notfound not-found not_found nokey no-key errnokey exhausted ",
-      without_quotes(json));
+      " empty exhausted none nil null nothing absent missing notfound keynotfound errnotfound nokey "
+      "errnokey nosuchkey ",
+      text_make(letters, size));
 }
 
 bool is_nemesis(struct text process) {

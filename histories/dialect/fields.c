@@ -22,7 +22,7 @@ static const struct {
                    "resource queue topic var variable "},
     [FIELD_VALUE] = {"value", " value v val arg args argument input in item element elem data payload new "
                               "newvalue newval to "},
-    [FIELD_ERROR] = {"error", " error err "},
+    [FIELD_ERROR] = {"error", " error err errmsg errormessage exception exc "},
     [FIELD_TIME] = {"time", " time t ts timestamp "},
     [FIELD_NODE] = {"node", " node "},
     [FIELD_RESULT] = {"result", " result res ret retval returnvalue returned output out answer response resp "
@@ -39,7 +39,7 @@ static const struct {
         {NAME_IGNORED,
          " index seq sequence line opid requestid reqid trace traceid spanid uuid latency duration "
          "elapsed wall date host hostname server endpoint leader replica nodeid session attempt "
-         "attempts retries level logger msg message note comment debug exception meta metadata "
+         "attempts retries level logger msg message note comment debug meta metadata "
          "final phase term commit "},
 };
 
@@ -206,6 +206,24 @@ void member_append(struct bytes *out, struct text name, struct text json) {
   bytes_append(out, json.data, json.size);
 }
 
+void member_append_key(struct bytes *out, const struct fields *fields) {
+  struct bytes parts = {0};
+  const struct field *first = NULL;
+  bool is_composite = false;
+  for (const struct field *field = fields->all; field < fields->all + fields->count; field++) {
+    if (field->role != FIELD_KEY || spells_null(field->json))
+      continue;
+    is_composite = first != NULL;
+    first = first ? first : field;
+    member_append(&parts, field->path, field->json);
+  }
+  if (is_composite)
+    bytes_append_format(out, ",\"key\":{%.*s}", (int)parts.size - 1, (const char *)parts.data + 1);
+  else if (first)
+    member_append(out, text_of("key"), first->json);
+  bytes_free(&parts);
+}
+
 void member_append_argument(struct bytes *out, enum known_function function, struct text expected,
                             struct text value) {
   if (function == FUNCTION_CAS && expected.data && value.data)
@@ -213,6 +231,8 @@ void member_append_argument(struct bytes *out, enum known_function function, str
                         value.data);
   else
     member_append(out, text_of("value"), value);
+  if (function != FUNCTION_CAS && !spells_zero(expected)) /* The parser reports it. */
+    member_append(out, text_of("expected"), expected);
 }
 
 struct text result_of_members(enum known_function function, struct text result, struct text success,
@@ -258,6 +278,8 @@ bool fields_write_line(const struct fields *fields, const struct dialect *dialec
   for (enum field_role role = FIELD_PROCESS; role < FIELD_RESULT; role++)
     if (role == FIELD_VALUE)
       append_value(fields, function_named(function), out);
+    else if (role == FIELD_KEY)
+      member_append_key(out, fields);
     else if (role == FIELD_TYPE && is_unknown)
       member_append(out, text_of("type"), text_of("\"info\""));
     else if (role != FIELD_F)

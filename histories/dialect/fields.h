@@ -73,6 +73,8 @@ void fields_free(struct fields *fields);
 
 /* Appends `,"name":json`, or nothing if `json` is absent. */
 void member_append(struct bytes *out, struct text name, struct text json);
+/* Appends the member "key". Several members with that role form one key together. */
+void member_append_key(struct bytes *out, const struct fields *fields);
 /* Appends the member "value" of an invocation. For a cas, it includes `expected` unless that is absent. */
 void member_append_argument(struct bytes *out, enum known_function function, struct text expected,
                             struct text value);

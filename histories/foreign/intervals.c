@@ -42,6 +42,7 @@ struct interval_writer {
   int64_t *idle_spares; /* A stack */
   size_t idle_count;
   int64_t next_spare;
+  struct spare_uses uses;
 };
 
 static struct bytes sorted_events(struct interval_writer *writer, bool are_half_open) {
@@ -99,6 +100,10 @@ static void invoke(struct interval_writer *writer, const struct timed_event *eve
   if (operation->process.data && !writer->is_busy[operation->process.number]) {
     writer->is_busy[operation->process.number] = true;
   } else {
+    if (operation->process.data && writer->uses.overlap.line == 0)
+      writer->uses.overlap = operation->place;
+    if (operation->needs_process && writer->uses.needed.line == 0)
+      writer->uses.needed = operation->place;
     operation->process = (struct text){0};
     writer->spares[event->operation] =
         writer->idle_count > 0 ? writer->idle_spares[--writer->idle_count] : writer->next_spare++;
@@ -109,11 +114,10 @@ static void invoke(struct interval_writer *writer, const struct timed_event *eve
     complete(writer, event);
 }
 
-struct text_place intervals_write(struct intervals *intervals, struct foreign *foreign) {
+struct spare_uses intervals_write(struct intervals *intervals, struct foreign *foreign) {
   const size_t count = intervals->operations.size / sizeof(struct timed_operation);
-  struct text_place moved = {0};
   if (count == 0)
-    return moved;
+    return (struct spare_uses){0};
   struct region memory = {0};
   struct interval_writer writer = {.operations = (struct timed_operation *)(void *)intervals->operations.data,
                                    .count = count,
@@ -124,18 +128,15 @@ struct text_place intervals_write(struct intervals *intervals, struct foreign *f
   struct bytes events = sorted_events(&writer, intervals->are_half_open);
   for (size_t i = 0; i < events.size / sizeof(struct timed_event); i++) {
     const struct timed_event *event = (const struct timed_event *)(const void *)events.data + i;
-    const struct timed_operation *operation = &writer.operations[event->operation];
     if (event->rank == RANK_INVOCATION)
       invoke(&writer, event);
     else
       complete(&writer, event);
-    if (moved.line == 0 && operation->needs_process && !operation->process.data)
-      moved = operation->place;
   }
   bytes_free(&events);
   region_free(&memory);
   intervals_free(intervals);
-  return moved;
+  return writer.uses;
 }
 
 void intervals_free(struct intervals *intervals) {

@@ -28,10 +28,15 @@ struct intervals {
 /* Adds an operation, and copies its texts. */
 void intervals_add(struct intervals *intervals, struct timed_operation operation);
 
+/* The first operations that got a spare process. A line of 0 means none. */
+struct spare_uses {
+  struct text_place overlap; /* It overlaps another operation of its process. */
+  struct text_place needed;  /* It needs its process. */
+};
+
 /* Appends the lines of all operations to `foreign`, and frees `intervals`. A process has one operation at a
- * time, so an operation gets a spare process if it has none or overlaps another one of its own. Returns the
- * place of the first such operation that needs its process; its line is 0 if there is none. */
-struct text_place intervals_write(struct intervals *intervals, struct foreign *foreign);
+ * time, so an operation gets a spare process if it has none or overlaps another one of its own. */
+struct spare_uses intervals_write(struct intervals *intervals, struct foreign *foreign);
 void intervals_free(struct intervals *intervals);
 
 #endif

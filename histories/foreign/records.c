@@ -71,6 +71,7 @@ struct record_reader {
   struct error unclear_failure;
   bool has_return;
   uint32_t error_line; /* The first record whose error was taken for an unknown outcome, or 0 */
+  uint32_t open_line;  /* The first record whose return time was taken for an unknown outcome, or 0 */
   struct error *error;
 };
 
@@ -94,9 +95,14 @@ static struct text last_name(struct text path) {
 }
 
 /* Corrects a role that the member's name suggests too weakly. */
-static enum field_role role_in_record(const struct field *field) {
+static enum field_role role_in_record(const struct fields *fields, const struct field *field) {
   if (field->is_renamed)
     return field->role;
+  if (field->role == FIELD_KEY && field_is_of_output(field->path))
+    return FIELD_OTHER;
+  if (field->role == FIELD_RESULT && has_word(" result ", field->path) &&
+      !fields_get(fields, FIELD_TYPE).data && has_word(" ok fail info timeout ", without_quotes(field->json)))
+    return FIELD_TYPE;
   if (field->role == FIELD_KEY && !has_word(" key k ", last_name(field->path)))
     return FIELD_OTHER;
   if (field->role == FIELD_TYPE && has_word(" type ", last_name(field->path)) &&
@@ -120,9 +126,10 @@ static int assign_roles(struct record_reader *reader) {
   memset(reader->roles, 0, sizeof reader->roles);
   for (size_t i = 0; i < reader->fields.count; i++) {
     struct field *field = &reader->fields.all[i];
-    field->role = role_in_record(field);
+    field->role = role_in_record(&reader->fields, field);
     struct field *holder = &reader->roles[field->role];
-    if (field->role == FIELD_OTHER || field->role == FIELD_IGNORED || field->role == FIELD_TIME)
+    if (field->role == FIELD_OTHER || field->role == FIELD_IGNORED || field->role == FIELD_TIME ||
+        field->role == FIELD_KEY)
       continue;
     if (!holder->json.data || precedes(field, holder))
       *holder = *field;
@@ -172,14 +179,19 @@ static int read_times(struct record_reader *reader, struct timed_operation *oper
     return foreign_defect(
         reader->name, reader->place, reader->error,
         "the operation returns before it is called; take both times from one monotonic clock");
-  if (is_early || operation->return_time >= INT64_MAX)
-    operation->outcome = OUTCOME_INFO;
+  if (!is_early && operation->return_time < INT64_MAX)
+    return 0;
+  if (operation->outcome != OUTCOME_INFO && reader->open_line == 0)
+    reader->open_line = reader->place.line;
+  operation->outcome = OUTCOME_INFO;
   return 0;
 }
 
-static int read_outcome(struct record_reader *reader, enum outcome *outcome) {
+static int read_outcome(struct record_reader *reader, enum known_function function, enum outcome *outcome) {
   const struct field *type = &reader->roles[FIELD_TYPE];
   const struct text error = reader->roles[FIELD_ERROR].json;
+  const bool has_error =
+      !spells_zero(error) && !has_word(" ok false nil <nil> none null ", without_quotes(error));
   *outcome = OUTCOME_OK;
   if (text_equal(reader->roles[FIELD_UNKNOWN].json, text_of("true"))) {
     *outcome = OUTCOME_INFO;
@@ -193,7 +205,9 @@ static int read_outcome(struct record_reader *reader, enum outcome *outcome) {
     *outcome = (enum outcome)named;
   } else if (has_word(" \"mismatch\" \"empty\" \"held\" ", error)) {
     *outcome = OUTCOME_FAIL;
-  } else if (!spells_zero(error) && !has_word(" \"ok\" false ", error)) {
+  } else if (has_error && function_forms[function].result == RESULT_VALUE && spells_absence(error)) {
+    reader->roles[FIELD_FOUND].json = text_of("false");
+  } else if (has_error) {
     *outcome = OUTCOME_INFO;
     reader->error_line = reader->error_line ?: reader->place.line;
   }
@@ -222,19 +236,23 @@ static void append_values(struct record_reader *reader, enum known_function func
               success = roles[FIELD_SUCCESS].json, found = roles[FIELD_FOUND].json;
   if (!form->takes_value && function != FUNCTION_OTHER) {
     const struct text path = roles[FIELD_VALUE].path;
-    const bool is_result = form->result != RESULT_OF_WRITE && argument.data && !result.data &&
+    const bool is_result = form->result != RESULT_OF_WRITE && argument.data && spells_null(result) &&
                            !field_is_of_input(path) && !has_word(" input in arg args argument ", path);
     result = is_result ? argument : result;
     if (is_result || spells_zero(argument))
       argument = (struct text){0};
   }
-  member_append_argument(&reader->invocation, function, roles[FIELD_EXPECTED].json, argument);
+  /* With positional arguments, the first is the expected value of a cas, but the value of a write. */
+  if (function != FUNCTION_CAS && form->takes_value && roles[FIELD_EXPECTED].is_renamed &&
+      spells_zero(argument) && !spells_zero(roles[FIELD_EXPECTED].json))
+    member_append(&reader->invocation, text_of("value"), roles[FIELD_EXPECTED].json);
+  else
+    member_append_argument(&reader->invocation, function, roles[FIELD_EXPECTED].json, argument);
   if (outcome != OUTCOME_OK) {
     member_append(&reader->completion, text_of("error"), roles[FIELD_ERROR].json);
     return;
   }
-  if (function != FUNCTION_CAS && !spells_zero(roles[FIELD_EXPECTED].json))
-    member_append(&reader->completion, roles[FIELD_EXPECTED].path, roles[FIELD_EXPECTED].json);
+
   if (has_word(" read get write put append ", form->name)) {
     note_plain_success(reader);
     success = roles[FIELD_SUCCESS].is_renamed ? success : (struct text){0};
@@ -269,13 +287,13 @@ static int add_record(struct record_reader *reader) {
                                       .needs_process =
                                           function == FUNCTION_ACQUIRE || function == FUNCTION_RELEASE,
                                       .place = reader->place};
-  if (read_outcome(reader, &operation.outcome) != 0 || read_times(reader, &operation) != 0)
+  if (read_outcome(reader, function, &operation.outcome) != 0 || read_times(reader, &operation) != 0)
     return ERR_BAD_INPUT;
   bytes_clear(&reader->invocation);
   bytes_clear(&reader->completion);
   bytes_append_format(&reader->invocation, ",\"f\":\"%.*s\"", (int)name.size, name.data);
   bytes_append(&reader->completion, reader->invocation.data, reader->invocation.size);
-  member_append(&reader->invocation, text_of("key"), reader->roles[FIELD_KEY].json);
+  member_append_key(&reader->invocation, &reader->fields);
   member_append(&reader->completion, text_of("node"), reader->roles[FIELD_NODE].json);
   append_values(reader, function, operation.outcome);
   append_others(reader);
@@ -313,11 +331,21 @@ static int finish(struct record_reader *reader, struct foreign *out) {
                  ": operations with an error were taken to have an unknown outcome; add a \"type\" of "
                  "ok or fail where it is known",
                  reader->name, reader->error_line);
-  const struct text_place moved = intervals_write(&reader->intervals, out);
-  if (moved.line == 0 || text_equal(text_of(reader->options->model), text_of("mutex")))
+  if (reader->open_line != 0)
+    warnings_add(&out->warnings,
+                 "%s:%" PRIu32 ": operations without a return time have an unknown outcome, so their "
+                 "results were not checked; a \"type\" of info confirms that",
+                 reader->name, reader->open_line);
+  const struct spare_uses spares = intervals_write(&reader->intervals, out);
+  if (spares.overlap.line != 0)
+    warnings_add(&out->warnings,
+                 "%s:%" PRIu32 ": this operation touches or overlaps another one of its process, and was "
+                 "taken to be concurrent with it; a finer clock would order them",
+                 reader->name, spares.overlap.line);
+  if (spares.needed.line == 0 || text_equal(text_of(reader->options->model), text_of("mutex")))
     return 0;
   return foreign_defect(
-      reader->name, moved, reader->error,
+      reader->name, spares.needed, reader->error,
       "the holder of the lock is unclear, because this operation has no process or overlaps "
       "another one of its process; pass --model mutex to check without holders");
 }
@@ -338,6 +366,9 @@ int records_translate(const char *name, const struct read_options *options, stru
   }
   if (result == 0 && foreign->lines.size > 0)
     result = finish(&reader, &out);
+  if (foreign->text_line != 0)
+    warnings_add(&out.warnings, "%s:%" PRIu32 ": this line is not an operation and was skipped", name,
+                 foreign->text_line);
   foreign_free(foreign);
   *foreign = out;
   intervals_free(&reader.intervals);

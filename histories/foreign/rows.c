@@ -41,6 +41,8 @@ static bool opens(struct text cell) {
 /* Appends a cell as an EDN value. If it does not parse, appends it as a string and returns the error. */
 static const char *append_cell(struct text cell, struct bytes *lines) {
   const size_t before = lines->size;
+  if (has_word(" true false ", cell)) /* Python and spreadsheets use capitals. */
+    cell = text_of(has_word(" true ", cell) ? "true" : "false");
   struct edn edn = edn_make(cell);
   /* A semicolon would begin an EDN comment. */
   const bool value = opens(cell) || !memchr(cell.data, ';', cell.size);

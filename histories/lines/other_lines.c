@@ -48,7 +48,7 @@ static bool is_remark(const struct parser *parser) {
   if (has_word(" info ", type)) /* A write without an invocation may still have taken effect. */
     return !is_function(parser, f) || function_answers(f);
   if (is_function(parser, f))
-    return false;
+    return spells_null(process) && type.data && !has_word(" invoke ok fail ", type);
   const bool has_value = !spells_null(fields_get(fields, FIELD_VALUE));
   if (has_word(" invoke ok fail ", type))
     return spells_null(process) && (!spells_null(f) || !has_value);

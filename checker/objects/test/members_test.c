@@ -139,7 +139,7 @@ Test(members, a_renamed_or_removed_member_never_hides_a_violation_silently) {
     struct check_result result = checked(history, (struct check_options){0});
     struct layout layout = {.syntax = (enum syntax)random_below(&random, SYNTAXES)};
     layout.has_records = random_chance(&random, 0.5);
-    layout.names_model = random_chance(&random, 0.5);
+    layout.names_model = random_chance(&random, 0.5) || seed % KINDS == MUTEX; /* It is never guessed. */
     const enum member count = layout.has_records ? MEMBERS : RESULT;
     memcpy(layout.names, own_names, count * sizeof *own_names);
     for (enum member member = 0; member < count; member++) {

@@ -72,6 +72,14 @@ needs_flags 0 --member account=key
 calls 'write 1 - "host":"a"' 'write 2 - "host":"b"' 'read - 1 "host":"a" "latency_ms":3'
 gives 1 'stale read'
 json_has h '.warnings == []'
+calls 'put 1 - "table":1,"key":1' 'put 2 - "table":2,"key":1' 'put 3 - "table":1,"key":2' 'get - 1 "table":1,"key":1'
+needs_flags 0 --member table=key
+calls 'write 1 -' 'write 2 - "nx":true' 'read - 2'
+gives 0 'the member "nx"'
+calls 'write 1 - - "error":"timeout"'
+gives 0 'the member "error"'
+calls 'write 1 -' 'write 2 - "expected":5'
+gives 3 'only a cas'
 calls 'write 1 - - "key":"a"'
 gives 3 'the completion has the key "a"'
 calls 'put {"k":1,"v":2} -' 'get {"k":1} 2'
@@ -93,6 +101,8 @@ needs_flags 0 --keys in-values
 calls 'read - ["x",0]' 'read - ["y",0]'
 gives 3 '--keys in-values' --initial 0
 gives 1 '' --initial 0 --keys none
+calls 'put ["a",1] -' 'get ["a"] 1'
+needs_flags 0 --keys in-values
 calls 'acquire "a" -' 'acquire "b" -'
 needs_flags 0 --keys in-values
 gives 1 '' --keys none
@@ -129,8 +139,13 @@ gives 0 'taken for a failure'
 calls 'enqueue 2 false' 'dequeue - 2'
 gives 1 ''
 calls 'enqueue 1 17' 'enqueue 2 18'
-needs_flags 0 --returns enqueue=ignored
+gives 3 '--returns enqueue=MEANING'
+gives 0 '' --returns enqueue=ignored
 gives 3 'neither true nor false' --returns enqueue=success
+calls 'write 5 -' 'delete - 1' 'delete - 0'
+needs_flags 0 --returns delete=changed
+calls 'add null 1' 'add null 1'
+gives 3 'counter or a sequence'
 calls 'acquire - true' 'acquire - false'
 gives 0 ''
 calls 'write null 4' 'write - 5' 'read - 5'
@@ -184,7 +199,15 @@ lines "[$(porcupine 0 '' 7 9 '"Value":""')," "$(porcupine 1 a 1 5 '"Value":""')]
 gives 3 '--function'
 gives 1 'which is stale' --function 0=get,1=put
 lines "$(porcupine '"put"' a 1 5 '')" "$(porcupine '"get"' '' 5 9 '"Value":""')"
-gives 0 '2 operations'
+gives 0 'touches or overlaps'
+lines "$(porcupine '"put"' a 1 5 '"Err":"<nil>"')" "$(porcupine '"get"' '' 7 9 '"Err":"ErrNoKey"')"
+gives 1 ''
+lines "$(porcupine '"enqueue"' a 1 5 '"Ok":false')" "$(porcupine '"dequeue"' '' 7 9 '"Value":"a","Ok":true')"
+needs_flags 0 --returns enqueue=ignored
+lines op,value,result,start,end write,1,ok,1,2 write,2,timeout,3,4 'cas,[1 3],False,5,6' read,2,ok,7,8 read,9,ok,9
+gives 0 'h:6: operations without a return time'
+lines op,arg1,arg2,result,start,end write,1,0,,1,2 cas,1,2,true,3,4 read,0,0,2,5,6
+gives 0 '' --member arg1=expected,arg2=value
 lines "$(porcupine '"put"' a 1 5 '"Err":"timeout"')" "$(porcupine '"get"' '' 7 9 '"Value":"","Err":""')"
 gives 0 'unknown outcome'
 lines "$(porcupine '"put"' a 1 5 '"Ok":true')" "$(porcupine '"put"' b 6 7 '"Ok":false')" "$(porcupine '"get"' '' 8 9 '"Value":"a"')"
@@ -198,6 +221,8 @@ lines '{"f":"acquire","start":0.5,"end":0.75}' '{"f":"release","start":1,"end":1
 needs_flags 0 --model mutex
 lines '{"f":"write","value":1,"call":1,"return":2}' '{"f":"write","value":2,"call":3' '{"f":"read","value":1,"call":5,"return":6}'
 gives 3 'h:2:1: '
+lines '{"f":"write","value":1,"call":1,"return":2}' 'ead","value":2,"call":3,"return":4}'
+gives 0 'h:2: this line is not an operation'
 lines '# queue' 'enq 1 1 2' 'enq 2 2 3' 'deq 2 4 5'
 gives 1 'out-of-order'
 lines '# stack' 'push 1 1 4' 'pop -1 2 3' 'peek 1 5 6' 'pop 1 7 8'
