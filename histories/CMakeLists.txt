@@ -1,12 +1,12 @@
 add_library(assay-histories STATIC
   names.c history.c texts.c share.c jscan.c transaction.c read.c read_budget.c write.c merge.c print.c recorded.c canonical.c history_flags.c
-  warnings.c packed/packed_file.c packed/seek_table.c packed/compress.c
+  packed/packed_file.c packed/seek_table.c packed/compress.c
   lines/decode.c lines/batch.c lines/processes.c lines/lines.c lines/quick.c lines/parser.c lines/parser_defect.c
-  lines/header.c lines/other_lines.c lines/times.c lines/parts.c lines/encode.c lines/output.c
+  lines/header.c lines/feed.c lines/times.c lines/parts.c lines/encode.c lines/output.c
   foreign/recorders.c foreign/encoding.c foreign/wrapping.c foreign/recognise.c foreign/edn.c foreign/foreign.c
   foreign/translation.c foreign/rows.c foreign/log.c foreign/table.c foreign/etcd.c foreign/etcd_calls.c
-  foreign/etcd_absences.c foreign/intervals.c foreign/records.c foreign/fastlin.c
-  dialect/dialect.c dialect/fields.c dialect/census.c)
+  foreign/etcd_absences.c records/intervals.c records/records.c records/fastlin.c
+  dialect/dialect.c dialect/fields.c dialect/census.c dialect/warnings.c)
 target_link_libraries(assay-histories PUBLIC assay-operations PkgConfig::zlib PkgConfig::libzstd)
 
 foreach(name roundtrip read recorders times quick foreign forms wrapping recognise history merge compress)

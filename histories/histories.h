@@ -23,8 +23,8 @@
 #include "base/base.h"
 #include "base/operations/operation.h"
 #include "histories/dialect/dialect.h"
+#include "histories/dialect/warnings.h"
 #include "histories/read_budget.h"
-#include "histories/warnings.h"
 
 /* These look up an operation kind or a result code by its name in a history. They return -1 for an unknown
  * name. */

@@ -47,8 +47,8 @@ void history_flags_declare_naming(struct history_flags *history, struct flag *fl
 static int take_pairs(const char *flag, const char *example, const struct flag_list *list,
                       struct bytes *storage, struct name_map *pairs, struct error *error) {
   for (size_t i = 0; i < list->count; i++)
-    for (const char *at = list->items[i], *end = NULL; !end || *end; at = end + 1) {
-      end = strchrnul(at, ',');
+    for (const char *at = list->items[i], *last = at + strlen(at), *end; at <= last; at = end + 1) {
+      end = at + strcspn(at, ",");
       const char *sign = memrchr(at, '=', (size_t)(end - at));
       if (!sign || sign == at || sign + 1 == end)
         return error_set(error, ERR_BAD_INPUT, "--%s needs pairs such as %s, not '%s'", flag, example,

@@ -4,10 +4,10 @@
 #include "histories/arena.h"
 #include "histories/foreign/encoding.h"
 #include "histories/foreign/recognise.h"
-#include "histories/foreign/records.h"
 #include "histories/foreign/wrapping.h"
 #include "histories/lines/parser.h"
 #include "histories/lines/parts.h"
+#include "histories/records/records.h"
 
 /* Minimum number of bytes that justifies another reader thread. */
 #define SIZE_PER_THREAD ((uint64_t)32 << 20)

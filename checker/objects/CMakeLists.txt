@@ -1,5 +1,6 @@
 target_sources(assay-check PRIVATE
-  atoms.c caveats.c check_calls.c choose.c decision.c doubts.c initial.c initial_guess.c objects.c order.c recognise.c reduce.c results.c
+  atoms.c check_calls.c decision.c initial.c initial_guess.c objects.c order.c recognise.c reduce.c
+  reading/caveats.c reading/choose.c reading/doubts.c reading/results.c
   explain/cell.c explain/clash.c explain/confirm.c explain/culprit.c explain/explain.c explain/lock.c explain/mutex.c explain/queue.c explain/set.c
   explain/subset.c explain/text.c explain/value.c explain/values.c explain/version.c explain/words.c
   models/at_least_once_queue.c models/key_value.c models/lock.c models/queue.c models/register.c models/set.c models/stack.c models/takers.c
@@ -11,7 +12,6 @@ target_sources(assay-check PRIVATE
 assay_test(checker-models test/models_test.c test/small_calls.c LINK assay-check)
 assay_test(checker-explain_calls test/explain_test.c test/small_calls.c LINK assay-check)
 assay_test(checker-decision test/decision_test.c LINK assay-check)
-assay_test(checker-results test/results_test.c LINK assay-check-bench)
 assay_test(checker-members test/members_test.c test/small_calls.c LINK assay-check)
 assay_test(checker-drain test/drain_test.c LINK assay-check)
 assay_test(checker-at_least_once test/at_least_once_test.c LINK assay-check-bench)

@@ -4,12 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "checker/objects/caveats.h"
 #include "checker/objects/decision.h"
-#include "checker/objects/doubts.h"
 #include "checker/objects/explain/explain.h"
 #include "checker/objects/initial.h"
-#include "histories/dialect/fields.h"
+#include "checker/objects/reading/caveats.h"
+#include "checker/objects/reading/doubts.h"
 #include "histories/jscan.h"
 
 struct calls_check {
@@ -89,7 +88,8 @@ static void append_conventions(struct bytes *header, const struct conventions *c
                           function_forms[function].name.data, returns_names[conventions->returns[function]]);
   if (header->size > start)
     bytes_append_u8(header, '}');
-  member_append(header, text_of("empty"), conventions->empty);
+  if (conventions->empty.data)
+    bytes_append_format(header, ",\"empty\":%.*s", (int)conventions->empty.size, conventions->empty.data);
 }
 
 /* Returns the header for a counterexample: the header of the whole history, plus the model, key format,

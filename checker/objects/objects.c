@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "checker/checker.h"
-#include "checker/objects/choose.h"
 #include "checker/objects/initial.h"
-#include "checker/objects/results.h"
+#include "checker/objects/reading/choose.h"
+#include "checker/objects/reading/results.h"
 
 /* Returns true if a failure was caused by the object's state. Only the model's specific error shows that;
  * most failures have other causes. */

@@ -292,3 +292,14 @@ Test(library, an_unwritable_file_is_reported) {
   cr_assert(strstr(report, "cannot write /dev/full: No space left"), "%s", report);
   free(report);
 }
+
+Test(library, ignores_the_receipt_of_a_write_but_checks_a_flag) {
+  for (int swapped = 0; swapped < 2; swapped++) {
+    struct assay_history *history = assay_history_new("cas-register");
+    assay_invoke(history, 0, NULL, "write", "1");
+    assay_complete(history, 0, ASSAY_OK, "4711");
+    assay_invoke(history, 0, NULL, "cas", "[1,2]");
+    assay_complete(history, 0, ASSAY_OK, swapped ? "true" : "false");
+    cr_assert_eq(assay_close(history, NULL), swapped ? 0 : 1);
+  }
+}

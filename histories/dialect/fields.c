@@ -58,7 +58,7 @@ enum field_role field_role_named(struct text name) {
 static const char inputs[] = " input in request req args ", outputs[] = " output out response resp reply ";
 
 static bool is_inside(struct text path, const char *objects) {
-  const char *dot = memchr(path.data, '.', path.size);
+  const char *dot = path.size > 0 ? memchr(path.data, '.', path.size) : NULL;
   return dot && has_word(objects, text_make(path.data, (size_t)(dot - path.data)));
 }
 
@@ -247,7 +247,7 @@ struct text result_of_members(enum known_function function, struct text result, 
 }
 
 struct text function_renamed(const struct dialect *dialect, struct text json) {
-  if (spells_null(json) || *json.data == '[' || *json.data == '{')
+  if (!json.data || spells_null(json) || *json.data == '[' || *json.data == '{')
     return (struct text){0};
   const struct text theirs = without_quotes(json), ours = name_map_find(&dialect->functions, theirs);
   return ours.data ? ours : theirs;

@@ -3,7 +3,7 @@
 #ifndef ASSAY_HISTORIES_FOREIGN_ETCD_CALLS_H
 #define ASSAY_HISTORIES_FOREIGN_ETCD_CALLS_H
 
-#include "histories/foreign/intervals.h"
+#include "histories/records/intervals.h"
 
 /* The interval in which an operation ran. */
 struct interval {

@@ -7,8 +7,8 @@
 #include "histories/foreign/edn.h"
 #include "histories/foreign/encoding.h"
 #include "histories/foreign/etcd.h"
-#include "histories/foreign/records.h"
 #include "histories/foreign/translation.h"
+#include "histories/records/records.h"
 
 static const char *const names[FORMATS] = {
     [FORMAT_ANY] = "any", [FORMAT_LINES] = "lines", [FORMAT_EDN] = "edn",         [FORMAT_ELLE] = "elle",

@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "histories/foreign/edn.h"
-#include "histories/foreign/records.h"
 #include "histories/foreign/rows.h"
 #include "histories/foreign/translation.h"
+#include "histories/records/records.h"
 
 /* ---- Columns ---- */
 
@@ -290,9 +290,6 @@ static bool holds(const char *at, const char *end, const char *word) {
   return memmem(at, (size_t)(end - at), word, strlen(word)) != NULL;
 }
 
-/* A damaged map that shares this many bytes with the start of the previous operation is an operation too. */
-#define LIKENESS_SIZE 6
-
 /* Extracts the maps that are operations, and skips other maps entirely. After the first unterminated map,
  * every map must end on its own line, so that the text is not scanned repeatedly. */
 static int translate_maps(struct translation *translation, struct fields *fields, struct error *error) {
@@ -307,7 +304,8 @@ static int translate_maps(struct translation *translation, struct fields *fields
                *line_end = newline ? newline : translation->end;
     const char *after = take_map(at, over_lines ? translation->end : line_end, lines);
     const bool begins_like_previous =
-        previous && line_end - at >= LIKENESS_SIZE && memcmp(at, previous, LIKENESS_SIZE) == 0;
+        !after && previous &&
+        text_equal(translation_first_name(translation, at), translation_first_name(translation, previous));
     if (!after &&
         (begins_like_previous || holds(at, line_end, ":process") || holds(at, line_end, "\"process\"")))
       return translation_end_torn(translation, at, "process", at, "unterminated operation", error);

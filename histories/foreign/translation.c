@@ -1,5 +1,6 @@
 #include "histories/foreign/translation.h"
 
+#include <ctype.h>
 #include <string.h>
 
 #include "histories/foreign/rows.h"
@@ -48,25 +49,34 @@ int translation_defect(struct translation *translation, const char *at, const ch
   return foreign_defect(translation->name, translation_place(translation, at), error, "%s", problem);
 }
 
-/* Returns true if no other operation begins after the one at `at`. */
-static bool is_last(const struct translation *translation, const char *at, const char *word) {
-  /* If the operations lack the word, their first member serves instead. */
-  char first[32] = "";
-  if (!memmem(translation->begin, (size_t)(at - translation->begin), word, strlen(word))) {
-    const char *colon = memchr(at + 1, *word == ':' ? ' ' : ':', (size_t)(translation->end - at) - 1);
-    if (colon && colon > at + 1)
-      word = memcpy(first, at + 1,
-                    colon - at < (ptrdiff_t)sizeof first ? (size_t)(colon - at) : sizeof first - 1);
-  }
-  const size_t size = strlen(word);
-  const char *own = memmem(at, (size_t)(translation->end - at), word, size);
-  return !own || !memmem(own + size, (size_t)(translation->end - own) - size, word, size);
+#define NAME_SIZE_MAX 64
+
+struct text translation_first_name(const struct translation *translation, const char *at) {
+  const char *end = at + 1;
+  while (end < translation->end && isspace((unsigned char)*end))
+    end++;
+  const char *begin = end;
+  while (end < translation->end && end - begin < NAME_SIZE_MAX && !isspace((unsigned char)*end) &&
+         (*end != ':' || end == begin))
+    end++;
+  return text_make(begin, (size_t)(end - begin));
+}
+
+/* Returns true if no other operation begins after the one at `at`. If the earlier operations lack the word,
+ * the name of the first member serves instead. */
+static bool is_last(const struct translation *translation, const char *at, struct text word) {
+  const struct text name = translation_first_name(translation, at);
+  if (*at == '{' && name.size > 1 &&
+      !memmem(translation->begin, (size_t)(at - translation->begin), word.data, word.size))
+    word = name;
+  const char *own = memmem(at, (size_t)(translation->end - at), word.data, word.size);
+  return !own || !memmem(own + word.size, (size_t)(translation->end - own) - word.size, word.data, word.size);
 }
 
 int translation_end_torn(struct translation *translation, const char *at, const char *word,
                          const char *problem_at, const char *problem, struct error *error) {
   struct foreign *foreign = translation->foreign;
-  if (foreign->places.size == 0 || (word && !is_last(translation, at, word)))
+  if (foreign->places.size == 0 || (word && !is_last(translation, at, text_of(word))))
     return translation_defect(translation, problem_at, problem, error);
   foreign->torn_line = translation_place(translation, at).line;
   return 0;

@@ -16,6 +16,8 @@ struct translation {
 };
 
 struct text_place translation_place(struct translation *translation, const char *at);
+/* Returns the name of the first member of the object or map at `at`, as it is written. */
+struct text translation_first_name(const struct translation *translation, const char *at);
 /* Ends the current output line, and records `at` as its origin. */
 void translation_end_line(struct translation *translation, const char *at);
 /* Records the first non-blank line between two operations, or between an operation and an end of the file.

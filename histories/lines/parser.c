@@ -342,7 +342,7 @@ static bool find_operation(struct parser *parser, struct parsed_line *line, char
   char room[32];
   if ((line->present & LINE_F) &&
       (line->is_uppercase ||
-       (parser->dialect.folds_case && parser->subject != SUBJECT_FILE_SYSTEM &&
+       (parser->dialect.folds_case && parser->subject != SUBJECT_FILE_SYSTEM && line->f.raw.data &&
         isupper((unsigned char)*line->f.raw.data) && function_named(line->f.raw) != FUNCTION_OTHER)))
     lower_name(parser, line);
   if (!(line->present & LINE_F)) {
@@ -353,8 +353,11 @@ static bool find_operation(struct parser *parser, struct parsed_line *line, char
   }
   int kind = operation_kind_of(jscan_resolve(&line->f, room, sizeof room));
   if (parser->subject == SUBJECT_UNDECIDED) {
-    /* The arguments of a file-system operation are always an object. */
-    const bool may_be_call = has_word(" delete exists set ", line->f.raw) || (parser->places && value != 0);
+    /* The arguments of a file-system operation are always an object. Translated calls may have its name, and
+     * so may exported ones, which have indexes but no header. */
+    const bool may_be_call =
+        has_word(" delete exists set ", line->f.raw) ||
+        (value != 0 && (parser->places || (!parser->history->header.data && (line->present & LINE_INDEX))));
     const bool call = (line->present & LINE_KEY) || kind < 0 || (may_be_call && value != '{');
     parser->subject = call ? SUBJECT_CALLS : SUBJECT_FILE_SYSTEM;
     if (parser->subject == SUBJECT_CALLS)
@@ -651,7 +654,7 @@ static bool take_sanitised(struct parser *parser, const struct line_text *text) 
   return taken;
 }
 
-static bool is_line_member(const struct jscan_string *key) {
+bool is_line_member(const struct jscan_string *key) {
   char room[64];
   const struct text name = jscan_resolve(key, room, sizeof room);
   for (size_t i = 0; i < ARRAY_SIZE(line_members); i++)
@@ -670,15 +673,8 @@ static void take_census(struct parser *parser, const struct line_text *text, con
                                       .number = parser_file_line(parser)};
   census_add_line(&parser->census, history, &counted);
   const bool has_stray_error = line->type == TYPE_OK && (line->present & LINE_ERROR);
-  if (!members->has_unknown && !has_stray_error)
-    return;
-  struct jscan json = jscan_make(text->data, text->size);
-  struct jscan_string key;
-  struct text value;
-  jscan_begin_object(&json);
-  while (jscan_next_member(&json, &key) && jscan_skip(&json, &value))
-    if (!is_line_member(&key) || (has_stray_error && jscan_string_is(&key, "error") && !spells_zero(value)))
-      census_add_member(&parser->census, history, &counted, key.raw, value);
+  if (members->has_unknown || has_stray_error)
+    parser_count_members(parser, text, &counted, has_stray_error);
 }
 
 bool parser_take(struct parser *parser, const struct line_text *text) {
@@ -708,44 +704,4 @@ bool parser_take(struct parser *parser, const struct line_text *text) {
   if (parser->subject == SUBJECT_CALLS && !line.nemesis)
     take_census(parser, text, &line, &members);
   return true;
-}
-
-/* ---- Whole files ---- */
-
-/* Returns true if an unterminated line looks like the remains of a stopped writer: other lines precede it, or
- * its first member is one that a history's lines have. */
-static bool is_torn_line(const struct parser *parser, const struct line_text *text) {
-  struct jscan json = jscan_make(text->data, text->size);
-  struct jscan_string key;
-  if (parser->is_later_part || parser->history->header.data || parser->history->arena->next_index > 0)
-    return true;
-  if (!jscan_begin_object(&json) || !jscan_next_member(&json, &key))
-    return false;
-  return is_line_member(&key) || jscan_string_is(&key, "history");
-}
-
-int parser_next(struct parser *parser, struct line_source *source) {
-  struct line_text line;
-  const int result = lines_next(source, &line, parser->error);
-  if (result <= 0)
-    return result;
-  parser->line_number = source->number;
-  parser->torn = !line.finished && !jscan_is_valid(line.data, line.size);
-  if (parser->torn && !is_torn_line(parser, &line)) {
-    parser->torn = false;
-    parser_defect(
-        parser,
-        "this line is incomplete and is not an operation; see docs/reference/history-formats.md for the formats");
-    return ERR_BAD_INPUT;
-  }
-  if (parser->torn)
-    return 0;
-  if (line_is_blank(&line))
-    return 1;
-  if (parser->history->arena->next_index == 0 && !parser->history->header.data && !parser->is_later_part) {
-    const int header = parser_take_header(parser, &line);
-    if (header != 0)
-      return header;
-  }
-  return parser_take_or_skip(parser, line) ? 1 : ERR_BAD_INPUT;
 }

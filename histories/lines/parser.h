@@ -68,9 +68,11 @@ void parser_choose_model(struct parser *parser, struct text model);
 bool parser_defect(struct parser *parser, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Like parser_defect(), for the error that the JSON scanner found. */
 bool parser_defect_of_json(struct parser *parser);
-/* Like parser_take(), but applies the dialect's names, and skips other output that a tool printed between
- * operations. Fails for a line that may be a damaged operation. */
-bool parser_take_or_skip(struct parser *parser, struct line_text line);
+/* Returns true for a member that the parser reads. */
+bool is_line_member(const struct jscan_string *key);
+/* Adds the unused members of a parsed line to the census. `has_stray_error` means an "error" on an ok. */
+void parser_count_members(struct parser *parser, const struct line_text *text, const struct census_line *line,
+                          bool has_stray_error);
 /* Checks the times after the last line. Fails if they show that the lines are out of order, and adds
  * a warning if they may be. */
 int parser_check_times(struct parser *parser);

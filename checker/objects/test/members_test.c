@@ -4,7 +4,6 @@
 
 #include "checker/objects/test/small_calls.h"
 #include "checker/test/checked.h"
-#include "histories/foreign/edn.h"
 
 enum member { PROCESS, TYPE, F, KEY, VALUE, ERROR, RESULT, CALL, RETURN, MEMBERS };
 enum syntax { JSON, EDN, CSV, SYNTAXES };
@@ -24,14 +23,12 @@ static void append_row(struct bytes *out, const struct layout *layout, const cha
     if (layout->names[i] && layout->syntax == CSV)
       bytes_append_format(&line, ",%s", cells[i] ?: "");
     else if (layout->names[i] && cells[i])
-      bytes_append_format(&line, ",\"%s\":%s", layout->names[i], cells[i]);
+      bytes_append_format(&line, layout->syntax == EDN ? ",:%s %s" : ",\"%s\":%s", layout->names[i],
+                          cells[i]);
   cr_assert(line.data);
   bytes_append_format(&line, layout->syntax == CSV ? " " : "}");
   line.data[0] = layout->syntax == CSV ? ' ' : '{';
-  if (layout->syntax == EDN)
-    edn_write(text_of_bytes(&line), out);
-  else
-    bytes_append(out, line.data, line.size);
+  bytes_append(out, line.data, line.size);
   bytes_append_format(out, "\n");
   bytes_free(&line);
 }
@@ -55,7 +52,8 @@ static void append_event(struct bytes *out, const struct layout *layout, const s
   if (completes && operation->outcome == OUTCOME_FAIL)
     cells[ERROR] = operation->answer->value.data;
   else if (completes)
-    cells[layout->has_records ? RESULT : VALUE] = operation->answer->value.data ?: "null";
+    cells[layout->has_records ? RESULT : VALUE] =
+        operation->answer->value.data ?: (layout->syntax == EDN ? "nil" : "null");
   append_row(out, layout, cells);
 }
 

@@ -223,6 +223,8 @@ lines '{"f":"write","value":1,"call":1,"return":2}' '{"f":"write","value":2,"cal
 gives 3 'h:2:1: '
 lines '{"f":"write","value":1,"call":1,"return":2}' 'ead","value":2,"call":3,"return":4}'
 gives 0 'h:2: this line is not an operation'
+lines '{"f":"write","value":1,"call":1,"return":Infinity}' '{"f":"read","value":1,"call":3,"return":4}'
+gives 0 'without a return time'
 lines '# queue' 'enq 1 1 2' 'enq 2 2 3' 'deq 2 4 5'
 gives 1 'out-of-order'
 lines '# stack' 'push 1 1 4' 'pop -1 2 3' 'peek 1 5 6' 'pop 1 7 8'

@@ -42,7 +42,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
   struct bytes lines = read_and_write(data, size);
   if (lines.size > 0)
     check_same(lines, read_and_write(lines.data, lines.size));
-  if (size > 1 && data[0] == '{' && data[1] == '"') {
+  /* In the columns of a log, a blank changes the name of a process. */
+  if (size > 1 && data[0] == '{' && data[1] == '"' && !memmem(data, size, ":invoke", strlen(":invoke"))) {
     struct bytes detour = take_detour((const char *)data, size);
     check_same(lines, read_and_write(detour.data, detour.size));
     bytes_free(&detour);

@@ -8,9 +8,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "histories/foreign/intervals.h"
 #include "histories/foreign/rows.h"
 #include "histories/foreign/translation.h"
+#include "histories/records/intervals.h"
 
 #define NUMBERS_MAX 5u
 #define EMPTY_VALUE (-1)

@@ -1,7 +1,8 @@
-/* other_lines.c: handles the lines of other recorders: renames their members, and skips those that are not
- * operations. */
+/* feed.c: feeds the lines of a file to the parser. Renames their members, and accounts for the lines and
+ * members that the parser does not take. */
 #include <inttypes.h>
 
+#include "histories/arena.h"
 #include "histories/foreign/recorders.h"
 #include "histories/lines/parser.h"
 
@@ -72,7 +73,8 @@ static bool skip(struct parser *parser, const struct line_text *line) {
   return true;
 }
 
-bool parser_take_or_skip(struct parser *parser, struct line_text line) {
+/* Fails for a line that may be a damaged operation. */
+static bool take_or_skip(struct parser *parser, struct line_text line) {
   const struct dialect *dialect = &parser->dialect;
   if (dialect->members.count + dialect->functions.count > 0) {
     struct bytes sanitised = {0};
@@ -136,4 +138,55 @@ void parser_suggest_members(struct parser *parser, struct bytes *flags) {
     field->role = role;
     bytes_append_format(flags, " --member %s=%s", shell_word(field->path.data), field_role_name(role));
   }
+}
+
+void parser_count_members(struct parser *parser, const struct line_text *text, const struct census_line *line,
+                          bool has_stray_error) {
+  struct jscan json = jscan_make(text->data, text->size);
+  struct jscan_string key;
+  struct text value;
+  jscan_begin_object(&json);
+  while (jscan_next_member(&json, &key) && jscan_skip(&json, &value))
+    if (!is_line_member(&key) || (has_stray_error && jscan_string_is(&key, "error") && !spells_zero(value)))
+      census_add_member(&parser->census, parser->history, line, key.raw, value);
+}
+
+/* ---- Whole files ---- */
+
+/* Returns true if an unterminated line looks like the remains of a stopped writer: other lines precede it, or
+ * its first member is one that a history's lines have. */
+static bool is_torn_line(const struct parser *parser, const struct line_text *text) {
+  struct jscan json = jscan_make(text->data, text->size);
+  struct jscan_string key;
+  if (parser->is_later_part || parser->history->header.data || parser->history->arena->next_index > 0)
+    return true;
+  if (!jscan_begin_object(&json) || !jscan_next_member(&json, &key))
+    return false;
+  return is_line_member(&key) || jscan_string_is(&key, "history");
+}
+
+int parser_next(struct parser *parser, struct line_source *source) {
+  struct line_text line;
+  const int result = lines_next(source, &line, parser->error);
+  if (result <= 0)
+    return result;
+  parser->line_number = source->number;
+  parser->torn = !line.finished && !jscan_is_valid(line.data, line.size);
+  if (parser->torn && !is_torn_line(parser, &line)) {
+    parser->torn = false;
+    parser_defect(
+        parser,
+        "this line is incomplete and is not an operation; see docs/reference/history-formats.md for the formats");
+    return ERR_BAD_INPUT;
+  }
+  if (parser->torn)
+    return 0;
+  if (line_is_blank(&line))
+    return 1;
+  if (parser->history->arena->next_index == 0 && !parser->history->header.data && !parser->is_later_part) {
+    const int header = parser_take_header(parser, &line);
+    if (header != 0)
+      return header;
+  }
+  return take_or_skip(parser, line) ? 1 : ERR_BAD_INPUT;
 }

@@ -1,4 +1,4 @@
-#include "checker/objects/results.h"
+#include "checker/objects/reading/results.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* results.h: decides what the results of writes mean, and makes them part of the calls.
  * docs/reference/other-recorders.md has the rules. */
-#ifndef ASSAY_CHECKER_OBJECTS_RESULTS_H
-#define ASSAY_CHECKER_OBJECTS_RESULTS_H
+#ifndef ASSAY_CHECKER_OBJECTS_READING_RESULTS_H
+#define ASSAY_CHECKER_OBJECTS_READING_RESULTS_H
 
 #include "checker/objects/objects.h"
 

@@ -1,7 +1,7 @@
 /* intervals.h: collects operations that each have a call time and a return time, and writes them as lines in
  * time order. */
-#ifndef ASSAY_HISTORIES_FOREIGN_INTERVALS_H
-#define ASSAY_HISTORIES_FOREIGN_INTERVALS_H
+#ifndef ASSAY_HISTORIES_RECORDS_INTERVALS_H
+#define ASSAY_HISTORIES_RECORDS_INTERVALS_H
 
 #include "histories/foreign/foreign.h"
 

@@ -1,11 +1,13 @@
-#include "histories/foreign/records.h"
+#include "histories/records/records.h"
 
 #include <inttypes.h>
 #include <math.h>
 #include <stdlib.h>
 
 #include "histories/foreign/etcd.h"
-#include "histories/foreign/intervals.h"
+#include "histories/foreign/recorders.h"
+#include "histories/jscan.h"
+#include "histories/records/intervals.h"
 
 /* ---- Detection ---- */
 
@@ -64,7 +66,7 @@ struct record_reader {
   struct fields fields;
   struct text_place place;
   struct field roles[FIELD_ROLES]; /* The member that has each role in the current record; zeroed if none */
-  struct bytes invocation, completion;
+  struct bytes repaired, invocation, completion;
   struct intervals intervals;
   /* A flag such as "ok" on a plain read or write: whether it was ever true, and its first false. */
   bool has_success;
@@ -115,7 +117,7 @@ static bool precedes(const struct field *field, const struct field *other) {
   if (field->is_renamed != other->is_renamed)
     return field->is_renamed;
   if (field->role == FIELD_F)
-    return has_word(" f ", field->path);
+    return has_word(" f ", field->path) && !has_word(" f ", other->path);
   if (field->role == FIELD_PROCESS)
     return has_word(" process client clientid client_id ", field->path);
   return field->role != FIELD_CALL && field->role != FIELD_RETURN && spells_zero(other->json) &&
@@ -308,6 +310,12 @@ static int add_record(struct record_reader *reader) {
 /* Adds a record, or copies any other object to `out`, where the parser takes it as a header or skips it. */
 static int add_line(struct record_reader *reader, struct text line, struct foreign *out) {
   struct fields *fields = &reader->fields;
+  if (!jscan_is_valid(line.data, line.size)) {
+    bytes_clear(&reader->repaired);
+    sanitise_json(line, &reader->repaired);
+    *bytes_reserve(&reader->repaired, 1) = '\0';
+    line = text_of_bytes(&reader->repaired);
+  }
   if (!fields_read(fields, line, &reader->options->dialect.members, NAMES_OF_RECORDS))
     return foreign_defect(reader->name, reader->place, reader->error, "the record is not valid JSON");
   const bool is_timed_call = fields_get(fields, FIELD_F).data && fields_get(fields, FIELD_CALL).data &&
@@ -373,6 +381,7 @@ int records_translate(const char *name, const struct read_options *options, stru
   *foreign = out;
   intervals_free(&reader.intervals);
   fields_free(&reader.fields);
+  bytes_free(&reader.repaired);
   bytes_free(&reader.invocation);
   bytes_free(&reader.completion);
   return result;

@@ -1,4 +1,4 @@
-#include "checker/objects/caveats.h"
+#include "checker/objects/reading/caveats.h"
 
 #include <inttypes.h>
 

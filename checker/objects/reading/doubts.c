@@ -1,9 +1,9 @@
-#include "checker/objects/doubts.h"
+#include "checker/objects/reading/doubts.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "checker/objects/results.h"
+#include "checker/objects/reading/results.h"
 
 struct doubted {
   const struct history *history;

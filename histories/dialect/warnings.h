@@ -1,6 +1,6 @@
 /* warnings.h: a list of the things that reading or checking a history left out or assumed. */
-#ifndef ASSAY_HISTORIES_WARNINGS_H
-#define ASSAY_HISTORIES_WARNINGS_H
+#ifndef ASSAY_HISTORIES_DIALECT_WARNINGS_H
+#define ASSAY_HISTORIES_DIALECT_WARNINGS_H
 
 #include <stddef.h>
 

@@ -1,4 +1,4 @@
-#include "histories/foreign/intervals.h"
+#include "histories/records/intervals.h"
 
 #include <inttypes.h>
 #include <math.h>

@@ -1,6 +1,6 @@
 /* caveats.h: warns of recorded evidence that a check did not use. */
-#ifndef ASSAY_CHECKER_OBJECTS_CAVEATS_H
-#define ASSAY_CHECKER_OBJECTS_CAVEATS_H
+#ifndef ASSAY_CHECKER_OBJECTS_READING_CAVEATS_H
+#define ASSAY_CHECKER_OBJECTS_READING_CAVEATS_H
 
 #include "checker/objects/objects.h"
 

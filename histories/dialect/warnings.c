@@ -1,4 +1,4 @@
-#include "histories/warnings.h"
+#include "histories/dialect/warnings.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* choose.h: chooses the model of a history, and explains why none fits. */
-#ifndef ASSAY_CHECKER_OBJECTS_CHOOSE_H
-#define ASSAY_CHECKER_OBJECTS_CHOOSE_H
+#ifndef ASSAY_CHECKER_OBJECTS_READING_CHOOSE_H
+#define ASSAY_CHECKER_OBJECTS_READING_CHOOSE_H
 
 #include "checker/objects/model.h"
 

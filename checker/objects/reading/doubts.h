@@ -2,8 +2,8 @@
  *
  * A verdict must not depend on a guess about the recorder. So the history is also checked in each other
  * reading, and is refused if the verdicts differ. */
-#ifndef ASSAY_CHECKER_OBJECTS_DOUBTS_H
-#define ASSAY_CHECKER_OBJECTS_DOUBTS_H
+#ifndef ASSAY_CHECKER_OBJECTS_READING_DOUBTS_H
+#define ASSAY_CHECKER_OBJECTS_READING_DOUBTS_H
 
 #include "checker/checker.h"
 #include "checker/objects/objects.h"

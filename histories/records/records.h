@@ -3,8 +3,8 @@
  *   {"ClientId":0,"Input":{"Op":"get","Key":"x"},"Call":7,"Output":{"Value":"a"},"Return":9}
  *
  * Porcupine's Operation has this form, but leaves the request and the response to each user. */
-#ifndef ASSAY_HISTORIES_FOREIGN_RECORDS_H
-#define ASSAY_HISTORIES_FOREIGN_RECORDS_H
+#ifndef ASSAY_HISTORIES_RECORDS_RECORDS_H
+#define ASSAY_HISTORIES_RECORDS_RECORDS_H
 
 #include "histories/dialect/fields.h"
 #include "histories/foreign/foreign.h"

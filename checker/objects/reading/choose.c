@@ -1,4 +1,4 @@
-#include "checker/objects/choose.h"
+#include "checker/objects/reading/choose.h"
 
 #include <inttypes.h>
 
