@@ -96,6 +96,13 @@ static struct text last_name(struct text path) {
   return dot ? text_of(dot + 1) : path;
 }
 
+static bool has_key(const struct fields *fields) {
+  for (size_t i = 0; i < fields->count; i++)
+    if (fields->all[i].role == FIELD_KEY && has_word(" key ", last_name(fields->all[i].path)))
+      return true;
+  return false;
+}
+
 /* Corrects a role that the member's name suggests too weakly. */
 static enum field_role role_in_record(const struct fields *fields, const struct field *field) {
   if (field->is_renamed)
@@ -105,7 +112,7 @@ static enum field_role role_in_record(const struct fields *fields, const struct 
   if (field->role == FIELD_RESULT && has_word(" result ", field->path) &&
       !fields_get(fields, FIELD_TYPE).data && has_word(" ok fail info timeout ", without_quotes(field->json)))
     return FIELD_TYPE;
-  if (field->role == FIELD_KEY && !has_word(" key k ", last_name(field->path)))
+  if (field->role == FIELD_KEY && !has_word(has_key(fields) ? " key " : " k ", last_name(field->path)))
     return FIELD_OTHER;
   if (field->role == FIELD_TYPE && has_word(" type ", last_name(field->path)) &&
       outcome_named(field->json) < 0)

@@ -103,6 +103,8 @@ gives 3 '--keys in-values' --initial 0
 gives 1 '' --initial 0 --keys none
 calls 'put ["a",1] -' 'get ["a"] 1'
 needs_flags 0 --keys in-values
+calls 'acquire "a" ?' 'acquire - -'
+gives 0 'takes no argument'
 calls 'acquire "a" -' 'acquire "b" -'
 needs_flags 0 --keys in-values
 gives 1 '' --keys none
@@ -225,6 +227,8 @@ lines '{"f":"write","value":1,"call":1,"return":2}' 'ead","value":2,"call":3,"re
 gives 0 'h:2: this line is not an operation'
 lines '{"f":"write","value":1,"call":1,"return":Infinity}' '{"f":"read","value":1,"call":3,"return":4}'
 gives 0 'without a return time'
+lines k,f,key,value,call,return 0,write,x,1,1,2 1,read,x,,3,4
+needs_flags 1 --member k=ignored
 lines '# queue' 'enq 1 1 2' 'enq 2 2 3' 'deq 2 4 5'
 gives 1 'out-of-order'
 lines '# stack' 'push 1 1 4' 'pop -1 2 3' 'peek 1 5 6' 'pop 1 7 8'
