@@ -259,6 +259,9 @@ static void append_values(struct record_reader *reader, enum known_function func
     member_append_argument(&reader->invocation, function, roles[FIELD_EXPECTED].json, argument);
   if (outcome != OUTCOME_OK) {
     member_append(&reader->completion, text_of("error"), roles[FIELD_ERROR].json);
+    /* A failure has no result, so the parser reports one as an unused member. */
+    if (outcome == OUTCOME_FAIL && !roles[FIELD_RESULT].is_renamed && !spells_zero(roles[FIELD_RESULT].json))
+      member_append(&reader->completion, roles[FIELD_RESULT].path, roles[FIELD_RESULT].json);
     return;
   }
 

@@ -227,6 +227,8 @@ lines '{"f":"write","value":1,"call":1,"return":2}' 'ead","value":2,"call":3,"re
 gives 0 'h:2: this line is not an operation'
 lines '{"f":"write","value":1,"call":1,"return":Infinity}' '{"f":"read","value":1,"call":3,"return":4}'
 gives 0 'without a return time'
+lines type,f,out,error,call,return ok,acquire,,,1,2 fail,acquire,y,held,3,4
+gives 0 'the member "out"' --model mutex
 lines k,f,key,value,call,return 0,write,x,1,1,2 1,read,x,,3,4
 needs_flags 1 --member k=ignored
 lines '# queue' 'enq 1 1 2' 'enq 2 2 3' 'deq 2 4 5'
