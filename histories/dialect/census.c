@@ -226,7 +226,7 @@ static const struct bare_invocation *find_bare(const struct census *census, cons
   return NULL;
 }
 
-/* Returns the name of a member that stands where the line has no value, or NULL. */
+/* Returns the name of a member that occurs where the line has no value, or NULL. */
 static const char *find_substitute(const struct census *census, uint64_t line) {
   for (size_t i = 0; i < census->member_count; i++) {
     const struct unused_member *member = &census->members[i];

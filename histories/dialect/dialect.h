@@ -68,7 +68,7 @@ void returns_append_choices(struct bytes *out, enum known_function function);
 
 /* ---- Common spellings. An absent JSON text means null. ---- */
 
-/* Returns true if `word`, in any case, is one of `words`, each of which stands between spaces. */
+/* Returns true if `word`, in any case, is one of `words`, each of which is enclosed in spaces. */
 bool has_word(const char *words, struct text word);
 /* Returns a JSON string without its quotes, and any other value unchanged. */
 struct text without_quotes(struct text json);

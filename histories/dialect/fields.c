@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include "histories/foreign/recorders.h"
 #include "histories/jscan.h"
 
 /* ---- Roles ---- */
@@ -177,6 +178,17 @@ bool fields_read(struct fields *fields, struct text object, const struct name_ma
   return jscan_end(&json);
 }
 
+bool fields_read_repaired(struct fields *fields, struct text *object, const struct name_map *renames,
+                          enum field_naming naming) {
+  if (fields_read(fields, *object, renames, naming))
+    return true;
+  bytes_clear(&fields->repaired);
+  sanitise_json(*object, &fields->repaired);
+  *bytes_reserve(&fields->repaired, 1) = '\0';
+  *object = text_of_bytes(&fields->repaired);
+  return fields_read(fields, *object, renames, naming);
+}
+
 struct text fields_get(const struct fields *fields, enum field_role role) {
   const struct field *best = NULL;
   for (size_t i = 0; i < fields->count; i++) {
@@ -190,6 +202,7 @@ struct text fields_get(const struct fields *fields, enum field_role role) {
 
 void fields_free(struct fields *fields) {
   free(fields->all);
+  bytes_free(&fields->repaired);
   history_free(fields->paths);
   hash_table_free(&fields->guesses, sizeof(struct field_guess));
   *fields = (struct fields){0};

@@ -53,6 +53,7 @@ struct field_guess {
 struct fields {
   struct field *all;
   size_t count, capacity;
+  struct bytes repaired;     /* The last object that needed a repair */
   struct history *paths;     /* Owns the paths */
   struct hash_table guesses; /* Table of struct field_guess */
 };
@@ -66,6 +67,10 @@ enum field_naming {
  * by its members if `renames` has one of them. Returns false if `object` is not a valid JSON object. */
 bool fields_read(struct fields *fields, struct text object, const struct name_map *renames,
                  enum field_naming naming);
+/* Like fields_read(), but replaces a malformed `object` with a repaired copy (recorders.h) that `fields`
+ * owns. */
+bool fields_read_repaired(struct fields *fields, struct text *object, const struct name_map *renames,
+                          enum field_naming naming);
 /* Returns the value of a role, or an absent text. Renamed members take precedence, and then those that are
  * not null. */
 struct text fields_get(const struct fields *fields, enum field_role role);

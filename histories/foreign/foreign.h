@@ -20,7 +20,7 @@ struct foreign {
   uint32_t torn_line; /* The line at which a dropped, incomplete last operation begins, or 0 */
 };
 
-/* Translates a file. `format` must not be FORMAT_ANY, FORMAT_LINES or FORMAT_RECORDS: records can stand in
+/* Translates a file. `format` must not be FORMAT_ANY, FORMAT_LINES or FORMAT_RECORDS: records can occur in
  * any of the others. Returns ERR_BAD_INPUT, with a line and column, if the file is malformed. In FORMAT_LOG,
  * text that has no operation at all is an error too. Free `foreign` in every case. */
 int foreign_translate(const char *name, struct text content, enum history_format format,

@@ -3,7 +3,6 @@
 #include <inttypes.h>
 
 #include "histories/arena.h"
-#include "histories/foreign/recorders.h"
 #include "histories/lines/parser.h"
 
 static bool contains(const struct line_text *line, const char *word) {
@@ -76,19 +75,13 @@ static bool skip(struct parser *parser, const struct line_text *line) {
 /* Fails for a line that may be a damaged operation. */
 static bool take_or_skip(struct parser *parser, struct line_text line) {
   const struct dialect *dialect = &parser->dialect;
-  if (dialect->members.count + dialect->functions.count > 0) {
-    struct bytes sanitised = {0};
-    sanitise_json(text_make(line.data, line.size), &sanitised);
-    *bytes_reserve(&sanitised, 1) = '\0';
+  struct text object = text_make(line.data, line.size);
+  if (dialect->members.count + dialect->functions.count > 0 &&
+      fields_read_repaired(&parser->fields, &object, &dialect->members, NAMES_OF_LINES)) {
     bytes_clear(&parser->renamed);
-    const bool is_object =
-        fields_read(&parser->fields, text_of_bytes(&sanitised), &dialect->members, NAMES_OF_LINES);
-    const bool is_ignored = is_object && !fields_write_line(&parser->fields, dialect, &parser->renamed);
-    bytes_free(&sanitised);
-    if (is_ignored)
+    if (!fields_write_line(&parser->fields, dialect, &parser->renamed))
       return true;
-    if (is_object)
-      line = (struct line_text){.data = (const char *)parser->renamed.data, .size = parser->renamed.size};
+    line = (struct line_text){.data = (const char *)parser->renamed.data, .size = parser->renamed.size};
   }
   const enum history_subject subject = parser->subject;
   const struct text model = parser->history->model;

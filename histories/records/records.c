@@ -5,15 +5,17 @@
 #include <stdlib.h>
 
 #include "histories/foreign/etcd.h"
-#include "histories/foreign/recorders.h"
-#include "histories/jscan.h"
 #include "histories/records/intervals.h"
 
 /* ---- Detection ---- */
 
-static bool has_type(const struct fields *fields, const char *types) {
+static bool is_of_nemesis(const struct fields *fields) {
+  return is_nemesis(without_quotes(fields_get(fields, FIELD_PROCESS)));
+}
+
+static bool is_invocation(const struct fields *fields) {
   for (size_t i = 0; i < fields->count; i++)
-    if (fields->all[i].role == FIELD_TYPE && has_word(types, without_quotes(fields->all[i].json)))
+    if (fields->all[i].role == FIELD_TYPE && has_word(" invoke ", without_quotes(fields->all[i].json)))
       return true;
   return false;
 }
@@ -33,7 +35,7 @@ bool fields_are_record(const struct fields *fields) {
   const bool is_of_client = fields_get(fields, FIELD_RETURN).data &&
                             (fields_get(fields, FIELD_PROCESS).data || fields_get(fields, FIELD_VALUE).data);
   return fields_get(fields, FIELD_CALL).data && (has_request(fields) || is_of_client) &&
-         !is_nemesis(without_quotes(fields_get(fields, FIELD_PROCESS)));
+         !is_of_nemesis(fields);
 }
 
 enum history_format records_recognise(struct text lines, const struct name_map *members) {
@@ -46,7 +48,7 @@ enum history_format records_recognise(struct text lines, const struct name_map *
     bytes_append(&line, begin, newline ? (size_t)(newline - begin) : lines.size - at);
     *bytes_reserve(&line, 1) = '\0';
     fields_read(&fields, text_of_bytes(&line), members, NAMES_OF_RECORDS);
-    if (has_type(&fields, " invoke ") && !is_nemesis(without_quotes(fields_get(&fields, FIELD_PROCESS))))
+    if (is_invocation(&fields) && !is_of_nemesis(&fields))
       break;
     if (etcd_is_operation(text_of_bytes(&line)))
       format = FORMAT_ETCD;
@@ -66,7 +68,7 @@ struct record_reader {
   struct fields fields;
   struct text_place place;
   struct field roles[FIELD_ROLES]; /* The member that has each role in the current record; zeroed if none */
-  struct bytes repaired, invocation, completion;
+  struct bytes invocation, completion;
   struct intervals intervals;
   /* A flag such as "ok" on a plain read or write: whether it was ever true, and its first false. */
   bool has_success;
@@ -209,7 +211,7 @@ static int read_outcome(struct record_reader *reader, enum known_function functi
     if (named < 0)
       return foreign_defect(
           reader->name, reader->place, reader->error,
-          "the outcome %s is not ok, fail or info; if \"%s\" is no outcome, pass --member %s=" NAME_IGNORED,
+          "the outcome %s is not ok, fail or info; if \"%s\" is not an outcome, pass --member %s=" NAME_IGNORED,
           excerpt_of(type->json).text, excerpt_of(type->path).text, shell_word(type->path.data));
     *outcome = (enum outcome)named;
   } else if (has_word(" \"mismatch\" \"empty\" \"held\" ", error)) {
@@ -320,16 +322,10 @@ static int add_record(struct record_reader *reader) {
 /* Adds a record, or copies any other object to `out`, where the parser takes it as a header or skips it. */
 static int add_line(struct record_reader *reader, struct text line, struct foreign *out) {
   struct fields *fields = &reader->fields;
-  if (!jscan_is_valid(line.data, line.size)) {
-    bytes_clear(&reader->repaired);
-    sanitise_json(line, &reader->repaired);
-    *bytes_reserve(&reader->repaired, 1) = '\0';
-    line = text_of_bytes(&reader->repaired);
-  }
-  if (!fields_read(fields, line, &reader->options->dialect.members, NAMES_OF_RECORDS))
+  if (!fields_read_repaired(fields, &line, &reader->options->dialect.members, NAMES_OF_RECORDS))
     return foreign_defect(reader->name, reader->place, reader->error, "the record is not valid JSON");
-  const bool is_timed_call = fields_get(fields, FIELD_F).data && fields_get(fields, FIELD_CALL).data &&
-                             !is_nemesis(without_quotes(fields_get(fields, FIELD_PROCESS)));
+  const bool is_timed_call =
+      fields_get(fields, FIELD_F).data && fields_get(fields, FIELD_CALL).data && !is_of_nemesis(fields);
   if (is_timed_call || has_request(fields) || fields_are_record(fields))
     return add_record(reader);
   if (out->lines.size > 0 || !memmem(line.data, line.size, "\"history\"", strlen("\"history\"")))
@@ -391,7 +387,6 @@ int records_translate(const char *name, const struct read_options *options, stru
   *foreign = out;
   intervals_free(&reader.intervals);
   fields_free(&reader.fields);
-  bytes_free(&reader.repaired);
   bytes_free(&reader.invocation);
   bytes_free(&reader.completion);
   return result;

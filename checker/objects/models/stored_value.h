@@ -1,5 +1,5 @@
 /* stored_value.h: the state of a register or key for the general search. That search decides the few results
- * that are no access (registers/accesses.h), such as that of a delete which found some value. */
+ * that are not accesses (registers/accesses.h), such as that of a delete which found some value. */
 #ifndef ASSAY_CHECKER_OBJECTS_MODELS_STORED_VALUE_H
 #define ASSAY_CHECKER_OBJECTS_MODELS_STORED_VALUE_H
 

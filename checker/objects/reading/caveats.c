@@ -52,7 +52,7 @@ static void add_results(const struct history *history, const struct objects *obj
   }
 }
 
-/* Knossos copies the result of a read into its invocation, so such an argument is no evidence. */
+/* Knossos copies the result of a read into its invocation, so such an argument needs no warning. */
 static void add_arguments(const struct history *history, const struct objects *objects,
                           struct warnings *warnings) {
   for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {

@@ -180,7 +180,7 @@ static bool take_flag(const struct objects *objects, struct call *call, uint32_t
 int results_interpret(const struct history *history, struct objects *objects, struct call_list *list,
                       struct error *error) {
   if (!objects->model->functions || objects->model == &versioned_register_model)
-    return 0; /* These models check all results themselves. */
+    return 0; /* These models interpret results themselves. */
   if (choose_meanings(history, objects, list, error) != 0)
     return ERR_BAD_INPUT;
   size_t kept = 0;

@@ -1,4 +1,4 @@
-/* Tests that objects share the budget. A model with a scripted search stands in for hard objects, so the
+/* Tests that objects share the budget. A model with a scripted search simulates hard objects, so the
  * tests do not depend on which histories are hard. */
 #include <unistd.h>
 
