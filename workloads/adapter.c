@@ -43,6 +43,7 @@ struct adapter_call {
   int64_t deadline_ns;
   int64_t prompt_until_ns; /* See PROMPT_FAIL_DIVISOR. */
   uint64_t offset;         /* Position of the request in the program's input, once it is SENT. */
+  uint64_t named_node;     /* The node that the response names, from 1; otherwise 0. */
   master_answer_callback *callback;
   void *context;
 };
@@ -84,6 +85,7 @@ struct adapter {
   bool answered;                   /* Some program has sent a valid response. */
   bool served;                     /* Some program has responded with ok. */
   int64_t complain_ns;             /* Earliest time for the next "no ok yet" message. */
+  bool warned_of_node;             /* A response has named an unknown node. */
   bool closing;
 };
 
@@ -113,8 +115,10 @@ static void note_outcome(struct adapter_node *node, const struct adapter_call *c
  * Returns ERR_BAD_INPUT, and leaves the call pending, if it is not a valid file system response. */
 static int end_call(struct adapter_program *program, struct adapter_call *call, enum outcome outcome,
                     enum answer_code code, struct text payload, struct error *error) {
-  struct reply reply = {
-      .outcome = outcome, .answer = {.code = code, .value = payload}, .node = program->node + 1};
+  struct reply reply = {.outcome = outcome,
+                        .answer = {.code = code, .value = payload},
+                        .node = program->node + 1,
+                        .named_node = call->named_node};
   struct history *memory = call->args ? history_new() : NULL;
   const int status = memory ? answer_parse(payload, outcome, call->args, memory, &reply.answer, error) : 0;
   if (status == 0) {
@@ -164,8 +168,8 @@ static void note_first_answer(struct adapter_program *program) {
 
 struct parsed_response {
   struct jscan_string type;
-  struct text value, error; /* JSON text; absent if the member is missing or null. */
-  int64_t client;           /* -1 if the member is missing. */
+  struct text value, error, node; /* JSON text; absent if the member is missing or null. */
+  int64_t client;                 /* -1 if the member is missing. */
 };
 
 /* Parses a response line. Returns false if it is not a JSON object. */
@@ -180,6 +184,8 @@ static bool read_answer(const char *line, struct parsed_response *response) {
       text = &response->value;
     else if (jscan_string_is(&member, "error"))
       text = &response->error;
+    else if (jscan_string_is(&member, "node"))
+      text = &response->node;
     const char first = jscan_peek(&json);
     if (jscan_string_is(&member, "type") && first == '"')
       jscan_take_string(&json, &response->type);
@@ -189,6 +195,25 @@ static bool read_answer(const char *line, struct parsed_response *response) {
       jscan_skip(&json, text);
   }
   return jscan_end(&json);
+}
+
+/* Returns the number of the node with this name or address, which is given as JSON, or 0. Another value is
+ * not an error, because a client of an earlier release may use the member for its own purposes. */
+static uint64_t find_node(struct adapter *adapter, struct text json) {
+  if (!json.data)
+    return 0;
+  for (size_t i = 0; i < adapter->options.address_count && json.data[0] == '"'; i++) {
+    const struct text given = text_make(json.data + 1, json.size - 2);
+    char name[24];
+    snprintf(name, sizeof name, "n%zu", i + 1);
+    if (text_equal(given, text_of(name)) || text_equal(given, text_of(adapter->options.addresses[i])))
+      return i + 1;
+  }
+  if (!adapter->warned_of_node)
+    fprintf(stderr,
+            "the \"node\" of a response is ignored: use a name such as \"n1\", or an entry of NODES\n");
+  adapter->warned_of_node = true;
+  return 0;
 }
 
 /* Completes the call that a response belongs to. Returns NULL, or a description of what is wrong with the
@@ -218,6 +243,7 @@ static const char *take_answer(struct adapter_program *program, const struct par
                               : "each operation must get exactly one response";
   if (!program->answered)
     note_first_answer(program);
+  call->named_node = find_node(program->adapter, response->node);
   struct text payload = types[i].outcome == OUTCOME_OK ? response->value : response->error;
   if (types[i].code == ANSWER_UNSUPPORTED)
     payload = text_of("\"unsupported\"");
@@ -497,6 +523,7 @@ void adapter_submit(struct adapter *adapter, size_t client, const struct request
   call->args = request->args.kind == OPERATION_CALL ? NULL : &request->args;
   write_line(&call->line, request, client / programs, adapter->options.system->clients > 1);
   call->state = WAITING;
+  call->named_node = 0;
   program->waiting++;
   call->deadline_ns = time_monotonic_ns() + adapter->options.timeout_ns;
   call->prompt_until_ns = time_monotonic_ns() + adapter->options.timeout_ns / PROMPT_FAIL_DIVISOR;

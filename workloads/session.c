@@ -293,11 +293,19 @@ static void count_read(struct client_session *session, const struct reply *reply
                                          process->final_read != NULL, now_ns);
 }
 
+/* Returns the node of a completion in the history, or -1. The final read of a queue stays under the client's
+ * own node, because a loss is reported only if the last answer of each recorded node is "empty". */
+static int32_t recorded_node(const struct client_process *process, const struct reply *reply) {
+  if (reply->named_node != 0 && !(process->final_read && read_plan_drains(process->plan)))
+    return (int32_t)reply->named_node;
+  return reply->node != 0 ? (int32_t)reply->node : -1;
+}
+
 static int write_completion(const struct client_session *session, const struct reply *reply, int64_t now_ns,
                             struct error *error) {
   const struct client_process *process = session->process;
   const struct arguments *args = &session->request.args;
-  const int32_t node = reply->node ? (int32_t)reply->node : -1;
+  const int32_t node = recorded_node(process, reply);
   if (args->kind == OPERATION_CALL)
     return history_write_answered_call(process->writer, session->process_number, args, reply->outcome,
                                        &reply->answer, now_ns, node, error);

@@ -66,6 +66,8 @@ struct reply {
   enum outcome outcome; /* outcome as the client sees it; not used by masters */
   struct answer answer;
   uint64_t node;         /* set by the client library: id of the responding node, or 0 */
+  uint64_t named_node;   /* set by an adapter: the node that the response names, which may differ from `node`;
+                            or 0 */
   uint64_t leader;       /* set by the master: id of the leader, or 0 if unknown */
   uint64_t term, commit; /* journal term and index that this result reflects; a hint for the checker */
   const char *message;   /* human-readable detail, or NULL */
