@@ -189,6 +189,8 @@ struct words system_node_command(const struct system_start *start) {
   struct words variables = {0}, words = {0};
   add_identity(&variables, start, start->self);
   words_add(&variables, "RUN=%s", start->run);
+  if (start->shared)
+    words_add(&variables, "SHARED=%s", start->shared);
   add_peers(&variables, "PEERS", start, role, peers, SIZE_MAX);
   add_peers(&variables, "OTHERS", start, role, peers, start->self);
   add_peers(&variables, "SELF", start, role, (struct node_range){start->self, 1}, SIZE_MAX);

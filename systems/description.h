@@ -54,8 +54,9 @@ struct system_description {
   struct words addresses; /* HOST:PORT of each external node; empty if the client finds them itself */
   int faults_line, needs_line; /* for errors that are found after loading; 0 if the key is absent */
   enum system_tmp tmp;
-  bool unprivileged;  /* nodes do not run as uid 0 */
-  bool prefixed_only; /* a node's environment has only the variables with the prefix ASSAY_ */
+  bool shares_directory; /* all nodes see one directory, SHARED */
+  bool unprivileged;     /* nodes do not run as uid 0 */
+  bool prefixed_only;    /* a node's environment has only the variables with the prefix ASSAY_ */
   /* The queries that `client` supports in addition to operations. */
   bool reports_primary; /* the client can report whether its node is the primary */
   bool can_transfer;    /* the client can request a leadership transfer; requires reports_primary */
@@ -90,6 +91,10 @@ int64_t system_scale_ns(const struct system_description *system, int64_t timeout
  * frees it. For a word "INTERPRETER:MODULE", also runs that Python interpreter to check that it can import
  * the module. */
 char *system_find_need(const struct system_description *system, const char *word);
+
+/* Returns the path of the script that `assay system fetch` runs, or NULL if the system has none. The caller
+ * frees it. */
+char *system_fetch_script(const struct system_description *system);
 
 /* Returns 0 if everything in `needs` is installed. Otherwise returns ERR_NOT_FOUND, with the first missing
  * item in the message. */
@@ -130,6 +135,7 @@ struct system_start {
   bool joins;                      /* the node joins a running cluster, using `join` */
   bool first_start;                /* the node has never run: `bootstrap` applies */
   const char *run;                 /* the value of RUN */
+  const char *shared;              /* the value of SHARED, or NULL */
   const char *const *variables[2]; /* Extra lists of "NAME=value"; later entries win. Each may be NULL. */
 };
 

@@ -216,6 +216,10 @@ int cluster_settings_resolve(struct cluster_settings *settings, struct error *er
                        "--journal shared needs ZooKeeper and a directory that all masters share: "
                        "on remote hosts, set up both and start the masters by hand (assay-master "
                        "--help)");
+  if (status == 0 && settings->system->shares_directory && settings->provider == PROVIDER_SSH)
+    status = error_set(
+        error, ERR_BAD_INPUT,
+        "the key shared-directory works only on this machine: for remote hosts, mount a network file system on each, and name it in the description instead");
   if (status == 0)
     status = choose_link(settings, error);
   if (status == 0)

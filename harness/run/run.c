@@ -104,17 +104,24 @@ static int run_phase(struct runner_plan *plan, struct error *error) {
 
 /* -- After the run --------------------------------------------------------------------------------------- */
 
+static void remove_data_of(const char *run, const char *owner) {
+  char path[PATH_MAX];
+  struct error error = {0};
+  snprintf(path, sizeof path, "%s/nodes/%s/data", run, owner);
+  if (directory_remove(path, &error) != 0)
+    log_warn("%s", error.message);
+}
+
 /* Removes the data directories of masters and workers, which are useful only for debugging a failure. */
 static void remove_data(const struct settings *settings, const char *run) {
   const int64_t nodes = settings->cluster.nodes, all = nodes + settings->cluster.workers;
   for (int64_t i = 0; i < all; i++) {
-    char path[PATH_MAX];
-    struct error error = {0};
-    snprintf(path, sizeof path, "%s/nodes/%s%d/data", run, i < nodes ? "n" : "worker-",
-             (int)(i < nodes ? i : i - nodes) + 1);
-    if (directory_remove(path, &error) != 0)
-      log_warn("%s", error.message);
+    char name[32];
+    snprintf(name, sizeof name, "%s%d", i < nodes ? "n" : "worker-", (int)(i < nodes ? i : i - nodes) + 1);
+    remove_data_of(run, name);
   }
+  if (settings->cluster.system->shares_directory)
+    remove_data_of(run, "shared");
 }
 
 /* Returns true if the run needs no diagnostics: it passed, or its verdict is unknown but its history is

@@ -34,8 +34,8 @@ enum privacy privacy_of_entry(int directory_fd, const char *directory_path, cons
   if (strcmp(name, "tls") == 0 && (has_entry(directory_fd, "test.json") || has_entry(directory_fd, "nodes")))
     return PRIVACY_PRIVATE;
   const bool in_node = fnmatch("*/nodes/*", directory_path, 0) == 0;
-  /* The faulty disk keeps a node's removed files in "hidden". */
-  if (in_node && strcmp(name, "hidden") == 0)
+  /* The faulty disk keeps a node's removed files in "hidden", and the shared directory's in "data-hidden". */
+  if (in_node && (strcmp(name, "hidden") == 0 || strcmp(name, "data-hidden") == 0))
     return PRIVACY_PRIVATE;
   return in_node && strcmp(name, "data") == 0 ? PRIVACY_NODE_DATA : PRIVACY_PUBLIC;
 }

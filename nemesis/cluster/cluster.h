@@ -128,6 +128,7 @@ struct cluster {
   struct share *store;           /* The masters' shared store, if faults can be injected into it. */
   /* Why `store` is NULL. The error code is 0 if `store` is set, or if the masters share no store. */
   struct error no_store;
+  char *shared; /* What cluster_share() returned for the key `shared-directory`, or NULL. */
   /* Each node's store counters at the start of its last store fault. */
   struct disk_counters store_begun[CLUSTER_NODES_MAX];
   int *ports; /* Sockets that hold the reserved ports. */
@@ -158,6 +159,10 @@ int cluster_pause_sidecars(struct cluster *cluster, const bool *nodes, bool paus
 
 /* -- The masters' shared store (only with CAN_STORE) ----------------------------------------------------- */
 
+/* Creates the directory of the key `shared-directory`, if the description has it. */
+int cluster_share_described(struct cluster *cluster, const char *directory, struct error *error);
+/* Returns the absolute path under which a node sees that directory, or NULL. The caller frees it. */
+char *cluster_shared_path(const struct cluster *cluster, size_t node);
 /* Returns NULL if faults can be injected into the store, or the reason, like cluster_lacks(). */
 const char *cluster_lacks_store(const struct cluster *cluster);
 /* Sets the fault for the node's requests to the store. NULL clears it. */

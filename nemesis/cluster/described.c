@@ -36,6 +36,7 @@ struct words described_command(const struct cluster *cluster, size_t index) {
                                     .extra_port = other->extra_port,
                                     .data = data.items[i]};
   }
+  char *shared = cluster_shared_path(cluster, index);
   struct words words = system_node_command(&(struct system_start){
       .system = cluster->system,
       .nodes = nodes,
@@ -44,10 +45,12 @@ struct words described_command(const struct cluster *cluster, size_t index) {
       .joins = node->joins,
       .first_start = !node->has_run,
       .run = cluster->cluster_id,
+      .shared = shared,
       .variables = {(const char *const *)cluster->variables.items,
                     node->old_build ? (const char *const *)cluster->old.items : NULL}});
   add_arguments(&words, node);
   words_free(&data);
+  free(shared);
   return words;
 }
 

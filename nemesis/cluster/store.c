@@ -6,14 +6,17 @@
 #include "nemesis/cluster/cluster.h"
 #include "nemesis/cluster/sandbox.h"
 
-/* Name of the mount point in a node's directory, which is the master's working directory. */
-#define MOUNT_NAME "journal"
+/* Returns the name of the mount point in a node's working directory. Another system may have a "journal" of
+ * its own there. */
+static const char *mount_name(const struct cluster *cluster) {
+  return cluster->system->ours ? "journal" : "shared-directory";
+}
 
 static int mount_for_all(struct cluster *cluster, const char *directory, struct error *error) {
   char *places[CLUSTER_NODES_MAX] = {NULL};
   struct bytes hidden = {0};
   for (size_t i = 0; i < cluster->size; i++)
-    places[i] = path_join(cluster->nodes[i].directory, MOUNT_NAME);
+    places[i] = path_join(cluster->nodes[i].directory, mount_name(cluster));
   bytes_append_format(&hidden, "%s-hidden", directory);
   const int status = share_open(directory, (const char *)hidden.data, (const char *const *)places,
                                 cluster->size, &cluster->store, error);
@@ -34,15 +37,35 @@ int cluster_share(struct cluster *cluster, const char *directory, char **seen, s
               "store faults need a sandbox, which cleans up their mounts: use the netns provider");
   else
     mount_for_all(cluster, directory, lack);
-  *seen = cluster->store ? xstrdup(MOUNT_NAME) : path_absolute(directory);
+  *seen = cluster->store ? xstrdup(mount_name(cluster)) : path_absolute(directory);
   return cluster->store ? 0 : directory_make_private(directory, error);
+}
+
+int cluster_share_described(struct cluster *cluster, const char *directory, struct error *error) {
+  if (!cluster->system->shares_directory)
+    return 0;
+  assert(!cluster->shared);
+  /* Under this name it is kept, packed and removed like the data of a node. */
+  char *path = path_join(directory, "nodes/shared/data");
+  const int status = cluster_share(cluster, path, &cluster->shared, error);
+  free(path);
+  return status;
+}
+
+char *cluster_shared_path(const struct cluster *cluster, size_t node) {
+  if (!cluster->shared)
+    return NULL;
+  return cluster->store ? path_join(cluster->nodes[node].directory, cluster->shared)
+                        : xstrdup(cluster->shared);
 }
 
 const char *cluster_lacks_store(const struct cluster *cluster) {
   if (cluster->store)
     return NULL;
-  return cluster->no_store.code ? cluster->no_store.message
-                                : "there is no shared store: use --journal shared";
+  if (cluster->no_store.code)
+    return cluster->no_store.message;
+  return cluster->system->ours ? "there is no shared store: use --journal shared"
+                               : "there is no shared store: the description lacks 'shared-directory yes'";
 }
 
 int cluster_set_store(struct cluster *cluster, size_t node, const struct disk_fault *fault,
