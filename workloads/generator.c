@@ -22,7 +22,7 @@ static const struct workload *const workloads[] = {
 
 struct generator {
   const struct workload *workload;
-  struct generator_options options; /* `workload` and `model` are cleared. */
+  struct generator_options options; /* Its strings are cleared. */
   struct random random;
   struct working_set *groups;
   size_t group_count;
@@ -67,6 +67,19 @@ static const struct workload *find_workload(const char *name, struct error *erro
   return NULL;
 }
 
+static int leave_out_names(struct generator *generator, bool calls, const char *list, struct error *error) {
+  char *names = xstrdup(list), *state = NULL;
+  int status = 0;
+  for (const char *name = strtok_r(names, ", ", &state); name && status == 0;
+       name = strtok_r(NULL, ", ", &state))
+    if (calls)
+      status = workload_leave_out(generator->workload, name, &generator->unsupported, error);
+    else
+      status = forms_add_named(&generator->lacking, name, error);
+  free(names);
+  return status;
+}
+
 int generator_new(const struct generator_options *options, struct generator **generator,
                   struct error *error) {
   const struct workload *workload =
@@ -78,11 +91,18 @@ int generator_new(const struct generator_options *options, struct generator **ge
   made->workload = workload;
   made->options = *options;
   made->options.workload = made->options.model = NULL;
+  made->options.leave_out = NULL;
   if (made->options.operations_per_set == 0)
     made->options.operations_per_set = OPERATIONS_PER_SET_DEFAULT;
   /* Mix in the shard, because all shards of a run have the same seed. */
   random_seed(&made->random, options->seed ^ (options->shard + 1) * UINT64_C(0x9E3779B97F4A7C15));
   made->cold_random = made->random;
+  for (const char *const *list = options->leave_out; list && *list; list++) {
+    if (leave_out_names(made, options->model != NULL, *list, error) != 0) {
+      generator_free(made);
+      return ERR_BAD_INPUT;
+    }
+  }
   *generator = made;
   return 0;
 }

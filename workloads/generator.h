@@ -148,6 +148,9 @@ const struct workload *workload_of_model(const char *model);
  * returns true if every function is unsupported. */
 int workload_function(const struct workload *workload, struct text function);
 bool workload_is_exhausted(const struct workload *workload, unsigned unsupported);
+/* Adds a function to the bit set `unsupported`. Returns ERR_BAD_INPUT if the model lacks or needs it. */
+int workload_leave_out(const struct workload *workload, const char *function, unsigned *unsupported,
+                       struct error *error);
 /* Returns false for locks. */
 bool workload_stores_data(const struct workload *workload);
 /* Returns true for the models in which a write replaces the value of its key. */
@@ -178,6 +181,9 @@ void draw_batch(struct draw *draw, size_t count, void (*draw_item)(struct draw *
  * freed with bytes_free(). */
 
 void forms_add(struct bytes *forms, const struct arguments *operation);
+/* Like forms_add(), for "list", "parents" or "mkdir:parents". Returns ERR_BAD_INPUT for an unknown name, and
+ * for an operation that every workload needs. */
+int forms_add_named(struct bytes *forms, const char *name, struct error *error);
 /* Returns true if the operation uses all features of a recorded form. */
 bool forms_cover(const struct bytes *forms, const struct arguments *operation);
 

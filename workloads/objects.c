@@ -164,7 +164,7 @@ void learn_locks(struct note *note, const struct arguments *call, enum outcome o
 static const struct object_workload objects[] = {
     {OBJECTS("register", "write and read"), .overwrites = true,
      .functions = {{"write", 50, NEW_VALUE, false}, {"read", 50, NOTHING, true}}},
-    {OBJECTS("cas-register", "write, read and compare-and-set"), .overwrites = true,
+    {OBJECTS("cas-register", "write, read and cas"), .overwrites = true,
      .functions = {{"write", 20, CHAIN_START, false},
                    {"cas", 35, KNOWN_AND_NEW, false},
                    {"read", 45, NOTHING, true}}},
@@ -217,4 +217,24 @@ bool workload_is_exhausted(const struct workload *workload, unsigned unsupported
   while (asked->functions[count].name)
     count++;
   return unsupported == (1u << count) - 1;
+}
+
+/* The plain write must remain because cold data uses it, and one function that returns data because the final
+ * read uses it. */
+int workload_leave_out(const struct workload *workload, const char *function, unsigned *unsupported,
+                       struct error *error) {
+  const struct call_function *all = CONTAINER_OF(workload, struct object_workload, workload)->functions;
+  const int index = workload_function(workload, text_of(function));
+  if (index < 0)
+    return error_set(error, ERR_BAD_INPUT, "--leave-out: unknown function '%.60s'; the model %s has %s",
+                     shown(function), workload->description.name, workload->description.summary);
+  *unsupported |= 1u << index;
+  bool can_read = false;
+  for (int i = 0; all[i].name; i++)
+    can_read |= !(*unsupported >> i & 1) && function_answers(text_of(all[i].name));
+  if (index == 0 || !can_read)
+    return error_set(error, ERR_BAD_INPUT,
+                     "--leave-out %s: the model %s cannot be tested with the functions that remain; keep %s",
+                     function, workload->description.name, function);
+  return 0;
 }

@@ -225,6 +225,7 @@ int client_run(const struct client_options *options) {
   const struct generator_options generator_options = {
       .workload = options->workload,
       .model = model_of_calls(options),
+      .leave_out = options->leave_out,
       .seed = options->seed,
       .shard = (uint64_t)options->shard,
       .shard_count = (uint64_t)options->shard_count,

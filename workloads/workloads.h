@@ -19,6 +19,9 @@ struct generator;
 struct generator_options {
   const char *workload; /* A name from workload_list(). */
   const char *model;    /* Model of a system that is not a file system. If set, `workload` is ignored. */
+  /* Functions, operations and options that are never generated: a NULL-terminated array of lists such as
+   * "list,mkdir:parents". May be NULL. */
+  const char *const *leave_out;
   uint64_t seed;
   /* Index of this generator within the run. Each generator has its own working sets, unless `shared` is
    * true. */
@@ -43,7 +46,8 @@ const char *workload_list_names(void);
 
 #define WORKLOAD_BATCH_MAX 6 /* Maximum number of operations in a generated batch. */
 
-/* Creates a generator. Returns ERR_BAD_INPUT, with the valid names, for an unknown workload. */
+/* Creates a generator. Returns ERR_BAD_INPUT, with the valid names, for an unknown workload or a wrong
+ * `leave_out`. */
 int generator_new(const struct generator_options *options, struct generator **generator, struct error *error);
 void generator_free(struct generator *generator);
 
@@ -114,7 +118,8 @@ struct client_options {
   const char *const *addresses; /* See master_client_options.addresses. */
   size_t address_count;
   const char *workload;
-  const char *history; /* Path of the history file that this process writes. */
+  const char *const *leave_out; /* See generator_options.leave_out. */
+  const char *history;          /* Path of the history file that this process writes. */
   uint64_t seed;
   /* Number of logical clients, each with one connection and at most one pending operation. */
   int64_t clients;

@@ -57,9 +57,9 @@ static bool is_default_master(const char *path) {
 /* Returns true if the flag may be replayed without trust. A flag with a text value needs trust unless it is
  * listed here, so a new flag is safe by default. */
 static bool is_harmless_flag(const struct flag *flag, const char *value) {
-  static const char *const keywords[] = {"workload", "reads", "nemesis", "fault-every",    "availability",
-                                         "crashes",  "link",  "journal", "session-policy", "fence",
-                                         "bug",      "name",  NULL};
+  static const char *const keywords[] = {
+      "workload", "reads",          "nemesis", "fault-every", "availability", "crashes",   "link",
+      "journal",  "session-policy", "fence",   "bug",         "name",         "leave-out", NULL};
   static const char *const local_providers[] = {"auto", "netns", "host", NULL};
   if (flag->kind != FLAG_STRING && flag->kind != FLAG_LIST)
     return true;
@@ -75,7 +75,7 @@ static bool is_harmless_flag(const struct flag *flag, const char *value) {
 /* Returns true for a variable that shipped systems use only to choose a mode, if its value is a plain word.
  * Other variables can name a program. */
 static bool is_harmless_variable(const char *name, const char *value) {
-  static const char *const modes[] = {"CACHE", "READS", "SYNC", "W", NULL};
+  static const char *const modes[] = {"CACHE", "CLIENT", "PROPAGATION", "READS", "SYNC", "W", NULL};
   return is_among(name, modes) && value[strspn(value, "abcdefghijklmnopqrstuvwxyz0123456789")] == '\0';
 }
 

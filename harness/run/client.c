@@ -9,7 +9,7 @@
 
 struct client_settings {
   struct client_options options;
-  struct flag_list addresses;
+  struct flag_list addresses, leave_out;
   struct tls_files tls;
   int64_t seed, join;
   const char *bug, *certificates, *reads, *system;
@@ -17,6 +17,7 @@ struct client_settings {
 
 static int check(struct client_settings *settings, struct error *error) {
   struct client_options *options = &settings->options;
+  options->leave_out = settings->leave_out.items;
   if (settings->addresses.count == 0)
     return error_set(error, ERR_BAD_INPUT, "no nodes given: use --address HOST:PORT once for each node");
   if (options->shard >= options->shard_count)
@@ -27,8 +28,8 @@ static int check(struct client_settings *settings, struct error *error) {
     status = system_find(settings->system, &system, error);
     options->system = system && system->ours ? NULL : system;
   }
-  if (status == 0 && (!options->system || options->system->file_system))
-    status = settings_check_workload(options->workload, error);
+  if (status == 0)
+    status = settings_check_workload(options->system, options->workload, options->leave_out, error);
   if (status == 0 && settings->bug)
     status = bugs_find(settings->bug, error);
   return status;
@@ -64,6 +65,7 @@ int client_command(int argc, char **argv) {
        0},
       {"workload", FLAG_STRING, &options->workload, "NAME",
        "workload: mixed, register, names, moves, blocks or batches (default mixed)", 0, 0},
+      LEAVE_OUT_FLAG(&s.leave_out),
       {"system", FLAG_STRING, &s.system, "NAME",
        "system to test instead of the reference master: a name or a folder", 0, 0},
       {"reads", FLAG_STRING, &s.reads, "WHERE", "node to read from: primary or any (default primary)", 0, 0},

@@ -79,6 +79,8 @@ void command_of_client(struct words *words, const struct runner_plan *plan, cons
     words_add(words, "--workload=%s", settings->workload);
   if (!settings->cluster.system->ours)
     words_add(words, "--system=%s", settings->cluster.system->directory);
+  for (size_t i = 0; i < settings->leave_out.count; i++)
+    words_add(words, "--leave-out=%s", settings->leave_out.items[i]);
   words_add(words, "--history=%s/parts/client-%zu.jsonl", plan->run, index);
   words_add(words, "--seed=%" PRId64, settings->seed);
   words_add(words, "--clients=%" PRId64,

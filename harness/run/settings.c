@@ -116,6 +116,7 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
        86400e9},
       {"workload", FLAG_STRING, &s->workload, "NAME",
        "workload: mixed, register, names, moves, blocks or batches (default mixed)", 0, 0},
+      LEAVE_OUT_FLAG(&s->leave_out),
       {"reads", FLAG_STRING, &s->reads_name, "WHERE",
        "node to read from: primary or any; both are linearizable (default primary)", 0, 0},
       {"nemesis", FLAG_STRING, &s->nemesis, "FAULTS",
@@ -199,7 +200,8 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
 
 static const struct flag_group flag_groups[] = {
     {"the system under test", "system nodes old"},
-    {"the load", "time seed seeds clients client-processes rate workload operations-per-set request-timeout"},
+    {"the load",
+     "time seed seeds clients client-processes rate workload leave-out operations-per-set request-timeout"},
     {"faults", "nemesis schedule fault-interval fault-duration fault-every"},
     {"the verdict",
      "final live-within crashes floor availability availability-response availability-transfer "
@@ -245,9 +247,14 @@ int settings_choose_reads(const char *name, bool *any, struct error *error) {
              : error_set(error, ERR_BAD_INPUT, "--reads must be primary or any, not '%s'", name);
 }
 
-int settings_check_workload(const char *workload, struct error *error) {
+int settings_check_workload(const struct system_description *system, const char *workload,
+                            const char *const *leave_out, struct error *error) {
   struct generator *generator;
-  const struct generator_options options = {.workload = workload, .seed = 1, .shard_count = 1};
+  const struct generator_options options = {.workload = workload,
+                                            .model = system && !system->file_system ? system->model : NULL,
+                                            .leave_out = leave_out,
+                                            .seed = 1,
+                                            .shard_count = 1};
   const int status = generator_new(&options, &generator, error);
   if (status == 0)
     generator_free(generator);
@@ -277,7 +284,7 @@ static int check_system(struct settings *s, struct error *error) {
   if (!s->name)
     s->name = name_of_system(system);
   if (system->file_system)
-    return settings_check_workload(s->workload, error);
+    return 0;
   if (strcmp(s->workload, defaults.workload) != 0)
     return error_set(error, ERR_BAD_INPUT,
                      "--workload applies only to file systems, and the model of %s is %s: omit "
@@ -361,7 +368,9 @@ static int check_seeds(struct settings *s, struct error *error) {
 }
 
 static int check(struct settings *s, struct error *error) {
-  int status = s->cluster.system->ours ? settings_check_workload(s->workload, error) : check_system(s, error);
+  int status = s->cluster.system->ours ? 0 : check_system(s, error);
+  if (status == 0)
+    status = settings_check_workload(s->cluster.system, s->workload, s->leave_out.items, error);
   if (status == 0)
     status = settings_choose_reads(s->reads_name, &s->reads_any, error);
   if (status == 0)

@@ -35,6 +35,7 @@ struct settings {
   int64_t clients;                              /* total number of logical clients in all processes */
   int64_t client_processes;
   double rate; /* total operations per second; 0 for no limit */
+  struct flag_list leave_out;
   int64_t operations_per_set;
   int64_t request_timeout_ns;
   int64_t live_within_ns;              /* time allowed for recovery after the last heal */
@@ -88,6 +89,12 @@ bool settings_covers_all_nodes(const struct settings *settings);
 /* Writes a sentence with the flags that give every client process a client at every node. */
 void settings_coverage_fix(const struct settings *settings, char *out, size_t size);
 
+#define LEAVE_OUT_FLAG(to)                                                                                     \
+  FLAG(                                                                                                        \
+      "leave-out", FLAG_LIST, to, "NAMES",                                                                     \
+      "comma-separated operations and options that the load does not use, as in list,overwrite,mkdir:parents", \
+      0, 0)
+
 /* settings_flags() fills `out` with the flags of `assay run`, which point into `settings`, and returns their
  * number. */
 #define SETTINGS_FLAGS_MAX 72
@@ -103,8 +110,10 @@ struct words settings_arguments(const struct settings *settings);
  * that differ from their defaults. The caller frees it. */
 char *settings_command(const struct settings *settings);
 
-/* Returns ERR_BAD_INPUT if there is no workload with that name. */
-int settings_check_workload(const char *workload, struct error *error);
+/* Returns ERR_BAD_INPUT if there is no workload with that name, or if `leave_out` does not suit it. `system`
+ * may be NULL for the reference master. */
+int settings_check_workload(const struct system_description *system, const char *workload,
+                            const char *const *leave_out, struct error *error);
 
 /* Returns the name of a mode, as --availability accepts it. */
 const char *availability_mode_name(enum availability_mode mode);

@@ -96,8 +96,8 @@ static json_t *value_json(const struct flag *flag) {
 /* Derives the JSON member name from a flag: "--request-timeout" becomes request_timeout_ns, and "--host"
  * becomes hosts. */
 static void name_member(const struct flag *flag, char name[64]) {
-  const bool many =
-      flag->kind == FLAG_LIST && strcmp(flag->name, "fault-every") != 0 && strcmp(flag->name, "old") != 0;
+  const bool many = flag->kind == FLAG_LIST && strcmp(flag->name, "fault-every") != 0 &&
+                    strcmp(flag->name, "old") != 0 && strcmp(flag->name, "leave-out") != 0;
   const char *suffix = "";
   if (flag->kind == FLAG_DURATION)
     suffix = "_ns";

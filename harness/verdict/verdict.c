@@ -303,6 +303,10 @@ static void decide_valid(const struct run_evidence *evidence, struct decision *d
               count_text(checked_operations(evidence), count), faults);
   append_missing_faults(evidence, decision);
   append_idle_faults(evidence->timeline, decision);
+  const struct flag_list *left_out = &evidence->settings->leave_out;
+  for (size_t i = 0; i < left_out->count; i++)
+    append_text(decision, "%s%s%s", i == 0 ? " Left out of the load: " : "", left_out->items[i],
+                i + 1 == left_out->count ? "." : ",");
   const int64_t missing = document_integer(evidence->losses, "missing", 0);
   if (missing > 0)
     append_text(
