@@ -13,6 +13,8 @@ struct trial {
   struct cluster_settings settings;
   char *directory;
   size_t nodes;        /* number of nodes that serve clients */
+  size_t writer;       /* index of the node that gets the writes: n1, or the primary after a refusal */
+  size_t primary;      /* index of the last node that reported being the primary */
   int64_t start_ns;    /* time allowed for a node or a client to start */
   int64_t lag_ns;      /* time allowed for a replica to catch up */
   int64_t serve_by_ns; /* deadline for a correct response to the first request */
@@ -32,9 +34,9 @@ struct trial {
 
 /* -- Defined in try.c ------------------------------------------------------------------------------------ */
 
-/* Sends a request through the client of `node` and waits for the result. Returns the new last operation of
- * the history, which is valid until the next request. It has no completion if the trial was aborted
- * meanwhile. */
+/* Sends a request through the client of `node`, counted from `writer`, and waits for the result. Returns the
+ * new last operation of the history, which is valid until the next request. It has no completion if the trial
+ * was aborted meanwhile. */
 const struct operation *trial_call(struct trial *trial, size_t node, const struct arguments *args);
 
 /* Waits, for a limited time, until each node responds to `read`. A node that is still starting could miss the

@@ -79,6 +79,7 @@ static const struct operation *call_once(struct trial *trial, size_t node, const
   const bool has_id = args->kind != OPERATION_CALL && operation_is_mutation(args->kind);
   const struct request request = {.op_id = has_id ? at + 1 : 0, .args = *args};
   history_invoke(history, (int64_t)at, request.op_id, args, time_monotonic_ns());
+  history->operations[at].node = (int32_t)node + 1;
   adapter_submit(trial->adapter, node, &request, on_answer, history);
   while (history->operations[at].complete_event == NO_EVENT && !trial->failure[0])
     uv_run(&trial->loop, UV_RUN_ONCE);
@@ -93,12 +94,15 @@ const struct operation *trial_call(struct trial *trial, size_t node, const struc
   const int64_t deadline_ns = time_monotonic_ns() + trial->start_ns;
   const struct operation *operation;
   do
-    operation = call_once(trial, node, args);
+    operation = call_once(trial, (trial->writer + node) % trial->nodes, args);
   while (found_no_client(operation) && !trial->killed && !trial->failure[0] &&
          time_monotonic_ns() < deadline_ns);
   if (found_no_client(operation) && !trial->killed && !trial->failure[0])
-    snprintf(trial->failure, sizeof trial->failure, "the client of n%zu read no request within %d s",
-             node + 1, (int)(trial->start_ns / NS_PER_S));
+    snprintf(trial->failure, sizeof trial->failure, "the client of n%d read no request within %d s",
+             operation->node, (int)(trial->start_ns / NS_PER_S));
+  if (node == 0 && operation->outcome == OUTCOME_FAIL && !answer_is_observation(operation->answer->code) &&
+      operation->answer->code != ANSWER_UNSUPPORTED)
+    trial->writer = trial->primary;
   return operation;
 }
 
@@ -195,7 +199,7 @@ static bool try_request(struct trial *trial, size_t node, const struct smoke_req
   const bool supported = call->answer->code != ANSWER_UNSUPPORTED,
              right = is_right(call, node, question) || !supported;
   const bool shows_value = question->expected || call->outcome != OUTCOME_OK;
-  printf("%-6s n%zu  %s %s%s%s -> %s %.300s", right ? "right" : "WRONG", node + 1, question->function,
+  printf("%-6s n%d  %s %s%s%s -> %s %.300s", right ? "right" : "WRONG", call->node, question->function,
          question->key, question->value ? " " : "", question->value ? question->value : "",
          outcomes[call->outcome], shows_value ? shown(answer_of(call)) : "");
   if (!right)
@@ -282,7 +286,9 @@ static void on_primary(void *context, int node, uint64_t term) {
   (void)term;
   if (node < 0)
     return;
-  ((struct trial *)context)->led = true;
+  struct trial *trial = context;
+  trial->led = true;
+  trial->primary = (size_t)node;
   printf("       n%d  reports being the primary\n", node + 1);
 }
 

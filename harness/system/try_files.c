@@ -78,8 +78,9 @@ static bool try_operation(struct trial *trial, size_t node, const struct argumen
   const int64_t began_ns = time_monotonic_ns();
   char line[400], *reason = NULL;
   bool right, definite, supported;
+  const struct operation *operation;
   do {
-    const struct operation *operation = trial_call(trial, node, args);
+    operation = trial_call(trial, node, args);
     operation_print(operation, line, sizeof line);
     free(reason);
     reason = NULL;
@@ -94,7 +95,7 @@ static bool try_operation(struct trial *trial, size_t node, const struct argumen
       right = node > 0 && operation->outcome == OUTCOME_FAIL;
   } while (!right && supported && !(definite && operation_is_mutation(args->kind)) && !trial->failure[0] &&
            time_monotonic_ns() - began_ns < within_ns);
-  printf("%-6s n%zu  %s", right ? "right" : "WRONG", node + 1, line);
+  printf("%-6s n%d  %s", right ? "right" : "WRONG", operation->node, line);
   if (!supported)
     printf("   %s", right ? "runs will not use it" : "every workload needs it");
   else if (!right && !definite)
