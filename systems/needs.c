@@ -21,13 +21,15 @@ static char *first_word(const char *word) {
   return first;
 }
 
-/* Like first_word(), but does not split a variable that holds the path of an existing file. */
+/* Like first_word(), but does not split a variable that holds the path of an existing file, or the directory
+ * of a path. */
 static char *expand(const char *word) {
   struct bytes quoted = {0};
   bytes_append_format(&quoted, "\"%s\"", word);
   char *whole = first_word((const char *)quoted.data);
   bytes_free(&quoted);
-  if (file_exists(whole))
+  const char *last = strrchr(word, '}');
+  if (file_exists(whole) || strchr(last ? last : word, '/'))
     return whole;
   free(whole);
   return first_word(word);
@@ -90,16 +92,38 @@ char *system_find_need(const struct system_description *system, const char *word
   return path;
 }
 
+char *system_fetch_script(const struct system_description *system) {
+  return system->directory ? find_file(system, "./fetch.sh") : NULL;
+}
+
+/* Returns the system's name if that selects it on a command line, and otherwise its folder. */
+static const char *argument_for(const struct system_description *system) {
+  char *systems = system_shipped_directory(), *shipped = path_join(systems, system->name);
+  const bool is_shipped = file_is_same(shipped, system->directory);
+  free(shipped);
+  free(systems);
+  return is_shipped ? system->name : system->directory;
+}
+
+static int report_missing(const struct system_description *system, const char *word, struct error *error) {
+  char *name = expand(word), *script = system_fetch_script(system);
+  if (script)
+    error_set(error, ERR_NOT_FOUND,
+              "the system %s needs %s, which is not installed; run: assay system fetch %s", system->name,
+              name, shell_word(argument_for(system)));
+  else
+    error_set(error, ERR_NOT_FOUND, "the system %s needs %s, which is not installed (see %s/system:%d)",
+              system->name, name, system->directory, system->needs_line);
+  free(script);
+  free(name);
+  return ERR_NOT_FOUND;
+}
+
 int system_check_needs(const struct system_description *system, struct error *error) {
   for (size_t i = 0; i < system->needs.count; i++) {
     char *path = system_find_need(system, system->needs.items[i]);
-    if (!path) {
-      char *name = expand(system->needs.items[i]);
-      error_set(error, ERR_NOT_FOUND, "the system %s needs %s, which is not installed (see %s/system:%d)",
-                system->name, name, system->directory, system->needs_line);
-      free(name);
-      return ERR_NOT_FOUND;
-    }
+    if (!path)
+      return report_missing(system, system->needs.items[i], error);
     free(path);
   }
   return 0;

@@ -3,11 +3,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "harness/commands.h"
 #include "harness/document.h"
+#include "harness/program.h"
 #include "harness/system/try.h"
 #include "harness/table.h"
+#include "nemesis/nemesis.h"
 #include "systems/clients/builtin.h"
 #include "systems/description.h"
 
@@ -206,6 +209,54 @@ static int new_system_command(int argc, char **argv) {
                      argc, argv);
 }
 
+/* ---- fetch ---- */
+
+#define FETCH_TIMEOUT_NS (3600 * NS_PER_S)
+
+static int run_fetch_script(const struct system_description *system, struct error *error) {
+  char shell[] = "/bin/sh", *script = system_fetch_script(system), how[64];
+  if (!script)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "the system %s has no fetch.sh: install its packages (docs/reference/system-description.md)",
+        system->name);
+  int wait_status = 0;
+  const int status = program_run((char *[]){shell, script, NULL}, system->directory, STDOUT_FILENO,
+                                 STDERR_FILENO, FETCH_TIMEOUT_NS, &wait_status, error);
+  free(script);
+  if (status != 0 || wait_status == 0)
+    return status;
+  process_describe_end(wait_status, how, sizeof how);
+  return error_set(error, ERR_IO, "%s/fetch.sh failed (%s)", system->directory, how);
+}
+
+static int fetch_system(void *context, struct error *error) {
+  struct system_description *system;
+  if (system_find(*(const char **)context, &system, error) != 0)
+    return ERR_BAD_INPUT;
+  int status = run_fetch_script(system, error);
+  if (status == 0 && system_check_needs(system, error) != 0)
+    status = ERR_UNAVAILABLE;
+  if (status == 0)
+    printf("%s is ready\n", shown(system->name));
+  system_free(system);
+  return status;
+}
+
+static int fetch_system_command(int argc, char **argv) {
+  const char *name;
+  return command_run(
+      &(struct command_frame){
+          .program = "assay system fetch",
+          .summary = "Downloads and builds a system that has no package, by running fetch.sh in its folder.\n"
+                     "Exit codes: 0 the system is ready, 3 it is not, 64 usage error.",
+          .positional = "SYSTEM",
+          .values = {&name},
+          .run = fetch_system,
+          .context = &name},
+      argc, argv);
+}
+
 /* ---- client ---- */
 
 static int run_client(void *context, struct error *error) {
@@ -232,6 +283,7 @@ static int client_system_command(int argc, char **argv) {
 int system_command(int argc, char **argv) {
   static const struct command commands[] = {
       {"list", "list the systems that come with Assay", list_system_command},
+      {"fetch", "download and build a system that has no package, such as alluxio", fetch_system_command},
       {"new", "create a description for a system of your own", new_system_command},
       {"try", "smoke-test a description: start its nodes and call each function once", try_system_command},
       {"client", "run the built-in client for etcd or ZooKeeper", client_system_command},

@@ -1,0 +1,3 @@
+# shellcheck shell=sh
+. "$(dirname "$0")/jars.sh"
+run_java -Xmx256m -Dlog.level=ERROR "-Dlog4j.configuration=file:$(dirname "$0")/log4j.properties" Client

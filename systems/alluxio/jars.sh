@@ -1,0 +1,6 @@
+# shellcheck shell=sh disable=SC2034
+# Selects the jars, and defines fetch and run_java for the scripts of this folder.
+folder=$(dirname "$0")
+name=alluxio
+version=2.9.3
+. "$folder/jvm/maven.sh"
