@@ -5,6 +5,10 @@
 . "$(dirname "$0")/jars.sh"
 set -ef
 
+# The client's variables are checked here, because a node that cannot start ends the run at once.
+case ${CLIENT:-pinned} in pinned | failover) ;; *) fail "CLIENT must be pinned or failover, not '$CLIENT'" ;; esac
+case ${PROPAGATION:-leaf} in leaf | new) ;; *) fail "PROPAGATION must be leaf or new, not '$PROPAGATION'" ;; esac
+
 # Alluxio parses paths as URIs, so it gets a name of the node's directory that has no special characters.
 here=/proc/self/cwd
 
