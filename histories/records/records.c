@@ -198,13 +198,20 @@ static int read_times(struct record_reader *reader, struct timed_operation *oper
   return 0;
 }
 
+/* In a member named "timeout", 1 may be a duration, so it counts only if the user has assigned the role. */
+static bool marks_unknown(const struct field *field) {
+  if (text_equal(field->json, text_of("1")))
+    return field->is_renamed || !strcasestr(field->path.data, "timeout");
+  return text_equal(field->json, text_of("true"));
+}
+
 static int read_outcome(struct record_reader *reader, enum known_function function, enum outcome *outcome) {
   const struct field *type = &reader->roles[FIELD_TYPE];
   const struct text error = reader->roles[FIELD_ERROR].json;
   const bool has_error =
       !spells_zero(error) && !has_word(" ok false nil <nil> none null ", without_quotes(error));
   *outcome = OUTCOME_OK;
-  if (text_equal(reader->roles[FIELD_UNKNOWN].json, text_of("true"))) {
+  if (marks_unknown(&reader->roles[FIELD_UNKNOWN])) {
     *outcome = OUTCOME_INFO;
   } else if (!spells_null(type->json)) {
     const int named = outcome_named(type->json);

@@ -212,6 +212,11 @@ lines op,arg1,arg2,result,start,end write,1,0,,1,2 cas,1,2,true,3,4 read,0,0,2,5
 gives 0 '' --member arg1=expected,arg2=value
 lines "$(porcupine '"put"' a 1 5 '"Err":"timeout"')" "$(porcupine '"get"' '' 7 9 '"Value":"","Err":""')"
 gives 0 'unknown outcome'
+lines "$(porcupine '"put"' a 1 5 '"Unknown":1')" "$(porcupine '"get"' '' 7 9 '"Value":"","Unknown":0')"
+gives 0 ''
+sed -i s/Unknown/Timeout/ h
+gives 1 ''
+gives 0 '' --member Output.Timeout=unknown
 lines "$(porcupine '"put"' a 1 5 '"Ok":true')" "$(porcupine '"put"' b 6 7 '"Ok":false')" "$(porcupine '"get"' '' 8 9 '"Value":"a"')"
 needs_flags 0 --member Output.Ok=type
 lines "$(porcupine '"put"' a 5 4 '')"
