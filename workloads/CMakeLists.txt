@@ -6,6 +6,7 @@ target_link_libraries(assay-workloads PUBLIC assay-histories assay-systems assay
                       PRIVATE PkgConfig::jansson)
 
 assay_test(workloads-generator test/generator_test.c test/file_system.c LINK assay-workloads assay-check-oracle)
+assay_test(workloads-leave-out test/leave_out_test.c LINK assay-workloads)
 # This test replaces the master's client library with a fake.
 assay_test(workloads-client test/client_test.c test/fake_master_client.c test/file_system.c
            LINK assay-workloads assay-check-oracle PkgConfig::jansson)

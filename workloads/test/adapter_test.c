@@ -16,6 +16,7 @@ struct asked {
   enum outcome outcome;
   enum answer_code code;
   unsigned seen;
+  uint64_t node, named_node;
   char value[100], broken[700];
 };
 
@@ -23,6 +24,8 @@ static void on_answer(void *context, const struct reply *reply) {
   struct asked *asked = context;
   const struct text value = reply->answer.value;
   asked->answers++;
+  asked->node = reply->node;
+  asked->named_node = reply->named_node;
   asked->outcome = reply->outcome;
   asked->code = reply->answer.code;
   asked->seen = reply->answer.seen;
@@ -193,6 +196,23 @@ Test(adapter, a_request_that_no_program_read_fails_and_the_node_keeps_its_last_e
   cr_expect_str_eq(asked.value, "\"no-client\"");
   cr_expect_str_eq(adapter_node(asked.adapter, 0)->error, "\"disk full\"");
   cr_expect_eq(adapter_node(asked.adapter, 0)->ok_ns, 0);
+  end(&asked);
+}
+
+Test(adapter, a_response_may_name_the_node_that_answered) {
+  static const struct {
+    const char *json;
+    uint64_t node;
+  } cases[] = {{"\"n2\"", 2}, {"null", 0}, {"\"127.0.0.2:2\"", 2}, {"\"n1\"", 1}, {"\"n3\"", 0},
+               {"\"\"", 0},   {"2", 0},    {"{\"id\":2}", 0}};
+  struct asked asked;
+  begin(&asked, "sed -u 's/\"value\"/\"type\":\"ok\",\"node\"/'", 1, 1);
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    ask(&asked, 0, cases[i].json);
+    cr_expect_eq(asked.outcome, OUTCOME_OK, "%s", cases[i].json);
+    cr_expect_eq(asked.named_node, cases[i].node, "%s", cases[i].json);
+    cr_expect_eq(asked.node, 1);
+  }
   end(&asked);
 }
 
