@@ -10,6 +10,15 @@ assay_script_test(systems-maelstrom COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/mae
 foreach(name consul dqlite etcd galera mongodb nats patroni rabbitmq redis zookeeper)
   assay_script_test(systems-errors-${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/real_errors_test.sh ${name} LABELS e2e TIMEOUT 1200)
 endforeach()
+assay_script_test(systems-recorded COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/recorded_test.sh)
+function(assay_fetched_test name)
+  assay_script_test(systems-fetched-${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/fetched_test.sh ${name} ${ARGN}
+    LABELS e2e TIMEOUT 1200)
+endfunction()
+foreach(name alluxio alluxio-zookeeper)
+  assay_fetched_test(${name} --nemesis none --leave-out list,overwrite,parents --time 45s)
+endforeach()
+assay_fetched_test(ratis --nemesis partition,pause,kill)
 
 # The programs look for the systems and examples in share/assay, both in the build tree and when installed.
 file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/share/assay)
