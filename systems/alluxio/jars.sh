@@ -3,4 +3,4 @@
 folder=$(dirname "$0")
 name=alluxio
 version=2.9.3
-. "$folder/jvm/maven.sh"
+. "$folder/maven.sh"

@@ -7,7 +7,7 @@ import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 
 /**
- * The state machine. A command is a line of words, such as "cas k1 17 18", and its result is JSON. It takes no snapshots, so a
+ * The state machine. A command is a line of words, such as "cas k1 17 18", and so is its result. It takes no snapshots, so a
  * node replays its whole log when it starts.
  */
 final class Registers extends BaseStateMachine {
@@ -31,14 +31,14 @@ final class Registers extends BaseStateMachine {
     String[] words = command.split(" ");
     switch (words[0]) {
       case "read":
-        return String.valueOf(values.get(words[1]));
+        return "ok " + values.get(words[1]);
       case "write":
         values.put(words[1], words[2]);
-        return "null";
+        return "ok null";
       case "cas":
-        return values.replace(words[1], words[2], words[3]) ? "null" : "false";
+        return values.replace(words[1], words[2], words[3]) ? "ok null" : "fail mismatch";
       case "digest":
-        return String.valueOf(values.hashCode());
+        return "ok " + values.hashCode();
       default:
         throw new AssertionError("unknown command: " + command);
     }

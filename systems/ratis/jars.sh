@@ -3,4 +3,4 @@
 folder=$(dirname "$0")
 name=ratis
 version=${RATIS_VERSION:-3.1.3}
-. "$folder/jvm/maven.sh"
+. "$folder/maven.sh"

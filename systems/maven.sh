@@ -8,7 +8,7 @@
 export LC_ALL=C.UTF-8
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/assay/${name:?}-${version:?}
 # The checksum keeps a changed copy of the folder, or another release of Assay, from running outdated classes.
-classes=$cache/classes-$(cat "${folder:?}/pom.xml" "$folder"/*.java "$folder"/jvm/*.java | cksum | cut -d ' ' -f 1)
+classes=$cache/classes-$(cat "${folder:?}/pom.xml" "$folder"/*.java | cksum | cut -d ' ' -f 1)
 
 fail() {
   printf '%s\n' "$1" >&2
@@ -33,7 +33,7 @@ fetch() {
     cat "$work/log" >&2
     fail "Maven cannot fetch $name $version: check the version, the network, and any mirror in ~/.m2/settings.xml"
   fi
-  javac -Xlint:all,-classfile,-path -proc:none -cp "$work/lib/*" -d "$work/classes" "$folder"/*.java "$folder"/jvm/*.java ||
+  javac -Xlint:all,-classfile,-path -proc:none -cp "$work/lib/*" -d "$work/classes" "$folder"/*.java ||
     fail "the sources do not compile against $name $version with this JDK; they need version 17 or later"
   ls "$work/lib" >"$work/classes/jars" && mkdir -p "$cache/lib" && mv -f "$work"/lib/* "$cache/lib" &&
     rm -rf "$classes" && mv "$work/classes" "$classes"
