@@ -68,7 +68,7 @@ jobs:
           restore-keys: corpus-
       - run: ci/setup master test lint
       - if: steps.task.outputs.kind == 'gallery'
-        run: ci/setup gallery
+        run: ci/setup gallery java
       - run: ci/nightly --task "$TASK" --output night
       - uses: actions/upload-artifact@v4
         with:
