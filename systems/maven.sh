@@ -24,13 +24,13 @@ fetch() {
   *:* | [!/]*) fail "Java cannot load jars from $cache: set XDG_CACHE_HOME to an absolute path without a colon" ;;
   esac
   mkdir -p "$cache" && work=$(mktemp -d "$cache/fetch-XXXXXX") || fail "cannot write to $cache: set XDG_CACHE_HOME to another directory"
-  trap 'rm -rf "$work"' EXIT
+  trap 'rm -rf "$work"; rmdir --ignore-fail-on-non-empty "$cache"' EXIT
   trap 'exit 1' HUP INT TERM
   printf 'fetching %s %s into %s\n' "$name" "$version" "$cache"
   cp "$folder/pom.xml" "$work" || exit
   if ! (cd "$work" && mvn --batch-mode --quiet --update-snapshots --strict-checksums "-Dtested.version=$version" \
     -DoutputDirectory=lib org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies >log 2>&1); then
-    cat "$work/log" >&2
+    sed 's/\x1b\[0m//g' "$work/log" >&2
     fail "Maven cannot fetch $name $version: check the version, the network, and any mirror in ~/.m2/settings.xml"
   fi
   javac -Xlint:all,-classfile,-path -proc:none -cp "$work/lib/*" -d "$work/classes" "$folder"/*.java ||

@@ -21,6 +21,15 @@ static char *first_word(const char *word) {
   return first;
 }
 
+static bool has_slash_outside_braces(const char *word) {
+  for (int depth = 0; *word; word++) {
+    depth += (*word == '{') - (*word == '}');
+    if (*word == '/' && depth == 0)
+      return true;
+  }
+  return false;
+}
+
 /* Like first_word(), but does not split a variable that holds the path of an existing file, or the directory
  * of a path. */
 static char *expand(const char *word) {
@@ -28,8 +37,7 @@ static char *expand(const char *word) {
   bytes_append_format(&quoted, "\"%s\"", word);
   char *whole = first_word((const char *)quoted.data);
   bytes_free(&quoted);
-  const char *last = strrchr(word, '}');
-  if (file_exists(whole) || strchr(last ? last : word, '/'))
+  if (file_exists(whole) || (strchr(whole, ' ') && has_slash_outside_braces(word)))
     return whole;
   free(whole);
   return first_word(word);
@@ -105,15 +113,29 @@ static const char *argument_for(const struct system_description *system) {
   return is_shipped ? system->name : system->directory;
 }
 
+/* Appends the command that fetches `word`, with the system's variables that the word depends on. */
+static void append_fetch_command(struct bytes *out, const struct system_description *system,
+                                 const char *word) {
+  for (size_t i = 0; i < system->variables.count; i++) {
+    const char *name = system->variables.items[i], *value = getenv(name);
+    if (value && strstr(word, name))
+      bytes_append_format(out, "%s=%s ", name, shell_word(value));
+  }
+  bytes_append_format(out, "assay system fetch %s", shell_word(argument_for(system)));
+}
+
 static int report_missing(const struct system_description *system, const char *word, struct error *error) {
   char *name = expand(word), *script = system_fetch_script(system);
-  if (script)
-    error_set(error, ERR_NOT_FOUND,
-              "the system %s needs %s, which is not installed; run: assay system fetch %s", system->name,
-              name, shell_word(argument_for(system)));
-  else
-    error_set(error, ERR_NOT_FOUND, "the system %s needs %s, which is not installed (see %s/system:%d)",
-              system->name, name, system->directory, system->needs_line);
+  struct bytes remedy = {0};
+  if (script) {
+    bytes_append_format(&remedy, "; run: ");
+    append_fetch_command(&remedy, system, word);
+  } else {
+    bytes_append_format(&remedy, " (see %s/system:%d)", system->directory, system->needs_line);
+  }
+  error_set(error, ERR_NOT_FOUND, "the system %s needs %s, which is not installed%s", system->name, name,
+            (const char *)remedy.data);
+  bytes_free(&remedy);
   free(script);
   free(name);
   return ERR_NOT_FOUND;

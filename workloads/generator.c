@@ -68,14 +68,16 @@ static const struct workload *find_workload(const char *name, struct error *erro
 }
 
 static int leave_out_names(struct generator *generator, bool calls, const char *list, struct error *error) {
-  char *names = xstrdup(list), *state = NULL;
+  char *names = xstrdup(list);
   int status = 0;
-  for (const char *name = strtok_r(names, ", ", &state); name && status == 0;
-       name = strtok_r(NULL, ", ", &state))
+  for (char *rest = names; rest && status == 0;) {
+    const char *name = strsep(&rest, ",");
+    name += strspn(name, " ");
     if (calls)
       status = workload_leave_out(generator->workload, name, &generator->unsupported, error);
     else
       status = forms_add_named(&generator->lacking, name, error);
+  }
   free(names);
   return status;
 }

@@ -211,18 +211,25 @@ static int new_system_command(int argc, char **argv) {
 
 /* ---- fetch ---- */
 
-#define FETCH_TIMEOUT_NS (3600 * NS_PER_S)
+#define FETCH_TIMEOUT_S 3600
 
 static int run_fetch_script(const struct system_description *system, struct error *error) {
-  char shell[] = "/bin/sh", *script = system_fetch_script(system), how[64];
+  char *script = system_fetch_script(system), how[64];
   if (!script)
     return error_set(
         error, ERR_BAD_INPUT,
-        "the system %s has no fetch.sh: install its packages (docs/reference/system-description.md)",
+        "the system %s has no fetch.sh, so there is nothing to fetch; assay system list shows whether its packages are installed (docs/reference/system-description.md)",
         system->name);
+  /* timeout(1) signals the script's whole process group, at its limit or when this process dies. */
+  struct words command = {0};
+  words_add_all(&command, (const char *const[]){"setpriv", "--pdeathsig=TERM", "timeout", "--verbose",
+                                                "--kill-after=5", NULL});
+  words_add(&command, "%d", FETCH_TIMEOUT_S);
+  words_add_all(&command, (const char *const[]){"/bin/sh", script, NULL});
   int wait_status = 0;
-  const int status = program_run((char *[]){shell, script, NULL}, system->directory, STDOUT_FILENO,
-                                 STDERR_FILENO, FETCH_TIMEOUT_NS, &wait_status, error);
+  const int status = program_run(command.items, system->directory, STDOUT_FILENO, STDERR_FILENO,
+                                 2 * NS_PER_S * FETCH_TIMEOUT_S, &wait_status, error);
+  words_free(&command);
   free(script);
   if (status != 0 || wait_status == 0)
     return status;

@@ -91,7 +91,7 @@ Test(leave_out, removes_exactly_the_named_forms) {
     for (const struct workload_description *workload = workload_list(); workload->name; workload++)
       cr_assert_eq(names_generated(workload->name, text, 0, seed) & chosen, 0, "%s: %s", workload->name,
                    text);
-    cr_assert_eq(names_generated("mixed", text, 0, seed), names_generated("mixed", "", chosen, seed), "%s",
+    cr_assert_eq(names_generated("mixed", text, 0, seed), names_generated("mixed", NULL, chosen, seed), "%s",
                  text);
     bytes_free(&list);
   }
@@ -113,17 +113,12 @@ Test(leave_out, refuses_unknown_and_necessary_names) {
   static const struct {
     const char *model, *list, *message;
   } cases[] = {
-      {NULL, "list,lsit", "unknown name 'lsit'"},
-      {NULL, "list:parents", "unknown name 'list:parents'"},
-      {NULL, "mkdir:", "unknown name 'mkdir:'"},
-      {NULL, ":parents", "unknown name ':parents'"},
-      {NULL, "stat", "needs mkdir, create and stat"},
-      {"register", "cas", "has write and read"},
-      {"cas-register", "write", "keep write"},
-      {"cas-register", "read", "keep read"},
-      {"key-value", "get,exists", "keep exists"},
-      {"queue", "dequeue", "keep dequeue"},
-      {"lock", "release", "keep release"},
+      {NULL, "list,lsit", "unknown name 'lsit'"}, {NULL, "list:parents", "unknown name 'list:parents'"},
+      {NULL, "mkdir:", "unknown name 'mkdir:'"},  {NULL, ":parents", "unknown name ':parents'"},
+      {NULL, "list,,set", "unknown name ''"},     {NULL, "stat", "needs mkdir, create and stat"},
+      {"register", "cas", "has write and read"},  {"cas-register", "write", "keep write"},
+      {"cas-register", "read", "keep read"},      {"key-value", "get,exists", "keep exists"},
+      {"queue", "dequeue", "keep dequeue"},       {"lock", "release", "keep release"},
   };
   for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
     const struct generator_options options = {.workload = "mixed",
