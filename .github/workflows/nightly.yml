@@ -69,6 +69,8 @@ jobs:
       - run: ci/setup master test lint
       - if: steps.task.outputs.kind == 'gallery'
         run: ci/setup gallery java
+      - if: steps.task.outputs.kind == 'tests'
+        run: ci/setup java
       - run: ci/nightly --task "$TASK" --output night
       - uses: actions/upload-artifact@v4
         with:

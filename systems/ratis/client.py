@@ -21,8 +21,9 @@ class Client:
         except OSError as error:
             return {"type": "fail", "error": str(error)}
         value = request.get("value", [])
+        arguments = value if isinstance(value, list) else [value]
         try:
-            print(request["f"], request.get("key", "-"), *(value if isinstance(value, list) else [value]), file=self.node, flush=True)
+            print(request["f"], request.get("key", "-"), *arguments, file=self.node, flush=True)
             line = self.node.readline()
             if not line.endswith("\n"):
                 raise ConnectionError("the node has closed the connection")

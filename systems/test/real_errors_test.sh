@@ -20,6 +20,7 @@ patroni) needs patroni ;;
 dqlite) needs dqlite-demo ;;
 galera) needs mariadbd; needs_module pymysql ;;
 rabbitmq) needs rabbitmq-server; needs_module pika ;;
+ratis) setup_list=java; needs javac mvn; "$ASSAY_BIN/assay" system fetch ratis || exit ;;
 consul) needs_conda consul consul CONSUL ;;
 mongodb) needs_conda mongod mongodb MONGOD ;;
 esac
