@@ -42,6 +42,8 @@ RESTART = Fault("kill-one", "n1")
 PLAN = {3: [ISOLATED, NODES_DOWN], 1: [DISK_FULL, WRITE_ERRORS]}
 if SYSTEM == "redis":  # A failover loses acknowledged writes by design.
     PLAN[3].remove(ISOLATED)
+if SYSTEM == "ratis":  # A single node does not serve again after failed writes.
+    PLAN[1].remove(WRITE_ERRORS)
 if SYSTEM in ("patroni", "rabbitmq"):  # A single node does not serve again after a full disk, so its data cannot be audited.
     del PLAN[1]
 
