@@ -380,7 +380,7 @@ static void append_active_faults(struct bytes *text, const struct explanation_co
     if (!timeline_fault_was_on(fault, context->from_ns, context->to_ns))
       continue;
     if (count++ < CLAUSES_MAX) {
-      append(text, "%s%s%s%s", count == 1 ? ". Faults active at the time: " : ", ", fault->name,
+      append(text, "%s%s%s%s", count == 1 ? ". Faults during these operations: " : ", ", fault->name,
              fault->targets[0] ? " " : "", fault->targets);
       append_time(text, context, " at ", fault->installed_ns);
     }
@@ -388,7 +388,7 @@ static void append_active_faults(struct bytes *text, const struct explanation_co
   if (count > CLAUSES_MAX)
     append(text, " and %zu more", count - CLAUSES_MAX);
   if (timeline && count == 0)
-    append(text, ". No fault was active at the time");
+    append(text, ". No fault was active during these operations");
 }
 
 /* Returns the position of the operation that `wrong` conflicts with, or -1. The candidates are the responses

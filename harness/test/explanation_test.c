@@ -139,7 +139,7 @@ Test(explanation, a_response_that_was_only_late_is_not_a_split_brain) {
   expect(
       explain(&fixture, operations, 3), "other",
       "n1 answered [1] and [2] from 0.100 s to 5.700 s as primary of term 3; n2 answered [3] at 5.750 s as "
-      "primary of term 4. No fault was active at the time");
+      "primary of term 4. No fault was active during these operations");
 }
 
 Test(explanation, two_writers_in_one_term_are_a_split_brain) {
@@ -168,7 +168,7 @@ Test(explanation, a_former_primary_is_blamed_only_if_it_was_seen_as_primary) {
       first, {true, 5400, 5450, 2, 4, 0}, {false, 5600, 5700, 1, 3, 0}};
   expect(explain(&fixture, operations, 3), "other",
          "n1 answered [1] at 0.100 s as primary of term 3; n2 answered [2] at 5.450 s as primary of term 4; "
-         "n1 answered [3] at 5.700 s in term 3. No fault was active at the time");
+         "n1 answered [3] at 5.700 s in term 3. No fault was active during these operations");
   fixture.leaderships[0] = (struct timeline_leadership){"n1", 3, MS(10), MS(5650), MS(5750)};
   fixture.timeline.leadership_count = 1;
   json_t *explanation = explain(&fixture, operations, 3);
@@ -206,7 +206,7 @@ Test(explanation, a_standby_that_may_serve_reads_is_not_a_split_brain) {
   expect(
       explain(&fixture, operations, 2), "other",
       "n2 answered [1] at 5.450 s as primary of term 4; n3 answered [2] at 5.700 s as a standby in term 4, "
-      "whose primary was n2. No fault was active at the time");
+      "whose primary was n2. No fault was active during these operations");
 }
 
 Test(explanation, a_read_from_an_older_index_than_an_earlier_result_is_stale) {
@@ -231,7 +231,7 @@ Test(explanation, a_write_that_is_lost_with_its_node_names_the_kill) {
   const struct test_operation operations[] = {{true, 4700, 4740, 1, 3, 0}, {false, 6500, 6510, 2, 4, 0}};
   expect(explain(&fixture, operations, 2), "other",
          "n1 answered [1] at 4.740 s as primary of term 3; n2 answered [2] at 6.510 s as primary of term 4. "
-         "Faults active at the time: kill-primary n1 at 4.750 s");
+         "Faults during these operations: kill-primary n1 at 4.750 s");
 }
 
 Test(explanation, a_write_whose_log_index_a_later_primary_reused_is_lost) {
@@ -259,7 +259,7 @@ Test(explanation, no_node_is_called_primary_unless_that_is_known) {
   const struct test_operation operations[] = {{false, 100, 110, 1, 3, 0}, {false, 200, 210, 2, 4, 0}};
   expect(
       explain(&fixture, operations, 2), "other",
-      "n1 answered [1] at 0.110 s in term 3; n2 answered [2] at 0.210 s in term 4. No fault was active at the time");
+      "n1 answered [1] at 0.110 s in term 3; n2 answered [2] at 0.210 s in term 4. No fault was active during these operations");
 }
 
 /* Explains a run whose replicas diverged although its history is linearizable. */
@@ -317,13 +317,13 @@ Test(explanation, a_system_without_terms_still_gets_node_names) {
   expect(
       explain(&fixture, operations, 2), "other",
       "n2 answered [1] at 5.450 s; n1, cut off since 4.700 s (partition-stalled), answered [2] at 5.700 s. "
-      "Faults active at the time: partition-stalled n1 at 4.700 s");
+      "Faults during these operations: partition-stalled n1 at 4.700 s");
   /* If the roles identify the contradicted operation, the explanation leads with it. */
   static const enum reason_role roles[] = {REASON_MADE, REASON_CONTRADICTED};
   fixture.roles = roles;
   expect(
       explain(&fixture, operations, 2), "other",
-      "n1, cut off since 4.700 s (partition-stalled), answered [2] (stat /a -> ok) at 5.700 s, after n2 had answered [1] (mkdir /a -> ok) at 5.450 s. Faults active at the time: partition-stalled n1 at 4.700 s");
+      "n1, cut off since 4.700 s (partition-stalled), answered [2] (stat /a -> ok) at 5.700 s, after n2 had answered [1] (mkdir /a -> ok) at 5.450 s. Faults during these operations: partition-stalled n1 at 4.700 s");
   json_decref(fixture.faults[0].event);
 }
 
@@ -341,7 +341,7 @@ Test(explanation, a_failed_operation_is_named_with_its_anomaly_and_the_time_sinc
   cr_expect_eq(document_integer(json_object_get(explanation, "answer"), "operation", 0), 2);
   expect(explanation, "other",
          "stale read: n1 answered [2] (cas [1,2] -> fail \"mismatch\") at 3.000 s, after n2 had answered [1] "
-         "(write 1 -> ok) at 1.000 s. No fault was active at the time");
+         "(write 1 -> ok) at 1.000 s. No fault was active during these operations");
   history_free(history);
 }
 
