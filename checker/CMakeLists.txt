@@ -1,6 +1,6 @@
 add_library(assay-check STATIC
   check.c certificate.c pool.c commit_order.c stream.c
-  common/anomaly.c common/components.c common/intern.c common/names.c common/placement.c common/records.c
+  common/components.c common/intern.c common/names.c common/placement.c common/records.c
   fs/model/facts.c fs/model/footprint.c fs/model/model.c fs/model/presence.c fs/model/step.c fs/model/tree.c fs/model/watch.c
   fs/replay/fs.c fs/replay/guesses.c fs/replay/lookahead.c fs/replay/reach.c fs/replay/replay.c fs/replay/conflicts.c
   fs/local/blocks.c fs/local/cells.c fs/local/compile.c fs/local/fail.c fs/local/guess.c fs/local/local.c fs/local/lookup.c fs/local/moves.c fs/local/route.c
@@ -11,7 +11,7 @@ add_library(assay-check STATIC
   fs/frontier/world.c
   fs/refute/blame.c fs/refute/explain.c fs/refute/occupant.c fs/refute/projection.c fs/refute/refute.c fs/refute/words.c
   fs/counterexample/classify.c fs/counterexample/core.c fs/counterexample/culprit.c fs/counterexample/lineage.c fs/counterexample/minimise.c fs/counterexample/refusal.c fs/counterexample/roles.c
-  fs/counterexample/self_contained.c fs/counterexample/trial.c)
+  fs/counterexample/facet.c fs/counterexample/self_contained.c fs/counterexample/trial.c)
 target_link_libraries(assay-check PUBLIC assay-histories Threads::Threads)
 
 # Shared test code: a brute-force checker and a generator of small random histories.
@@ -23,6 +23,7 @@ add_executable(checker-brute test/brute.c)
 target_link_libraries(checker-brute PRIVATE assay-check assay-check-oracle)
 set_target_properties(checker-brute PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
 assay_script_test(checker-brute COMMAND checker-brute --count 20000)
+add_subdirectory(anomaly)
 add_subdirectory(objects)
 add_subdirectory(include)
 add_subdirectory(verify)

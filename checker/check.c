@@ -250,11 +250,8 @@ int check_history(const struct history *history, const struct check_options *opt
                   struct check_result *result, struct error *error) {
   struct claim claim;
   const int status = check_and_claim(history, options, result, &claim, error);
-  if (status == 0 && options->minimise && result->roles != NULL &&
-      text_equal(history->model, text_of("fs"))) {
-    result->anomaly = anomaly_name(classify_counterexample(history, result, &claim));
-    refusal_add_note(history, claim.contradicted, result);
-  }
+  if (status == 0 && options->minimise && result->roles != NULL && text_equal(history->model, text_of("fs")))
+    classify_counterexample(history, &claim, result);
   free(claim.path);
   return status;
 }

@@ -1,8 +1,9 @@
 target_sources(assay-check PRIVATE
   atoms.c check_calls.c decision.c initial.c initial_guess.c objects.c order.c recognise.c reduce.c
   reading/caveats.c reading/choose.c reading/doubts.c reading/results.c
-  explain/cell.c explain/clash.c explain/confirm.c explain/culprit.c explain/explain.c explain/lock.c explain/mutex.c explain/queue.c explain/set.c
-  explain/subset.c explain/text.c explain/value.c explain/values.c explain/version.c explain/words.c
+  explain/clash.c explain/confirm.c explain/culprit.c explain/explain.c explain/lock.c explain/mutex.c explain/queue.c explain/set.c
+  explain/split.c explain/subset.c explain/text.c explain/value.c explain/values.c explain/version.c explain/words.c
+  naming/cells.c naming/items.c naming/lock.c naming/naming.c naming/text.c
   models/at_least_once_queue.c models/key_value.c models/lock.c models/queue.c models/register.c models/set.c models/stack.c models/takers.c
   models/stored_value.c models/unordered_queue.c models/versioned_register.c)
 target_sources(assay-check PRIVATE
@@ -15,7 +16,6 @@ assay_test(checker-decision test/decision_test.c LINK assay-check)
 assay_test(checker-members test/members_test.c test/small_calls.c LINK assay-check)
 assay_test(checker-drain test/drain_test.c LINK assay-check)
 assay_test(checker-at_least_once test/at_least_once_test.c LINK assay-check-bench)
-assay_test(checker-anomaly test/anomaly_test.c LINK assay-check)
 assay_test(checker-examples test/examples_test.c LINK assay-check APART recorded)
 assay_suite_test(checker-recorded checker-examples recorded)
 assay_test(checker-meaning test/meaning_test.c LINK assay-check)

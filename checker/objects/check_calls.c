@@ -6,7 +6,9 @@
 
 #include "checker/objects/decision.h"
 #include "checker/objects/explain/explain.h"
+#include "checker/objects/explain/subset.h"
 #include "checker/objects/initial.h"
+#include "checker/objects/naming/naming.h"
 #include "checker/objects/reading/caveats.h"
 #include "checker/objects/reading/doubts.h"
 #include "histories/jscan.h"
@@ -130,23 +132,16 @@ static void store_reason(struct calls_check *check, const struct reason *reason)
     result->roles[i] = reason->operations[i].role;
   }
   result->counterexample = history_subset(history, keep, NULL);
+  for (uint32_t i = 0; i < reason->count; i++)
+    if (reason->operations[i].hides_error) {
+      result->counterexample->operations[i].outcome = OUTCOME_FAIL;
+      *history_change_answer(result->counterexample, i) = (struct answer){.code = ANSWER_REFUSED};
+    }
   fix_conventions(check, result->counterexample);
   result->counterexample->model = text_of(check->objects.model->name);
   result->counterexample->header = header_of(check, result->counterexample);
   result->explanation = strndup((const char *)reason->text.data, reason->text.size);
-  result->anomaly = anomaly_name(reason->anomaly);
   free(keep);
-}
-
-static void explain_failure(struct calls_check *check) {
-  const int64_t start_ns = time_monotonic_ns();
-  const int64_t end_ns = check->options->minimise ? start_ns + time_to_reduce(check) : start_ns;
-  struct reason reason;
-  explain_calls(check->objects.model, check->history, check->decision.failed, check->decision.stuck, end_ns,
-                &reason);
-  store_reason(check, &reason);
-  reason_free(&reason);
-  check->result->minimise_seconds = (double)(time_monotonic_ns() - start_ns) / (double)NS_PER_S;
 }
 
 /* ---- Initial values ---- */
@@ -179,41 +174,62 @@ static void append_flag(struct bytes *text, const char *json) {
   bytes_append_format(text, "%s", plain ? "" : "'");
 }
 
-/* Adds a hint to the explanation if some initial value would make the history valid. */
-static void suggest_initial(struct calls_check *check) {
+static struct order_budget budget_to_guess(const struct calls_check *check) {
+  const int64_t share_ns = check->options->time_budget_ns / 10;
+  return (struct order_budget){.deadline_ns =
+                                   time_monotonic_ns() + (share_ns < NS_PER_S ? share_ns : NS_PER_S),
+                               .memory_limit = check->options->memory_budget};
+}
+
+/* Appends a line that suggests initial contents which explain the blamed result. */
+static void suggest_initial(const struct calls_check *check, struct initial_guess *guess,
+                            struct text contents, struct bytes *text) {
   const struct object_model *model = check->objects.model;
-  const int64_t now_ns = time_monotonic_ns(), share_ns = check->options->time_budget_ns / 10;
-  char *initial = NULL;
-  if (check->decision.undecided_count == 0)
-    initial = initial_guess(&check->objects, (uint32_t)(check->decision.failed - check->objects.parts),
-                            check->decision.stuck, check->options->memory_budget,
-                            now_ns + (share_ns < NS_PER_S ? share_ns : NS_PER_S));
-  /* Record a null initial value. Checked alone, the counterexample might otherwise suggest a value that does
-   * not fit the rest of the history. */
-  if (!initial) {
-    check->initial = text_of("null");
-    check->result->counterexample->header = header_of(check, check->result->counterexample);
-    return;
-  }
-  struct bytes text = {0};
+  bool is_valid;
+  guess->budget = budget_to_guess(check);
+  const char *initial = initial_guess_history(guess, contents, &is_valid).data;
   const char *noun = strrchr(model->name, '-') ? strrchr(model->name, '-') + 1 : model->name;
   const char *which = check->objects.part_count > 1 ? "each" : "the";
-  bytes_append_format(&text, "%s\nValid if ", check->result->explanation);
-  if (*initial == '{' && check->decision.failed->key != ATOM_NULL)
-    bytes_append_format(&text, "the keys initially hold %s", shown(initial));
+  bytes_append_format(text, is_valid ? "\nValid if "
+                                     : "\nThis result, though perhaps not every other, is possible if ");
+  if (*initial == '{' && guess->failed->key != ATOM_NULL)
+    bytes_append_format(text, "the keys initially hold %s", shown(initial));
   else if (model->contents == CONTENTS_PROCESS)
-    bytes_append_format(&text, "%s %s is initially held by process %s", which, noun, initial);
+    bytes_append_format(text, "%s %s is initially held by process %s", which, noun, initial);
   else if (model->contents == CONTENTS_FLAG)
-    bytes_append_format(&text, "%s %s is initially held", which, noun);
+    bytes_append_format(text, "%s %s is initially held", which, noun);
   else
-    bytes_append_format(&text, "%s %s initially holds %s", which, model == &key_value_model ? "key" : noun,
+    bytes_append_format(text, "%s %s initially holds %s", which, model == &key_value_model ? "key" : noun,
                         shown(initial));
   if (!check->options->in_program)
-    append_flag(&text, initial);
-  bytes_append_u8(&text, 0);
-  free(check->result->explanation);
-  check->result->explanation = (char *)text.data;
-  free(initial);
+    append_flag(text, initial);
+}
+
+/* ---- Explaining a verdict ---- */
+
+static void explain_failure(struct calls_check *check) {
+  const int64_t start_ns = time_monotonic_ns();
+  const bool minimises = check->options->minimise, guesses = minimises && !check->initial.data;
+  const struct object_calls *part = check->decision.failed;
+  struct reason reason;
+  explain_calls(check->objects.model, check->history, part, check->decision.stuck,
+                minimises ? start_ns + time_to_reduce(check) : start_ns, &reason);
+  struct initial_guess guess = {&check->objects, part, subset_find_blamed(&reason, part),
+                                budget_to_guess(check)};
+  const struct text contents = guesses ? initial_guess_object(&guess) : (struct text){0};
+  enum initial_state initial = contents.data ? INITIAL_EXPLAINS : INITIAL_ASSUMED;
+  if (check->initial.data || check->history->conventions.is_of_run) /* A run uses new keys. */
+    initial = INITIAL_KNOWN;
+  check->result->anomaly =
+      anomaly_name(minimises ? naming_apply(&check->objects, part, initial, &reason) : ANOMALY_NONE);
+  if (contents.data)
+    suggest_initial(check, &guess, contents, &reason.text);
+  else if (guesses) /* Checked alone, the counterexample must not suggest a value that the history rules out.
+                     */
+    check->initial = text_of("null");
+  store_reason(check, &reason);
+  reason_free(&reason);
+  check->result->minimise_seconds = (double)(time_monotonic_ns() - start_ns) / (double)NS_PER_S;
 }
 
 /* Maximum number of undecided objects that an explanation names. */
@@ -303,8 +319,6 @@ static void store_result(struct calls_check *check, int64_t start_ns) {
   result->seconds = (double)(time_monotonic_ns() - start_ns) / (double)NS_PER_S;
   if (result->verdict == VERDICT_INVALID)
     explain_failure(check);
-  if (result->verdict == VERDICT_INVALID && !check->initial.data && check->options->minimise)
-    suggest_initial(check);
   else if (result->verdict == VERDICT_UNKNOWN)
     explain_unknown(check);
   result->peak_bytes = check->budget.peak_bytes;

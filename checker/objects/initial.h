@@ -4,6 +4,7 @@
 #define ASSAY_CHECKER_OBJECTS_INITIAL_H
 
 #include "checker/objects/objects.h"
+#include "checker/objects/order.h"
 
 /* The initial contents of one object. */
 struct initial_contents {
@@ -31,13 +32,23 @@ void initial_free(struct initial *initial);
 /* Returns a copy of `part` with the setup calls for its initial value prepended. The caller frees `calls`. */
 struct object_calls initial_prepend_calls(const struct initial *initial, const struct object_calls *part);
 
-/* Guesses an initial value, either one for all objects or one per key, that makes every object linearizable.
- * The candidates come mainly from the values that calls observed.
- *
- * `failed` is the index of the first object that has no linearization, and `stuck` the index of its call that
- * the search could not get past. Returns JSON text that the caller frees, or NULL if no value is found before
- * `deadline_ns`. */
-char *initial_guess(struct objects *objects, uint32_t failed, uint32_t stuck, uint64_t memory_limit,
-                    int64_t deadline_ns);
+/* ---- Guessing (initial_guess.c) ---- */
+
+/* The candidates come mainly from the values that calls observed. The functions return JSON that lives as
+ * long as the objects, or an absent text if they find no value within the budget. */
+struct initial_guess {
+  struct objects *objects;
+  const struct object_calls *failed; /* An object that has no linearization */
+  uint32_t blamed;                   /* Its call whose result is impossible */
+  struct order_budget budget;
+};
+
+/* Returns contents of the failed object that make its calls linearizable, at least until the blamed one
+ * completes. */
+struct text initial_guess_object(struct initial_guess *guess);
+
+/* Turns such contents into an initial value for the history, either one for all objects or one per key. Sets
+ * `is_valid` if it makes every object linearizable. */
+struct text initial_guess_history(struct initial_guess *guess, struct text contents, bool *is_valid);
 
 #endif

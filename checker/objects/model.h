@@ -62,6 +62,11 @@ static inline enum report call_report(const struct call *call) {
   return call->outcome == OUTCOME_OK ? call->report : REPORT_NONE;
 }
 
+/* Returns true for a failure that shows nothing about the state. No search sees such calls. */
+static inline bool call_is_void(const struct call *call) {
+  return call->outcome == OUTCOME_FAIL && call->complete == NO_EVENT;
+}
+
 /* A call index that refers to no call. */
 #define NO_CALL UINT32_MAX
 
@@ -167,6 +172,12 @@ static inline bool model_can_refuse(const struct object_model *model, enum known
   return model->refusal &&
          has_word(" cas dequeue drain pop acquire release lapse ", function_forms[function].name);
 }
+
+/* Returns the value that the call writes, appends or inserts if it takes effect, or ATOM_NULL. */
+uint32_t call_written(const struct object_model *model, const struct object_calls *part, uint32_t call);
+
+/* Returns true if a value is written again after a write of it that succeeded, which is not a retry. */
+bool calls_repeat_values(const struct object_model *model, const struct object_calls *part);
 
 extern const struct object_model register_model, cas_register_model, versioned_register_model,
     key_value_model, set_model, queue_model, unordered_queue_model, at_least_once_queue_model, stack_model,

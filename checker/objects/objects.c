@@ -200,7 +200,71 @@ int objects_fill(struct objects *objects, struct text json, struct error *error)
   return 0;
 }
 
+static void list_failures(struct objects *objects, const struct history *history) {
+  bool *has_call = xcalloc(history->count, sizeof *has_call);
+  for (size_t i = 0; i < objects->call_count; i++)
+    has_call[objects->calls[i].operation] = true;
+  reserve_calls(&objects->failures, 1);
+  for (uint32_t i = 0; i < history->count; i++) {
+    struct operation failed = history->operations[i];
+    struct error error;
+    if (has_call[i] || failed.outcome == OUTCOME_INFO)
+      continue;
+    failed.outcome = OUTCOME_FAIL; /* It may have been an ok that returned false. */
+    failed.complete_event = NO_EVENT;
+    /* The verdict ignores these operations, so a malformed one is only left out. */
+    if (convert_operation(objects, i, &failed, &objects->failures, &error) == 0 &&
+        objects->model->find_fault &&
+        objects->model->find_fault(&objects->failures.calls[objects->failures.count - 1]))
+      objects->failures.count--;
+  }
+  free(has_call);
+}
+
+struct object_calls objects_with_failures(struct objects *objects, const struct history *history,
+                                          const struct object_calls *part) {
+  const struct call_list *failures = &objects->failures;
+  if (!failures->calls)
+    list_failures(objects, history);
+  struct object_calls all = *part;
+  uint32_t next = 0;
+  all.calls = xmalloc((part->count + failures->count) * sizeof *all.calls);
+  all.count = 0;
+  for (size_t i = 0; i < failures->count; i++) {
+    if (failures->keys[i] != part->key)
+      continue;
+    while (next < part->given ||
+           (next < part->count && part->calls[next].operation < failures->calls[i].operation))
+      all.calls[all.count++] = part->calls[next++];
+    all.calls[all.count++] = failures->calls[i];
+  }
+  while (next < part->count)
+    all.calls[all.count++] = part->calls[next++];
+  return all;
+}
+
+uint32_t call_written(const struct object_model *model, const struct object_calls *part, uint32_t at) {
+  const struct call *call = &part->calls[at];
+  const char *name = model->functions[call->function].name;
+  if (strcmp(name, "cas") == 0)
+    return part->atoms->items[call->input.first + 1];
+  return call->function == model->filling || strcmp(name, "append") == 0 ? call->input.atom : ATOM_NULL;
+}
+
+bool calls_repeat_values(const struct object_model *model, const struct object_calls *part) {
+  bool *is_written = xcalloc(part->atoms->table.count, sizeof *is_written), repeats = false;
+  for (uint32_t i = 0; i < part->count && !repeats; i++) {
+    const uint32_t value = call_written(model, part, i);
+    repeats = is_written[value];
+    is_written[value] = value != ATOM_NULL && part->calls[i].outcome == OUTCOME_OK;
+  }
+  free(is_written);
+  return repeats;
+}
+
 void objects_free(struct objects *objects) {
+  free(objects->failures.calls);
+  free(objects->failures.keys);
   for (uint32_t i = 0; objects->filled && i < objects->part_count; i++)
     free(objects->parts[i].calls);
   atoms_free(&objects->atoms);

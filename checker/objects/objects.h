@@ -35,6 +35,7 @@ struct objects {
   uint32_t empty; /* The atom of a result that stands for null */
   /* A write that was left out because neither its outcome nor its value is known, or NULL */
   const struct operation *unknown_write;
+  struct call_list failures; /* The operations that have no call; listed on first use */
 };
 
 static inline enum known_function objects_function(const struct objects *objects, const struct call *call) {
@@ -58,6 +59,10 @@ int objects_make(const struct history *history, const struct object_model *model
                  struct error *error);
 /* Gives the objects their initial value. `initial` is valid JSON and must outlive `objects`. */
 int objects_fill(struct objects *objects, struct text initial, struct error *error);
+/* Returns a copy of `part` that also has the object's failed operations (call_is_void()). The caller frees
+ * `calls`. */
+struct object_calls objects_with_failures(struct objects *objects, const struct history *history,
+                                          const struct object_calls *part);
 void objects_free(struct objects *objects);
 
 #endif

@@ -6,7 +6,9 @@
 #include <criterion/criterion.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
+#include "checker/anomaly/anomaly.h"
 #include "checker/checker.h"
 
 /* Checks a history and asserts that there is no error. Free the result with check_result_free(). */
@@ -22,6 +24,35 @@ static inline bool names_index(const char *text, uint64_t index) {
   char name[40];
   snprintf(name, sizeof name, "(index %" PRIu64 ")", index);
   return strstr(text, name) != NULL;
+}
+
+/* Returns true if the operation is in the counterexample only for a remark, such as that a read saw it. */
+static inline bool is_remarked(const struct check_result *found, size_t position) {
+  const struct operation *operation = &found->counterexample->operations[position];
+  bool remarked = false;
+  for (enum remark_kind kind = 0; kind <= REMARK_SOURCE; kind++) {
+    char words[200];
+    snprintf(words, sizeof words, "(index %" PRIu64 ") %s", operation->invoke_index,
+             remark_words(&(struct remark){kind, operation}));
+    remarked |= strstr(found->explanation, words) != NULL;
+  }
+  return remarked;
+}
+
+static inline size_t count_needed(const struct check_result *found) {
+  size_t count = 0;
+  for (size_t i = 0; i < found->counterexample->count; i++)
+    count += !is_remarked(found, i);
+  return count;
+}
+
+/* Returns the length of the reason without what only the whole history can tell: further lines, and whether
+ * an unacknowledged write is the only source of a value. */
+static inline size_t reason_size(const char *explanation) {
+  const char *remark = strstr(explanation, " was never acknowledged");
+  return remark
+             ? (size_t)((const char *)memrchr(explanation, ';', (size_t)(remark - explanation)) - explanation)
+             : strcspn(explanation, "\n");
 }
 
 /* -- Building histories by hand, without times ----------------------------------------------------------- */

@@ -14,7 +14,6 @@
 #define ASSAY_CHECKER_FS_COUNTEREXAMPLE_COUNTEREXAMPLE_H
 
 #include "checker/checker.h"
-#include "checker/common/anomaly.h"
 #include "checker/fs/refute/refute.h"
 
 struct failure {
@@ -53,10 +52,16 @@ void minimise_by_weakening(const struct failure *failure, const struct check_opt
  * order, no matter which other mutations took effect. The caller must have proved this. */
 void explain_weakened(struct check_result *result, struct claim *claim);
 
-/* Returns the anomaly that an invalid result shows. Returns ANOMALY_NONE if none fits, the claim is not
- * confirmed, or the counterexample has more than 8 operations. (classify.c) */
-enum anomaly classify_counterexample(const struct history *history, const struct check_result *result,
-                                     const struct claim *claim);
+/* Removes the versions from results and conditions, except from a version mismatch. */
+void remove_versions(struct history *counterexample);
+
+/* Sets the anomaly of an invalid result, and adds the writes that bear on it to the counterexample and the
+ * explanation. (classify.c) */
+void classify_counterexample(const struct history *history, const struct claim *claim,
+                             struct check_result *result);
+
+/* Returns the verdict of a short check. (refusal.c) */
+enum verdict verdict_of_excerpt(const struct history *excerpt);
 
 /* -- Counterexamples from the solver (core.c) ------------------------------------------------------------ */
 

@@ -221,11 +221,17 @@ static void cut_out(struct minimiser *minimiser, const bool *definite, struct ch
     keep[failure->positions[i]] = definite[i] && trial_is_answered(&minimiser->trial, i) && !is_void;
   }
   result->counterexample = history_subset(failure->history, keep, NULL);
-  for (size_t i = 0; i < result->counterexample->count && !minimiser->trial.versions; i++) {
-    history_change_answer(result->counterexample, i)->seen &= ~(unsigned)SEEN_VERSION;
-    history_change_arguments(result->counterexample, i)->has_if_version = false;
-  }
+  if (!minimiser->trial.versions)
+    remove_versions(result->counterexample);
   free(keep);
+}
+
+void remove_versions(struct history *counterexample) {
+  for (size_t i = 0; i < counterexample->count; i++)
+    if (counterexample->operations[i].answer->code != ANSWER_VERSION_MISMATCH) {
+      history_change_answer(counterexample, i)->seen &= ~(unsigned)SEEN_VERSION;
+      history_change_arguments(counterexample, i)->has_if_version = false;
+    }
 }
 
 static void keep_steps(struct minimiser *minimiser, const struct problem *problem, const uint32_t *steps,

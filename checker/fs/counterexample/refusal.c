@@ -81,18 +81,23 @@ static struct history *take_past(const struct history *history, const struct ope
   return past;
 }
 
-/* Returns the verdict on `past` when the operations marked in `unknown` are given an unknown outcome. `all`
- * must be true for every operation. */
-static enum verdict verdict_with(const struct history *past, const bool *all, const bool *unknown) {
+enum verdict verdict_of_excerpt(const struct history *excerpt) {
   const struct check_options options = {.time_budget_ns = TIME_MAX_NS};
   struct check_result result;
   struct claim claim;
   struct error error;
-  struct history *tried = history_subset(past, all, unknown);
   const enum verdict verdict =
-      check_and_claim(tried, &options, &result, &claim, &error) == 0 ? result.verdict : VERDICT_UNKNOWN;
+      check_and_claim(excerpt, &options, &result, &claim, &error) == 0 ? result.verdict : VERDICT_UNKNOWN;
   check_result_free(&result);
   free(claim.path);
+  return verdict;
+}
+
+/* Returns the verdict on `past` when the operations marked in `unknown` are given an unknown outcome. `all`
+ * must be true for every operation. */
+static enum verdict verdict_with(const struct history *past, const bool *all, const bool *unknown) {
+  struct history *tried = history_subset(past, all, unknown);
+  const enum verdict verdict = verdict_of_excerpt(tried);
   history_free(tried);
   return verdict;
 }

@@ -1,6 +1,4 @@
-#include "checker/objects/explain/cell.h"
-
-#include <stdlib.h>
+#include "checker/objects/explain/clash.h"
 
 struct clash_context {
   struct reason *reason;
@@ -77,10 +75,10 @@ static void describe_change(const struct clash_context *context) {
     reason_append(reason, " wrote");
 }
 
-/* Appends a clause such as "and no operation wrote 1 again". */
+/* Appends a clause such as "and no operation wrote 1 again in between". */
 static void describe_no_writer(const struct clash_context *context) {
   const uint32_t seen = observation_of(context, context->clash->reader)->seen;
-  const char *again = context->clash->writer == NOT_ANY ? "" : " again";
+  const char *again = context->clash->writer == NOT_ANY ? " in between" : " again in between";
   struct reason *reason = context->reason;
   if (is_set(context)) {
     reason_append(reason, seen ? ", and no operation added it%s" : ", and no operation removed it%s", again);
@@ -183,67 +181,6 @@ static void describe_unwritten(const struct clash_context *context) {
                 is_set(context) ? ", but no operation ever added " : ", but no operation ever wrote ");
   const struct observation *reader = observation_of(context, context->clash->reader);
   append_value(context, reader->seen);
-  reason_append_failed_write(context->reason, reader->call,
-                             is_set(context) ? context->element : reader->seen);
-}
-
-/* ---- Classifying the anomaly ---- */
-
-static struct access_span span_of(const struct clash_context *context, uint32_t observation) {
-  return reason_span(context->reason, observation_of(context, observation)->call);
-}
-
-/* Classifies the anomaly of a reader that missed the witness's write. A value counts as new if some write of
- * it began before the reader completed and had not completed when the witness began. */
-static enum anomaly classify_missed_write(const struct clash_context *context) {
-  const struct cell *cell = context->cell;
-  const struct observation *reader = observation_of(context, context->clash->reader),
-                           *write = observation_of(context, context->clash->witness);
-  bool *is_new = xcalloc(cell->value_count, sizeof *is_new);
-  bool *is_rewritten = xcalloc(cell->value_count, sizeof *is_rewritten);
-  struct missed_write missed =
-      missed_write_make(span_of(context, context->clash->reader), reader->seen == cell->initial);
-  for (uint32_t i = 0; i < cell->count; i++) {
-    const struct observation *observation = &cell->observations[i];
-    if (observation->written == NOT_ANY || observation == reader)
-      continue;
-    if (observation->invoke > reader->complete)
-      is_rewritten[observation->written] = true;
-    else if (observation->complete > write->invoke)
-      is_new[observation->written] = true;
-    missed_write_add_overwrite(&missed, span_of(context, i));
-  }
-  for (uint32_t i = 0; i < cell->count; i++) {
-    const struct observation *observation = &cell->observations[i];
-    if (observation->seen == NOT_ANY)
-      continue;
-    if (is_new[observation->seen] && observation->seen != reader->seen)
-      missed_write_add_new_read(&missed, span_of(context, i));
-    else if (!is_rewritten[observation->seen] || observation == reader)
-      missed_write_add_old_read(&missed, span_of(context, i), observation->written != NOT_ANY);
-  }
-  free(is_new);
-  free(is_rewritten);
-  return missed_write_classify(&missed);
-}
-
-static enum anomaly classify(const struct clash_context *context) {
-  const struct clash *clash = context->clash;
-  if (clash->kind == CLASH_NEVER)
-    return ANOMALY_UNWRITTEN_VALUE;
-  if (clash->kind == CLASH_LATER)
-    return ANOMALY_FUTURE_READ;
-  if (clash->kind == CLASH_TAKEN_TWICE)
-    return ANOMALY_LOST_UPDATE;
-  if (clash->witness == NOT_ANY)
-    return ANOMALY_NONE;
-  const struct observation *reader = observation_of(context, clash->reader),
-                           *witness = observation_of(context, clash->witness);
-  if (witness->written == NOT_ANY) /* A failed cas does not show which value it found. */
-    return clash->kind == CLASH_REFUSED ? ANOMALY_STALE_READ : ANOMALY_NON_MONOTONIC_READ;
-  if (reader->written != NOT_ANY && reader->seen == witness->seen)
-    return ANOMALY_LOST_UPDATE;
-  return classify_missed_write(context);
 }
 
 void clash_describe(struct reason *reason, const struct cell *cell, const struct clash *clash,
@@ -254,6 +191,6 @@ void clash_describe(struct reason *reason, const struct cell *cell, const struct
       [CLASH_NEVER] = describe_unwritten,
   };
   const struct clash_context context = {reason, cell, clash, element};
-  reason->anomaly = classify(&context);
+  reason->subject.value = is_set(&context) ? element : ATOM_NULL;
   describe[clash->kind](&context);
 }

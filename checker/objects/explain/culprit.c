@@ -7,10 +7,7 @@
 #define TRY_STATES_PER_CALL 8u
 #define TRY_MEMORY (UINT64_C(256) << 20)
 
-/* Searches for a linearization of the calls invoked before `event`, without the results of those that
- * complete at or after `event`. */
-static struct order order_before(const struct object_model *model, const struct object_calls *part,
-                                 uint32_t event, int64_t deadline_ns) {
+struct object_calls calls_before(const struct object_calls *part, uint32_t event) {
   struct object_calls prefix = *part;
   prefix.count = COUNT_WHILE(i, part->count, part->calls[i].invoke < event);
   prefix.calls = xmalloc((prefix.count + (size_t)1) * sizeof *prefix.calls);
@@ -23,6 +20,12 @@ static struct order order_before(const struct object_model *model, const struct 
     call->outcome = call->outcome == OUTCOME_FAIL ? OUTCOME_FAIL : OUTCOME_INFO;
     call->output = (struct value){0};
   }
+  return prefix;
+}
+
+static struct order order_before(const struct object_model *model, const struct object_calls *part,
+                                 uint32_t event, int64_t deadline_ns) {
+  struct object_calls prefix = calls_before(part, event);
   struct order_budget budget = {.deadline_ns = deadline_ns,
                                 .memory_limit = TRY_MEMORY,
                                 .state_limit = TRY_STATES + TRY_STATES_PER_CALL * (uint64_t)prefix.count};

@@ -12,4 +12,8 @@
 uint32_t find_first_unexplained(const struct object_model *model, const struct object_calls *part,
                                 uint32_t near, int64_t deadline_ns, struct order *before);
 
+/* Returns the calls invoked before `event`, without the results of those that complete at or after it. The
+ * caller frees `calls`. */
+struct object_calls calls_before(const struct object_calls *part, uint32_t event);
+
 #endif

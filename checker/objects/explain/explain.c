@@ -23,7 +23,7 @@ static void reason_clear(struct reason *reason) {
   bytes_clear(&reason->text);
   reason->count = 0;
   reason->kind = REASON_BY_SEARCH;
-  reason->anomaly = ANOMALY_NONE;
+  reason->subject = (struct reason_subject){0};
 }
 
 void reason_free(struct reason *reason) {
@@ -72,7 +72,7 @@ static int compare_operations(const void *a, const void *b) {
   return COMPARE(x->operation, y->operation);
 }
 
-static void sort_operations(struct reason *reason) {
+void reason_sort(struct reason *reason) {
   if (reason->count > 0)
     qsort(reason->operations, reason->count, sizeof *reason->operations, compare_operations);
 }
@@ -189,11 +189,7 @@ static void keep_near(const struct support *support, uint32_t count, uint32_t di
  * completed. */
 static uint32_t find_contradicted(const struct reason *reason, uint32_t *earlier) {
   const struct object_calls *part = reason->part;
-  uint32_t i = 0, place = part->given;
-  while (reason->operations[i].role != REASON_CONTRADICTED)
-    i++;
-  while (part->calls[place].operation != reason->operations[i].operation)
-    place++;
+  const uint32_t place = subset_find_blamed(reason, part);
   for (*earlier = place;
        *earlier < part->count && part->calls[*earlier].invoke < part->calls[place].complete;)
     ++*earlier;
@@ -285,7 +281,7 @@ static bool find_short(struct reason *reason, int64_t deadline_ns) {
   reason->kind = REASON_SHORT;
   reason->claim_size = reason->text.size;
   add_support(reason, deadline_ns);
-  sort_operations(reason);
+  reason_sort(reason);
   uint32_t stuck;
   struct object_calls alone = part_of_reason(reason);
   const bool proved = has_no_order(reason->model, &alone, time_monotonic_ns() + NS_PER_S, &stuck);
@@ -367,7 +363,7 @@ static void describe_calls(struct reason *reason, bool *keep) {
   reason_append(reason, subset_count(part, keep) > 0 ? ", which cannot be linearized with "
                                                      : ", which is impossible");
   reason_name_all(reason, keep, NULL, NULL);
-  sort_operations(reason);
+  reason_sort(reason);
 }
 
 static void find_by_search(struct reason *reason, uint32_t stuck, int64_t deadline_ns) {
@@ -458,15 +454,13 @@ static void find_reason(struct reason *reason, uint32_t stuck, int64_t deadline_
     return;
   if (explain_by_values(reason, deadline_ns)) {
     reason->kind = REASON_BY_VALUES;
-    sort_operations(reason);
+    reason_sort(reason);
   } else {
     find_by_search(reason, stuck, deadline_ns);
   }
 }
 
-/* Returns a copy of the calls in which each setup call has an invocation event and a completion event. The
- * events of the other calls are shifted to follow them. */
-static struct object_calls with_events(const struct object_model *model, const struct object_calls *part) {
+struct object_calls calls_with_events(const struct object_model *model, const struct object_calls *part) {
   struct object_calls copy = *part;
   const uint32_t events = 2 * part->given;
   copy.calls = xmalloc((part->count + (size_t)1) * sizeof *copy.calls);
@@ -543,7 +537,7 @@ static void withdraw(struct reason *reason) {
 void explain_calls(const struct object_model *model, const struct history *history,
                    const struct object_calls *part, uint32_t stuck, int64_t deadline_ns,
                    struct reason *reason) {
-  struct object_calls all = with_events(model, part);
+  struct object_calls all = calls_with_events(model, part);
   *reason = (struct reason){.model = model, .history = history, .part = &all, .stuck = stuck};
   const bool confirms = time_monotonic_ns() < deadline_ns;
   find_reason(reason, stuck, deadline_ns);
@@ -556,7 +550,6 @@ void explain_calls(const struct object_model *model, const struct history *histo
       find_reason(&again, stuck_alone, deadline_ns);
       again.part = &all;
       same = is_same(reason, &again) || !may_replace(reason, &again);
-      again.anomaly = reason->anomaly;
       if (reason->kind == REASON_BY_SEARCH && again.kind == REASON_BY_VALUES)
         again.kind = REASON_BY_SEARCH;
       if (!same) {
@@ -571,14 +564,14 @@ void explain_calls(const struct object_model *model, const struct history *histo
   if (confirms && !reason_confirm(reason, time_monotonic_ns() + CONFIRM_TIME_NS) &&
       !replace_by_proof(reason, stuck, time_monotonic_ns() + NS_PER_S))
     withdraw(reason);
-  sort_operations(reason);
+  reason_sort(reason);
   reason->part = NULL;
   free(all.calls);
 }
 
 uint32_t explain_refute(const struct object_model *model, const struct history *history,
                         const struct object_calls *part, int64_t deadline_ns) {
-  struct object_calls all = with_events(model, part);
+  struct object_calls all = calls_with_events(model, part);
   struct reason reason = {.model = model, .history = history, .part = &all, .stuck = NONE};
   uint32_t earlier, contradicted = NONE;
   if (find_short(&reason, deadline_ns))

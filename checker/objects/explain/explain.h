@@ -8,18 +8,25 @@
 #define ASSAY_CHECKER_OBJECTS_EXPLAIN_EXPLAIN_H
 
 #include "checker/checker.h"
-#include "checker/common/anomaly.h"
 #include "checker/objects/model.h"
 
 struct named_operation {
   uint32_t operation; /* Position in the history */
   enum reason_role role;
+  bool hides_error; /* Its refusal would look like another violation in the counterexample alone */
 };
 
 enum reason_kind {
   REASON_BY_SEARCH, /* A search found that the named calls have no linearization */
   REASON_BY_VALUES, /* The calls on a few values have no linearization */
   REASON_SHORT, /* A "short reason": the model's `explain` found a direct contradiction without a search */
+};
+
+/* What a short reason is about, so that the anomaly is named for the same thing. Unused members are zero. */
+struct reason_subject {
+  uint32_t value;                  /* Atom of the element, the piece of a string, or the delivered item */
+  uint32_t skipped;                /* Atom of the item that was due */
+  const struct operation *witness; /* The operation that left a lock in its state, or read a longer string */
 };
 
 struct reason {
@@ -32,7 +39,7 @@ struct reason {
   struct bytes text;
   enum reason_kind kind;
   size_t claim_size; /* For a short reason: length of the text before the supporting calls, in bytes */
-  enum anomaly anomaly;
+  struct reason_subject subject;
   struct named_operation *operations; /* In history order once the reason is complete */
   uint32_t count, capacity;
 };
@@ -73,11 +80,8 @@ void reason_name_contradicted(struct reason *reason, uint32_t call);
 void reason_value(struct reason *reason, uint32_t atom);
 /* Appends a text that is part of a value, truncated if it is long. */
 void reason_text(struct reason *reason, struct text text);
-/* For a value that `reader` observed but no call wrote: if a failed call tried to write it, appends a clause
- * such as ": write 9 (index 3) had failed". */
-void reason_append_failed_write(struct reason *reason, uint32_t reader, uint32_t atom);
-/* Returns when and where the call ran. */
-struct access_span reason_span(const struct reason *reason, uint32_t call);
+/* Returns the operation of a call, or NULL for a setup call or NO_CALL. */
+const struct operation *reason_operation(const struct reason *reason, uint32_t call);
 /* Returns true if the call invokes the function. */
 bool reason_is(const struct reason *reason, uint32_t call, const char *function);
 
@@ -88,7 +92,17 @@ int64_t lock_owner(const struct object_calls *part, uint32_t call);
 /* Reads the version from a versioned register's result. Returns false if it is not a number. */
 bool read_version(const struct atoms *atoms, uint32_t atom, uint32_t *version);
 
-/* ---- For check_calls.c ---- */
+/* Sets the version that the call read or replaced. Returns false if it reports none. */
+bool version_found(const struct object_calls *part, uint32_t call, uint32_t *version);
+
+/* ---- For check_calls.c and naming/ ---- */
+
+/* Returns a copy of the calls in which each setup call has an invocation event and a completion event. The
+ * events of the other calls are shifted to follow them. The caller frees `calls`. */
+struct object_calls calls_with_events(const struct object_model *model, const struct object_calls *part);
+
+/* Puts the operations of the reason in history order. */
+void reason_sort(struct reason *reason);
 
 /* For a queue, stack or set: finds a few values whose calls have no linearization, and names those calls. */
 bool explain_by_values(struct reason *reason, int64_t deadline_ns);

@@ -203,17 +203,19 @@ static void describe(const struct lock_context *context) {
   recorded_process_text(reason->history, call_of(context, calls[0])->process, process);
   if (calls[1] != NO_INDEX)
     recorded_process_text(reason->history, call_of(context, calls[1])->process, other);
+  reason->subject.witness = reason_operation(reason, calls[2] != NO_INDEX ? calls[2] : calls[1]);
   reason_name_contradicted(reason, calls[0]);
   reason_append(reason, " by process %s", process);
   switch (context->violation) {
   case TWO_AT_ONCE:
-    reason->anomaly = ANOMALY_TWO_LOCK_HOLDERS;
-    reason_append(reason, " succeeded, but process %s had held the lock since ", other);
+    if (call_of(context, calls[0])->process == call_of(context, calls[1])->process)
+      reason_append(reason, " acquired the lock again, but that process had already held it since ");
+    else
+      reason_append(reason, " succeeded, but process %s had held the lock since ", other);
     name_acquire(context);
     reason_append(reason, " and had not begun to release it");
     return;
   case NOT_HELD:
-    reason->anomaly = ANOMALY_UNHELD_LOCK_RELEASED;
     reason_append(reason, " succeeded, but process %s", process);
     if (calls[1] == NO_INDEX) {
       reason_append(reason, " had never acquired the lock");
@@ -225,12 +227,10 @@ static void describe(const struct lock_context *context) {
     reason_name(reason, calls[2]);
     return;
   case RELEASE_REFUSED:
-    reason->anomaly = ANOMALY_LOST_LOCK;
     reason_append(reason, " was refused, but process %s had held the lock since ", process);
     name_acquire(context);
     return;
   default:
-    reason->anomaly = ANOMALY_FREE_LOCK_REFUSED;
     reason_append(reason, " was refused, but the lock was free: ");
     if (calls[1] == NO_INDEX) {
       reason_append(reason, "no process had ever acquired it");

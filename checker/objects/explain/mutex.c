@@ -45,9 +45,7 @@ static bool can_be_between(const struct turns *turns, bool acquire, uint32_t beg
 static void describe(struct reason *reason, uint32_t before, uint32_t call) {
   const bool refused = reason->part->calls[call].outcome == OUTCOME_FAIL;
   const bool held = reason_is(reason, call, "acquire") != refused;
-  static const enum anomaly anomalies[2][2] = {{ANOMALY_UNHELD_LOCK_RELEASED, ANOMALY_TWO_LOCK_HOLDERS},
-                                               {ANOMALY_FREE_LOCK_REFUSED, ANOMALY_LOST_LOCK}};
-  reason->anomaly = anomalies[refused][held];
+  reason->subject.witness = reason_operation(reason, before);
   reason_name_contradicted(reason, call);
   reason_append(reason, refused ? " was refused, but the lock was %s: " : " succeeded, but the lock was %s: ",
                 held ? "held" : "free");
@@ -59,9 +57,11 @@ static void describe(struct reason *reason, uint32_t before, uint32_t call) {
     reason_append(reason, "that was its initial state");
   } else {
     reason_name(reason, before);
-    reason_append(reason, " had succeeded");
+    const bool is_again =
+        held && !refused && reason->part->calls[before].process == reason->part->calls[call].process;
+    reason_append(reason, is_again ? " by the same process had succeeded" : " had succeeded");
   }
-  reason_append(reason, ", and no process has %s it since", held ? "released" : "acquired");
+  reason_append(reason, ", and no process %s it in between", held ? "released" : "acquired");
 }
 
 /* Returns the last successful acquire (release, if `acquire` is false) that completed before `call` began, or

@@ -275,6 +275,8 @@ static struct queue_finding examine_take(struct queue_context *context, uint32_t
   const uint32_t begin = call_of(context, item->puts[0])->invoke;
   if (begin > call->complete)
     return (struct queue_finding){LATER, take, NO_INDEX};
+  if (is_taken_too_often(context, call))
+    return (struct queue_finding){TWICE, take, NO_INDEX};
   uint32_t put = NO_INDEX;
   if (is_fifo)
     put = find_waiting(context, begin, call->complete);
@@ -282,8 +284,6 @@ static struct queue_finding examine_take(struct queue_context *context, uint32_t
     put = find_on_top(context, take);
   if (put != NO_INDEX)
     return (struct queue_finding){OUT_OF_ORDER, take, put};
-  if (is_taken_too_often(context, call))
-    return (struct queue_finding){TWICE, take, NO_INDEX};
   const bool are_too_many = is_fifo && are_too_many_lost(context, begin, call);
   return (struct queue_finding){are_too_many ? TOO_MANY_LOST : NO_VIOLATION, take, NO_INDEX};
 }
@@ -447,7 +447,6 @@ static void describe_wrong_item(const struct queue_context *context, const struc
     describe_out_of_order(context, finding);
   } else if (finding->violation == NEVER) {
     reason_append(reason, ", but no operation ever %s it", put_word(context));
-    reason_append_failed_write(reason, finding->take, take->output.atom);
   } else {
     reason_append(reason, ", but ");
     reason_name(reason, item->puts[0]);
@@ -455,34 +454,10 @@ static void describe_wrong_item(const struct queue_context *context, const struc
   }
 }
 
-/* Returns whether the queue was found empty while more items were missing than all calls of unknown outcome
- * in the history can have taken. */
-static bool proves_loss(const struct queue_context *context) {
-  if (context->drained != NO_EVENT || context->blind_count >= context->lost_count)
-    return false;
-  const uint32_t enqueued = call_of(context, context->lost[context->blind_count])->complete;
-  for (uint32_t i = context->reason->part->count; i-- > 0 && call_of(context, i)->invoke > enqueued;) {
-    const struct call *call = call_of(context, i);
-    if (!is_put(context, i) && (call->outcome == OUTCOME_FAIL || call->output.atom == ATOM_NULL) &&
-        call->outcome != OUTCOME_INFO)
-      return true;
-  }
-  return false;
-}
-
-static enum anomaly classify(const struct queue_context *context, const struct queue_finding *finding) {
-  if (finding->violation == TWICE)
-    return ANOMALY_DUPLICATE_DELIVERY;
-  if (finding->violation == NEVER || finding->violation == LATER)
-    return ANOMALY_UNEXPECTED_ITEM;
-  const bool is_delivered = finding->put != NO_INDEX && item_put_by(context, finding->put)->take_count > 0;
-  if (!is_delivered && proves_loss(context))
-    return ANOMALY_LOST_ITEM;
-  return finding->violation == OUT_OF_ORDER ? ANOMALY_OUT_OF_ORDER : ANOMALY_NONE;
-}
-
 static void describe(const struct queue_context *context, const struct queue_finding *finding) {
-  context->reason->anomaly = classify(context, finding);
+  context->reason->subject = (struct reason_subject){
+      .value = call_of(context, finding->take)->output.atom,
+      .skipped = finding->put == NO_INDEX ? ATOM_NULL : call_of(context, finding->put)->input.atom};
   if (finding->violation == TWICE)
     describe_duplicate(context, finding->take);
   else if (finding->violation == NOT_EMPTY)

@@ -3,7 +3,7 @@
 
 #include "checker/objects/collections/elements.h"
 #include "checker/objects/collections/narrow.h"
-#include "checker/objects/explain/cell.h"
+#include "checker/objects/explain/clash.h"
 
 /* Maximum number of (element, read) pairs to examine. With more pairs, only the read at which the search got
  * stuck is checked for missing elements. */
@@ -47,9 +47,8 @@ static void list_reads(struct set_context *context) {
 }
 
 static struct observation observe(const struct set_context *context, uint32_t at, uint32_t element) {
-  const struct call *call = &context->set.part->calls[at];
   const enum set_act act = context->set.acts[at];
-  struct observation observation = {at, call->invoke, call->complete, NOT_ANY, NOT_ANY, NOT_ANY};
+  struct observation observation = call_observation(context->set.part, at);
   if (act == ACT_ADD || act == ACT_REMOVE)
     observation.written = act == ACT_ADD;
   else
@@ -117,7 +116,7 @@ static bool describe(struct set_context *context) {
   struct reason *reason = context->reason;
   if (doubled != NO_CALL && (found.clash.kind == CLASH_NONE || found.comes_last ||
                              reason->part->calls[doubled].complete <= found.clash.complete)) {
-    reason->anomaly = ANOMALY_DUPLICATE_WRITE;
+    reason->subject.value = context->set.doubled.atom;
     reason_name_contradicted(reason, doubled);
     reason_append(reason, " shows ");
     reason_value(reason, context->set.doubled.atom);

@@ -37,16 +37,22 @@ uint32_t subset_count(const struct object_calls *part, const bool *keep) {
   return count;
 }
 
-/* Returns the position of the operation's first call, or NONE. Calls are in the order of the history. */
-static uint32_t find_call(const struct object_calls *part, uint32_t operation) {
+uint32_t subset_find_call(const struct object_calls *part, uint32_t operation) {
   const uint32_t low =
       COUNT_WHILE(at, part->count, at < part->given || part->calls[at].operation < operation);
   return low < part->count && part->calls[low].operation == operation ? low : NONE;
 }
 
+uint32_t subset_find_blamed(const struct reason *reason, const struct object_calls *part) {
+  for (uint32_t i = 0; i < reason->count; i++)
+    if (reason->operations[i].role == REASON_CONTRADICTED)
+      return subset_find_call(part, reason->operations[i].operation);
+  return NONE;
+}
+
 void subset_mark_named(const struct reason *reason, bool *keep) {
   for (uint32_t i = 0; i < reason->count; i++) {
-    const uint32_t call = find_call(reason->part, reason->operations[i].operation);
+    const uint32_t call = subset_find_call(reason->part, reason->operations[i].operation);
     if (call != NONE)
       keep[call] = true;
   }
@@ -64,10 +70,10 @@ enum order_end subset_search(const struct object_model *model, struct object_cal
 }
 
 bool subset_gives_reason(const struct reason *reason, const struct object_calls *subset) {
-  struct reason again = {.model = reason->model, .history = reason->history, .part = subset, .stuck = NONE};
-  for (uint32_t i = 0; i < reason->count && again.stuck == NONE; i++)
-    if (reason->operations[i].role == REASON_CONTRADICTED)
-      again.stuck = find_call(subset, reason->operations[i].operation);
+  struct reason again = {.model = reason->model,
+                         .history = reason->history,
+                         .part = subset,
+                         .stuck = subset_find_blamed(reason, subset)};
   const bool is_same = reason->model->explain(&again) && again.text.size == reason->claim_size &&
                        memcmp(again.text.data, reason->text.data, reason->claim_size) == 0;
   reason_free(&again);

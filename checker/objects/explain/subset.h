@@ -17,6 +17,11 @@ struct object_calls subset_make(const struct object_calls *part, const bool *kee
 /* Returns the number of kept operations. */
 uint32_t subset_count(const struct object_calls *part, const bool *keep);
 
+/* These return the first call of an operation, or of the operation that the reason contradicts; NONE if the
+ * part lacks it. */
+uint32_t subset_find_call(const struct object_calls *part, uint32_t operation);
+uint32_t subset_find_blamed(const struct reason *reason, const struct object_calls *part);
+
 /* Sets `keep` for the first call of each operation that the reason names. */
 void subset_mark_named(const struct reason *reason, bool *keep);
 

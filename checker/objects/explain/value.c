@@ -2,7 +2,7 @@
  * whole. */
 #include <stdlib.h>
 
-#include "checker/objects/explain/cell.h"
+#include "checker/objects/explain/clash.h"
 
 /* Maps the empty string of a key-value store to null: a missing key and an empty string read the same. */
 static uint32_t value_of(const struct reason *reason, uint32_t atom) {
@@ -30,7 +30,7 @@ static bool observe(const struct reason *reason, uint32_t at, struct observation
   const struct object_calls *part = reason->part;
   const struct call *call = &part->calls[at];
   const bool is_ok = call->outcome == OUTCOME_OK;
-  *observation = (struct observation){at, call->invoke, call->complete, NOT_ANY, NOT_ANY, NOT_ANY};
+  *observation = call_observation(part, at);
   if (reason_is(reason, at, "read") || reason_is(reason, at, "get")) {
     if (is_ok)
       observation->seen = seen_by(reason, call);
@@ -46,9 +46,10 @@ static bool observe(const struct reason *reason, uint32_t at, struct observation
   } else if (reason_is(reason, at, "cas")) {
     const uint32_t *pair = part->atoms->items + call->input.first;
     const uint32_t expected = value_of(reason, pair[0]), new = value_of(reason, pair[1]);
-    if (call->outcome == OUTCOME_FAIL)
+    observation->expected = expected;
+    if (call->outcome == OUTCOME_FAIL && !call_is_void(call))
       observation->refused = expected;
-    else if (expected != new)
+    if (expected != new)
       observation->written = new;
     if (is_ok)
       observation->seen = expected;
@@ -60,6 +61,8 @@ static bool observe(const struct reason *reason, uint32_t at, struct observation
     if (observation->written == observation->seen)
       observation->written = NOT_ANY;
   }
+  if (call->outcome == OUTCOME_FAIL)
+    observation_fail(observation);
   return true;
 }
 
@@ -78,11 +81,8 @@ static void ignore_ambiguous_exists(const struct reason *reason, struct observat
 /* Returns the expected value of a cas of unknown outcome, which decides whether it can have written. Returns
  * NOT_ANY for other calls. */
 static uint32_t condition_of(const struct reason *reason, const struct observation *observation) {
-  const struct call *call = &reason->part->calls[observation->call];
-  if (observation->written == NOT_ANY || call->outcome != OUTCOME_INFO || call->input.count != 2 ||
-      !reason_is(reason, observation->call, "cas"))
-    return NOT_ANY;
-  return value_of(reason, reason->part->atoms->items[call->input.first]);
+  const bool is_unknown = reason->part->calls[observation->call].outcome == OUTCOME_INFO;
+  return is_unknown && observation->written != NOT_ANY ? observation->expected : NOT_ANY;
 }
 
 /* Discards the write of each cas of unknown outcome whose expected value no call can have written. */
@@ -124,19 +124,24 @@ static bool has_inexact_swap(const struct reason *reason) {
   return swaps && is_inexact;
 }
 
+bool observe_values(const struct reason *reason, struct observation *observations) {
+  bool known = !has_inexact_swap(reason);
+  for (uint32_t i = 0; i < reason->part->count && known; i++)
+    known = observe(reason, i, &observations[i]);
+  if (known)
+    ignore_ambiguous_exists(reason, observations);
+  return known;
+}
+
 bool explain_value(struct reason *reason) {
   const struct object_calls *part = reason->part;
   if (has_inexact_swap(reason))
     return false;
   struct observation *observations = xmalloc((part->count + (size_t)1) * sizeof *observations);
   const struct cell cell = {observations, part->count, part->atoms->table.count, ATOM_NULL};
-  bool known = true;
-  for (uint32_t i = 0; i < part->count && known; i++)
-    known = observe(reason, i, &observations[i]);
-  if (known) {
-    ignore_ambiguous_exists(reason, observations);
+  const bool known = observe_values(reason, observations);
+  if (known)
     forget_impossible(reason, observations, cell.value_count);
-  }
   const struct clash clash = known ? cell_find(&cell) : (struct clash){.kind = CLASH_NONE};
   if (clash.kind != CLASH_NONE)
     clash_describe(reason, &cell, &clash, NOT_ANY);

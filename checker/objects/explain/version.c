@@ -30,6 +30,17 @@ static bool read_report(const struct reason *reason, uint32_t at, struct version
   return true;
 }
 
+bool version_found(const struct object_calls *part, uint32_t at, uint32_t *version) {
+  const struct call *call = &part->calls[at];
+  const struct value *pair = at < part->given ? &call->input : &call->output;
+  const bool writes = call->effect != EFFECT_NONE;
+  if (pair->count != 2 || !read_version(part->atoms, part->atoms->items[pair->first], version) ||
+      *version < writes)
+    return false;
+  *version -= writes;
+  return true;
+}
+
 /* Adds a report for the version that each cas replaced. Returns the new number of reports. */
 static uint32_t add_replaced(const struct reason *reason, struct version_report *reports, uint32_t count) {
   const struct object_calls *part = reason->part;
@@ -154,29 +165,7 @@ static void append_version(struct reason *reason, const struct version_report *r
   reason_append(reason, " %s version %u", verb, report->version);
 }
 
-/* Classifies the anomaly for a pair in which the second call reports an older version than the first. */
-static enum anomaly classify_older(const struct reason *reason, const struct version_pair *pair) {
-  if (!pair->first.made)
-    return ANOMALY_NON_MONOTONIC_READ;
-  struct missed_write missed =
-      missed_write_make(reason_span(reason, pair->second.call), pair->second.version == 0);
-  for (uint32_t i = 0; i < reason->part->count; i++) {
-    struct version_report other;
-    if (!read_report(reason, i, &other))
-      continue;
-    if (other.version - other.made < pair->first.version)
-      missed_write_add_old_read(&missed, reason_span(reason, i), other.made);
-    else
-      missed_write_add_new_read(&missed, reason_span(reason, i));
-  }
-  return missed_write_classify(&missed);
-}
-
 static void describe(struct reason *reason, const struct version_pair *pair, bool older) {
-  if (pair->first.made && pair->second.made && pair->first.version == pair->second.version)
-    reason->anomaly = ANOMALY_LOST_UPDATE;
-  else if (older)
-    reason->anomaly = classify_older(reason, pair);
   reason_name_contradicted(reason, pair->second.call);
   append_version(reason, &pair->second);
   if (!older && pair->second.value != ATOM_NULL) {

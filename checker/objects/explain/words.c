@@ -51,11 +51,10 @@ bool reason_is(const struct reason *reason, uint32_t at, const char *function) {
   return text_equal(reason->history->operations[call->operation].arguments->function, text_of(function));
 }
 
-struct access_span reason_span(const struct reason *reason, uint32_t at) {
-  const struct call *call = &reason->part->calls[at];
-  const int32_t node =
-      call->operation == NO_OPERATION ? -1 : reason->history->operations[call->operation].node;
-  return (struct access_span){call->invoke, call->complete, node};
+const struct operation *reason_operation(const struct reason *reason, uint32_t at) {
+  if (at == NO_CALL || reason->part->calls[at].operation == NO_OPERATION)
+    return NULL;
+  return &reason->history->operations[reason->part->calls[at].operation];
 }
 
 /* ---- Operations ---- */
@@ -65,7 +64,7 @@ static void add(struct reason *reason, uint32_t operation, enum reason_role role
     if (reason->operations[i].operation == operation)
       return;
   ARRAY_MAKE_ROOM(reason->operations, reason->count, reason->capacity);
-  reason->operations[reason->count++] = (struct named_operation){operation, role};
+  reason->operations[reason->count++] = (struct named_operation){.operation = operation, .role = role};
 }
 
 static void append_operation(struct reason *reason, const struct operation *operation, bool with_key) {
@@ -116,42 +115,4 @@ void reason_name(struct reason *reason, uint32_t call) {
 
 void reason_name_contradicted(struct reason *reason, uint32_t call) {
   reason_name_as(reason, call, REASON_CONTRADICTED);
-}
-
-/* ---- Failed operations ---- */
-
-/* Returns true if the operation failed and would otherwise have written the value to the key. */
-static bool would_have_made(const struct reason *reason, const struct operation *operation, struct text key,
-                            struct text value) {
-  const struct arguments *arguments = operation->arguments;
-  const struct function *function = reason->model->functions;
-  if (operation->outcome != OUTCOME_FAIL || !arguments->value.data || !canonical_equal(arguments->key, key) ||
-      !canonical_equal(arguments->value, value))
-    return false;
-  while (function->name && !text_equal(arguments->function, text_of(function->name)))
-    function++;
-  return function->effect >= EFFECT_BLIND;
-}
-
-void reason_append_failed_write(struct reason *reason, uint32_t reader, uint32_t atom) {
-  const struct history *history = reason->history;
-  const struct text key = history->operations[reason->part->calls[reader].operation].arguments->key;
-  struct bytes json = {0};
-  uint32_t i = 0;
-  canonical_write(reason->part->atoms->table.texts[atom], &json);
-  bytes_append_u8(&json, 0);
-  const struct text value = text_make((const char *)json.data, json.size - 1);
-  while (i < history->count && !would_have_made(reason, &history->operations[i], key, value))
-    i++;
-  bytes_free(&json);
-  if (i == history->count)
-    return;
-  if (reason->anomaly == ANOMALY_UNWRITTEN_VALUE &&
-      history->operations[i].invoke_event <
-          history->operations[reason->part->calls[reader].operation].complete_event)
-    reason->anomaly = ANOMALY_DIRTY_READ;
-  reason_append(reason, ": ");
-  append_operation(reason, &history->operations[i], false);
-  reason_append(reason, " had failed");
-  add(reason, i, REASON_SHOWED);
 }

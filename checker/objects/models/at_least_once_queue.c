@@ -130,7 +130,6 @@ static bool decide(struct object_calls *part, struct order_budget *budget, struc
 
 static void explain_lost(struct reason *reason, const struct deliveries *found) {
   const struct object_calls *part = reason->part;
-  reason->anomaly = ANOMALY_LOST_ITEM;
   reason_name_contradicted(reason, found->drain);
   if (found->unknown_count == 0) {
     uint32_t enqueue = 0;
@@ -158,13 +157,12 @@ static void explain_lost(struct reason *reason, const struct deliveries *found) 
 
 static void explain_unexpected(struct reason *reason, const struct deliveries *found) {
   const uint32_t item = reason->part->calls[found->unexpected].output.atom;
-  reason->anomaly = ANOMALY_UNEXPECTED_ITEM;
+  reason->subject.value = item;
   reason_name_contradicted(reason, found->unexpected);
   reason_append(reason, " returned ");
   reason_value(reason, item);
   if (found->late_enqueue == NO_CALL) {
     reason_append(reason, ", but that item was never enqueued");
-    reason_append_failed_write(reason, found->unexpected, item);
     return;
   }
   reason_append(reason, " before its first ");

@@ -26,8 +26,8 @@ static enum verdict check(const struct history *history, const char *initial, bo
   return result->verdict;
 }
 
-/* If the explanation suggests an initial value, checks that it makes the history valid. Returns true if there
- * was a suggestion. */
+/* If the explanation suggests an initial value, checks that it makes the history valid exactly if it says so.
+ * Returns true if it does. */
 static bool try_hint(const struct history *history, const char *explanation) {
   static const char flag[] = "--initial ";
   const char *hint = strstr(explanation, flag);
@@ -37,10 +37,12 @@ static bool try_hint(const struct history *history, const char *explanation) {
   char *initial = xstrdup(hint + strlen(flag)), *begin = initial + (*initial == '\'');
   if (begin > initial)
     *strchr(begin, '\'') = '\0';
-  cr_assert_eq(check(history, begin, false, &result), VERDICT_VALID, "%s", explanation);
+  const bool is_valid = strstr(explanation, "\nValid if ") != NULL;
+  cr_assert_eq(check(history, begin, false, &result), is_valid ? VERDICT_VALID : VERDICT_INVALID, "%s",
+               explanation);
   check_result_free(&result);
   free(initial);
-  return true;
+  return is_valid;
 }
 
 /* Checks that the counterexample is invalid on its own without further options, also after saving it to a

@@ -52,7 +52,7 @@ stale() { # FIRST_TIME FRACTION NODE NODE
 }
 stale 1700000000000 '' '"n1"' '"n2"' >ms.jsonl
 [ "$("$assay" report ms.jsonl 2>stderr.txt)" = ms.jsonl.html ] || fail "standard output has more than the path"
-has stderr.txt '^Not linearizable \(lost write\): 2 of 2 operations'
+has stderr.txt '^Not linearizable \(stale read\): 2 of 2 operations'
 "$assay" report ms.jsonl --output - 2>/dev/null | cmp - ms.jsonl.html && [ ! -e ./- ] || fail "--output - did not print the page of a history file"
 has ms.jsonl.html 'look like milliseconds since 1970'
 has ms.jsonl.html 'process alice · n1'

@@ -10,10 +10,10 @@
  *
  * If a value has only one possible writer, the calls that observed it also bound the time of that write
  * (Gibbons and Korach, "Testing shared memories", 1997). */
-#ifndef ASSAY_CHECKER_OBJECTS_EXPLAIN_CELL_H
-#define ASSAY_CHECKER_OBJECTS_EXPLAIN_CELL_H
+#ifndef ASSAY_CHECKER_ANOMALY_CELL_H
+#define ASSAY_CHECKER_ANOMALY_CELL_H
 
-#include "checker/objects/explain/explain.h"
+#include "histories/histories.h"
 
 /* Marks the absence of a value or of a call. */
 #define NOT_ANY UINT32_MAX
@@ -26,13 +26,40 @@ struct observation {
    * NOT_ANY if there is none. */
   uint32_t seen, refused;
   uint32_t written; /* The value it wrote, or NOT_ANY */
+  /* Only reads.h uses these: the value that a failed or half-done call would have left, and the value that a
+   * conditional write needs. Each may be NOT_ANY. */
+  uint32_t attempted, expected;
 };
+
+static inline struct observation observation_make(uint32_t call, uint32_t invoke, uint32_t complete) {
+  return (struct observation){call, invoke, complete, NOT_ANY, NOT_ANY, NOT_ANY, NOT_ANY, NOT_ANY};
+}
+
+static inline uint32_t observation_value_after(const struct observation *observation) {
+  return observation->written != NOT_ANY ? observation->written : observation->seen;
+}
+
+/* Turns the write of a call that failed into an attempt. */
+static inline void observation_fail(struct observation *observation) {
+  if (observation->written != NOT_ANY)
+    observation->attempted = observation->written;
+  observation->written = NOT_ANY;
+}
+
+/* For a cell that is 1 once a version exceeds `limit`: records that the call found a version, and perhaps
+ * raised it. */
+static inline void observe_version(struct observation *observation, uint64_t found, bool raises,
+                                   uint64_t limit) {
+  observation->seen = found > limit;
+  observation->written = raises && found >= limit ? 1 : NOT_ANY;
+}
 
 struct cell {
   const struct observation *observations; /* In invocation order */
   uint32_t count;
   uint32_t value_count; /* All values are less than this */
   uint32_t initial;
+  bool has_hidden_writes; /* A value may come from a call that is not listed as its writer */
 };
 
 enum clash_kind {
@@ -56,17 +83,14 @@ struct clash {
    * completion of `writer` itself shows that */
   uint32_t proof;
   uint32_t witness;
-  /* The writer of the value that `witness` observed; NOT_ANY if that is `witness` itself or the initial
-   * value */
+  /* The only call that can have written the value that `witness` read, or NOT_ANY */
   uint32_t source;
 };
 
 /* Returns the contradiction that becomes certain first. */
 struct clash cell_find(const struct cell *cell);
 
-/* Appends the contradiction to the reason's text. For a set, `element` is the element's atom, and the cell's
- * values are 1 (present) and 0 (absent). Otherwise it is NOT_ANY, and the values are atoms. */
-void clash_describe(struct reason *reason, const struct cell *cell, const struct clash *clash,
-                    uint32_t element);
+/* Returns the contradiction that the result of one completed call is part of. */
+struct clash cell_examine(const struct cell *cell, uint32_t reader);
 
 #endif

@@ -1,4 +1,4 @@
-#include "checker/objects/explain/cell.h"
+#include "checker/anomaly/cell.h"
 
 #include <stdlib.h>
 
@@ -73,18 +73,16 @@ static uint32_t writer_count(const struct cell_search *search, uint32_t value) {
 
 /* ---- Witnesses of the current value ---- */
 
-static uint32_t value_after(const struct observation *observation) {
-  return observation->written != NOT_ANY ? observation->written : observation->seen;
-}
-
 /* Returns a lower bound on the time at which the cell held the value that the observation wrote or read. This
  * is its invocation or, for a read, the invocation of the value's first writer if that is later. */
 static uint32_t lower_of(const struct cell_search *search, const struct observation *observation) {
-  const uint32_t value = value_after(observation);
+  const uint32_t value = observation_value_after(observation);
   if (observation->written != NOT_ANY || value == search->cell->initial || writer_count(search, value) == 0)
     return observation->invoke;
   const uint32_t first = search->cell->observations[search->writers[search->group[value]]].invoke;
-  return first > observation->invoke ? first : observation->invoke;
+  return first > observation->invoke && first < observation->complete && !search->cell->has_hidden_writes
+             ? first
+             : observation->invoke;
 }
 
 static void find_witnesses(struct cell_search *search) {
@@ -100,9 +98,9 @@ static void find_witnesses(struct cell_search *search) {
     const struct observation *observation = &cell->observations[at];
     search->own[i] = own;
     search->any[i] = any;
-    if (value_after(observation) == NOT_ANY)
+    if (observation_value_after(observation) == NOT_ANY)
       continue;
-    const struct best one = {lower_of(search, observation), at, value_after(observation)};
+    const struct best one = {lower_of(search, observation), at, observation_value_after(observation)};
     keep_best(&any, one);
     if (observation->written != NOT_ANY)
       keep_best(&own, one);
@@ -191,13 +189,9 @@ static void find_uppers(struct cell_search *search) {
 
 /* ---- Clashes ---- */
 
-/* Returns the first call that can have written the value that a witness observed, or NOT_ANY. */
 static uint32_t source_of(const struct cell_search *search, uint32_t witness) {
   const struct observation *observation = &search->cell->observations[witness];
-  if (observation->written != NOT_ANY || observation->seen == search->cell->initial ||
-      writer_count(search, observation->seen) == 0)
-    return NOT_ANY;
-  return search->writers[search->group[observation->seen]];
+  return observation->written != NOT_ANY ? NOT_ANY : only_writer(search, observation);
 }
 
 static struct clash no_clash(const struct cell *cell, uint32_t reader) {
@@ -289,7 +283,17 @@ static struct clash find_taken_twice(const struct cell_search *search, uint32_t 
   return clash;
 }
 
-static struct clash find_first(const struct cell_search *search) {
+static struct clash examine(const struct cell_search *search, uint32_t reader, uint32_t taker) {
+  const struct observation *observation = &search->cell->observations[reader];
+  struct clash clash =
+      observation->seen != NOT_ANY ? find_stale(search, reader, taker) : no_clash(search->cell, reader);
+  if (clash.kind == CLASH_NONE && observation->refused != NOT_ANY)
+    clash = find_refusal(search, reader);
+  return clash.kind == CLASH_NONE ? find_taken_twice(search, reader, taker) : clash;
+}
+
+/* Examines the call `only`, or all calls if it is NOT_ANY. */
+static struct clash find_first(const struct cell_search *search, uint32_t only) {
   const struct cell *cell = search->cell;
   /* For each value: the last call that replaced it */
   uint32_t *takers = xmalloc((cell->value_count + (size_t)1) * sizeof *takers);
@@ -299,12 +303,8 @@ static struct clash find_first(const struct cell_search *search) {
   for (uint32_t i = 0; i < search->answered && clash.kind == CLASH_NONE; i++) {
     const uint32_t reader = search->by_completion[i], value = cell->observations[reader].seen;
     uint32_t *taker = &takers[value == NOT_ANY ? cell->value_count : value];
-    if (value != NOT_ANY)
-      clash = find_stale(search, reader, *taker);
-    if (clash.kind == CLASH_NONE && cell->observations[reader].refused != NOT_ANY)
-      clash = find_refusal(search, reader);
-    if (clash.kind == CLASH_NONE)
-      clash = find_taken_twice(search, reader, *taker);
+    if (only == NOT_ANY || reader == only)
+      clash = examine(search, reader, *taker);
     if (value != NOT_ANY && cell->observations[reader].written != NOT_ANY)
       *taker = reader;
   }
@@ -312,7 +312,7 @@ static struct clash find_first(const struct cell_search *search) {
   return clash;
 }
 
-struct clash cell_find(const struct cell *cell) {
+struct clash cell_examine(const struct cell *cell, uint32_t reader) {
   struct region memory = {0};
   const size_t room = cell->count + (size_t)1, indexes = room * sizeof(uint32_t),
                tops = room * sizeof(struct top);
@@ -331,7 +331,11 @@ struct clash cell_find(const struct cell *cell) {
   group_writers(&search);
   find_witnesses(&search);
   find_uppers(&search);
-  const struct clash clash = find_first(&search);
+  const struct clash clash = find_first(&search, reader);
   region_free(&memory);
   return clash;
+}
+
+struct clash cell_find(const struct cell *cell) {
+  return cell_examine(cell, NOT_ANY);
 }

@@ -1,0 +1,84 @@
+/* Compares the names of anomalies with the flaws that caused them. ASSAY_FLAWS_SEEDS sets the number of
+ * histories and prints how many had a name. */
+#include <criterion/criterion.h>
+#include <stdlib.h>
+
+#include "checker/anomaly/test/defective.h"
+#include "checker/test/checked.h"
+
+/* What can really happen in a store with each flaw. */
+static const char *const true_names[FLAW_NONE + 1] = {
+    [FLAW_LAG] =
+        "|stale read|non-monotonic read|duplicate delivery|out-of-order delivery|lost lock|refusal of a free lock|",
+    [FLAW_LOST_WRITE] =
+        "|stale read|lost write|lost update|double create|double delete|lost item|two lock holders|"
+        "lost lock|refusal of a free lock|release of a lock that was not held|",
+    [FLAW_FAILED_WRITE] = "|dirty read|unexpected item|",
+    [FLAW_DUPLICATE] = "|duplicate write|duplicate delivery|",
+    [FLAW_INITIAL] = "|read of a value that was never written|unexpected item|",
+    [FLAW_NONE] = "",
+};
+
+static bool is_true(const char *name, enum flaw flaw) {
+  char word[80];
+  snprintf(word, sizeof word, "|%s|", name);
+  return strstr(true_names[flaw], word) != NULL;
+}
+
+static bool has_failure(const struct history *history) {
+  bool found = false;
+  for (size_t i = 0; i < history->count; i++)
+    found |= history->operations[i].outcome == OUTCOME_FAIL;
+  return found;
+}
+
+struct share {
+  size_t invalid, named;
+};
+
+static void expect_truth(const struct defective_store *store, const struct check_result *result) {
+  char *about;
+  cr_assert_geq(asprintf(&about, "seed %" PRIu64 ", %s, flaw %d: %s: %s", store->seed, result->model,
+                         store->flaw, result->anomaly ?: "no name", result->explanation),
+                0);
+  cr_expect(!result->anomaly || is_true(result->anomaly, store->flaw), "false name: %s", about);
+  if (store->flaw == FLAW_FAILED_WRITE && result->anomaly)
+    cr_expect(has_failure(result->counterexample), "the failed write is missing: %s", about);
+  if (store->flaw == FLAW_INITIAL && store->model != STORE_FS && !store->repeats_values)
+    cr_expect(strstr(result->explanation, "--initial"), "no hint: %s", about);
+  struct check_result alone = checked(result->counterexample, (struct check_options){0});
+  cr_expect_eq(alone.verdict, VERDICT_INVALID, "%s", about);
+  check_result_free(&alone);
+  free(about);
+}
+
+Test(flaws, get_no_false_name) {
+  const char *seeds = getenv("ASSAY_FLAWS_SEEDS");
+  struct share shares[2] = {0}; /* With unique and with repeated values */
+  for (uint64_t seed = 0; seed < (seeds ? strtoull(seeds, NULL, 10) : 10000); seed++) {
+    const struct defective_store store = {.seed = seed,
+                                          .model = seed % STORE_MODELS,
+                                          .flaw = seed / STORE_MODELS % FLAW_NONE,
+                                          .repeats_values = seed / STORE_MODELS / FLAW_NONE % 2,
+                                          .key = 1};
+    struct history *history = history_new();
+    defective_run(&store, history);
+    struct check_result result = checked(history, (struct check_options){.minimise = true});
+    if (result.verdict == VERDICT_INVALID) {
+      /* A lock has only the values free and held. */
+      struct share *share =
+          &shares[store.repeats_values || store.model == STORE_LOCK || store.model == STORE_MUTEX];
+      expect_truth(&store, &result);
+      share->invalid++;
+      share->named += result.anomaly != NULL;
+    }
+    check_result_free(&result);
+    history_free(history);
+  }
+  if (seeds)
+    printf("named: %zu of %zu with unique values, %zu of %zu with repeated values\n", shares[0].named,
+           shares[0].invalid, shares[1].named, shares[1].invalid);
+  cr_assert_gt(shares[0].invalid, 0);
+  cr_expect_geq(10 * shares[0].named, 9 * shares[0].invalid, "%zu of %zu", shares[0].named,
+                shares[0].invalid);
+}
