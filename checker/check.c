@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "checker/anomaly/survey.h"
 #include "checker/commit_order.h"
 #include "checker/common/components.h"
 #include "checker/common/events.h"
@@ -114,6 +115,9 @@ struct check {
   const struct check_options *options; /* with default budgets filled in */
   struct check_result *result;
   struct claim claim;
+  struct components components;
+  bool classifies; /* a violation gets its name and remarks */
+  bool is_of_part; /* for a survey, which needs no linearization */
   int64_t start_ns, deadline_ns;
 };
 
@@ -226,34 +230,54 @@ static bool decide_by_replay(struct check *check) {
   return true;
 }
 
-static void decide_by_components(struct check *check) {
-  struct components components;
-  components_find(check->history, &components);
+/* Returns the component that is not linearizable, or NONE. */
+static uint32_t decide_components(struct check *check, const struct components *components) {
   const struct component_pool_options options = {
       .engine = check->options->engine,
       .threads = check->options->threads > 0 ? check->options->threads : 1,
       .deadline_ns = check->deadline_ns,
-      .memory_limit = check->options->memory_budget};
+      .memory_limit = check->options->memory_budget,
+      .omits_order = check->is_of_part};
   struct pool_verdict found;
-  pool_decide(check->history, &components, &options, &check->result->counters, &found);
-  conclude(check, &components, &found);
+  pool_decide(check->history, components, &options, &check->result->counters, &found);
+  conclude(check, components, &found);
+  search_result_free(&found.found);
+  if (found.failed != NONE && check->classifies)
+    classify_counterexample(check->history, &check->claim, check->result);
+  return found.failed;
+}
+
+static void decide_part(void *context, uint32_t part, int64_t deadline_ns, struct check_result *result) {
+  const struct check *whole = context;
+  const struct components *all = &whole->components;
+  struct check check = {.history = whole->history,
+                        .options = whole->options,
+                        .result = result,
+                        .deadline_ns = deadline_ns,
+                        .classifies = true,
+                        .is_of_part = true};
+  uint32_t first[] = {0, all->first[part + 1] - all->first[part]};
+  decide_components(&check, &(struct components){1, first, all->positions + all->first[part]});
+  free(check.claim.path);
+}
+
+static void decide_by_components(struct check *check) {
+  components_find(check->history, &check->components);
+  const uint32_t failed = decide_components(check, &check->components);
   /* Report wrong commit indices only for a valid history; otherwise the violation explains the mismatch. */
   if (check->result->verdict != VERDICT_VALID) {
     free(check->result->hints);
     check->result->hints = NULL;
   }
-  search_result_free(&found.found);
-  components_free(&components);
+  if (failed != NONE && check->options->surveys)
+    survey_make(&(struct survey_parts){check->components.count, failed, check, decide_part},
+                check->deadline_ns, check->result);
+  components_free(&check->components);
 }
 
 int check_history(const struct history *history, const struct check_options *options,
                   struct check_result *result, struct error *error) {
-  struct claim claim;
-  const int status = check_and_claim(history, options, result, &claim, error);
-  if (status == 0 && options->minimise && result->roles != NULL && text_equal(history->model, text_of("fs")))
-    classify_counterexample(history, &claim, result);
-  free(claim.path);
-  return status;
+  return check_and_claim(history, options, result, NULL, error);
 }
 
 struct check_options check_options_with_defaults(const struct check_options *options) {
@@ -265,7 +289,8 @@ struct check_options check_options_with_defaults(const struct check_options *opt
 
 int check_and_claim(const struct history *history, const struct check_options *options,
                     struct check_result *result, struct claim *claim, struct error *error) {
-  *claim = (struct claim){0};
+  if (claim)
+    *claim = (struct claim){0};
   *result = (struct check_result){0};
   const struct check_options given = check_options_with_defaults(options);
   if (!text_equal(history->model, text_of("fs")))
@@ -283,12 +308,16 @@ int check_and_claim(const struct history *history, const struct check_options *o
   struct check check = {.history = history,
                         .options = &given,
                         .result = result,
+                        .classifies = given.minimise && !claim,
                         .start_ns = start_ns,
                         .deadline_ns = start_ns + given.time_budget_ns};
   const bool usual = given.engine == ENGINE_AUTO;
   if (!usual || (!decide_by_commit_order(&check) && !decide_by_replay(&check)))
     decide_by_components(&check);
-  *claim = check.claim;
+  if (claim)
+    *claim = check.claim;
+  else
+    free(check.claim.path);
   return 0;
 }
 
@@ -298,6 +327,7 @@ void check_result_free(struct check_result *result) {
   free(result->explanation);
   free(result->roles);
   free(result->hints);
+  survey_free(&result->survey);
   warnings_free(&result->warnings);
   history_free(result->counterexample);
   *result = (struct check_result){0};

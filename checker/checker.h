@@ -30,6 +30,7 @@ struct check_options {
   int64_t time_budget_ns; /* 0 for the default of 60 s */
   uint64_t memory_budget; /* in bytes; 0 for the default of half the machine's memory */
   bool minimise;          /* if the history is invalid, find and explain a minimal counterexample */
+  bool surveys; /* with `minimise`: continue past the first violation, and fill in the result's survey */
   /* model for a history of calls; NULL to use the one that the history names */
   const struct object_model *object_model;
   const char *initial; /* initial value of the objects as JSON; NULL to use the history's, if any */
@@ -65,6 +66,22 @@ enum reason_role {
   REASON_SHOWED,  /* it observed the inode of the contradicted result without changing it */
 };
 
+/* The violations that have one name, and the first of them. The members are as in struct check_result. */
+struct anomaly_kind {
+  const char *anomaly;
+  uint32_t count;
+  struct history *counterexample;
+  char *explanation;
+};
+
+/* One violation from each independent part of a history that has any: a key, or a component of a file system.
+ */
+struct survey {
+  struct anomaly_kind *kinds; /* the first is that of the result itself */
+  uint32_t count;
+  uint32_t parts, undecided;
+};
+
 struct check_result {
   enum verdict verdict; /* never VERDICT_VACUOUS, which only the harness assigns */
   const char *method; /* static name of the deciding method: "search", "witness", "direct", "refutation", … */
@@ -90,12 +107,13 @@ struct check_result {
   /* Role of each operation of the counterexample. NULL if there is no counterexample or the model does not
    * assign roles. Owned. */
   enum reason_role *roles;
-  /* Human-readable text: why the history is invalid, or for an unknown verdict how far the check got. An
-   * optional second line gives advice or refers to operations outside the counterexample. Owned. */
+  /* Human-readable text: why the history is invalid, or for an unknown verdict how far the check got. Further
+   * lines give advice or refer to operations that the contradiction does not need. Owned. */
   char *explanation;
   /* If invalid and options.minimise is set: the usual name of the violation, in lower case, such as "stale
    * read" or "lost write". NULL if the history does not prove a specific anomaly. Static. */
   const char *anomaly;
+  struct survey survey; /* if invalid and options.surveys is set */
   /* Message that is set if the history is valid but contradicts its own commit indices, which indicates a bug
    * in the system under test. Otherwise NULL. Owned. */
   char *hints;

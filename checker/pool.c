@@ -296,7 +296,7 @@ static void sum_up(struct component_pool *pool, struct pool_verdict *verdict) {
   }
   if (verdict->failed != NONE)
     verdict->failed_event = pool->states[verdict->failed].failed;
-  else if (verdict->undecided == 0)
+  else if (verdict->undecided == 0 && !pool->options->omits_order)
     merge_orders(pool, verdict);
 }
 

@@ -19,6 +19,7 @@ struct component_pool_options {
   unsigned threads;      /* at least 1 */
   int64_t deadline_ns;   /* on the monotonic clock */
   uint64_t memory_limit; /* in bytes, for all threads together */
+  bool omits_order;      /* the verdict needs no linearization */
 };
 
 struct pool_verdict {

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "checker/anomaly/survey.h"
 #include "checker/objects/decision.h"
 #include "checker/objects/explain/explain.h"
 #include "checker/objects/explain/subset.h"
@@ -207,7 +208,8 @@ static void suggest_initial(const struct calls_check *check, struct initial_gues
 
 /* ---- Explaining a verdict ---- */
 
-static void explain_failure(struct calls_check *check) {
+/* Stores only the name if `survey` already has an example of it. */
+static void explain_failure(struct calls_check *check, const struct survey *survey) {
   const int64_t start_ns = time_monotonic_ns();
   const bool minimises = check->options->minimise, guesses = minimises && !check->initial.data;
   const struct object_calls *part = check->decision.failed;
@@ -222,12 +224,18 @@ static void explain_failure(struct calls_check *check) {
     initial = INITIAL_KNOWN;
   check->result->anomaly =
       anomaly_name(minimises ? naming_apply(&check->objects, part, initial, &reason) : ANOMALY_NONE);
+  if (survey_find(survey, check->result->anomaly)) {
+    reason_free(&reason);
+    return;
+  }
+  const struct text given = check->initial;
   if (contents.data)
     suggest_initial(check, &guess, contents, &reason.text);
   else if (guesses) /* Checked alone, the counterexample must not suggest a value that the history rules out.
                      */
     check->initial = text_of("null");
   store_reason(check, &reason);
+  check->initial = given;
   reason_free(&reason);
   check->result->minimise_seconds = (double)(time_monotonic_ns() - start_ns) / (double)NS_PER_S;
 }
@@ -306,6 +314,20 @@ static int resolve_doubts(struct calls_check **check, struct error *error) {
   return 0;
 }
 
+static void decide_part(void *context, uint32_t part, int64_t deadline_ns, struct check_result *result) {
+  struct calls_check *check = context;
+  struct check_result *whole = check->result;
+  struct objects one = {.model = check->objects.model, .parts = &check->objects.parts[part], .part_count = 1};
+  check->budget.deadline_ns = deadline_ns;
+  decision_free(&check->decision);
+  check->decision = decision_make(check->history, &one, &check->budget);
+  result->verdict = check->decision.verdict;
+  check->result = result;
+  if (result->verdict == VERDICT_INVALID)
+    explain_failure(check, &whole->survey);
+  check->result = whole;
+}
+
 static void store_result(struct calls_check *check, int64_t start_ns) {
   struct check_result *result = check->result;
   result->verdict = check->decision.verdict;
@@ -318,7 +340,7 @@ static void store_result(struct calls_check *check, int64_t start_ns) {
   }
   result->seconds = (double)(time_monotonic_ns() - start_ns) / (double)NS_PER_S;
   if (result->verdict == VERDICT_INVALID)
-    explain_failure(check);
+    explain_failure(check, &result->survey);
   else if (result->verdict == VERDICT_UNKNOWN)
     explain_unknown(check);
   result->peak_bytes = check->budget.peak_bytes;
@@ -343,6 +365,12 @@ int check_calls(const struct history *history, const struct check_options *optio
   const int status = decide(check, error) ?: resolve_doubts(&check, error);
   if (status == 0)
     store_result(check, start_ns);
+  if (status == 0 && options->surveys && check->decision.failed) {
+    const struct survey_parts parts = {check->objects.part_count,
+                                       (uint32_t)(check->decision.failed - check->objects.parts), check,
+                                       decide_part};
+    survey_make(&parts, settings.budget.deadline_ns, result);
+  }
   check_free(check);
   return status;
 }

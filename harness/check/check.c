@@ -7,6 +7,7 @@
 #include "base/base.h"
 #include "base/manual/manual.h"
 #include "checker/checker.h"
+#include "harness/check/anomalies.h"
 #include "harness/check/checked.h"
 #include "harness/commands.h"
 #include "harness/document.h"
@@ -52,8 +53,8 @@ static int fail(const struct check_settings *settings, const char *path, const c
   return EXIT_HARNESS;
 }
 
-static void print_json(const char *path, const struct history *history, const struct check_result *result,
-                       double parse_seconds) {
+static void print_json(const struct check_settings *settings, const char *path, const struct history *history,
+                       const struct check_result *result, double parse_seconds) {
   json_t *object = json_pack(
       "{s:s, s:s, s:s?, s:I, s:f, s:f, s:I, s:s, s:o, s:s?, s:f, s:I, s:s?, s:s?}", "file", as_utf8(path),
       "verdict", verdict_name(result->verdict), "anomaly", result->anomaly, "operations",
@@ -62,11 +63,10 @@ static void print_json(const char *path, const struct history *history, const st
       checked_indexes(result->counterexample), "explanation", result->explanation, "minimise_seconds",
       result->minimise_seconds, "proved_events", (json_int_t)result->proved_events, "hints", result->hints,
       "pass", result->pass);
+  if (settings->options.surveys)
+    anomalies_add(object, result);
   document_print(checked_add_basis(object, history, result));
 }
-
-/* Maximum number of operations to print from a counterexample that could not be minimised. */
-#define SHOWN_MAX 30
 
 /* Appends "invalid: stale read; 4 operations, decided in …" without a newline. */
 static void append_verdict(struct bytes *text, const struct history *history,
@@ -85,8 +85,8 @@ static void append_verdict(struct bytes *text, const struct history *history,
 
 static void append_explanation(struct bytes *text, const struct check_result *result) {
   if (result->counterexample)
-    history_print(result->counterexample, SHOWN_MAX, "; --counterexample OUT writes them", text);
-  if (result->explanation && result->verdict != VERDICT_VALID)
+    anomalies_append(text, result);
+  else if (result->explanation && result->verdict != VERDICT_VALID)
     bytes_append_format(text, "%s\n", result->explanation);
   if (result->hints)
     bytes_append_format(text, "the system's commit indices contradict the history: %s\n", result->hints);
@@ -152,7 +152,7 @@ static int write_files(const struct check_settings *settings, const struct histo
   if (settings->certificate && result->verdict == VERDICT_VALID)
     return certificate_write(history, result, settings->certificate, error);
   if (settings->counterexample && result->counterexample)
-    return history_save(result->counterexample, settings->counterexample, error);
+    return anomalies_save(result, settings->counterexample, error);
   return 0;
 }
 
@@ -197,7 +197,7 @@ static int give_up_reading(const struct check_settings *settings, const char *pa
            &details);
   bytes_free(&details);
   if (settings->json)
-    print_json(path, &(struct history){0}, &result, seconds);
+    print_json(settings, path, &(struct history){0}, &result, seconds);
   else
     printf("%s: %s: %s\n", shown(path), verdict, why->message);
   fflush(stdout);
@@ -229,7 +229,7 @@ static int check_file(const struct check_settings *settings, const char *path,
     exit_code = verdict_exit_code(result.verdict);
     add_verdict(settings, path, history, &result, began_ns);
     if (settings->json)
-      print_json(path, history, &result, parse_seconds);
+      print_json(settings, path, history, &result, parse_seconds);
     else
       print_text(path, history, &result, parse_seconds);
     if (result.verdict == VERDICT_VALID)
@@ -307,16 +307,19 @@ static int check_all(struct check_settings *settings, char *const *names, int co
   return worst;
 }
 
-#define OWN_FLAGS 10u
+#define OWN_FLAGS 11u
 
 int check_command(int argc, char **argv) {
   struct check_settings settings = {
       .options.minimise = true, .threads = processor_count(), .engine = "auto", .store = "store"};
   struct flag flags[OWN_FLAGS + HISTORY_FLAGS] = {
+      {"all", FLAG_BOOL, &settings.options.surveys, NULL,
+       "continue past the first violation, and list each kind of anomaly with a count and a counterexample",
+       0, 0},
       {"certificate", FLAG_STRING, &settings.certificate, "OUT",
        "if valid, write a linearization to OUT (assay-verify checks it)", 0, 0},
       {"counterexample", FLAG_STRING, &settings.counterexample, "OUT",
-       "if invalid, write a minimal non-linearizable history to OUT", 0, 0},
+       "if invalid, write a minimal non-linearizable history to OUT (with --all also OUT.2, OUT.3, …)", 0, 0},
       {"engine", FLAG_STRING, &settings.engine, "NAME",
        "for file systems: auto (default: commit indices, replay, then search), search (search only) "
        "or frontier (all states at once)",

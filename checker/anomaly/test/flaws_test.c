@@ -82,3 +82,64 @@ Test(flaws, get_no_false_name) {
   cr_expect_geq(10 * shares[0].named, 9 * shares[0].invalid, "%zu of %zu", shares[0].named,
                 shares[0].invalid);
 }
+
+#define STORES 6
+
+/* Returns the number of stores whose history alone is invalid with this name. */
+static uint32_t count_alone(const struct check_result alone[STORES], const char *anomaly) {
+  uint32_t count = 0;
+  for (int i = 0; i < STORES; i++)
+    count += alone[i].verdict == VERDICT_INVALID && strcmp(alone[i].anomaly ?: "", anomaly ?: "") == 0;
+  return count;
+}
+
+/* Puts several stores into one history. Returns the number of kinds that its survey lists. */
+static uint32_t survey_stores(uint64_t seed, bool has_flaws) {
+  struct history *history = history_new();
+  struct check_result alone[STORES];
+  uint32_t invalid = 0, listed = 0;
+  for (unsigned i = 0; i < STORES; i++) {
+    const struct defective_store store = {.seed = seed * STORES + i,
+                                          .model = seed % STORE_MODELS,
+                                          .flaw = has_flaws ? (seed / STORE_MODELS + i) % (FLAW_NONE + 1)
+                                                            : FLAW_NONE,
+                                          .key = i + 1};
+    struct history *part = history_new();
+    defective_run(&store, history);
+    defective_run(&store, part);
+    alone[i] = checked(part, (struct check_options){.minimise = true});
+    invalid += alone[i].verdict == VERDICT_INVALID;
+    history_free(part);
+  }
+  struct check_result all = checked(history, (struct check_options){.minimise = true, .surveys = true});
+  const uint32_t count = all.survey.count;
+  cr_assert_eq(all.verdict, invalid > 0 ? VERDICT_INVALID : VERDICT_VALID, "seed %" PRIu64, seed);
+  for (uint32_t i = 0; i < count; i++) {
+    const struct anomaly_kind *kind = &all.survey.kinds[i];
+    struct check_result again = checked(kind->counterexample, (struct check_options){0});
+    cr_expect_eq(again.verdict, VERDICT_INVALID, "seed %" PRIu64 ": %s", seed, kind->explanation);
+    cr_expect_eq(kind->count, count_alone(alone, kind->anomaly), "seed %" PRIu64 ": %s", seed,
+                 kind->explanation);
+    listed += kind->count;
+    check_result_free(&again);
+  }
+  cr_expect_eq(listed, invalid, "seed %" PRIu64, seed);
+  cr_expect_eq(all.survey.undecided, 0);
+  for (int i = 0; i < STORES; i++)
+    check_result_free(&alone[i]);
+  check_result_free(&all);
+  history_free(history);
+  return count;
+}
+
+Test(survey, agrees_with_checking_each_part_alone) {
+  uint32_t kinds = 0;
+  for (uint64_t seed = 0; seed < 240; seed++)
+    kinds += survey_stores(seed, true);
+  cr_assert_gt(kinds, 2 * 240);
+}
+
+Test(survey, lists_nothing_for_a_valid_history) {
+  for (uint64_t seed = 0; seed < 240; seed++)
+    cr_assert_eq(survey_stores(seed, false), 0, "seed %" PRIu64, seed);
+}

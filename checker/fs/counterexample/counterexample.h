@@ -101,8 +101,8 @@ void make_self_contained(const struct failure *failure, struct check_result *res
  * which other mutations took effect. */
 bool claim_holds(const struct failure *failure, const struct history *part, const struct claim *claim);
 
-/* Works like check_history(), and also returns the subject of the explanation in `claim`. The caller frees
- * claim->path. (check.c) */
+/* Works like check_history(). If `claim` is not NULL, sets it to the subject of the explanation instead of
+ * classifying that. The caller frees claim->path. (check.c) */
 int check_and_claim(const struct history *history, const struct check_options *options,
                     struct check_result *result, struct claim *claim, struct error *error);
 

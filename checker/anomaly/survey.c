@@ -1,0 +1,70 @@
+#include "checker/anomaly/survey.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct anomaly_kind *survey_find(const struct survey *survey, const char *anomaly) {
+  for (uint32_t i = 0; i < survey->count; i++)
+    if (strcmp(survey->kinds[i].anomaly ?: "", anomaly ?: "") == 0)
+      return &survey->kinds[i];
+  return NULL;
+}
+
+static void add_violation(struct survey *survey, const struct check_result *found) {
+  struct anomaly_kind *kind = survey_find(survey, found->anomaly);
+  if (kind) {
+    kind->count++;
+    return;
+  }
+  assert(found->counterexample && found->explanation);
+  bool *all = memset(xmalloc(found->counterexample->count), true, found->counterexample->count);
+  survey->kinds = xrealloc(survey->kinds, (survey->count + (size_t)1) * sizeof *survey->kinds);
+  survey->kinds[survey->count++] =
+      (struct anomaly_kind){.anomaly = found->anomaly,
+                            .count = 1,
+                            .counterexample = history_subset(found->counterexample, all, NULL),
+                            .explanation = xstrdup(found->explanation)};
+  free(all);
+}
+
+/* Gives each pending part an equal share of the remaining time, and keeps those that stay undecided. */
+static void decide_pending(const struct survey_parts *parts, uint32_t *pending, int64_t deadline_ns,
+                           struct survey *survey) {
+  const uint32_t count = survey->undecided;
+  survey->undecided = 0;
+  for (uint32_t i = 0; i < count; i++) {
+    const int64_t now_ns = time_monotonic_ns();
+    struct check_result found = {.verdict = VERDICT_UNKNOWN};
+    if (now_ns < deadline_ns)
+      parts->decide(parts->context, pending[i], now_ns + (deadline_ns - now_ns) / (count - i), &found);
+    if (found.verdict == VERDICT_INVALID)
+      add_violation(survey, &found);
+    else if (found.verdict == VERDICT_UNKNOWN)
+      pending[survey->undecided++] = pending[i];
+    check_result_free(&found);
+  }
+}
+
+void survey_make(const struct survey_parts *parts, int64_t deadline_ns, struct check_result *result) {
+  struct survey *survey = &result->survey;
+  assert(result->verdict == VERDICT_INVALID && parts->failed < parts->count && survey->count == 0);
+  uint32_t *pending = xmalloc(parts->count * sizeof *pending);
+  survey->parts = parts->count;
+  add_violation(survey, result);
+  for (uint32_t i = 0; i < parts->count; i++)
+    if (i != parts->failed)
+      pending[survey->undecided++] = i;
+  for (uint32_t before = parts->count; survey->undecided < before;) {
+    before = survey->undecided;
+    decide_pending(parts, pending, deadline_ns, survey);
+  }
+  free(pending);
+}
+
+void survey_free(struct survey *survey) {
+  for (uint32_t i = 0; i < survey->count; i++) {
+    history_free(survey->kinds[i].counterexample);
+    free(survey->kinds[i].explanation);
+  }
+  free(survey->kinds);
+}

@@ -1,0 +1,25 @@
+/* survey.h: decides the other independent parts of an invalid history, and groups their violations by
+ * anomaly. */
+#ifndef ASSAY_CHECKER_ANOMALY_SURVEY_H
+#define ASSAY_CHECKER_ANOMALY_SURVEY_H
+
+#include "checker/checker.h"
+
+struct survey_parts {
+  uint32_t count;
+  uint32_t failed; /* The part that the result is about */
+  void *context;
+  /* Sets the verdict of an empty result and, if it is invalid, the anomaly. The counterexample and the
+   * explanation are needed only if the survey lacks that anomaly. */
+  void (*decide)(void *context, uint32_t part, int64_t deadline_ns, struct check_result *result);
+};
+
+/* Fills in the survey of an invalid result. The parts share the time until the deadline. */
+void survey_make(const struct survey_parts *parts, int64_t deadline_ns, struct check_result *result);
+
+/* Returns the entry for a result's `anomaly`, or NULL. */
+struct anomaly_kind *survey_find(const struct survey *survey, const char *anomaly);
+
+void survey_free(struct survey *survey);
+
+#endif
