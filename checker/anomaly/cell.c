@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "checker/common/intern.h"
+
 /* An observation (by index) that shows a value, with an event that bounds when the cell held it. struct top
  * keeps the two latest with different values, so one of them always differs from any given value. */
 struct best {
@@ -312,8 +314,29 @@ static struct clash find_first(const struct cell_search *search, uint32_t only) 
   return clash;
 }
 
+/* Numbers the values densely, so that the cost does not grow with the values of other objects. */
+static struct cell renumbered(const struct cell *cell, struct region *memory) {
+  struct observation *observations = region_take(memory, cell->count * sizeof *observations);
+  struct cell dense = {observations, cell->count, 1, 0, cell->has_hidden_writes};
+  struct key_table numbers = {0};
+  *key_table_place(&numbers, cell->initial) = 0;
+  for (uint32_t i = 0; i < cell->count; i++) {
+    observations[i] = cell->observations[i];
+    uint32_t *const values[] = {&observations[i].seen, &observations[i].refused, &observations[i].written};
+    for (size_t j = 0; j < ARRAY_SIZE(values); j++)
+      if (*values[j] != NOT_ANY) {
+        uint32_t *number = key_table_place(&numbers, *values[j]);
+        *values[j] = *number = *number == NONE ? dense.value_count++ : *number;
+      }
+  }
+  key_table_free(&numbers);
+  return dense;
+}
+
 struct clash cell_examine(const struct cell *cell, uint32_t reader) {
   struct region memory = {0};
+  const struct cell dense = cell->value_count / 16 > cell->count ? renumbered(cell, &memory) : *cell;
+  cell = &dense;
   const size_t room = cell->count + (size_t)1, indexes = room * sizeof(uint32_t),
                tops = room * sizeof(struct top);
   struct cell_search search = {

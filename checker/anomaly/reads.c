@@ -50,12 +50,14 @@ static bool ended_before(const struct read_case *read, uint32_t first, uint32_t 
 }
 
 /* Returns true if a write of the value, even a failed one, can have run after `since` began and before the
- * event. */
-static bool may_be_written(const struct read_case *read, uint32_t value, uint32_t since, uint32_t event) {
+ * event. With `is_late`, that includes a write that had timed out earlier. */
+static bool may_be_written(const struct read_case *read, uint32_t value, uint32_t since, uint32_t event,
+                           bool is_late) {
   for (uint32_t i = 0; i < read->cell.count && observed(read, i)->invoke < event; i++) {
     const struct observation *write = observed(read, i);
     if ((write->written == value || write->attempted == value) &&
-        (!ended_before(read, i, since) || (write->written == value && write->complete == NO_EVENT)))
+        (!ended_before(read, i, since) ||
+         (is_late && write->written == value && write->complete == NO_EVENT)))
       return true;
   }
   return false;
@@ -69,11 +71,11 @@ static bool had_no_effect(const struct read_case *read, uint32_t failed, uint32_
   const uint32_t value = observation_value_after(observed(read, objection)),
                  expected = observed(read, failed)->expected, end = observed(read, read->reader)->complete;
   if (ended_before(read, failed, objection) ||
-      (expected != NOT_ANY && expected != value && !may_be_written(read, expected, objection, end)))
+      (expected != NOT_ANY && expected != value && !may_be_written(read, expected, objection, end, false)))
     return true;
   for (uint32_t i = read->reader; i < read->cell.count; i++)
     if (observed(read, i)->invoke > end && observed(read, i)->seen == value)
-      return !may_be_written(read, value, failed, observed(read, i)->complete);
+      return !may_be_written(read, value, failed, observed(read, i)->complete, true);
   return false;
 }
 
@@ -260,7 +262,9 @@ static enum anomaly name_outdated(const struct read_case *read, const struct cla
     diagnosis_remark(diagnosis, REMARK_UNACKNOWLEDGED, write);
   if ((missed == clash->witness || is_newer(read, clash)) && is_gone(read, clash))
     return is_unacknowledged ? ANOMALY_DIRTY_READ : ANOMALY_LOST_WRITE;
-  return observed(read, missed)->complete < reader->invoke ? ANOMALY_STALE_READ : ANOMALY_NON_MONOTONIC_READ;
+  const bool follows_read = missed != clash->witness && clash->kind == CLASH_OVERWRITTEN;
+  return !follows_read && observed(read, missed)->complete < reader->invoke ? ANOMALY_STALE_READ
+                                                                            : ANOMALY_NON_MONOTONIC_READ;
 }
 
 /* Adds the write that a read of the counterexample saw, unless it has one. */
