@@ -17,3 +17,5 @@ for history in "$(dirname "$0")"/../../docs/found/alluxio/{a,b,c,d,e,f,g}-*.json
   sed "${last_read}d" "$history" >"$scratch/${history##*/}"
   expect_code 0 "$scratch/${history##*/}"
 done
+
+grep -F 'to "v37-30" (index 13257) was never acknowledged' <(expect_code 1 "$(dirname "$0")"/../../docs/found/alluxio/b-*.jsonl)
