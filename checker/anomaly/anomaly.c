@@ -38,7 +38,7 @@ const char *remark_words(const struct remark *remark) {
           "was never acknowledged: it was visible, and then it was gone from this result",
   };
   if (remark->kind == REMARK_SOURCE && remark->operation->outcome == OUTCOME_INFO)
-    return "has an unknown outcome, and may have written a value that was read";
+    return "has an unknown outcome, and tried to write a value that was read";
   return words[remark->kind];
 }
 

@@ -218,6 +218,9 @@ static void explain_failure(struct calls_check *check, const struct survey *surv
                 minimises ? start_ns + time_to_reduce(check) : start_ns, &reason);
   struct initial_guess guess = {&check->objects, part, subset_find_blamed(&reason, part),
                                 budget_to_guess(check)};
+  for (uint32_t i = guess.blamed, end = subset_operation_end(part, i); i < end;
+       i++) /* A drain has a call for each item. */
+    guess.blamed = part->calls[i].output.atom == reason.subject.value ? i : guess.blamed;
   const struct text contents = guesses ? initial_guess_object(&guess) : (struct text){0};
   enum initial_state initial = contents.data ? INITIAL_EXPLAINS : INITIAL_ASSUMED;
   if (check->initial.data || check->history->conventions.is_of_run) /* A run uses new keys. */

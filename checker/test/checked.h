@@ -29,7 +29,7 @@ static inline bool names_index(const char *text, uint64_t index) {
 /* Returns true if the operation is in the counterexample only for a remark, such as that a read saw it. */
 static inline bool is_remarked(const struct check_result *found, size_t position) {
   const struct operation *operation = &found->counterexample->operations[position];
-  bool remarked = false;
+  bool remarked = operation->outcome == OUTCOME_FAIL && !operation_observes_state(operation);
   for (enum remark_kind kind = 0; kind <= REMARK_SOURCE; kind++) {
     char words[200];
     snprintf(words, sizeof words, "(index %" PRIu64 ") %s", operation->invoke_index,

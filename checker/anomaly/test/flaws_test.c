@@ -11,8 +11,8 @@ static const char *const true_names[FLAW_NONE + 1] = {
     [FLAW_LAG] =
         "|stale read|non-monotonic read|duplicate delivery|out-of-order delivery|lost lock|refusal of a free lock|",
     [FLAW_LOST_WRITE] =
-        "|stale read|lost write|lost update|double create|double delete|lost item|two lock holders|"
-        "lost lock|refusal of a free lock|release of a lock that was not held|",
+        ("|stale read|lost write|lost update|double create|double delete|lost item|two lock holders|"
+         "lost lock|refusal of a free lock|release of a lock that was not held|"),
     [FLAW_FAILED_WRITE] = "|dirty read|unexpected item|",
     [FLAW_DUPLICATE] = "|duplicate write|duplicate delivery|",
     [FLAW_INITIAL] = "|read of a value that was never written|unexpected item|",

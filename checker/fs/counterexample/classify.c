@@ -108,22 +108,28 @@ static bool has_same_reason(const struct history *excerpt, const char *explanati
   return is_same;
 }
 
+/* Adds an operation to the counterexample, unless that would spoil it. Returns true if it is then there. */
+static bool show(const struct history *history, bool *shown, const struct operation *operation,
+                 struct check_result *result) {
+  bool *mark = &shown[operation - history->operations];
+  if (*mark)
+    return true;
+  *mark = true;
+  struct history *more = extended(history, shown, result->counterexample);
+  *mark = operation->outcome == OUTCOME_OK ? has_same_reason(more, result->explanation)
+                                           : verdict_of_excerpt(more) == VERDICT_INVALID;
+  history_free(*mark ? result->counterexample : more);
+  if (*mark)
+    result->counterexample = more;
+  return *mark;
+}
+
 static void add_remark(const struct history *history, bool *shown, const struct remark *remark,
                        struct check_result *result) {
-  bool *mark = &shown[remark->operation - history->operations];
-  if (remark->kind == REMARK_SOURCE && remark->operation->outcome == OUTCOME_OK &&
-      remark->operation->arguments->kind != OPERATION_SET)
-    return; /* That a file was once created goes without saying. */
-  if (!*mark) {
-    *mark = true;
-    struct history *more = extended(history, shown, result->counterexample);
-    *mark = remark->operation->outcome == OUTCOME_OK ? has_same_reason(more, result->explanation)
-                                                     : verdict_of_excerpt(more) == VERDICT_INVALID;
-    history_free(*mark ? result->counterexample : more);
-    if (!*mark)
-      return;
-    result->counterexample = more;
-  }
+  const bool only_created = remark->kind == REMARK_SOURCE && remark->operation->outcome == OUTCOME_OK &&
+                            remark->operation->arguments->kind != OPERATION_SET;
+  if (only_created || !show(history, shown, remark->operation, result))
+    return;
   char name[400];
   struct bytes text = {0};
   arguments_print(remark->operation->arguments, name, sizeof name);
@@ -162,12 +168,14 @@ void classify_counterexample(const struct history *history, const struct claim *
     names_failure |= best->remarks[i].operation->outcome == OUTCOME_FAIL &&
                      !operation_observes_state(best->remarks[i].operation);
   }
+  const struct operation *refusal =
+      names_failure ? NULL : refusal_add_note(history, claim->contradicted, result);
+  if (refusal && best->anomaly == ANOMALY_NONE)
+    show(history, shown, refusal, result);
   result->anomaly = anomaly_name(best->anomaly);
   free(result->roles);
   result->roles =
       roles_of(result->counterexample,
                (best->anomaly != ANOMALY_NONE ? classification.subject.blamed : blamed)->invoke_index);
-  if (!names_failure)
-    refusal_add_note(history, claim->contradicted, result);
   free(shown);
 }

@@ -114,9 +114,9 @@ enum reason_role *roles_of(const struct history *counterexample, uint64_t contra
 
 /* The search ignores operations that the system rejected as not executed. But when a result shows a change
  * that no operation made, a likely cause is that a rejected operation was executed after all. If that would
- * explain the result of the invocation `contradicted` and everything before it, this function adds a second
- * line to the explanation. That line refers to the whole history: the counterexample does not contain the
- * rejected operation and does not need it. */
-void refusal_add_note(const struct history *history, uint64_t contradicted, struct check_result *result);
+ * explain the result of the invocation `contradicted` and everything before it, this function adds a line to
+ * the explanation and returns the operation. Otherwise it returns NULL. */
+const struct operation *refusal_add_note(const struct history *history, uint64_t contradicted,
+                                         struct check_result *result);
 
 #endif

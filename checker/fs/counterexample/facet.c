@@ -310,6 +310,17 @@ bool is_in_earlier_directory(const struct path_case *subject) {
   return write.value != CELL_PRESENT;
 }
 
+/* Returns true if the blamed operation only read, and no other operation of the counterexample found the
+ * path. */
+static bool is_only_sighting(const struct path_case *subject) {
+  const struct operation *operations = subject->history->operations;
+  for (size_t i = 0; i < subject->history->count; i++)
+    if (subject->shown[i] && &operations[i] != subject->blamed &&
+        found_at(&operations[i], subject->path).presence == PATH_PRESENT)
+      return false;
+  return subject->blamed->outcome == OUTCOME_FAIL || !operation_is_mutation(subject->blamed->arguments->kind);
+}
+
 static bool shows_facet(struct path_state found, struct text path, enum facet facet) {
   const bool is_root = path.size == 1; /* Nothing creates the root. */
   const bool shows[FACETS] = {[FACET_PRESENCE] = found.presence != PATH_NOT_KNOWN && !is_root,
@@ -338,9 +349,10 @@ struct diagnosis facet_diagnose(const struct path_case *subject, enum facet face
   struct diagnosis diagnosis = diagnose(&translation);
   text_table_free(&translation.values);
   key_table_free(&translation.numbers);
-  if (translation.may_move &&
-      (diagnosis.anomaly == ANOMALY_UNWRITTEN_VALUE || diagnosis.anomaly == ANOMALY_FUTURE_READ))
-    diagnosis.anomaly = ANOMALY_NONE; /* It was written, though not at this path. */
+  if ((diagnosis.anomaly == ANOMALY_UNWRITTEN_VALUE || diagnosis.anomaly == ANOMALY_FUTURE_READ) &&
+      ((translation.may_move && (facet != FACET_PRESENCE || diagnosis.anomaly == ANOMALY_FUTURE_READ)) ||
+       (!is_value && !is_only_sighting(subject))))
+    diagnosis.anomaly = ANOMALY_NONE; /* It was written, though not at this path or not in this history. */
   if (facet == FACET_VERSION)
     diagnosis.remark_count = 0; /* The cell does not tell the later versions apart. */
   return diagnosis;

@@ -130,11 +130,12 @@ static const struct operation *find_refusal(const struct history *history,
   return found;
 }
 
-void refusal_add_note(const struct history *history, uint64_t contradicted, struct check_result *result) {
+const struct operation *refusal_add_note(const struct history *history, uint64_t contradicted,
+                                         struct check_result *result) {
   const struct operation *operation = find_operation(history, contradicted);
   const struct operation *refusal = operation ? find_refusal(history, operation) : NULL;
   if (!refusal)
-    return;
+    return NULL;
   char name[400], answer[100];
   struct bytes text = {0};
   arguments_print(refusal->arguments, name, sizeof name);
@@ -147,4 +148,5 @@ void refusal_add_note(const struct history *history, uint64_t contradicted, stru
   bytes_append_u8(&text, 0);
   free(result->explanation);
   result->explanation = (char *)text.data;
+  return refusal;
 }

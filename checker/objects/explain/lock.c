@@ -213,7 +213,7 @@ static void describe(const struct lock_context *context) {
     else
       reason_append(reason, " succeeded, but process %s had held the lock since ", other);
     name_acquire(context);
-    reason_append(reason, " and had not begun to release it");
+    reason_append(reason, " and had not released it");
     return;
   case NOT_HELD:
     reason_append(reason, " succeeded, but process %s", process);

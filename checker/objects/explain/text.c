@@ -207,7 +207,8 @@ static bool lacks(const struct text_context *context, uint32_t atom) {
   const struct text written = text_at(context, atom);
   if (context->split.atoms)
     return split_count(&context->split, atom) == 0;
-  return !memmem(context->answer.data, context->answer.size, written.data, written.size);
+  return context->answer.size == 0 ||
+         !memmem(context->answer.data, context->answer.size, written.data, written.size);
 }
 
 /* Reports a result that lacks a string whose write began after the last possible overwrite and completed

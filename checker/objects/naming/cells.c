@@ -4,6 +4,17 @@
 #include "checker/objects/collections/collections.h"
 #include "checker/objects/naming/naming.h"
 
+static struct diagnosis duplicate_of(const struct naming *naming, uint32_t value) {
+  const struct object_calls *part = naming->part;
+  struct diagnosis diagnosis = {.anomaly = ANOMALY_DUPLICATE_WRITE};
+  for (uint32_t i = part->given;
+       i < part->count && part->calls[i].invoke < part->calls[naming->blamed].complete; i++)
+    if (!naming->shown[i] && part->calls[i].outcome != OUTCOME_FAIL &&
+        call_written(naming->reason->model, part, i) == value)
+      diagnosis_remark(&diagnosis, REMARK_SOURCE, reason_operation(naming->reason, i));
+  return diagnosis;
+}
+
 /* ---- Registers ---- */
 
 /* Returns true if the value has a single write, which reported an earlier version than `version`. */
@@ -29,7 +40,7 @@ static struct diagnosis diagnose_version(const struct naming *naming, struct obs
     writes += i != naming->blamed && (observations[i].written != NOT_ANY || call_is_void(&part->calls[i]));
   if (part->given == 0 && limit > writes &&
       was_written_earlier(naming, observations[naming->blamed].seen, limit))
-    return (struct diagnosis){.anomaly = ANOMALY_DUPLICATE_WRITE};
+    return duplicate_of(naming, observations[naming->blamed].seen);
   for (uint32_t i = 0; i < part->count; i++) {
     observations[i] = call_observation(part, i);
     if (version_found(part, i, &version))
@@ -87,7 +98,7 @@ static struct diagnosis diagnose_element(const void *context, uint32_t element) 
   const struct object_calls *part = naming->part;
   if (part->calls[naming->blamed].function == SET_READ &&
       times_listed(part, &part->calls[naming->blamed], element) > 1)
-    return (struct diagnosis){.anomaly = ANOMALY_DUPLICATE_WRITE};
+    return duplicate_of(naming, element);
   struct observation *observations = xmalloc(part->count * sizeof *observations);
   for (uint32_t i = 0; i < part->count; i++)
     observations[i] = observe_element(part, i, element);

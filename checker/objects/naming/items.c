@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "checker/objects/collections/collections.h"
+#include "checker/objects/explain/subset.h"
 #include "checker/objects/naming/naming.h"
 
 static bool delivers(const struct call *call) {
@@ -161,6 +162,27 @@ static bool is_out_of_order(const struct naming *naming, uint32_t item, uint32_t
          late.failed == NO_CALL && (late.deliveries == 1 || !goes_on) && !may_be_initial(naming, item);
 }
 
+/* Returns true if the blamed operation lists two items of the counterexample against the order of their
+ * enqueues. */
+static bool drains_out_of_order(const struct naming *naming) {
+  const struct object_calls *part = naming->part;
+  const struct call *calls = part->calls;
+  struct key_table puts = {0};
+  uint32_t latest = NONE, skipped = NONE;
+  for (uint32_t i = 0; i < part->count && naming->reason->model == &queue_model; i++)
+    if (naming->shown[i] && calls[i].function == PUT_IN)
+      *key_table_place(&puts, calls[i].input.atom) = i;
+  for (uint32_t i = naming->blamed, end = subset_operation_end(part, i); i < end && skipped == NONE; i++) {
+    const uint32_t put = key_table_find(&puts, calls[i].output.atom);
+    if (put != NONE && (latest == NONE || put > latest))
+      latest = put;
+    else if (put != NONE && calls[put].complete < calls[latest].invoke)
+      skipped = put;
+  }
+  key_table_free(&puts);
+  return skipped != NONE && is_out_of_order(naming, calls[latest].input.atom, calls[skipped].input.atom);
+}
+
 struct diagnosis diagnose_items(const struct naming *naming) {
   const struct reason *reason = naming->reason;
   const uint32_t item = reason->kind == REASON_SHORT ? reason->subject.value
@@ -173,7 +195,7 @@ struct diagnosis diagnose_items(const struct naming *naming) {
   const bool is_overtaken = item != ATOM_NULL && skipped != ATOM_NULL;
   if ((skipped == ATOM_NULL || waiting.deliveries < waiting.puts) && has_lost_item(naming, is_overtaken))
     diagnosis.anomaly = ANOMALY_LOST_ITEM;
-  else if (is_overtaken && is_out_of_order(naming, item, skipped))
+  else if (is_overtaken ? is_out_of_order(naming, item, skipped) : drains_out_of_order(naming))
     diagnosis.anomaly = ANOMALY_OUT_OF_ORDER;
   return diagnosis;
 }

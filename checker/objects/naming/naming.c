@@ -2,10 +2,13 @@
 
 #include <stdlib.h>
 
+#include "checker/objects/explain/culprit.h"
 #include "checker/objects/explain/subset.h"
 
 /* Maximum number of values to try if the reason is not about a single one. */
 #define VALUES_MAX 8u
+/* Maximum number of failed writes to try as the cause of a violation without a name. */
+#define FAILURES_MAX 16u
 
 struct diagnosis naming_diagnose(const struct naming *naming, struct observation *observations,
                                  uint32_t value_count, const uint32_t *extended) {
@@ -69,6 +72,44 @@ static bool outweighs_initial(const struct naming *naming, enum anomaly anomaly)
   return anomaly == ANOMALY_UNWRITTEN_VALUE || anomaly == ANOMALY_UNEXPECTED_ITEM;
 }
 
+/* Searches the calls until the blamed one completes. The failed call `revived`, unless it is NO_CALL, gets an
+ * unknown outcome. */
+static enum order_end search_past(const struct naming *naming, uint32_t revived, int64_t deadline_ns) {
+  const struct object_model *model = naming->reason->model;
+  struct object_calls past = calls_before(naming->part, naming->part->calls[naming->blamed].complete + 1);
+  uint32_t count = 0, stuck;
+  if (revived != NO_CALL) {
+    past.calls[revived].outcome = OUTCOME_INFO;
+    past.calls[revived].effect = model->functions[past.calls[revived].function].effect;
+  }
+  for (uint32_t i = 0; i < past.count; i++)
+    if (!call_is_void(&past.calls[i]))
+      past.calls[count++] = past.calls[i];
+  past.count = count;
+  const enum order_end end = subset_search(model, &past, deadline_ns, &stuck);
+  free(past.calls);
+  return end;
+}
+
+/* Adds the latest failed write that would explain the blamed result and everything before it. */
+static void remark_failure(const struct naming *naming, struct diagnosis *diagnosis) {
+  const struct function *functions = naming->reason->model->functions;
+  const struct call *calls = naming->part->calls;
+  const int64_t deadline_ns = time_monotonic_ns() + NS_PER_S;
+  for (uint32_t i = naming->part->count, tried = 0;
+       functions && i-- > 0 && tried < FAILURES_MAX && time_monotonic_ns() < deadline_ns;) {
+    if (!call_is_void(&calls[i]) || functions[calls[i].function].effect == EFFECT_NONE ||
+        calls[i].invoke > calls[naming->blamed].complete)
+      continue;
+    if (tried++ == 0 && search_past(naming, NO_CALL, deadline_ns) != ORDER_NONE)
+      return;
+    if (search_past(naming, i, deadline_ns) == ORDER_FOUND) {
+      diagnosis_remark(diagnosis, REMARK_SUSPECT, reason_operation(naming->reason, i));
+      return;
+    }
+  }
+}
+
 /* Returns true if the calls of the reason have no linearization with one more operation and, unless its
  * outcome is unknown, give the same short reason. */
 static bool holds_with(const struct reason *reason, uint32_t operation) {
@@ -118,6 +159,8 @@ enum anomaly naming_apply(struct objects *objects, const struct object_calls *pa
   subset_mark_named(reason, shown);
   const struct naming naming = {reason, &all, shown, subset_find_blamed(reason, &all), initial};
   struct diagnosis diagnosis = diagnose(&naming);
+  if (diagnosis.anomaly == ANOMALY_NONE)
+    remark_failure(&naming, &diagnosis);
   if (initial == INITIAL_EXPLAINS && !outweighs_initial(&naming, diagnosis.anomaly))
     diagnosis.anomaly = ANOMALY_NONE;
   add_remarks(reason, &diagnosis);
