@@ -169,3 +169,29 @@ Test(anomaly, is_decided_on_the_whole_history) {
     history_free(history);
   }
 }
+
+/* The reads from the 50th until the `last` lack the 50th piece. */
+static const char *name_of_long_string(int last) {
+  struct bytes lines = {0};
+  bytes_append_format(&lines, MODEL("key-value"));
+  for (int i = 0; i < 200; i++) {
+    struct bytes text = {0};
+    for (int piece = 0; piece <= i; piece++)
+      if (piece != 50 || i > last)
+        bytes_append_format(&text, "piece %d,", piece);
+    bytes_append_format(&lines, STORE("append", "piece %d,") GET("%s"), i, (const char *)text.data);
+    bytes_free(&text);
+  }
+  struct history *history = parsed((const char *)lines.data);
+  struct check_result result = checked(history, (struct check_options){.minimise = true});
+  const char *name = result.anomaly ?: "none";
+  check_result_free(&result);
+  history_free(history);
+  bytes_free(&lines);
+  return name;
+}
+
+Test(anomaly, follows_a_piece_through_long_strings) {
+  cr_expect_str_eq(name_of_long_string(199), "lost write");
+  cr_expect_str_eq(name_of_long_string(190), "stale read");
+}

@@ -6,6 +6,9 @@
 #include "checker/objects/explain/subset.h"
 #include "checker/objects/naming/naming.h"
 
+/* Length of the end of a shared prefix that is split again, because what follows may change its pieces. */
+#define RESPLIT_BYTES 256u
+
 /* OTHER_START also lacks the piece, but no append can turn it into the blamed result. */
 enum piece_state { WITHOUT_PIECE, WITH_PIECE, OTHER_START, PIECE_STATES };
 
@@ -39,14 +42,43 @@ static enum piece_state state_from(const struct text_naming *context, uint32_t p
   return fits || split_count(&context->result, piece) > 0 ? WITHOUT_PIECE : OTHER_START;
 }
 
+/* The last string that was split. */
+struct last_split {
+  struct text text;
+  struct split split;
+};
+
+/* Splits the next string. Successive reads share most of a long one, so the pieces of its beginning are
+ * reused. */
+static struct split split_next(const struct text_naming *context, struct last_split *last, struct text text) {
+  const uint32_t common = last->split.atoms ? common_prefix_size(last->text, text) : 0;
+  uint32_t kept = 0, size = 0;
+  for (; kept < last->split.count; kept++) {
+    const uint32_t end = size + split_text_of(context->naming->part, last->split.atoms[kept]).size;
+    if (end + RESPLIT_BYTES > common)
+      break;
+    size = end;
+  }
+  struct split split = split_make(&context->all, text_make(text.data + size, text.size - size));
+  if (split.atoms && kept > 0) {
+    split.atoms = xrealloc(split.atoms, ((size_t)kept + split.count) * sizeof *split.atoms);
+    memmove(split.atoms + kept, split.atoms, split.count * sizeof *split.atoms);
+    memcpy(split.atoms, last->split.atoms, kept * sizeof *split.atoms);
+    split.count += kept;
+  }
+  free(last->split.atoms);
+  *last = (struct last_split){text, split};
+  return split;
+}
+
 /* Sets whether the text has the piece. Returns the first invocation that can have written its last piece, or
  * 0. */
 static uint32_t look_for(const struct text_naming *context, uint32_t piece, struct text text,
-                         struct observation *observation) {
+                         struct last_split *previous, struct observation *observation) {
   const struct object_calls *part = context->naming->part;
   const bool is_blamed = observation->call == context->naming->blamed;
   const struct text wanted = split_text_of(part, piece);
-  const struct split split = is_blamed ? context->result : split_make(&context->all, text);
+  const struct split split = is_blamed ? context->result : split_next(context, previous, text);
   if (split_count(&split, piece) > 0)
     observation->seen = WITH_PIECE;
   else if (split.count > 0 && context->all.writers[split.atoms[0]].puts > 0)
@@ -56,8 +88,6 @@ static uint32_t look_for(const struct text_naming *context, uint32_t piece, stru
   else if (!is_blamed)
     observation->refused = WITHOUT_PIECE; /* It may have the piece, which is then not lost. */
   const uint32_t last = split.count > 0 ? context->all.writers[split.atoms[split.count - 1]].first : NONE;
-  if (!is_blamed)
-    free(split.atoms);
   return last == NONE ? 0 : part->calls[last].invoke;
 }
 
@@ -68,6 +98,7 @@ static struct diagnosis diagnose_piece(const void *data, uint32_t piece) {
   if (context->all.writers[piece].appends + context->all.writers[piece].puts == 0)
     return (struct diagnosis){0};
   struct observation *observations = xmalloc(part->count * sizeof *observations);
+  struct last_split previous = {0};
   uint32_t *extended = xcalloc(part->count, sizeof *extended);
   for (uint32_t i = 0; i < part->count; i++) {
     const struct call *call = &part->calls[i];
@@ -76,7 +107,7 @@ static struct diagnosis diagnose_piece(const void *data, uint32_t piece) {
                             !reason_is(naming->reason, i, "append");
     observations[i] = call_observation(part, i);
     if (found.data)
-      extended[i] = look_for(context, piece, found, &observations[i]);
+      extended[i] = look_for(context, piece, found, &previous, &observations[i]);
     else if (i != naming->blamed && reason_is(naming->reason, i, "exists") &&
              found_by(naming, naming->blamed).size == 0)
       observations[i].refused = WITHOUT_PIECE;
@@ -91,6 +122,7 @@ static struct diagnosis diagnose_piece(const void *data, uint32_t piece) {
   struct naming from_empty = *naming;
   from_empty.initial = INITIAL_KNOWN;
   const struct diagnosis diagnosis = naming_diagnose(&from_empty, observations, PIECE_STATES, extended);
+  free(previous.split.atoms);
   free(extended);
   free(observations);
   return diagnosis;

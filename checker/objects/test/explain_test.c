@@ -38,9 +38,8 @@ static void expect_same_reason(const struct check_result *result, size_t *shorte
   cr_assert(reason_size(again.explanation) == reason_size(result->explanation) &&
                 memcmp(again.explanation, result->explanation, reason_size(result->explanation)) == 0,
             "%s\nalone: %s", result->explanation, again.explanation);
-  if (!strchr(result->explanation, '\n') && !strstr(again.explanation, "never acknowledged") &&
-      !strstr(result->explanation, "never acknowledged"))
-    cr_assert_str_eq(again.explanation, result->explanation);
+  if (!strchr(result->explanation, '\n'))
+    cr_assert_null(strchr(again.explanation, '\n'), "%s\nalone: %s", result->explanation, again.explanation);
   cr_assert(again.counterexample->count == result->counterexample->count ||
                 count_needed(&again) == count_needed(result),
             "%s\nalone: %s", result->explanation, again.explanation);
