@@ -84,12 +84,10 @@ static struct history *take_past(const struct history *history, const struct ope
 enum verdict verdict_of_excerpt(const struct history *excerpt) {
   const struct check_options options = {.time_budget_ns = TIME_MAX_NS};
   struct check_result result;
-  struct claim claim;
   struct error error;
   const enum verdict verdict =
-      check_and_claim(excerpt, &options, &result, &claim, &error) == 0 ? result.verdict : VERDICT_UNKNOWN;
+      check_history(excerpt, &options, &result, &error) == 0 ? result.verdict : VERDICT_UNKNOWN;
   check_result_free(&result);
-  free(claim.path);
   return verdict;
 }
 

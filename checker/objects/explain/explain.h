@@ -82,6 +82,8 @@ void reason_value(struct reason *reason, uint32_t atom);
 void reason_text(struct reason *reason, struct text text);
 /* Returns the operation of a call, or NULL for a setup call or NO_CALL. */
 const struct operation *reason_operation(const struct reason *reason, uint32_t call);
+/* Returns true if the call is one of those that a drain was expanded into. */
+bool reason_is_drain(const struct reason *reason, uint32_t call);
 /* Returns true if the call invokes the function. */
 bool reason_is(const struct reason *reason, uint32_t call, const char *function);
 

@@ -68,12 +68,6 @@ static bool is_put(const struct queue_context *context, uint32_t call) {
   return call_of(context, call)->function == context->reason->model->filling;
 }
 
-static bool is_of_drain(const struct queue_context *context, uint32_t call) {
-  const struct operation *operation =
-      &context->reason->history->operations[call_of(context, call)->operation];
-  return text_equal(operation->arguments->function, text_of("drain"));
-}
-
 static const struct queue_item *item_put_by(const struct queue_context *context, uint32_t put) {
   return &context->items[call_of(context, put)->input.atom];
 }
@@ -291,7 +285,7 @@ static struct queue_finding examine_take(struct queue_context *context, uint32_t
 /* Returns true if the finding is that a drain returned an item that was never inserted. A drain in a
  * counterexample usually does, because a counterexample omits the enqueues that its reason does not need. */
 static bool may_mislead(const struct queue_context *context, const struct queue_finding *finding) {
-  return finding->violation == NEVER && is_of_drain(context, finding->take);
+  return finding->violation == NEVER && reason_is_drain(context->reason, finding->take);
 }
 
 /* Returns true if finding `a` is preferable to `b`. Findings for which may_mislead() is true rank last, and
@@ -361,7 +355,7 @@ static void describe_still_present(const struct queue_context *context, uint32_t
 static void describe_not_empty(const struct queue_context *context, const struct queue_finding *finding) {
   struct reason *reason = context->reason;
   reason_name_contradicted(reason, finding->take);
-  if (is_of_drain(context, finding->take)) {
+  if (reason_is_drain(context->reason, finding->take)) {
     reason_append(reason, " lacks ");
     reason_value(reason, call_of(context, finding->put)->input.atom);
   } else {
@@ -378,7 +372,7 @@ static void describe_chain(const struct queue_context *context, uint32_t take) {
   const uint32_t count = find_chain(context, call_of(context, take), puts);
   reason_name_contradicted(reason, take);
   reason_append(reason, " returned nothing%s, but there was always an item: ",
-                is_of_drain(context, take) ? " more" : "");
+                reason_is_drain(context->reason, take) ? " more" : "");
   reason_name_done(reason, puts[0], REASON_MADE, " had completed before it began");
   for (uint32_t i = 1; i < count; i++) {
     reason_append(reason, ", ");

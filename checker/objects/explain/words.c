@@ -57,6 +57,11 @@ const struct operation *reason_operation(const struct reason *reason, uint32_t a
   return &reason->history->operations[reason->part->calls[at].operation];
 }
 
+bool reason_is_drain(const struct reason *reason, uint32_t call) {
+  const struct operation *operation = reason_operation(reason, call);
+  return operation && text_equal(operation->arguments->function, text_of("drain"));
+}
+
 /* ---- Operations ---- */
 
 static void add(struct reason *reason, uint32_t operation, enum reason_role role) {

@@ -29,10 +29,6 @@ struct deliveries {
   bool *lost;
 };
 
-static bool delivers(const struct call *call) {
-  return call->function != PUT_IN && call->outcome == OUTCOME_OK && call->output.atom != ATOM_NULL;
-}
-
 static bool is_unknown_dequeue(const struct call *call) {
   return call->function == TAKE_OUT && call->outcome == OUTCOME_INFO;
 }

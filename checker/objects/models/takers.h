@@ -18,6 +18,10 @@ static inline uint32_t item_of(const struct call *call) {
   return call->function == PUT_IN ? call->input.atom : call->output.atom;
 }
 
+static inline bool delivers(const struct call *call) {
+  return call->function != PUT_IN && call->outcome == OUTCOME_OK && call->output.atom != ATOM_NULL;
+}
+
 /* Returns pointers to all calls, sorted by item with the puts first. The caller frees the array. */
 struct call **sort_by_item(const struct object_calls *part);
 

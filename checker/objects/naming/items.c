@@ -1,20 +1,12 @@
 /* items.c: the conditions for the anomalies of queues and stacks. */
 #include <stdlib.h>
 
-#include "checker/objects/collections/collections.h"
 #include "checker/objects/explain/subset.h"
+#include "checker/objects/models/takers.h"
 #include "checker/objects/naming/naming.h"
-
-static bool delivers(const struct call *call) {
-  return call->function != PUT_IN && call->outcome == OUTCOME_OK && call->output.atom != ATOM_NULL;
-}
 
 static bool finds_empty(const struct call *call) {
   return call->function != PUT_IN && call->outcome != OUTCOME_INFO && !call_is_void(call) && !delivers(call);
-}
-
-static bool is_drain(const struct naming *naming, uint32_t call) {
-  return text_equal(reason_operation(naming->reason, call)->arguments->function, text_of("drain"));
 }
 
 /* The calls on one item up to an event. */
@@ -137,12 +129,13 @@ static bool has_lost_item(const struct naming *naming, bool was_skipped) {
   const struct object_calls *part = naming->part;
   uint32_t empty = part->count - 1;
   if (naming->reason->model == &at_least_once_queue_model) /* It may deliver an item after a drain. */
-    return is_drain(naming, naming->blamed) && lacks_items(part, part->calls[naming->blamed].invoke);
+    return reason_is_drain(naming->reason, naming->blamed) &&
+           lacks_items(part, part->calls[naming->blamed].invoke);
   while (empty > 0 && !finds_empty(&part->calls[empty]))
     empty--;
   if (!finds_empty(&part->calls[empty]) || !lacks_items(part, part->calls[empty].invoke))
     return false;
-  if (is_drain(naming, empty) || (was_skipped && naming->reason->model == &queue_model))
+  if (reason_is_drain(naming->reason, empty) || (was_skipped && naming->reason->model == &queue_model))
     return !has_false_empty(part, empty);
   return ends_empty(naming, empty) && !has_false_empty(part, 0);
 }
