@@ -148,6 +148,11 @@ bool operation_observes_state(const struct operation *operation);
  * (docs/how-to/inspect-and-reproduce.md). */
 bool explanation_is_of_core(const char *explanation);
 
+/* Returns the length of the part of an explanation that the counterexample also gives on its own. Only the
+ * whole history can tell the rest: further lines, and that an unacknowledged write is the only source of a
+ * value. */
+size_t explanation_reason_size(const char *explanation);
+
 /* Appends the certificate of a valid result: the `index` of each invocation, one per line. */
 void certificate_print(const struct history *history, const struct check_result *result, struct bytes *out);
 /* Writes the certificate to a file. Returns ERR_BAD_INPUT if the result is not valid, or ERR_IO. */

@@ -1,6 +1,10 @@
 #include "checker/anomaly/anomaly.h"
 
-#include <stddef.h>
+#include <string.h>
+
+#include "checker/checker.h"
+
+#define UNACKNOWLEDGED_WORDS "was never acknowledged: it was visible, and then it was gone from this result"
 
 const char *anomaly_name(enum anomaly anomaly) {
   static const char *const names[] = {
@@ -34,12 +38,18 @@ const char *remark_words(const struct remark *remark) {
       [REMARK_FAILED] = "had failed",
       [REMARK_SUSPECT] = "failed: if it took effect anyway, that may explain the result",
       [REMARK_UNFINISHED] = "had not completed, and may have removed the old file first",
-      [REMARK_UNACKNOWLEDGED] =
-          "was never acknowledged: it was visible, and then it was gone from this result",
+      [REMARK_UNACKNOWLEDGED] = UNACKNOWLEDGED_WORDS,
   };
   if (remark->kind == REMARK_SOURCE && remark->operation->outcome == OUTCOME_INFO)
     return "has an unknown outcome, and tried to write a value that was read";
   return words[remark->kind];
+}
+
+size_t explanation_reason_size(const char *explanation) {
+  const size_t line = strcspn(explanation, "\n");
+  const char *remark = memmem(explanation, line, UNACKNOWLEDGED_WORDS, strlen(UNACKNOWLEDGED_WORDS));
+  const char *clause = remark ? memrchr(explanation, ';', (size_t)(remark - explanation)) : NULL;
+  return clause ? (size_t)(clause - explanation) : line;
 }
 
 void diagnosis_remark(struct diagnosis *diagnosis, enum remark_kind kind, const struct operation *operation) {

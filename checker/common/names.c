@@ -31,8 +31,7 @@ bool names_next(struct path_names *names, struct text *name) {
   return names->valid;
 }
 
-/* Returns true if `path` is `above` or one of its descendants. */
-static bool path_leads_to(struct text above, struct text path) {
+bool path_leads_to(struct text above, struct text path) {
   return above.data != NULL && path.data != NULL && above.size <= path.size &&
          memcmp(above.data, path.data, above.size) == 0 &&
          (above.size == path.size || above.size == 1 || path.data[above.size] == '/');

@@ -19,6 +19,9 @@ struct path_names {
 struct path_names names_of(struct text path);
 bool names_next(struct path_names *names, struct text *name);
 
+/* Returns true if `path` is `above` or one of its descendants, and false if either is absent. */
+bool path_leads_to(struct text above, struct text path);
+
 /* Returns true if `path` is a proper descendant of `above`. */
 bool path_is_below(struct text path, struct text above);
 

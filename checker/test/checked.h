@@ -46,15 +46,6 @@ static inline size_t count_needed(const struct check_result *found) {
   return count;
 }
 
-/* Returns the length of the reason without what only the whole history can tell: further lines, and whether
- * an unacknowledged write is the only source of a value. */
-static inline size_t reason_size(const char *explanation) {
-  const char *remark = strstr(explanation, " was never acknowledged");
-  return remark
-             ? (size_t)((const char *)memrchr(explanation, ';', (size_t)(remark - explanation)) - explanation)
-             : strcspn(explanation, "\n");
-}
-
 /* -- Building histories by hand, without times ----------------------------------------------------------- */
 
 static inline size_t ask(struct history *history, int64_t process, uint64_t op_id, struct arguments args) {

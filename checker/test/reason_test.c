@@ -70,8 +70,8 @@ static bool says_the_same(const struct check_result *found, const struct check_r
    * files, and so fails for another reason. */
   if (explanation_is_of_core(found->explanation))
     return again->verdict == VERDICT_INVALID;
-  const size_t length = reason_size(found->explanation);
-  return again->verdict == VERDICT_INVALID && reason_size(again->explanation) == length &&
+  const size_t length = explanation_reason_size(found->explanation);
+  return again->verdict == VERDICT_INVALID && explanation_reason_size(again->explanation) == length &&
          strncmp(again->explanation, found->explanation, length) == 0 &&
          count_needed(again) == count_needed(found);
 }

@@ -77,8 +77,8 @@ const char *finding_evidence(const struct finding *finding);
 size_t finding_doubtful(const struct finding *finding);
 json_t *finding_json(const struct finding *finding);
 
-/* Checks the counterexample in `directory` on its own and returns true if it fails with an explanation whose
- * first line matches that of `reason`. If `reason` came from an unsatisfiable core, any explanation is
+/* Checks the counterexample in `directory` on its own and returns true if it fails for the same
+ * reason (see explanation_reason_size()). If `reason` came from an unsatisfiable core, any explanation is
  * accepted. On a mismatch, logs a warning with the actual result and returns false. */
 bool bugs_reason_holds(const char *directory, const char *reason);
 

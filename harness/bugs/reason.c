@@ -17,11 +17,10 @@ bool bugs_reason_holds(const char *directory, const char *reason) {
   const char *again = error.message;
   if (status == 0)
     again = result.verdict == VERDICT_INVALID ? result.explanation : verdict_name(result.verdict);
-  /* Compare only the first line. A second line describes operations that are not in the counterexample. */
-  const size_t length = strcspn(again, "\n");
+  const size_t length = explanation_reason_size(again);
   const bool same = status == 0 && result.verdict == VERDICT_INVALID &&
                     (explanation_is_of_core(reason) ||
-                     (length == strcspn(reason, "\n") && strncmp(again, reason, length) == 0));
+                     (length == explanation_reason_size(reason) && strncmp(again, reason, length) == 0));
   if (!same)
     log_warn("%s alone fails for another reason: got: %s; expected: %s", path, again, reason);
   check_result_free(&result);

@@ -15,10 +15,6 @@ struct path_state {
   struct text value;         /* absent if unknown */
 };
 
-static bool is_at_or_below(struct text path, struct text above) {
-  return path.data && above.data && (text_equal(path, above) || path_is_below(path, above));
-}
-
 /* Returns the last name of `path` if `parent` is its directory, else an absent text. */
 static struct text name_in(struct text path, struct text parent) {
   if (!path.data || !parent.data || !path_is_below(path, parent))
@@ -175,16 +171,16 @@ static void apply(struct translation *translation, const struct arguments *argum
     apply(translation, &arguments->items[i], op_id, write);
   if (is_rename && text_equal(arguments->path, arguments->destination))
     return;
-  if (is_rename && is_at_or_below(path, arguments->destination)) {
+  if (is_rename && path_leads_to(arguments->destination, path)) {
     if (is_presence && text_equal(path, arguments->destination))
       *write = (struct path_write){CELL_PRESENT, false};
     else if (translation->may_move)
       *write = vague;
-  } else if ((is_rename || arguments->kind == OPERATION_DELETE) && is_at_or_below(path, arguments->path)) {
+  } else if ((is_rename || arguments->kind == OPERATION_DELETE) && path_leads_to(arguments->path, path)) {
     if (is_rename || is_own || arguments->recursive)
       *write = (struct path_write){CELL_ABSENT, false};
   } else if (arguments_create(arguments) &&
-             (is_own || (arguments->parents && is_at_or_below(arguments->path, path)))) {
+             (is_own || (arguments->parents && path_leads_to(path, arguments->path)))) {
     const uint32_t made = value_of(
         translation, (struct path_state){.presence = PATH_PRESENT, .creator = op_id, .value = text_of("")});
     if (is_presence || (is_own && !arguments->exist_ok && made != NOT_ANY))
@@ -204,7 +200,7 @@ static bool replaces_inode(const struct arguments *arguments, struct text path) 
   for (size_t i = 0; i < arguments->item_count; i++)
     replaces |= replaces_inode(&arguments->items[i], path);
   if (arguments->kind == OPERATION_DELETE || arguments->kind == OPERATION_RENAME)
-    return is_at_or_below(path, arguments->path) || is_at_or_below(path, arguments->destination);
+    return path_leads_to(arguments->path, path) || path_leads_to(arguments->destination, path);
   return replaces || (arguments_create(arguments) && text_equal(path, arguments->path) &&
                       (arguments->kind == OPERATION_CREATE || !arguments->exist_ok));
 }

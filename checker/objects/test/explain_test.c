@@ -30,14 +30,15 @@ static void expect_same_reason(const struct check_result *result, size_t *shorte
   cr_assert_eq(again.verdict, VERDICT_INVALID, "%s", result->explanation);
   if ((strstr(result->explanation, "cannot be linearized") ||
        strstr(result->explanation, "which is impossible")) &&
-      strncmp(again.explanation, result->explanation, reason_size(result->explanation)) != 0) {
+      strncmp(again.explanation, result->explanation, explanation_reason_size(result->explanation)) != 0) {
     ++*shorter_alone;
     check_result_free(&again);
     return;
   }
-  cr_assert(reason_size(again.explanation) == reason_size(result->explanation) &&
-                memcmp(again.explanation, result->explanation, reason_size(result->explanation)) == 0,
-            "%s\nalone: %s", result->explanation, again.explanation);
+  cr_assert(
+      explanation_reason_size(again.explanation) == explanation_reason_size(result->explanation) &&
+          memcmp(again.explanation, result->explanation, explanation_reason_size(result->explanation)) == 0,
+      "%s\nalone: %s", result->explanation, again.explanation);
   if (!strchr(result->explanation, '\n'))
     cr_assert_null(strchr(again.explanation, '\n'), "%s\nalone: %s", result->explanation, again.explanation);
   cr_assert(again.counterexample->count == result->counterexample->count ||
@@ -160,9 +161,10 @@ Test(explain, names_only_the_needed_operations) {
     struct check_result result;
     check(history, NULL, &result);
     cr_expect_eq(result.verdict, VERDICT_INVALID);
-    cr_expect_eq(reason_size(result.explanation), strlen(short_reasons[i].explanation), "%s",
+    cr_expect_eq(explanation_reason_size(result.explanation), strlen(short_reasons[i].explanation), "%s",
                  result.explanation);
-    cr_expect(strncmp(result.explanation, short_reasons[i].explanation, reason_size(result.explanation)) == 0,
+    cr_expect(strncmp(result.explanation, short_reasons[i].explanation,
+                      explanation_reason_size(result.explanation)) == 0,
               "%s", result.explanation);
     check_result_free(&result);
     history_free(history);

@@ -42,6 +42,8 @@ difference=$(diff <(tail -n +2 <<<"$tour" | grep -v '^time') <(grep -v '^time' <
 expect 0 '1 of 1 defects found' "$assay" bugs --bug early-ack --ranges 2 --seeds 100 --store "$store"
 # The counterexample of seed 10038 is an unsatisfiable core, which gives a different reason when it is checked alone.
 expect 0 '1 of 1 defects found' "$assay" bugs --bug rename-early-free --ranges 2 --seeds 10037 --store "$store"
+# The reason of seed 6 names an unacknowledged rename, which only the whole history proves to be the source of a file.
+expect 0 '1 of 1 defects found' "$assay" bugs --bug dirty-reads --ranges 1 --store "$store"
 expect 64 'simulator, processes or both' "$assay" bugs --where moon
 expect 64 'unknown defect' "$assay" bugs --bug nonsense
 finish
