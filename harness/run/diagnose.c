@@ -1,7 +1,6 @@
 #include "harness/run/diagnose.h"
 
 #include <dirent.h>
-#include <elf.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +11,7 @@
 
 #include "harness/document.h"
 #include "harness/program.h"
+#include "harness/store/private.h"
 
 #define DMESG_TIMEOUT_NS (10 * NS_PER_S)
 
@@ -111,13 +111,11 @@ static const char *why_no_core(char *out, size_t size) {
 }
 
 static bool is_core(const char *path) {
-  Elf64_Ehdr header = {0}; /* the fields read here have the same offsets in 32-bit files */
   const int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
-  const ssize_t got = fd < 0 ? -1 : read(fd, &header, sizeof header);
+  const bool found = fd >= 0 && file_is_core(fd);
   if (fd >= 0)
     close(fd);
-  return got > (ssize_t)offsetof(Elf64_Ehdr, e_machine) && memcmp(header.e_ident, ELFMAG, SELFMAG) == 0 &&
-         header.e_type == ET_CORE;
+  return found;
 }
 
 struct diagnosis_search {

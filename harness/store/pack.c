@@ -27,7 +27,8 @@
 
 struct pack_settings {
   const char *store, *of, *output;
-  bool with_data, force, json;
+  struct pack_extras with;
+  bool force, json;
 };
 
 struct pack {
@@ -142,8 +143,9 @@ static int run_tar(const struct pack *pack, const char *scratch, int output, str
 }
 
 static int write_file(const struct pack *pack, const char *readme_directory, struct error *error) {
-  /* The masters' data is readable only by its owner, so an archive that contains it must be too. */
-  const int output = file_create_new(pack->partial, pack->settings->with_data ? 0600 : 0644);
+  /* Data and core dumps are readable only by their owner, so an archive with them must be too. */
+  const struct pack_extras with = pack->settings->with;
+  const int output = file_create_new(pack->partial, with.data || with.cores ? 0600 : 0644);
   if (output < 0)
     return error_set_errno(error, ERR_IO, "cannot create %s; choose another path with --output",
                            pack->partial);
@@ -179,9 +181,9 @@ static int write_pack(const struct pack *pack, struct error *error) {
   if (!mkdtemp(directory))
     return error_set_errno(error, ERR_IO, "cannot create a directory in %s", parent);
   struct bytes page = {0}, names = {0};
-  pack_readme(pack->run, pack->settings->with_data, &page);
+  pack_readme(pack->run, pack->settings->with.data, &page);
   char *readme = path_join(directory, "README"), *list = path_join(directory, LIST_FILE);
-  int status = pack_list(pack->run, pack->settings->with_data, &names, error);
+  int status = pack_list(pack->run, pack->settings->with, &names, error);
   if (status == 0)
     status = file_replace(readme, page.data, page.size, error);
   if (status == 0)
@@ -248,8 +250,10 @@ int pack_command(int argc, char **argv) {
        "write to FILE, a .tar.gz or .tar.zst; - writes a .tar.gz to standard output (default "
        "./TEST-TIME.tar.gz)",
        0, 0},
-      {"with-data", FLAG_BOOL, &settings.with_data, NULL,
+      {"with-data", FLAG_BOOL, &settings.with.data, NULL,
        "include the masters' data directories, if they were kept", 0, 0},
+      {"with-cores", FLAG_BOOL, &settings.with.cores, NULL,
+       "include core dumps and Java heap dumps, which hold the environment and its secrets", 0, 0},
       {"force", FLAG_BOOL, &settings.force, NULL, "overwrite an existing file", 0, 0},
       RUNS_FLAG(&settings.store),
       {"json", FLAG_BOOL, &settings.json, NULL, "print the path of the archive as a JSON object", 0, 0},

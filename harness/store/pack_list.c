@@ -15,7 +15,7 @@
 
 struct walk {
   const char *run;
-  bool with_data;
+  struct pack_extras with;
   struct bytes *names;
   struct error *error;
 };
@@ -53,7 +53,7 @@ static int add_entry(const struct walk *walk, const struct directory *parent, co
   const enum privacy privacy =
       parent->is_data ? PRIVACY_NODE_DATA : privacy_of_entry(parent->fd, parent->path, name, &info);
   const bool is_data = privacy == PRIVACY_NODE_DATA;
-  if (privacy == PRIVACY_PRIVATE || (is_data && !walk->with_data) || is_superseded(path))
+  if (privacy == PRIVACY_PRIVATE || (is_data && !walk->with.data) || is_superseded(path))
     return 0;
   if (S_ISLNK(info.st_mode))
     add_name(walk, path);
@@ -63,7 +63,11 @@ static int add_entry(const struct walk *walk, const struct directory *parent, co
   if (fd < 0)
     return cannot_read(walk, path);
   int status = 0;
-  if (S_ISREG(info.st_mode) && !is_data && privacy_file_has_key(fd))
+  const bool is_dump = S_ISREG(info.st_mode) && privacy_file_is_dump(fd);
+  if (is_dump && !walk->with.cores)
+    fprintf(stderr, "assay pack: %s is a memory dump and is left out (--with-cores includes it)\n",
+            shown(path + 2));
+  else if (S_ISREG(info.st_mode) && !is_data && !is_dump && privacy_file_has_key(fd))
     fprintf(stderr, "assay pack: %s contains a private key and is left out\n", shown(path + 2));
   else
     add_name(walk, path);
@@ -92,8 +96,8 @@ static int add_entries(const struct walk *walk, const struct directory *director
   return status;
 }
 
-int pack_list(const char *run, bool with_data, struct bytes *names, struct error *error) {
-  const struct walk walk = {.run = run, .with_data = with_data, .names = names, .error = error};
+int pack_list(const char *run, struct pack_extras with, struct bytes *names, struct error *error) {
+  const struct walk walk = {.run = run, .with = with, .names = names, .error = error};
   const int fd = open(run, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (fd < 0)
     return error_set_errno(error, ERR_IO, "cannot pack %s", run);

@@ -4,9 +4,14 @@
 
 #include "base/base.h"
 
+/* What a pack includes only on request. */
+struct pack_extras {
+  bool data;  /* The data directories of the nodes, with their keys and links */
+  bool cores; /* Memory dumps (privacy_file_is_dump()) */
+};
+
 /* Appends the sorted names, such as "./logs/nemesis.log", each terminated by NUL. Follows no symbolic link
- * and omits private files (private.h). `with_data` adds the data directories of the nodes with all their
- * files and links. Returns ERR_IO if a selected file cannot be read. */
-int pack_list(const char *run, bool with_data, struct bytes *names, struct error *error);
+ * and omits private files (private.h). Returns ERR_IO if a selected file cannot be read. */
+int pack_list(const char *run, struct pack_extras with, struct bytes *names, struct error *error);
 
 #endif

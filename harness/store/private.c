@@ -1,9 +1,11 @@
 #include "harness/store/private.h"
 
+#include <elf.h>
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "histories/packed/packed_file.h"
 
@@ -40,18 +42,43 @@ enum privacy privacy_of_entry(int directory_fd, const char *directory_path, cons
   return in_node && strcmp(name, "data") == 0 ? PRIVACY_NODE_DATA : PRIVACY_PUBLIC;
 }
 
-bool privacy_file_has_key(int fd) {
-  static const char label[] = "PRIVATE KEY-----";
-  char path[40], *head = xmalloc(KEY_SEARCH_BYTES);
+/* Reads the start of the decompressed file, and returns the number of bytes read. */
+static size_t read_head(int fd, void *head, size_t capacity) {
+  char path[40];
   struct packed_file *file = NULL;
   size_t size = 0, got = 1;
   snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
   const bool opened = packed_file_open(path, &file, NULL) == 0;
-  while (opened && got > 0 && size < KEY_SEARCH_BYTES &&
-         packed_file_read(file, head + size, KEY_SEARCH_BYTES - size, &got, NULL) == 0)
+  while (opened && got > 0 && size < capacity &&
+         packed_file_read(file, (char *)head + size, capacity - size, &got, NULL) == 0)
     size += got;
   packed_file_close(file);
-  const bool found = memmem(head, size, label, sizeof label - 1) != NULL;
+  assert(size <= capacity);
+  return size;
+}
+
+bool privacy_file_has_key(int fd) {
+  static const char label[] = "PRIVATE KEY-----";
+  char *head = xmalloc(KEY_SEARCH_BYTES);
+  const bool found = memmem(head, read_head(fd, head, KEY_SEARCH_BYTES), label, sizeof label - 1) != NULL;
   free(head);
   return found;
+}
+
+/* The fields read here have the same offsets in 32-bit files. */
+static bool is_core_header(const Elf64_Ehdr *header) {
+  return memcmp(header->e_ident, ELFMAG, SELFMAG) == 0 && header->e_type == ET_CORE;
+}
+
+bool file_is_core(int fd) {
+  Elf64_Ehdr header = {0};
+  return pread(fd, &header, sizeof header, 0) > 0 && is_core_header(&header);
+}
+
+bool privacy_file_is_dump(int fd) {
+  static const char heap_dump[] = "JAVA PROFILE ";
+  Elf64_Ehdr header = {0};
+  read_head(fd, &header, sizeof header);
+  return file_is_core(fd) || is_core_header(&header) ||
+         memcmp(header.e_ident, heap_dump, sizeof heap_dump - 1) == 0;
 }

@@ -20,4 +20,11 @@ enum privacy privacy_of_entry(int directory_fd, const char *directory_path, cons
  */
 bool privacy_file_has_key(int fd);
 
+/* Returns true if the open regular file is an ELF core dump. */
+bool file_is_core(int fd);
+
+/* Returns true if the open regular file, after decompression, is a core dump or a Java heap dump. Both hold
+ * the environment of their process, which in CI includes the job's secrets. */
+bool privacy_file_is_dump(int fd);
+
 #endif

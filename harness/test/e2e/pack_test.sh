@@ -39,6 +39,21 @@ if have zstd; then
   tar --zstd -tf x.tar.zst | grep -x "$name/README" >/dev/null || fail "the .tar.zst holds $(tar --zstd -tf x.tar.zst)"
 fi
 
+# Memory dumps are recognised by their content, in any place, and are packed only on request. A program is not a dump.
+dumps=(nodes/n1/core nodes/n2/server.1234 nodes/n1/data/core.7)
+for dump in "${dumps[@]}"; do printf '\177ELF\2\1\1\0\0\0\0\0\0\0\0\0\4\0>\0TOKEN=hunter2\n' >"$run/$dump"; done
+printf 'JAVA PROFILE 1.0.2\0TOKEN=hunter2\n' >"$run/logs/java_pid7.hprof"
+zstd -q "$run/nodes/n1/core"
+cp /bin/true "$run/nodes/n2/core"
+count_secrets() { tar -xOzf "$1" | grep -ac hunter2; }
+expect 0 'nodes/n1/core.zst is a memory dump.*--with-cores' "$assay" pack "$run" --with-data --output plain.tar.gz
+[ "$(count_secrets plain.tar.gz)" = 0 ] || fail "a dump was packed without --with-cores: $(tar -tzf plain.tar.gz)"
+tar -tzf plain.tar.gz "$name/nodes/n2/core" >/dev/null || fail "a program named core was left out"
+rm "$run/nodes/n1/core.zst"
+expect 0 '' "$assay" pack "$run" --with-cores --output cores.tar.gz
+[ "$(count_secrets cores.tar.gz)" = 3 ] || fail "--with-cores packed $(tar -tzf cores.tar.gz)"
+[ "$(stat -c %a cores.tar.gz)" = 600 ] || fail "other users can read an archive with core dumps"
+
 # Write the archive to a pipe, including one whose reader exits early.
 mkdir "$run/logs/deep" "$run/logs/deep/er" && echo secret >"$run/logs/deep/er/client.key"
 head -c 1M /dev/urandom >"$run/traffic.pcap" # The file is larger than a pipe buffer.
