@@ -245,9 +245,9 @@ static int check_file(const struct check_settings *settings, const char *path,
   return exit_code;
 }
 
-/* Returns the more severe of two exit codes: 0 (valid) < 2 (unknown) < 1 (invalid) < 3 (failed). */
+/* Returns the more severe of two exit codes: 0 (valid) < 2 (unknown) < 3 (failed) < 1 (invalid). */
 static int worse(int one, int other) {
-  static const int weight[] = {[EXIT_VALID] = 0, [EXIT_UNKNOWN] = 1, [EXIT_INVALID] = 2, [EXIT_HARNESS] = 3};
+  static const int weight[] = {[EXIT_VALID] = 0, [EXIT_UNKNOWN] = 1, [EXIT_HARNESS] = 2, [EXIT_INVALID] = 3};
   return weight[other] > weight[one] ? other : one;
 }
 
@@ -341,10 +341,10 @@ int check_command(int argc, char **argv) {
   history_flags_declare(&settings.history, check_model_names, flags + OWN_FLAGS);
   const struct flag_set set = {
       .program = "assay check",
-      .summary =
-          "Decides whether recorded histories are linearizable. Exit codes: 0 valid, 1 invalid,\n"
-          "2 unknown (also if a run's history is truncated) or vacuous (no operation succeeded),\n"
-          "3 a history is unreadable or ambiguous, 64 wrong usage. With several files, the worst applies.",
+      .summary = "Decides whether recorded histories are linearizable. Exit codes: 0 valid, 1 invalid,\n"
+                 "2 unknown (also if a run's history is truncated) or vacuous (no operation succeeded),\n"
+                 "3 a history is unreadable or ambiguous, 64 wrong usage. With several files, the first of\n"
+                 "1, 3, 2 and 0 applies.",
       .positional = "FILE|RUN…",
       .flags = flags,
       .count = ARRAY_SIZE(flags),

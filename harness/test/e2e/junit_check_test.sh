@@ -20,9 +20,12 @@ expect 2 'vacuous' "${check[@]}" vacuous.jsonl
 expect_cases 1 1 0 0
 expect_xpath //failure/@type '^vacuous$'
 
-# Each history is one case. --json is not affected.
+"${check[@]}" valid.jsonl broken.jsonl >out 2>err
+[ $? -eq 3 ] || fail "a valid and a broken history: $(cat err)"
+
+# Each history is one case, and the violation outranks the errors. --json is not affected.
 "${check[@]}" --json valid.jsonl invalid.jsonl broken.jsonl missing.jsonl >out 2>err
-[ $? -eq 3 ] || fail "four histories: $(cat err)"
+[ $? -eq 1 ] || fail "four histories: $(cat err)"
 [ "$(jq -sc 'map(.verdict)' out)" = '["valid","invalid",null,null]' ] || fail "--json printed $(cat out)"
 expect_cases 4 1 2 0
 expect_xpath '//testcase[@name="invalid.jsonl"]/failure[@type="invalid"]/@message' '^invalid: [a-z ]+; 2 operations.*: read .*returned'
