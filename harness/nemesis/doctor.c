@@ -333,7 +333,10 @@ static void print_report(const json_t *report) {
          "programs bypass the clock shim.\n");
   const char *flags = document_string(report, "container_flags", NULL);
   if (flags)
-    printf("\nThis is a container. Start it with these flags:\n  docker run %s ...\n", flags);
+    printf(
+        "\nThis is a container. Start it with these flags:\n  docker run %s ...\n"
+        "If it already has them, apply the fixes above on the host: sysctl settings and modules belong to its kernel.\n",
+        flags);
 }
 
 /* ---- The command ---- */

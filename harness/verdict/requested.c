@@ -173,6 +173,21 @@ json_t *requested_missing(const struct settings *settings, const struct timeline
   return search.found;
 }
 
+json_t *requested_unavailable(const struct settings *settings, const struct timeline *timeline) {
+  json_t *missing = requested_missing(settings, timeline), *unavailable = json_object(), *value;
+  const char *word, *fallback = settings->cluster.provider_reason;
+  json_object_foreach(missing, word, value) {
+    const char *reason = unavailable_reason(timeline, word);
+    /* The advice to choose another provider is useless if that provider could not be set up. */
+    if (reason && fallback[0] != '\0' && strstr(reason, "provider"))
+      reason = fallback;
+    if (reason)
+      json_object_set_new(unavailable, word, document_text(reason));
+  }
+  json_decref(missing);
+  return unavailable;
+}
+
 /* Returns the reason as the nemesis reported it. The timeline's own copy may be truncated. */
 static const char *full_reason(const struct timeline_fault *fault) {
   return document_string(fault->event, "reason", fault->reason);

@@ -28,6 +28,9 @@ void requested_describe(const struct timeline *timeline, char *out, size_t size)
  * json_decref() it. */
 json_t *requested_missing(const struct settings *settings, const struct timeline *timeline);
 
+/* Returns those of requested_missing() that this machine, provider or system cannot inject at all. */
+json_t *requested_unavailable(const struct settings *settings, const struct timeline *timeline);
+
 /* Returns the required faults that were skipped or only partly injected, as [{"fault": "kill-all", "entry":
  * 2, "reason": …}]. "entry" is the number of the schedule entry, and is omitted for a fault named on the
  * command line. The caller must json_decref() the array. */

@@ -156,6 +156,7 @@ static void add_timeline(json_t *result, const struct run_evidence *evidence) {
   const struct timeline *timeline = evidence->timeline;
   json_object_set_new(result, "faults", faults_json(timeline));
   json_object_set_new(result, "faults_missing", requested_missing(evidence->settings, timeline));
+  json_object_set_new(result, "faults_unavailable", requested_unavailable(evidence->settings, timeline));
   json_object_set_new(result, "faults_owed", requested_unmet(evidence->settings, timeline));
   document_set(result, "elections", timeline->elections);
   document_set(result, "longest_without_primary_ms", timeline->longest_without_primary_ns / NS_PER_MS);

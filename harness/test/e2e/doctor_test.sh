@@ -135,6 +135,7 @@ expect 2 'limit on namespaces' at_namespace_limit "$assay" doctor partition
 if python3 "$scratch/deny.py" userns true 2>/dev/null; then
   both_refuse under_seccomp disk 'seccomp'
   both_refuse under_apparmor link 'sysctl -w kernel.apparmor_restrict_unprivileged_userns=0'
+  expect 0 'apply the fixes above on the host' under_apparmor env container=docker "$assay" doctor
   both_refuse without_nftables partition 'modprobe nf_tables'
   injects_available without_nftables
 else
