@@ -13,9 +13,10 @@ import sys
 from typing import Any
 
 import services
+from names import node_id
 
-NAME = os.environ["NAME"]
-PEERS = dict(peer.split("=") for peer in os.environ["PEERS"].split())
+NAME = node_id(os.environ["NAME"])
+PEERS = {node_id(name): address for name, address in (peer.split("=") for peer in os.environ["PEERS"].split())}
 SERVICE_NODE = next(iter(PEERS))
 MESSAGE_BYTES_MAX = 1 << 30
 UNREACHABLE_SECONDS = 1.0

@@ -8,7 +8,9 @@ import os
 import sys
 from typing import Any
 
-NODE = os.environ["NAME"]
+from names import node_id
+
+NODE = node_id(os.environ["NAME"])
 KEY_DOES_NOT_EXIST, PRECONDITION_FAILED = 20, 22
 DEFINITE_ERRORS = (1, 10, 11, 12, 14, 20, 21, 22, 30)
 TIMEOUT = 0.8 * float(os.environ.get("TIMEOUT", "5"))  # leaves time to report a time-out to Assay

@@ -28,6 +28,7 @@ for line in sys.stdin:
     node, body = message["dest"], message["body"]
     if body["type"] == "init":
         nodes = body["node_ids"]
+        assert nodes == ["n0", "n1", "n2"], nodes
         call(node, "lin-tso", {"type": "ts"}, message)
     elif "in_reply_to" in body:
         request = waiting.pop(body["in_reply_to"])
