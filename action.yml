@@ -29,23 +29,26 @@ inputs:
   artifact-name:
     description: The name of the artifact that is uploaded after a failure. The default is unique.
     default: ""
+  with-cores:
+    description: Whether the artifact includes core dumps, `true` or `false`. They hold the job's environment, with its secrets.
+    default: "false"
 
 outputs:
   verdict:
     description: "`valid`, `invalid`, `inconclusive` or `error`."
-    value: ${{ steps.test.outputs.verdict }}
+    value: ${{ steps.finish.outputs.verdict }}
   exit-code:
-    description: The exit code of `assay run` or `assay check`.
-    value: ${{ steps.test.outputs.exit-code }}
+    description: 0 for `valid`, 1 for `invalid`, 2 for `inconclusive`, and 3 or 64 for `error`.
+    value: ${{ steps.finish.outputs.exit-code }}
   failed-seeds:
     description: The seeds whose run was not valid, separated by spaces.
-    value: ${{ steps.test.outputs.failed-seeds }}
+    value: ${{ steps.finish.outputs.failed-seeds }}
   junit:
     description: The path of the JUnit report.
-    value: ${{ steps.test.outputs.junit }}
+    value: ${{ steps.finish.outputs.junit }}
   results:
     description: The directory with the JUnit report, the summary, the log, and the failed runs or histories.
-    value: ${{ steps.test.outputs.results }}
+    value: ${{ steps.finish.outputs.results }}
 
 runs:
   using: composite
@@ -63,6 +66,7 @@ runs:
         INPUT_PACKAGES: ${{ inputs.packages }}
         INPUT_MASTER: ${{ inputs.master }}
         INPUT_PREPARE_RUNNER: ${{ inputs.prepare-runner }}
+        INPUT_WITH_CORES: ${{ inputs.with-cores }}
 
     - id: restore
       name: Restore the build
@@ -71,7 +75,8 @@ runs:
         path: ${{ steps.setup.outputs.prefix }}
         key: ${{ steps.setup.outputs.cache-key }}
 
-    - name: Build Assay
+    - id: build
+      name: Build Assay
       shell: bash
       run: exec "$GITHUB_ACTION_PATH/ci/action" build
       env:
@@ -97,9 +102,19 @@ runs:
         INPUT_HISTORIES: ${{ inputs.histories }}
         INPUT_ARGUMENTS: ${{ inputs.arguments }}
         INPUT_PREPARE_RUNNER: ${{ inputs.prepare-runner }}
+        INPUT_WITH_CORES: ${{ inputs.with-cores }}
+
+    # The last two steps also run in a job that is cancelled or times out.
+    - id: finish
+      name: Complete the report
+      if: always()
+      shell: bash
+      run: exec "$GITHUB_ACTION_PATH/ci/action" finish
+      env:
+        ASSAY_WORK: ${{ steps.test.outputs.work || steps.build.outputs.work || steps.setup.outputs.work }}
 
     - name: Upload the failures
-      if: always() && steps.test.outcome == 'failure'
+      if: always() && steps.test.outputs.results != '' && steps.finish.outputs.verdict != 'valid'
       uses: actions/upload-artifact@v4
       with:
         name: ${{ inputs.artifact-name || steps.test.outputs.artifact-name }}

@@ -2,6 +2,7 @@
 set(tests ${CMAKE_CURRENT_SOURCE_DIR}/lib/test)
 set(bin ${CMAKE_BINARY_DIR}/bin)
 assay_script_test(ci-nightly COMMAND ${tests}/nightly_test.sh LABELS ci)
+assay_script_test(ci-nightly-endings COMMAND ${tests}/nightly_endings_test.py LABELS ci)
 assay_script_test(ci-scripts COMMAND ${tests}/scripts_test.sh LABELS ci)
 assay_script_test(ci-tiers COMMAND ${tests}/tiers_test.sh LABELS ci)
 assay_script_test(ci-structure COMMAND ${tests}/structure_test.sh LABELS ci)

@@ -71,8 +71,10 @@ jobs:
         run: ci/setup gallery java
       - if: steps.task.outputs.kind == 'tests'
         run: ci/setup java
-      - run: ci/nightly --task "$TASK" --output night
-      - uses: actions/upload-artifact@v4
+      # With `exec`, the script gets the signal when the job is cancelled or times out.
+      - run: exec ci/nightly --task "$TASK" --output night
+      - if: always()
+        uses: actions/upload-artifact@v4
         with:
           name: night-${{ matrix.task }}-${{ github.run_attempt }}
           path: |
@@ -83,16 +85,16 @@ jobs:
 
   gather:
     needs: [plan, task]
-    if: ${{ !cancelled() && needs.plan.result == 'success' }}
+    if: always() && needs.plan.result == 'success'
     runs-on: ubuntu-24.04
     container:
       image: debian:12
     timeout-minutes: 30
     steps:
-      - name: Install Git
+      - name: Install Git and Python
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends git ca-certificates
+          apt-get install -y --no-install-recommends git ca-certificates python3
           git config --system safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
         with:
@@ -103,10 +105,11 @@ jobs:
           merge-multiple: true
           path: night
       - run: ci/setup master test
-      - run: ci/nightly --gather --output night
-      - if: ${{ !cancelled() }}
+      - if: always()
+        run: exec ci/nightly --gather --output night
+      - if: always()
         run: cat night/summary.md >>"$GITHUB_STEP_SUMMARY"
-      - if: ${{ !cancelled() }}
+      - if: always()
         uses: actions/upload-artifact@v4
         with:
           name: summary-${{ github.run_attempt }}

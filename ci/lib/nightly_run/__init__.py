@@ -7,6 +7,6 @@ job's name. The records are collected in results.jsonl, from which the reports a
     jobs, plan                the available jobs, and their selection for a time budget
     runner, records, parts    running a job, interpreting its output, and merging the parts of a split job
     tasks, slurm, slurm_cli   spreading the jobs over several machines
-    report, escape            summary.md, junit.xml, night.json and the exit code
+    ending, report, escape    summary.md, junit.xml, night.json and the exit code
     script, files, checkout, quoting    helpers
 """

@@ -5,9 +5,8 @@ Environment variables override the paths. Programs in an overridden directory ar
 
 import os
 import subprocess
-import sys
 
-from .script import shell_status
+from .script import Failure, shell_status
 
 BIN = os.environ.get("ASSAY_BIN") or "build/release/bin"
 BUGS_BIN = os.environ.get("ASSAY_BUGS_BIN") or "build/bugs/bin"  # the build with the planted bugs
@@ -18,10 +17,15 @@ DIRTY_SUFFIX = " with changes"
 
 
 def build(preset: str) -> None:
-    """Builds the programs of a preset. If the build fails, the script exits with the build's exit code."""
-    status = shell_status(subprocess.run(["ci/build", preset, "programs"], stdin=subprocess.DEVNULL).returncode)
+    """Builds the programs of a preset. timeout(1) sets no limit here: it passes SIGTERM on to the compilers."""
+    command = ["ci/build", preset, "programs"]
+    with subprocess.Popen(["setpriv", "--pdeathsig", "TERM", "timeout", "0", *command], stdin=subprocess.DEVNULL) as child:
+        try:
+            status = shell_status(child.wait())
+        finally:
+            child.terminate()
     if status != 0:
-        sys.exit(status)
+        raise Failure(f"{' '.join(command)} failed with exit code {status}: see its output")
 
 
 def build_programs(with_bugs: bool) -> None:

@@ -2,16 +2,17 @@
 
 import contextlib
 import os
+from collections.abc import Callable
 from datetime import datetime, timezone
 from pathlib import Path
 
 from . import checkout, tasks
+from .ending import run_and_report, run_here
 from .files import Record, lock_until_exit, mark_running
 from .jobs import Job, has_kind
 from .options import Options, parse_options
-from .parts import merge_parts
 from .plan import selected_jobs
-from .report import Overview, write_reports
+from .report import Overview
 from .runner import Runner
 from .script import ROOT, Failure, UsageError, log, now, write_line
 from .slurm import Submitter
@@ -37,56 +38,60 @@ def lock_directory(directory: Path) -> None:
     mark_running(directory)
 
 
-def run_here(directory: Path, jobs: list[Job], seed: int, options: Options) -> int:
-    began = now()
-    runner = Runner(directory, options.processors)
-    checkout.build_programs(has_kind(jobs, "canary"))
+def run_jobs(directory: Path, jobs: list[Job], seed: int, options: Options) -> int:
     log(f"{len(jobs)} jobs, seed {seed}, {options.minutes} minutes, output in {directory}")
     unbudgeted_kinds = ("tests", "seeds", "mutants") if options.mutants else ("tests", "seeds")
-    runner.run(jobs, options.minutes * 60 + 60, unbudgeted_kinds)
-    records = merge_parts(directory, runner.records)
-    overview = Overview(title(seed), str(seed), began, interrupted=runner.interrupted, not_begun=runner.not_started)
-    return write_reports(directory, overview, records)
+    overview = Overview(title(seed), str(seed), now())
+    return run_here(Runner(directory, options.processors), overview, jobs, options.minutes * 60 + 60, unbudgeted_kinds)
 
 
-def report_tasks(plan: Plan, records: list[Record], interrupted: bool = False, error: str | None = None) -> int:
-    hosts = len({record["host"] for record in records if "host" in record})
-    merged = merge_parts(plan.directory, records)
-    overview = Overview(
-        title(plan.seed),
-        str(plan.seed),
-        plan.began,
-        commit=plan.commit,
-        machine="1 machine" if hosts == 1 else f"{hosts} machines",
-        interrupted=interrupted,
-        not_begun=len(plan.jobs) - len(records),
-        trouble=error,
-    )
-    return write_reports(plan.directory, overview, merged)
+def report_tasks(plan: Plan, work: Callable[[Overview], None], must_have_result: Callable[[int], bool]) -> int:
+    overview = Overview(title(plan.seed), str(plan.seed), plan.began, commit=plan.commit)
+
+    def collect() -> list[Record]:
+        records = tasks.gather(plan, must_have_result)
+        hosts = len({record["host"] for record in records if "host" in record})
+        overview.machine = "1 machine" if hosts == 1 else f"{hosts} machines"
+        overview.not_begun = len(plan.jobs) - len(records)
+        return records
+
+    return run_and_report(plan.directory, overview, lambda: work(overview), collect)
 
 
 def gather(plan: Plan) -> int:
+    def prepare(_overview: Overview) -> None:
+        if has_kind(plan.jobs, "seeds"):  # Merging their parts needs `assay`.
+            tasks.require_planned_commit(plan)
+            checkout.build_programs(with_bugs=False)
+
     lock_directory(plan.directory)
-    if has_kind(plan.jobs, "seeds"):  # Merging their parts needs `assay`.
-        tasks.require_planned_commit(plan)
-        checkout.build_programs(with_bugs=False)
-    return report_tasks(plan, tasks.gather(plan, lambda task: True))
+    return report_tasks(plan, prepare, lambda task: True)
+
+
+def report_damaged_plan(directory: Path, error: Exception) -> int:
+    lock_directory(directory)
+    log(str(error), 2)
+    overview = Overview("Assay, nightly", "unknown", now(), trouble=str(error))
+    return run_and_report(directory, overview, lambda: None, lambda: tasks.gather_without_plan(directory))
 
 
 def run_on_slurm(directory: Path, jobs: list[Job], seed: int, options: Options) -> int:
     lock_directory(directory)
-    plan = tasks.read_plan(directory)  # Another process may have written the plan before this one got the lock.
-    if plan:
-        tasks.require_planned_commit(plan)
-    checkout.build_programs(has_kind(jobs, "canary"))
-    plan = plan or tasks.write_plan(directory, jobs, seed)
-    log(f"{len(plan.jobs)} tasks, seed {plan.seed}, output in {directory}")
+    # Another process may have written the plan before this one got the lock.
+    plan = tasks.read_plan(directory) or tasks.write_plan(directory, jobs, seed)
     submitter = Submitter(plan, options)
-    submitter.run()
-    records = tasks.gather(plan, lambda task: not submitter.stopped_early() or submitter.out_of_tries(task))
-    if submitter.error:
-        log(submitter.error, 2)
-    return report_tasks(plan, records, submitter.stopped_early(), submitter.error)
+
+    def submit(overview: Overview) -> None:
+        require_slurm()
+        tasks.require_planned_commit(plan)
+        checkout.build_programs(has_kind(plan.jobs, "canary"))
+        log(f"{len(plan.jobs)} tasks, seed {plan.seed}, output in {directory}")
+        submitter.run()
+        overview.interrupted = submitter.stopped_early()
+        if submitter.error:
+            raise Failure(submitter.error)
+
+    return report_tasks(plan, submit, lambda task: task not in submitter.unfinished or submitter.out_of_tries(task))
 
 
 def check_resumable(plan: Plan, options: Options) -> None:
@@ -101,7 +106,12 @@ def check_resumable(plan: Plan, options: Options) -> None:
 
 def main(arguments: list[str], caller: str) -> int:
     options = parse_options(arguments, caller)
-    plan = tasks.read_plan(options.output) if options.output else None
+    try:
+        plan = tasks.read_plan(options.output) if options.output else None
+    except (Failure, OSError) as error:
+        if options.output and options.mode in ("--gather", "--slurm"):
+            return report_damaged_plan(options.output, error)
+        raise
     if plan:
         check_resumable(plan, options)
         directory, jobs, seed = plan.directory, plan.jobs, plan.seed
@@ -118,8 +128,6 @@ def main(arguments: list[str], caller: str) -> int:
     if options.mode == "--list":
         write_line("\n".join(map(str, jobs)))
         return 0
-    if options.mode == "--slurm":
-        require_slurm()
     create_directory(directory)
     if options.mode == "--slurm":
         return run_on_slurm(directory, jobs, seed, options)
@@ -129,5 +137,5 @@ def main(arguments: list[str], caller: str) -> int:
         write_line(f"[{','.join(str(task) for task in range(1, len(jobs) + 1))}]")
         return 0
     if not plan:
-        return run_here(directory, jobs, seed, options)
+        return run_jobs(directory, jobs, seed, options)
     return tasks.run_task(plan, options.task, options.processors) if options.mode == "--task" else gather(plan)

@@ -55,6 +55,24 @@ def read_records(path: Path) -> list[Record]:
     return [json.loads(line) for line in split_lines(read_text(path)) if line.strip()]
 
 
+def scan_records(path: Path) -> list[Record]:
+    """Returns the JSON objects among the lines of a file. A program that was killed may have left half a line."""
+    return [record for record in map(parse_record, split_lines(read_text(path))) if record is not None]
+
+
+def read_document(path: Path) -> Record | None:
+    """Returns None unless the file is readable and holds a JSON object."""
+    try:
+        return parse_record(read_text(path))
+    except OSError:
+        return None
+
+
+def stored_runs(store: Path) -> set[Path]:
+    """Returns the directories of the runs that `assay run --store` has begun."""
+    return {file.parent.resolve() for file in store.glob("*/*/test.json")}
+
+
 def last_record(path: Path) -> Record | None:
     lines = split_lines(read_text(path))
     return parse_record(lines[-1]) if lines else None
@@ -69,12 +87,12 @@ def last_line(path: Path) -> str:
     return next((line[:500] for line in reversed(lines) if line.strip()), "")
 
 
-def lock_until_exit(descriptor: int) -> bool:
-    """Takes an exclusive lock. Returns False if another process holds it for more than a second.
+def lock_until_exit(descriptor: int, seconds: float = 1) -> bool:
+    """Takes an exclusive lock. Returns False if another process holds it for more than `seconds`.
 
     On a file system without locks the run continues unprotected, and the result is True.
     """
-    deadline = time.monotonic() + 1
+    deadline = time.monotonic() + seconds
     while True:
         try:
             fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)

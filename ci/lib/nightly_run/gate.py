@@ -4,8 +4,9 @@ import os
 import shutil
 from pathlib import Path
 
-from . import checkout, jobs
-from .report import Overview, write_reports
+from . import jobs
+from .ending import run_here
+from .report import Overview
 from .runner import Runner
 from .script import UsageError, now
 
@@ -28,10 +29,6 @@ def main(arguments: list[str], caller: str) -> int:
         else:
             shutil.rmtree(directory)
 
-    began = now()
     planned = [jobs.FAULT_TABLE, *jobs.canaries(SEED), *jobs.cluster_runs(SEED, 0, 9, 40), jobs.timed_seeds(1, 6000, 180)]
-    runner = Runner(directory)
-    checkout.build_programs(with_bugs=True)
-    runner.run(planned + jobs.TESTS, BUDGET_SECONDS, unbudgeted_kinds=("tests",))
-    overview = Overview(TITLE, str(SEED), began, interrupted=runner.interrupted, not_begun=runner.not_started, strict=True)
-    return write_reports(directory, overview, runner.records)
+    overview = Overview(TITLE, str(SEED), now(), strict=True)
+    return run_here(Runner(directory), overview, planned + jobs.TESTS, BUDGET_SECONDS, unbudgeted_kinds=("tests",))

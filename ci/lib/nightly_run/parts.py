@@ -12,7 +12,7 @@ from collections import Counter
 from pathlib import Path
 
 from . import checkout, jobs
-from .files import Record, replace_file, to_json
+from .files import Record
 from .records import Finished, log_files, read_result
 from .script import shell_status
 
@@ -64,12 +64,13 @@ def merged_record(directory: Path, name: str, parts: list[Record]) -> Record:
 
 
 def merge_parts(directory: Path, records: list[Record]) -> list[Record]:
-    """Returns the merged records and writes them to results.jsonl. A merged record takes the place of its first part."""
+    """Returns the merged records. A merged record takes the place of its first part."""
     for name in complete_jobs(records):
         parts = [record for record in records if record["cell"].startswith(f"{name}/")]
         position = records.index(parts[0])
+        merged = merged_record(directory, name, parts)
+        # A merge that fails must not hide what a part has found.
+        kept = [part for part in parts if part["verdict"] == "invalid" and merged["verdict"] != "invalid"]
         records = [record for record in records if not record["cell"].startswith(f"{name}/")]
-        records.insert(position, merged_record(directory, name, parts))
-    records = [{member: value for member, value in record.items() if member != "part"} for record in records]
-    replace_file(directory / "results.jsonl", map(to_json, records))
+        records[position:position] = [merged, *kept]
     return records

@@ -2,15 +2,17 @@
 
 import math
 import re
+from collections import defaultdict
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from .escape import as_text
-from .files import Record, last_line, last_record, parse_record, read_records, read_text, split_lines
+from .files import Record, last_line, last_record, read_records, read_text, scan_records
 
 PASSING_VERDICTS = ("valid", "found")
+SIMULATOR_KINDS = ("simulator", "guided", "seeds")
 EXPECTED_SURVIVAL_RATE = 0.05  # of mutants that are not equivalent
 
 
@@ -48,10 +50,17 @@ def interruption(result: Record) -> Record:
     return {"interrupted": result["interrupted"]} if result.get("interrupted") else {}
 
 
-def read_run(command: Finished) -> Record:
-    result = last_record(command.stdout)
-    if result is None:
-        return failed_exit(command, "no result, ")
+def run_warnings(result: Record) -> list[str]:
+    """Returns what weakens the verdict of `assay run`. Faults that are unavailable for the same reason share a line."""
+    faults = defaultdict(list)
+    for fault, reason in result.get("faults_unavailable", {}).items():
+        faults[reason].append(fault)
+    warnings = [f"No {' or '.join(names)} fault could be injected: {reason}" for reason, names in faults.items()]
+    return warnings + [result[member] for member in ("disk_warning", "teardown_error") if result.get(member)]
+
+
+def run_record(result: Record) -> Record:
+    warnings = run_warnings(result)
     return {
         "verdict": result.get("verdict") or "failed",
         "sentence": result.get("error") or result.get("sentence"),
@@ -59,7 +68,13 @@ def read_run(command: Finished) -> Record:
         "faults": sum(fault.get("installed") or 0 for fault in fault_counts(result)),
         **{member: result.get(member) for member in ("run", "live", "replicas")},
         **interruption(result),
+        **({"warnings": warnings} if warnings else {}),
     }
+
+
+def read_run(command: Finished) -> Record:
+    result = last_record(command.stdout)
+    return failed_exit(command, "no result, ") if result is None else run_record(result)
 
 
 def read_simulator(command: Finished) -> Record:
@@ -67,7 +82,7 @@ def read_simulator(command: Finished) -> Record:
     if totals is None:
         return failed_exit(command, "no result, ")
     record = {
-        "verdict": "failed" if command.status == 3 else totals["verdict"],
+        "verdict": "failed" if command.status == 3 and totals.get("verdict") != "invalid" else totals["verdict"],
         "operations": totals.get("operations"),
         "faults": sum(fault_counts(totals)),
         "totals": totals,
@@ -142,7 +157,7 @@ def read_defects(command: Finished) -> Record:
 
 def read_canary(command: Finished) -> Record:
     """A canary runs a master with a planted bug, so the job passes if the harness reports a violation."""
-    bugs = [bug for bug in map(parse_record, split_lines(read_text(command.stdout))) if bug is not None]
+    bugs = scan_records(command.stdout)
     if command.status == 0:
         return verdict("found", f"{len(bugs)} planted bugs were found")
     if command.status == 1:
@@ -201,6 +216,20 @@ READERS: dict[str, Callable[[Finished], Record]] = {
 
 def read_result(kind: str, command: Finished) -> Record:
     try:
-        return READERS[kind](command)
+        record = READERS[kind](command)
     except (ArithmeticError, AttributeError, KeyError, OSError, TypeError, ValueError):
         return verdict("failed", f"cannot parse the output in {command.stdout}")
+    if record["verdict"] == "valid" and command.status != 0:
+        return record | failed_exit(command, "valid, but then ")
+    return record
+
+
+def find_violation(kind: str, outputs: list[Record]) -> Record | None:
+    """Returns a record for the first violation among the objects that a job has printed or stored, however the job ended."""
+    found = next((output for output in outputs if output.get("verdict") == "invalid"), None)
+    if found and kind in ("run", "vm"):
+        return run_record(found)
+    if found and kind in SIMULATOR_KINDS:
+        command = {"command": found["command"]} if found.get("command") else {}
+        return verdict("invalid", as_text(found.get("text", "a seed failed"))) | command
+    return None  # The other jobs provoke violations on purpose.

@@ -4,19 +4,22 @@ import json
 import math
 import os
 from collections import Counter, defaultdict
-from collections.abc import Iterator
-from dataclasses import asdict, dataclass, field
+from collections.abc import Iterable, Iterator
+from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 
 from . import checkout
 from .escape import as_text, markdown, markdown_code, one_line, shell_word, xml_attribute, xml_text
-from .files import Record, write_lines
+from .files import Record, replace_file
 from .records import PASSING_VERDICTS
-from .script import log, now
+from .script import now
 
 HARMLESS_VERDICTS = (*PASSING_VERDICTS, "skipped")
 JUNIT_FAILURES = ("invalid", "missed", "vacuous", "unknown")
 SURVIVORS_LISTED = 50
+EXIT_CODES = {"invalid": 1, "vacuous": 2, "unknown": 2, "incomplete": 2} | dict.fromkeys(HARMLESS_VERDICTS, 0)  # otherwise 3
+UNFINISHED = "The run has not finished: it was killed, or it is still running."
+OUTCOMES = ("passed", "a violation was found", "inconclusive", "the harness failed")  # by exit code
 
 
 def this_machine() -> str:
@@ -40,17 +43,30 @@ class Overview:
     trouble: str | None = None  # the error that aborted the run
 
 
-def exit_code(overview: Overview, records: list[Record]) -> int:
+def worst_code(verdicts: Iterable[str]) -> int:
     """Returns the code of the worst outcome: 1 for a violation, then 3 for a harness failure, then 2 if inconclusive."""
+    return min((EXIT_CODES.get(verdict, 3) for verdict in verdicts), key=(1, 3, 2, 0).index, default=0)
+
+
+def shortfall(overview: Overview, records: list[Record]) -> list[Record]:
+    """Returns a record for the run as a whole, if it cannot pass even though no job has failed."""
     verdicts = {record["verdict"] for record in records}
-    if "invalid" in verdicts:
-        return 1
-    if verdicts & {"failed", "missed"} or overview.trouble:
-        return 3
-    nothing_ran = verdicts <= {"skipped"}
-    if verdicts & {"vacuous", "unknown"} or overview.interrupted or nothing_ran or (overview.strict and "skipped" in verdicts):
-        return 2
-    return 0
+    if overview.trouble:
+        sentence = overview.trouble
+    elif overview.interrupted:
+        sentence = "The run was interrupted."
+    elif verdicts <= {"skipped"}:
+        sentence = "No job could run."
+    elif overview.strict and "skipped" in verdicts:
+        sentence = "The gate does not pass with a skipped job."
+    else:
+        return []
+    verdict = "failed" if overview.trouble else "incomplete"
+    return [{"cell": "nightly/whole run", "verdict": verdict, "sentence": sentence, "command": sentence, "seconds": 0}]
+
+
+def exit_code(overview: Overview, records: list[Record]) -> int:
+    return worst_code(record["verdict"] for record in records + shortfall(overview, records))
 
 
 def headline(overview: Overview, records: list[Record]) -> str:
@@ -101,9 +117,13 @@ def section(title: str, lines: list[str]) -> list[str]:
 
 
 def summary(overview: Overview, records: list[Record]) -> Iterator[str]:
-    yield from (f"# {overview.title}", "", headline(overview, records), "")
-    if overview.trouble:
+    code = exit_code(overview, records)
+    outcome = UNFINISHED if overview.trouble == UNFINISHED else f"Exit code {code}: {OUTCOMES[code]}."
+    yield from (f"# {overview.title}", "", headline(overview, records), "", outcome, "")
+    if overview.trouble not in (None, UNFINISHED):
         yield from (f"The run was aborted: {markdown(one_line(overview.trouble))}", "")
+    for warning, count in Counter(warning for record in records for warning in record.get("warnings", [])).items():
+        yield from (f"> **Warning**, in {count} of the jobs: {markdown(one_line(warning))}", "")
     yield f"Commit {overview.commit} · seed {overview.seed} · {overview.began} to {overview.ended} · {overview.machine}"
     yield from ("", "| job | verdict | operations | faults | seconds | command |", "|---|---|--:|--:|--:|---|")
     yield from map(table_row, records)
@@ -121,7 +141,7 @@ def summary(overview: Overview, records: list[Record]) -> Iterator[str]:
 def junit_totals(records: list[Record]) -> str:
     counts = Counter(record["verdict"] for record in records)
     failures = sum(counts[verdict] for verdict in JUNIT_FAILURES)
-    errors, skipped = counts["failed"], counts["skipped"]
+    errors, skipped = len(records) - failures - sum(counts[verdict] for verdict in HARMLESS_VERDICTS), counts["skipped"]
     seconds = math.floor(sum(record["seconds"] for record in records))
     return f'tests="{len(records)}" failures="{failures}" errors="{errors}" skipped="{skipped}" time="{seconds}"'
 
@@ -132,8 +152,8 @@ def junit_outcome(record: Record) -> str:
     details = xml_text(record["command"] + paths)
     if verdict in JUNIT_FAILURES:
         return f'<failure type="{verdict}" message="{message}">{details}</failure>'
-    if verdict == "failed":
-        return f'<error type="failed" message="{message}">{details}</error>'
+    if verdict not in HARMLESS_VERDICTS:
+        return f'<error type="{xml_attribute(verdict)}" message="{message}">{details}</error>'
     if verdict == "skipped":
         return f'<skipped message="{message}"/>'
     return f"<system-out>{details}</system-out>"
@@ -141,6 +161,7 @@ def junit_outcome(record: Record) -> str:
 
 def junit(overview: Overview, records: list[Record]) -> Iterator[str]:
     """Yields the lines of a JUnit report with one test suite per kind of job."""
+    records = records + shortfall(overview, records)
     suites = defaultdict(list)
     for record in records:
         suites[record["cell"].split("/")[0]].append(record)
@@ -151,17 +172,25 @@ def junit(overview: Overview, records: list[Record]) -> Iterator[str]:
         for record in cases:
             name = xml_attribute(record["cell"].partition("/")[2])
             seconds = as_text(math.floor(record["seconds"] * 1000) / 1000)
-            yield f'<testcase classname="assay.{kind}" name="{name}" time="{seconds}">{junit_outcome(record)}</testcase>'
+            warnings = xml_text("\n".join(record.get("warnings", [])))
+            body = junit_outcome(record) + (f"<system-err>{warnings}</system-err>" if warnings else "")
+            yield f'<testcase classname="assay.{kind}" name="{name}" time="{seconds}">{body}</testcase>'
         yield "</testsuite>"
     yield "</testsuites>"
 
 
-def write_reports(directory: Path, overview: Overview, records: list[Record]) -> int:
-    """Writes all three files and returns the exit code."""
+def write_results(directory: Path, overview: Overview, records: list[Record]) -> None:
+    replace_file(directory / "summary.md", summary(overview, records))
+    replace_file(directory / "junit.xml", junit(overview, records))
+
+
+def write_unfinished(directory: Path, overview: Overview, records: list[Record]) -> None:
+    """Writes reports that are true if the script is killed. Only a finished run has night.json."""
+    (directory / "night.json").unlink(missing_ok=True)
+    write_results(directory, replace(overview, ended=now(), trouble=UNFINISHED), records)
+
+
+def write_reports(directory: Path, overview: Overview, records: list[Record]) -> None:
     members = {name: value for name, value in asdict(overview).items() if value is not None}
-    write_lines(directory / "night.json", [json.dumps(members, ensure_ascii=False, indent=2)])
-    write_lines(directory / "summary.md", summary(overview, records))
-    write_lines(directory / "junit.xml", junit(overview, records))
-    code = exit_code(overview, records)
-    log(f"{directory}/summary.md, {directory}/junit.xml: exit code {code}")
-    return code
+    replace_file(directory / "night.json", [json.dumps(members, ensure_ascii=False, indent=2)])
+    write_results(directory, overview, records)

@@ -11,20 +11,19 @@ import shutil
 import signal
 import subprocess
 import time
-from collections.abc import Container
+from collections.abc import Callable, Container
 from pathlib import Path
 
 from . import checkout, quoting
-from .escape import as_text
-from .files import Record, mark_running, read_text, to_json, write_lines
+from .escape import as_text, one_line
+from .files import Record, mark_running, read_document, read_text, scan_records, stored_runs, to_json, write_lines
 from .jobs import Job
-from .records import PASSING_VERDICTS, Finished, log_files, read_result, verdict
-from .script import log, on_signals, shell_status, write_line
+from .records import PASSING_VERDICTS, SIMULATOR_KINDS, Finished, find_violation, log_files, read_result, verdict
+from .script import STOP_SIGNALS, log, on_signals, shell_status, write_line
 
 PACKS_MAX = 20
 SHUTDOWN_SECONDS = 120  # between SIGTERM and SIGKILL
 SCRIPT_KINDS = ("gallery", "tests", "table", "long", "vm", "mutants", "defects")
-STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 TIMED_OUT = 124  # the exit code of timeout(1)
 
 
@@ -43,7 +42,6 @@ class Runner:
         self.store = directory / "store"
         self.processors = processors
         self.records: list[Record] = []
-        self.not_started = 0
         self.interrupted = False
         self.child: subprocess.Popen[bytes] | None = None
         for name in ("logs", "packs", "store"):
@@ -51,7 +49,13 @@ class Runner:
         mark_running(directory)
         write_lines(directory / "results.jsonl", [])
 
-    def run(self, jobs: list[Job], budget_seconds: float = math.inf, unbudgeted_kinds: Container[str] = ()) -> None:
+    def run(
+        self,
+        jobs: list[Job],
+        budget_seconds: float = math.inf,
+        unbudgeted_kinds: Container[str] = (),
+        after_job: Callable[[], None] = lambda: None,
+    ) -> None:
         """Runs each job that is expected to finish within the budget or whose kind is exempt from it."""
         on_signals(self.interrupt, *STOP_SIGNALS)
         started = time.monotonic()
@@ -59,10 +63,9 @@ class Runner:
             fits = int(time.monotonic() - started) + job.seconds <= budget_seconds or job.kind in unbudgeted_kinds
             if fits and not self.interrupted:
                 self.run_job(job)
-            else:
-                self.not_started += 1
-        if self.not_started:
-            log(f"{self.not_started} jobs were not started")
+                after_job()
+        if not_started := len(jobs) - len(self.records):
+            log(f"{not_started} jobs were not started")
 
     def interrupt(self) -> None:
         if self.child:
@@ -78,12 +81,18 @@ class Runner:
         if reason:
             result = verdict("skipped", reason)
         else:
+            earlier_runs = stored_runs(self.store)
             result = self.execute(job, arguments + self.extra_flags(job))
+            if result["verdict"] not in ("invalid", *PASSING_VERDICTS):
+                result = self.salvage(job, result, sorted(stored_runs(self.store) - earlier_runs))
             # The record carries the data for merging, so the machine that merges needs no other file.
             part = self.part_file(job)
             if part and part.is_file() and "totals" in result:
                 result["part"] = read_text(part)
-            self.delete_or_pack_run(job, result)
+            try:
+                self.delete_or_pack_run(job, result)
+            except OSError as error:
+                log(f"the run of {job.name} is not packed: {error}", 2)
         self.add({"cell": job.name, "command": job.command, "seconds": time.monotonic() - started} | result)
 
     def part_file(self, job: Job) -> Path | None:
@@ -97,7 +106,7 @@ class Runner:
         parallelism = ["--jobs", str(self.processors)] if self.processors else []
         if job.kind in ("run", "canary") or job.name == "vm/vagrant":
             return ["--json", "--store", str(self.store)]
-        if job.kind in ("simulator", "guided", "seeds"):
+        if job.kind in SIMULATOR_KINDS:
             part = ["--part", str(self.part_file(job))] if job.kind == "seeds" else []
             return ["--json", "--details", "1", "--store", str(self.store), *parallelism, *part]
         if job.kind in ("mutants", "defects"):
@@ -125,6 +134,14 @@ class Runner:
             return verdict("unknown", f"the job was stopped by signal {status - 128}") | {"interrupted": True}
         return read_result(job.kind, Finished(status, stdout, stderr))
 
+    def salvage(self, job: Job, result: Record, runs: list[Path]) -> Record:
+        """Adds what a job left behind before it failed or was stopped: a violation, or else a run that can still be checked."""
+        stored = [document for run in runs if (document := read_document(run / "result.json"))]
+        violation = find_violation(job.kind, scan_records(log_files(self.directory, job.name)[0]) + stored)
+        if violation:
+            return result | violation | {"sentence": f"{violation['sentence']}\nIn addition: {result['sentence']}"}
+        return {"run": str(runs[-1])} | result if runs else result
+
     def delete_or_pack_run(self, job: Job, result: Record) -> None:
         """Deletes the large directory of a run that passed. Packs any other run, and sets the member `pack` of its result."""
         run = result.get("run")
@@ -147,3 +164,5 @@ class Runner:
         if record["verdict"] not in PASSING_VERDICTS:
             line += ": " + as_text(record["sentence"]).replace("\n", " ")
         write_line(line)
+        for warning in record.get("warnings", []):
+            write_line(f"  warning: {one_line(warning)}")

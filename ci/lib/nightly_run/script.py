@@ -10,6 +10,7 @@ from datetime import datetime, timezone
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
+STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
 class UsageError(Exception):
@@ -27,7 +28,7 @@ def log(message: str, descriptor: int = 1) -> None:
 
 def write_line(text: str, descriptor: int = 1) -> None:
     data = f"{text}\n".encode(errors="replace")
-    # Writes fail after a terminal has hung up, but the reports must still be written.
+    # Writes fail after a terminal has hung up or a pipe's reader has exited, but the reports must still be written.
     with contextlib.suppress(OSError):
         while data:
             data = data[os.write(descriptor, data) :]
@@ -49,6 +50,11 @@ def on_signals(handler: Callable[[], None], *signals: signal.Signals) -> None:
             signal.signal(number, lambda _number, _frame: handler())
 
 
+def ignore_stop_signals() -> None:
+    for number in STOP_SIGNALS:
+        signal.signal(number, signal.SIG_IGN)
+
+
 def current_directory() -> str:
     """Returns the working directory as the shell names it, with its symbolic links unresolved."""
     logical = os.environ.get("PWD", "")
@@ -61,7 +67,6 @@ def current_directory() -> str:
 def run_script(main: Callable[[list[str], str], int], usage: str | None) -> int:
     """Calls main(arguments, the caller's directory) in the root of the checkout and returns the exit code."""
     usage = (usage or "").rstrip()
-    signal.signal(signal.SIGPIPE, signal.SIG_DFL)
     if signal.getsignal(signal.SIGINT) is signal.default_int_handler:
         signal.signal(signal.SIGINT, signal.SIG_DFL)
     if "--help" in sys.argv[1:] or sys.argv[1:2] == ["-h"]:

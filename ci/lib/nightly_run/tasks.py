@@ -17,7 +17,7 @@ import secrets
 import shutil
 import socket
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -76,9 +76,9 @@ def require_planned_commit(plan: Plan) -> None:
         )
 
 
-def results(plan: Plan, task: int) -> Iterator[Record]:
-    """Yields the task's results. A file without a complete line is skipped: a network file system may show its data late."""
-    for file in sorted(plan.task_directory(task).glob("*/result.json")):
+def first_records(files: Iterable[Path]) -> Iterator[Record]:
+    """Yields each file's record. A file without a complete line is skipped: a network file system may show its data late."""
+    for file in sorted(files):
         try:
             line, newline, _ = read_text(file).partition("\n")
         except OSError:
@@ -88,7 +88,15 @@ def results(plan: Plan, task: int) -> Iterator[Record]:
 
 
 def has_result(plan: Plan, task: int) -> bool:
-    return any(results(plan, task))
+    return any(first_records(plan.task_directory(task).glob("*/result.json")))
+
+
+def select_result(task_directory: Path, is_of_task: Callable[[Record], bool]) -> Record | None:
+    """Prefers a violation, even that of an interrupted attempt, and otherwise the earliest result."""
+    finished = sorted(filter(is_of_task, first_records(task_directory.glob("*/result.json"))), key=lambda result: result["ended"])
+    attempted = filter(is_of_task, first_records(task_directory.glob("*/results.jsonl")))
+    violations = [record for record in (*finished, *attempted) if record["verdict"] == "invalid"]
+    return next(iter(violations + finished), None)
 
 
 def counts_as_result(record: Record, interrupted: bool) -> bool:
@@ -128,24 +136,25 @@ def record_loss(plan: Plan, task: int, reason: str) -> None:
 def gather(plan: Plan, must_have_result: Callable[[int], bool]) -> list[Record]:
     """Returns one record per task, and links the logs and packs to where a run on one machine would have put them.
 
-    Among several results of a task, a violation takes precedence, and otherwise the earliest result. A task without a result
-    has failed if must_have_result(task) is true, and is omitted otherwise.
+    A task without a result has failed if must_have_result(task) is true, and is omitted otherwise.
     """
     records = []
     for task, job in enumerate(plan.jobs, 1):
         losses = plan.task_directory(task) / "lost.txt"
         lost = split_lines(read_text(losses)) if losses.exists() else []
-        candidates = [record for record in results(plan, task) if record.get("cell") == job.name]
-        if candidates:
-            record = min(candidates, key=lambda result: (result["verdict"] != "invalid", result["ended"]))
-        elif must_have_result(task):
+        record = select_result(plan.task_directory(task), lambda result: result.get("cell") == job.name)
+        if not record and must_have_result(task):
             reason = f"task {task} was lost: {'; '.join(lost)}" if lost else f"task {task} has no result"
-            record = {"cell": job.name, "command": job.command, "task": task, "seconds": 0} | verdict("failed", reason)
-        else:
-            continue
-        records.append(record | {"lost": lost} if lost else record)
+            record = {"cell": job.name, "command": job.command, "seconds": 0} | verdict("failed", reason)
+        if record:
+            records.append(record | {"task": task} | ({"lost": lost} if lost else {}))
     link_files(plan, records)
     return records
+
+
+def gather_without_plan(directory: Path) -> list[Record]:
+    selected = (select_result(task, lambda result: "cell" in result) for task in sorted(directory.glob("tasks/*")))
+    return [record for record in selected if record]
 
 
 def link_files(plan: Plan, records: list[Record]) -> None:

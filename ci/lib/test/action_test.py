@@ -9,10 +9,12 @@ sudo, sysctl, id, cmake and ci/setup are stand-ins that record their calls, so t
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import tarfile
 import tempfile
+import time
 import unittest
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -29,6 +31,13 @@ ROOT = Path(__file__).resolve().parents[3]
 EXAMPLES = ROOT / "histories/examples"
 ACTION = yaml.safe_load((ROOT / "action.yml").read_text())
 SHORT_RUN = "--time 1s --final 0s --nodes 1 --clients 2 --nemesis none --provider host --request-timeout 30s"
+DEFAULT_FAULTS = "--time 2s --final 0s --nodes 1 --clients 2 --floor 1 --request-timeout 30s"
+DEFAULT_FAULTS += " --fault-interval 100ms --fault-duration 100ms"
+WITHOUT_NAMESPACES = [
+    "unshare", "--user", "--map-root-user", "sh", "-ec",
+    'echo 0 >/proc/sys/user/max_user_namespaces; exec setpriv --bounding-set=-all --inh-caps=-all "$@"', "sh"]
+# This server acknowledges writes and forgets them.
+FORGETFUL = 'values = type("Forgetful", (dict,), {"__setitem__": lambda *_: None})()'
 RECORD = 'echo "${0##*/} $*" >>"$CALLS"\n'
 STAND_INS = {
     "sudo": RECORD + 'exit "${SUDO_STATUS-0}"',
@@ -81,6 +90,8 @@ class ActionTest(unittest.TestCase):
         self.scratch = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="assay action-")))
         self.workspace = self.scratch / "workspace"
         self.workspace.mkdir()
+        self.wrapper = []
+        self.during_test = lambda process: None
         self.action = self.scratch / "action"
         shutil.copytree(ROOT / "ci", self.action / "ci")
         write_script(self.action / "ci/setup", RECORD)
@@ -115,13 +126,15 @@ class ActionTest(unittest.TestCase):
         self.assertNotIn("${{", step["run"], "an expression in a script allows injection")
         output = Path(environment["GITHUB_OUTPUT"])
         output.write_text("")
-        result = subprocess.run(
-            ["bash", "-eo", "pipefail", "-c", step["run"]], cwd=self.workspace, text=True, timeout=240,
+        process = subprocess.Popen(
+            [*self.wrapper, "env", "--default-signal", "bash", "-eo", "pipefail", "-c", step["run"]], cwd=self.workspace,
             env=environment | {name: job.expand(value) for name, value in step["env"].items()},
-            stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        job.log += result.stdout
-        job.status = job.status or result.returncode
-        job.context[f"steps.{step.get('id')}.outcome"] = "failure" if result.returncode else "success"
+            text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.addCleanup(process.kill)
+        if step["id"] == "test":
+            self.during_test(process)
+        job.log += process.communicate(timeout=240)[0]
+        job.status = process.returncode or job.status
         return {name: value for name, _, value in re.findall(r"^([\w-]+)<<(\S+)\n(.*?)\n\2$", output.read_text(), re.M | re.S)}
 
     def run_action(self, job: Job, step: dict[str, Any]) -> dict[str, str]:
@@ -145,9 +158,23 @@ class ActionTest(unittest.TestCase):
         self.assertEqual((job.status, job.outputs["exit-code"], job.outputs["verdict"]), (status, str(status), verdict), job.log)
         self.assertIn(f"## Assay: {verdict}\n", job.summary)
         self.assertEqual(len(job.artifacts), int(status != 0))
+        self.assertEqual(job.summary.count(f"Exit code: {status}."), 1)
+        types = {element.get("type") for element in ElementTree.parse(job.outputs["junit"]).findall(".//*[@type]")}
+        in_junit = "invalid" if "invalid" in types else "error" if "failed" in types else "inconclusive" if types else "valid"
+        self.assertEqual(in_junit, verdict)
 
     def count_in_junit(self, job: Job, element: str) -> int:
         return len(ElementTree.parse(job.outputs["junit"]).findall(f".//{element}"))
+
+    def copy_toy(self, values: str) -> None:
+        shutil.copytree(ROOT / "examples/toy", self.workspace / "toy")
+        server = self.workspace / "toy/server.py"
+        server.write_text(re.sub(r"^values\b.*", lambda _: values, server.read_text(), flags=re.M))
+
+    def wait_for(self, process, condition) -> None:
+        while not condition():
+            self.assertIsNone(process.poll())
+            time.sleep(0.05)
 
     def test_valid_system(self) -> None:
         shutil.copytree(ROOT / "examples/toy", self.workspace / "my system")
@@ -160,11 +187,7 @@ class ActionTest(unittest.TestCase):
         self.assertIn("partition", Path(job.outputs["results"], "doctor.txt").read_text())
 
     def test_failed_run_is_packed_and_can_be_repeated(self) -> None:
-        shutil.copytree(ROOT / "examples/toy", self.workspace / "toy")
-        server = self.workspace / "toy/server.py"
-        # This server acknowledges writes and forgets them.
-        forgetful = 'values = type("Forgetful", (dict,), {"__setitem__": lambda *_: None})()'
-        server.write_text(re.sub(r"^values\b.*", forgetful, server.read_text(), flags=re.M))
+        self.copy_toy(FORGETFUL)
         job = self.use({"system": "./toy", "seeds": "7", "arguments": SHORT_RUN, "artifact-name": "mine"})
         self.assert_result(job, 1, "invalid")
         self.assertEqual(job.outputs["failed-seeds"], "7")
@@ -172,6 +195,64 @@ class ActionTest(unittest.TestCase):
         with tarfile.open(Path(job.outputs["results"], "seed-7.tar.gz")) as pack:
             self.assertIn("counterexample.jsonl", [Path(name).name for name in pack.getnames()])
         self.assertIn(f"    assay run --system ./toy --seed 7 {SHORT_RUN}\n", job.summary)
+
+    def test_core_dump_is_uploaded_only_on_request(self) -> None:
+        # The server writes the dump itself, because kernel.core_pattern may send a real one elsewhere.
+        self.copy_toy(FORGETFUL + r'; open("core", "w").write("\x7fELF".ljust(16) + "\4\0" + str(os.environ))')
+        for extra, expected in (({}, False), ({"with-cores": "true"}, True)):
+            job = self.use({"system": "./toy", "seeds": "7", "arguments": SHORT_RUN} | extra, TOKEN="hunter2")
+            self.assert_result(job, 1, "invalid")
+            with tarfile.open(Path(job.outputs["results"], "seed-7.tar.gz")) as pack:
+                self.assertEqual(any(b"hunter2" in pack.extractfile(file).read() for file in pack if file.isfile()), expected)
+
+    def test_violation_outranks_an_unreadable_history(self) -> None:
+        shutil.copy(EXAMPLES / "queue-twice.jsonl", self.workspace)
+        (self.workspace / "core").write_bytes(b"\x7fELF".ljust(16) + b"\4\0")
+        job = self.use({"histories": "*", "artifact-name": "mine"})
+        self.assert_result(job, 1, "invalid")
+        self.assertEqual(job.artifacts, {"mine": ["assay.log", "history-2-queue-twice.jsonl", "junit.xml", "summary.md"]})
+        self.assert_result(self.use({"histories": "q*", "arguments": "--counterexample missing/out"}), 1, "invalid")
+
+    def test_missing_default_faults_are_a_warning(self) -> None:
+        self.wrapper = WITHOUT_NAMESPACES
+        if subprocess.run([*self.wrapper, "true"], capture_output=True).returncode != 0:
+            self.wrapper = []  # This machine forbids namespaces by itself.
+        self.copy_toy("values = {}")
+        with open(self.workspace / "toy/system", "a") as description:
+            description.write("faults partition,pause\n")
+        job = self.use({"system": "./toy", "seeds": "1", "arguments": DEFAULT_FAULTS})
+        self.assert_result(job, 0, "valid")
+        self.assertRegex(job.log, "\n::warning title=Assay::No partition fault could be injected: .*namespaces")
+        self.assertIn("## Assay: valid\n\n> [!WARNING]\n> No partition fault", job.summary)
+        job = self.use({"system": "./toy", "seeds": "1", "arguments": DEFAULT_FAULTS + " --provider host"})
+        self.assert_result(job, 0, "valid")
+        self.assertNotIn("could be injected", job.log + job.summary)
+
+    def test_cancelled_job_reports_its_violation(self) -> None:
+        def recorded() -> bool:
+            return any(part.stat().st_size > 100_000 for part in self.scratch.glob("runner/*/store/toy/2*/parts/client*"))
+
+        self.copy_toy(FORGETFUL)
+        for number in (signal.SIGINT, signal.SIGKILL):
+            self.during_test = lambda process: (self.wait_for(process, recorded), process.send_signal(number))
+            job = self.use({"system": "./toy", "arguments": SHORT_RUN.replace("1s", "100s")})
+            self.assert_result(job, 1, "invalid")
+            self.assertIn("seed-1.tar.gz", *job.artifacts.values())
+
+    def test_assay_dies_without_a_junit_report(self) -> None:
+        for verdict, status, expected in (("invalid", 1, "invalid"), ("valid", 3, "error")):
+            write_script(self.scratch / "bin/assay", f"""echo '{{"file":"a","verdict":"{verdict}"}}'; printf '{{"fi'; kill -9 $$""")
+            self.assert_result(self.use({"histories": "."}, BIN=str(self.scratch / "bin")), status, expected)
+
+    def test_failed_build_is_reported(self) -> None:
+        write_script(self.scratch / "path/cmake", "exit 1")
+        job = self.use({"histories": "."})
+        self.assertEqual((job.status, job.outputs["verdict"], self.count_in_junit(job, "error")), (3, "error", 1))
+        self.assertIn("could not be built", job.summary)
+
+    def test_shipped_example(self) -> None:
+        shutil.copytree(ROOT / "examples/toy", self.action / "examples/toy")
+        self.assert_result(self.use({"system": "examples/toy", "seeds": "1", "arguments": SHORT_RUN + " --floor 1"}), 0, "valid")
 
     def test_histories_and_their_names_stay_text(self) -> None:
         (self.workspace / "a/b").mkdir(parents=True)
@@ -225,6 +306,8 @@ class ActionTest(unittest.TestCase):
             ({"seeds": "$(touch x)"}, "input 'seeds'"),
             ({"arguments": "--name 'open"}, "unmatched quote"),
             ({"arguments": "--store=elsewhere"}, "must not contain --store"),
+            ({"arguments": "-h"}, "must not contain -h"),
+            ({"with-cores": "yes"}, "input 'with-cores'"),
             ({"packages": "../x"}, "input 'packages'"),
             ({"master": "yes"}, "input 'master'"),
             ({"prepare-runner": "maybe"}, "input 'prepare-runner'"),
@@ -233,6 +316,8 @@ class ActionTest(unittest.TestCase):
             with self.subTest(inputs):
                 job = self.use({"system": "."} | inputs)
                 self.assertEqual((job.status, job.calls, job.artifacts), (64, "", {}), job.log)
+                self.assertEqual((job.outputs["verdict"], self.count_in_junit(job, "error")), ("error", 1))
+                self.assertIn("Nothing was tested. Exit code: 64.", job.summary)
                 self.assertRegex(job.log, rf"\A::error title=Assay::.*{re.escape(message)}.*\n\Z")
 
 

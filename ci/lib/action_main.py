@@ -1,0 +1,128 @@
+"""Runs assay and reports its results, for ci/action. Both commands exit with the action's exit code.
+
+    action_main.py test WORK COUNT COMMAND...   runs assay and reports; the last COUNT words are the input `arguments`
+    action_main.py report WORK CODE MESSAGE     reports after `test` was killed or never ran, for the reason in MESSAGE
+
+WORK/results becomes the artifact. WORK/outputs, a copy of the step's outputs, is written last and marks the report as complete.
+"""
+
+import os
+import secrets
+import subprocess
+import sys
+import traceback
+from dataclasses import asdict, dataclass, field
+from pathlib import Path
+
+from action_run.results import Row, copy_histories, history_row, pack_runs, reconcile_junit, run_rows
+from action_run.summary import Outcome, summary
+from nightly_run import files
+from nightly_run.escape import one_line
+from nightly_run.report import worst_code
+from nightly_run.script import STOP_SIGNALS, ignore_stop_signals, on_signals, shell_status, write_line
+
+SHUTDOWN_SECONDS = 60  # for an assay that has outlived its step
+USAGE_ERROR = 64
+
+
+@dataclass
+class Request:
+    """What the report needs to know about the test. It is stored as WORK/request.json."""
+
+    assay: str = ""
+    system: str = ""
+    arguments: list[str] = field(default_factory=list)
+    with_cores: bool = False
+
+
+def annotate(level: str, message: str) -> None:
+    write_line(f"::{level} title=Assay::{one_line(message).replace('%', '%25')}")
+
+
+def run_assay(work: Path, command: list[str]) -> int:
+    """Returns the exit status. The first stop signal makes assay heal its faults and check what it has recorded."""
+    with open(work / "stdout", "wb") as output:
+        files.lock_until_exit(output.fileno())  # assay inherits the lock.
+        child = subprocess.Popen(
+            ["setpriv", "--pdeathsig", "TERM", *command],
+            stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.PIPE, start_new_session=True)
+
+    def stop() -> None:
+        ignore_stop_signals()  # The runner sends a second signal, which would make assay give up the check.
+        child.terminate()
+
+    on_signals(stop, *STOP_SIGNALS)
+    # The log includes text from the system under test, so the runner must not take it for workflow commands.
+    token = f"assay-{secrets.token_hex(8)}"
+    write_line(f"::stop-commands::{token}")
+    assert child.stderr
+    try:
+        with open(work / "results/assay.log", "wb", buffering=0) as log:
+            for line in child.stderr:
+                log.write(line)
+                write_line(line.decode(errors="replace").removesuffix("\n"))
+    finally:
+        write_line(f"::{token}::")
+    return shell_status(child.wait())
+
+
+def decide(work: Path, request: Request, status: int, ending: str) -> Outcome:
+    """Derives the exit code from the rows, the JUnit report and the exit status together, so that all of them agree."""
+    output, junit = work / "stdout", work / "results/junit.xml"
+    rows = run_rows(output, work / "store") if request.system else list(map(history_row, files.scan_records(output)))
+    problems = reconcile_junit(junit, rows)
+    implied = {0: "valid" if rows else "failed", 1: "invalid", 2: "unknown"}.get(status, "failed")
+    if worst_code([implied]) not in (0, *(worst_code([row.verdict]) for row in rows + problems)):
+        problems.append(Row("action", "unknown" if status == 2 else "failed", ending))
+        reconcile_junit(junit, problems)
+    code = worst_code(row.verdict for row in rows + problems)
+    assert code != 0 or status == 0
+    return Outcome(USAGE_ERROR if (code, status) == (3, USAGE_ERROR) else code, rows, problems)
+
+
+def report(work: Path, status: int, ending: str) -> Outcome:
+    request = Request(**files.read_document(work / "request.json") or {})
+    results = work / "results"
+    outcome = decide(work, request, status, ending)
+    log = files.split_lines(files.read_text(results / "assay.log"))
+    lines = list(summary(outcome, log, request.system, request.arguments))
+    files.write_lines(results / "summary.md", lines)
+    kept = [row for row in outcome.failed if row.path]
+    lost = pack_runs(request.assay, kept, results, request.with_cores) if request.system else copy_histories(kept, results)
+    for warning in (*outcome.warnings, *lost):
+        annotate("warning", warning)
+    seeds = " ".join(row.name for row in outcome.failed if request.system)
+    values = {"verdict": outcome.verdict, "exit-code": outcome.exit_code, "failed-seeds": seeds}
+    outputs = [f"{name}<<end\n{value}\nend" for name, value in values.items()]
+    files.write_lines(Path(os.environ["GITHUB_STEP_SUMMARY"]), lines, "a")
+    files.write_lines(Path(os.environ["GITHUB_OUTPUT"]), outputs, "a")
+    files.replace_file(work / "outputs", outputs)
+    return outcome
+
+
+def main(step: str, directory: str, number: str, *words: str) -> int:
+    work = Path(directory)
+    for name in ("stdout", "results/assay.log"):
+        (work / name).touch()
+    if step == "report":
+        files.lock_until_exit(os.open(work / "stdout", os.O_RDONLY), SHUTDOWN_SECONDS)
+        return report(work, int(number), words[0]).exit_code
+    arguments = list(words[len(words) - int(number) :])
+    request = Request(words[0], os.environ.get("INPUT_SYSTEM", ""), arguments, os.environ.get("INPUT_WITH_CORES") == "true")
+    files.replace_file(work / "request.json", [files.to_json(asdict(request))])
+    status = run_assay(work, list(words))
+    try:
+        outcome = report(work, status, f"assay exited with code {status} and no matching result")
+    except OSError as error:
+        annotate("error", f"assay exited with code {status}, and the report cannot be written: {error}")
+        return 1 if status == 1 else 3
+    if outcome.exit_code != 0:
+        annotate("error", f"the verdict is '{outcome.verdict}' (exit code {outcome.exit_code}): see the job summary")
+    return outcome.exit_code
+
+
+try:
+    sys.exit(main(*sys.argv[1:]))
+except Exception:  # Python would exit with 1, which here means that a violation was found.
+    traceback.print_exc()
+    sys.exit(3)
