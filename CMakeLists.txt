@@ -64,7 +64,7 @@ foreach(library libuv jansson libprotobuf-c libxxhash libnl-3.0 libnl-route-3.0 
   string(MAKE_C_IDENTIFIER ${library} target)
   pkg_check_modules(${target} IMPORTED_TARGET GLOBAL ${library})
   if(NOT ${target}_FOUND)
-    message(FATAL_ERROR "${library} is missing: run ci/setup, which installs every package of ci/packages.txt")
+    message(FATAL_ERROR "${library} is missing: run ci/setup, which installs every package of ci/packages/base.txt")
   endif()
 endforeach()
 find_program(PROTOC_C protoc-c)
@@ -169,5 +169,5 @@ add_subdirectory(ci/packaging)
 
 # Checks that an ordinary build contains none of the planted bugs.
 if(ASSAY_HAS_MASTER AND NOT ASSAY_BUGS)
-  assay_script_test(release-holds-no-bugs COMMAND ${CMAKE_SOURCE_DIR}/ci/no-bugs $<TARGET_FILE:assay-master> $<TARGET_FILE:assay>)
+  assay_script_test(release-holds-no-bugs COMMAND ${CMAKE_SOURCE_DIR}/ci/lib/test/no_bugs_test.sh $<TARGET_FILE:assay-master> $<TARGET_FILE:assay>)
 endif()

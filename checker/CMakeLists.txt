@@ -48,7 +48,7 @@ assay_test(checker-replay test/replay_test.c LINK assay-check-bench assay-check-
 assay_test(checker-pool test/pool_test.c LINK assay-check-bench THREADS)
 assay_fuzz(stream LINK assay-check)
 
-# ci/counters builds this program with several compilers and compares its output.
+# ci/tools/counters builds this program with several compilers and compares its output.
 add_executable(checker-counters EXCLUDE_FROM_ALL test/counters.c)
 target_link_libraries(checker-counters PRIVATE assay-check-bench)
 set_target_properties(checker-counters PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)

@@ -26,11 +26,11 @@ assay_script_test(ci-slurm-lost-node COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/slurm -
 assay_script_test(ci-packages COMMAND ${tests}/packages_test.sh ${bin} LABELS ci)
 set(defects ${CMAKE_SOURCE_DIR}/simulator/defects)
 assay_script_test(ci-defects-apply LABELS ci
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutate --check --patches ${defects} ${defects}/second ${defects}/third ${defects}/fourth)
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tools/mutate --check --patches ${defects} ${defects}/second ${defects}/third ${defects}/fourth)
 assay_script_test(ci-mutate LABELS ci
   COMMAND env -C ${CMAKE_CURRENT_SOURCE_DIR}/lib /usr/bin/python3 -B -m unittest discover -t . -s mutation -p *_test.py)
 
-# ci/mutate compiles these files itself. This target exposes them to the compiler's warnings and to ci/tidy.
+# ci/tools/mutate compiles these files itself. This target exposes them to the compiler's warnings and to ci/tidy.
 if(CRITERION_LIBRARY)
   add_library(mutation-parts OBJECT lib/mutation/probe.c lib/mutation/serve.c lib/mutation/switch.c)
   target_compile_definitions(mutation-parts PRIVATE STATEMENTS=1)

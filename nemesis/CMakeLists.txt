@@ -65,7 +65,7 @@ target_link_libraries(assay-agent-here PRIVATE assay-nemesis)
 set_target_properties(assay-agent-here PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
 add_dependencies(nemesis-test assay-echo-node assay-clock-reader assay-clock-waits assay-agent-here)
 
-# Measures the throughput and latency of links. ci/acceptance runs it.
+# Measures the throughput and latency of links. ci/tools/acceptance runs it.
 add_executable(assay-link-bench link/bench.c)
 target_link_libraries(assay-link-bench PRIVATE nemesis-test)
 set_target_properties(assay-link-bench PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)

@@ -1,5 +1,5 @@
 /* counters: prints the checker's statistics for simulated histories, one line each. Builds from different
- * compilers must print the same output (ci/counters); a difference means that the checker depends on
+ * compilers must print the same output (ci/tools/counters); a difference means that the checker depends on
  * something other than the history. */
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Reads the table of bugs in other systems from docs/reference/bugs-found.md, for ci/gallery and the nightly jobs.
+# Reads the table of bugs in other systems from docs/reference/bugs-found.md, for ci/tools/gallery and the nightly jobs.
 
 # gallery_rows [NAME…]: prints the name, package and command of the named rows, or of all rows, separated by tabs.
 gallery_rows() {

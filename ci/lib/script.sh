@@ -16,4 +16,4 @@ known_preset() {
 }
 
 case ${1-} in --help | -h) usage; exit 0 ;; esac
-cd "$(dirname "$script")/.." || exit 3
+cd "$(dirname "$(realpath "${BASH_SOURCE[0]}")")/../.." || exit 3

@@ -21,7 +21,7 @@ assay_install(harness DIRECTORY ${CMAKE_SOURCE_DIR}/systems DESTINATION share/as
 
 # The documentation keeps the layout of the source tree, so its links and the paths in messages remain valid.
 assay_install(harness DIRECTORY ${CMAKE_SOURCE_DIR}/docs DESTINATION share/doc/assay)
-foreach(folder . histories vagrant)
+foreach(folder . ci histories vagrant)
   assay_install(harness FILES ${CMAKE_SOURCE_DIR}/${folder}/README.md DESTINATION share/doc/assay/${folder})
 endforeach()
 assay_install(harness FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION share/doc/assay)

@@ -1,6 +1,6 @@
-/* scale.c: `assay bench scale`, the steps of a many-files benchmark on a running cluster. The script ci/scale
- * combines them. The name of a file is computed from its number, so an interrupted step can resume at any
- * number, and any file can be looked up later.
+/* scale.c: `assay bench scale`, the steps of a many-files benchmark on a running cluster. The script
+ * ci/tools/scale combines them. The name of a file is computed from its number, so an interrupted step can
+ * resume at any number, and any file can be looked up later.
  *
  *   /scale/<million>/<thousand>-…/<name of 12 to 40 bytes>
  *
@@ -407,7 +407,7 @@ int bench_scale_command(int argc, char **argv) {
   const int exit_code = command_run(
       &(struct command_frame){.program = scale->masters.program,
                               .summary = "Runs one step of a many-files benchmark on a running cluster. "
-                                         "ci/scale combines the steps.",
+                                         "ci/tools/scale combines the steps.",
                               .positional = "create|probe|await|delete|status",
                               .values = {&scale->step},
                               .usage_error = STEPS,

@@ -67,7 +67,7 @@ if(NOT ASSAY_TSAN) # The thread sanitizer does not see jansson's reference count
   assay_script_test(e2e-serve COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/serve/http_test.py LABELS e2e)
 endif()
 
-# Measures the longest time without a response, for ci/acceptance failover.
+# Measures the longest time without a response, for ci/tools/acceptance failover.
 add_executable(assay-gap gap.c)
 target_link_libraries(assay-gap PRIVATE assay-master-client)
 set_target_properties(assay-gap PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)

@@ -3,7 +3,7 @@
  *
  *   gap HOST:PORT…     for each line on standard input, prints the longest gap since the previous line, in ms
  *
- * `ci/acceptance failover` uses it, and injects a fault between two lines. */
+ * `ci/tools/acceptance failover` uses it, and injects a fault between two lines. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

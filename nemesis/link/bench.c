@@ -1,6 +1,6 @@
 /* bench.c: compares the user-space switch with veth pairs on a bridge, in one run. It measures frames per
  * second among five nodes, added latency, and the accuracy of delays. Prints one JSON object, which
- * ci/acceptance checks against its targets. */
+ * ci/tools/acceptance checks against its targets. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <poll.h>

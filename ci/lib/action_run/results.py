@@ -14,6 +14,7 @@ from nightly_run.escape import printable
 from nightly_run.files import Record, read_document, replace_file, scan_records, stored_runs
 from nightly_run.records import run_warnings
 
+EMPTY_JUNIT = '<testsuites name="assay" failures="0" errors="0"><testsuite name="assay" failures="0" errors="0"/></testsuites>'
 DUMP_SIGNATURES = (b"\x7fELF", b"JAVA PROFILE")
 
 
@@ -55,7 +56,7 @@ def reconcile_junit(path: Path, rows: list[Row]) -> list[Row]:
     try:
         report = ElementTree.parse(path).getroot()
     except (OSError, ElementTree.ParseError):
-        report = ElementTree.fromstring('<testsuites name="assay" failures="0"><testsuite name="assay" failures="0"/></testsuites>')
+        report = ElementTree.fromstring(EMPTY_JUNIT)
     reported = [
         Row(case.get("name", ""), outcome.get("type", "failed"), outcome.get("message", ""))
         for case in report.iter("testcase")

@@ -1,1 +1,1 @@
-"""The implementation of ci/mutate. The entry point is command.py."""
+"""The implementation of ci/tools/mutate. The entry point is command.py."""

@@ -33,7 +33,7 @@ class Test:
 
 
 class Build:
-    """The healthy build. Concurrent invocations of ci/mutate can share a workspace if they have the same sources."""
+    """The healthy build. Concurrent invocations of ci/tools/mutate can share a workspace if they have the same sources."""
 
     def __init__(self, workspace: Workspace, sources: Sources) -> None:
         self.workspace, self.sources = workspace, sources

@@ -1,4 +1,4 @@
-"""The command line of ci/mutate."""
+"""The command line of ci/tools/mutate."""
 import argparse
 import math
 import os
@@ -19,7 +19,7 @@ from .trial import Trials
 from .workspace import Sources, Workspace, call, digest, log
 
 ROOT = Path(__file__).resolve().parents[3]
-LABELS = ROOT / "ci/equivalent-mutants"
+LABELS = ROOT / "ci/tools/equivalent-mutants"
 CORE = ["master/raft", "master/primary", "master/tables", "master/namespace"]
 MUTANT_SEEDS, PATCH_SEEDS = range(1, 2001), range(1, 4001)
 TEST_BUDGET_S = 4
@@ -34,13 +34,13 @@ ALLOWED_WITH: dict[str, set[str]] = {
 ABOUT = """\
 Injects defects into a copy of the master, one at a time, and reports those that no test catches (docs/internals/testing.md).
 
-  ci/mutate --seed N --count 30     test a sample of the mutants of the journal, the primary, the tables and the namespace
-  ci/mutate --all                   test every mutant of master/, or a sample of them with --count
-  ci/mutate NAME…                   test these mutants; a file or directory selects all of its mutants
-  ci/mutate --show NAME…            print these mutants as patches; --list prints one line for each
-  ci/mutate --again DIR             retest the survivors recorded in DIR, for example after adding tests
-  ci/mutate --summary DIR…          summarise existing results
-  ci/mutate --patches DIR|FILE…     test handwritten defects, and print the first simulator seed that finds each
+  ci/tools/mutate --seed N --count 30     test a sample of the mutants of the journal, the primary, the tables and the namespace
+  ci/tools/mutate --all                   test every mutant of master/, or a sample of them with --count
+  ci/tools/mutate NAME…                   test these mutants; a file or directory selects all of its mutants
+  ci/tools/mutate --show NAME…            print these mutants as patches; --list prints one line for each
+  ci/tools/mutate --again DIR             retest the survivors recorded in DIR, for example after adding tests
+  ci/tools/mutate --summary DIR…          summarise existing results
+  ci/tools/mutate --patches DIR|FILE…     test handwritten defects, and print the first simulator seed that finds each
 
 To resume after an interruption, even by kill -9, repeat the command."""
 ENDS = """\
@@ -78,7 +78,7 @@ def absolute(text: str) -> Path:
 
 
 def parse(arguments: Sequence[str]) -> argparse.Namespace:
-    parser = Parser(prog="ci/mutate", usage=argparse.SUPPRESS, description=ABOUT, epilog=ENDS, allow_abbrev=False,
+    parser = Parser(prog="ci/tools/mutate", usage=argparse.SUPPRESS, description=ABOUT, epilog=ENDS, allow_abbrev=False,
                     formatter_class=argparse.RawDescriptionHelpFormatter)
     flag = parser.add_argument
     flag("names", nargs="*", help=argparse.SUPPRESS)
@@ -143,7 +143,7 @@ def named(build: Build, name: str) -> list[Mutant]:
     mutants = [mutant for file in files for mutant in build.places(file).mutants
                if ":" not in name or f"{mutant.name}:".startswith(f"{name}:")]
     if not mutants:
-        hint = f"ci/mutate --list {path} lists them" if files else "a name starts with a C file or a directory in master/"
+        hint = f"ci/tools/mutate --list {path} lists them" if files else "a name starts with a C file or a directory in master/"
         raise errors.WrongUsage(f"{name} matches no mutant; {hint}")
     return mutants
 
@@ -243,7 +243,7 @@ def main(arguments: Sequence[str]) -> int:
     try:
         return dispatch(parse(arguments))
     except errors.WrongUsage as wrong:
-        log(f"mutate: {wrong}\nSee ci/mutate --help.")
+        log(f"mutate: {wrong}\nSee ci/tools/mutate --help.")
         return errors.WRONG_USAGE
     except (errors.Failure, OSError) as failure:
         log(f"mutate: {failure}")

@@ -1,4 +1,4 @@
-"""The exit codes and exceptions of ci/mutate."""
+"""The exit codes and exceptions of ci/tools/mutate."""
 
 ALL_CAUGHT, SURVIVORS, INCOMPLETE, FAILED, WRONG_USAGE = 0, 1, 2, 3, 64
 

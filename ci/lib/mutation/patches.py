@@ -84,7 +84,7 @@ def command_for(patch: Path, record: Record, seeds: range) -> str:
     if record["kept"]:
         return shlex.join([record["kept"], "sim", "--seeds", again])
     kept = f"build/kept/{patch.stem}"
-    return (shlex.join(["ci/mutate", "--patches", str(patch), "--seeds", again, "--keep", "build/kept", "--output", kept])
+    return (shlex.join(["ci/tools/mutate", "--patches", str(patch), "--seeds", again, "--keep", "build/kept", "--output", kept])
             + "; " + shlex.join([f"{kept}/assay", "sim", "--seeds", again]))
 
 

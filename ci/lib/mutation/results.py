@@ -21,7 +21,7 @@ def read(path: Path) -> list[Record]:
         except ValueError:
             record = None
         if not isinstance(record, dict) or not ({"run"} if number == 1 else {"name", "outcome"}) <= record.keys():
-            raise Failure(f"{path}:{number}: not a result of ci/mutate; remove the line or choose another directory")
+            raise Failure(f"{path}:{number}: not a result of ci/tools/mutate; remove the line or choose another directory")
         records.append(record)
     return records
 

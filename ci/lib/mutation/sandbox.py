@@ -1,7 +1,7 @@
 """Runs a program that may hang, exhaust memory, fill a disk or fork.
 
 bubblewrap gives the program its own namespaces, with only a loopback interface, an empty /tmp and read-only access to other
-files. When the program or ci/mutate exits, even by kill -9, the kernel kills all its processes and discards its files.
+files. When the program or ci/tools/mutate exits, even by kill -9, the kernel kills all its processes and discards its files.
 """
 import os
 import resource

@@ -189,7 +189,7 @@ int main(int argc, char **argv) {
   }
   /* Outside the sandbox, clear_up() would kill unrelated processes and delete their files. */
   if (getpid() != 1) {
-    fprintf(stderr, "%s runs in the sandbox of ci/mutate only\n", argv[0]);
+    fprintf(stderr, "%s runs in the sandbox of ci/tools/mutate only\n", argv[0]);
     return EXIT_FAILURE;
   }
   /* Eager binding saves work in forked children, but would slow down the programs that they execute. */

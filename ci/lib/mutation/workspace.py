@@ -1,4 +1,4 @@
-"""A copy of the checkout with its own build. ci/mutate modifies only this copy."""
+"""A copy of the checkout with its own build. ci/tools/mutate modifies only this copy."""
 import fcntl
 import hashlib
 import os
@@ -68,7 +68,7 @@ def lock(path: Path, mode: int = fcntl.LOCK_EX) -> IO[str]:
     try:
         fcntl.flock(file, mode | fcntl.LOCK_NB)
     except BlockingIOError:
-        log(f"waiting for another ci/mutate, which holds {path}")
+        log(f"waiting for another ci/tools/mutate, which holds {path}")
         fcntl.flock(file, mode)
     return file
 

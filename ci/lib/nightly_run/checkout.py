@@ -11,6 +11,7 @@ from .script import Failure, shell_status
 BIN = os.environ.get("ASSAY_BIN") or "build/release/bin"
 BUGS_BIN = os.environ.get("ASSAY_BUGS_BIN") or "build/bugs/bin"  # the build with the planted bugs
 SCRIPTS = os.environ.get("ASSAY_LEGS") or "ci"  # the scripts that jobs run
+TOOLS = os.environ.get("ASSAY_LEGS") or "ci/tools"
 VM_IMAGE = os.environ.get("ASSAY_MACHINE") or "build/vagrant"  # the disk and kernel of the virtual machine
 
 DIRTY_SUFFIX = " with changes"

@@ -12,6 +12,7 @@ from .script import Failure
 ASSAY = f"{quote(checkout.BIN)}/assay"
 ASSAY_WITH_BUGS = f"{quote(checkout.BUGS_BIN)}/assay"
 SCRIPTS = quote(checkout.SCRIPTS)
+TOOLS = quote(checkout.TOOLS)
 
 WORKLOADS = ("mixed", "register", "names", "moves", "blocks", "batches")
 FAULT_MIXES = ("standard", "brutal", "journal", "network", "storage", "process", "time", "members", "swarm")
@@ -121,7 +122,7 @@ def mutants(seed: int, amount: str, requested_parts: int | None = None) -> list[
     parts = count_parts(count, part_size, requested_parts)
     seconds = 300 + 10 * (count // parts)
     return [
-        Job(f"mutants/{amount}/{part}-of-{parts}", seconds, f"{SCRIPTS}/mutate {selection} --part {part}/{parts}")
+        Job(f"mutants/{amount}/{part}-of-{parts}", seconds, f"{TOOLS}/mutate {selection} --part {part}/{parts}")
         for part in range(1, parts + 1)
     ]
 
@@ -140,16 +141,16 @@ def gallery(seed: int) -> Job:
     if not names:
         raise Failure("ci/lib/gallery.sh found no rows in the gallery")
     name = names[seed % len(names)]
-    return Job(f"gallery/{name}", 240, f"{SCRIPTS}/gallery {name} --runs 3")
+    return Job(f"gallery/{name}", 240, f"{TOOLS}/gallery {name} --runs 3")
 
 
 # The simulator must find each of the handwritten defects.
-DEFECTS = Job("defects/written", 600, f"{SCRIPTS}/mutate --patches simulator/defects")
+DEFECTS = Job("defects/written", 600, f"{TOOLS}/mutate --patches simulator/defects")
 # Every fault must take effect, and must be gone after healing.
 FAULT_TABLE = Job("table/faults", 280, f"{SCRIPTS}/faults")
 # Each disk call of the master fails in turn.
 DISK_PLACES = Job("table/disk-places", 900, f"{SCRIPTS}/disk-places")
-LONG = [Job("long/scale", 1500, f"{SCRIPTS}/scale 20000000 --fresh"), Job("long/soak", 2100, f"{SCRIPTS}/soak --time 30m")]
+LONG = [Job("long/scale", 1500, f"{TOOLS}/scale 20000000 --fresh"), Job("long/soak", 2100, f"{TOOLS}/soak --time 30m")]
 VIRTUAL_MACHINES = [Job("vm/faults", 900, f"{SCRIPTS}/faults-vm"), Job("vm/vagrant", 1200, f"{SCRIPTS}/vagrant")]
 # All tiers of tests, and the checks that need other builds. Each of these jobs builds what it needs.
 TESTS = [

@@ -1,6 +1,6 @@
 """Merges the records of the jobs NAME/1-of-N to NAME/N-of-N into one record for the whole seed range or mutant sample.
 
-`assay sim` and `ci/mutate` add up their own parts, and reject gaps, overlaps and parts from different builds. If a part is
+`assay sim` and `ci/tools/mutate` add up their own parts, and reject gaps, overlaps and parts from different builds. If a part is
 missing or has no result, the parts keep their separate records.
 """
 
@@ -40,7 +40,7 @@ def run_merge(directory: Path, name: str, parts: list[Record]) -> Record:
         assay = os.path.realpath(f"{checkout.BIN}/assay")
         command, cwd = [assay, "sim", "--json", "--seeds", selection, "--merge", *sorted(os.listdir(folder))], folder
     else:
-        command, cwd = [f"{checkout.SCRIPTS}/mutate", "--summary", str(folder), "--json"], Path()
+        command, cwd = [f"{checkout.TOOLS}/mutate", "--summary", str(folder), "--json"], Path()
     stdout, stderr = log_files(directory, name)
     with open(stdout, "wb") as output, open(stderr, "wb") as errors:
         try:

@@ -241,7 +241,7 @@ class ActionTest(unittest.TestCase):
 
     def test_assay_dies_without_a_junit_report(self) -> None:
         for verdict, status, expected in (("invalid", 1, "invalid"), ("valid", 3, "error")):
-            write_script(self.scratch / "bin/assay", f"""echo '{{"file":"a","verdict":"{verdict}"}}'; printf '{{"fi'; kill -9 $$""")
+            write_script(self.scratch / "bin/assay", f"""printf '{{"file":"a","verdict":"{verdict}"}}\n{{"fi'; kill -9 $$""")
             self.assert_result(self.use({"histories": "."}, BIN=str(self.scratch / "bin")), status, expected)
 
     def test_failed_build_is_reported(self) -> None:

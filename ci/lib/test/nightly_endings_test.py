@@ -130,7 +130,8 @@ class EndingsTest(unittest.TestCase):
             (ONE_RUN, "say splendid", 3, "splendid"),
             (SEEDS, FAILED_SEED + "; printf '{\"ver'; kill -KILL $$", 1, "assay sim --seed 3"),
             (SEEDS, f"{FAILED_SEED}; say invalid {TOTALS}; exit 3", 1, "two leaders"),
-            (SEEDS, f'[[ $* != *--merge* ]] || exit 3; touch "$last"; {FAILED_SEED}; say invalid {TOTALS}', 1, "1 failed, 2 invalid"),
+            (SEEDS, f'[[ $* != *--merge* ]] || exit 3; touch "$last"; {FAILED_SEED}; say invalid {TOTALS}', 1,
+             "1 failed, 2 invalid"),
         ]
         for number, (jobs, script, expected, text) in enumerate(cases):
             with self.subTest(script):

@@ -184,7 +184,7 @@ first=$(ci/nightly --list --seed 7) second=$(ci/nightly --list --seed 7) other=$
 [ "$first" != "$other" ] || fail "another seed gives the same jobs"
 drawn=$(PYTHONPATH=ci/lib /usr/bin/python3 -Bc 'from nightly_run import jobs
 for seed in range(1, 41): print(jobs.gallery(seed))' | sort -u | wc -l)
-[ "$drawn" -eq "$(ci/gallery --list | wc -l)" ] || fail "forty seeds select $drawn rows of the gallery"
+[ "$drawn" -eq "$(ci/tools/gallery --list | wc -l)" ] || fail "forty seeds select $drawn rows of the gallery"
 pairs=$(ci/nightly --list --minutes 480 | sed -nE 's#^run/([^/]*/(standard|brutal|journal|network|storage|process|time|members|swarm))/.*#\1#p' | sort -u | wc -l)
 [ "$pairs" -eq 54 ] || fail "a long nightly run covers $pairs pairs of workload and mix"
 for wrong in "--minutes 0" "--minutes x" "--only nothing" "--what" "--seed" "--seeds 5..4" "--seeds 7" "--mutants some" "--parts 2" \

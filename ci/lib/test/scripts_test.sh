@@ -24,13 +24,22 @@ mkdir "$tree"
 (cd "$root" && git ls-files -z --cached --others --exclude-standard | xargs -0 cp --parents --no-dereference -t "$tree") || fail "cannot copy the checkout"
 cd "$scratch" || exit 1
 
-for script in "$tree"/.ci/* "$tree"/ci/* "$tree"/vagrant/*; do
+for script in "$tree"/.ci/* "$tree"/ci/* "$tree"/ci/tools/* "$tree"/vagrant/*; do
   [ -f "$script" ] && [ -x "$script" ] || continue
   expect 0 '[a-z]{3}' "$script" --help
   case ${script#"$tree/"} in
   ci/quickstart | ci/faults | ci/faults-vm | ci/vagrant) ;; # these forward their arguments to another program
   *) expect 64 '[a-z]{3}' "$script" --no-such-flag ;;
   esac
+done
+
+# Released manuals name these tools without their folder.
+for tool in acceptance calibrate counters gallery guided mutate scale soak; do
+  [ "$tree/ci/$tool" -ef "$tree/ci/tools/$tool" ] || fail "ci/$tool does not lead to ci/tools/$tool"
+done
+expect 0 etcd-reads "$tree/ci/gallery" --list
+for entry in "$tree"/ci/* "$tree"/ci/tools/*; do
+  [ "${entry##*/}" = README.md ] || grep -qE "\`${entry##*/}/?\`" "$tree/ci/README.md" || fail "ci/README.md omits ${entry#"$tree/"}"
 done
 
 expect 0 '' "$tree/ci/build" release assay-base

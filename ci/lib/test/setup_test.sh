@@ -61,9 +61,9 @@ publish() {
   } >"$suite/Release"
 }
 
-list() { awk '/^[a-z]/ { print $1 }' "$checkout/ci/packages${1:+-$1}.txt"; }
+list() { awk '/^[a-z]/ { print $1 }' "$checkout/ci/packages/${1:-base}.txt"; }
 
-# new_system ORIGIN CODENAME PACKAGE…: a system with nothing installed, whose mirror has ci/packages.txt and the packages.
+# new_system ORIGIN CODENAME PACKAGE…: a system with nothing installed, whose mirror has ci/packages/base.txt and the packages.
 new_system() {
   ROOT=$(mktemp -d "$scratch/root-XXXXXX")
   export ROOT APT_CONFIG=$ROOT/apt.conf DPKG_ADMINDIR=$ROOT/var/lib/dpkg PATH=$scratch/bin:$PATH
@@ -173,7 +173,7 @@ test_ubuntu_with_an_old_libraft() {
 
 test_ubuntu_with_a_virtual_and_a_missing_package() {
   new_system Ubuntu noble libraft-dev=0.22.1-1 chromium-browser=1=chromium chromium-chromedriver=1=chromium-driver python3-selenium
-  expect 3 'ci/packages-browser.txt: Ubuntu noble has no package eslint' "$setup" browser
+  expect 3 'ci/packages/browser.txt: Ubuntu noble has no package eslint' "$setup" browser
   has libraft-dev 0.22.1-1
   has chromium-browser 1
   expect 3 'eslint cannot be installed; the other packages are installed. To fix this, check that' "$setup" browser

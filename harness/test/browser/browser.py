@@ -8,7 +8,7 @@
     browser.main()
 
 Any error on the page's console (an exception, a Content-Security-Policy violation) fails the test.
-If the packages in ci/packages-browser.txt are missing, the program exits with 77, which ctest treats as a skip.
+If the packages in ci/packages/browser.txt are missing, the program exits with 77, which ctest treats as a skip.
 """
 import os
 import pathlib

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# ci/calibrate must be able to fail: it gets a table whose expectations are wrong in each possible way.
+# ci/tools/calibrate must be able to fail: it gets a table whose expectations are wrong in each possible way.
 set -uo pipefail
 scratch=$(mktemp -d "${TMPDIR:-/tmp}/assay-calibrate-XXXXXX")
 trap 'rm -rf "$scratch"' EXIT
@@ -7,9 +7,9 @@ failures=0
 fail() { printf 'FAIL: %s\n%s\n' "$*" "$(cat "$scratch/output")" >&2; failures=1; }
 
 calibrate() { # EXIT-CODE ARGUMENT...
-  "${ASSAY_SOURCE:?}/ci/calibrate" --cases "$scratch/cases" --keep "$scratch/kept" --seed 1 "${@:2}" >"$scratch/output" 2>&1
+  "${ASSAY_SOURCE:?}/ci/tools/calibrate" --cases "$scratch/cases" --keep "$scratch/kept" --seed 1 "${@:2}" >"$scratch/output" 2>&1
   local status=$?
-  [ $status -eq "$1" ] || fail "ci/calibrate ${*:2} exited with $status, not $1"
+  [ $status -eq "$1" ] || fail "ci/tools/calibrate ${*:2} exited with $status, not $1"
 }
 prints() { grep -qE -- "$1" "$scratch/output" || fail "the output does not match /$1/"; }
 

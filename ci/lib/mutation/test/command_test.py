@@ -1,4 +1,4 @@
-"""Runs ci/mutate from the command line, in a tiny checkout where the outcome of every mutant is known."""
+"""Runs ci/tools/mutate from the command line, in a tiny checkout where the outcome of every mutant is known."""
 import json
 import shlex
 import shutil
@@ -14,7 +14,7 @@ ROOT = Path(__file__).resolve().parents[4]
 FILE = "master/raft/toy.c"
 TOY = {
     ".gitignore": "/build/\n",
-    "ci/equivalent-mutants/raft.txt": "",
+    "ci/tools/equivalent-mutants/raft.txt": "",
     "CMakeLists.txt": """cmake_minimum_required(VERSION 3.25)
 project(toy C)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
@@ -74,7 +74,8 @@ class CommandTest(unittest.TestCase):
         needs.bubblewrap()
         cls.root = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="a checkout ")))
         shutil.copytree(ROOT / "ci/lib/mutation", cls.root / "ci/lib/mutation")
-        for name in ("ci/mutate", "CMakePresets.json"):
+        (cls.root / "ci/tools").mkdir()
+        for name in ("ci/tools/mutate", "CMakePresets.json"):
             shutil.copy(ROOT / name, cls.root / name)
         for name, text in TOY.items():
             (cls.root / name).parent.mkdir(parents=True, exist_ok=True)
@@ -86,7 +87,7 @@ class CommandTest(unittest.TestCase):
         self.assertFalse((self.root / "build/release").exists())
 
     def mutate(self, code: int, *arguments: str) -> subprocess.CompletedProcess[str]:
-        done = subprocess.run([self.root / "ci/mutate", *arguments], cwd=self.root, capture_output=True, text=True)
+        done = subprocess.run([self.root / "ci/tools/mutate", *arguments], cwd=self.root, capture_output=True, text=True)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return done
 
@@ -107,7 +108,7 @@ class CommandTest(unittest.TestCase):
                           ("release", "sanitizer"), ("same", "same-code")])
         self.assertEqual((totals["mutants"], totals["percent"], totals["missing"]), (4, 75.0, 0))
 
-        labels = self.root / "ci/equivalent-mutants/raft.txt"
+        labels = self.root / "ci/tools/equivalent-mutants/raft.txt"
         for label, percent in (("equivalent", 100.0), ("speed-only", 75.0)):
             labels.write_text(f"{records[2]['name']} {label} for a reason\n")
             self.assertEqual(self.records(0, "--summary", "build/parts")[-1]["percent"], percent)
@@ -148,8 +149,8 @@ class CommandTest(unittest.TestCase):
                                  (["--all", "--work", "master/x"], "treated as source"), (["--summary", "ci"], "no results"),
                                  (["--patches", "ci"], "neither a patch"), (["--json"], "select the defects"),
                                  (["--patches", "no.patch"], "no.patch does not exist"),
-                                 (["--patches", "ci", "--keep", "ci/mutate"], "--keep: "),
-                                 (["--all", "--output", "ci/mutate/below"], "is not a directory"),
+                                 (["--patches", "ci", "--keep", "ci/tools/mutate"], "--keep: "),
+                                 (["--all", "--output", "ci/tools/mutate/below"], "is not a directory"),
                                  (["--all", "--seeds", "0"], "neither a seed")):
             self.assertIn(cause, self.mutate(64, *arguments).stderr)
 

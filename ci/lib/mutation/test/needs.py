@@ -1,4 +1,4 @@
-"""Skips for the tests of ci/mutate. Every skip prints the line that ci/test collects."""
+"""Skips for the tests of ci/tools/mutate. Every skip prints the line that ci/test collects."""
 import importlib.util
 import shutil
 import subprocess

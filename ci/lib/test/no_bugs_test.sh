@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Fails if a program contains the name of a planted bug (master/bugs.c).
-#   ci/no-bugs PROGRAM…
+#   ci/lib/test/no_bugs_test.sh PROGRAM…
 set -euo pipefail
-source "$(dirname "$0")/lib/script.sh"
+source "$(dirname "$0")/../script.sh"
 [ $# -gt 0 ] && [[ $1 != -* ]] || wrong "expected at least one program"
 names=$(sed -nE 's/.*\[BUG_[A-Z_]+\] *= *\{?"([a-z-]+)".*/\1/p' master/bugs.c)
 [ -n "$names" ] || { echo "no-bugs: found no bug names in master/bugs.c" >&2; exit 3; }
