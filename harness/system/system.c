@@ -194,8 +194,8 @@ static int new_system_command(int argc, char **argv) {
   struct new_system new = {.model = "register"};
   const struct flag flags[] = {
       {"model", FLAG_STRING, &new.model, "MODEL",
-       "data model: register, cas-register, key-value, set, queue, unordered-queue, stack, lock "
-       "or fs (default register)",
+       "data model: register, cas-register, key-value, set, queue, unordered-queue, at-least-once-queue, "
+       "stack, lock or fs (default register)",
        0, 0}};
   return command_run(&(struct command_frame){.program = "assay system new",
                                              .summary =
