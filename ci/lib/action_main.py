@@ -20,8 +20,8 @@ from nightly_run import files
 from nightly_run.escape import one_line
 from nightly_run.report import worst_code
 from nightly_run.script import STOP_SIGNALS, ignore_stop_signals, on_signals, shell_status, write_line
+from nightly_run.stored import wait_until_unlocked
 
-SHUTDOWN_SECONDS = 60  # for an assay that has outlived its step
 USAGE_ERROR = 64
 
 
@@ -54,6 +54,7 @@ def run_assay(work: Path, command: list[str]) -> int:
     on_signals(stop, *STOP_SIGNALS)
     # The log includes text from the system under test, so the runner must not take it for workflow commands.
     token = f"assay-{secrets.token_hex(8)}"
+    files.write_lines(work / "resume", [f"::{token}::"])  # for `ci/action finish`, if this process is killed
     write_line(f"::stop-commands::{token}")
     assert child.stderr
     try:
@@ -63,13 +64,17 @@ def run_assay(work: Path, command: list[str]) -> int:
                 write_line(line.decode(errors="replace").removesuffix("\n"))
     finally:
         write_line(f"::{token}::")
+        (work / "resume").unlink()
     return shell_status(child.wait())
 
 
 def decide(work: Path, request: Request, status: int, ending: str) -> Outcome:
     """Derives the exit code from the rows, the JUnit report and the exit status together, so that all of them agree."""
     output, junit = work / "stdout", work / "results/junit.xml"
-    rows = run_rows(output, work / "store") if request.system else list(map(history_row, files.scan_records(output)))
+    if request.system:
+        rows = run_rows(request.assay, output, work / "store")
+    else:
+        rows = [history_row(result) for result in files.scan_records(output)]
     problems = reconcile_junit(junit, rows)
     implied = {0: "valid" if rows else "failed", 1: "invalid", 2: "unknown"}.get(status, "failed")
     if worst_code([implied]) not in (0, *(worst_code([row.verdict]) for row in rows + problems)):
@@ -105,7 +110,7 @@ def main(step: str, directory: str, number: str, *words: str) -> int:
     for name in ("stdout", "results/assay.log"):
         (work / name).touch()
     if step == "report":
-        files.lock_until_exit(os.open(work / "stdout", os.O_RDONLY), SHUTDOWN_SECONDS)
+        wait_until_unlocked(work / "stdout")
         return report(work, int(number), words[0]).exit_code
     arguments = list(words[len(words) - int(number) :])
     request = Request(words[0], os.environ.get("INPUT_SYSTEM", ""), arguments, os.environ.get("INPUT_WITH_CORES") == "true")

@@ -11,8 +11,9 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from nightly_run.escape import printable
-from nightly_run.files import Record, read_document, replace_file, scan_records, stored_runs
+from nightly_run.files import Record, read_document, replace_file, scan_records
 from nightly_run.records import run_warnings
+from nightly_run.stored import recover_result, stored_runs
 
 EMPTY_JUNIT = '<testsuites name="assay" failures="0" errors="0"><testsuite name="assay" failures="0" errors="0"/></testsuites>'
 DUMP_SIGNATURES = (b"\x7fELF", b"JAVA PROFILE")
@@ -37,13 +38,10 @@ def run_row(result: Record) -> Row:
     return Row(str(result.get("seed")), verdict, result.get("sentence", ""), result.get("run", ""), run_warnings(result))
 
 
-def run_rows(output: Path, store: Path) -> list[Row]:
+def run_rows(assay: str, output: Path, store: Path) -> list[Row]:
     results = [result for result in scan_records(output) if "seed" in result]
-    for run in sorted(stored_runs(store) - {Path(result.get("run", "")).resolve() for result in results}):
-        seed = (read_document(run / "test.json") or {}).get("seed")
-        unfinished = {"seed": seed, "run": str(run), "sentence": "The run did not finish. `assay check` can decide its history."}
-        results.append(read_document(run / "result.json") or unfinished)
-    return [run_row(result) for result in results]
+    unreported = sorted(stored_runs(store) - {Path(result.get("run", "")).resolve() for result in results})
+    return [run_row(result) for result in results + [recover_result(assay, run) for run in unreported]]
 
 
 def history_row(result: Record) -> Row:

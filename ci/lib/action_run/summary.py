@@ -51,7 +51,8 @@ def summary(outcome: Outcome, log: list[str], system: str, arguments: list[str])
     subject, count = f"runs of {markdown_code(system)}" if system else "histories", len(outcome.rows)
     tally = f"{count - len(outcome.failed)} of {count} {subject} are valid." if count else "Nothing was tested."
     yield f"{tally} Exit code: {outcome.exit_code}."
-    yield from table("Seed" if system else "History", sorted(outcome.problems + outcome.rows, key=severity))
+    heading = "Step" if not count else "Seed" if system else "History"
+    yield from table(heading, sorted(outcome.problems + outcome.rows, key=severity))
     if outcome.verdict == "error" and log:
         yield from ("", "The log ends with:", "")
         yield from (f"    {one_line(line[:TEXT_MAX])}" for line in log[-5:])

@@ -68,11 +68,6 @@ def read_document(path: Path) -> Record | None:
         return None
 
 
-def stored_runs(store: Path) -> set[Path]:
-    """Returns the directories of the runs that `assay run --store` has begun."""
-    return {file.parent.resolve() for file in store.glob("*/*/test.json")}
-
-
 def last_record(path: Path) -> Record | None:
     lines = split_lines(read_text(path))
     return parse_record(lines[-1]) if lines else None

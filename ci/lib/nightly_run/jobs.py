@@ -14,6 +14,8 @@ ASSAY_WITH_BUGS = f"{quote(checkout.BUGS_BIN)}/assay"
 SCRIPTS = quote(checkout.SCRIPTS)
 TOOLS = quote(checkout.TOOLS)
 
+CLUSTER_KINDS = ("run", "vm")
+SIMULATOR_KINDS = ("simulator", "guided", "seeds")
 WORKLOADS = ("mixed", "register", "names", "moves", "blocks", "batches")
 FAULT_MIXES = ("standard", "brutal", "journal", "network", "storage", "process", "time", "members", "swarm")
 CANARIES = ("local-reads", "early-ack", "no-fsync")

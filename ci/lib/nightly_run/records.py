@@ -10,9 +10,9 @@ from typing import Any
 
 from .escape import as_text
 from .files import Record, last_line, last_record, read_records, read_text, scan_records
+from .jobs import CLUSTER_KINDS, SIMULATOR_KINDS
 
 PASSING_VERDICTS = ("valid", "found")
-SIMULATOR_KINDS = ("simulator", "guided", "seeds")
 EXPECTED_SURVIVAL_RATE = 0.05  # of mutants that are not equivalent
 
 
@@ -227,7 +227,7 @@ def read_result(kind: str, command: Finished) -> Record:
 def find_violation(kind: str, outputs: list[Record]) -> Record | None:
     """Returns a record for the first violation among the objects that a job has printed or stored, however the job ended."""
     found = next((output for output in outputs if output.get("verdict") == "invalid"), None)
-    if found and kind in ("run", "vm"):
+    if found and kind in CLUSTER_KINDS:
         return run_record(found)
     if found and kind in SIMULATOR_KINDS:
         command = {"command": found["command"]} if found.get("command") else {}

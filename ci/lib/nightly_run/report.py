@@ -18,7 +18,7 @@ HARMLESS_VERDICTS = (*PASSING_VERDICTS, "skipped")
 JUNIT_FAILURES = ("invalid", "missed", "vacuous", "unknown")
 SURVIVORS_LISTED = 50
 EXIT_CODES = {"invalid": 1, "vacuous": 2, "unknown": 2, "incomplete": 2} | dict.fromkeys(HARMLESS_VERDICTS, 0)  # otherwise 3
-UNFINISHED = "The run has not finished: it was killed, or it is still running."
+UNFINISHED = "The run has not finished: it was killed, or it is still running. Look for later results in store/ or tasks/."
 OUTCOMES = ("passed", "a violation was found", "inconclusive", "the harness failed")  # by exit code
 
 
@@ -71,13 +71,14 @@ def exit_code(overview: Overview, records: list[Record]) -> int:
 
 def headline(overview: Overview, records: list[Record]) -> str:
     counts = sorted(Counter(as_text(record["verdict"]) for record in records).items())
-    text = "Nothing was run."
+    unfinished = overview.trouble == UNFINISHED
+    text = "No job has finished." if unfinished else "Nothing was run."
     if records:
         noun = "job" if len(records) == 1 else "jobs"
         text = f"{len(records)} {noun}: {', '.join(f'{count} {verdict}' for verdict, count in counts)}."
     if overview.not_begun > 0:
-        text += f" Jobs not started: {overview.not_begun}."
-    if overview.interrupted:
+        text += f" Jobs not {'finished' if unfinished else 'started'}: {overview.not_begun}."
+    if overview.interrupted and not overview.trouble:
         text += " The run was interrupted, so these results are incomplete."
     return text
 

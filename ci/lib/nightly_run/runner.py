@@ -16,10 +16,11 @@ from pathlib import Path
 
 from . import checkout, quoting
 from .escape import as_text, one_line
-from .files import Record, mark_running, read_document, read_text, scan_records, stored_runs, to_json, write_lines
-from .jobs import Job
-from .records import PASSING_VERDICTS, SIMULATOR_KINDS, Finished, find_violation, log_files, read_result, verdict
+from .files import Record, mark_running, read_text, scan_records, to_json, write_lines
+from .jobs import CLUSTER_KINDS, SIMULATOR_KINDS, Job
+from .records import PASSING_VERDICTS, Finished, find_violation, log_files, read_result, verdict
 from .script import STOP_SIGNALS, log, on_signals, shell_status, write_line
+from .stored import recover_result, stored_runs
 
 PACKS_MAX = 20
 SHUTDOWN_SECONDS = 120  # between SIGTERM and SIGKILL
@@ -135,8 +136,8 @@ class Runner:
         return read_result(job.kind, Finished(status, stdout, stderr))
 
     def salvage(self, job: Job, result: Record, runs: list[Path]) -> Record:
-        """Adds what a job left behind before it failed or was stopped: a violation, or else a run that can still be checked."""
-        stored = [document for run in runs if (document := read_document(run / "result.json"))]
+        """Adds what a job left behind before it failed or was stopped: a violation, or else its unfinished run."""
+        stored = [recover_result(f"{checkout.BIN}/assay", run) for run in runs if job.kind in CLUSTER_KINDS]
         violation = find_violation(job.kind, scan_records(log_files(self.directory, job.name)[0]) + stored)
         if violation:
             return result | violation | {"sentence": f"{violation['sentence']}\nIn addition: {result['sentence']}"}

@@ -6,6 +6,7 @@ usage: action_test.py BIN
 sudo, sysctl, id, cmake and ci/setup are stand-ins that record their calls, so the test changes nothing on the machine.
 """
 
+import contextlib
 import os
 import re
 import shutil
@@ -232,12 +233,25 @@ class ActionTest(unittest.TestCase):
         def recorded() -> bool:
             return any(part.stat().st_size > 100_000 for part in self.scratch.glob("runner/*/store/toy/2*/parts/client*"))
 
+        def descendants(pid):
+            children = subprocess.run(["pgrep", "-P", str(pid)], capture_output=True, text=True).stdout.split()
+            return [each for child in children for each in (int(child), *descendants(child))]
+
+        def stop(process, number, victims):
+            self.wait_for(process, recorded)
+            for pid in [process.pid, *descendants(process.pid)][victims]:
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, number)
+
         self.copy_toy(FORGETFUL)
-        for number in (signal.SIGINT, signal.SIGKILL):
-            self.during_test = lambda process: (self.wait_for(process, recorded), process.send_signal(number))
-            job = self.use({"system": "./toy", "arguments": SHORT_RUN.replace("1s", "100s")})
-            self.assert_result(job, 1, "invalid")
-            self.assertIn("seed-1.tar.gz", *job.artifacts.values())
+        step, assay, everything = slice(1), slice(1, 2), slice(None)
+        for ending in ((signal.SIGINT, step), (signal.SIGKILL, step), (signal.SIGKILL, assay), (signal.SIGKILL, everything)):
+            with self.subTest(ending):
+                self.during_test = lambda process: stop(process, *ending)
+                job = self.use({"system": "./toy", "arguments": SHORT_RUN.replace("1s", "100s")})
+                self.assert_result(job, 1, "invalid")
+                self.assertIn("seed-1.tar.gz", *job.artifacts.values())
+                self.assertRegex(job.log, r"(?s)::stop-commands::(\S+)\n.*::\1::\n.*::error")
 
     def test_assay_dies_without_a_junit_report(self) -> None:
         for verdict, status, expected in (("invalid", 1, "invalid"), ("valid", 3, "error")):

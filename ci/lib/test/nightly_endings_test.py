@@ -126,6 +126,7 @@ class EndingsTest(unittest.TestCase):
             (ONE_RUN, "say invalid; echo noise; exit 3", 1, "it is invalid"),
             (ONE_RUN, begin + r'say invalid "\"run\":\"$run\"" >"$run/result.json"; kill -KILL $$', 1, "- pack: "),
             (ONE_RUN, begin + "kill -KILL $$", 3, "- pack: "),
+            (ONE_RUN, "[ $1 != check ] || { say invalid; exit 1; }; " + begin + "kill -KILL $$", 1, "and unfinished"),
             (ONE_RUN, "say valid; exit 139", 3, "exit code 139"),
             (ONE_RUN, "say splendid", 3, "splendid"),
             (SEEDS, FAILED_SEED + "; printf '{\"ver'; kill -KILL $$", 1, "assay sim --seed 3"),
