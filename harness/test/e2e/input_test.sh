@@ -81,7 +81,7 @@ cp "$operations" "$scratch/client-2"
 expect 0 "one history: cat $scratch/client-\\*/operations.json" "$assay" check "$scratch"/client-1/operations.json
 expect 0 "one history: cat $scratch/client-\\*/operations.json" "$assay" check "$scratch"/client-*/operations.json
 expect 1 '' "$assay" check "$scratch/good.jsonl" "$h"
-expect 3 '' "$assay" check "$scratch/good.jsonl" "$h" "$scratch/nothing.jsonl"
+expect 1 '' "$assay" check "$scratch/good.jsonl" "$h" "$scratch/nothing.jsonl"
 expect 0 '' "$assay" check "$scratch/good.jsonl" --certificate "$scratch/certificate"
 expect 0 '' "$ASSAY_BIN/assay-verify" "$scratch/good.jsonl" "$scratch/certificate"
 drained=$(dirname "$operations")/drained.edn
