@@ -17,7 +17,7 @@ jobs:
   tests:
     runs-on: ubuntu-24.04
     container:
-      image: debian:12
+      image: debian:13
       options: --privileged --init
     timeout-minutes: 60
     steps:
@@ -35,7 +35,25 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      - run: .ci/run
+      - run: .ci/run --no-lint
+
+  # The code follows Debian 12's clang-format and linters. This job also works without that release's backports.
+  lint:
+    runs-on: ubuntu-24.04
+    container:
+      image: debian:12
+    timeout-minutes: 30
+    steps:
+      - name: Install Git
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends git ca-certificates
+          git config --system safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - run: ci/setup browser && ci/check --quick lint
 
   # Uses action.yml as another repository would, on the runner's own system.
   action:

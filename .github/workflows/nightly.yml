@@ -15,6 +15,7 @@ jobs:
     timeout-minutes: 10
     outputs:
       tasks: ${{ steps.plan.outputs.tasks }}
+      bookworm: ${{ steps.plan.outputs.bookworm }}
     steps:
       - uses: actions/checkout@v4
         with:
@@ -23,6 +24,9 @@ jobs:
         run: |
           tasks=$(ci/nightly --plan --minutes 60 --seeds 1..100000 --parts 10 --output night)
           echo "tasks=$tasks" >>"$GITHUB_OUTPUT"
+          # These jobs depend on Debian 12's versions of servers, linters and libraries.
+          bookworm=$(grep -nE '^(gallery/|tests/lint |tests/packages )' night/tasks.txt | cut -d: -f1 | paste -sd,)
+          echo "bookworm=[$bookworm]" >>"$GITHUB_OUTPUT"
       - uses: actions/upload-artifact@v4
         with:
           name: night-plan
@@ -33,7 +37,7 @@ jobs:
     needs: plan
     runs-on: ubuntu-24.04
     container:
-      image: debian:12
+      image: ${{ contains(fromJSON(needs.plan.outputs.bookworm), matrix.task) && 'debian:12' || 'debian:13' }}
       options: --privileged --init
     timeout-minutes: 180
     strategy:
@@ -66,7 +70,7 @@ jobs:
           path: build/corpus
           key: corpus-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: corpus-
-      - run: ci/setup master test lint
+      - run: ci/setup test lint
       - if: steps.task.outputs.kind == 'gallery'
         run: ci/setup gallery java
       - if: steps.task.outputs.kind == 'tests'
@@ -88,7 +92,7 @@ jobs:
     if: always() && needs.plan.result == 'success'
     runs-on: ubuntu-24.04
     container:
-      image: debian:12
+      image: debian:13
     timeout-minutes: 30
     steps:
       - name: Install Git and Python

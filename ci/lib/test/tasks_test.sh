@@ -28,7 +28,8 @@ nightly() { # EXPECTED-CODE FLAGS…
   [ $status -eq "$1" ] || fail "ci/nightly ${*:2} exited with $status, expected $1: $(cat "$scratch/text")"
 }
 contains() { grep -qF -- "$2" "$1" || fail "${1##*/} does not contain '$2': $(cat "$1")"; }
-comparable() { jq -cS "$1 | del(.jobs, .wall_seconds, .cpu_seconds, .simulated_seconds_per_core_second)"; }
+# Adding 0 normalises the number, whose spelling jq 1.7 would otherwise keep.
+comparable() { jq -cS "$1 | del(.jobs, .wall_seconds, .cpu_seconds, .simulated_seconds_per_core_second) | .simulated_seconds += 0"; }
 seeds=(--seeds 3..25 --parts 3 --only 'seeds/*')
 whole=$("$assay" sim --seeds 3..25 --json --store "$scratch/store" 2>/dev/null | comparable .)
 equals_one_process() { [ "$(comparable .totals <"$out/results.jsonl")" = "$whole" ] || fail "$1: $(cat "$out/results.jsonl") is not $whole"; }

@@ -42,7 +42,7 @@ under_apparmor() {
 }
 
 # check JSON FILTER [JQ-ARGUMENT...]
-check() { jq -e "${@:3}" "$2" <<<"$1" >/dev/null || fail "line ${BASH_LINENO[0]}: check failed ($2): $1"; }
+check() { [ -n "$1" ] && jq -e "${@:3}" "$2" <<<"$1" >/dev/null || fail "line ${BASH_LINENO[0]}: check failed ($2): $1"; }
 
 # both_refuse WRAPPER NAME TEXT [FLAG...]: doctor and run exit 2 with the same reason, and both print TEXT.
 both_refuse() {
@@ -104,8 +104,8 @@ expect 0 'Linearizable' without_devices "$assay" run "${short[@]}"
 # A fault mix continues without its unavailable faults, and prints one notice before the cluster starts.
 expect 0 '^continuing without disk: cannot open /dev/fuse' without_devices "$assay" run --nemesis storage --fault-interval 200ms "${short[@]}"
 check "$(jq -s 'map(.event | select(. == "notice" or . == "cluster"))' "$store/latest/events.jsonl")" '. == ["notice", "cluster"]'
-result=$(without_devices "$assay" run --json --nemesis storage "${short[@]}" --time 100ms --fault-interval 1m 2>/dev/null)
-check "$result" '.faults_missing.disk | contains("/dev/fuse")'
+result=$(without_devices "$assay" run --json --nemesis storage "${short[@]}" --fault-interval 1m 2>/dev/null)
+check "$result" '(.faults_missing.disk | contains("/dev/fuse")) and (.faults_unavailable | keys == ["disk"])'
 result=$(without_devices "$assay" run --json --nemesis storage,disk --time 1h --store "$store" 2>/dev/null)
 check "$result" '[.faults_owed[].fault] == ["disk"]'
 expect 2 'disk-slow-one: cannot open /dev/fuse' without_devices "$assay" run --fault-every disk-slow-one=1s --time 1h --store "$store"
