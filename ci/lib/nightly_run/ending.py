@@ -1,7 +1,7 @@
 """Gives a nightly run its reports and its exit code, however it ends."""
 
 import traceback
-from collections.abc import Callable
+from collections.abc import Callable, Container
 from pathlib import Path
 
 from . import checkout
@@ -68,7 +68,7 @@ def run_and_report(directory: Path, overview: Overview, work: Callable[[], None]
     return code
 
 
-def run_here(runner: Runner, overview: Overview, jobs: list[Job], budget_seconds: int, unbudgeted_kinds: tuple[str, ...]) -> int:
+def run_here(runner: Runner, overview: Overview, jobs: list[Job], budget_seconds: float, unbudgeted_kinds: Container[str]) -> int:
     """Builds the programs and runs the jobs on this machine."""
     def work() -> None:
         checkout.build_programs(has_kind(jobs, "canary"))

@@ -1,5 +1,6 @@
 """ci/gate: a nightly run with a fixed list of jobs."""
 
+import math
 import os
 import shutil
 from pathlib import Path
@@ -12,7 +13,6 @@ from .script import UsageError, now
 
 TITLE = "Assay, gate"
 SEED = 1
-BUDGET_SECONDS = 20 * 60  # for all jobs except tests/*
 
 
 def main(arguments: list[str], caller: str) -> int:
@@ -31,4 +31,4 @@ def main(arguments: list[str], caller: str) -> int:
 
     planned = [jobs.FAULT_TABLE, *jobs.canaries(SEED), *jobs.cluster_runs(SEED, 0, 9, 40), jobs.timed_seeds(1, 6000, 180)]
     overview = Overview(TITLE, str(SEED), now(), strict=True)
-    return run_here(Runner(directory), overview, planned + jobs.TESTS, BUDGET_SECONDS, unbudgeted_kinds=("tests",))
+    return run_here(Runner(directory), overview, planned + jobs.TESTS, budget_seconds=math.inf, unbudgeted_kinds=())

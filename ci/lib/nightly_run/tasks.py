@@ -19,6 +19,7 @@ import socket
 import time
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
+from operator import itemgetter
 from pathlib import Path
 
 from . import checkout
@@ -93,7 +94,7 @@ def has_result(plan: Plan, task: int) -> bool:
 
 def select_result(task_directory: Path, is_of_task: Callable[[Record], bool]) -> Record | None:
     """Prefers a violation, even that of an interrupted attempt, and otherwise the earliest result."""
-    finished = sorted(filter(is_of_task, first_records(task_directory.glob("*/result.json"))), key=lambda result: result["ended"])
+    finished = sorted(filter(is_of_task, first_records(task_directory.glob("*/result.json"))), key=itemgetter("ended"))
     attempted = filter(is_of_task, first_records(task_directory.glob("*/results.jsonl")))
     violations = [record for record in (*finished, *attempted) if record["verdict"] == "invalid"]
     return next(iter(violations + finished), None)
@@ -148,7 +149,10 @@ def gather(plan: Plan, must_have_result: Callable[[int], bool]) -> list[Record]:
             record = {"cell": job.name, "command": job.command, "seconds": 0} | verdict("failed", reason)
         if record:
             records.append(record | {"task": task} | ({"lost": lost} if lost else {}))
-    link_files(plan, records)
+    try:
+        link_files(plan, records)
+    except OSError as error:
+        log(f"the logs and packs are only in {plan.directory}/tasks: {error}", 2)
     return records
 
 

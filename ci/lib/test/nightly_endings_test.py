@@ -144,6 +144,7 @@ class EndingsTest(unittest.TestCase):
         self.program(f"{FAILED_SEED}; stop() {{ say invalid {TOTALS}; exit 1; }}; trap stop TERM; hang")
         self.run_nightly("--plan", *SEEDS)
         self.assertEqual(self.stop(signal.SIGTERM, "--task", "2"), 2)
+        (self.out / "logs").touch()  # The links to the logs cannot be made.
         self.assert_ending(self.run_nightly("--gather"), 1, "two leaders", "task 1 has no result")
         (self.out / "plan.json").write_text("{")
         self.assert_ending(self.run_nightly("--gather"), 1, "two leaders", "is damaged")
