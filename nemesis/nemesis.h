@@ -181,6 +181,15 @@ int cluster_add_sidecar(struct cluster *cluster, size_t node, int port, char *co
                         const char *directory, struct error *error);
 /* Starts the sidecars that cluster_add_sidecar() added and that are not running. */
 int cluster_start_sidecars(struct cluster *cluster, struct error *error);
+/* Receives the name of a worker that exited unexpectedly, such as "n1-worker", and how it exited. */
+typedef void worker_crash_callback(void *context, const char *name, const char *reason);
+/* Adds a worker to a local node of the reference master that has not started yet. `argv` runs assay-worker,
+ * without --data and --listen. The worker uses the node's network and disk, and starts, pauses and ends with
+ * the node's master. No fault corrupts or wipes its files. Its log is nodes/<name>/log. */
+int cluster_add_worker(struct cluster *cluster, size_t node, char *const *argv,
+                       worker_crash_callback *crashed, void *context, struct error *error);
+/* Returns the "host:port" of the node's worker, or NULL if it has none. */
+const char *cluster_worker_address(const struct cluster *cluster, size_t node);
 /* Creates a directory that all masters share, unless it exists. Stores in `*seen` the path that the masters
  * use for it from their working directories; the caller frees it. If the options need CAN_STORE, each master
  * gets its own mount of the directory where possible; otherwise cluster_lacks() returns the reason. */

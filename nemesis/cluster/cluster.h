@@ -73,7 +73,7 @@ struct provider_functions {
   int (*count_disk)(struct cluster *cluster, size_t node, struct disk_counters *counters,
                     struct error *error);
 
-  /* Empties the data directory of a node that is not running. */
+  /* Empties the data directory of a node that is not running, except for the files of its worker. */
   int (*wipe)(struct cluster *cluster, size_t node, struct error *error);
 
   /* Limits a running process. Called only if the cluster has CAN_LIMIT. */
@@ -102,10 +102,11 @@ struct cluster_node {
   bool joins;
   /* The process was alive when it was sent SIGKILL (`killed`) or SIGTERM (`terminated`). */
   bool killed, terminated;
-  struct process process;   /* The process of a local node (provider/local.h). */
-  int network;              /* Network namespace for a local process; -1 for the current one. */
-  struct node_watch *watch; /* Watches for the exit until `process` is reaped. */
-  int exit_status;          /* The wait() status of the last unexpected exit. */
+  struct process process;     /* The process of a local node (provider/local.h). */
+  int network;                /* Network namespace for a local process; -1 for the current one. */
+  struct node_watch *watch;   /* Watches for the exit until `process` is reaped. */
+  int exit_status;            /* The wait() status of the last unexpected exit. */
+  struct node_worker *worker; /* NULL if the node has no worker (worker.h). */
 };
 
 struct cluster {

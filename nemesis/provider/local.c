@@ -1,10 +1,13 @@
 /* local.c: controls nodes on this machine. See local.h. */
 #include "nemesis/provider/local.h"
 
+#include <dirent.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 #include "nemesis/cluster/sandbox.h"
+#include "nemesis/cluster/worker.h"
 #include "nemesis/provider/isolation.h"
 
 /* How long to wait for a newly started program to load the shim. */
@@ -122,9 +125,31 @@ int local_end_fd(const struct cluster *cluster, size_t node) {
   return cluster->nodes[node].process.pidfd;
 }
 
+static int is_of_master(const struct dirent *entry) {
+  return strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
+         strcmp(entry->d_name, NODE_WORKER_DIRECTORY) != 0;
+}
+
+static int wipe_master(const char *data, struct error *error) {
+  struct dirent **entries;
+  const int count = scandir(data, &entries, is_of_master, NULL);
+  if (count < 0)
+    return error_set_errno(error, ERR_IO, "cannot read %s", data);
+  int status = 0;
+  for (int i = 0; i < count; i++) {
+    char *path = path_join(data, entries[i]->d_name);
+    if (status == 0)
+      status = directory_remove(path, error);
+    free(path);
+    free(entries[i]);
+  }
+  free((void *)entries);
+  return status;
+}
+
 int local_wipe(struct cluster *cluster, size_t node, struct error *error) {
   char *data = path_join(cluster->nodes[node].directory, "data");
-  const int status = directory_clear(data, error);
+  const int status = cluster->nodes[node].worker ? wipe_master(data, error) : directory_clear(data, error);
   free(data);
   return status;
 }
