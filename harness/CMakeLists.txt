@@ -44,6 +44,7 @@ add_library(assay-harness STATIC
   compare/compare.c compare/gaps.c system/system.c system/try.c system/try_files.c
   cluster/cluster.c cluster/owner.c cluster/settings.c cluster/state.c cluster/status.c cluster/supervisor.c cluster/workers.c cluster/zookeeper.c
   fs/fs.c fs/batch.c fs/data.c fs/explain.c fs/ls.c fs/put.c fs/get.c fs/persist.c
+  data/client.c data/files.c
   admin/admin.c admin/journal.c admin/report.c admin/backup.c admin/mount.c
   serve/serve.c serve/site.c serve/place.c serve/download.c serve/catalogue.c serve/rows.c serve/query.c serve/layout.c
   serve/list_page.c serve/run_page.c serve/progress.c serve/other_pages.c serve/lines_page.c

@@ -28,6 +28,7 @@ int nemesis_command(int argc, char **argv);
 int nemesis_by_hand_command(int argc, char **argv);
 int doctor_command(int argc, char **argv);
 int client_command(int argc, char **argv);
+int data_client_command(int argc, char **argv);
 int follow_command(int argc, char **argv);
 int agent_command(int argc, char **argv);
 int bench_command(int argc, char **argv);

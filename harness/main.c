@@ -37,6 +37,8 @@ static const struct command commands[] = {
     {"nemesis", "list faults, inject or heal them by hand, or run a cluster under faults", nemesis_command},
     {"agent", "run one node on this host and inject its faults (started by the ssh provider)", agent_command},
     {"client", "apply load to a cluster and record a history (started by `assay run`)", client_command},
+    {"data-client", "write and verify file data (started by `assay run --workload data`)",
+     data_client_command},
     {"follow", "check histories as they are written (started by `assay run --online`)", follow_command},
 };
 

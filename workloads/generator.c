@@ -62,6 +62,10 @@ static const struct workload *find_workload(const char *name, struct error *erro
   for (size_t i = 0; i < ARRAY_SIZE(workloads); i++)
     if (name && strcmp(workloads[i]->description.name, name) == 0)
       return workloads[i];
+  if (name && strcmp(name, WORKLOAD_DATA) == 0) {
+    error_set(error, ERR_BAD_INPUT, "the workload data needs real workers: use assay run --workload data");
+    return NULL;
+  }
   error_set(error, ERR_BAD_INPUT, "unknown workload \"%s\"; expected one of %s", name ? name : "",
             workload_list_names());
   return NULL;

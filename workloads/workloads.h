@@ -44,6 +44,10 @@ const struct workload_description *workload_list(void);
 /* Returns "mixed, register, …", for error messages. */
 const char *workload_list_names(void);
 
+/* The workload of `assay run` that writes file data (harness/data/). It needs real workers and has no
+ * generator, so workload_list() omits it. */
+#define WORKLOAD_DATA "data"
+
 #define WORKLOAD_BATCH_MAX 6 /* Maximum number of operations in a generated batch. */
 
 /* Creates a generator. Returns ERR_BAD_INPUT, with the valid names, for an unknown workload or a wrong

@@ -152,6 +152,15 @@ static void take_final_read(struct timeline_final_read *read, const json_t *even
   snprintf(read->error, sizeof read->error, "%s", document_string(event, "error", "unknown"));
 }
 
+static void take_data_read(struct timeline_data *data, const json_t *event) {
+  data->clients++;
+  data->intact += document_integer(event, "intact", 0);
+  data->lost += document_integer(event, "lost", 0);
+  data->unread += document_integer(event, "unread", 0);
+  if (data->error[0] == '\0')
+    snprintf(data->error, sizeof data->error, "%s", document_string(event, "error", ""));
+}
+
 static void take_replicas(struct timeline *timeline, const json_t *event) {
   if (document_boolean(event, "comparable", false))
     timeline->replicas = document_boolean(event, "equal", false) ? REPLICAS_EQUAL : REPLICAS_DIVERGED;
@@ -190,6 +199,10 @@ static void take(struct timeline *timeline, json_t *event) {
     take_liveness(timeline, event, time_ns);
   else if (strcmp(kind, "final-read") == 0)
     take_final_read(&timeline->final_read, event);
+  else if (strcmp(kind, "data-read") == 0)
+    take_data_read(&timeline->data, event);
+  else if (strcmp(kind, "data-lost") == 0 && timeline->data.loss[0] == '\0')
+    snprintf(timeline->data.loss, sizeof timeline->data.loss, "%s", document_string(event, "message", "?"));
   else if (strcmp(kind, "duplicate-id") == 0)
     snprintf(timeline->duplicate_id, sizeof timeline->duplicate_id, "%s",
              document_string(event, "message", "?"));

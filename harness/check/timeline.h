@@ -64,6 +64,14 @@ struct timeline_final_read {
   char node[16], error[200]; /* The node and error of an item that could not be read */
 };
 
+/* The results of the workload `data` (harness/data/client.c). */
+struct timeline_data {
+  int64_t clients;              /* Number of data clients that completed the final read */
+  int64_t intact, lost, unread; /* Numbers of acknowledged files of those clients */
+  char loss[500];               /* Describes the first lost block, or is empty */
+  char error[500];              /* Describes a block that could not be read, or is empty */
+};
+
 enum replicas_verdict { REPLICAS_NOT_COMPARED, REPLICAS_NOT_COMPARABLE, REPLICAS_EQUAL, REPLICAS_DIVERGED };
 
 struct timeline {
@@ -90,6 +98,7 @@ struct timeline {
   int64_t recovered_ns; /* Time at which the recovery from the last fault was confirmed, or 0 */
   json_t *not_live;     /* The event that names the nodes that did not recover, or NULL */
   struct timeline_final_read final_read;
+  struct timeline_data data;
   char duplicate_id[300]; /* Describes an id that the system issued twice, or is empty */
   int64_t interrupted_ns; /* Time at which the user interrupted the run, or 0 */
   /* A message that describes how the nodes disagree on the cluster's membership; empty if no disagreement was

@@ -353,10 +353,29 @@ static int check_faults(struct owner *owner, struct error *error) {
   return status;
 }
 
+static void on_worker_died(void *context, const char *name, const char *reason) {
+  emit(context, json_pack("{s:s, s:s, s:s, s:s}", "event", "worker", "worker", name, "state", "died",
+                          "reason", reason));
+}
+
+static int add_node_workers(struct owner *owner, struct error *error) {
+  const char *addresses[CLUSTER_NODES_MAX];
+  for (size_t i = 0; i < cluster_size(owner->cluster); i++)
+    addresses[i] = cluster_client_address(owner->cluster, i);
+  const struct workers_options workers = {.certificates = owner->options.certificates,
+                                          .masters = addresses,
+                                          .master_count = cluster_size(owner->cluster),
+                                          .died = on_worker_died,
+                                          .context = owner};
+  return workers_add_to_nodes(&workers, owner->cluster, error);
+}
+
 static int start_nodes(struct owner *owner, struct error *error) {
   int status = owner_prepare(owner->loop, &owner->options, &owner->cluster, error);
   if (status == 0 && owner->options.required)
     status = check_faults(owner, error);
+  if (status == 0 && owner->options.node_workers)
+    status = add_node_workers(owner, error);
   if (status != 0)
     return status;
   /* Other systems need not handle SIGTERM, and collecting stacks takes seconds for each process. */
@@ -371,11 +390,6 @@ static int start_nodes(struct owner *owner, struct error *error) {
   for (size_t i = 0; status == 0 && i < cluster_size(owner->cluster); i++)
     status = cluster_start(owner->cluster, i, error);
   return status;
-}
-
-static void on_worker_died(void *context, const char *name, const char *reason) {
-  emit(context, json_pack("{s:s, s:s, s:s, s:s}", "event", "worker", "worker", name, "state", "died",
-                          "reason", reason));
 }
 
 static int start_nemesis(struct owner *owner, struct error *error) {
@@ -443,11 +457,12 @@ static void emit_disk_warning(struct owner *owner) {
 static void emit_cluster(struct owner *owner) {
   json_t *nodes = json_array();
   for (size_t i = 0; i < cluster_initial_size(owner->cluster); i++)
-    json_array_append_new(nodes,
-                          json_pack("{s:s, s:s*, s:s, s:I}", "node", cluster_node_name(owner->cluster, i),
-                                    "role", cluster_node_role(owner->cluster, i), "address",
-                                    cluster_client_address(owner->cluster, i), "pid",
-                                    (json_int_t)cluster_node_pid(owner->cluster, i)));
+    json_array_append_new(nodes, json_pack("{s:s, s:s*, s:s, s:I, s:s*}", "node",
+                                           cluster_node_name(owner->cluster, i), "role",
+                                           cluster_node_role(owner->cluster, i), "address",
+                                           cluster_client_address(owner->cluster, i), "pid",
+                                           (json_int_t)cluster_node_pid(owner->cluster, i), "worker",
+                                           cluster_worker_address(owner->cluster, i)));
   emit(owner, json_pack("{s:s, s:s, s:s*, s:o}", "event", "cluster", "provider",
                         provider_name(owner->options.cluster->provider), "link",
                         cluster_link_kind(owner->cluster), "nodes", nodes));

@@ -35,8 +35,9 @@ struct owner_options {
   const char *pcap;         /* file for a capture of the network traffic; NULL for none */
   uint64_t cluster_id;
   const struct flag_list *mount_roots; /* mount roots of the workers; NULL if none */
-  bool keep;                           /* keep the data on remote hosts for a later start */
-  struct nemesis_options nemesis;      /* which faults to inject, and when */
+  bool node_workers; /* run a worker on each node; the "cluster" event has its address as "worker" */
+  bool keep;         /* keep the data on remote hosts for a later start */
+  struct nemesis_options nemesis; /* which faults to inject, and when */
   /* List of the faults that may be injected by hand through `directory` (control.h). NULL disables manual
    * faults. */
   const char *faults;

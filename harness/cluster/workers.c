@@ -18,7 +18,6 @@ struct worker_child {
 
 struct workers {
   struct workers_options options;
-  char *program;
   struct worker_child items[WORKERS_AT_ONCE];
   size_t running;
   uv_timer_t kill_timer;
@@ -31,7 +30,6 @@ static void on_timer_closed(uv_handle_t *handle) {
   struct workers *workers = handle->data;
   void (*const stopped)(void *context) = workers->stopped;
   void *const context = workers->stopped_context;
-  free(workers->program);
   free(workers);
   if (stopped)
     stopped(context);
@@ -78,13 +76,12 @@ const char *worker_name(size_t number, char out[WORKER_NAME_SIZE]) {
   return out;
 }
 
-static struct words command_of(const struct workers *workers, const char *data) {
-  const struct workers_options *options = &workers->options;
+static struct words command_of(const struct workers_options *options) {
   struct words words = {0};
   struct secure_files files;
-  words_add(&words, "%s", workers->program);
-  words_add(&words, "--with-parent=%d", (int)getpid());
-  words_add(&words, "--data=%s/data", data);
+  char *bin = program_directory();
+  words_add(&words, "%s/assay-worker", bin ? bin : ".");
+  free(bin);
   for (size_t i = 0; i < options->master_count; i++)
     words_add(&words, "--master=%s", options->masters[i]);
   for (size_t i = 0; options->mount_roots && i < options->mount_roots->count; i++)
@@ -108,7 +105,9 @@ static int start_one(struct workers *workers, size_t number, struct error *error
   const int status = directory_make(data, error);
   if (status != 0)
     return status;
-  struct words words = command_of(workers, data);
+  struct words words = command_of(&workers->options);
+  words_add(&words, "--with-parent=%d", (int)getpid());
+  words_add(&words, "--data=%s/data", data);
   workers->running++;
   const int started = child_start(workers->options.loop, &one->child, words.items, log, error);
   if (started != 0 && !one->child.running)
@@ -119,10 +118,7 @@ static int start_one(struct workers *workers, size_t number, struct error *error
 
 int workers_start(const struct workers_options *options, struct workers **result, struct error *error) {
   struct workers *workers = xcalloc(1, sizeof *workers);
-  char *bin = program_directory();
   workers->options = *options;
-  workers->program = path_join(bin ? bin : ".", "assay-worker");
-  free(bin);
   uv_timer_init(options->loop, &workers->kill_timer);
   workers->kill_timer.data = workers;
   int status = 0;
@@ -132,5 +128,15 @@ int workers_start(const struct workers_options *options, struct workers **result
     workers_stop(workers, NULL, NULL);
   else
     *result = workers;
+  return status;
+}
+
+int workers_add_to_nodes(const struct workers_options *options, struct cluster *cluster,
+                         struct error *error) {
+  struct words words = command_of(options);
+  int status = 0;
+  for (size_t i = 0; i < cluster_initial_size(cluster) && status == 0; i++)
+    status = cluster_add_worker(cluster, i, words.items, options->died, options->context, error);
+  words_free(&words);
   return status;
 }

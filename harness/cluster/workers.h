@@ -1,13 +1,15 @@
 /* workers.h: runs the assay-worker processes of a cluster, on the same loopback interface as the clients.
  *
  * Each worker keeps its blocks and its log in DIRECTORY/nodes/worker-N. Workers reach the masters over the
- * client links, which no fault of the nemesis cuts. */
+ * client links, which no fault of the nemesis cuts. workers_add_to_nodes() puts workers under faults instead.
+ */
 #ifndef ASSAY_HARNESS_CLUSTER_WORKERS_H
 #define ASSAY_HARNESS_CLUSTER_WORKERS_H
 
 #include <uv.h>
 
 #include "base/base.h"
+#include "nemesis/nemesis.h"
 
 #define WORKERS_AT_ONCE 16
 
@@ -33,6 +35,10 @@ struct workers_options {
 
 /* Starts the workers. They register with the primary once there is one. */
 int workers_start(const struct workers_options *options, struct workers **workers, struct error *error);
+
+/* Adds a worker to each initial node of a cluster that has not started; see cluster_add_worker(). The cluster
+ * owns these workers. Ignores the options `loop`, `count` and `directory`. */
+int workers_add_to_nodes(const struct workers_options *options, struct cluster *cluster, struct error *error);
 
 /* Stops the workers with SIGTERM, and with SIGKILL after 10 s. When all have exited, frees `workers` and
  * calls `stopped`. */

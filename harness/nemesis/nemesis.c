@@ -24,7 +24,7 @@ struct nemesis_settings {
   int64_t seed, cluster_id;
   struct flag_list paces;
   const char *directory, *pcap, *tls, *required;
-  bool wait;
+  bool wait, node_workers;
 };
 
 /* State of the nemesis process. */
@@ -140,6 +140,7 @@ static int host_run(void *context) {
                                         .nemesis = nemesis,
                                         .required = settings->required,
                                         .waits = settings->wait,
+                                        .node_workers = settings->node_workers,
                                         .event = on_event,
                                         .ended = on_ended,
                                         .context = &host};
@@ -231,6 +232,8 @@ int nemesis_command(int argc, char **argv) {
       {"tls", FLAG_STRING, &s.tls, "DIR", "use TLS on all connections, with the certificates in DIR", 0, 0},
       {"directory", FLAG_STRING, &s.directory, "DIR",
        "directory in which nodes/<name>/ is created (default .)", 0, 0},
+      {"node-workers", FLAG_BOOL, &s.node_workers, NULL,
+       "run a worker on each node, under the faults of that node", 0, 0},
       {"wait", FLAG_BOOL, &s.wait, NULL, "inject no faults until 'start' is read from standard input", 0, 0},
       {"inside", FLAG_BOOL, &s.cluster.inside, NULL,
        "do not create a sandbox, because this process is already in one", 0, 0},

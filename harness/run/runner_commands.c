@@ -7,6 +7,7 @@
 
 #include "harness/bugs/bugs.h"
 #include "harness/document.h"
+#include "harness/secure.h"
 #include "harness/words.h"
 
 static void add_program(struct words *words, const char *command) {
@@ -45,6 +46,8 @@ void command_of_nemesis(struct words *words, const struct runner_plan *plan) {
   words_add(words, "--seed=%" PRId64, resolved.seed);
   if (resolved.schedule)
     words_add(words, "--schedule=%s", resolved.schedule);
+  if (settings_writes_data(&resolved))
+    words_add(words, "--node-workers");
   if (resolved.pcap)
     words_add(words, "--pcap=%s/traffic.pcap", plan->run);
   if (resolved.tls)
@@ -76,7 +79,7 @@ void command_of_client(struct words *words, const struct runner_plan *plan, cons
   if (settings->tls)
     words_add(words, "--tls=%s/tls", plan->run);
   if (settings->cluster.system->file_system)
-    words_add(words, "--workload=%s", settings->workload);
+    words_add(words, "--workload=%s", settings_recorded_workload(settings));
   if (!settings->cluster.system->ours)
     words_add(words, "--system=%s", settings->cluster.system->directory);
   for (size_t i = 0; i < settings->leave_out.count; i++)
@@ -93,6 +96,28 @@ void command_of_client(struct words *words, const struct runner_plan *plan, cons
   words_add(words, "--reads=%s", settings->reads_name);
   if (settings->bug && bugs_find(settings->bug, NULL) == 0)
     words_add(words, "--bug=%s", settings->bug);
+}
+
+void command_of_data_client(struct words *words, const struct runner_plan *plan, const json_t *addresses,
+                            size_t index) {
+  const struct settings *settings = plan->settings;
+  add_program(words, "data-client");
+  for (size_t i = 0; i < json_array_size(addresses); i++) {
+    words_add(words, "--address=%s", document_string(json_array_get(addresses, i), "address", ""));
+    words_add(words, "--worker=%s", document_string(json_array_get(addresses, i), "worker", ""));
+  }
+  words_add(words, "--seed=%" PRId64, settings->seed);
+  words_add(words, "--shard=%zu", index);
+  words_add(words, "--time=%" PRId64 "ns", settings->time_ns);
+  words_add(words, "--request-timeout=%" PRId64 "ns", settings->request_timeout_ns);
+  words_add(words, "--read-timeout=%" PRId64 "ns", settings->live_within_ns);
+  if (!settings->tls)
+    return;
+  struct secure_files files;
+  char *certificates = path_join(plan->run, "tls");
+  for (const struct cluster_file *file = secure_files(certificates, TLS_CLIENT, &files); file->flag; file++)
+    words_add(words, "%s=%s", file->flag, file->path);
+  free(certificates);
 }
 
 void command_of_follower(struct words *words, const struct runner_plan *plan) {

@@ -12,6 +12,8 @@ void command_of_nemesis(struct words *words, const struct runner_plan *plan);
 /* `addresses` is the "nodes" array of the nemesis's "cluster" event. */
 void command_of_client(struct words *words, const struct runner_plan *plan, const json_t *addresses,
                        size_t index);
+void command_of_data_client(struct words *words, const struct runner_plan *plan, const json_t *addresses,
+                            size_t index);
 void command_of_follower(struct words *words, const struct runner_plan *plan);
 
 #endif

@@ -115,7 +115,7 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
       {"time", FLAG_DURATION, &s->time_ns, "TIME", "duration of the load under faults (default 30s)", 1e9,
        86400e9},
       {"workload", FLAG_STRING, &s->workload, "NAME",
-       "workload: mixed, register, names, moves, blocks or batches (default mixed)", 0, 0},
+       "workload: mixed, register, names, moves, blocks, batches or data (default mixed)", 0, 0},
       LEAVE_OUT_FLAG(&s->leave_out),
       {"reads", FLAG_STRING, &s->reads_name, "WHERE",
        "node to read from: primary or any; both are linearizable (default primary)", 0, 0},
@@ -261,6 +261,33 @@ int settings_check_workload(const struct system_description *system, const char 
   return status;
 }
 
+bool settings_writes_data(const struct settings *settings) {
+  return settings->workload && strcmp(settings->workload, WORKLOAD_DATA) == 0;
+}
+
+/* The history does not contain the operations of data clients. It stays complete because `register` uses
+ * neither their paths nor any block. */
+const char *settings_recorded_workload(const struct settings *settings) {
+  return settings_writes_data(settings) ? "register" : settings->workload;
+}
+
+static bool is_on_this_machine(const struct settings *s) {
+  return strcmp(s->cluster.provider_name, "ssh") != 0 && strcmp(s->cluster.provider_name, "vagrant") != 0 &&
+         s->cluster.hosts.hosts.count == 0;
+}
+
+static int check_data_workload(const struct settings *s, struct error *error) {
+  if (!s->cluster.system->ours || !is_on_this_machine(s))
+    return error_set(error, ERR_BAD_INPUT, "--workload data needs the reference master on this machine");
+  if (s->cluster.system->corrupt)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "--workload data keeps one copy of each block, which the key 'corrupt' could destroy: remove the key");
+  if (s->cluster.workers > 0)
+    return error_set(error, ERR_BAD_INPUT, "--workload data starts one worker on each node: omit --workers");
+  return 0;
+}
+
 /* Returns the system's name, sanitised for use as a test name. */
 static const char *name_of_system(const struct system_description *system) {
   static char name[64];
@@ -305,9 +332,7 @@ const char *availability_mode_name(enum availability_mode mode) {
  * clients and at least the default timeout. TLS is excluded, because the handshakes of all clients with a new
  * primary take seconds on a busy machine. */
 static enum availability_mode default_availability(const struct settings *s) {
-  const bool here = strcmp(s->cluster.provider_name, "ssh") != 0 &&
-                    strcmp(s->cluster.provider_name, "vagrant") != 0 && s->cluster.hosts.hosts.count == 0;
-  return s->cluster.system->ours && here && !s->tls && s->clients <= CLIENTS &&
+  return s->cluster.system->ours && is_on_this_machine(s) && !s->tls && s->clients <= CLIENTS &&
                  s->request_timeout_ns >= defaults.request_timeout_ns
              ? AVAILABILITY_REQUIRE
              : AVAILABILITY_REPORT;
@@ -369,8 +394,11 @@ static int check_seeds(struct settings *s, struct error *error) {
 
 static int check(struct settings *s, struct error *error) {
   int status = s->cluster.system->ours ? 0 : check_system(s, error);
+  if (status == 0 && settings_writes_data(s))
+    status = check_data_workload(s, error);
   if (status == 0)
-    status = settings_check_workload(s->cluster.system, s->workload, s->leave_out.items, error);
+    status =
+        settings_check_workload(s->cluster.system, settings_recorded_workload(s), s->leave_out.items, error);
   if (status == 0)
     status = settings_choose_reads(s->reads_name, &s->reads_any, error);
   if (status == 0)

@@ -89,6 +89,12 @@ bool settings_covers_all_nodes(const struct settings *settings);
 /* Writes a sentence with the flags that give every client process a client at every node. */
 void settings_coverage_fix(const struct settings *settings, char *out, size_t size);
 
+/* Returns true for the workload `data`, which adds workers and data clients (harness/data/) to the run. */
+bool settings_writes_data(const struct settings *settings);
+
+/* Returns the workload of the clients that record the history. */
+const char *settings_recorded_workload(const struct settings *settings);
+
 #define LEAVE_OUT_FLAG(to)                                                                                     \
   FLAG(                                                                                                        \
       "leave-out", FLAG_LIST, to, "NAMES",                                                                     \

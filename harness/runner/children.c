@@ -1,5 +1,6 @@
 /* children.c: starts the nemesis, the clients and the online checker, and handles their events. */
 #include <inttypes.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -293,6 +294,32 @@ static void on_client_ended(struct child *child) {
   runner_advance(runner);
 }
 
+/* -- Events from the data clients ------------------------------------------------------------------------ */
+
+static void on_data_client_line(struct child *child, const char *text) {
+  struct runner *runner = child->context;
+  json_t *event = json_loads(text, 0, NULL);
+  if (!event) {
+    runner_fail(runner, "%s printed invalid JSON: %.200s", child->name, text);
+    return;
+  }
+  if (strcmp(document_string(event, "event", ""), "data-ready") == 0)
+    runner->data_clients_ready++;
+  json_object_set_new(event, "client", json_string(child->name));
+  runner_note(runner, event);
+  runner_advance(runner);
+}
+
+/* A data client exits after its final read. If the run ends before that, the runner kills it. */
+static void on_data_client_ended(struct child *child) {
+  struct runner *runner = child->context;
+  runner->data_clients_running--;
+  const bool killed = child->killed && child->term_signal == SIGKILL;
+  if (!killed && (runner->phase < READING || child->exit_status != 0 || child->term_signal != 0))
+    fail_on_exit(runner, child);
+  runner_advance(runner);
+}
+
 /* -- Events from the online checker ---------------------------------------------------------------------- */
 
 static void handle_violation(struct runner *runner, const json_t *event) {
@@ -357,6 +384,16 @@ static void start_client(struct runner *runner, size_t index) {
   start(runner, &client->child, &words, &runner->clients_running);
 }
 
+static void start_data_client(struct runner *runner) {
+  const size_t index = runner->data_client_count++;
+  struct child *child = &runner->data_clients[index];
+  *child = (struct child){.context = runner, .line = on_data_client_line, .ended = on_data_client_ended};
+  snprintf(child->name, sizeof child->name, "data-%zu", index);
+  struct words words = {0};
+  command_of_data_client(&words, runner->plan, runner->addresses, index);
+  start(runner, child, &words, &runner->data_clients_running);
+}
+
 static void start_follower(struct runner *runner) {
   struct child *child = &runner->follower;
   *child = (struct child){
@@ -373,4 +410,8 @@ static void start_clients(struct runner *runner) {
   runner->client_count = (size_t)runner->plan->settings->client_processes;
   for (size_t i = 0; i < runner->client_count && !runner->failed; i++)
     start_client(runner, i);
+  if (!settings_writes_data(runner->plan->settings))
+    return;
+  for (size_t i = 0; i < runner->client_count && !runner->failed; i++)
+    start_data_client(runner);
 }

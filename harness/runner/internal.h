@@ -43,6 +43,8 @@ struct runner {
   struct child follower; /* the online checker, with --online */
   struct runner_client clients[CLIENT_PROCESSES_MAX];
   size_t client_count, clients_running;
+  struct child data_clients[CLIENT_PROCESSES_MAX]; /* only for the workload `data` */
+  size_t data_client_count, data_clients_ready, data_clients_running;
   FILE *events, *progress;
   struct live live;
   struct watch watch; /* stall detector; active from the start of the load */

@@ -83,7 +83,8 @@ void runner_note_stall(void *context, const char *of, int64_t from_ns, int64_t t
 /* ---- Phases ---- */
 
 static void finish(struct runner *runner) {
-  if (runner->clients_running > 0 || runner->nemesis.running || runner->follower.running || runner->finished)
+  if (runner->clients_running > 0 || runner->data_clients_running > 0 || runner->nemesis.running ||
+      runner->follower.running || runner->finished)
     return;
   runner->finished = true;
   watch_stop(&runner->watch);
@@ -205,7 +206,8 @@ static bool can_compare(const struct runner *runner) {
 void runner_advance(struct runner *runner) {
   switch (runner->phase) {
   case STARTING:
-    if (runner->cluster_ready && runner->client_count > 0 && all_clients_ready(runner))
+    if (runner->cluster_ready && runner->client_count > 0 && all_clients_ready(runner) &&
+        runner->data_clients_ready == runner->data_client_count)
       runner_enter(runner, RUNNING);
     break;
   case HEALING:
@@ -217,7 +219,7 @@ void runner_advance(struct runner *runner) {
       runner_enter(runner, FINAL);
     break;
   case READING:
-    if (all_clients_have_read(runner))
+    if (all_clients_have_read(runner) && runner->data_clients_running == 0)
       runner_enter(runner, RECHECKING);
     break;
   case RECHECKING:
@@ -274,6 +276,8 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
     break;
   case READING:
     runner_send_clients(runner, "read\n");
+    for (size_t i = 0; i < runner->data_client_count; i++)
+      child_write(&runner->data_clients[i], "read\n");
     set_deadline(runner, read_silence_ns(runner));
     break;
   case RECHECKING:
@@ -285,6 +289,8 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
   case DRAINING:
     for (size_t i = 0; i < runner->client_count; i++)
       child_close_input(&runner->clients[i].child);
+    for (size_t i = 0; i < runner->data_client_count; i++)
+      child_kill(&runner->data_clients[i]);
     set_deadline(runner, drain_time_ns(runner));
     break;
   case COMPARING:
@@ -329,6 +335,11 @@ static void write_stacks(struct runner *runner) {
 static void fail_to_start(struct runner *runner) {
   const char *run = runner->plan->run;
   const int timeout_s = (int)(ready_timeout_ns(runner) / NS_PER_S);
+  if (runner->data_clients_ready < runner->data_client_count && all_clients_ready(runner)) {
+    runner_fail(runner, "a worker stored no block within %d s; the workers' logs are in %s/nodes", timeout_s,
+                run);
+    return;
+  }
   if (runner->plan->settings->cluster.system->ours) {
     runner_fail(runner, "the cluster was not ready within %d s: %s; the masters' logs are in %s/nodes",
                 timeout_s,

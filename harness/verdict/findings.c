@@ -215,6 +215,8 @@ static bool decide_cluster(const struct run_evidence *evidence, struct decision 
 }
 
 bool decide_findings(const struct run_evidence *evidence, struct decision *decision) {
+  if (decide_data_lost(evidence, decision))
+    return true;
   if (has_losses(evidence)) {
     conclude(decision, VERDICT_INVALID, VIOLATION_FINAL_READ);
     append_text(decision, "Lost or unexpected data: the final read differs from what was acknowledged.");

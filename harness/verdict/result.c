@@ -121,8 +121,8 @@ static const char *liveness_name(const struct run_evidence *evidence) {
 }
 
 static const char *violation_name(enum violation violation) {
-  static const char *const names[] = {NULL,   "history", "replicas", "members",    "liveness",
-                                      "calm", "crash",   "log",      "final-read", "ids"};
+  static const char *const names[] = {NULL,    "history", "replicas",   "members", "liveness", "calm",
+                                      "crash", "log",     "final-read", "ids",     "data"};
   return names[violation];
 }
 
@@ -205,6 +205,11 @@ static void add_findings(json_t *result, const struct run_evidence *evidence) {
   }
   if (evidence->timeline->not_live)
     json_object_set(result, "not_recovered", json_object_get(evidence->timeline->not_live, "nodes"));
+  const struct timeline_data *data = &evidence->timeline->data;
+  if (data->clients > 0)
+    json_object_set_new(result, "data_files",
+                        json_pack("{s:I, s:I, s:I}", "intact", (json_int_t)data->intact, "lost",
+                                  (json_int_t)data->lost, "unread", (json_int_t)data->unread));
   if (read->began_ns == 0)
     return;
   json_t *counts =

@@ -265,7 +265,8 @@ static bool decide_vacuous(const struct run_evidence *evidence, struct decision 
     return true;
   }
   return decide_unmet(evidence, decision) || decide_unshared_keys(evidence, decision) ||
-         decide_weak(evidence, decision) || decide_unread(evidence, decision);
+         decide_weak(evidence, decision) || decide_unread(evidence, decision) ||
+         decide_data_unread(evidence, decision);
 }
 
 /* Ends the sentence, listing the random faults that never occurred: "; no pause and no partition
@@ -303,6 +304,7 @@ static void decide_valid(const struct run_evidence *evidence, struct decision *d
               count_text(checked_operations(evidence), count), faults);
   append_missing_faults(evidence, decision);
   append_idle_faults(evidence->timeline, decision);
+  append_data_counts(evidence, decision);
   const struct flag_list *left_out = &evidence->settings->leave_out;
   for (size_t i = 0; i < left_out->count; i++)
     append_text(decision, "%s%s%s", i == 0 ? " Left out of the load: " : "", left_out->items[i],

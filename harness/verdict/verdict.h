@@ -26,7 +26,8 @@ enum violation {
   VIOLATION_CRASH,
   VIOLATION_LOG,
   VIOLATION_FINAL_READ,
-  VIOLATION_IDS
+  VIOLATION_IDS,
+  VIOLATION_DATA
 };
 
 struct run_evidence {

@@ -65,6 +65,29 @@ Test(verdict, valid_names_the_faults_that_happened) {
   expect(fixture_new(), "valid", EXIT_VALID, "with 1 partition and 1 kill");
 }
 
+static struct fixture *fixture_with_data(struct timeline_data data) {
+  struct fixture *fixture = fixture_new();
+  fixture->settings.workload = "data";
+  fixture->settings.client_processes = 2;
+  fixture->timeline.data = data;
+  return fixture;
+}
+
+Test(verdict, file_data_is_valid_only_if_all_of_it_was_read_back) {
+  expect(fixture_with_data((struct timeline_data){.clients = 2, .intact = 9}), "valid", EXIT_VALID,
+         "9 intact");
+  expect(fixture_with_data((struct timeline_data){.clients = 2}), "vacuous", EXIT_UNKNOWN, "no file data");
+  expect(fixture_with_data((struct timeline_data){.clients = 1, .intact = 9}), "vacuous", EXIT_UNKNOWN,
+         "did not finish");
+  expect(
+      fixture_with_data((struct timeline_data){.clients = 2, .intact = 9, .unread = 1, .error = "block 7"}),
+      "vacuous", EXIT_UNKNOWN, "block 7");
+}
+
+Test(verdict, lost_file_data_is_invalid_without_a_final_read) {
+  expect(fixture_with_data((struct timeline_data){.loss = "block 7"}), "invalid", EXIT_INVALID, "block 7");
+}
+
 Test(verdict, an_invalid_history_takes_precedence) {
   struct fixture *fixture = fixture_new();
   fixture->check.verdict = VERDICT_INVALID;
