@@ -234,6 +234,8 @@ static void on_recovered(void *context, const struct journal_recovery *recovery)
     _exit(1);
   }
   printf("done: start this node as usual; start the other new members on empty directories with --join\n");
+  if (node->options.member_count > 1)
+    printf("they are standbys: make each a voter with 'assay admin journal quorum promote ID'\n");
   fflush(stdout);
   _exit(0);
 }

@@ -28,7 +28,11 @@ void driver_encode_members(const struct raft_journal_options *options, struct by
     char number[24];
     snprintf(number, sizeof number, "%" PRIu64, options->members[at]);
     const char *address = options->addresses ? options->addresses[at] : number;
-    const int added = raft_configuration_add(&configuration, options->members[at], address, RAFT_VOTER);
+    /* The other members of a recovered cluster start empty and grant no votes, so a majority that needs them
+     * could never elect a leader. */
+    const bool votes = options->recovery == RECOVERY_NONE || options->members[at] == options->id;
+    const int added = raft_configuration_add(&configuration, options->members[at], address,
+                                             votes ? RAFT_VOTER : RAFT_STANDBY);
     assert(added == 0);
   }
   struct raft_buffer buffer;

@@ -218,7 +218,7 @@ static inline bool driver_is_leader(const struct driver *driver) {
 
 /* -- bootstrap.c -- */
 /* Appends the configuration from `options` in the raft library's encoding. The bytes are the same on every
- * member. */
+ * member, except in a recovery. */
 void driver_encode_members(const struct raft_journal_options *options, struct bytes *encoded);
 
 /* -- step.c -- */

@@ -26,8 +26,8 @@ struct raft_journal_options {
   size_t member_count; /* 0 makes this node wait for a configuration from a leader */
   /* Recovery of a cluster whose voters are permanently lost; only the entries in this node's log survive.
    * With a mode other than RECOVERY_NONE the journal serves nothing. RECOVERY_WRITE appends `members` as the
-   * configuration in a new term, and RECOVERY_LOOK is a dry run. In both cases `recovered` is called once,
-   * from the event loop. */
+   * configuration in a new term, with this node as the only voter, and RECOVERY_LOOK is a dry run. In both
+   * cases `recovered` is called once, from the event loop. */
   enum recovery_mode recovery;
   void (*recovered)(void *context, const struct journal_recovery *recovery);
   void *recovered_context;
@@ -72,6 +72,7 @@ struct raft_write {
   bool opens;           /* this is the first write of the segment */
   bool resets;          /* the log restarts after a snapshot that is about to be installed */
   bool change;          /* the entries include a configuration change */
+  uint64_t base;        /* with `opens`: the index after which the segment continues the log */
   uint64_t term, vote;  /* new term and vote; `term` is 0 if the write does not set them */
   uint64_t first, last; /* index range of the entries; 0 if there are none */
 };
