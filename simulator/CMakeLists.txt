@@ -2,10 +2,11 @@
 add_subdirectory(world)
 add_library(assay-simulator STATIC
   shrink.c trace.c sequence.c cluster/cluster.c cluster/membership.c cluster/healing.c cluster/client.c cluster/connection.c cluster/sessions.c cluster/reports.c checks/invariants.c
+  cluster/observer.c cluster/journal_calls.c cluster/restore.c
   checks/availability.c checks/rows.c scenarios/requests/backups.c scenarios/requests/mounted.c scenarios/requests/odd.c scenarios/requests/worker.c cluster/storage.c simulation.c
   plan/plan.c plan/plan_check.c plan/limits.c plan/plan_json.c plan/parameter.c plan/environment.c plan/faults.c plan/rot.c
   plan/events.c plan/timing.c plan/focus.c
-  scenarios/last.c scenarios/midway.c scenarios/outage.c scenarios/final_checks.c scenarios/waits.c)
+  scenarios/disasters.c scenarios/last.c scenarios/midway.c scenarios/outage.c scenarios/final_checks.c scenarios/waits.c)
 target_link_libraries(assay-simulator PUBLIC assay-master-shared assay-faults assay-simulator-world assay-master-messages assay-workloads assay-check assay-histories
                       PRIVATE PkgConfig::jansson m)
 
@@ -33,6 +34,7 @@ assay_test(simulator-simulation test/simulation_test.c test/lying_journal.c
            LINK assay-simulator assay-master-raft)
 assay_test(simulator-injected_errors test/injected_errors_test.c LINK assay-simulator assay-master-raft)
 assay_test(simulator-midway test/midway_test.c LINK assay-simulator assay-master-raft)
+assay_test(simulator-reach test/reach_test.c LINK assay-simulator assay-master-raft)
 # This test inserts a wrapper that falsifies responses between the cluster and the real primary.
 assay_test(simulator-answers test/answers_test.c cluster/cluster.c scenarios/requests/backups.c LINK assay-simulator assay-master-raft)
 if(TARGET test-simulator-answers)
@@ -41,7 +43,7 @@ if(TARGET test-simulator-answers)
 endif()
 assay_test(simulator-availability test/availability_test.c test/lying_journal.c LINK assay-simulator assay-master-raft)
 assay_test(simulator-faults test/faults_test.c LINK assay-simulator)
-assay_test(simulator-shrink test/shrink_test.c LINK assay-simulator)
+assay_test(simulator-shrink test/shrink_test.c LINK assay-simulator assay-master-raft)
 assay_test(simulator-corpus test/corpus_test.c LINK assay-simulator assay-master-raft)
 assay_fuzz(plan LINK assay-simulator)
 

@@ -49,6 +49,10 @@ struct plan {
   /* Entries between checkpoints of the shared journal; 0 derives 2 to 17 from snapshot_threshold. */
   uint64_t checkpoint_every;
   struct environment environment;
+  /* The cluster's past: the log entries, terms, inode ids and client numbers that it has used up before the
+   * run, and the time for which it has served. */
+  uint64_t past_entries, past_terms, past_inodes, past_clients, past_ms;
+  uint64_t uptime_ms; /* the machines' monotonic clocks at the start; 0 selects up to 12 days */
   /* Probabilities of injected errors, in effect until healing. */
   double refused_batches; /* the journal rejects a batch */
   double lost_answers;    /* a client's connection breaks instead of delivering a response */
@@ -56,6 +60,7 @@ struct plan {
   double subtree_deletes; /* a mutation is replaced by a delete of one of its ancestors */
   /* The row store fails at a step of a snapshot. Its other operations fail with a lower probability. */
   double table_errors;
+  double call_errors;    /* see sim_fail_calls() */
   double odd_operations; /* an operation is changed into one that no workload generates */
   /* An operation is replaced by a mount, an unmount, or an operation on a path below a mount. */
   double mount_operations;
@@ -91,6 +96,8 @@ struct plan {
   size_t desertions;
   size_t overtakings;  /* number of times a snapshot overtakes a follower's store read */
   bool outage;         /* a voter is lost, and the others must serve without it */
+  bool recovery;       /* all nodes but one are lost for good, and --recover makes a cluster of that one */
+  bool restore;        /* all nodes are lost for good, and new ones are restored from a backup */
   bool last_questions; /* Once idle: list mounts, persist files, and check that idle clients expire. */
   bool last_hand_over; /* the last leader steps down and must keep no leader state */
   bool restart;        /* finally, all nodes lose power and must recover all their state */

@@ -1,11 +1,11 @@
 # The formats of the Raft log and of the frames. They need only libraft's header, so the simulated world can decode them in a
-# program that links another version of libraft.
-add_library(assay-master-raft-formats STATIC wal_format.c dump/read.c)
+# program that links another version of libraft. bootstrap.c calls only functions that both versions have.
+add_library(assay-master-raft-formats STATIC bootstrap.c wal_format.c dump/read.c)
 target_include_directories(assay-master-raft-formats PRIVATE $<TARGET_PROPERTY:PkgConfig::raft,INTERFACE_INCLUDE_DIRECTORIES>)
 target_link_libraries(assay-master-raft-formats PUBLIC assay-master-core)
 
 add_library(assay-master-raft STATIC
-  apply.c bootstrap.c change.c compact.c confirm.c driver.c dump/frame_print.c membership.c peers.c receive.c snapshot_receive.c snapshot_send.c step.c
+  apply.c change.c compact.c confirm.c driver.c dump/frame_print.c membership.c peers.c receive.c snapshot_receive.c snapshot_send.c step.c
   wal.c wal_recover.c wal_write.c wire.c ../audit/raft.c)
 target_link_libraries(assay-master-raft PUBLIC assay-master-raft-formats PkgConfig::raft)
 

@@ -126,8 +126,8 @@ static struct regime regime_of(const struct sim_cluster *cluster, const struct e
 
 static bool injects_client_errors(const struct plan *plan) {
   return plan->refused_batches > 0 || plan->lost_answers > 0 || plan->late_messages > 0 ||
-         plan->subtree_deletes > 0 || plan->table_errors > 0 || plan->odd_operations > 0 ||
-         plan->mount_operations > 0 || plan->backups > 0;
+         plan->subtree_deletes > 0 || plan->table_errors > 0 || plan->call_errors > 0 ||
+         plan->odd_operations > 0 || plan->mount_operations > 0 || plan->backups > 0;
 }
 
 static void offered(void *owner);

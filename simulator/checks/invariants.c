@@ -8,7 +8,7 @@
 
 #include "master/namespace/batch.h"
 
-#define TERMS_LIMIT (1u << 20) /* leaders are tracked only for terms below this */
+#define TERMS_LIMIT (1u << 20) /* leaders are tracked only for this many terms */
 
 /* A committed entry, as seen by the first replica that applied it. */
 struct committed_slot {
@@ -46,10 +46,11 @@ struct invariants {
   struct violation_listener listener;
   size_t nodes;
   struct observed_replica replicas[SIMULATOR_NODES_MAX];
-  struct committed_slot *slots; /* indexed by log index */
+  uint64_t first_index, first_term; /* the state from which the cluster started */
+  struct committed_slot *slots;     /* see slot_at() */
   size_t slot_capacity;
   uint64_t highest, acknowledged;
-  uint8_t *leaders; /* indexed by term: id of the leader (index + 1), or 0 if none */
+  uint8_t *leaders; /* indexed by term - first_term: id of the leader (index + 1), or 0 if none */
   size_t leader_capacity;
   uint64_t elections;
   uint64_t client_idle_s, clock_s; /* the idle limit, and the tables' clock after the latest entry */
@@ -88,12 +89,28 @@ void violate(const struct violation_listener *listener, const char *invariant, c
   listener->violated(listener->context, invariant, text);
 }
 
+/* The indexes before first_index share one slot: only an empty node is at such an index. */
 static struct committed_slot *slot_at(struct invariants *invariants, uint64_t index) {
-  ARRAY_REACH(invariants->slots, index, invariants->slot_capacity);
-  return &invariants->slots[index];
+  const uint64_t place = index < invariants->first_index ? 0 : index - invariants->first_index + 1;
+  ARRAY_REACH(invariants->slots, place, invariants->slot_capacity);
+  return &invariants->slots[place];
 }
 
 /* -- starts and wipes ------------------------------------------------------------------------------------ */
+
+void invariants_begin_after(struct invariants *invariants, const struct applied_record *past) {
+  assert(!invariants->slots && !invariants->leaders);
+  invariants->first_index = invariants->highest = past->index;
+  invariants->first_term = past->term;
+  invariants->inodes_given = past->counters.next_inode - 1;
+  invariants->clock_s = past->counters.clock_ns / (uint64_t)NS_PER_S;
+}
+
+void invariants_forget_leaders(struct invariants *invariants) {
+  for (size_t i = 0; i < invariants->leader_capacity; i++)
+    invariants->leaders[i] = 0;
+  invariants->membership_count = 0;
+}
 
 void invariants_started(struct invariants *invariants, size_t node, uint64_t index) {
   struct observed_replica *replica = &invariants->replicas[node];
@@ -125,13 +142,14 @@ void invariants_durable(struct invariants *invariants, size_t node, uint64_t ind
 static void check_completeness(struct invariants *invariants, size_t node, uint64_t term,
                                uint64_t last_index) {
   uint64_t index = invariants->highest;
-  while (index > 0 && (!invariants->slots[index].known || invariants->slots[index].known_in >= term))
+  while (index > invariants->first_index &&
+         (!slot_at(invariants, index)->known || slot_at(invariants, index)->known_in >= term))
     index--;
   if (last_index < index)
     violate(&invariants->listener, "leader-completeness",
             "node %zu leads term %" PRIu64 " with a log up to index %" PRIu64 ", but index %" PRIu64
             " was committed in term %" PRIu64 " or before",
-            node + 1, term, last_index, index, invariants->slots[index].known_in);
+            node + 1, term, last_index, index, slot_at(invariants, index)->known_in);
 }
 
 void invariants_role(struct invariants *invariants, size_t node, enum journal_role role, uint64_t term,
@@ -144,10 +162,10 @@ void invariants_role(struct invariants *invariants, size_t node, enum journal_ro
   if (role != JOURNAL_LEADER)
     return;
   invariants->elections++;
-  if (term < TERMS_LIMIT)
-    ARRAY_REACH(invariants->leaders, term, invariants->leader_capacity);
-  if (term < invariants->leader_capacity) {
-    uint8_t *leader = &invariants->leaders[term];
+  const uint64_t place = term - invariants->first_term;
+  if (place < TERMS_LIMIT) {
+    ARRAY_REACH(invariants->leaders, place, invariants->leader_capacity);
+    uint8_t *leader = &invariants->leaders[place];
     if (*leader != 0 && *leader != node + 1)
       violate(&invariants->listener, "election-safety",
               "term %" PRIu64 " has two leaders: node %u and node %zu", term, *leader, node + 1);
@@ -270,8 +288,8 @@ static void read_batch(struct invariants *invariants, uint64_t index, uint64_t t
 
 static void first_commit(struct invariants *invariants, size_t node, uint64_t index, uint64_t term,
                          const void *data, size_t size) {
-  struct committed_slot *slot = &invariants->slots[index];
-  const struct committed_slot *before = &invariants->slots[index - 1];
+  struct committed_slot *slot = slot_at(invariants, index);
+  const struct committed_slot *before = slot_at(invariants, index - 1);
   *slot = (struct committed_slot){.known = true,
                                   .first = (uint8_t)(node + 1),
                                   .term = term,

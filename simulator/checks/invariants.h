@@ -16,6 +16,8 @@
  *   forgotten-when-idle   A client is forgotten only after it has been idle for the configured time.
  *   busy-with-nothing     A settled leader refuses a change as in progress only if one is (membership.c).
  *   ends-when-told        A node can always finish shutting down (cluster.c).
+ *   starts-complete       A node that starts has the term and entries that were durable (observer.c).
+ *   confirmed-afresh      A read is confirmed only by what happened after it began (journal_calls.c).
  *   tree                  The tables form a tree (primary_audit).
  *   gone-for-good         A block reported as nonexistent never exists later (reports.c).
  *   bounded-storage       After healing, logs are compacted and old files are deleted (storage.c).
@@ -25,6 +27,7 @@
 #ifndef ASSAY_SIMULATOR_CHECKS_INVARIANTS_H
 #define ASSAY_SIMULATOR_CHECKS_INVARIANTS_H
 
+#include "master/namespace/records.h"
 #include "master/primary/journal.h"
 #include "simulator/simulator.h"
 
@@ -46,6 +49,10 @@ struct invariants *invariants_new(size_t nodes, uint64_t client_idle_s, invarian
                                   void *context);
 void invariants_free(struct invariants *invariants);
 
+/* Records that the cluster starts from a restored state. Call it before anything else is recorded. */
+void invariants_begin_after(struct invariants *invariants, const struct applied_record *past);
+/* Forgets all leaders and configurations, because a rebuilt cluster may use their terms again. */
+void invariants_forget_leaders(struct invariants *invariants);
 /* Records that a node starts with a store that is complete up to `index`. */
 void invariants_started(struct invariants *invariants, size_t node, uint64_t index);
 /* Records that a node's store was wiped, which resets its tracked indexes. */

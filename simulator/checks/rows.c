@@ -1,5 +1,6 @@
 #include "simulator/checks/rows.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,14 +24,20 @@ struct made_rows {
   uint64_t counts[TABLES], detached;
   uint64_t sum; /* sum of the hashes of all rows */
   struct counters counters;
-  uint64_t *states; /* state hash at each index */
+  struct applied_record past; /* the state from which the cluster started */
+  uint64_t *states;           /* state hash at each index from past.index on */
   size_t state_count, state_capacity;
   bool lost; /* an entry was skipped, so checks are disabled */
 };
 
+static uint64_t next_index(const struct made_rows *rows) {
+  return rows->past.index + rows->state_count;
+}
+
 static void require_that(const struct made_rows *rows, bool holds, const char *message) {
   if (!holds)
-    violate(&rows->listener, "rows-add-up", "in the entry at index %zu %s", rows->state_count, message);
+    violate(&rows->listener, "rows-add-up", "in the entry at index %" PRIu64 " %s", next_index(rows),
+            message);
 }
 
 static const struct known_row *find(const struct made_rows *rows, enum table table, struct row_key key) {
@@ -112,6 +119,13 @@ struct made_rows *rows_new(invariant_violated *violated, void *context) {
   return rows;
 }
 
+void rows_begin_after(struct made_rows *rows, const struct applied_record *past) {
+  assert(rows->state_count == 1);
+  rows->past = *past;
+  rows->counters = past->counters;
+  rows->states[0] = state_hash(rows->sum, &rows->counters);
+}
+
 void rows_free(struct made_rows *rows) {
   hash_table_free(&rows->known, sizeof(struct known_row));
   free(rows->states);
@@ -119,8 +133,8 @@ void rows_free(struct made_rows *rows) {
 }
 
 void rows_committed(struct made_rows *rows, uint64_t index, const void *data, size_t size) {
-  rows->lost |= index > rows->state_count;
-  if (rows->lost || index < rows->state_count)
+  rows->lost |= index > next_index(rows);
+  if (rows->lost || index < next_index(rows))
     return;
   struct reader reader = reader_make(data, size);
   struct batch_header header;
@@ -134,7 +148,7 @@ void rows_committed(struct made_rows *rows, uint64_t index, const void *data, si
 }
 
 void rows_check_state(const struct made_rows *rows, size_t node, uint64_t index, uint64_t hash) {
-  if (index < rows->state_count && hash != rows->states[index])
+  if (index >= rows->past.index && index < next_index(rows) && hash != rows->states[index - rows->past.index])
     violate(&rows->listener, "state-hash",
             "the tables of node %zu at index %" PRIu64 " differ from the result of the committed entries",
             node + 1, index);
@@ -161,6 +175,7 @@ void rows_check_answers(const struct made_rows *rows, uint64_t most) {
 }
 
 void rows_check_clock(const struct made_rows *rows, double most_ns) {
+  most_ns += (double)rows->past.counters.clock_ns;
   if ((double)rows->counters.clock_ns > most_ns + CLOCK_ROUNDING_NS)
     violate(&rows->listener, "clock-keeps-time",
             "the entries' clock shows %.3f s, but the fastest node clock only %.3f s",
@@ -186,5 +201,5 @@ bool rows_have_block(const struct made_rows *rows, uint64_t block) {
 }
 
 uint64_t rows_index(const struct made_rows *rows) {
-  return rows->lost ? 0 : rows->state_count - 1;
+  return rows->lost ? 0 : next_index(rows) - 1;
 }

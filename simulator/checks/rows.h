@@ -17,6 +17,8 @@ struct made_rows;
 
 struct made_rows *rows_new(invariant_violated *violated, void *context);
 void rows_free(struct made_rows *rows);
+/* Records that the cluster starts with an empty namespace at this index, and with these counters. */
+void rows_begin_after(struct made_rows *rows, const struct applied_record *past);
 
 /* Applies an entry that any node has committed; an index that was already applied is ignored. If an index is
  * skipped, no further entries are applied or checked. */
@@ -33,7 +35,7 @@ uint64_t rows_detached(const struct made_rows *rows); /* number of inodes awaiti
 bool rows_have_block(const struct made_rows *rows, uint64_t block);
 /* Returns the index of the latest applied entry, or 0 if an index was skipped. */
 uint64_t rows_index(const struct made_rows *rows);
-/* Checks that the clock in the entries, which expires idle clients, has not passed `most_ns`. */
+/* Checks that the clock in the entries, which expires idle clients, has advanced by at most `most_ns`. */
 void rows_check_clock(const struct made_rows *rows, double most_ns);
 /* Returns the lowest client number that has not expired, or UINT32_MAX if all have. */
 uint32_t rows_first_client(const struct made_rows *rows);

@@ -38,7 +38,7 @@ struct sim_node {
   struct under_store *under_store; /* NULL if the plan has no mounts */
   struct primary *primary;
   struct journal *journal;
-  struct journal_functions refusing;         /* replaces the journal's functions to reject batches */
+  struct journal_functions intercepted;      /* replaces the journal's functions */
   const struct journal_functions *functions; /* the journal's original functions */
   struct state_machine machine;              /* observer that the journal calls; forwards to `inner` */
   const struct state_machine *inner;         /* the primary's state machine */
@@ -55,6 +55,22 @@ struct sim_node {
   bool store_failed; /* the node is exiting because its store failed */
   int64_t exit_expected_until_ns;
   bool closed;
+};
+
+/* A run of assay-master --recover. */
+struct sim_recovery {
+  enum recovery_mode mode; /* applies to every node that starts */
+  bool alone;              /* the node becomes the only member; otherwise all nodes become members */
+  bool done;
+  struct journal_recovery log; /* valid once `done` */
+};
+
+/* The rows of a node at one index. */
+struct sim_backup {
+  bool done; /* the request for it has ended; `index` is 0 if it failed */
+  uint64_t index, term;
+  const struct store_row **rows;
+  size_t count, capacity;
 };
 
 struct sim_cluster {
@@ -77,6 +93,8 @@ struct sim_cluster {
   struct backups *backups;            /* may be NULL */
   struct reports *reports;            /* may be NULL */
   struct sim_connection *connections; /* list of open client connections */
+  struct sim_recovery recovery;
+  struct sim_backup backup;
   bool violated;
   enum evidence evidence;
   char invariant[32], text[512];
@@ -100,8 +118,9 @@ void cluster_violate(struct sim_cluster *cluster, enum evidence evidence, const 
  * the finding only if the run has no other. */
 void cluster_note(struct sim_cluster *cluster, const char *invariant, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Compares the node's tables with the state that the committed entries imply. Returns the tables' hash. */
-uint64_t cluster_check_state(struct sim_node *node);
+/* Returns the options of a node's Raft journal in a cluster that the first `members` nodes found. */
+struct raft_journal_options cluster_journal_options(const struct sim_cluster *cluster, size_t node,
+                                                    size_t members);
 
 /* Returns true if the journal's fence does not stop a former primary from writing. */
 static inline bool cluster_is_weak(const struct sim_cluster *cluster) {
@@ -111,6 +130,25 @@ static inline bool cluster_is_weak(const struct sim_cluster *cluster) {
 static inline bool cluster_members_are_fixed(const struct sim_cluster *cluster) {
   return cluster->options->members_fixed || cluster->options->shared;
 }
+
+/* -- observer.c -- */
+/* Sets up node->machine for the node's new primary. */
+void cluster_observe_primary(struct sim_node *node);
+/* Compares the node's tables with the state that the committed entries imply. Returns the tables' hash. */
+uint64_t cluster_check_state(struct sim_node *node);
+
+/* -- journal_calls.c -- */
+void cluster_intercept_journal(struct sim_node *node);
+/* Requests a read confirmation that no client needs, only to check it. */
+void cluster_probe_confirmation(struct sim_node *node);
+
+/* -- restore.c -- */
+void sim_backup_copy_rows(struct sim_backup *backup, const struct sim_node *node);
+void sim_backup_free(struct sim_backup *backup);
+/* Restores the first `members` nodes, which must be down and empty, as the members of a new cluster. */
+void cluster_restore(struct sim_cluster *cluster, const struct sim_backup *backup, size_t members);
+/* Gives the cluster the past that its plan specifies, if any. Call it before any node starts. */
+void cluster_start_old(struct sim_cluster *cluster);
 
 /* -- membership.c -- */
 /* Passes the node's current configuration to the invariant checks. */

@@ -9,8 +9,10 @@
 void sim_cluster_healed(struct sim_cluster *cluster) {
   cluster->healed = true;
   cluster->under_store_errors = 0;
-  for (size_t i = 0; i < cluster->plan->nodes; i++)
+  for (size_t i = 0; i < cluster->plan->nodes; i++) {
     sim_fail_store(cluster->world, i, 0);
+    sim_fail_calls(cluster->world, i, 0);
+  }
   sessions_healed(cluster->sessions);
 }
 

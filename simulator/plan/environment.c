@@ -15,6 +15,7 @@ const struct parameter environment_parameters[] = {
     ENVIRONMENT(disk_jitter_ns, PARAMETER_I64, 0, PARAMETER_DAY_NS),
     ENVIRONMENT(disk_stall, PARAMETER_DOUBLE, 0, 1),
     ENVIRONMENT(store_ns, PARAMETER_I64, 0, PARAMETER_DAY_NS),
+    {"replay", PARAMETER_DOUBLE, offsetof(struct environment, replay), 0, 1, true},
     {"page_cache", PARAMETER_BOOL, offsetof(struct environment, page_cache), 0, 1, true},
 };
 const size_t environment_parameter_count = ARRAY_SIZE(environment_parameters);

@@ -9,9 +9,12 @@
 #define SIMULATOR_NODES_MAX 5
 
 struct environment {
-  double loss, duplication;        /* probabilities per frame */
-  int64_t delay_ns, jitter_ns;     /* delay of a frame; jitter reorders frames */
-  double slow_frame;               /* probability that a frame takes up to 100 times longer */
+  double loss, duplication;    /* probabilities per frame */
+  int64_t delay_ns, jitter_ns; /* delay of a frame; jitter reorders frames */
+  double slow_frame;           /* probability that a frame takes up to 100 times longer */
+  /* Probability that a restarted node, for each frame that it sends, gets a frame of an earlier incarnation.
+   * Unless this is 0, a repeated request also gets its old response. */
+  double replay;
   int64_t disk_ns, disk_jitter_ns; /* duration of a write, including its sync */
   double disk_stall;               /* probability that a disk request takes 100 times longer */
   int64_t store_ns;                /* duration of a row store write */

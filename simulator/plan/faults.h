@@ -24,10 +24,8 @@ double sim_faults_fastest_clock(const struct plan *plan);
 void sim_faults_free(struct sim_faults *faults);
 
 /* -- rot.c -- */
-/* Flips a bit in the node's log: either in a closed segment, so that the node must refuse to start, or in
- * unused space after a segment's end, which must have no effect. The last frames of the log are spared.
- * Damage there looks like a torn write, so the node would silently lose an acknowledged vote or entry, which
- * Raft cannot tolerate. */
+/* Flips a bit anywhere in the node's log, except in its last frame. Damage there looks like a torn write, so
+ * the node would silently lose an acknowledged vote or entry, which Raft cannot tolerate. */
 void sim_rot(struct sim_world *world, size_t node, struct random *random);
 
 #endif

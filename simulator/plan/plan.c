@@ -221,6 +221,34 @@ static void draw_rarities(struct plan *plan, struct random *random, unsigned nee
     limits_draw_rare(&plan->limits, random);
 }
 
+/* Returns a number that is up to `within` below one of the first `widths` of 2^16, 2^31 and 2^32, so that a
+ * counter crosses that boundary during the run. */
+static uint64_t draw_near_overflow(struct random *random, size_t widths, double within) {
+  static const unsigned bits[] = {16, 31, 32};
+  assert(widths <= ARRAY_SIZE(bits));
+  const uint64_t boundary = UINT64_C(1) << bits[random_below(random, widths)];
+  return boundary - draw_count(random, 2 + within / 20, within);
+}
+
+static void draw_age(struct plan *plan, struct random *random) {
+  if (random_chance(random, 0.2))
+    plan->uptime_ms = draw_near_overflow(random, 3, 20000);
+  if (!random_chance(random, 0.2))
+    return;
+  plan->past_entries = draw_near_overflow(random, 3, 100);
+  plan->past_terms = draw_near_overflow(random, 3, 6);
+  plan->past_inodes = draw_near_overflow(random, 3, 40);
+  plan->past_ms = draw_near_overflow(random, 3, 20000);
+  /* The master looks for idle clients number by number, so in these plans it never reaches one. */
+  if (random_chance(random, 0.2))
+    plan->past_clients = draw_near_overflow(random, 2, 12);
+}
+
+static void draw_disasters(struct plan *plan, struct random *random) {
+  plan->recovery = random_chance(random, 0.05);
+  plan->restore = random_chance(random, 0.05);
+}
+
 /* Returns true if the workload adds blocks. Otherwise the frequent block reports would be empty. */
 static bool adds_blocks(const char *workload) {
   return strcmp(workload, "blocks") == 0 || strcmp(workload, "mixed") == 0;
@@ -381,6 +409,7 @@ int plan_draw(uint64_t seed, const struct plan_options *options, struct plan *pl
                 availability = random_split(&root), teams = random_split(&root), races = random_split(&root),
                 foreign = random_split(&root), aftermath = random_split(&root),
                 rarities = random_split(&root);
+  struct random age = random_split(&root), disasters = random_split(&root);
   plan->seed = seed;
   const size_t nodes = random_chance(&size, 0.75) ? 3 : 5;
   plan->nodes = options->nodes ? options->nodes : nodes;
@@ -400,6 +429,9 @@ int plan_draw(uint64_t seed, const struct plan_options *options, struct plan *pl
   } else if (unbound) {
     draw_error_rates(plan, &errors);
     draw_subtree_deletes(plan, &errors, dense);
+    plan->call_errors = draw_rate(&errors, 0.1, 0.03, 0.5);
+    plan->environment.replay = draw_rate(&errors, 0.08, 0.01, 0.3);
+    draw_disasters(plan, &disasters);
   }
   unsigned needs = 0;
   if (options->script)
@@ -428,5 +460,6 @@ int plan_draw(uint64_t seed, const struct plan_options *options, struct plan *pl
     draw_final_scenarios(plan, &aftermath, allowed);
   if (unbound)
     draw_rarities(plan, &rarities, needs);
+  draw_age(plan, &age);
   return 0;
 }

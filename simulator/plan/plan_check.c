@@ -6,6 +6,8 @@
 #define MOST_BYTES 1e12
 #define MOST_COUNT 1e15
 #define MOST_REPEATS 1e4
+#define MOST_CLIENTS 4e9 /* client numbers have 32 bits, and the run needs some */
+#define MOST_MS 1e12
 
 _Static_assert(sizeof(size_t) == sizeof(uint64_t), "sizes are read and written as 64 bits");
 
@@ -63,6 +65,15 @@ const struct parameter plan_parameters[] = {
     PLAN_LATER(outage, PARAMETER_BOOL, 0, 1),
     PLAN_LATER(last_hand_over, PARAMETER_BOOL, 0, 1),
     PLAN_LATER(restart, PARAMETER_BOOL, 0, 1),
+    PLAN_LATER(recovery, PARAMETER_BOOL, 0, 1),
+    PLAN_LATER(restore, PARAMETER_BOOL, 0, 1),
+    PLAN_LATER(call_errors, PARAMETER_DOUBLE, 0, 1),
+    PLAN_LATER(past_entries, PARAMETER_U64, 0, MOST_COUNT),
+    PLAN_LATER(past_terms, PARAMETER_U64, 0, MOST_COUNT),
+    PLAN_LATER(past_inodes, PARAMETER_U64, 0, MOST_COUNT),
+    PLAN_LATER(past_clients, PARAMETER_U64, 0, MOST_CLIENTS),
+    PLAN_LATER(past_ms, PARAMETER_U64, 0, MOST_MS),
+    PLAN_LATER(uptime_ms, PARAMETER_U64, 0, MOST_MS),
 };
 const size_t plan_parameter_count = ARRAY_SIZE(plan_parameters);
 

@@ -1,9 +1,7 @@
 /* rot.c: simulates bit rot in a node's log. */
+#include "master/raft/wal_format.h"
 #include "simulator/plan/faults.h"
 
-/* Number of newest segments whose data is never corrupted: the active one, and one that a crash left
- * unopened. */
-#define UNTOUCHED 2
 /* Bytes to skip after the last nonzero byte when corrupting unused space, since a frame may end with
  * zeros. */
 #define CLEAR 256
@@ -32,14 +30,35 @@ static size_t list_segments(struct sim_world *world, size_t node, struct segment
   return count;
 }
 
+/* Sets `*offset` to the start of the file's last valid frame. Returns false if it has none. */
+static bool find_last_frame(const struct segment_file *file, size_t *offset) {
+  uint64_t number;
+  struct wal_frame frame;
+  if (!wal_parse_name(file->name, &number))
+    return false;
+  for (size_t words = file->end / 8; words-- > 0;)
+    if (wal_read_frame(file->content, 8 * words, number, &frame)) {
+      *offset = 8 * words;
+      return true;
+    }
+  return false;
+}
+
 void sim_rot(struct sim_world *world, size_t node, struct random *random) {
   struct segment_file files[256];
-  const size_t count = list_segments(world, node, files, ARRAY_SIZE(files));
+  size_t count = list_segments(world, node, files, ARRAY_SIZE(files)), last_frame = 0;
+  while (count > 0 && !find_last_frame(&files[count - 1], &last_frame))
+    count--;
   if (count == 0)
     return;
-  const struct segment_file *file = &files[random_below(random, count)];
-  const bool idle = (size_t)(file - files) + UNTOUCHED < count;
-  const size_t from = idle ? 0 : file->end + CLEAR, to = idle ? file->end : file->content->size;
+  /* Prefer the last segment, in which a node must tell corruption from a torn write. */
+  const struct segment_file *last = &files[count - 1];
+  const struct segment_file *file = random_chance(random, 0.5) ? last : &files[random_below(random, count)];
+  size_t from = 0, to = file == last ? last_frame : file->end;
+  if (random_chance(random, 0.25)) {
+    from = file->end + CLEAR;
+    to = file->content->size;
+  }
   if (from >= to)
     return;
   const size_t at = from + (size_t)random_below(random, to - from);

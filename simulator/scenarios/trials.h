@@ -42,6 +42,10 @@ void set_outage(struct simulation *simulation, enum outage outage, size_t node, 
 int draw_dispensable(const struct sim_cluster *cluster, struct random *random);
 bool run_outage(struct simulation *simulation);
 
+/* -- disasters.c -- */
+bool run_recovery(struct simulation *simulation);
+bool run_restore(struct simulation *simulation);
+
 /* -- midway.c -- */
 bool run_follower_losses(struct simulation *simulation);
 bool run_overtaken_reads(struct simulation *simulation);

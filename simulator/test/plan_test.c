@@ -68,19 +68,23 @@ static bool same(const struct plan *a, const struct plan *b) {
          a->hints == b->hints && a->desertions == b->desertions && a->overtakings == b->overtakings &&
          a->last_questions == b->last_questions && a->last_hand_over == b->last_hand_over &&
          a->worker == b->worker && a->table_errors == b->table_errors && a->restart == b->restart &&
-         a->outstanding == b->outstanding && a->promises == b->promises && a->volleys == b->volleys &&
-         a->hand_overs == b->hand_overs && a->election_timeout_ms == b->election_timeout_ms &&
-         a->heartbeat_ms == b->heartbeat_ms && a->snapshot_threshold == b->snapshot_threshold &&
-         a->snapshot_trailing == b->snapshot_trailing && a->segment_size == b->segment_size &&
-         a->cache_size == b->cache_size && a->row_cache_size == b->row_cache_size &&
-         a->write_size == b->write_size && same_environment(&a->environment, &b->environment) &&
-         a->workload == b->workload && a->clients == b->clients && a->think_ns == b->think_ns &&
-         a->burst_ns == b->burst_ns && a->silence_ns == b->silence_ns &&
-         a->request_timeout_ns == b->request_timeout_ns && a->attempt_timeout_ns == b->attempt_timeout_ns &&
-         a->operations_per_set == b->operations_per_set && a->any_readers == b->any_readers &&
-         a->reports == b->reports && a->prefix_names == b->prefix_names && a->races == b->races &&
-         a->election_wakes == b->election_wakes && a->checkpoint_every == b->checkpoint_every &&
-         a->operations == b->operations && same_faults(a, b) && a->omitted_count == b->omitted_count &&
+         a->recovery == b->recovery && a->restore == b->restore && a->call_errors == b->call_errors &&
+         a->past_entries == b->past_entries && a->past_terms == b->past_terms &&
+         a->past_inodes == b->past_inodes && a->past_clients == b->past_clients && a->past_ms == b->past_ms &&
+         a->uptime_ms == b->uptime_ms && a->outstanding == b->outstanding && a->promises == b->promises &&
+         a->volleys == b->volleys && a->hand_overs == b->hand_overs &&
+         a->election_timeout_ms == b->election_timeout_ms && a->heartbeat_ms == b->heartbeat_ms &&
+         a->snapshot_threshold == b->snapshot_threshold && a->snapshot_trailing == b->snapshot_trailing &&
+         a->segment_size == b->segment_size && a->cache_size == b->cache_size &&
+         a->row_cache_size == b->row_cache_size && a->write_size == b->write_size &&
+         same_environment(&a->environment, &b->environment) && a->workload == b->workload &&
+         a->clients == b->clients && a->think_ns == b->think_ns && a->burst_ns == b->burst_ns &&
+         a->silence_ns == b->silence_ns && a->request_timeout_ns == b->request_timeout_ns &&
+         a->attempt_timeout_ns == b->attempt_timeout_ns && a->operations_per_set == b->operations_per_set &&
+         a->any_readers == b->any_readers && a->reports == b->reports && a->prefix_names == b->prefix_names &&
+         a->races == b->races && a->election_wakes == b->election_wakes &&
+         a->checkpoint_every == b->checkpoint_every && a->operations == b->operations && same_faults(a, b) &&
+         a->omitted_count == b->omitted_count &&
          (a->omitted_count == 0 ||
           memcmp(a->omitted, b->omitted, a->omitted_count * sizeof *a->omitted) == 0);
 }

@@ -233,7 +233,8 @@ Test(simulation, a_confirmation_without_a_quorum_shows_in_the_history) {
       cr_assert_leq(result.counterexample_count, 10);
       cr_assert_not_null(result.explanation);
     } else {
-      cr_assert_eq(result.evidence, EVIDENCE_NONE, "seed %llu: %s", (unsigned long long)seed, result.text);
+      cr_assert_str_eq(result.invariant, "confirmed-afresh", "seed %llu: %s", (unsigned long long)seed,
+                       result.text);
     }
     simulation_result_free(&result);
   }

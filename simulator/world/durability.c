@@ -37,8 +37,27 @@ static void compare(const struct sim_world_node *node, uint64_t term_of_write) {
     note_early(node, "entry", log->writing_first);
 }
 
+/* A write may replace entries as soon as it begins, but adds to the durable log only when it completes. A
+ * reset adds nothing, because it may be abandoned. */
+static void track_durable_log(struct written_log *log, const struct raft_write *write) {
+  if (write->opens && write->base < log->durable.last)
+    log->durable.last = write->base;
+  if (write->first != 0 && write->first <= log->durable.last)
+    log->durable.last = write->first - 1;
+  log->after_write = log->durable;
+  if (write->term != 0 && !write->resets)
+    log->after_write.term = write->term;
+  if (write->last != 0)
+    log->after_write.last = write->last;
+}
+
+struct sim_durable_log sim_durable_log(const struct sim_world *world, size_t node) {
+  return world->nodes[node].log.durable;
+}
+
 void sim_durability_write_begins(struct sim_world_node *node, const struct raft_write *write) {
   struct written_log *log = &node->log;
+  track_durable_log(log, write);
   /* A term that is not higher is a repeat of the current one, or a retry after a full disk. */
   if (write->term > log->term)
     log->writing_term = write->term;
@@ -50,6 +69,7 @@ void sim_durability_write_begins(struct sim_world_node *node, const struct raft_
 void sim_durability_write_ends(struct sim_world_node *node) {
   node->log.writing_term = node->log.writing_first = 0;
   node->log.writing_vote = false;
+  node->log.durable = node->log.after_write;
 }
 
 void sim_durability_send(struct sim_world_node *node, const void *frame, size_t size) {
@@ -70,6 +90,7 @@ void sim_durability_send(struct sim_world_node *node, const void *frame, size_t 
 }
 
 void sim_durability_crash(struct sim_world_node *node) {
+  node->log.after_write = node->log.durable;
   sim_durability_write_ends(node);
   node->log.sent_term = node->log.sent_stored = 0;
 }

@@ -32,6 +32,8 @@ struct sim_frame {
   struct sim_event event; /* belongs to the receiving node */
   struct sim_world_node *from;
   uint64_t number, cuts, machine_from, machine_to;
+  uint64_t sent_at; /* transition; 0 for a replayed frame */
+  uint64_t checksum;
   size_t size;
   unsigned char data[];
 };
@@ -66,6 +68,10 @@ static void deliver(struct sim_event *event, bool happens) {
     trace_frame(world, "drop", to->number, frame->from->number, frame->number, lost, frame->size);
   } else {
     trace_frame(world, "deliver", to->number, frame->from->number, frame->number, "", frame->size);
+    uint64_t *heard = &to->heard.peers[frame->from->number];
+    if (*heard < frame->sent_at)
+      *heard = frame->sent_at;
+    link_of(frame)->delivered = frame->checksum;
     to->received(to->receiver, frame->from->number + 1, frame->data, frame->size);
   }
   pool_give(&world->pool, frame, sizeof *frame + frame->size);
@@ -88,8 +94,42 @@ static struct sim_frame *new_frame(struct sim_world_node *from, struct sim_world
   frame->cuts = link->cuts;
   frame->machine_from = from->machine;
   frame->machine_to = to->machine;
+  frame->sent_at = from->sim->transitions;
   frame->size = size;
   return frame;
+}
+
+/* Sends an archived frame, if `old` is not NULL, as if it were the response to `request`. */
+static void respond_with(const struct sim_frame *request, const struct bytes *old, uint64_t *draw) {
+  if (!old)
+    return;
+  struct sim_world_node *from = request->event.node, *to = request->from;
+  struct sim_world *world = to->sim;
+  struct sim_frame *frame = new_frame(from, to, &world->links[from->number][to->number], old->size);
+  memcpy(frame->data, old->data, old->size);
+  frame->checksum = checksum(old->data, old->size);
+  frame->sent_at = 0;
+  sim_trace(world, "fault", (int)to->number, -1, 0, "a frame from before its restart is sent again");
+  trace_send(world, from->number, to->number, frame->number, frame->data, frame->size);
+  sim_schedule(world, &frame->event, world->now_ns + draw_delay(&world->options.environment, draw));
+}
+
+/* Archives a frame, and sends its sender frames that were meant for its earlier incarnations. */
+static void replay_old_frames(const struct sim_frame *frame, uint64_t *draw) {
+  const struct sim_world_node *from = frame->from, *to = frame->event.node;
+  struct sim_link *back = &from->sim->links[to->number][from->number];
+  archive_add(&link_of(frame)->archive, back->delivered, to->incarnation,
+              text_make(frame->data, frame->size));
+  respond_with(frame, archive_take_response(&back->archive, frame->checksum, from->incarnation), draw);
+  if (draw_chance(draw, from->sim->options.environment.replay))
+    respond_with(frame, archive_take_any(&back->archive, draw_bits(draw), from->incarnation), draw);
+}
+
+void sim_network_forget(struct sim_world_node *node) {
+  for (size_t peer = 0; peer < node->sim->node_count; peer++) {
+    archive_clear(&node->sim->links[node->number][peer].archive);
+    archive_clear(&node->sim->links[peer][node->number].archive);
+  }
 }
 
 static void send_frame(void *context, uint64_t peer, const struct iovec *vectors, size_t vector_count) {
@@ -111,7 +151,8 @@ static void send_frame(void *context, uint64_t peer, const struct iovec *vectors
       memcpy(at, vectors[i].iov_base, vectors[i].iov_len);
     at += vectors[i].iov_len;
   }
-  sim_fold(world, checksum(frame->data, size));
+  frame->checksum = checksum(frame->data, size);
+  sim_fold(world, frame->checksum);
   trace_send(world, node->number, to->number, frame->number, frame->data, size);
   sim_durability_send(node, frame->data, size);
   uint64_t draw = random_next(&link->random);
@@ -128,8 +169,11 @@ static void send_frame(void *context, uint64_t peer, const struct iovec *vectors
     struct sim_frame *copy = new_frame(node, to, link, size);
     memcpy(copy->data, frame->data, size);
     copy->number = frame->number;
+    copy->checksum = frame->checksum;
     sim_schedule(world, &copy->event, world->now_ns + draw_delay(environment, &draw));
   }
+  if (environment->replay > 0)
+    replay_old_frames(frame, &draw);
 }
 
 /* Does nothing, because simulated peers are addressed by id. */

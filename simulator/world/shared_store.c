@@ -72,6 +72,7 @@ struct sim_shared_request {
   struct shared_content *content; /* target of a write, or result of an open */
   char directory[NAME_SIZE], name[NAME_SIZE], to[NAME_SIZE];
   uint64_t offset;
+  uint64_t made_at; /* transition */
   size_t most;
   struct bytes data;  /* data to write, or data that was read */
   struct bytes names; /* result of a listing; each name is NUL-terminated */
@@ -360,7 +361,7 @@ static void carry_out_perhaps(const struct sim_world_node *node, struct sim_shar
   carry_out(node, request);
 }
 
-static void finish(const struct sim_world_node *node, struct sim_shared_request *request) {
+static void finish(struct sim_world_node *node, struct sim_shared_request *request) {
   const struct sim_store_faults *faults = faults_of(node);
   struct sim_shared *shared = node->sim->shared;
   if (request->is_done)
@@ -368,7 +369,8 @@ static void finish(const struct sim_world_node *node, struct sim_shared_request 
   request->is_done = true;
   if (faults->full && needs_space(shared, request)) {
     request->status = ERR_NO_SPACE;
-  } else if (faults->errors > 0 && !is_read(request) && random_chance(&shared->random, faults->errors)) {
+  } else if ((faults->errors > 0 && !is_read(request) && random_chance(&shared->random, faults->errors)) ||
+             sim_call_fails(node, CALL_COMMON, "a request to the shared store fails")) {
     carry_out_perhaps(node, request);
     request->status = ERR_IO;
   } else {
@@ -464,6 +466,7 @@ static void first_ends(struct sim_event *event, bool happens) {
   trace_request(node, request, status == 0 ? "done" : error_name((enum error_code)status));
   if (queue->first)
     start_first(node);
+  node->heard.store = request->made_at;
   complete(node, request, status);
 }
 
@@ -505,6 +508,7 @@ static void submit(struct sim_world_node *node, const struct sim_shared_request 
   struct shared_queue *queue = queue_of(node);
   struct sim_shared_request *request = xmalloc(sizeof *request);
   *request = *original;
+  request->made_at = node->sim->transitions;
   if (request->content)
     request->content->references++;
   const bool idle = !queue->first;

@@ -281,6 +281,10 @@ const struct world *sim_interface(struct sim_world *world, size_t node) {
   return &world->nodes[node].interface;
 }
 
+const struct sim_heard *sim_heard(const struct sim_world *world, size_t node) {
+  return &world->nodes[node].heard;
+}
+
 static void lose_power(struct sim_world_node *node) {
   sim_clock_lose_power(node);
   sim_disk_lose_power(node);
@@ -338,6 +342,7 @@ void sim_wipe(struct sim_world *world, size_t number) {
   sim_rows_wipe(node);
   node->log = (struct written_log){0};
   node->machine++;
+  sim_network_forget(node);
 }
 
 /* -- creation and destruction ---------------------------------------------------------------------------- */
@@ -397,6 +402,7 @@ void sim_world_free(struct sim_world *world) {
   }
   for (size_t i = 0; i < world->node_count; i++) {
     struct sim_world_node *node = &world->nodes[i];
+    sim_network_forget(node);
     sim_disk_free(node);
     sim_rows_free(node);
     free(node->deferred.calls);

@@ -17,6 +17,7 @@ struct sim_world_options {
   size_t nodes;
   bool shared; /* also simulate a shared store and ZooKeeper */
   struct environment environment;
+  int64_t uptime_ns; /* the monotonic clocks start within a second after this; 0 selects up to 12 days */
   uint64_t until, break_at;      /* stop, or raise SIGTRAP, before this transition; 0 for never */
   struct sim_progress *progress; /* updated before each transition; may be NULL */
   void (*trace)(void *context, const struct transition *transition);
@@ -99,6 +100,19 @@ struct sim_noted {
  * would do damage, so the run continues. */
 const struct sim_noted *sim_early_send(const struct sim_world *world);
 
+/* The part of a master/raft log whose writes have completed, and that no later write has begun to replace. */
+struct sim_durable_log {
+  uint64_t term, last;
+};
+struct sim_durable_log sim_durable_log(const struct sim_world *world, size_t node);
+
+/* The age of a node's knowledge of others, as transition numbers. */
+struct sim_heard {
+  uint64_t peers[SIMULATOR_NODES_MAX]; /* when the newest frame that it has received from each was sent */
+  uint64_t store;                      /* when it made the last request that the shared store has answered */
+};
+const struct sim_heard *sim_heard(const struct sim_world *world, size_t node);
+
 /* -- network -- */
 /* Cuts or restores a link in one direction. Cutting it drops the frames in flight. */
 void sim_link(struct sim_world *world, size_t from, size_t to, bool up);
@@ -158,6 +172,8 @@ void sim_set_zookeeper_faults(struct sim_world *world, size_t node,
 /* Opens the store for the node's current incarnation. The owner closes it after sim_crash(). The rows
  * persist. */
 struct row_store *sim_store(struct sim_world *world, size_t node);
+/* Returns the memory_store behind it, which has no latency and no faults. */
+struct row_store *sim_durable_rows(struct sim_world *world, size_t node);
 /* While `hang` is set, row reads do not complete unless the process ends. Everything else continues. */
 void sim_hang_reads(struct sim_world *world, size_t node, bool hang);
 
@@ -167,8 +183,12 @@ void sim_hang_reads(struct sim_world *world, size_t node, bool hang);
 void sim_fail_store(struct sim_world *world, size_t node, double chance);
 /* Returns true if a row write or read has failed in this incarnation, so that the node must exit. */
 bool sim_store_has_failed(const struct sim_world *world, size_t node);
-/* Returns true if the current event gave the node a failed or corrupt log read, so that it may exit. */
-bool sim_has_misread(const struct sim_world *world, size_t node);
+/* Sets the probability of all other failures that world.h, store.h and shared_store.h allow, before or after
+ * the call has had its effect. It applies to rare calls, such as removals; frequent calls fail less often. */
+void sim_fail_calls(struct sim_world *world, size_t node, double chance);
+/* Returns true if the current event gave the node an I/O error or corrupt data, so that it may exit or refuse
+ * to start. */
+bool sim_has_disk_error(const struct sim_world *world, size_t node);
 
 /* -- data that a running node keeps on disk besides its rows --------------------------------------------- */
 struct sim_kept {

@@ -2,6 +2,7 @@
 #ifndef ASSAY_SIMULATOR_WORLD_WORLD_INTERNAL_H
 #define ASSAY_SIMULATOR_WORLD_WORLD_INTERNAL_H
 
+#include "simulator/world/archive.h"
 #include "simulator/world/queue.h"
 #include "simulator/world/world.h"
 
@@ -34,7 +35,9 @@ struct timer {
 struct sim_link {
   struct random random;
   bool up;
-  uint64_t cuts; /* number of cuts; a frame sent before the last cut is lost */
+  uint64_t cuts;                /* number of cuts; a frame sent before the last cut is lost */
+  uint64_t delivered;           /* checksum of the last frame that arrived */
+  struct frame_archive archive; /* empty unless the environment replays frames */
 };
 
 /* The link between all clients and one node. */
@@ -55,6 +58,7 @@ struct sim_file {
   struct bytes content;      /* the visible contents */
   struct unsynced *unsynced; /* NULL if all contents are durable */
   bool unnamed;              /* the directory entry is not durable yet */
+  bool leftover;             /* its removal has failed */
   uint64_t last_entry;       /* highest log index written to the file; 0 if none */
   size_t references;         /* from the directory, handles and requests */
 };
@@ -72,7 +76,17 @@ struct sim_disk {
   struct sim_disk_request *first, **end; /* the first request is in progress */
   bool full, refuses_all, sync_broken;
   double factor;
-  uint64_t misread_at; /* transition of the last injected read fault; 0 if never */
+};
+
+/* -- call_errors.c -- */
+
+/* How often a call is made. The value divides the probability that it fails. */
+enum call_frequency { CALL_RARE = 1, CALL_COMMON = 10, CALL_FREQUENT = 100 };
+
+struct call_errors {
+  struct random random;
+  double chance;
+  uint64_t excused_until; /* the node may exit in the transitions before this one */
 };
 
 /* -- steps.c -- */
@@ -87,6 +101,8 @@ struct written_log {
   /* Highest term that the node has sent in a frame, and highest index that it has acknowledged in that
    * term. */
   uint64_t sent_term, sent_stored;
+  /* -- durability.c; kept at a crash -- */
+  struct sim_durable_log durable, after_write; /* now, and once the current write has completed */
 };
 
 struct step_listener {
@@ -141,6 +157,8 @@ struct sim_world_node {
   struct event_list held; /* frames from this node, held while `delayed` is set */
   struct client_link clients;
   struct sim_disk disk;
+  struct call_errors errors;
+  struct sim_heard heard;
   struct written_log log;
   struct rows rows;
 };
@@ -206,6 +224,16 @@ void sim_clock_lose_power(struct sim_world_node *node);
 /* -- network.c -- */
 void sim_network_functions(struct world *interface);
 void sim_network_open(struct sim_world *world);
+/* Drops the archived frames from and to a machine. */
+void sim_network_forget(struct sim_world_node *node);
+
+/* -- call_errors.c -- */
+/* Decides whether a call fails. `what` describes the failure for the trace. */
+bool sim_call_fails(struct sim_world_node *node, enum call_frequency frequency, const char *what);
+/* Decides whether a call that fails has its effect all the same. */
+bool sim_failed_call_acts(struct sim_world_node *node);
+/* Allows the node to exit in the current event. Returns ERR_IO, and sets `error` unless it is NULL. */
+int sim_disk_error(struct sim_world_node *node, struct error *error);
 
 /* -- disk.c -- */
 void sim_disk_functions(struct world *interface);

@@ -37,8 +37,11 @@ bool raft_write_read(const char *name, const struct bytes *written, struct raft_
       write->term = record.term;
       write->vote = record.index;
     } else if (wal_decode_opening(record.payload, record.size, &opening) == 0) {
-      *write = (struct raft_write){
-          .opens = true, .resets = opening.reset, .term = opening.term, .vote = opening.vote};
+      *write = (struct raft_write){.opens = true,
+                                   .resets = opening.reset,
+                                   .base = opening.base_index,
+                                   .term = opening.term,
+                                   .vote = opening.vote};
     }
   }
   return true;
