@@ -218,11 +218,13 @@ static int take_directory(struct block_store *store, const char *path, struct er
   DIR *directory = opendir(path);
   if (!directory)
     return error_set_errno(error, ERR_IO, "cannot read %s", path);
-  for (struct dirent *entry; (entry = readdir(directory));)
+  errno = 0;
+  for (struct dirent *entry; (entry = readdir(directory)); errno = 0)
     if (entry->d_name[0] != '.')
       take_file(store, path, entry->d_name);
+  const int status = errno == 0 ? 0 : error_set_errno(error, ERR_IO, "cannot read %s", path);
   closedir(directory);
-  return 0;
+  return status;
 }
 
 static int take_blocks(struct block_store *store, struct error *error) {
