@@ -148,7 +148,7 @@ endforeach()
 # A simulation spends its time in thousands of small functions of these libraries and has no hot spot, so LTO helps. For clearing
 # or copying a few hundred bytes, libc is faster than the `rep` instructions that gcc would emit.
 if(ASSAY_LTO AND ASSAY_HAS_MASTER)
-  foreach(library base master-core master-entries master-raft master-raft-formats master-client master-messages master-rpc
+  foreach(library base master-limits master-core master-entries master-raft master-raft-formats master-client master-messages master-rpc
                   master-rpc-generated simulator simulator-world)
     target_compile_options(assay-${library} PRIVATE -O3 -fomit-frame-pointer -flto -ffat-lto-objects -fno-plt
                            $<$<STREQUAL:${CMAKE_SYSTEM_PROCESSOR},x86_64>:-mstringop-strategy=libcall>)

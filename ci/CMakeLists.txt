@@ -26,7 +26,8 @@ assay_script_test(ci-slurm-lost-node COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/slurm -
 assay_script_test(ci-packages COMMAND ${tests}/packages_test.sh ${bin} LABELS ci)
 set(defects ${CMAKE_SOURCE_DIR}/simulator/defects)
 assay_script_test(ci-defects-apply LABELS ci
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tools/mutate --check --patches ${defects} ${defects}/second ${defects}/third ${defects}/fourth)
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tools/mutate --check --patches ${defects} ${defects}/second ${defects}/third ${defects}/fourth
+    ${defects}/reach)
 assay_script_test(ci-mutate LABELS ci
   COMMAND env -C ${CMAKE_CURRENT_SOURCE_DIR}/lib /usr/bin/python3 -B -m unittest discover -t . -s mutation -p *_test.py)
 

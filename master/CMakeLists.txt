@@ -19,6 +19,10 @@ if(NOT ASSAY_HAS_MASTER)
   return()
 endif()
 
+add_library(assay-master-limits STATIC limits.c)
+target_link_libraries(assay-master-limits PUBLIC assay-base)
+assay_test(master-limits server/test/limits_test.c LINK assay-master-limits)
+
 # -- namespace, tables, stores, primary ------------------------------------------------------------------
 add_library(assay-master-core STATIC
   audit/primary.c audit/tables.c
@@ -30,7 +34,7 @@ add_library(assay-master-core STATIC
   primary/worker_registry.c primary/primary.c primary/requests.c primary/workers.c primary/reads.c
   primary/loads.c primary/listings.c primary/snapshots.c
   mounts/memory_under_store.c)
-target_link_libraries(assay-master-core PUBLIC assay-base assay-master-bugs assay-master-entries ${ROCKSDB_LIBRARY} Threads::Threads)
+target_link_libraries(assay-master-core PUBLIC assay-master-limits assay-master-bugs assay-master-entries ${ROCKSDB_LIBRARY} Threads::Threads)
 
 foreach(name path namespace damage overlay records)
   assay_test(master-${name} namespace/test/${name}_test.c LINK assay-master-core test-counted-memory)
@@ -101,7 +105,7 @@ add_subdirectory(shared)
 add_library(assay-master-address STATIC world/member_address.c)
 
 add_library(assay-master-world STATIC world/uv_world.c world/uv_disk.c world/uv_peers.c world/uv_incoming.c)
-target_link_libraries(assay-master-world PUBLIC assay-base assay-master-address assay-master-tcp Threads::Threads)
+target_link_libraries(assay-master-world PUBLIC assay-master-limits assay-master-address assay-master-tcp Threads::Threads)
 # These sources are compiled with each test, because under the thread sanitizer tests use a replacement for Criterion.
 add_library(master-test-watched-syncs INTERFACE)
 target_sources(master-test-watched-syncs INTERFACE ${CMAKE_CURRENT_SOURCE_DIR}/world/test/watched_syncs.c)

@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 
 #include "master/bugs.h"
+#include "master/limits.h"
 #include "master/rpc/rpc.h"
 
 #define HEARTBEATS_PER_ELECTION 6
@@ -112,6 +113,17 @@ static int check_timing(int64_t election_timeout, int64_t heartbeat, struct erro
   return 0;
 }
 
+static int set_limits(uint64_t seed, uint64_t id, const struct flag_list *assignments, struct error *error) {
+  int status = 0;
+  if (seed != 0)
+    master_limits_draw(checksum_fold(seed, &id, sizeof id));
+  for (size_t i = 0; i < assignments->count && status == 0; i++)
+    status = master_limits_assign(assignments->items[i], error);
+  if (status == 0)
+    master_limits_log();
+  return status;
+}
+
 static int require(int64_t id, int64_t cluster, const char *data, struct error *error) {
   if (id == 0)
     return error_set(error, ERR_BAD_INPUT, "--id is missing: pass the id of this node, 1 or more");
@@ -125,7 +137,8 @@ static int require(int64_t id, int64_t cluster, const char *data, struct error *
 }
 
 int node_options_parse(struct node_options *options, int argc, char **argv) {
-  struct flag_list members = {0}, mount_roots = {0};
+  struct flag_list members = {0}, mount_roots = {0}, limits = {0};
+  int64_t limits_seed = 0;
   int64_t id = 0, cluster = 0, election_timeout = 0, heartbeat = 0, threshold = 0, trailing = 0, cache = -1;
   *options = (struct node_options){0};
 #ifdef ASSAY_BUGS
@@ -179,6 +192,10 @@ int node_options_parse(struct node_options *options, int argc, char **argv) {
        0, 0},
       {"worker-lease", FLAG_DURATION, &options->worker_lease_ns, "TIME",
        "time without a report after which a worker counts as lost (default 10s)", 100e6, 3600e9},
+      {"small-limits", FLAG_INT, &limits_seed, "SEED",
+       "for tests: make most internal limits small, at random from SEED and the node's id", 1, 9e15},
+      {"limit", FLAG_LIST, &limits, "NAME=NUMBER",
+       "for tests: set a limit of master/limits.h; may be repeated", 0, 0},
       SHARED_FLAGS(&options->shared),
 #ifdef ASSAY_BUGS
       {"bug", FLAG_LIST, &bugs, "NAME", "enable the named defect; may be repeated", 0, 0},
@@ -227,6 +244,8 @@ int node_options_parse(struct node_options *options, int argc, char **argv) {
     status = tls_files_check(&options->tls, &options->with_tls, &error);
   if (status == 0)
     status = check_exposure(options, &error);
+  if (status == 0)
+    status = set_limits((uint64_t)limits_seed, options->id, &limits, &error);
 #ifdef ASSAY_BUGS
   if (status == 0)
     status = enable_bugs(&bugs, &error);

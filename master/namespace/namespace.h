@@ -30,9 +30,8 @@
 #include "master/namespace/overlay.h"
 #include "master/tables/tables.h"
 
-#define VALUE_SIZE_LIMIT (1u << 20)    /* max bytes in an inode's value; a batch must fit into one entry */
-#define RESERVE_LIMIT 4096             /* max client numbers in one reservation */
-#define BATCH_EFFECTS_LIMIT (2u << 20) /* max bytes of rows changed by a batch; more is ANSWER_OVERLOADED */
+#define VALUE_SIZE_LIMIT (1u << 20) /* max bytes in an inode's value; a batch must fit into one entry */
+#define RESERVE_LIMIT 4096          /* max client numbers in one reservation */
 
 /* A mounted directory that must be loaded before an operation can proceed. */
 struct unloaded {

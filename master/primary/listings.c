@@ -18,9 +18,6 @@
 /* max bytes in a reply: RPC_RESPONSE_MAX minus its other fields */
 #define LIST_SIZE_LIMIT ((64u << 20) - 4096)
 #define TOO_LARGE "it has more names than one answer holds (64 MiB)"
-/* Memory limit for all lists together. Above it, new listings are refused until clients read their replies or
- * are disconnected. */
-#define MEMORY_LIMIT (192u << 20)
 
 struct directory_listing {
   struct directory_listing *next;
@@ -193,7 +190,7 @@ static void advance(struct directory_listing *listing) {
       primary_retry(primary, read);
   else if (is_too_large(listing))
     refuse(listing, ANSWER_UNAVAILABLE, TOO_LARGE);
-  else if (primary->listing_memory->bytes > MEMORY_LIMIT)
+  else if (primary->listing_memory->bytes > tables_limits(primary->tables)->listings_bytes)
     refuse(listing, ANSWER_OVERLOADED,
            "too many others are being sent, or are not read by who asked for them");
 }

@@ -25,8 +25,6 @@
 #include "master/raft/wal.h"
 #include "master/raft/wire.h"
 
-/* Maximum total size of the frames that are held back until the current term is durable. */
-#define HELD_LIMIT (1u << 20)
 /* Number of rejections of acknowledged entries after which a peer that seems to have lost its disk is sent a
  * snapshot. A single rejection may just be a delayed frame. */
 #define SHORTFALLS_FOR_SNAPSHOT 3

@@ -10,7 +10,7 @@ static void hold(struct driver *driver, uint64_t peer, const struct iovec *vecto
   size_t size = 0;
   for (size_t i = 0; i < vector_count; i++)
     size += vectors[i].iov_len;
-  if (driver->held.size + size > HELD_LIMIT)
+  if (driver->held.size + size > driver->options.limits->held_bytes)
     return; /* drop the frame, as the network might */
   bytes_append_le64(&driver->held, peer);
   bytes_append_le64(&driver->held, size);

@@ -39,7 +39,7 @@ struct raft_journal_options {
       snapshot_trailing; /* entries kept before a snapshot, for followers that lag slightly; 0: default */
   uint64_t segment_size; /* size of one log file, in bytes; 0: default */
   size_t cache_size;     /* bytes of entries cached in memory; 0: default */
-  size_t chunk_size;     /* snapshot bytes per frame; 0 selects the maximum, SNAPSHOT_CHUNK */
+  size_t chunk_size;     /* snapshot bytes per frame, at most SNAPSHOT_CHUNK; 0: default */
   const struct master_limits *limits; /* not owned; NULL selects the production limits */
 };
 
@@ -78,5 +78,7 @@ struct raft_write {
 };
 /* Decodes the data `written` to the file `name`. Returns false if it is not a write to a log segment. */
 bool raft_write_read(const char *name, const struct bytes *written, struct raft_write *write);
+/* Sets `*offset` to the start of the last intact write in a log segment. Returns false if there is none. */
+bool raft_find_last_write(const char *name, const struct bytes *content, size_t *offset);
 
 #endif

@@ -9,8 +9,6 @@
 #include "master/namespace/entry_list.h"
 #include "master/server/internal.h"
 
-#define FEED_SIZE (64u << 10) /* bytes moved to the output per loop iteration */
-
 struct long_answer {
   struct long_answer *next;
   struct bytes head; /* start of the frame, up to the names */
@@ -44,7 +42,7 @@ static void end_first(struct session *session) {
 }
 
 void session_feed(struct session *session) {
-  while (session->long_answers && session->rpc.tcp.output.size < FEED_SIZE) {
+  while (session->long_answers && session->rpc.tcp.output.size < master_limits(NULL)->feed_bytes) {
     struct long_answer *answer = session->long_answers;
     if (!answer->begun)
       bytes_append(&session->rpc.tcp.output, answer->head.data, answer->head.size);

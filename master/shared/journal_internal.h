@@ -15,7 +15,7 @@
 #include "master/shared/shared_store.h"
 
 #define CHECKPOINTS "checkpoints"
-#define READ_SIZE (1u << 20) /* bytes per read request; a large entry may need several */
+#define READ_SIZE (1u << 20) /* bytes read for the head of a checkpoint */
 
 struct group_entry {
   uint64_t index;

@@ -81,7 +81,7 @@ static void on_read(void *owner, int status, const void *data, size_t size) {
     return;
   if (journal->next_index >= reading->place.end)
     find_next(journal);
-  else if (size == READ_SIZE)
+  else if (size == journal->options.limits->shared_read_bytes)
     read_on(journal);
   else if (reading->place.end == LOG_OPEN)
     end_pass(journal);
@@ -92,8 +92,8 @@ static void on_read(void *owner, int status, const void *data, size_t size) {
 static void read_on(struct shared_journal *journal) {
   const struct reading *reading = &journal->reading;
   journal_begin_store_request(journal);
-  store_of(journal)->read(store_of(journal)->context, LOGS, reading->place.name, reading->offset, READ_SIZE,
-                          on_read, journal);
+  store_of(journal)->read(store_of(journal)->context, LOGS, reading->place.name, reading->offset,
+                          journal->options.limits->shared_read_bytes, on_read, journal);
 }
 
 static void on_listed(void *owner, int status, const char *const *names, size_t count) {

@@ -45,6 +45,7 @@ struct shared_journal_options {
   uint64_t block_size;       /* for FENCE_SLOTS: slots per directory; 0: default */
   uint64_t checkpoint_every; /* entries between the checkpoints that a standby writes; 0: default */
   int64_t poll_ns;           /* interval at which a standby polls for new entries; 0: default */
+  const struct master_limits *limits; /* not owned; NULL selects the production limits */
 };
 
 /* Creates the journal, which does nothing until its start() is called. `world`, with its shared store and

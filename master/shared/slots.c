@@ -44,7 +44,7 @@ static void on_slot_read(void *owner, int status, const void *data, size_t size)
   reading->offset += size;
   if (!journal_apply_read(journal))
     return;
-  if (size < READ_SIZE) {
+  if (size < journal->options.limits->shared_read_bytes) {
     journal->slots.next++;
     reading->offset = 0;
     bytes_clear(&reading->bytes);
@@ -56,8 +56,8 @@ static void read_slot(struct shared_journal *journal) {
   char block[SLOT_NAME_SIZE], name[SLOT_NAME_SIZE];
   name_slot(journal, block, name);
   journal_begin_store_request(journal);
-  store_of(journal)->read(store_of(journal)->context, block, name, journal->reading.offset, READ_SIZE,
-                          on_slot_read, journal);
+  store_of(journal)->read(store_of(journal)->context, block, name, journal->reading.offset,
+                          journal->options.limits->shared_read_bytes, on_slot_read, journal);
 }
 
 static void slots_read(struct shared_journal *journal) {

@@ -28,8 +28,6 @@
 #include <unistd.h>
 
 #define BLOCK_CACHE_SIZE (32u << 20)
-#define LEVEL0_MERGED 12 /* level-0 files that trigger compaction; a write adds one to three */
-#define LEVEL1_SIZE (32u << 20)
 #define BLOOM_BITS_PER_KEY 10
 #define ROCKSDB_LOG_HEADER 5 /* InfoLogLevel's HEADER_LEVEL */
 
@@ -304,8 +302,9 @@ static void make_options(struct rocksdb_store *store) {
   rocksdb_options_set_max_background_jobs(store->options, 4);
   /* Most files bypass level 0 (rocksdb_write.c), so it receives little data and the next levels are small.
    * Compaction runs at a lower CPU priority than anything that a client waits for. */
-  rocksdb_options_set_level0_file_num_compaction_trigger(store->options, LEVEL0_MERGED);
-  rocksdb_options_set_max_bytes_for_level_base(store->options, LEVEL1_SIZE);
+  rocksdb_options_set_level0_file_num_compaction_trigger(store->options,
+                                                         (int)master_limits(NULL)->level0_files);
+  rocksdb_options_set_max_bytes_for_level_base(store->options, master_limits(NULL)->level1_bytes);
   rocksdb_env_t *environment = rocksdb_create_default_env();
   rocksdb_env_lower_thread_pool_cpu_priority(environment);
   rocksdb_options_set_env(store->options, environment);

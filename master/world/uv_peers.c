@@ -24,6 +24,7 @@
 #include <stdlib.h>
 #include <sys/socket.h>
 
+#include "master/limits.h"
 #include "master/world/uv_peers_internal.h"
 
 enum { STALL_MS = 1000, CONNECT_MS = 400, HANDSHAKE_MS = 1500, RETRY_MS = 150, WATCH_MS = 50 };
@@ -31,11 +32,7 @@ enum { STALL_MS = 1000, CONNECT_MS = 400, HANDSHAKE_MS = 1500, RETRY_MS = 150, W
  * not recorded once OUTGOING_MAX nodes are tracked. */
 #define NON_MEMBER_TIMEOUT_NS (10 * NS_PER_S) /* default for non_member_timeout_ns */
 #define OUTGOING_MAX 256
-/* A frame is dropped if it would raise a peer's queue above this many bytes, unless that queue is empty. */
-#define QUEUE_LIMIT (32u << 20)
-/* peer_ready() returns false, to pause bulk transfers, while at least this many bytes are queued for the
- * peer. */
-#define READY_LIMIT (2u << 20)
+#define KEEP_SIZE (2u << 20) /* capacity that the buffers of an idle connection may keep */
 
 enum outgoing_state { OUTGOING_DOWN, OUTGOING_CONNECTING, OUTGOING_HANDSHAKING, OUTGOING_UP };
 
@@ -91,7 +88,7 @@ static void send_frame(void *context, uint64_t peer, const struct iovec *vectors
     return;
   struct tcp_stream *tcp = &outgoing->call->tcp;
   const size_t before = tcp_unread(tcp);
-  if (before > 0 && before + size > QUEUE_LIMIT)
+  if (before > 0 && before + size > master_limits(NULL)->peer_queue_bytes)
     return;
   bytes_append_le32(&tcp->output, (uint32_t)size);
   tcp_put(tcp, vectors, vector_count);
@@ -99,7 +96,8 @@ static void send_frame(void *context, uint64_t peer, const struct iovec *vectors
 
 static bool peer_ready(void *context, uint64_t peer) {
   const struct outgoing *outgoing = find_outgoing(context, peer);
-  return outgoing && outgoing->state == OUTGOING_UP && tcp_unread(&outgoing->call->tcp) < READY_LIMIT;
+  return outgoing && outgoing->state == OUTGOING_UP &&
+         tcp_unread(&outgoing->call->tcp) < master_limits(NULL)->peer_ready_bytes;
 }
 
 static void on_connected(struct tcp_stream *tcp) {
@@ -154,7 +152,7 @@ static void dial(struct outgoing *outgoing) {
                                               .refused = on_ended,
                                               .ended = on_ended,
                                               .closed = on_closed,
-                                              .keep = READY_LIMIT};
+                                              .keep = KEEP_SIZE};
   struct uv_world *world = outgoing->world;
   struct call *call = xcalloc(1, sizeof *call);
   call->outgoing = outgoing;

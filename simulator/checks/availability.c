@@ -95,7 +95,8 @@ static bool loses_nothing(const struct environment *environment) {
 /* Returns true if the plan's limits make a master refuse requests or forget clients even without faults. */
 static bool limits_cost_errors(const struct plan *plan) {
   return plan->queue_limit != 0 || plan->limits.client_idle_s != 0 || plan->limits.read_queries != 0 ||
-         (plan->limits.retry_window != 0 && plan->outstanding > 1);
+         plan->limits.effects_bytes != 0 || plan->limits.listings_bytes != 0 ||
+         plan->limits.queue_bytes != 0 || (plan->limits.retry_window != 0 && plan->outstanding > 1);
 }
 
 /* Computes the bounds for an environment. In the worst case, an operation waits for one entry per client plus

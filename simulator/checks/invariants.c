@@ -6,8 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "master/namespace/batch.h"
-
 #define TERMS_LIMIT (1u << 20) /* leaders are tracked only for this many terms */
 
 /* A committed entry, as seen by the first replica that applied it. */

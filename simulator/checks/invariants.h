@@ -27,7 +27,7 @@
 #ifndef ASSAY_SIMULATOR_CHECKS_INVARIANTS_H
 #define ASSAY_SIMULATOR_CHECKS_INVARIANTS_H
 
-#include "master/namespace/records.h"
+#include "master/namespace/batch.h"
 #include "master/primary/journal.h"
 #include "simulator/simulator.h"
 

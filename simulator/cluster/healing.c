@@ -9,6 +9,10 @@
 void sim_cluster_healed(struct sim_cluster *cluster) {
   cluster->healed = true;
   cluster->under_store_errors = 0;
+  /* These limits refuse a request however often it is retried, so its client would never be served. */
+  cluster->limits.effects_bytes = master_limits(NULL)->effects_bytes;
+  cluster->limits.queue_bytes = master_limits(NULL)->queue_bytes;
+  cluster->limits.listings_bytes = master_limits(NULL)->listings_bytes;
   for (size_t i = 0; i < cluster->plan->nodes; i++) {
     sim_fail_store(cluster->world, i, 0);
     sim_fail_calls(cluster->world, i, 0);

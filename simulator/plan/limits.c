@@ -3,63 +3,17 @@
 #include "simulator/plan/draw.h"
 #include "simulator/plan/plan.h"
 
-#define MOST 1e9
-
-/* Each entry has the name, the valid range, and the upper bound for random values. That bound is low enough
- * for the few names and clients of a simulation to reach the limit. */
-#define LIMITS(LIMIT)                                                                                        \
-  LIMIT(group_rows, 1, MOST, 6)                                                                              \
-  LIMIT(group_misses, 1, 255, 4)                                                                             \
-  LIMIT(scan_rows, 1, MOST, 3)                                                                               \
-  LIMIT(settle_rows, 1, MOST, 6)                                                                             \
-  LIMIT(leaf_rows, 2, MOST, 6)                                                                               \
-  LIMIT(evict_buckets, 1, MOST, 256)                                                                         \
-  LIMIT(store_reads, 1, MOST, 3)                                                                             \
-  LIMIT(read_wanted, 1, MOST, 4)                                                                             \
-  LIMIT(read_bytes, 1, MOST, 512)                                                                            \
-  LIMIT(replay_bytes, 1, MOST, 4096)                                                                         \
-  LIMIT(reclaim_inodes, 1, RECLAIM_INODES, 4)                                                                \
-  LIMIT(reclaim_rows, 1, MOST, 5)                                                                            \
-  LIMIT(expire_clients, 1, MOST, 16)                                                                         \
-  LIMIT(step_misses, 1, MOST, 3)                                                                             \
-  LIMIT(floor_steps, 1, MOST, 4)                                                                             \
-  LIMIT(retry_window, 1, MOST, 8)                                                                            \
-  LIMIT(client_idle_s, 3, MOST, 20)                                                                          \
-  LIMIT(batch_bytes, 1, 1 << 20, 1024)                                                                       \
-  LIMIT(flights, 1, 32, 4)                                                                                   \
-  LIMIT(flight_bytes, 1, MOST, 2048)                                                                         \
-  LIMIT(read_rounds, 1, MOST, 4)                                                                             \
-  LIMIT(follower_entries, 1, MOST, 8)                                                                        \
-  LIMIT(frame_bytes, 1, 1 << 20, 1024)                                                                       \
-  LIMIT(fetch_bytes, 1, MOST, 1024)                                                                          \
-  LIMIT(log_write_bytes, 1, MOST, 1024)                                                                      \
-  LIMIT(trailing_bytes, 1, MOST, 4096)                                                                       \
-  LIMIT(confirm_rounds, 1, MOST, 4)                                                                          \
-  LIMIT(chunk_bytes, 1, 1 << 20, 64)                                                                         \
-  LIMIT(load_bytes, 1, 1 << 20, 256)                                                                         \
-  LIMIT(expire_ms, 1, MOST, 20)
-
-/* Limits that affect only a little code, so only a few plans make them small. */
-#define RARE_LIMITS(LIMIT)                                                                                   \
-  LIMIT(expire_bytes, 1, MOST, 256)                                                                          \
-  LIMIT(open_loads, 1, MOST, 3)                                                                              \
-  LIMIT(read_queries, 1, MOST, 3)                                                                            \
-  LIMIT(uncommitted_bytes, 1, MOST, 2048)                                                                    \
-  LIMIT(log_bytes, 1, MOST, 65536)
-
-#define AS_PARAMETER(name, low, high, small)                                                                 \
+#define AS_PARAMETER(name, production, low, high, small, real)                                               \
   {#name, PARAMETER_U64, offsetof(struct master_limits, name), low, high, true},
-#define AS_SMALL(name, low, high, small) small,
+#define AS_SMALL(name, production, low, high, small, real) small,
 
-const struct parameter limit_parameters[] = {LIMITS(AS_PARAMETER) RARE_LIMITS(AS_PARAMETER)};
+const struct parameter limit_parameters[] = {COMMON_LIMITS(AS_PARAMETER) RARE_LIMITS(AS_PARAMETER)};
 const size_t limit_parameter_count = ARRAY_SIZE(limit_parameters);
-_Static_assert(ARRAY_SIZE(limit_parameters) == sizeof(struct master_limits) / sizeof(size_t),
-               "every limit of the master must be a plan parameter");
 
 /* Some limits are reached only after others: a scan has several chunks only if its group is large. So a plan
  * gets no, a few, or nearly all small limits, and in some plans most of those have their minimum value. */
 struct master_limits limits_draw(struct random *random) {
-  static const double small[] = {LIMITS(AS_SMALL)};
+  static const double small[] = {COMMON_LIMITS(AS_SMALL)};
   static const double shares[] = {0, 0.2, 0.5, 0.9};
   const double share = shares[random_below(random, ARRAY_SIZE(shares))];
   const double least = random_chance(random, 0.5) ? 0.7 : 0;

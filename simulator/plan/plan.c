@@ -338,6 +338,9 @@ static int check_options(const struct plan_options *options, unsigned *allowed, 
     return error_set(error, ERR_BAD_INPUT, "a plan has 3 or 5 nodes, not %zu", options->nodes);
   if (options->duration_ns < 0)
     return error_set(error, ERR_BAD_INPUT, "a plan's duration cannot be negative");
+  if (options->workload && strcmp(options->workload, WORKLOAD_DATA) == 0)
+    return error_set(error, ERR_BAD_INPUT, "the workload '%s' needs real workers: use assay run",
+                     WORKLOAD_DATA);
   if (options->workload && !plan_workload(options->workload))
     return error_set(error, ERR_BAD_INPUT, "unknown workload '%s': expected one of %s", options->workload,
                      workload_list_names());

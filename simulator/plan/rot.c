@@ -1,5 +1,4 @@
 /* rot.c: simulates bit rot in a node's log. */
-#include "master/raft/wal_format.h"
 #include "simulator/plan/faults.h"
 
 /* Bytes to skip after the last nonzero byte when corrupting unused space, since a frame may end with
@@ -30,24 +29,10 @@ static size_t list_segments(struct sim_world *world, size_t node, struct segment
   return count;
 }
 
-/* Sets `*offset` to the start of the file's last valid frame. Returns false if it has none. */
-static bool find_last_frame(const struct segment_file *file, size_t *offset) {
-  uint64_t number;
-  struct wal_frame frame;
-  if (!wal_parse_name(file->name, &number))
-    return false;
-  for (size_t words = file->end / 8; words-- > 0;)
-    if (wal_read_frame(file->content, 8 * words, number, &frame)) {
-      *offset = 8 * words;
-      return true;
-    }
-  return false;
-}
-
 void sim_rot(struct sim_world *world, size_t node, struct random *random) {
   struct segment_file files[256];
   size_t count = list_segments(world, node, files, ARRAY_SIZE(files)), last_frame = 0;
-  while (count > 0 && !find_last_frame(&files[count - 1], &last_frame))
+  while (count > 0 && !raft_find_last_write(files[count - 1].name, files[count - 1].content, &last_frame))
     count--;
   if (count == 0)
     return;

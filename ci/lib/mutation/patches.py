@@ -54,9 +54,15 @@ def check(patches: Sequence[Path], root: Path) -> int:
     return errors.INCOMPLETE if stale else errors.ALL_CAUGHT
 
 
-def run_seeds(workspace: Workspace, seeds: range) -> Simulated:
+def journal_of(patch: Path) -> str:
+    """Returns the journal with which the simulator runs the patched code."""
+    return "shared" if re.search(rb"^\+\+\+ \S*master/(shared|zookeeper)/", patch.read_bytes(), re.MULTILINE) else "raft"
+
+
+def run_seeds(workspace: Workspace, seeds: range, journal: str) -> Simulated:
     limit_s = 600 + len(seeds)  # only a backstop: the simulator's own budget stops a hanging seed much earlier
-    return simulate(workspace.build / "bin/assay", seeds, workspace.folder, Limits(limit_s, limit_s), workspace.jobs)
+    return simulate(workspace.build / "bin/assay", seeds, workspace.folder, Limits(limit_s, limit_s), workspace.jobs,
+                    journal=journal)
 
 
 def try_patch(patch: Path, workspace: Workspace, seeds: range, kept: Path | None) -> Record:
@@ -71,7 +77,7 @@ def try_patch(patch: Path, workspace: Workspace, seeds: range, kept: Path | None
         kept.parent.mkdir(parents=True, exist_ok=True)
         kept.unlink(missing_ok=True)  # A running program cannot be overwritten.
         shutil.copy(workspace.build / "bin/assay", kept)
-    simulated = run_seeds(workspace, seeds)
+    simulated = run_seeds(workspace, seeds, journal_of(patch))
     record = {"transitions": simulated.transitions, "cpu_seconds": round(simulated.ending.cpu_s, 2)}
     if not simulated.finding:
         return {"outcome": "survived", "digest": simulated.digest, **record}
@@ -81,11 +87,12 @@ def try_patch(patch: Path, workspace: Workspace, seeds: range, kept: Path | None
 def command_for(patch: Path, record: Record, seeds: range) -> str:
     """Returns a shell command that reproduces the finding."""
     again = str(record["seed"] or format_seeds(seeds))
+    sim = ["sim", "--seeds", again] + (["--journal", "shared"] if journal_of(patch) == "shared" else [])
     if record["kept"]:
-        return shlex.join([record["kept"], "sim", "--seeds", again])
+        return shlex.join([record["kept"], *sim])
     kept = f"build/kept/{patch.stem}"
     return (shlex.join(["ci/tools/mutate", "--patches", str(patch), "--seeds", again, "--keep", "build/kept", "--output", kept])
-            + "; " + shlex.join([f"{kept}/assay", "sim", "--seeds", again]))
+            + "; " + shlex.join([f"{kept}/assay", *sim]))
 
 
 def line_of(record: Record, width: int) -> str:
@@ -115,7 +122,7 @@ def measure(patches: Sequence[Path], sources: Sources, workspace: Workspace, see
             keep: Path | None, as_json: bool) -> int:
     """Tests each patch that has no result in `output`, and saves each patched program as `keep`/NAME/assay if requested."""
     records = []
-    healthy_digest = None  # the seeds' digest without a patch; computed when the first patch is missed
+    healthy_digests: dict[str, str] = {}  # by journal: the seeds' digest without a patch; computed when a patch is missed
     with lock(workspace.folder / "lock"):
         results = Results(output / "patches.jsonl", {"sources": sources.fingerprint, "seeds": format_seeds(seeds)})
         log(f"building the healthy program in {workspace.tree}")
@@ -124,7 +131,7 @@ def measure(patches: Sequence[Path], sources: Sources, workspace: Workspace, see
         workspace.make(["assay"])
         for patch in patches:
             content, kept = digest(patch.read_bytes()), keep / patch.stem / "assay" if keep else None
-            record = results.records.get(patch.stem, {})
+            record, journal = results.records.get(patch.stem, {}), journal_of(patch)
             is_whole = record.get("outcome") != "survived" or "other_digest" in record
             is_kept = not kept or (record.get("kept") == str(kept) and kept.exists())
             if record.get("patch") != content or not is_whole or not is_kept:
@@ -133,14 +140,14 @@ def measure(patches: Sequence[Path], sources: Sources, workspace: Workspace, see
                 workspace.copy(sources)
                 if seed := record.get("seed"):
                     workspace.make(["assay"])
-                    if finding := run_seeds(workspace, range(seed, seed + 1)).finding:
+                    if finding := run_seeds(workspace, range(seed, seed + 1), journal).finding:
                         raise errors.Failure(f"seed {seed} fails without any patch ({finding.evidence}: {finding.text}): "
                                              "fix that first, or choose other --seeds")
                 if record["outcome"] == "survived":
-                    if healthy_digest is None:
+                    if journal not in healthy_digests:
                         workspace.make(["assay"])
-                        healthy_digest = run_seeds(workspace, seeds).digest
-                    record["other_digest"] = record.pop("digest") != healthy_digest
+                        healthy_digests[journal] = run_seeds(workspace, seeds, journal).digest
+                    record["other_digest"] = record.pop("digest") != healthy_digests[journal]
                 results.add(record)
             if record["outcome"] == "caught":
                 record["command"] = command_for(patch, record, seeds)

@@ -33,10 +33,10 @@ Test(peers, a_frame_is_held_for_the_term_only_if_all_of_it_fits) {
   fixture.disk_waits = true;
   fixture_deliver_append(3, APPEND(.term = 4, AFTER(3, 2)), "");
   const struct bytes *held = &fixture_driver()->held;
-  while (HELD_LIMIT - held->size >= SNAPSHOT_CHUNK)
+  while (fixture.limits.held_bytes - held->size >= SNAPSHOT_CHUNK)
     send_chunk_of(1, SNAPSHOT_CHUNK);
-  send_chunk_of(2, HELD_LIMIT - held->size + 1);
-  send_chunk_of(3, HELD_LIMIT - held->size);
+  send_chunk_of(2, fixture.limits.held_bytes - held->size + 1);
+  send_chunk_of(3, fixture.limits.held_bytes - held->size);
   EXPECT_COUNT(0, "to 2");
   fixture.disk_waits = false;
   fixture_run(0);
