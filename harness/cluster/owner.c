@@ -304,6 +304,8 @@ int owner_prepare(uv_loop_t *loop, const struct owner_options *options, struct c
     scripted_needs |= fault_list_needs(options->faults, options->nemesis.seed);
   scripted_needs |= availability_pace_needs(&options->nemesis);
   add_program_variables(settings, &variables, &old);
+  if (options->poison && settings->system->ours && !getenv("MALLOC_CONF"))
+    words_add(&variables, "MALLOC_CONF=junk:free");
   const struct cluster_options wanted = {
       .provider = settings->provider,
       .link = settings->link,

@@ -36,6 +36,7 @@ struct owner_options {
   uint64_t cluster_id;
   const struct flag_list *mount_roots; /* mount roots of the workers; NULL if none */
   bool node_workers; /* run a worker on each node; the "cluster" event has its address as "worker" */
+  bool poison;       /* reference masters overwrite the memory that they free, unless MALLOC_CONF is set */
   bool keep;         /* keep the data on remote hosts for a later start */
   struct nemesis_options nemesis; /* which faults to inject, and when */
   /* List of the faults that may be injected by hand through `directory` (control.h). NULL disables manual

@@ -140,6 +140,7 @@ static int host_run(void *context) {
                                         .nemesis = nemesis,
                                         .required = settings->required,
                                         .waits = settings->wait,
+                                        .poison = true,
                                         .node_workers = settings->node_workers,
                                         .event = on_event,
                                         .ended = on_ended,
