@@ -13,6 +13,14 @@ from .script import UsageError, now
 
 TITLE = "Assay, gate"
 SEED = 1
+LOAD_SECONDS = 40
+SEEDS = 6000
+
+
+def master_jobs(load_seconds: int, seeds: int) -> list[jobs.Job]:
+    """Returns the jobs that test the master: real runs, and the simulator with each journal."""
+    return [*jobs.cluster_runs(SEED, 0, 9, load_seconds), *jobs.focused_runs(SEED, load_seconds),
+            jobs.timed_seeds(1, seeds, 180), jobs.timed_shared_seeds(1, (seeds + 1) // 2, 120)]
 
 
 def main(arguments: list[str], caller: str) -> int:
@@ -29,6 +37,6 @@ def main(arguments: list[str], caller: str) -> int:
         else:
             shutil.rmtree(directory)
 
-    planned = [jobs.FAULT_TABLE, *jobs.canaries(SEED), *jobs.cluster_runs(SEED, 0, 9, 40), jobs.timed_seeds(1, 6000, 180)]
+    planned = [jobs.FAULT_TABLE, *jobs.canaries(SEED), *master_jobs(LOAD_SECONDS, SEEDS)]
     overview = Overview(TITLE, str(SEED), now(), strict=True)
     return run_here(Runner(directory), overview, planned + jobs.TESTS, budget_seconds=math.inf, unbudgeted_kinds=())

@@ -18,6 +18,15 @@ CLUSTER_KINDS = ("run", "vm")
 SIMULATOR_KINDS = ("simulator", "guided", "seeds")
 WORKLOADS = ("mixed", "register", "names", "moves", "blocks", "batches")
 FAULT_MIXES = ("standard", "brutal", "journal", "network", "storage", "process", "time", "members", "swarm")
+FOCUSED_RUNS = {  # WORKLOAD/NAME: flags
+    # The store is always writing, and each write has several files, so that most crashes interrupt one.
+    "names/crashes": "--nemesis kill-one,kill-all,disk-power-loss-one,disk-slow-all --fault-interval 500ms --fault-duration 300ms"
+                     " --master-flag=--limit=write_size=8192 --master-flag=--limit=own_file_rows=1",
+    "moves/disks": "--nemesis journal --fault-interval 1s --fault-duration 1s",
+    "batches/stalls": "--nemesis partition,pause,disk-slow-primary --reads any --request-timeout 300ms --fault-interval 1s"
+                      " --fault-duration 1s",
+    "data/power-loss": "--nemesis disk-power-loss-all --rate 1000 --fault-interval 2s --fault-duration 500ms",
+}
 CANARIES = ("local-reads", "early-ack", "no-fsync")
 CHECK_SECONDS = {"lint": 1200, "docs": 400, "bugs": 600, "asan": 1500, "tsan": 600, "packages": 600}
 
@@ -79,6 +88,18 @@ def cluster_runs(base_seed: int, first: int, count: int, load_seconds: int) -> l
     return jobs
 
 
+def focused_runs(base_seed: int, load_seconds: int) -> list[Job]:
+    """Returns runs with frequent faults and small limits, for code that the simulator lacks: RocksDB, files, sockets, workers."""
+    jobs = []
+    for n, (name, flags) in enumerate(FOCUSED_RUNS.items()):
+        seed = base_seed * 1000 + 999 - n  # cluster_runs() counts up
+        # The availability bounds are those of the production limits.
+        command = (f"{ASSAY} run --time {load_seconds}s --workload {name.split('/')[0]} {flags} --availability report"
+                   f" --master-flag=--small-limits={seed} --seed {seed}")
+        jobs.append(Job(f"run/{name}/{seed}", load_seconds + RUN_OVERHEAD_SECONDS, command))
+    return jobs
+
+
 def regression_schedules(seed: int) -> list[Job]:
     """Returns a one-minute run for each schedule that once exposed a bug in the master."""
     jobs = []
@@ -92,6 +113,11 @@ def regression_schedules(seed: int) -> list[Job]:
 def timed_seeds(first: int, last: int, seconds: int) -> Job:
     """Simulates as many of the seeds as can be started within the time."""
     return Job(f"simulator/{first}..{last}", seconds, f"{ASSAY} sim --seeds {first}..{last} --time-budget {seconds}s")
+
+
+def timed_shared_seeds(first: int, last: int, seconds: int) -> Job:
+    """Like timed_seeds(), but with the shared journal."""
+    return Job(f"simulator/shared/{first}..{last}", seconds, f"{timed_seeds(first, last, seconds).command} --journal shared")
 
 
 def count_parts(count: int, default_size: int, requested: int | None) -> int:
@@ -147,7 +173,7 @@ def gallery(seed: int) -> Job:
 
 
 # The simulator must find each of the handwritten defects.
-DEFECTS = Job("defects/written", 600, f"{TOOLS}/mutate --patches simulator/defects")
+DEFECTS = Job("defects/written", 600, f"{TOOLS}/mutate --patches simulator/defects simulator/defects/reach")
 # Every fault must take effect, and must be gone after healing.
 FAULT_TABLE = Job("table/faults", 280, f"{SCRIPTS}/faults")
 # Each disk call of the master fails in turn.
