@@ -9,7 +9,7 @@ void sim_fail_calls(struct sim_world *world, size_t node, double chance) {
 
 bool sim_call_fails(struct sim_world_node *node, enum call_frequency frequency, const char *what) {
   struct call_errors *errors = &node->errors;
-  if (errors->chance == 0 || !node->alive || !random_chance(&errors->random, errors->chance / frequency))
+  if (errors->chance == 0 || !node->alive || !random_chance(&errors->random, errors->chance / (int)frequency))
     return false;
   sim_trace(node->sim, "fault", (int)node->number, -1, 0, "%s", what);
   return true;
