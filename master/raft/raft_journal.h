@@ -78,7 +78,8 @@ struct raft_write {
 };
 /* Decodes the data `written` to the file `name`. Returns false if it is not a write to a log segment. */
 bool raft_write_read(const char *name, const struct bytes *written, struct raft_write *write);
-/* Sets `*offset` to the start of the last intact write in a log segment. Returns false if there is none. */
+/* Sets `*offset` to the start of the last intact write in a log segment. Returns false if there is none, or
+ * only a reset, which may have been abandoned. */
 bool raft_find_last_write(const char *name, const struct bytes *content, size_t *offset);
 
 #endif

@@ -50,12 +50,13 @@ bool raft_write_read(const char *name, const struct bytes *written, struct raft_
 bool raft_find_last_write(const char *name, const struct bytes *content, size_t *offset) {
   uint64_t segment;
   struct wal_frame frame;
+  struct raft_write first;
   if (!wal_parse_name(name, &segment))
     return false;
   for (size_t words = content->size / 8; words-- > 0;)
     if (wal_read_frame(content, 8 * words, segment, &frame)) {
       *offset = 8 * words;
-      return true;
+      return words > 0 || (raft_write_read(name, content, &first) && !first.resets);
     }
   return false;
 }
