@@ -20,7 +20,7 @@ SEEDS = 6000
 def master_jobs(load_seconds: int, seeds: int) -> list[jobs.Job]:
     """Returns the jobs that test the master: real runs, and the simulator with each journal."""
     return [*jobs.cluster_runs(SEED, 0, 9, load_seconds), *jobs.focused_runs(SEED, load_seconds),
-            jobs.timed_seeds(1, seeds, 180), jobs.timed_shared_seeds(1, (seeds + 1) // 2, 120)]
+            jobs.timed_seeds(1, seeds, 180), *jobs.timed_shared_seeds(1, (seeds + 1) // 2, 90)]
 
 
 def main(arguments: list[str], caller: str) -> int:

@@ -27,6 +27,10 @@ FOCUSED_RUNS = {  # WORKLOAD/NAME: flags
                       " --fault-duration 1s",
     "data/power-loss": "--nemesis disk-power-loss-all --rate 1000 --fault-interval 2s --fault-duration 500ms",
 }
+SAFE_FENCES = {  # fence: further flags. `look` is safe only without the fault store-late.
+    "slots": "",
+    "look": " --faults network,process,disk,clock,snapshot,zookeeper,store-slow,store-hang,store-error,store-full",
+}
 CANARIES = ("local-reads", "early-ack", "no-fsync")
 CHECK_SECONDS = {"lint": 1200, "docs": 400, "bugs": 600, "asan": 1500, "tsan": 600, "packages": 600}
 
@@ -115,9 +119,11 @@ def timed_seeds(first: int, last: int, seconds: int) -> Job:
     return Job(f"simulator/{first}..{last}", seconds, f"{ASSAY} sim --seeds {first}..{last} --time-budget {seconds}s")
 
 
-def timed_shared_seeds(first: int, last: int, seconds: int) -> Job:
-    """Like timed_seeds(), but with the shared journal."""
-    return Job(f"simulator/shared/{first}..{last}", seconds, f"{timed_seeds(first, last, seconds).command} --journal shared")
+def timed_shared_seeds(first: int, last: int, seconds: int) -> list[Job]:
+    """Like timed_seeds(), but with the shared journal, once for each of its safe fences."""
+    command = f"{timed_seeds(first, last, seconds).command} --journal shared"
+    return [Job(f"simulator/{fence}/{first}..{last}", seconds, f"{command} --fence {fence}{flags}")
+            for fence, flags in SAFE_FENCES.items()]
 
 
 def count_parts(count: int, default_size: int, requested: int | None) -> int:

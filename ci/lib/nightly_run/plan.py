@@ -34,7 +34,7 @@ def all_jobs(options: Options, seed: int) -> list[Job]:
     # Defects and mutants need their own build, and the virtual machines take half an hour.
     sample = jobs.mutants(seed, str(jobs.DEFAULT_MUTANTS))
     mutation = [jobs.DEFECTS] if options.mutants else [jobs.DEFECTS, *sample]
-    focused = [*jobs.focused_runs(seed, load_seconds), jobs.timed_shared_seeds(seed * 100000, seed * 100000 + 99999, budget // 30)]
+    focused = jobs.focused_runs(seed, load_seconds) + jobs.timed_shared_seeds(seed * 100000, seed * 100000 + 99999, budget // 60)
     if options.minutes >= 60:
         early += focused + mutation
         replaced += sample if options.mutants else []
