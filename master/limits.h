@@ -49,7 +49,7 @@ struct master_limits {
   size_t client_idle_s; /* idle time after which a client expires, by the timestamps in the journal */
   /* -- primary -- */
   size_t batch_bytes;    /* approximate max size of one journal entry */
-  size_t flights;        /* max entries in flight (more would not use the disk better); at most 63 */
+  size_t flights;        /* max entries in flight (more would not use the disk better) */
   size_t flight_bytes;   /* approximate max total size of the entries in flight */
   size_t read_rounds;    /* max leadership confirmations in flight; later reads join the next one */
   size_t chunk_bytes;    /* size of a chunk of a large listing, the unit of sharing and copying */

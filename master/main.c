@@ -223,6 +223,7 @@ static void on_recovered(void *context, const struct journal_recovery *recovery)
   for (size_t i = 0; i < node->options.member_count; i++)
     bytes_append_format(&text, " %llu", (unsigned long long)node->options.members[i].id);
   printf("%.*s\n", (int)text.size, (const char *)text.data);
+  fflush(stdout);
   if (!node->options.accept_loss) {
     fprintf(stderr,
             "assay-master: nothing was changed. Recovery loses whatever other members committed "
@@ -364,6 +365,10 @@ static void open_handles(struct node_process *node) {
 
 static int open_node(struct node_process *node, struct error *error) {
   int status = 0;
+  if (node->options.recover && !file_exists(node->options.data))
+    return error_set(error, ERR_BAD_INPUT,
+                     "%s does not exist and holds no journal: pass the --data of a former member",
+                     node->options.data);
   if (node->options.with_tls)
     status = tls_context_new(&node->options.tls, TLS_MASTER, &node->tls, error);
   if (status == 0)

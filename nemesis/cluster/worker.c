@@ -82,8 +82,10 @@ int node_worker_start(struct cluster_node *node, struct error *error) {
   assert(!worker->watch);
   /* Overwrite freed memory, so that a later use fails. glibc does not do that in its thread cache. */
   char poison[] = "GLIBC_TUNABLES=glibc.malloc.perturb=90:glibc.malloc.tcache_count=0";
-  const struct process_options options = {
-      .argv = worker->argv.items, .directory = worker->directory, .network = node->network, .environment = (char *const[]){poison, NULL}};
+  const struct process_options options = {.argv = worker->argv.items,
+                                          .directory = worker->directory,
+                                          .network = node->network,
+                                          .environment = (char *const[]){poison, NULL}};
   int status = process_start(&worker->process, &options, error);
   if (status != 0)
     return status;

@@ -63,7 +63,8 @@ void cluster_start_old(struct sim_cluster *cluster) {
   const struct plan *plan = cluster->plan;
   if ((plan->past_entries | plan->past_terms | plan->past_inodes | plan->past_clients | plan->past_ms) == 0)
     return;
-  const struct applied_record past = {.index = 1 + plan->past_entries,
+  /* A cluster that has served has at least two entries: its members, and the first of a leader. */
+  const struct applied_record past = {.index = 1 + (plan->past_entries ? plan->past_entries : 1),
                                       .term = 1 + plan->past_terms,
                                       .counters = {.next_inode = ROOT_INODE + 1 + plan->past_inodes,
                                                    .next_client = 1 + plan->past_clients,

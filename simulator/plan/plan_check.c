@@ -8,6 +8,8 @@
 #define MOST_REPEATS 1e4
 #define MOST_CLIENTS 4e9 /* client numbers have 32 bits, and the run needs some */
 #define MOST_MS 1e12
+/* raft 0.22.1 overflows a buffer at startup if an index and a term have well over 20 digits together. */
+#define MOST_POSITION 9e9
 
 _Static_assert(sizeof(size_t) == sizeof(uint64_t), "sizes are read and written as 64 bits");
 
@@ -68,8 +70,8 @@ const struct parameter plan_parameters[] = {
     PLAN_LATER(recovery, PARAMETER_BOOL, 0, 1),
     PLAN_LATER(restore, PARAMETER_BOOL, 0, 1),
     PLAN_LATER(call_errors, PARAMETER_DOUBLE, 0, 1),
-    PLAN_LATER(past_entries, PARAMETER_U64, 0, MOST_COUNT),
-    PLAN_LATER(past_terms, PARAMETER_U64, 0, MOST_COUNT),
+    PLAN_LATER(past_entries, PARAMETER_U64, 0, MOST_POSITION),
+    PLAN_LATER(past_terms, PARAMETER_U64, 0, MOST_POSITION),
     PLAN_LATER(past_inodes, PARAMETER_U64, 0, MOST_COUNT),
     PLAN_LATER(past_clients, PARAMETER_U64, 0, MOST_CLIENTS),
     PLAN_LATER(past_ms, PARAMETER_U64, 0, MOST_MS),

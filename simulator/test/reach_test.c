@@ -162,6 +162,8 @@ Test(reach, a_cluster_is_recovered_from_one_node) {
   struct plan plan = short_plan();
   plan.recovery = true;
   expect(short_plan(), plan, recover_without_writing, "liveness");
+  plan.past_terms = 1;
+  cr_assert_str_eq(finding(plan, NULL), "none");
 }
 
 /* All journals agree on this cluster id, so only a log that no journal wrote reveals it. */

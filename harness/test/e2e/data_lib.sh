@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Helpers for the tests of the workload `data`.
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
@@ -22,4 +23,5 @@ run_with_restart() { # COMMAND FLAG…
     --nodes 1 --schedule "$scratch/restart.json" --time 2 --final 0 --rate 500 --floor 0 --availability off --seed 1 "${@:2}"
 }
 
+# shellcheck disable=SC2034 # The tests use it.
 block='block [0-9]+ of /data-[01]/f[0-9]+, acknowledged by n1-worker,'

@@ -69,7 +69,9 @@ new_pid=
 recover=(--id 1 --data "$store/cluster/nodes/n1/data" --cluster-id "$id" --member "1=$address")
 expect 64 'usage: assay admin journal recover' "$assay" admin journal recover
 expect 1 'nothing was changed' "$assay" admin journal recover "${recover[@]}"
+expect 1 'has entries up to [0-9]+, of term [0-9]+' "$assay" admin journal recover "${recover[@]}"
 expect 3 'holds no journal' "$assay" admin journal recover --id 4 --data "$scratch/none" --cluster-id "$id" --member "4=$address"
+[ ! -e "$scratch/none" ] || fail "recover created a data directory"
 expect 0 'new members: 1$' "$assay" admin journal recover "${recover[@]}" --accept-loss
 rm -f "$scratch/n1.log"
 "${assay}-master" "${recover[@]}" >"$scratch/n1.log" 2>&1 &
