@@ -47,7 +47,7 @@ static const char *finding(struct plan plan, void (*with)(struct inputs *inputs)
     struct simulation_result result;
     simulate(&plan, &(struct simulation_options){.journal = journal_new, .check = true, .trace = keep_fault},
              &result);
-    strcpy(name, *result.invariant ? result.invariant : evidence_name(result.evidence));
+    snprintf(name, sizeof name, "%s", *result.invariant ? result.invariant : evidence_name(result.evidence));
     simulation_result_free(&result);
   }
   return name;
