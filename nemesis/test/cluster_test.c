@@ -355,6 +355,12 @@ static int owner(void *context) {
   return 0;
 }
 
+/* Reads the state only once, because a zombie can be reaped at any moment. */
+static bool has_ended(pid_t pid) {
+  const char state = process_state(pid);
+  return state == 'Z' || state == 'X' || state == '-';
+}
+
 Test(cluster, nodes_die_with_their_owner) {
   enum provider provider = PROVIDER_HOST;
   cr_assert_eq(pipe(owner_ends), 0);
@@ -365,7 +371,7 @@ Test(cluster, nodes_die_with_their_owner) {
   cr_assert_eq(read(owner_ends[0], &node, sizeof node), (ssize_t)sizeof node);
   kill(owning, SIGKILL);
   waitpid(owning, NULL, 0);
-  for (int i = 0; i < 5000 && process_state(node) != '-' && process_state(node) != 'Z'; i++)
+  for (int i = 0; i < 5000 && !has_ended(node); i++)
     poll(NULL, 0, 1);
-  cr_assert(process_state(node) == '-' || process_state(node) == 'Z');
+  cr_assert(has_ended(node));
 }
