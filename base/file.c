@@ -221,6 +221,20 @@ DIR *directory_open_at(int parent, const char *path) {
   return directory;
 }
 
+const char *directory_next(DIR *directory, const char *path, int *status, struct error *error) {
+  while (*status == 0) {
+    errno = 0;
+    const struct dirent *entry = readdir(directory);
+    if (!entry) {
+      *status = errno == 0 ? 0 : error_set_errno(error, ERR_IO, "cannot list %s", path);
+      break;
+    }
+    if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+      return entry->d_name;
+  }
+  return NULL;
+}
+
 unsigned long directory_next_number(DIR *directory) {
   unsigned long number = 0;
   for (const struct dirent *entry; number == 0 && (entry = readdir(directory)) != NULL;)

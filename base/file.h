@@ -44,6 +44,10 @@ int directory_clear(const char *path, struct error *error);
 /* Works like opendir() for a path relative to the directory descriptor `parent`. */
 DIR *directory_open_at(int parent, const char *path);
 
+/* Returns the next name other than "." and "..". Returns NULL at the end, or if `*status` is not 0. A read
+ * error sets `*status` to ERR_IO, so that it cannot pass for the end. `path` is for the message. */
+const char *directory_next(DIR *directory, const char *path, int *status, struct error *error);
+
 /* Returns the next entry whose name is a positive number, as in /proc, or 0 at the end. */
 unsigned long directory_next_number(DIR *directory);
 

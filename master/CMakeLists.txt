@@ -111,7 +111,8 @@ add_library(master-test-watched-syncs INTERFACE)
 target_sources(master-test-watched-syncs INTERFACE ${CMAKE_CURRENT_SOURCE_DIR}/world/test/watched_syncs.c)
 target_link_libraries(master-test-watched-syncs INTERFACE assay-base Threads::Threads)
 target_link_options(master-test-watched-syncs INTERFACE LINKER:--wrap=fsync,--wrap=fdatasync)
-assay_test(master-world world/test/uv_world_test.c LINK assay-master-world assay-master-raft master-test-watched-syncs THREADS)
+assay_test(master-world world/test/uv_world_test.c tables/test/failing_files.c
+  LINK assay-master-world assay-master-raft master-test-watched-syncs THREADS)
 # The local directories that can be mounted.
 add_library(assay-master-under-roots STATIC mounts/under_roots.c namespace/path.c)
 target_link_libraries(assay-master-under-roots PUBLIC assay-base)

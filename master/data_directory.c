@@ -88,10 +88,11 @@ static int find_log(const char *journal, bool *found, struct error *error) {
   *found = false;
   if (!directory)
     return error_set_errno(error, ERR_IO, "cannot open %s", journal);
-  for (struct dirent *entry; !*found && (entry = readdir(directory));)
-    *found = strncmp(entry->d_name, "log-", 4) == 0;
+  int status = 0;
+  for (const char *name; !*found && (name = directory_next(directory, journal, &status, error));)
+    *found = strncmp(name, "log-", 4) == 0;
   closedir(directory);
-  return 0;
+  return status;
 }
 
 static int check_log(const char *path, uint64_t cluster, uint64_t node, const char *journal, bool had_log,

@@ -53,12 +53,11 @@ static int check_target(const struct node_options *options, const struct backup_
   DIR *directory = opendir(options->data);
   if (!directory)
     return errno == ENOENT ? 0 : error_set_errno(error, ERR_IO, "cannot open %s", options->data);
-  bool empty = true;
-  for (const struct dirent *entry; (entry = readdir(directory));)
-    empty &= strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0;
+  int status = 0;
+  const bool has_entry = directory_next(directory, options->data, &status, error) != NULL;
   closedir(directory);
-  if (empty)
-    return 0;
+  if (!has_entry)
+    return status;
   return error_set(error, ERR_BAD_INPUT,
                    "%s is not empty and will not be overwritten: pass a --data directory that does not exist "
                    "yet",

@@ -19,7 +19,8 @@ endif()
 # This test replaces the core's primary with a fake.
 assay_test(master-server test/server_test.c test/fake_primary.c LINK assay-master-server)
 
-assay_test(master-data-directory test/data_directory_test.c ../data_directory.c LINK master-test-watched-syncs)
+assay_test(master-data-directory test/data_directory_test.c ../data_directory.c ../restore.c ../tables/test/failing_files.c
+  LINK assay-master-raft assay-master-world assay-master-messages master-test-watched-syncs)
 add_library(master-test-nodes STATIC test/nodes.c test/nodes_client.c)
 target_link_libraries(master-test-nodes PUBLIC test-scratch-directory assay-master-client ${CRITERION_LIBRARY})
 assay_test(master test/master_test.c LINK master-test-nodes DEPENDS assay-master THREADS APART shared)

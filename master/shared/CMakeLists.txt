@@ -7,4 +7,5 @@ add_library(assay-master-shared-uv STATIC uv_shared_store.c uv_zookeeper.c share
 target_link_libraries(assay-master-shared-uv PUBLIC assay-master-shared assay-master-rpc)
 
 assay_test(master-shared-log-names test/log_names_test.c LINK assay-master-shared)
-assay_test(master-shared-store test/uv_shared_store_test.c LINK assay-master-shared-uv master-test-watched-syncs THREADS)
+assay_test(master-shared-store test/uv_shared_store_test.c ../tables/test/failing_files.c
+  LINK assay-master-shared-uv master-test-watched-syncs THREADS)

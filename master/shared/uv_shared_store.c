@@ -203,19 +203,19 @@ static int retire_files(const struct uv_shared_store *store, const struct store_
 }
 
 static int list_names(int files, struct store_request *request) {
-  const int descriptor = openat(files, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  DIR *directory = descriptor < 0 ? NULL : fdopendir(descriptor);
+  DIR *directory = directory_open_at(files, ".");
   size_t capacity = 0;
   if (!directory)
     return status_of(errno);
-  for (struct dirent *entry; (entry = readdir(directory));) {
-    if (entry->d_name[0] == '.')
+  int status = 0;
+  for (const char *name; (name = directory_next(directory, request->directory, &status, NULL));) {
+    if (name[0] == '.')
       continue;
     ARRAY_MAKE_ROOM(request->names, request->name_count, capacity);
-    request->names[request->name_count++] = xstrdup(entry->d_name);
+    request->names[request->name_count++] = xstrdup(name);
   }
   closedir(directory);
-  return 0;
+  return status;
 }
 
 static int read_some(int files, struct store_request *request) {

@@ -48,19 +48,19 @@ static int list_files(struct rocksdb_checkpoint *taken, struct error *error) {
     return error_set_errno(error, ERR_IO, "cannot open %s", taken->path);
   size_t count = 0, capacity = 0;
   int status = 0;
-  for (struct dirent *entry; status == 0 && (entry = readdir(directory));) {
+  for (const char *name; (name = directory_next(directory, taken->path, &status, error));) {
     struct stat info;
-    if (fstatat(dirfd(directory), entry->d_name, &info, AT_SYMLINK_NOFOLLOW) != 0) {
-      status = error_set_errno(error, ERR_IO, "cannot stat %s/%s", taken->path, entry->d_name);
+    if (fstatat(dirfd(directory), name, &info, AT_SYMLINK_NOFOLLOW) != 0) {
+      status = error_set_errno(error, ERR_IO, "cannot stat %s/%s", taken->path, name);
     } else if (!S_ISREG(info.st_mode)) {
       continue;
-    } else if (strlen(entry->d_name) >= sizeof taken->files->name) {
-      status = error_set(error, ERR_UNSUPPORTED, "the name %s is too long", entry->d_name);
+    } else if (strlen(name) >= sizeof taken->files->name) {
+      status = error_set(error, ERR_UNSUPPORTED, "the name %s is too long", name);
     } else {
       ARRAY_MAKE_ROOM(taken->files, count, capacity);
       struct snapshot_file *file = &taken->files[count++];
       *file = (struct snapshot_file){.size = (uint64_t)info.st_size};
-      memcpy(file->name, entry->d_name, strlen(entry->d_name) + 1);
+      memcpy(file->name, name, strlen(name) + 1);
     }
   }
   closedir(directory);

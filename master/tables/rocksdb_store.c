@@ -390,8 +390,7 @@ static int clear_leftovers(const struct rocksdb_store *store, struct error *erro
   if (!directory)
     return error_set_errno(error, ERR_IO, "cannot open %s", store->path);
   int status = 0;
-  for (struct dirent *entry; status == 0 && (entry = readdir(directory));) {
-    const char *name = entry->d_name;
+  for (const char *name; (name = directory_next(directory, store->path, &status, error));) {
     if (strcmp(name, kept) == 0 || (store->incoming.is_there && strcmp(name, incoming) == 0) ||
         (strncmp(name, "rows-", 5) != 0 && strncmp(name, "checkpoint-", 11) != 0))
       continue;

@@ -218,11 +218,10 @@ static int take_directory(struct block_store *store, const char *path, struct er
   DIR *directory = opendir(path);
   if (!directory)
     return error_set_errno(error, ERR_IO, "cannot read %s", path);
-  errno = 0;
-  for (struct dirent *entry; (entry = readdir(directory)); errno = 0)
-    if (entry->d_name[0] != '.')
-      take_file(store, path, entry->d_name);
-  const int status = errno == 0 ? 0 : error_set_errno(error, ERR_IO, "cannot read %s", path);
+  int status = 0;
+  for (const char *name; (name = directory_next(directory, path, &status, error));)
+    if (name[0] != '.')
+      take_file(store, path, name);
   closedir(directory);
   return status;
 }

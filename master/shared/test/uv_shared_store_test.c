@@ -1,11 +1,13 @@
 /* Tests the shared store on a local directory, mainly that each name can be created only once. */
 #include <criterion/criterion.h>
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
 #include "base/test/scratch_directory.h"
 #include "master/shared/uv_shared_store.h"
+#include "master/tables/test/failing_files.h"
 #include "master/world/test/watched_syncs.h"
 
 struct store_under_test {
@@ -158,6 +160,20 @@ Test(shared_store, an_open_log_outlives_its_name) {
   cr_assert_eq(answer(&test), 0);
   cr_assert_str_eq(test.text, " complete");
   store->close(file);
+  close_stores(&test);
+}
+
+Test(shared_store, a_listing_that_breaks_off_is_an_error) {
+  struct store_under_test test;
+  open_stores(&test);
+  cr_assert_eq(make(&test, 0, "slots"), 0);
+  cr_assert_eq(put(&test, 0, "0", "first"), 0);
+  for (uint64_t at = 1; at <= 4; at++) { /* ".", "..", the file and the end */
+    failing_files_begin(&(struct failing_files){test.directory, CALL_LIST, at, at % 2 ? EIO : ESTALE});
+    of(&test, 0)->list(of(&test, 0)->context, "slots", on_listed, &test);
+    cr_assert_eq(answer(&test), ERR_IO);
+  }
+  failing_files_begin(&(struct failing_files){0});
   close_stores(&test);
 }
 

@@ -5,6 +5,7 @@
  * under test only grow. */
 #include "failing_files.h"
 
+#include <dirent.h>
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -207,6 +208,10 @@ int fsync(int fd) {
 
 int fdatasync(int fd) {
   return sync_with(REAL(fdatasync), fd);
+}
+
+struct dirent *readdir(DIR *directory) {
+  return fails_at(CALL_LIST, dirfd(directory)) ? NULL : REAL(readdir)(directory);
 }
 
 int rename(const char *from, const char *to) {

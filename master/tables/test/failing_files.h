@@ -14,6 +14,7 @@ enum file_call {
   CALL_WRITE,  /* write, pwrite, fallocate, ftruncate */
   CALL_SYNC,   /* fsync, fdatasync, also on directories */
   CALL_RENAME, /* rename, link */
+  CALL_LIST,   /* readdir */
   FILE_CALLS
 };
 

@@ -304,6 +304,17 @@ Test(block, capacity_counts_what_is_being_written) {
   block_store_close(store);
 }
 
+Test(block, a_store_that_cannot_list_its_blocks_does_not_open) {
+  struct block_store *store;
+  struct error error;
+  char *blocks = in("blocks");
+  failing_files_begin(&(struct failing_files){blocks, CALL_LIST, 1, EIO});
+  cr_assert_eq(block_store_open(directory, 0, &store, &error), ERR_IO);
+  cr_assert(strstr(error.message, blocks), "%s", error.message);
+  failing_files_begin(&(struct failing_files){0});
+  free(blocks);
+}
+
 Test(block, a_scan_returns_every_block_that_stays) {
   struct block_store *store = open_store(0);
   struct random random;

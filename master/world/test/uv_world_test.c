@@ -3,6 +3,7 @@
 
 #include <arpa/inet.h>
 #include <criterion/criterion.h>
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
@@ -11,6 +12,7 @@
 #include "base/test/scratch_directory.h"
 #include "master/raft/raft_journal.h"
 #include "master/rpc/certificates.h"
+#include "master/tables/test/failing_files.h"
 #include "master/world/test/watched_syncs.h"
 
 #define NODES 3
@@ -85,6 +87,23 @@ static void on_created(void *owner, int status, struct disk_file *file) {
 static void on_done(void *owner, int status) {
   struct file_created *answer = owner;
   *answer = (struct file_created){.done = true, .status = status, .order = ++answers};
+}
+
+Test(uv_world, a_listing_that_breaks_off_is_an_error) {
+  struct single single;
+  open_single(&single);
+  const struct world *interface = single.interface;
+  char *path = path_join(single.directory, "one");
+  cr_assert_eq(file_replace(path, "1", 1, NULL), 0);
+  free(path);
+  for (uint64_t at = 1; at <= 4; at++) { /* ".", "..", the file and the end */
+    char **names;
+    size_t count;
+    failing_files_begin(&(struct failing_files){single.directory, CALL_LIST, at, EIO});
+    cr_assert_eq(interface->disk_list(interface->context, &names, &count, NULL), ERR_IO);
+  }
+  failing_files_begin(&(struct failing_files){0});
+  close_single(&single);
 }
 
 Test(uv_world, files_are_written_read_and_removed_in_order) {

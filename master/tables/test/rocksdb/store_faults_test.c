@@ -144,7 +144,7 @@ static const struct {
     {"meets a full quota", EDQUOT, FULL_NS, false},
     {"is the last before a loss of power", 0, 0, true},
 };
-static const char *const calls[FILE_CALLS] = {"create", "write", "sync", "rename"};
+static const char *const calls[FILE_CALLS] = {"create", "write", "sync", "rename", "list"};
 
 static void try_place(enum file_call call, uint64_t at, size_t fault) {
   char *directory = scratch_directory_make();
@@ -365,5 +365,30 @@ Test(store_faults, a_restart_finds_a_snapshot_if_and_only_if_it_was_reported_as_
     try_install(sender, CALL_SYNC, at, 100 * NS_PER_S);
   for (uint64_t at = 1; try_install(sender, CALL_RENAME, at, 0); at++)
     continue;
+  for (uint64_t at = 1; try_install(sender, CALL_LIST, at, 0); at++)
+    continue;
   cr_assert_eq(scratch_directory_remove(sender), 0);
+}
+
+Test(store_faults, a_checkpoint_has_all_its_files_or_fails) {
+  char *directory = scratch_directory_make();
+  struct row_store *store = open_store(directory, &(struct error){0});
+  cr_assert(write_round(store, 1));
+  failing_files_begin(&(struct failing_files){.directory = directory});
+  store->functions->checkpoint(store, was_taken, NULL);
+  cr_assert(went_well(store));
+  const uint64_t files = reply.checkpoint->file_count, listed = failing_files_count(CALL_LIST);
+  store->functions->checkpoint_close(store, reply.checkpoint);
+  cr_assert_gt(listed, files);
+  for (uint64_t at = 1; at <= listed; at++) {
+    store->functions->drain(store, true);
+    failing_files_begin(&(struct failing_files){directory, CALL_LIST, at, EIO});
+    store->functions->checkpoint(store, was_taken, NULL);
+    if (went_well(store)) {
+      cr_assert_eq(reply.checkpoint->file_count, files, "list %llu", (unsigned long long)at);
+      store->functions->checkpoint_close(store, reply.checkpoint);
+    }
+  }
+  row_store_close(store);
+  cr_assert_eq(scratch_directory_remove(directory), 0);
 }
