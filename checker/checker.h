@@ -126,19 +126,12 @@ struct check_result {
 /* Returns a static human-readable phrase for a result's method, such as "by replay" or "without a search". */
 const char *method_words(const char *method);
 
-/* Human-readable list of the supported models: "fs, register, …". */
-extern const char check_model_names[];
-
 /* Checks a history. The history is not modified and may be freed before the result. Returns 0 for every
  * verdict, and an error only if the history cannot be checked at all, for example because its model is
  * unknown or its verdict depends on how it is read. */
 int check_history(const struct history *history, const struct check_options *options,
                   struct check_result *result, struct error *error);
 void check_result_free(struct check_result *result);
-
-/* Returns true if the result of a completed operation reveals something about the state: the operation
- * succeeded, or it failed because of the state, as with "not-found" or a compare-and-set's "mismatch". */
-bool operation_observes_state(const struct operation *operation);
 
 /* An explanation begins with these words if it gives no reason. */
 #define NO_SHORT_REASON "no short reason was confirmed on the whole history"

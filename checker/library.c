@@ -254,6 +254,7 @@ static void keep_result(const struct check_result *found, struct assay_result *r
 static int check(const struct assay_history *recorded, const struct history *history,
                  const struct assay_model *model, const struct assay_options *given,
                  struct check_result *found, struct error *error) {
+  static const struct model_entry entry = {.name = "model"};
   struct foreign_model foreign = {.user_model = model, .history = history};
   struct check_options options = {.minimise = true, .initial = recorded->initial, .in_program = true};
   if (given) {
@@ -262,7 +263,7 @@ static int check(const struct assay_history *recorded, const struct history *his
   }
   if (model) {
     foreign.model = (struct object_model){
-        .name = "model", .compared = model->state_size, .by_process = true, .apply = apply};
+        .entry = &entry, .compared = model->state_size, .by_process = true, .apply = apply};
     foreign.scratch = xmalloc(model->state_size + 1);
     options.object_model = &foreign.model;
   }

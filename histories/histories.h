@@ -21,6 +21,7 @@
 #include <stdio.h>
 
 #include "base/base.h"
+#include "base/operations/models.h"
 #include "base/operations/operation.h"
 #include "histories/dialect/dialect.h"
 #include "histories/dialect/warnings.h"
@@ -250,9 +251,9 @@ int history_export(const struct history *history, enum history_format format, co
 int history_merge(const char *const *inputs, size_t input_count, const char *output, const char *header,
                   struct error *error);
 
-/* Returns true for the name of a function that returns data, such as "read" or "dequeue". A null result of
- * such a function is a real result, not an omitted one. */
-bool function_answers(struct text function);
+/* Returns true if the result of a completed operation reveals something about the state: the operation
+ * succeeded, or it failed because of the state, as with "not-found" or a compare-and-set's "mismatch". */
+bool operation_observes_state(const struct operation *operation);
 
 /* Formats an operation as one line, such as "stat /a/b -> ok file, creator 17, version 3". The text in `out`
  * is NUL-terminated and truncated to fit. */

@@ -366,3 +366,11 @@ uint32_t *history_events(const struct history *history) {
   }
   return events;
 }
+
+bool operation_observes_state(const struct operation *operation) {
+  if (operation->outcome != OUTCOME_FAIL)
+    return operation->outcome == OUTCOME_OK;
+  if (operation->arguments->kind != OPERATION_CALL)
+    return answer_is_observation(operation->answer->code);
+  return any_model_checks_error(operation->arguments->function, operation->answer->value);
+}

@@ -7,9 +7,9 @@
 #include "histories/canonical.h"
 #include "histories/dialect/fields.h"
 
-void history_flags_declare(struct history_flags *history, const char *models, struct flag *flags) {
-  static char model_help[300];
-  snprintf(model_help, sizeof model_help, "%s (default: from the history)", models);
+void history_flags_declare(struct history_flags *history, struct flag *flags) {
+  static char model_help[sizeof(struct model_names) + 40];
+  snprintf(model_help, sizeof model_help, "%s (default: from the history)", model_names(false).text);
   const struct flag declared[HISTORY_FLAGS - NAMING_FLAGS] = {
       {"format", FLAG_STRING, &history->format, "FORMAT",
        "input format: lines, edn, elle, log, etcd or records (default: detect from the content)", 0, 0},

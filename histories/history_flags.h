@@ -17,9 +17,8 @@ struct history_flags {
   struct bytes json, empty_json, member_renames, function_renames; /* Storage for the parsed values */
 };
 
-/* Writes the HISTORY_FLAGS flag definitions to `flags`; their values go into `history`. `models` lists the
- * model names for the help text. */
-void history_flags_declare(struct history_flags *history, const char *models, struct flag *flags);
+/* Writes the HISTORY_FLAGS flag definitions to `flags`; their values go into `history`. */
+void history_flags_declare(struct history_flags *history, struct flag *flags);
 /* Writes only the NAMING_FLAGS definitions. */
 void history_flags_declare_naming(struct history_flags *history, struct flag *flags);
 /* Validates the flags after parsing. Returns 0, or EXIT_USAGE after printing an error prefixed with

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/operations/models.h"
 #include "systems/syntax.h"
 
 #define KEYS_MAX 40
@@ -299,6 +300,16 @@ static int check_word(const struct reading *reading, const char *key, const char
   return ERR_BAD_INPUT;
 }
 
+static int check_model(const struct reading *reading, const struct system_description *system) {
+  const char *names[MODEL_COUNT + 1];
+  size_t count = 0;
+  for (enum model_id model = 0; model < MODEL_COUNT; model++)
+    if (model_table[model].runs)
+      names[count++] = model_table[model].name;
+  names[count++] = "fs";
+  return check_word(reading, "model", system->model, names, count);
+}
+
 /* Turns a client such as "builtin etcd" into an ordinary command. */
 static int find_builtin(const struct reading *reading, struct system_description *system) {
   static const char *const clients[] = {"etcd", "zookeeper", "assay"};
@@ -456,8 +467,6 @@ static int check_corrupt(const struct reading *reading, const char *globs) {
 }
 
 static int check(const struct reading *reading, struct system_description *system) {
-  static const char *const models[] = {"register",        "cas-register",        "key-value", "set",  "queue",
-                                       "unordered-queue", "at-least-once-queue", "stack",     "lock", "fs"};
   if (reading->external && check_external(reading, system) != 0)
     return ERR_BAD_INPUT;
   if (!system->start && !system->external && system->role_count == 0)
@@ -470,7 +479,7 @@ static int check(const struct reading *reading, struct system_description *syste
                   "line of JSON each");
   int status = find_builtin(reading, system);
   if (status == 0)
-    status = check_word(reading, "model", system->model, models, ARRAY_SIZE(models));
+    status = check_model(reading, system);
   apply_choices(reading, system);
   system->faults_line = line_of(reading, "faults");
   system->needs_line = line_of(reading, "needs");

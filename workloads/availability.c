@@ -15,22 +15,13 @@ const char *availability_rule_name(enum availability_rule rule) {
 
 /* -- Checking the bounds --------------------------------------------------------------------------------- */
 
-/* Returns true if the object's state explains a call's error. All failed calls have the same code, so only
- * the error text distinguishes them. */
-static bool is_answer_of_call(struct text error) {
-  static const char *const answers[] = {"\"mismatch\"", "\"empty\"", LOCK_REFUSED, "\"unsupported\""};
-  for (size_t i = 0; i < ARRAY_SIZE(answers); i++)
-    if (text_equal(error, text_of(answers[i])))
-      return true;
-  return false;
-}
-
 static bool is_refusal(const struct operation *operation) {
   const enum answer_code code = operation->answer->code;
   if (operation->outcome != OUTCOME_FAIL)
     return false;
   return operation->arguments->kind == OPERATION_CALL
-             ? !is_answer_of_call(operation->answer->value)
+             ? !is_model_error(operation->answer->value) &&
+                   !text_equal(operation->answer->value, text_of("\"unsupported\""))
              : code == ANSWER_NOT_PRIMARY || code == ANSWER_OVERLOADED || code == ANSWER_REFUSED;
 }
 

@@ -15,7 +15,6 @@
 
 #include "workloads/generator.h"
 
-#define FUNCTIONS_MAX 6
 #define CHAIN_BASE 10
 
 enum takes { NOTHING, NEW_VALUE, CHAIN_START, KNOWN_VALUE, KNOWN_AND_NEW };
@@ -24,14 +23,21 @@ struct call_function {
   const char *name;
   unsigned weight;
   enum takes takes;
-  bool reads; /* The function is read-only. */
 };
 
 struct object_workload {
   struct workload workload;
   bool overwrites;
-  struct call_function functions[FUNCTIONS_MAX]; /* Begins with the plain write, and ends with a NULL name. */
+  struct call_function
+      functions[MODEL_FUNCTIONS_MAX]; /* Begins with the plain write, and ends with a NULL name. */
 };
+
+static bool only_reads(const struct workload *workload, const struct call_function *function) {
+  const struct model_entry *model = &model_table[model_named(text_of(workload->description.name))];
+  const int index = model_function(model, text_of(function->name));
+  assert(index >= 0);
+  return model->functions[index].effect == EFFECT_NONE;
+}
 
 static bool can_take(const struct working_set *set, int object, enum takes takes) {
   const uint64_t known = set->versions[object], chain_max = object == 0 ? 2 : 1;
@@ -40,13 +46,13 @@ static bool can_take(const struct working_set *set, int object, enum takes takes
 
 static const struct call_function *draw_function(const struct draw *draw, const struct call_function *all,
                                                  int object) {
-  struct weight weights[FUNCTIONS_MAX]; /* Here `kind` holds an index into `all`. */
+  struct weight weights[MODEL_FUNCTIONS_MAX]; /* Here `kind` holds an index into `all`. */
   size_t count = 0;
   bool can_read = false;
+  for (int i = 0; all[i].name && generator_only_reads(draw->client); i++)
+    can_read |= only_reads(draw->workload, &all[i]) && !(draw->unsupported >> i & 1);
   for (int i = 0; all[i].name; i++)
-    can_read |= all[i].reads && !(draw->unsupported >> i & 1);
-  for (int i = 0; all[i].name; i++)
-    if (!(draw->unsupported >> i & 1) && (all[i].reads || !can_read || !generator_only_reads(draw->client)) &&
+    if (!(draw->unsupported >> i & 1) && (!can_read || only_reads(draw->workload, &all[i])) &&
         can_take(draw->set, object, all[i].takes))
       weights[count++] = (struct weight){(enum operation_kind)i, all[i].weight};
   return &all[count > 0 ? (int)draw_kind(draw->random, weights, count) : 0];
@@ -109,7 +115,7 @@ static void draw_call(struct draw *draw) {
   const int object = (int)random_below(draw->random, KEYS_PER_SET);
   const struct call_function *function = draw_function(draw, objects->functions, object);
   draw_call_of(draw, function, object);
-  if (function->reads && draw->set->frozen_key[0] != '\0' &&
+  if (draw->set->frozen_key[0] != '\0' && only_reads(draw->workload, function) &&
       random_below(draw->random, KEYS_PER_SET + 1) == 0)
     draw->arguments->key = text_of(draw->set->frozen_key);
 }
@@ -163,29 +169,23 @@ void learn_locks(struct note *note, const struct arguments *call, enum outcome o
 
 static const struct object_workload objects[] = {
     {OBJECTS("register", "write and read"), .overwrites = true,
-     .functions = {{"write", 50, NEW_VALUE, false}, {"read", 50, NOTHING, true}}},
+     .functions = {{"write", 50, NEW_VALUE}, {"read", 50, NOTHING}}},
     {OBJECTS("cas-register", "write, read and cas"), .overwrites = true,
-     .functions = {{"write", 20, CHAIN_START, false},
-                   {"cas", 35, KNOWN_AND_NEW, false},
-                   {"read", 45, NOTHING, true}}},
+     .functions = {{"write", 20, CHAIN_START}, {"cas", 35, KNOWN_AND_NEW}, {"read", 45, NOTHING}}},
     {OBJECTS("key-value", "put, get, delete and exists"), .overwrites = true,
-     .functions = {{"put", 40, NEW_VALUE, false},
-                   {"get", 40, NOTHING, true},
-                   {"delete", 10, NOTHING, false},
-                   {"exists", 10, NOTHING, true}}},
-    {OBJECTS("set", "add, contains and read"), .functions = {{"add", 50, NEW_VALUE, false},
-                                                             {"contains", 40, KNOWN_VALUE, true},
-                                                             {"read", 10, NOTHING, true}}},
+     .functions =
+         {{"put", 40, NEW_VALUE}, {"get", 40, NOTHING}, {"delete", 10, NOTHING}, {"exists", 10, NOTHING}}},
+    {OBJECTS("set", "add, contains and read"),
+     .functions = {{"add", 50, NEW_VALUE}, {"contains", 40, KNOWN_VALUE}, {"read", 10, NOTHING}}},
     {OBJECTS("queue", "enqueue and dequeue"),
-     .functions = {{"enqueue", 50, NEW_VALUE, false}, {"dequeue", 50, NOTHING, false}}},
+     .functions = {{"enqueue", 50, NEW_VALUE}, {"dequeue", 50, NOTHING}}},
     {OBJECTS("unordered-queue", "enqueue and dequeue"),
-     .functions = {{"enqueue", 50, NEW_VALUE, false}, {"dequeue", 50, NOTHING, false}}},
+     .functions = {{"enqueue", 50, NEW_VALUE}, {"dequeue", 50, NOTHING}}},
     {OBJECTS("at-least-once-queue", "enqueue and dequeue"),
-     .functions = {{"enqueue", 50, NEW_VALUE, false}, {"dequeue", 50, NOTHING, false}}},
-    {OBJECTS("stack", "push and pop"),
-     .functions = {{"push", 50, NEW_VALUE, false}, {"pop", 50, NOTHING, false}}},
+     .functions = {{"enqueue", 50, NEW_VALUE}, {"dequeue", 50, NOTHING}}},
+    {OBJECTS("stack", "push and pop"), .functions = {{"push", 50, NEW_VALUE}, {"pop", 50, NOTHING}}},
     {.workload = {.description = {"lock", "acquire and release"}, .begin = begin_keys, .draw = draw_lock},
-     .functions = {{"acquire", 50, NOTHING, false}, {"release", 50, NOTHING, false}}},
+     .functions = {{"acquire", 50, NOTHING}, {"release", 50, NOTHING}}},
 };
 
 const struct workload *workload_of_model(const char *model) {

@@ -7,12 +7,12 @@ add_library(assay-check-interface OBJECT ../library.c)
 add_custom_command(OUTPUT ${library}
   COMMAND ${CMAKE_COMMAND} -E make_directory ${CMAKE_BINARY_DIR}/lib
   COMMAND ${CMAKE_LINKER} -r -o ${object} $<TARGET_OBJECTS:assay-check-interface> --start-group $<TARGET_FILE:assay-check>
-          $<TARGET_FILE:assay-histories> $<TARGET_FILE:assay-base> --end-group
+          $<TARGET_FILE:assay-histories> $<TARGET_FILE:assay-operations> $<TARGET_FILE:assay-base> --end-group
   COMMAND ${CMAKE_OBJCOPY} --wildcard --keep-global-symbol=assay_* --remove-section=*.gnu.lto_* --remove-section=*.gnu.debuglto_*
           ${object}
   COMMAND ${CMAKE_COMMAND} -E rm -f ${library}
   COMMAND ${CMAKE_AR} rcs ${library} ${object}
-  DEPENDS assay-check-interface assay-check assay-histories assay-base
+  DEPENDS assay-check-interface assay-check assay-histories assay-operations assay-base
   COMMAND_EXPAND_LISTS VERBATIM)
 add_custom_target(assay-check-library ALL DEPENDS ${library})
 

@@ -105,7 +105,7 @@ static struct text header_of(const struct calls_check *check, struct history *su
   struct jscan json = jscan_make(old.data, old.size);
   struct jscan_string name;
   struct text value;
-  bytes_append_format(&header, "{\"history\":1,\"model\":\"%s\"", check->objects.model->name);
+  bytes_append_format(&header, "{\"history\":1,\"model\":\"%s\"", check->objects.model->entry->name);
   if (subset->keys != KEYS_GUESSED)
     bytes_append_format(&header, ",\"keys\":\"%s\"",
                         check->objects.form.keys_in_values ? "in-values" : "none");
@@ -139,7 +139,7 @@ static void store_reason(struct calls_check *check, const struct reason *reason)
       *history_change_answer(result->counterexample, i) = (struct answer){.code = ANSWER_REFUSED};
     }
   fix_conventions(check, result->counterexample);
-  result->counterexample->model = text_of(check->objects.model->name);
+  result->counterexample->model = text_of(check->objects.model->entry->name);
   result->counterexample->header = header_of(check, result->counterexample);
   result->explanation = strndup((const char *)reason->text.data, reason->text.size);
   free(keep);
@@ -189,7 +189,8 @@ static void suggest_initial(const struct calls_check *check, struct initial_gues
   bool is_valid;
   guess->budget = budget_to_guess(check);
   const char *initial = initial_guess_history(guess, contents, &is_valid).data;
-  const char *noun = strrchr(model->name, '-') ? strrchr(model->name, '-') + 1 : model->name;
+  const char *noun =
+      strrchr(model->entry->name, '-') ? strrchr(model->entry->name, '-') + 1 : model->entry->name;
   const char *which = check->objects.part_count > 1 ? "each" : "the";
   bytes_append_format(text, is_valid ? "\nValid if "
                                      : "\nThis result, though perhaps not every other, is possible if ");
@@ -335,7 +336,7 @@ static void store_result(struct calls_check *check, int64_t start_ns) {
   struct check_result *result = check->result;
   result->verdict = check->decision.verdict;
   result->method = check->decision.method;
-  result->model = check->objects.model->name;
+  result->model = check->objects.model->entry->name;
   result->key_count = objects_key_count(&check->objects);
   if (result->verdict == VERDICT_VALID) {
     merge_orders(check);

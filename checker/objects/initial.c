@@ -14,7 +14,7 @@ struct initial_key {
 /* ---- The contents of one object ---- */
 
 static int wrong_format(const struct object_model *model, const char *wanted, struct error *error) {
-  return error_set(error, ERR_BAD_INPUT, "the initial value of a %s must be %s", model->name, wanted);
+  return error_set(error, ERR_BAD_INPUT, "the initial value of a %s must be %s", model->entry->name, wanted);
 }
 
 static bool is_version(struct text json) {
@@ -35,7 +35,7 @@ static int parse_contents(const struct initial *initial, struct text json, struc
   filling->value = atoms_add(initial->atoms, json);
   switch (model->contents) {
   case CONTENTS_NONE:
-    return error_set(error, ERR_BAD_INPUT, "a %s cannot be given an initial value", model->name);
+    return error_set(error, ERR_BAD_INPUT, "a %s cannot be given an initial value", model->entry->name);
   case CONTENTS_VALUE:
   case CONTENTS_TEXT:
     break;

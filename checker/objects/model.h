@@ -2,27 +2,12 @@
  *
  * A model decides whether a call can return its recorded result in a given state, and computes the next
  * state. A model never undoes a change: it calls state_change() before each write, and the search rolls the
- * write back. To add a model, write it, list it in `object_models`, and let models_test.c compare it with
- * brute force. */
+ * write back. docs/internals/contributing.md describes how to add a model. */
 #ifndef ASSAY_CHECKER_OBJECTS_MODEL_H
 #define ASSAY_CHECKER_OBJECTS_MODEL_H
 
 #include "checker/common/hash.h"
 #include "checker/objects/atoms.h"
-
-/* How a successful call affects the state, independent of the current state. */
-enum effect {
-  EFFECT_ANY,
-  EFFECT_NONE,  /* Never changes the state */
-  EFFECT_BLIND, /* Possible in every state, and its result reveals nothing about the state */
-  /* Possible in every state, reveals nothing about the state, and replaces the whole state */
-  EFFECT_OVERWRITE,
-};
-
-struct function {
-  const char *name;
-  enum effect effect;
-};
 
 /* What the result of a write says about the state before it. */
 enum report {
@@ -120,10 +105,9 @@ enum contents {
 };
 
 struct object_model {
-  const char *name;
-  /* The model's functions, ending with {0}. If NULL, the model accepts any function, with EFFECT_ANY, and
-   * functions are numbered in order of appearance. */
-  const struct function *functions;
+  /* The name and the functions. If there is no list, functions have EFFECT_ANY and are numbered in order of
+   * appearance. */
+  const struct model_entry *entry;
   /* Indices in `functions`; `drain` is 0 if the model has no drain. A drain calls the function `drained`
    * until the object is empty and returns the list of results. It is expanded into those calls. A drain that
    * does not report its items becomes two calls of `drain` instead: one of unknown outcome that starts
@@ -132,9 +116,6 @@ struct object_model {
   bool drain_is_odd; /* True if model detection should pick another model for a history that has a drain */
   enum contents contents;
   uint32_t filling; /* Index in `functions` of the function that setup calls use to insert a value */
-  /* The `error` of a call that failed because of the state, as JSON ("\"empty\""). NULL if no call can fail
-   * in that way. */
-  const char *refusal;
   /* Validates a call's arguments and result. Returns a message that describes the expected format, or NULL if
    * the call is well formed. Optional. */
   const char *(*find_fault)(const struct call *call);
@@ -167,12 +148,6 @@ struct object_model {
   bool (*explain)(struct reason *reason);
 };
 
-/* Returns true if the function can fail because of the state, with the model's `refusal`. */
-static inline bool model_can_refuse(const struct object_model *model, enum known_function function) {
-  return model->refusal &&
-         has_word(" cas dequeue drain pop acquire release lapse ", function_forms[function].name);
-}
-
 /* Returns the value that the call writes, appends or inserts if it takes effect, or ATOM_NULL. */
 uint32_t call_written(const struct object_model *model, const struct object_calls *part, uint32_t call);
 
@@ -183,7 +158,6 @@ extern const struct object_model register_model, cas_register_model, versioned_r
     key_value_model, set_model, queue_model, unordered_queue_model, at_least_once_queue_model, stack_model,
     lock_model, mutex_model;
 
-/* All models, ordered from fewer functions to more. Ends with NULL. */
-extern const struct object_model *const object_models[];
+extern const struct object_model *const object_models[MODEL_COUNT];
 
 #endif

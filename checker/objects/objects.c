@@ -10,24 +10,6 @@
 #include "checker/objects/reading/choose.h"
 #include "checker/objects/reading/results.h"
 
-/* Returns true if a failure was caused by the object's state. Only the model's specific error shows that;
- * most failures have other causes. */
-static bool is_refusal(const struct object_model *model, const struct operation *operation) {
-  return model->refusal && text_equal(operation->answer->value, text_of(model->refusal)) &&
-         model_can_refuse(model, function_named(operation->arguments->function));
-}
-
-bool operation_observes_state(const struct operation *operation) {
-  if (operation->outcome != OUTCOME_FAIL)
-    return operation->outcome == OUTCOME_OK;
-  if (operation->arguments->kind != OPERATION_CALL)
-    return answer_is_observation(operation->answer->code);
-  for (const struct object_model *const *model = object_models; *model; model++)
-    if (is_refusal(*model, operation) && model_function(*model, operation->arguments->function) >= 0)
-      return true;
-  return false;
-}
-
 struct keyed_call {
   struct call call;
   uint32_t key;
@@ -75,9 +57,9 @@ static int convert_operation(struct objects *objects, uint32_t position, const s
                              struct call_list *list, struct error *error) {
   struct keyed_call keyed;
   const struct text name = operation->arguments->function;
-  const struct function *known = objects->model->functions;
+  const struct function *known = objects->model->entry->functions;
   const int function =
-      known ? model_function(objects->model, name) : (int)text_table_add(&objects->functions, name);
+      known ? model_function(objects->model->entry, name) : (int)text_table_add(&objects->functions, name);
   if (function < 0)
     return reject_function(objects->model, operation, error);
   struct call_content content;
@@ -158,7 +140,7 @@ int objects_make(const struct history *history, const struct object_model *model
   int result = model ? 0 : choose_model(history, &objects->model, error);
   if (result != 0)
     return result;
-  if (history->objection && objects->model->functions)
+  if (history->objection && objects->model->entry->functions)
     return error_set(error, ERR_BAD_INPUT, "%s", history->objection);
   atoms_make(&objects->atoms);
   objects->empty = atoms_add(&objects->atoms, history->conventions.empty).atom;
@@ -167,13 +149,14 @@ int objects_make(const struct history *history, const struct object_model *model
   result = recognise_form(history, objects->model, &objects->atoms, &objects->form, error);
   if (objects->form.versioned)
     objects->model = &versioned_register_model;
-  for (size_t i = 0; objects->model->functions && objects->model->functions[i].name; i++) {
+  for (size_t i = 0; objects->model->entry->functions && objects->model->entry->functions[i].name; i++) {
     assert(i < ARRAY_SIZE(objects->known));
-    objects->known[i] = function_named(text_of(objects->model->functions[i].name));
+    objects->known[i] = function_named(text_of(objects->model->entry->functions[i].name));
   }
   for (size_t i = 0; i < history->count && result == 0; i++) {
     const struct operation *operation = &history->operations[i];
-    if (operation->outcome == OUTCOME_FAIL && !is_refusal(objects->model, operation))
+    if (operation->outcome == OUTCOME_FAIL &&
+        !model_checks_error(objects->model->entry, operation->arguments->function, operation->answer->value))
       continue;
     result = convert_operation(objects, (uint32_t)i, operation, &list, error);
   }
@@ -245,7 +228,7 @@ struct object_calls objects_with_failures(struct objects *objects, const struct 
 
 uint32_t call_written(const struct object_model *model, const struct object_calls *part, uint32_t at) {
   const struct call *call = &part->calls[at];
-  const char *name = model->functions[call->function].name;
+  const char *name = model->entry->functions[call->function].name;
   if (strcmp(name, "cas") == 0)
     return part->atoms->items[call->input.first + 1];
   return call->function == model->filling || strcmp(name, "append") == 0 ? call->input.atom : ATOM_NULL;

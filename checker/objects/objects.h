@@ -30,7 +30,7 @@ struct objects {
   struct object_calls *parts;
   uint32_t part_count;
   bool filled; /* True if objects_fill() gave each part its own array of calls */
-  enum known_function known[KNOWN_FUNCTIONS]; /* For each of the model's functions */
+  enum known_function known[MODEL_FUNCTIONS_MAX]; /* For each of the model's functions */
   struct write_results results[KNOWN_FUNCTIONS];
   uint32_t empty; /* The atom of a result that stands for null */
   /* A write that was left out because neither its outcome nor its value is known, or NULL */
@@ -39,7 +39,7 @@ struct objects {
 };
 
 static inline enum known_function objects_function(const struct objects *objects, const struct call *call) {
-  return objects->model->functions ? objects->known[call->function] : FUNCTION_OTHER;
+  return objects->model->entry->functions ? objects->known[call->function] : FUNCTION_OTHER;
 }
 
 /* Returns the canonical text of an atom. */

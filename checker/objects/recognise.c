@@ -139,13 +139,13 @@ static int guess_keys(const struct history *history, const struct object_model *
   for (size_t i = 0; i < history->count; i++) {
     const struct operation *operation = &history->operations[i];
     struct text key, value;
-    if (model->functions && !operation->arguments->key.data && is_flat_cas(operation)) {
+    if (model->entry->functions && !operation->arguments->key.data && is_flat_cas(operation)) {
       has_flat_cas = true;
       continue;
     }
     if (operation->arguments->key.data || !split_pair(operation->arguments->value, &key, &value))
       return 0;
-    const bool cas = model->functions && is_called(operation, "cas");
+    const bool cas = model->entry->functions && is_called(operation, "cas");
     if (cas && !is_pair(value))
       return 0;
     has_cas |= cas;

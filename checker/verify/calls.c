@@ -7,38 +7,6 @@
 #include "histories/canonical.h"
 #include "histories/jscan.h"
 
-#define FUNCTIONS_MAX 6
-
-static const struct {
-  const char *name, *other_name;
-  const char *functions[FUNCTIONS_MAX];
-  size_t refusable; /* Functions from this index on can fail because of the state */
-  /* The error of a call that failed because of the state, as JSON; NULL if the model has none */
-  const char *refusal;
-} models[VERIFIED_MODELS] = {
-    [MODEL_REGISTER] = {"register", NULL, {"read", "write", "delete"}, 0, NULL},
-    [MODEL_CAS_REGISTER] = {"cas-register", NULL, {"read", "write", "delete", "cas"}, 3, "\"mismatch\""},
-    [MODEL_VERSIONED_REGISTER] = {"versioned-register", NULL, {"read", "write", "cas"}, 2, "\"mismatch\""},
-    [MODEL_KEY_VALUE] =
-        {"key-value", NULL, {"get", "put", "append", "delete", "exists", "cas"}, 5, "\"mismatch\""},
-    [MODEL_SET] = {"set", "set-full", {"add", "remove", "contains", "read"}, 0, NULL},
-    [MODEL_QUEUE] = {"queue", "fifo-queue", {"enqueue", "dequeue", "drain"}, 1, "\"empty\""},
-    [MODEL_UNORDERED_QUEUE] = {"unordered-queue", NULL, {"enqueue", "dequeue", "drain"}, 1, "\"empty\""},
-    [MODEL_AT_LEAST_ONCE_QUEUE] =
-        {"at-least-once-queue", NULL, {"enqueue", "dequeue", "drain"}, 1, "\"empty\""},
-    [MODEL_STACK] = {"stack", NULL, {"push", "pop"}, 1, "\"empty\""},
-    [MODEL_LOCK] = {"lock", NULL, {"acquire", "release", "lapse"}, 0, "\"held\""},
-    [MODEL_MUTEX] = {"mutex", NULL, {"acquire", "release", "lapse"}, 0, "\"held\""},
-};
-
-const char verified_model_names[] =
-    "fs, register, cas-register, versioned-register, key-value, set (or set-full), queue (or fifo-queue), "
-    "unordered-queue, at-least-once-queue, stack, lock, mutex";
-
-const char *verified_model_name(enum verified_model model) {
-  return models[model].name;
-}
-
 struct text verified_unless_null(struct text json) {
   return text_equal(json, text_of("null")) ? (struct text){0} : json;
 }
@@ -62,36 +30,28 @@ static bool invokes(const struct operation *operation, const char *function) {
 
 /* ---- Choosing the model ---- */
 
-/* Returns the index of the operation's function in the model, or FUNCTIONS_MAX if the model lacks it. */
-static size_t place_of_function(enum verified_model model, const struct operation *operation) {
-  size_t place = 0;
-  while (place < FUNCTIONS_MAX && !invokes(operation, models[model].functions[place]))
-    place++;
-  return place;
-}
-
 /* Returns true if the model has all functions of the history. A queue with a drain is assumed to be
  * unordered. */
-static bool suits(enum verified_model model, const struct history *history) {
+static bool suits(enum model_id model, const struct history *history) {
   for (size_t i = 0; i < history->count; i++)
-    if (place_of_function(model, &history->operations[i]) == FUNCTIONS_MAX ||
+    if (model_function(&model_table[model], history->operations[i].arguments->function) < 0 ||
         (model == MODEL_QUEUE && invokes(&history->operations[i], "drain")))
       return false;
-  return true;
+  return model_table[model].is_guessable;
 }
 
-static int choose_model(const struct history *history, enum verified_model *model, struct error *error) {
+static int choose_model(const struct history *history, enum model_id *model, struct error *error) {
   const struct text name = history->model;
-  for (*model = 0; *model < VERIFIED_MODELS; ++*model)
-    if (name.data ? text_equal(name, text_of(models[*model].name)) ||
-                        text_equal(name, text_of(models[*model].other_name))
-                  : suits(*model, history))
-      return 0;
+  *model = name.data ? model_named(name) : 0;
+  while (!name.data && *model < MODEL_COUNT && !suits(*model, history))
+    ++*model;
+  if (*model < MODEL_COUNT)
+    return 0;
   if (name.data)
     return error_set(error, ERR_BAD_INPUT, "unknown model \"%.40s\"; the models are %s", name.data,
-                     verified_model_names);
+                     model_names(false).text);
   return error_set(error, ERR_BAD_INPUT, "no model has all of its operations; the models are %s",
-                   verified_model_names);
+                   model_names(false).text);
 }
 
 /* ---- Detecting keys and versions ---- */
@@ -178,7 +138,7 @@ static void choose_form(const struct history *history, struct verified_calls *re
 
 /* ---- Parsing one call: each function returns NULL or an error message ---- */
 
-static const char *strip_key(enum verified_model model, struct verified_call *call) {
+static const char *strip_key(enum model_id model, struct verified_call *call) {
   struct text pair[2];
   if (verified_list_split(call->input, pair, 2)) {
     call->key = pair[0];
@@ -234,7 +194,7 @@ static const char *split_values(const struct verified_calls *read, struct verifi
   return NULL;
 }
 
-static const char *find_fault(enum verified_model model, const struct verified_call *call) {
+static const char *find_fault(enum model_id model, const struct verified_call *call) {
   if (model == MODEL_SET && verified_call_is(call, "read") && call->output.data &&
       !verified_is_list(call->output))
     return "the \"value\" that a read of a set returns must be a list";
@@ -253,10 +213,8 @@ static enum verified_end end_of(const struct operation *operation, bool refused)
 
 static const char *read_call(const struct verified_calls *read, const struct operation *operation,
                              struct verified_call *call) {
-  const size_t function = place_of_function(read->model, operation);
-  const char *refusal = models[read->model].refusal;
-  const bool refused = refusal && function >= models[read->model].refusable &&
-                       text_equal(operation->answer->value, text_of(refusal));
+  const struct model_entry *model = &model_table[read->model];
+  const bool refused = model_checks_error(model, operation->arguments->function, operation->answer->value);
   *call = (struct verified_call){.function = operation->arguments->function,
                                  .end = end_of(operation, refused),
                                  .process = operation->process,
@@ -266,7 +224,7 @@ static const char *read_call(const struct verified_calls *read, const struct ope
                                  .input = verified_unless_null(operation->arguments->value)};
   if (call->end == END_NOTHING)
     return NULL;
-  if (function == FUNCTIONS_MAX)
+  if (model_function(model, call->function) < 0)
     return "the model has no such operation; choose another with --model";
   if (call->end == END_DONE)
     call->output = verified_unless_null(operation->answer->value);
@@ -276,7 +234,7 @@ static const char *read_call(const struct verified_calls *read, const struct ope
 static int reject(const struct verified_calls *read, const struct operation *operation, const char *fault,
                   struct error *error) {
   return error_set(error, ERR_BAD_INPUT, "index %" PRIu64 ": %.40s of a %s: %s", operation->invoke_index,
-                   shown(operation->arguments->function.data), models[read->model].name, fault);
+                   shown(operation->arguments->function.data), model_table[read->model].name, fault);
 }
 
 int verified_calls_read(const struct history *history, struct verified_calls *read, struct error *error) {

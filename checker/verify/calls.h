@@ -1,34 +1,13 @@
 /* calls.h: interprets the operations of a history of objects: their model, their object and their values.
  *
- * This is assay-verify's own implementation of docs/reference/history-formats.md. It shares only the history
- * and the equality of values (histories/canonical.h) with the checker, and must stay independent of the rest.
+ * This is assay-verify's own implementation of docs/reference/history-formats.md. It shares only the history,
+ * the table of models and the equality of values (histories/canonical.h) with the checker, and must stay
+ * independent of the rest.
  */
 #ifndef ASSAY_CHECKER_VERIFY_CALLS_H
 #define ASSAY_CHECKER_VERIFY_CALLS_H
 
 #include "histories/histories.h"
-
-/* If a history does not name its model, the first of these that has all of its functions is used, except that
- * a drain rules out MODEL_QUEUE. */
-enum verified_model {
-  MODEL_REGISTER,
-  MODEL_CAS_REGISTER,
-  MODEL_VERSIONED_REGISTER,
-  MODEL_KEY_VALUE,
-  MODEL_SET,
-  MODEL_QUEUE,
-  MODEL_UNORDERED_QUEUE,
-  MODEL_AT_LEAST_ONCE_QUEUE,
-  MODEL_STACK,
-  MODEL_LOCK,
-  MODEL_MUTEX,
-  VERIFIED_MODELS
-};
-
-const char *verified_model_name(enum verified_model model);
-
-/* The model names for help and error messages: "fs, register, …". */
-extern const char verified_model_names[];
 
 enum verified_end {
   END_DONE,
@@ -54,7 +33,7 @@ struct verified_call {
 };
 
 struct verified_calls {
-  enum verified_model model;
+  enum model_id model;
   bool keys_in_values;
   bool has_keys; /* True if any call has a key, in its value or in a separate member */
   size_t count;

@@ -106,7 +106,7 @@ int main(int argc, char **argv) {
   struct flag flags[1 + HISTORY_FLAGS] = {
       {"json", FLAG_BOOL, &json, NULL, "print one JSON object", 0, 0},
   };
-  history_flags_declare(&history, verified_model_names, flags + 1);
+  history_flags_declare(&history, flags + 1);
   const struct flag_set set = {
       .program = "assay-verify",
       .summary =

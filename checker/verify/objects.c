@@ -540,7 +540,7 @@ int verified_objects_new(const struct verified_calls *calls, struct text initial
     return 0;
   verified_objects_free(made);
   return error_set(error, ERR_BAD_INPUT, "the initial value of a %s must be %s",
-                   verified_model_name(calls->model), wanted);
+                   model_table[calls->model].name, wanted);
 }
 
 void verified_objects_free(struct verified_objects *objects) {

@@ -216,7 +216,7 @@ static int make_specification(struct certificate_check *check, const char *given
     error_set(error, ERR_UNSUPPORTED, "%s", why.message);
     return ERR_UNSUPPORTED;
   }
-  check->verification->model = verified_model_name(check->calls.model);
+  check->verification->model = model_table[check->calls.model].name;
   check->verification->keys_in_values = check->calls.keys_in_values;
   return 0;
 }

@@ -338,7 +338,7 @@ int check_command(int argc, char **argv) {
       {"json", FLAG_BOOL, &settings.json, NULL, "print one JSON object per file", 0, 0},
       JUNIT_FLAG(&settings.junit_path),
   };
-  history_flags_declare(&settings.history, check_model_names, flags + OWN_FLAGS);
+  history_flags_declare(&settings.history, flags + OWN_FLAGS);
   const struct flag_set set = {
       .program = "assay check",
       .summary = "Decides whether recorded histories are linearizable. Exit codes: 0 valid, 1 invalid,\n"

@@ -150,7 +150,7 @@ int explain_command(int argc, char **argv) {
       {"store", FLAG_STRING, &store, "DIR", "directory of stored runs (default store)", 0, 0},
       {"json", FLAG_BOOL, &json, NULL, "print one JSON object", 0, 0},
   };
-  history_flags_declare(&history, check_model_names, flags + 2);
+  history_flags_declare(&history, flags + 2);
   const struct flag_set set = {
       .program = "assay explain",
       .summary =

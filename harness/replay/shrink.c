@@ -335,7 +335,7 @@ int shrink_command(int argc, char **argv) {
       {"json", FLAG_BOOL, &shrink.json, NULL,
        "print one JSON object as the last line, and progress to standard error", 0, 0},
   };
-  history_flags_declare(&shrink.history, check_model_names, flags + OWN_FLAGS);
+  history_flags_declare(&shrink.history, flags + OWN_FLAGS);
   return command_run(
       &(struct command_frame){
           .program = "assay shrink",

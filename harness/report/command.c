@@ -83,7 +83,7 @@ int report_command(int argc, char **argv) {
        "output file, or - for standard output (default RUN/report.html or FILE.html)", 0, 0},
       {"json", FLAG_BOOL, &s.json, NULL, "print the path of the report as a JSON object", 0, 0},
   };
-  history_flags_declare(&s.history, check_model_names, flags + 3);
+  history_flags_declare(&s.history, flags + 3);
   return command_run(
       &(struct command_frame){
           .program = "assay report",

@@ -544,18 +544,33 @@ static void count_paths(struct losses *losses) {
 
 /* ---- All models ---- */
 
-static const struct {
-  const char *name;
-  void (*count)(struct losses *losses);
-} models[] = {{"fs", count_paths},
-              {"register", count_registers},
-              {"cas-register", count_registers},
-              {"key-value", count_registers},
-              {"set", count_sets},
-              {"queue", count_queues},
-              {"unordered-queue", count_queues},
-              {"at-least-once-queue", count_queues},
-              {"stack", count_queues}};
+/* Returns true for a queue or stack. The switch has no default, so that a new model must be added to it. */
+static bool count_model(struct losses *losses) {
+  switch (model_named(losses->history->model)) {
+  case MODEL_REGISTER:
+  case MODEL_CAS_REGISTER:
+  case MODEL_KEY_VALUE:
+    count_registers(losses);
+    break;
+  case MODEL_SET:
+    count_sets(losses);
+    break;
+  case MODEL_QUEUE:
+  case MODEL_UNORDERED_QUEUE:
+  case MODEL_AT_LEAST_ONCE_QUEUE:
+  case MODEL_STACK:
+    count_queues(losses);
+    return true;
+  case MODEL_VERSIONED_REGISTER:
+  case MODEL_LOCK:
+  case MODEL_MUTEX:
+    break;
+  case MODEL_COUNT:
+    if (is(losses->history->model, "fs"))
+      count_paths(losses);
+  }
+  return false;
+}
 
 json_t *losses_count(const struct history *history, int64_t final_read_began_ns) {
   struct losses losses = {.history = history,
@@ -564,13 +579,7 @@ json_t *losses_count(const struct history *history, int64_t final_read_began_ns)
                           .redelivers = is(history->model, "at-least-once-queue"),
                           .texts = history_new(),
                           .examples = json_object()};
-  bool queue = false;
-  for (size_t i = 0; i < ARRAY_SIZE(models); i++) {
-    if (is(history->model, models[i].name)) {
-      models[i].count(&losses);
-      queue = models[i].count == count_queues;
-    }
-  }
+  const bool queue = count_model(&losses);
   json_t *result = json_pack("{s:I}", "acknowledged", (json_int_t)losses.acknowledged);
   for (enum finding finding = 0; finding < (queue ? FINDINGS : MISSING); finding++)
     json_object_set_new(result, finding_names[finding], json_integer((json_int_t)losses.counts[finding]));

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/operations/models.h"
 #include "harness/commands.h"
 #include "harness/document.h"
 #include "harness/program.h"
@@ -192,11 +193,9 @@ static int make_system(void *context, struct error *error) {
 
 static int new_system_command(int argc, char **argv) {
   struct new_system new = {.model = "register"};
-  const struct flag flags[] = {
-      {"model", FLAG_STRING, &new.model, "MODEL",
-       "data model: register, cas-register, key-value, set, queue, unordered-queue, at-least-once-queue, "
-       "stack, lock or fs (default register)",
-       0, 0}};
+  char help[sizeof(struct model_names) + 40];
+  snprintf(help, sizeof help, "data model: %s (default register)", model_names(true).text);
+  const struct flag flags[] = {{"model", FLAG_STRING, &new.model, "MODEL", help, 0, 0}};
   return command_run(&(struct command_frame){.program = "assay system new",
                                              .summary =
                                                  "Creates a folder with an example system description, as a "

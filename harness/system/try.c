@@ -260,6 +260,7 @@ static void try_functions_without_nodes(struct trial *trial) {
   for (size_t i = 0; i < ARRAY_SIZE(requests); i++)
     if (strcmp(requests[i].model, trial->settings.system->model) == 0)
       asked[asked[0] != NULL] = &requests[i];
+  assert(asked[1]);
   for (size_t i = 0; i < ARRAY_SIZE(asked); i++) {
     const struct arguments call = call_of(asked[i]);
     trial_call_without_nodes(trial, &call);

@@ -9,18 +9,6 @@
 
 #define LEADER_WRITES 20 /* consecutive writes at one node that identify it as the leader */
 
-static bool is_checked(const struct operation *operation) {
-  static const char *const model_errors[] = {"\"mismatch\"", "\"empty\"", "\"held\""};
-  if (operation->outcome != OUTCOME_FAIL)
-    return operation->outcome == OUTCOME_OK;
-  if (operation->arguments->kind != OPERATION_CALL)
-    return answer_is_observation(operation->answer->code);
-  for (size_t i = 0; i < ARRAY_SIZE(model_errors); i++)
-    if (text_equal(operation->answer->value, text_of(model_errors[i])))
-      return true;
-  return false;
-}
-
 static bool is_successful_write(const struct operation *operation) {
   return operation->outcome == OUTCOME_OK && operation->process >= 0 &&
          workload_is_write(operation->arguments);
@@ -106,7 +94,7 @@ struct strength strength_measure(const struct history *history, const struct tim
     const struct operation *operation = &history->operations[i];
     if (operation->process < 0)
       continue;
-    const bool checked = is_checked(operation);
+    const bool checked = operation_observes_state(operation);
     strength.checked_total += checked;
     if (operation->invoke_time_ns > healed_ns && operation->node > 0 && operation->node < 64) {
       strength.contacted_nodes |= UINT64_C(1) << operation->node;

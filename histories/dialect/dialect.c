@@ -51,10 +51,6 @@ enum known_function function_named(struct text name) {
   return function;
 }
 
-bool function_answers(struct text function) {
-  return function_forms[function_named(function)].result != RESULT_OF_WRITE;
-}
-
 void returns_append_choices(struct bytes *out, enum known_function function) {
   assert(function_may_return(function, RETURNS_SUCCESS));
   for (enum returns returns = RETURNS_PREVIOUS; returns < RETURNS_SUCCESS; returns++)

@@ -221,7 +221,7 @@ static int read_outcome(struct record_reader *reader, enum known_function functi
           "the outcome %s is not ok, fail or info; if \"%s\" is not an outcome, pass --member %s=" NAME_IGNORED,
           excerpt_of(type->json).text, excerpt_of(type->path).text, shell_word(type->path.data));
     *outcome = (enum outcome)named;
-  } else if (has_word(" \"mismatch\" \"empty\" \"held\" ", error)) {
+  } else if (is_model_error(error)) {
     *outcome = OUTCOME_FAIL;
   } else if (has_error && function_forms[function].result == RESULT_VALUE && spells_absence(error)) {
     reader->roles[FIELD_FOUND].json = text_of("false");

@@ -10,20 +10,16 @@
 /* Maximum number of operations for reading one working set. The loads build trees of a few dozen paths. */
 #define STEPS_MAX 4096
 
-/* The functions that can read an object, in order of preference. */
-enum read_function { READ, GET, EXISTS, CONTAINS, DEQUEUE, POP, READERS };
-static const char *const reader_names[READERS] = {"read", "get", "exists", "contains", "dequeue", "pop"};
-
 struct read_plan {
   const struct generator *generator;
   const struct workload *workload;
-  bool calls; /* The model is not a file system. */
-  /* Bit set of the enum read_function (for a file system, enum operation_kind) values that have succeeded. */
+  const struct model_entry *model; /* NULL for a file system. */
+  /* Bit set of the model's final reads (for a file system, of enum operation_kind) that have succeeded. */
   unsigned succeeded;
-  unsigned unsupported;      /* Bit set of the enum read_function values that the client does not support. */
-  enum read_function reader; /* The function for the final read, chosen by read_plan_finish(). */
-  struct bytes added;        /* Key and value of each element that a set may contain. */
-  size_t *elements;          /* Offsets into `added`. */
+  unsigned unsupported; /* Bit set of the final reads that the client does not support. */
+  unsigned reader;      /* Index of the final read that read_plan_finish() chose, or FINAL_READS_MAX. */
+  struct bytes added;   /* Key and value of each element that a set may contain. */
+  size_t *elements;     /* Offsets into `added`. */
   size_t element_count, element_capacity;
 };
 
@@ -37,7 +33,8 @@ struct read_plan *read_plan_new(const struct generator *generator) {
   struct read_plan *plan = xcalloc(1, sizeof *plan);
   plan->generator = generator;
   plan->workload = generator_workload(generator);
-  plan->calls = plan->workload->setup_count == 0;
+  if (plan->workload->setup_count == 0)
+    plan->model = &model_table[model_named(text_of(plan->workload->description.name))];
   return plan;
 }
 
@@ -55,17 +52,17 @@ static bool has_succeeded(const struct read_plan *plan, unsigned bit) {
 
 void read_plan_learn(struct read_plan *plan, const struct arguments *arguments, enum outcome outcome,
                      const struct answer *answer) {
-  if (!plan->calls) {
+  if (!plan->model) {
     plan->succeeded |= (unsigned)(outcome == OUTCOME_OK) << arguments->kind;
     return;
   }
-  for (unsigned reader = 0; reader < READERS; reader++) {
-    if (!text_equal(arguments->function, text_of(reader_names[reader])))
+  for (unsigned reader = 0; reader < FINAL_READS_MAX; reader++) {
+    if (!text_equal(arguments->function, text_of(plan->model->final_reads[reader])))
       continue;
     plan->succeeded |= (unsigned)(outcome == OUTCOME_OK) << reader;
     plan->unsupported |= (unsigned)(answer->code == ANSWER_UNSUPPORTED) << reader;
   }
-  if (outcome == OUTCOME_FAIL || has_succeeded(plan, READ) ||
+  if (outcome == OUTCOME_FAIL || has_succeeded(plan, 0) || plan->model != &model_table[MODEL_SET] ||
       !text_equal(arguments->function, text_of("add")))
     return;
   ARRAY_MAKE_ROOM(plan->elements, plan->element_count, plan->element_capacity);
@@ -74,34 +71,42 @@ void read_plan_learn(struct read_plan *plan, const struct arguments *arguments, 
   bytes_append_string(&plan->added, arguments->value.data, arguments->value.size);
 }
 
-/* Prefers a function that has worked during the load. Returns READERS if the client has none. */
-static enum read_function choose_reader(const struct read_plan *plan) {
-  for (enum read_function reader = 0; reader < READERS; reader++)
+/* Prefers a function that has worked during the load. Returns FINAL_READS_MAX if the client has none. */
+static unsigned choose_reader(const struct read_plan *plan) {
+  for (unsigned reader = 0; reader < FINAL_READS_MAX; reader++)
     if (has_succeeded(plan, reader))
       return reader;
-  for (enum read_function reader = 0; reader < READERS; reader++)
-    if (workload_function(plan->workload, text_of(reader_names[reader])) >= 0 &&
-        !(plan->unsupported >> reader & 1))
+  for (unsigned reader = 0; reader < FINAL_READS_MAX; reader++)
+    if (plan->model->final_reads[reader] && !(plan->unsupported >> reader & 1))
       return reader;
-  return READERS;
+  return FINAL_READS_MAX;
+}
+
+static struct text reader_name(const struct read_plan *plan) {
+  return text_of(plan->reader < FINAL_READS_MAX ? plan->model->final_reads[plan->reader] : NULL);
+}
+
+static bool reads_elements(const struct read_plan *plan) {
+  return text_equal(reader_name(plan), text_of("contains"));
 }
 
 size_t read_plan_finish(struct read_plan *plan) {
   const size_t sets = generator_set_count(plan->generator);
-  if (!plan->calls)
+  if (!plan->model)
     return sets;
   plan->reader = choose_reader(plan);
-  if (plan->reader == READERS)
+  if (plan->reader == FINAL_READS_MAX)
     return 0;
-  return plan->reader == CONTAINS ? plan->element_count : sets * KEYS_PER_SET;
+  return reads_elements(plan) ? plan->element_count : sets * KEYS_PER_SET;
 }
 
 bool read_plan_is_supported(const struct read_plan *plan) {
-  return has_succeeded(plan, plan->calls ? (unsigned)plan->reader : OPERATION_STAT);
+  return has_succeeded(plan, plan->model ? plan->reader : OPERATION_STAT);
 }
 
 bool read_plan_drains(const struct read_plan *plan) {
-  return plan->calls && (plan->reader == DEQUEUE || plan->reader == POP);
+  const int function = plan->model ? model_function(plan->model, reader_name(plan)) : -1;
+  return function >= 0 && plan->model->functions[function].removes;
 }
 
 /* ---- File systems ---- */
@@ -165,7 +170,7 @@ static void continue_walk(struct reading *reading, const struct answer *answer) 
 void reading_begin(struct reading *reading, const struct read_plan *plan, size_t item) {
   bytes_clear(&reading->steps);
   *reading = (struct reading){.plan = plan, .item = item, .steps = reading->steps};
-  if (plan->calls)
+  if (plan->model)
     return;
   struct step top = {.kind = OPERATION_STAT, .directory = true};
   generator_set_top(plan->generator, item, top.path);
@@ -180,21 +185,21 @@ static struct arguments call_on(struct reading *reading, int object) {
   char top[PATH_CAPACITY];
   generator_set_top(reading->plan->generator, reading->item / KEYS_PER_SET, top);
   return (struct arguments){.kind = OPERATION_CALL,
-                            .function = text_of(reader_names[reading->plan->reader]),
+                            .function = reader_name(reading->plan),
                             .key = object_key(top, object, &reading->text)};
 }
 
 struct arguments reading_next(struct reading *reading) {
   const struct read_plan *plan = reading->plan;
-  if (!plan->calls) {
+  if (!plan->model) {
     const struct step *step = current_step(reading);
     return (struct arguments){.kind = step->kind, .path = text_of(step->path)};
   }
-  if (plan->reader != CONTAINS)
+  if (!reads_elements(plan))
     return call_on(reading, (int)(reading->item % KEYS_PER_SET));
   const size_t offset = plan->elements[reading->item];
   struct reader stored = reader_make(plan->added.data + offset, plan->added.size - offset);
-  struct arguments arguments = {.kind = OPERATION_CALL, .function = text_of(reader_names[CONTAINS])};
+  struct arguments arguments = {.kind = OPERATION_CALL, .function = reader_name(plan)};
   arguments.key = reader_text(&stored);
   arguments.value = reader_text(&stored);
   return arguments;
@@ -202,22 +207,17 @@ struct arguments reading_next(struct reading *reading) {
 
 struct arguments reading_probe(struct reading *reading) {
   const struct read_plan *plan = reading->plan;
-  return plan->calls && plan->reader != CONTAINS ? call_on(reading, KEYS_PER_SET) : reading_next(reading);
+  return plan->model && !reads_elements(plan) ? call_on(reading, KEYS_PER_SET) : reading_next(reading);
 }
 
 bool reading_is_answer(const struct arguments *arguments, enum outcome outcome, const struct answer *answer) {
-  if (outcome != OUTCOME_FAIL)
-    return outcome == OUTCOME_OK;
-  if (arguments->kind != OPERATION_CALL)
-    return answer_is_observation(answer->code);
-  const bool removes = text_equal(arguments->function, text_of(reader_names[DEQUEUE])) ||
-                       text_equal(arguments->function, text_of(reader_names[POP]));
-  return removes && text_equal(answer->value, text_of("\"empty\""));
+  return operation_observes_state(
+      &(struct operation){.arguments = arguments, .answer = answer, .outcome = outcome});
 }
 
 enum reading_state reading_learn(struct reading *reading, enum outcome outcome, const struct answer *answer) {
   const struct read_plan *plan = reading->plan;
-  if (plan->calls) {
+  if (plan->model) {
     if (!read_plan_drains(plan) || outcome != OUTCOME_OK || !answer->value.data)
       return READING_COMPLETE;
     return ++reading->drained > generator_largest_set(plan->generator) ? READING_ENDLESS : READING_CONTINUES;

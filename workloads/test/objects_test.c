@@ -125,3 +125,31 @@ Test(objects, refused_calls_do_not_rotate_the_keys) {
   cr_expect_str_eq(first, last);
   generator_free(generator);
 }
+
+Test(objects, every_runnable_model_has_a_workload_that_uses_its_functions_and_final_reads) {
+  for (const struct model_entry *model = model_table; model < model_table + MODEL_COUNT; model++) {
+    for (const struct function *function = model->functions; function->name; function++)
+      cr_assert_eq(function_answers(text_of(function->name)),
+                   function->effect == EFFECT_NONE || function->removes,
+                   "%s is a read in one model and a write in another", function->name);
+    if (!model->runs)
+      continue;
+    struct generator *generator = open_generator(model->name, 0);
+    bool is_used[MODEL_FUNCTIONS_MAX] = {false}, reads = false;
+    for (size_t n = 0; n < DRAWN; n++) {
+      struct arguments call;
+      generator_next(generator, n % CLIENTS, &call);
+      const int function = model_function(model, call.function);
+      cr_assert_geq(function, 0, "%s has no %s", model->name, call.function.data);
+      is_used[function] = true;
+      reads |= function_answers(call.function);
+      generator_learn(generator, n % CLIENTS, &call, OUTCOME_OK, &(struct answer){0});
+    }
+    cr_assert_eq(reads, model->final_reads[0] != NULL, "%s", model->name);
+    for (size_t i = 0; i < FINAL_READS_MAX && model->final_reads[i]; i++) {
+      const int function = model_function(model, text_of(model->final_reads[i]));
+      cr_assert(function >= 0 && is_used[function], "%s", model->name);
+    }
+    generator_free(generator);
+  }
+}

@@ -470,7 +470,7 @@ struct object_calls calls_with_events(const struct object_model *model, const st
     if (i < part->given) {
       call->invoke = 2 * i;
       call->complete = 2 * i + 1;
-      call->effect = model->functions[call->function].effect;
+      call->effect = model->entry->functions[call->function].effect;
     } else {
       call->invoke += events;
       call->complete += call->complete == NO_EVENT ? 0 : events;

@@ -46,8 +46,8 @@ void reason_value(struct reason *reason, uint32_t atom) {
 
 bool reason_is(const struct reason *reason, uint32_t at, const char *function) {
   const struct call *call = &reason->part->calls[at];
-  if (reason->model->functions)
-    return strcmp(reason->model->functions[call->function].name, function) == 0;
+  if (reason->model->entry->functions)
+    return strcmp(reason->model->entry->functions[call->function].name, function) == 0;
   return text_equal(reason->history->operations[call->operation].arguments->function, text_of(function));
 }
 
@@ -83,7 +83,7 @@ static void append_operation(struct reason *reason, const struct operation *oper
 void reason_name_as(struct reason *reason, uint32_t at, enum reason_role role) {
   const struct call *call = &reason->part->calls[at];
   if (call->operation == NO_OPERATION) {
-    reason_append(reason, "%s ", reason->model->functions[call->function].name);
+    reason_append(reason, "%s ", reason->model->entry->functions[call->function].name);
     if (call->input.atom != ATOM_NULL)
       reason_value(reason, call->input.atom);
     reason_append(reason, " (initial value)");

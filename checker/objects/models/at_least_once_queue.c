@@ -13,9 +13,6 @@
 #include "checker/objects/explain/explain.h"
 #include "checker/objects/models/takers.h"
 
-static const struct function functions[] = {
-    {"enqueue", EFFECT_BLIND}, {"dequeue", EFFECT_ANY}, {"drain", EFFECT_ANY}, {0}};
-
 /* The violations found. Calls are indices in the part, or NO_CALL. */
 struct deliveries {
   uint32_t unexpected;   /* The first call to return an item that had not been enqueued */
@@ -178,15 +175,13 @@ static bool explain(struct reason *reason) {
 }
 
 const struct object_model at_least_once_queue_model = {
-    .name = "at-least-once-queue",
-    .functions = functions,
+    .entry = &model_table[MODEL_AT_LEAST_ONCE_QUEUE],
     .drain = DRAIN,
     /* A drain expands into DRAIN calls rather than dequeues, so that its end can be told from an empty
      * dequeue, which is not checked. */
     .drained = DRAIN,
     .contents = CONTENTS_LIST,
     .filling = PUT_IN,
-    .refusal = "\"empty\"",
     .find_fault = find_missing_item,
     .find_seen = find_taken,
     .decide = decide,

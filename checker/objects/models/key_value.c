@@ -15,14 +15,6 @@
 
 enum { GET, PUT, APPEND, DELETE, EXISTS, CAS };
 
-static const struct function functions[] = {{"get", EFFECT_NONE},
-                                            {"put", EFFECT_OVERWRITE},
-                                            {"append", EFFECT_BLIND},
-                                            {"delete", EFFECT_OVERWRITE},
-                                            {"exists", EFFECT_NONE},
-                                            {"cas", EFFECT_ANY},
-                                            {0}};
-
 enum { VALUE_ABSENT = VALUE_OTHER + 1, VALUE_EMPTY, VALUE_NEVER, FIRST_TEXT_VALUE };
 
 static const char *find_fault(const struct call *call) {
@@ -246,9 +238,7 @@ static void find_seen(const struct object_calls *part, const struct call *call, 
 }
 
 const struct object_model key_value_model = {
-    .name = "key-value",
-    .functions = functions,
-    .refusal = "\"mismatch\"",
+    .entry = &model_table[MODEL_KEY_VALUE],
     .contents = CONTENTS_TEXT,
     .filling = PUT,
     .find_seen = find_seen,

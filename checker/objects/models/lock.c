@@ -10,9 +10,6 @@
 
 enum { ACQUIRE, RELEASE, LAPSE };
 
-static const struct function functions[] = {
-    {"acquire", EFFECT_ANY}, {"release", EFFECT_ANY}, {"lapse", EFFECT_ANY}, {0}};
-
 struct holder {
   int64_t process; /* The holder of a lock; always 0 for a mutex */
   int64_t held;
@@ -45,11 +42,9 @@ static bool apply(struct object_state *state, const struct call *call) {
 }
 
 const struct object_model lock_model = {
-    .name = "lock",
-    .functions = functions,
+    .entry = &model_table[MODEL_LOCK],
     .contents = CONTENTS_PROCESS,
     .filling = ACQUIRE,
-    .refusal = "\"held\"",
     .prepare = find_owners,
     .compared = sizeof(struct holder),
     .by_process = true,
@@ -58,11 +53,9 @@ const struct object_model lock_model = {
 };
 
 const struct object_model mutex_model = {
-    .name = "mutex",
-    .functions = functions,
+    .entry = &model_table[MODEL_MUTEX],
     .contents = CONTENTS_FLAG,
     .filling = ACQUIRE,
-    .refusal = "\"held\"",
     .compared = sizeof(struct holder),
     .apply = apply,
     .explain = explain_mutex,

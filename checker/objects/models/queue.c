@@ -13,9 +13,6 @@
 
 enum { ENQUEUE = PUT_IN, DEQUEUE = TAKE_OUT };
 
-static const struct function functions[] = {
-    {"enqueue", EFFECT_BLIND}, {"dequeue", EFFECT_ANY}, {"drain", EFFECT_ANY}, {0}};
-
 /* The state of a queue. Items are stored in enqueue order, and a position is never reused. */
 struct queue_content {
   struct hash sum; /* Sum of the hashes of the queued items with their positions */
@@ -142,15 +139,13 @@ static bool apply(struct object_state *state, const struct call *call) {
 }
 
 const struct object_model queue_model = {
-    .name = "queue",
-    .functions = functions,
+    .entry = &model_table[MODEL_QUEUE],
     .drain = DRAIN,
     .drained = DEQUEUE,
     .drain_is_odd = true,
     .contents = CONTENTS_LIST,
     .filling = ENQUEUE,
     .find_seen = find_taken,
-    .refusal = "\"empty\"",
     .find_fault = find_missing_item,
     .prepare = prepare,
     .forget = forget,

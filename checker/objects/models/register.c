@@ -6,14 +6,6 @@
 
 enum { READ, WRITE, DELETE, CAS };
 
-static const struct function functions[] = {{"read", EFFECT_NONE},
-                                            {"write", EFFECT_OVERWRITE},
-                                            {"delete", EFFECT_OVERWRITE},
-                                            {"cas", EFFECT_ANY},
-                                            {0}};
-static const struct function plain_functions[] = {
-    {"read", EFFECT_NONE}, {"write", EFFECT_OVERWRITE}, {"delete", EFFECT_OVERWRITE}, {0}};
-
 static const char *find_fault(const struct call *call) {
   if (call->function == CAS && call->input.count != 2)
     return "the \"value\" of a cas must be a list of two: [expected, new]";
@@ -76,8 +68,7 @@ static void find_seen(const struct object_calls *part, const struct call *call, 
 }
 
 const struct object_model register_model = {
-    .name = "register",
-    .functions = plain_functions,
+    .entry = &model_table[MODEL_REGISTER],
     .contents = CONTENTS_VALUE,
     .filling = WRITE,
     .find_fault = find_fault,
@@ -90,9 +81,7 @@ const struct object_model register_model = {
 };
 
 const struct object_model cas_register_model = {
-    .name = "cas-register",
-    .functions = functions,
-    .refusal = "\"mismatch\"",
+    .entry = &model_table[MODEL_CAS_REGISTER],
     .contents = CONTENTS_VALUE,
     .filling = WRITE,
     .find_fault = find_fault,

@@ -9,9 +9,6 @@
 
 enum { ADD = SET_ADD, REMOVE = SET_REMOVE, CONTAINS = SET_CONTAINS, READ = SET_READ };
 
-static const struct function functions[] = {
-    {"add", EFFECT_BLIND}, {"remove", EFFECT_BLIND}, {"contains", EFFECT_NONE}, {"read", EFFECT_NONE}, {0}};
-
 /* The state of a set. Two sets count as equal if the sums of their members' hashes are equal. */
 struct set_content {
   struct hash sum;
@@ -149,8 +146,7 @@ static void find_seen(const struct object_calls *part, const struct call *call, 
 }
 
 const struct object_model set_model = {
-    .name = "set",
-    .functions = functions,
+    .entry = &model_table[MODEL_SET],
     .contents = CONTENTS_LIST,
     .filling = ADD,
     .find_seen = find_seen,

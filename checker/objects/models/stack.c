@@ -10,8 +10,6 @@
 
 enum { PUSH = PUT_IN, POP = TAKE_OUT };
 
-static const struct function functions[] = {{"push", EFFECT_BLIND}, {"pop", EFFECT_ANY}, {0}};
-
 struct pile {
   struct hash sum; /* Sum of the hashes of the items with their positions */
   uint64_t height;
@@ -65,11 +63,9 @@ static bool apply(struct object_state *state, const struct call *call) {
 }
 
 const struct object_model stack_model = {
-    .name = "stack",
-    .functions = functions,
+    .entry = &model_table[MODEL_STACK],
     .contents = CONTENTS_LIST,
     .filling = PUSH,
-    .refusal = "\"empty\"",
     .find_fault = find_missing_item,
     .find_seen = find_taken,
     .prepare = prepare,

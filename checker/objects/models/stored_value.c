@@ -47,7 +47,7 @@ bool stored_value_apply(struct object_state *state, const struct call *call) {
   if (report == REPORT_PREVIOUS ? !reads_as(state, call->output.atom)
                                 : report != REPORT_NONE && value->is_present != (report == REPORT_CHANGED))
     return false;
-  switch (function_named(text_of(state->model->functions[call->function].name))) {
+  switch (function_named(text_of(state->model->entry->functions[call->function].name))) {
   case FUNCTION_READ:
   case FUNCTION_GET:
     return call->outcome != OUTCOME_OK || reads_as(state, call->output.atom);

@@ -11,9 +11,6 @@
 
 enum { ENQUEUE = PUT_IN, DEQUEUE = TAKE_OUT };
 
-static const struct function functions[] = {
-    {"enqueue", EFFECT_BLIND}, {"dequeue", EFFECT_ANY}, {"drain", EFFECT_ANY}, {0}};
-
 struct bag {
   struct hash sum; /* Sum of the hashes of the queued values */
   uint32_t size;
@@ -133,13 +130,11 @@ static bool apply(struct object_state *state, const struct call *call) {
 }
 
 const struct object_model unordered_queue_model = {
-    .name = "unordered-queue",
-    .functions = functions,
+    .entry = &model_table[MODEL_UNORDERED_QUEUE],
     .drain = DRAIN,
     .drained = DEQUEUE,
     .contents = CONTENTS_LIST,
     .filling = ENQUEUE,
-    .refusal = "\"empty\"",
     .find_fault = find_missing_item,
     .find_seen = find_taken,
     .prepare = prepare,

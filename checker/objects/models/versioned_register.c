@@ -8,10 +8,6 @@
 
 enum { READ, WRITE, CAS };
 
-/* A write is not EFFECT_OVERWRITE here, because the version still counts an overwritten change. */
-static const struct function functions[] = {
-    {"read", EFFECT_NONE}, {"write", EFFECT_ANY}, {"cas", EFFECT_ANY}, {0}};
-
 struct versioned_register_content {
   uint32_t version, value;
 };
@@ -149,9 +145,7 @@ static void find_seen(const struct object_calls *part, const struct call *call, 
 }
 
 const struct object_model versioned_register_model = {
-    .name = "versioned-register",
-    .functions = functions,
-    .refusal = "\"mismatch\"",
+    .entry = &model_table[MODEL_VERSIONED_REGISTER],
     .contents = CONTENTS_VERSIONED,
     .filling = WRITE,
     .find_seen = find_seen,

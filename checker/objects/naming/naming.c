@@ -80,7 +80,7 @@ static enum order_end search_past(const struct naming *naming, uint32_t revived,
   uint32_t count = 0, stuck;
   if (revived != NO_CALL) {
     past.calls[revived].outcome = OUTCOME_INFO;
-    past.calls[revived].effect = model->functions[past.calls[revived].function].effect;
+    past.calls[revived].effect = model->entry->functions[past.calls[revived].function].effect;
   }
   for (uint32_t i = 0; i < past.count; i++)
     if (!call_is_void(&past.calls[i]))
@@ -93,7 +93,7 @@ static enum order_end search_past(const struct naming *naming, uint32_t revived,
 
 /* Adds the latest failed write that would explain the blamed result and everything before it. */
 static void remark_failure(const struct naming *naming, struct diagnosis *diagnosis) {
-  const struct function *functions = naming->reason->model->functions;
+  const struct function *functions = naming->reason->model->entry->functions;
   const struct call *calls = naming->part->calls;
   const int64_t deadline_ns = time_monotonic_ns() + NS_PER_S;
   for (uint32_t i = naming->part->count, tried = 0;

@@ -103,7 +103,7 @@ static struct diagnosis diagnose_piece(const void *data, uint32_t piece) {
   for (uint32_t i = 0; i < part->count; i++) {
     const struct call *call = &part->calls[i];
     const struct text found = found_by(naming, i);
-    const bool overwrites = naming->reason->model->functions[call->function].effect != EFFECT_NONE &&
+    const bool overwrites = naming->reason->model->entry->functions[call->function].effect != EFFECT_NONE &&
                             !reason_is(naming->reason, i, "append");
     observations[i] = call_observation(part, i);
     if (found.data)

@@ -8,9 +8,11 @@ static void add_failures(const struct history *history, const struct object_mode
   const struct operation *first = NULL;
   size_t count = 0;
   for (const struct operation *at = history->operations; at < history->operations + history->count; at++) {
-    if (at->outcome != OUTCOME_FAIL || !model_can_refuse(model, function_named(at->arguments->function)))
+    const int function =
+        at->outcome == OUTCOME_FAIL ? model_function(model->entry, at->arguments->function) : -1;
+    if (function < 0 || !model->entry->functions[function].errors[0])
       continue;
-    if (text_equal(at->answer->value, text_of(model->refusal)))
+    if (model_checks_error(model->entry, at->arguments->function, at->answer->value))
       return;
     if (history->conventions.is_of_run && at->answer->value.data)
       continue;
@@ -21,8 +23,9 @@ static void add_failures(const struct history *history, const struct object_mode
     warnings_add(warnings,
                  "index %" PRIu64
                  ": a failed %s is checked only if its \"error\" is %s, so %zu %s not checked",
-                 first->invoke_index, first->arguments->function.data, model->refusal, count,
-                 count == 1 ? "failure was" : "failures were");
+                 first->invoke_index, first->arguments->function.data,
+                 model->entry->functions[model_function(model->entry, first->arguments->function)].errors[0],
+                 count, count == 1 ? "failure was" : "failures were");
 }
 
 static void add_failed_reads(const struct history *history, struct warnings *warnings) {
@@ -106,7 +109,7 @@ static void add_for_store(const struct history *history, const struct objects *o
 }
 
 void caveats_add(const struct history *history, const struct objects *objects, struct warnings *warnings) {
-  if (!objects->model->functions || history->count == 0)
+  if (!objects->model->entry->functions || history->count == 0)
     return;
   add_failures(history, objects->model, warnings);
   add_failed_reads(history, warnings);

@@ -5,39 +5,24 @@
 #include "checker/checker.h"
 #include "checker/objects/recognise.h"
 
-const struct object_model *const object_models[] = {&register_model,
-                                                    &cas_register_model,
-                                                    &versioned_register_model,
-                                                    &key_value_model,
-                                                    &set_model,
-                                                    &queue_model,
-                                                    &unordered_queue_model,
-                                                    &at_least_once_queue_model,
-                                                    &stack_model,
-                                                    &lock_model,
-                                                    &mutex_model,
-                                                    NULL};
-
-/* The names that other tools use for some models. */
-static const struct {
-  const char *name;
-  const struct object_model *model;
-} model_aliases[] = {{"fifo-queue", &queue_model}, {"set-full", &set_model}};
-
-const char check_model_names[] =
-    "fs, register, cas-register, versioned-register, key-value, set (or set-full), queue (or fifo-queue), "
-    "unordered-queue, at-least-once-queue, stack, lock, mutex";
-
-int model_function(const struct object_model *model, struct text name) {
-  for (int i = 0; model->functions[i].name; i++)
-    if (text_equal(name, text_of(model->functions[i].name)))
-      return i;
-  return -1;
-}
+const struct object_model *const object_models[MODEL_COUNT] = {
+    [MODEL_REGISTER] = &register_model,
+    [MODEL_CAS_REGISTER] = &cas_register_model,
+    [MODEL_VERSIONED_REGISTER] = &versioned_register_model,
+    [MODEL_KEY_VALUE] = &key_value_model,
+    [MODEL_SET] = &set_model,
+    [MODEL_QUEUE] = &queue_model,
+    [MODEL_UNORDERED_QUEUE] = &unordered_queue_model,
+    [MODEL_AT_LEAST_ONCE_QUEUE] = &at_least_once_queue_model,
+    [MODEL_STACK] = &stack_model,
+    [MODEL_LOCK] = &lock_model,
+    [MODEL_MUTEX] = &mutex_model,
+};
 
 static bool suggests_model(const struct object_model *model, struct text name) {
-  const int function = model_function(model, name);
-  return function >= 0 && !(model->drain_is_odd && function == (int)model->drain);
+  const int function = model_function(model->entry, name);
+  return model->entry->is_guessable && function >= 0 &&
+         !(model->drain_is_odd && function == (int)model->drain);
 }
 
 static void append_names(struct bytes *out, const struct function *functions) {
@@ -48,20 +33,21 @@ static void append_names(struct bytes *out, const struct function *functions) {
 int reject_function(const struct object_model *model, const struct operation *operation,
                     struct error *error) {
   struct bytes known = {0};
-  append_names(&known, model->functions);
+  append_names(&known, model->entry->functions);
   bytes_append_u8(&known, 0);
   const int result = error_set(
       error, ERR_BAD_INPUT,
       "index %" PRIu64
       ": the model %s has no function \"%.40s\"; its functions are %s; --function NAME=F reads a name as one of them",
-      operation->invoke_index, model->name, operation->arguments->function.data, (const char *)known.data);
+      operation->invoke_index, model->entry->name, operation->arguments->function.data,
+      (const char *)known.data);
   bytes_free(&known);
   return result;
 }
 
 static bool is_known(struct text function) {
-  for (const struct object_model *const *model = object_models; *model; model++)
-    if (model_function(*model, function) >= 0)
+  for (const struct object_model *const *model = object_models; model < object_models + MODEL_COUNT; model++)
+    if ((*model)->entry->is_guessable && model_function((*model)->entry, function) >= 0)
       return true;
   return false;
 }
@@ -88,9 +74,9 @@ static struct bytes renames_for(const struct object_model *model, const struct h
   for (size_t i = 0; i < history->count; i++) {
     const struct text name = history->operations[i].arguments->function;
     const uint32_t count = seen.count;
-    if (text_table_add(&seen, name) < count || model_function(model, name) >= 0)
+    if (text_table_add(&seen, name) < count || model_function(model->entry, name) >= 0)
       continue;
-    const struct function *function = model->functions;
+    const struct function *function = model->entry->functions;
     while (function->name &&
            !has_word(function_forms[function_named(text_of(function->name))].synonyms, name))
       function++;
@@ -108,12 +94,13 @@ static struct bytes renames_for(const struct object_model *model, const struct h
 static void append_remedy(struct bytes *out, const struct history *history) {
   struct bytes best = {0};
   const char *name = NULL;
-  for (const struct object_model *const *model = object_models; *model; model++) {
+  for (const struct object_model *const *model = object_models; model < object_models + MODEL_COUNT;
+       model++) {
     struct bytes flags = renames_for(*model, history);
     if (flags.size > 0 && (!name || flags.size < best.size)) {
       bytes_free(&best);
       best = flags;
-      name = (*model)->name;
+      name = (*model)->entry->name;
     } else {
       bytes_free(&flags);
     }
@@ -124,11 +111,12 @@ static void append_remedy(struct bytes *out, const struct history *history) {
     return;
   }
   bytes_append_format(out, "; the models are ");
-  for (const struct object_model *const *model = object_models; *model; model++) {
-    if (has_word(" versioned-register unordered-queue at-least-once-queue mutex ", text_of((*model)->name)))
+  for (const struct object_model *const *model = object_models; model < object_models + MODEL_COUNT;
+       model++) {
+    if (!(*model)->entry->is_guessable || *model == &unordered_queue_model)
       continue;
-    bytes_append_format(out, "%s%s (", model == object_models ? "" : ", ", (*model)->name);
-    append_names(out, (*model)->functions);
+    bytes_append_format(out, "%s%s (", model == object_models ? "" : ", ", (*model)->entry->name);
+    append_names(out, (*model)->entry->functions);
     bytes_append_format(out, ")");
   }
   bytes_append_format(out, " and their variants; --function NAME=F renames a function, and NAME=" NAME_IGNORED
@@ -156,30 +144,22 @@ static int no_model(const struct history *history, size_t count, struct error *e
   return result;
 }
 
-static const struct object_model *named_model(struct text name) {
-  for (size_t i = 0; i < ARRAY_SIZE(model_aliases); i++)
-    if (text_equal(name, text_of(model_aliases[i].name)))
-      return model_aliases[i].model;
-  for (const struct object_model *const *model = object_models; *model; model++)
-    if (text_equal(name, text_of((*model)->name)))
-      return *model;
-  return NULL;
-}
-
 int choose_model(const struct history *history, const struct object_model **model, struct error *error) {
   if (history->model.data) {
-    *model = named_model(history->model);
+    const enum model_id named = model_named(history->model);
+    *model = named < MODEL_COUNT ? object_models[named] : NULL;
     const int result = *model ? 0 : reject_unsupported_model(history->model, error);
     return *model || result != 0
                ? result
                : error_set(error, ERR_BAD_INPUT, "unknown model \"%.40s\"; the models are %s",
-                           history->model.data, check_model_names);
+                           history->model.data, model_names(false).text);
   }
   const int result = reject_unsupported_workload(history, error);
   if (result != 0)
     return result;
   size_t furthest = 0;
-  for (const struct object_model *const *known = object_models; *known; known++) {
+  for (const struct object_model *const *known = object_models; known < object_models + MODEL_COUNT;
+       known++) {
     size_t i = 0;
     while (i < history->count && suggests_model(*known, history->operations[i].arguments->function))
       i++;

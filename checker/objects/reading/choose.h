@@ -7,8 +7,6 @@
 /* Chooses the model that the history names, or else the first one that has all of its functions. Returns
  * ERR_BAD_INPUT if there is none. */
 int choose_model(const struct history *history, const struct object_model **model, struct error *error);
-/* Returns the index of a function in the model's list, or -1. */
-int model_function(const struct object_model *model, struct text name);
 /* Returns ERR_BAD_INPUT for an operation whose function the model lacks. */
 int reject_function(const struct object_model *model, const struct operation *operation, struct error *error);
 

@@ -226,7 +226,7 @@ static bool doubt_holders(const struct doubted *doubted, struct doubt *doubt) {
     if (call->outcome != OUTCOME_INFO)
       continue;
     doubt->other = copy_of(doubted->history);
-    doubt->other->model = text_of(mutex_model.name);
+    doubt->other->model = text_of(mutex_model.entry->name);
     doubt->is_better = true;
     error_set(&doubt->refusal, ERR_BAD_INPUT,
               "index %" PRIu64
@@ -274,8 +274,8 @@ static bool doubt_shapes(const struct doubted *doubted, struct doubt *doubt) {
       &doubt->refusal, ERR_BAD_INPUT,
       "index %" PRIu64 ": the functions suggest the model %s, but values such as %s are written, and all "
       "results are of another kind, such as %s; no model supports that, unless --model %s is right after all",
-      index_of(doubted, read), objects->model->name, excerpt_of(objects_json(objects, written)).text,
-      excerpt_of(objects_json(objects, read->output.atom)).text, objects->model->name);
+      index_of(doubted, read), objects->model->entry->name, excerpt_of(objects_json(objects, written)).text,
+      excerpt_of(objects_json(objects, read->output.atom)).text, objects->model->entry->name);
   return true;
 }
 
@@ -286,7 +286,7 @@ bool doubts_next(struct doubts *doubts, const struct history *history, const str
       doubt_holders,        doubt_previous, doubt_unknown_write};
   const struct doubted doubted = {history, objects};
   *doubt = (struct doubt){0};
-  if (history->conventions.is_of_run || !objects->model->functions)
+  if (history->conventions.is_of_run || !objects->model->entry->functions)
     return false;
   const bool is_first = !doubts->has_begun;
   doubts->has_begun = true;

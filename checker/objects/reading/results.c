@@ -179,7 +179,7 @@ static bool take_flag(const struct objects *objects, struct call *call, uint32_t
 
 int results_interpret(const struct history *history, struct objects *objects, struct call_list *list,
                       struct error *error) {
-  if (!objects->model->functions || objects->model == &versioned_register_model)
+  if (!objects->model->entry->functions || objects->model == &versioned_register_model)
     return 0; /* These models interpret results themselves. */
   if (choose_meanings(history, objects, list, error) != 0)
     return ERR_BAD_INPUT;
@@ -203,7 +203,7 @@ int results_interpret(const struct history *history, struct objects *objects, st
     if (results->meaning == RETURNS_WRITTEN && call->outcome == OUTCOME_INFO &&
         call->input.atom == ATOM_NULL) {
       objects->unknown_write = &history->operations[call->operation];
-    } else if (call->outcome == OUTCOME_FAIL && !model_can_refuse(objects->model, function)) {
+    } else if (call->outcome == OUTCOME_FAIL && !objects->model->entry->functions[call->function].errors[0]) {
       results->ineffective++;
     } else {
       list->keys[kept] = list->keys[i];

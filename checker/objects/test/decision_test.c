@@ -25,12 +25,13 @@ static enum order_end scripted(const struct object_calls *part, struct order_bud
   return ORDER_FOUND;
 }
 
-static const struct object_model model = {.name = "scripted", .functions = functions, .find_order = scripted};
+static const struct object_model model = {.entry = &(const struct model_entry){"scripted", functions},
+                                          .find_order = scripted};
 
 /* Returns a history with one key for each letter. */
 static struct history *history_of(const char *letters) {
   struct history *history = history_new();
-  history->model = text_of(model.name);
+  history->model = text_of(model.entry->name);
   for (int i = 0; letters[i]; i++) {
     char key[16];
     snprintf(key, sizeof key, "%d", i);

@@ -77,7 +77,7 @@ static void compare(const struct play *play, struct random *random, uint64_t see
   const char *wrong =
       judge(play->model, &objects.parts[0], play->lies == 0, play->repeats > 0 || play->silent > 0, tally);
   if (wrong)
-    cr_assert_fail("%s, seed %" PRIu64 ": %s", play->model->name, seed, wrong);
+    cr_assert_fail("%s, seed %" PRIu64 ": %s", play->model->entry->name, seed, wrong);
   objects_free(&objects);
   history_free(history);
 }

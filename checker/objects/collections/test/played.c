@@ -124,7 +124,7 @@ static struct text json_of(const struct stage *stage, const uint32_t *values, si
 static void invoke(struct stage *stage, struct played_operation *operation) {
   const struct object_model *model = stage->play->model;
   struct arguments arguments = {.kind = OPERATION_CALL,
-                                .function = text_of(model->functions[operation->function].name)};
+                                .function = text_of(model->entry->functions[operation->function].name)};
   if (operation->function != model->filling)
     operation->value = some_value(stage);
   else if (stage->newest > 0 && random_chance(stage->random, stage->play->repeats))
@@ -213,7 +213,7 @@ struct history *played(const struct play *play, struct random *random) {
                         .operations = xcalloc(play->operations, sizeof *stage.operations),
                         .events = xcalloc(play->operations, (DRAIN_ACTS + 2) * sizeof *stage.events),
                         .held = xcalloc(play->given + (size_t)play->operations, sizeof *stage.held)};
-  stage.history->model = text_of(play->model->name);
+  stage.history->model = text_of(play->model->entry->name);
   while (stage.size < play->given)
     stage.held[stage.size++] = ++stage.newest;
   plan(&stage);

@@ -1,0 +1,113 @@
+#include "base/operations/models.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#define MISMATCH "\"mismatch\""
+#define EMPTY "\"empty\""
+#define HELD "\"held\""
+
+#define FUNCTIONS(...) ((const struct function[]){__VA_ARGS__, {0}})
+
+static const struct function of_queues[] = {{"enqueue", EFFECT_BLIND},
+                                            {"dequeue", EFFECT_ANY, {EMPTY}, .removes = true},
+                                            {"drain", EFFECT_ANY, {EMPTY}, .removes = true},
+                                            {0}};
+static const struct function of_locks[] = {
+    {"acquire", EFFECT_ANY, {HELD}}, {"release", EFFECT_ANY, {HELD}}, {"lapse", EFFECT_ANY, {HELD}}, {0}};
+
+const struct model_entry model_table[MODEL_COUNT] = {
+    [MODEL_REGISTER] = {"register",
+                        FUNCTIONS({"read", EFFECT_NONE}, {"write", EFFECT_OVERWRITE}, {"delete", EFFECT_OVERWRITE}),
+                        .is_guessable = true, .runs = true, .final_reads = {"read"}},
+    [MODEL_CAS_REGISTER] = {"cas-register",
+                        FUNCTIONS({"read", EFFECT_NONE}, {"write", EFFECT_OVERWRITE}, {"delete", EFFECT_OVERWRITE}, {"cas", EFFECT_ANY, {MISMATCH}}),
+                        .is_guessable = true, .runs = true, .final_reads = {"read"}},
+    /* A write is not EFFECT_OVERWRITE here, because the version still counts an overwritten change. */
+    [MODEL_VERSIONED_REGISTER] = {"versioned-register",
+                        FUNCTIONS({"read", EFFECT_NONE}, {"write", EFFECT_ANY}, {"cas", EFFECT_ANY, {MISMATCH}})},
+    [MODEL_KEY_VALUE] = {"key-value",
+                        FUNCTIONS({"get", EFFECT_NONE}, {"put", EFFECT_OVERWRITE}, {"append", EFFECT_BLIND}, {"delete", EFFECT_OVERWRITE}, {"exists", EFFECT_NONE}, {"cas", EFFECT_ANY, {MISMATCH}}),
+                        .is_guessable = true, .runs = true, .final_reads = {"get", "exists"}},
+    [MODEL_SET] = {"set", FUNCTIONS({"add", EFFECT_BLIND}, {"remove", EFFECT_BLIND}, {"contains", EFFECT_NONE}, {"read", EFFECT_NONE}),
+                   .alias = "set-full", .is_guessable = true, .runs = true, .final_reads = {"read", "contains"}},
+    [MODEL_QUEUE] = {"queue", of_queues, .alias = "fifo-queue", .is_guessable = true, .runs = true, .final_reads = {"dequeue"}},
+    [MODEL_UNORDERED_QUEUE] = {"unordered-queue", of_queues, .is_guessable = true, .runs = true, .final_reads = {"dequeue"}},
+    [MODEL_AT_LEAST_ONCE_QUEUE] = {"at-least-once-queue", of_queues, .runs = true, .final_reads = {"dequeue"}},
+    [MODEL_STACK] = {"stack", FUNCTIONS({"push", EFFECT_BLIND}, {"pop", EFFECT_ANY, {EMPTY}, .removes = true}),
+                     .is_guessable = true, .runs = true, .final_reads = {"pop"}},
+    [MODEL_LOCK] = {"lock", of_locks, .is_guessable = true, .runs = true},
+    [MODEL_MUTEX] = {"mutex", of_locks},
+};
+
+static bool is_spelled(struct text text, const char *word) {
+  return word && text_equal(text, text_of(word));
+}
+
+enum model_id model_named(struct text name) {
+  enum model_id model = 0;
+  while (model < MODEL_COUNT && !is_spelled(name, model_table[model].name) && !is_spelled(name, model_table[model].alias))
+    model++;
+  return model;
+}
+
+int model_function(const struct model_entry *model, struct text name) {
+  for (int i = 0; model->functions && model->functions[i].name; i++)
+    if (is_spelled(name, model->functions[i].name))
+      return i;
+  return -1;
+}
+
+bool model_checks_error(const struct model_entry *model, struct text function, struct text error) {
+  const int index = model_function(model, function);
+  for (size_t i = 0; index >= 0 && i < FUNCTION_ERRORS_MAX; i++)
+    if (is_spelled(error, model->functions[index].errors[i]))
+      return true;
+  return false;
+}
+
+bool any_model_checks_error(struct text function, struct text error) {
+  for (enum model_id model = 0; model < MODEL_COUNT; model++)
+    if (model_checks_error(&model_table[model], function, error))
+      return true;
+  return false;
+}
+
+static bool is_spelled_in_any_case(struct text text, const char *word) {
+  return word && strlen(word) == text.size && strncasecmp(word, text.data, text.size) == 0;
+}
+
+bool is_model_error(struct text error) {
+  for (enum model_id model = 0; model < MODEL_COUNT && error.data; model++)
+    for (const struct function *known = model_table[model].functions; known->name; known++)
+      for (size_t i = 0; i < FUNCTION_ERRORS_MAX; i++)
+        if (is_spelled_in_any_case(error, known->errors[i]))
+          return true;
+  return false;
+}
+
+bool function_answers(struct text function) {
+  for (enum model_id model = 0; model < MODEL_COUNT; model++)
+    for (const struct function *known = model_table[model].functions; known->name; known++)
+      if (is_spelled_in_any_case(function, known->name))
+        return known->effect == EFFECT_NONE || known->removes;
+  return false;
+}
+
+struct model_names model_names(bool only_runnable) {
+  struct model_names names;
+  struct bytes text = {0};
+  bytes_append_format(&text, "fs");
+  for (const struct model_entry *model = model_table; model < model_table + MODEL_COUNT; model++) {
+    if (model->runs || !only_runnable)
+      bytes_append_format(&text, ", %s", model->name);
+    if (model->alias && !only_runnable)
+      bytes_append_format(&text, " (or %s)", model->alias);
+  }
+  assert(text.size < sizeof names.text);
+  snprintf(names.text, sizeof names.text, "%s", (const char *)text.data);
+  bytes_free(&text);
+  return names;
+}

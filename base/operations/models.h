@@ -1,0 +1,83 @@
+/* models.h: the table of the built-in object models.
+ *
+ * Every list of models, reads, checked errors and final reads is derived from it. It holds no semantics: the
+ * checker and the verifier each implement those on their own. */
+#ifndef ASSAY_BASE_OPERATIONS_MODELS_H
+#define ASSAY_BASE_OPERATIONS_MODELS_H
+
+#include "base/base.h"
+
+/* How a successful call affects the state, independent of the current state. */
+enum effect {
+  EFFECT_ANY,
+  EFFECT_NONE,  /* Never changes the state */
+  EFFECT_BLIND, /* Possible in every state, and its result reveals nothing about the state */
+  /* Possible in every state, reveals nothing about the state, and replaces the whole state */
+  EFFECT_OVERWRITE,
+};
+
+#define MODEL_FUNCTIONS_MAX 16
+#define FUNCTION_ERRORS_MAX 4
+#define FINAL_READS_MAX 2
+
+struct function {
+  const char *name;
+  enum effect effect;
+  /* The errors that observe the state, as JSON. Any other failure says only that the call had no effect. */
+  const char *errors[FUNCTION_ERRORS_MAX];
+  bool removes; /* It returns data that it removes */
+};
+
+/* A history that names no model gets the first guessable one that has all of its functions. */
+enum model_id {
+  MODEL_REGISTER,
+  MODEL_CAS_REGISTER,
+  MODEL_VERSIONED_REGISTER,
+  MODEL_KEY_VALUE,
+  MODEL_SET,
+  MODEL_QUEUE,
+  MODEL_UNORDERED_QUEUE,
+  MODEL_AT_LEAST_ONCE_QUEUE,
+  MODEL_STACK,
+  MODEL_LOCK,
+  MODEL_MUTEX,
+  MODEL_COUNT
+};
+
+struct model_entry {
+  const char *name;
+  /* Ends with {0}. The checker refers to a function by its index. NULL for a user's model, which accepts any
+   * function. */
+  const struct function *functions;
+  const char *alias; /* The name in other tools, or NULL */
+  bool is_guessable; /* Function names alone can select it */
+  bool runs;         /* `assay run` has a workload for it */
+  /* The functions that can read an object after the load, in order of preference */
+  const char *final_reads[FINAL_READS_MAX];
+};
+
+extern const struct model_entry model_table[MODEL_COUNT];
+
+/* Returns the model with this name or alias, or MODEL_COUNT. */
+enum model_id model_named(struct text name);
+
+/* Returns the index of a function in the model, or -1. */
+int model_function(const struct model_entry *model, struct text name);
+
+/* Returns true if the model checks a failure of this function with this error, which is JSON. */
+bool model_checks_error(const struct model_entry *model, struct text function, struct text error);
+bool any_model_checks_error(struct text function, struct text error);
+/* Returns true if some function of some model has this error, in any case. */
+bool is_model_error(struct text error);
+
+/* Returns true for a name, in any case, of a function that returns data, such as "read" or "dequeue". */
+bool function_answers(struct text function);
+
+struct model_names {
+  char text[320];
+};
+
+/* Returns "fs, register, …" for help and error messages. */
+struct model_names model_names(bool only_runnable);
+
+#endif
