@@ -326,8 +326,15 @@ static int find_builtin(const struct reading *reading, struct system_description
   system->ours = strcmp(name, "assay") == 0;
   if (system->ours)
     return status;
+  const enum model_id model = model_named(text_of(system->model));
+  const bool has_versions = model == MODEL_VERSIONED_KEY_VALUE;
+  if (status == 0 && (model == MODEL_COUNTER || (has_versions && strcmp(name, "etcd") != 0)))
+    return REFUSE(reading, line_of(reading, "client"),
+                  "the built-in client %s does not support the model %s; write a client for it", name,
+                  system->model);
   struct bytes command = {0};
-  bytes_append_format(&command, "exec \"$ASSAY\" system client %s", name);
+  bytes_append_format(&command, "exec \"$ASSAY\" system client %s%s", name,
+                      has_versions ? " --versions" : "");
   bytes_append_u8(&command, 0);
   free(system->client);
   system->client = (char *)command.data;

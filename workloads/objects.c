@@ -2,7 +2,7 @@
  * keys, and moves on to new keys after `operations_per_set` operations, so that each object's history stays
  * small.
  *
- * No value is written twice, so a read identifies the write that it saw.
+ * Except in a counter, no value is written twice, so a read identifies the write that it saw.
  *
  * A counterexample must explain each value in it, and a value written by a cas needs the previous value, back
  * to a plain write. Such chains are therefore limited to one cas, or two on the first key of a set so that a
@@ -16,8 +16,10 @@
 #include "workloads/generator.h"
 
 #define CHAIN_BASE 10
+/* Equal adds of unknown outcome are interchangeable, so few amounts keep the check of a counter fast. */
+#define AMOUNT_MAX 2
 
-enum takes { NOTHING, NEW_VALUE, CHAIN_START, KNOWN_VALUE, KNOWN_AND_NEW };
+enum takes { NOTHING, NEW_VALUE, CHAIN_START, AMOUNT, VERSION_AND_NEW, KNOWN_VALUE, KNOWN_AND_NEW };
 
 struct call_function {
   const char *name;
@@ -83,6 +85,8 @@ static uint64_t draw_argument(struct draw *draw, enum takes takes, uint64_t know
   switch (takes) {
   case KNOWN_VALUE:
     return known;
+  case AMOUNT:
+    return 1 + random_below(draw->random, AMOUNT_MAX);
   case CHAIN_START:
     return draw_number(draw) * CHAIN_BASE;
   case KNOWN_AND_NEW:
@@ -100,9 +104,10 @@ static void draw_call_of(struct draw *draw, const struct call_function *function
   if (function->takes == NOTHING)
     return;
   const unsigned long long new = draw_argument(draw, function->takes, known);
-  const int size = function->takes == KNOWN_AND_NEW ? snprintf(text->value, sizeof text->value, "[%llu,%llu]",
-                                                               (unsigned long long)known, new)
-                                                    : snprintf(text->value, sizeof text->value, "%llu", new);
+  const int size =
+      function->takes == KNOWN_AND_NEW || function->takes == VERSION_AND_NEW
+          ? snprintf(text->value, sizeof text->value, "[%llu,%llu]", (unsigned long long)known, new)
+          : snprintf(text->value, sizeof text->value, "%llu", new);
   arguments->value = text_make(text->value, (size_t)size);
 }
 
@@ -140,6 +145,23 @@ static void learn_call(struct working_set *set, const struct note *note, const s
   const uint64_t seen = last_number(arguments->value.data ? arguments->value : answer->value);
   if (seen != 0)
     set->versions[note->object] = seen;
+}
+
+/* Tracks the version of each key. Responses may arrive out of order, and the next get corrects that. */
+static void learn_version(struct working_set *set, const struct note *note, const struct arguments *arguments,
+                          enum outcome outcome, const struct answer *answer) {
+  if (outcome != OUTCOME_OK || !text_equal(arguments->key, text_of(set->keys[note->object])))
+    return;
+  const bool writes = workload_is_write(arguments);
+  const struct text pair = writes ? arguments->value : answer->value;
+  const char *comma = pair.data ? memchr(pair.data, ',', pair.size) : NULL;
+  uint64_t *version = &set->versions[note->object];
+  if (comma)
+    *version = last_number(text_make(pair.data, (size_t)(comma - pair.data))) + writes;
+  else
+    *version = writes ? *version + 1 : 0;
+  if (writes)
+    set->last_written = note->object;
 }
 
 /* ---- Locks ---- */
@@ -184,6 +206,13 @@ static const struct object_workload objects[] = {
     {OBJECTS("at-least-once-queue", "enqueue and dequeue"),
      .functions = {{"enqueue", 50, NEW_VALUE}, {"dequeue", 50, NOTHING}}},
     {OBJECTS("stack", "push and pop"), .functions = {{"push", 50, NEW_VALUE}, {"pop", 50, NOTHING}}},
+    {OBJECTS("counter", "add and read"), .functions = {{"add", 50, AMOUNT}, {"read", 50, NOTHING}}},
+    {.workload = {.description = {"versioned-key-value", "put, cas and get"},
+                  .begin = begin_keys,
+                  .draw = draw_call,
+                  .learn = learn_version},
+     .overwrites = true,
+     .functions = {{"put", 10, NEW_VALUE}, {"cas", 45, VERSION_AND_NEW}, {"get", 45, NOTHING}}},
     {.workload = {.description = {"lock", "acquire and release"}, .begin = begin_keys, .draw = draw_lock},
      .functions = {{"acquire", 50, NOTHING}, {"release", 50, NOTHING}}},
 };

@@ -20,26 +20,47 @@ static const struct function of_locks[] = {
 
 const struct model_entry model_table[MODEL_COUNT] = {
     [MODEL_REGISTER] = {"register",
-                        FUNCTIONS({"read", EFFECT_NONE}, {"write", EFFECT_OVERWRITE}, {"delete", EFFECT_OVERWRITE}),
+                        FUNCTIONS({"read", EFFECT_NONE}, {"write", EFFECT_OVERWRITE},
+                                  {"delete", EFFECT_OVERWRITE}),
                         .is_guessable = true, .runs = true, .final_reads = {"read"}},
     [MODEL_CAS_REGISTER] = {"cas-register",
-                        FUNCTIONS({"read", EFFECT_NONE}, {"write", EFFECT_OVERWRITE}, {"delete", EFFECT_OVERWRITE}, {"cas", EFFECT_ANY, {MISMATCH}}),
-                        .is_guessable = true, .runs = true, .final_reads = {"read"}},
+                            FUNCTIONS({"read", EFFECT_NONE}, {"write", EFFECT_OVERWRITE},
+                                      {"delete", EFFECT_OVERWRITE}, {"cas", EFFECT_ANY, {MISMATCH}}),
+                            .is_guessable = true, .runs = true, .final_reads = {"read"}},
     /* A write is not EFFECT_OVERWRITE here, because the version still counts an overwritten change. */
     [MODEL_VERSIONED_REGISTER] = {"versioned-register",
-                        FUNCTIONS({"read", EFFECT_NONE}, {"write", EFFECT_ANY}, {"cas", EFFECT_ANY, {MISMATCH}})},
+                                  FUNCTIONS({"read", EFFECT_NONE}, {"write", EFFECT_ANY},
+                                            {"cas", EFFECT_ANY, {MISMATCH}})},
     [MODEL_KEY_VALUE] = {"key-value",
-                        FUNCTIONS({"get", EFFECT_NONE}, {"put", EFFECT_OVERWRITE}, {"append", EFFECT_BLIND}, {"delete", EFFECT_OVERWRITE}, {"exists", EFFECT_NONE}, {"cas", EFFECT_ANY, {MISMATCH}}),
-                        .is_guessable = true, .runs = true, .final_reads = {"get", "exists"}},
-    [MODEL_SET] = {"set", FUNCTIONS({"add", EFFECT_BLIND}, {"remove", EFFECT_BLIND}, {"contains", EFFECT_NONE}, {"read", EFFECT_NONE}),
-                   .alias = "set-full", .is_guessable = true, .runs = true, .final_reads = {"read", "contains"}},
-    [MODEL_QUEUE] = {"queue", of_queues, .alias = "fifo-queue", .is_guessable = true, .runs = true, .final_reads = {"dequeue"}},
-    [MODEL_UNORDERED_QUEUE] = {"unordered-queue", of_queues, .is_guessable = true, .runs = true, .final_reads = {"dequeue"}},
-    [MODEL_AT_LEAST_ONCE_QUEUE] = {"at-least-once-queue", of_queues, .runs = true, .final_reads = {"dequeue"}},
-    [MODEL_STACK] = {"stack", FUNCTIONS({"push", EFFECT_BLIND}, {"pop", EFFECT_ANY, {EMPTY}, .removes = true}),
+                         FUNCTIONS({"get", EFFECT_NONE}, {"put", EFFECT_OVERWRITE}, {"append", EFFECT_BLIND},
+                                   {"delete", EFFECT_OVERWRITE}, {"exists", EFFECT_NONE},
+                                   {"cas", EFFECT_ANY, {MISMATCH}}),
+                         .is_guessable = true, .runs = true, .final_reads = {"get", "exists"}},
+    [MODEL_SET] = {"set",
+                   FUNCTIONS({"add", EFFECT_BLIND}, {"remove", EFFECT_BLIND}, {"contains", EFFECT_NONE},
+                             {"read", EFFECT_NONE}),
+                   .alias = "set-full", .is_guessable = true, .runs = true,
+                   .final_reads = {"read", "contains"}},
+    [MODEL_QUEUE] = {"queue", of_queues, .alias = "fifo-queue", .is_guessable = true, .runs = true,
+                     .final_reads = {"dequeue"}},
+    [MODEL_UNORDERED_QUEUE] = {"unordered-queue", of_queues, .is_guessable = true, .runs = true,
+                               .final_reads = {"dequeue"}},
+    [MODEL_AT_LEAST_ONCE_QUEUE] = {"at-least-once-queue", of_queues, .runs = true,
+                                   .final_reads = {"dequeue"}},
+    [MODEL_STACK] = {"stack",
+                     FUNCTIONS({"push", EFFECT_BLIND}, {"pop", EFFECT_ANY, {EMPTY}, .removes = true}),
                      .is_guessable = true, .runs = true, .final_reads = {"pop"}},
     [MODEL_LOCK] = {"lock", of_locks, .is_guessable = true, .runs = true},
     [MODEL_MUTEX] = {"mutex", of_locks},
+    [MODEL_COUNTER] = {"counter",
+                       FUNCTIONS({"read", EFFECT_NONE}, {"add", EFFECT_BLIND}, {"incr", EFFECT_BLIND},
+                                 {"decr", EFFECT_BLIND}),
+                       .is_guessable = true, .runs = true, .final_reads = {"read"}},
+    [MODEL_VERSIONED_KEY_VALUE] = {"versioned-key-value",
+                                   FUNCTIONS({"get", EFFECT_NONE}, {"put", EFFECT_ANY},
+                                             {"cas", EFFECT_ANY, {MISMATCH}},
+                                             {"delete", EFFECT_ANY, {MISMATCH}}),
+                                   .runs = true, .final_reads = {"get"}},
 };
 
 static bool is_spelled(struct text text, const char *word) {
@@ -48,7 +69,8 @@ static bool is_spelled(struct text text, const char *word) {
 
 enum model_id model_named(struct text name) {
   enum model_id model = 0;
-  while (model < MODEL_COUNT && !is_spelled(name, model_table[model].name) && !is_spelled(name, model_table[model].alias))
+  while (model < MODEL_COUNT && !is_spelled(name, model_table[model].name) &&
+         !is_spelled(name, model_table[model].alias))
     model++;
   return model;
 }

@@ -19,6 +19,12 @@ struct text atoms_text(const struct atoms *atoms, uint32_t atom) {
   return *text.data == '"' ? text_make(text.data + 1, text.size - 2) : text;
 }
 
+bool atoms_integer(const struct atoms *atoms, uint32_t atom, int64_t *number) {
+  const struct text text = atoms->table.texts[atom];
+  struct jscan json = jscan_make(text.data, text.size);
+  return jscan_signed(&json, number);
+}
+
 static uint32_t add_atom(struct atoms *atoms, struct text json) {
   struct text text = canonical_text(atoms, json);
   text.number = 0; /* Clear the text number: it may come from the history or from atoms->texts. */

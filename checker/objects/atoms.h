@@ -28,6 +28,8 @@ void atoms_make(struct atoms *atoms);
 struct value atoms_add(struct atoms *atoms, struct text json);
 /* Returns the JSON text of an atom. A string is returned without its quotes. */
 struct text atoms_text(const struct atoms *atoms, uint32_t atom);
+/* Returns false unless the atom is a whole number of at most 64 bits. */
+bool atoms_integer(const struct atoms *atoms, uint32_t atom, int64_t *number);
 void atoms_free(struct atoms *atoms);
 
 #endif

@@ -12,6 +12,7 @@
 #include "checker/objects/naming/naming.h"
 #include "checker/objects/reading/caveats.h"
 #include "checker/objects/reading/doubts.h"
+#include "histories/canonical.h"
 #include "histories/jscan.h"
 
 struct calls_check {
@@ -69,7 +70,8 @@ static void fix_conventions(const struct calls_check *check, struct history *sub
   const struct object_calls *part = check->decision.failed;
   struct conventions *conventions = &subset->conventions;
   for (enum known_function function = 0; function < FUNCTION_OTHER; function++)
-    conventions->returns[function] = objects->results[function].meaning;
+    if (function_may_return(function, objects->results[function].meaning))
+      conventions->returns[function] = objects->results[function].meaning;
   for (uint32_t i = 0; i < part->count && !conventions->empty.data; i++)
     if (doubts_may_mean_empty(objects, &part->calls[i]))
       conventions->empty = text_of("null");
@@ -201,13 +203,30 @@ static void suggest_initial(const struct calls_check *check, struct initial_gues
   else if (model->contents == CONTENTS_FLAG)
     bytes_append_format(text, "%s %s is initially held", which, noun);
   else
-    bytes_append_format(text, "%s %s initially holds %s", which, model == &key_value_model ? "key" : noun,
+    bytes_append_format(text, "%s %s initially holds %s", which, strcmp(noun, "value") == 0 ? "key" : noun,
                         shown(initial));
   if (!check->options->in_program)
     append_flag(text, initial);
 }
 
 /* ---- Explaining a verdict ---- */
+
+/* Returns a state as an initial value. An object is wrapped, or its members would be taken for keys. */
+static struct text initial_of_state(const struct objects *objects, uint32_t key, struct text state) {
+  struct bytes json = {0}, name = {0};
+  if (key != ATOM_NULL && *state.data == '{') {
+    const struct text content = atoms_text(&objects->atoms, key);
+    bytes_append_format(&name, "\"%.*s\"", (int)content.size, content.data);
+    bytes_append_u8(&json, '{');
+    canonical_write(text_of_bytes(&name), &json);
+    bytes_append_format(&json, ":%.*s}", (int)state.size, state.data);
+    state = text_of_bytes(&json);
+  }
+  state = history_text(objects->atoms.texts, state.data, state.size);
+  bytes_free(&name);
+  bytes_free(&json);
+  return state;
+}
 
 /* Stores only the name if `survey` already has an example of it. */
 static void explain_failure(struct calls_check *check, const struct survey *survey) {
@@ -238,6 +257,8 @@ static void explain_failure(struct calls_check *check, const struct survey *surv
   else if (guesses) /* Checked alone, the counterexample must not suggest a value that the history rules out.
                      */
     check->initial = text_of("null");
+  if (reason.initial.size > 0)
+    check->initial = initial_of_state(&check->objects, part->key, text_of_bytes(&reason.initial));
   store_reason(check, &reason);
   check->initial = given;
   reason_free(&reason);

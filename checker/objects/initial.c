@@ -24,6 +24,12 @@ static bool is_version(struct text json) {
   return jscan_next_element(&scanner) && jscan_unsigned(&scanner, &version) && version < UINT32_MAX / 10;
 }
 
+static int check_state(const struct initial *initial, struct value state, struct error *error) {
+  struct call setup = {.operation = NO_OPERATION, .function = initial->model->filling, .input = state};
+  const char *fault = initial->model->decode ? initial->model->decode(initial->atoms, &setup) : NULL;
+  return fault ? error_set(error, ERR_BAD_INPUT, "wrong initial value: %s", fault) : 0;
+}
+
 static int parse_contents(const struct initial *initial, struct text json, struct initial_contents *filling,
                           struct error *error) {
   const struct object_model *model = initial->model;
@@ -36,6 +42,8 @@ static int parse_contents(const struct initial *initial, struct text json, struc
   switch (model->contents) {
   case CONTENTS_NONE:
     return error_set(error, ERR_BAD_INPUT, "a %s cannot be given an initial value", model->entry->name);
+  case CONTENTS_STATE:
+    return check_state(initial, filling->value, error);
   case CONTENTS_VALUE:
   case CONTENTS_TEXT:
     break;
@@ -140,6 +148,8 @@ struct object_calls initial_prepend_calls(const struct initial *initial, const s
         .input =
             list ? (struct value){.atom = initial->atoms->items[filling.value.first + i]} : filling.value,
     };
+  if (filled.given > 0 && initial->model->decode)
+    initial->model->decode(initial->atoms, filled.calls);
   memcpy(filled.calls + filled.given, part->calls, part->count * sizeof *part->calls);
   return filled;
 }

@@ -222,6 +222,8 @@ static struct text guess_object(struct initial_guess *guess, const struct object
   switch (guess->objects->model->contents) {
   case CONTENTS_NONE:
     return (struct text){0};
+  case CONTENTS_STATE:
+    return guess->objects->model->find_seen ? guess_value(guess, part, stuck) : (struct text){0};
   case CONTENTS_LIST:
     return guess_list(guess, part, stuck);
   case CONTENTS_FLAG:

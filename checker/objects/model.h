@@ -13,6 +13,7 @@
 enum report {
   REPORT_NONE,
   REPORT_PREVIOUS,  /* The output is the previous value */
+  REPORT_NEW,       /* The output is the new total or version */
   REPORT_CHANGED,   /* An add found its element absent, or a remove or delete found it present */
   REPORT_UNCHANGED, /* The opposite */
 };
@@ -31,14 +32,20 @@ struct call {
   int64_t process;
   struct value input, output;
   enum report report : 8;
-  /* The remaining fields are private to the model and set by its prepare(). */
-  bool watched, leads; /* Used by the set, queue and stack models */
+  /* The remaining fields are private to the model and set by its decode() or prepare(). */
+  bool watched, leads;
   uint32_t slot, rank;
   union {
     struct hash hash;
     struct {
       uint32_t invoke, complete;
     } taker; /* Events of the call that removes this value (queue, stack) */
+    struct {
+      union {
+        int64_t amount, expected;
+      };
+      int64_t observed;
+    } numbers; /* Counter and versioned key */
   };
 };
 
@@ -88,7 +95,19 @@ struct object_state {
   const struct atoms *atoms;
   const void *knowledge;
   struct undo_log undo;
+  const struct order_budget *budget;
+  /* Set by an apply() that cannot answer within the budget. The search then ends without a verdict. */
+  bool is_abandoned;
 };
+
+/* Prepares the calls of `part`, and returns the state after its setup calls. */
+struct object_state state_make(const struct object_model *model, struct object_calls *part,
+                               const struct order_budget *budget);
+void state_free(struct object_state *state, struct object_calls *part);
+/* Undoes the changes since the undo log had `mark` bytes. */
+void state_roll_back(struct object_state *state, size_t mark);
+/* Returns true if the call is possible in the state, which stays as it is. */
+bool state_allows(struct object_state *state, const struct call *call);
 
 /* Saves `size` bytes at `at`, in the state's memory, in the undo log. Call this before changing them. */
 void state_change(struct object_state *state, void *at, size_t size);
@@ -102,6 +121,7 @@ enum contents {
   CONTENTS_LIST,      /* A list of values in insertion order */
   CONTENTS_PROCESS,   /* The process that holds the lock; null means free */
   CONTENTS_FLAG,      /* true or false */
+  CONTENTS_STATE,     /* What write_state() writes; decode() validates it as the input of a setup call */
 };
 
 struct object_model {
@@ -119,6 +139,8 @@ struct object_model {
   /* Validates a call's arguments and result. Returns a message that describes the expected format, or NULL if
    * the call is well formed. Optional. */
   const char *(*find_fault)(const struct call *call);
+  /* Like find_fault(), but also sets private fields of the call, which its copies keep. Optional. */
+  const char *(*decode)(struct atoms *atoms, struct call *call);
   /* Returns the size of the state, which starts as zeros. May set `knowledge` and the model's private fields
    * of the calls. Optional: the default size is `compared`. */
   size_t (*prepare)(struct object_calls *part);
@@ -127,6 +149,10 @@ struct object_model {
    * these bytes count as the same state. */
   size_t compared;
   bool by_process; /* True if the effect of a call depends on the calling process */
+  /* True if a state depends on all earlier changes, as a counter's does. This selects the timely passes of
+   * the search (order.h) and explanations by a window (explain/window.c). */
+  bool accumulates;
+  bool commutes; /* True if the order of EFFECT_BLIND calls does not matter */
   /* Appends the atoms of the values that the call's result shows the object to have held. Optional. */
   void (*find_seen)(const struct object_calls *part, const struct call *call, struct bytes *atoms);
   /* Decides special cases that need no search (order.h). Returns true if it decided: `order` then has a
@@ -141,11 +167,20 @@ struct object_model {
   /* Returns true if linearizing `other` before `call`, rather than later, can help `call` or any other call.
    * Optional: the default is always true. */
   bool (*is_of_use)(const struct call *call, const struct call *other);
+  /* Returns equal hashes for calls of one function and unknown outcome that no result tells apart. Optional:
+   * by default, their arguments must be equal. */
+  struct hash (*class_of)(const struct object_calls *part, const struct call *call);
+  /* Returns true if the call's result is impossible in this state and in every later one. Optional. */
+  bool (*is_outdated)(const struct object_state *state, const struct call *call);
   /* Applies a call to the state. Returns false if the call's result is impossible in this state; the search
    * then rolls back any changes. A call of unknown outcome takes effect as it would in this state. */
   bool (*apply)(struct object_state *state, const struct call *call);
   /* Explains a simple contradiction among calls that have no linearization (explain.h). Optional. */
   bool (*explain)(struct reason *reason);
+  /* Appends the state as an initial value. Required for CONTENTS_STATE. */
+  void (*write_state)(const struct object_state *state, struct bytes *json);
+  /* Appends a clause on why the result is impossible in this state. Optional; needs is_outdated(). */
+  void (*describe_conflict)(struct object_state *state, const struct call *call, struct bytes *words);
 };
 
 /* Returns the value that the call writes, appends or inserts if it takes effect, or ATOM_NULL. */
@@ -156,7 +191,7 @@ bool calls_repeat_values(const struct object_model *model, const struct object_c
 
 extern const struct object_model register_model, cas_register_model, versioned_register_model,
     key_value_model, set_model, queue_model, unordered_queue_model, at_least_once_queue_model, stack_model,
-    lock_model, mutex_model;
+    lock_model, mutex_model, counter_model, versioned_key_value_model;
 
 extern const struct object_model *const object_models[MODEL_COUNT];
 

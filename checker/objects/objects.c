@@ -90,12 +90,19 @@ static int convert_operation(struct objects *objects, uint32_t position, const s
   return 0;
 }
 
-static int check_forms(const struct history *history, const struct objects *objects,
-                       const struct call_list *list, struct error *error) {
+/* Returns NULL, or what is wrong with the form of a call. */
+static const char *decode_call(struct objects *objects, struct call *call) {
+  if (objects->model->decode)
+    return objects->model->decode(&objects->atoms, call);
+  return objects->model->find_fault ? objects->model->find_fault(call) : NULL;
+}
+
+static int check_forms(const struct history *history, struct objects *objects, const struct call_list *list,
+                       struct error *error) {
   for (size_t i = 0; i < list->count; i++) {
-    const struct call *call = &list->calls[i];
+    struct call *call = &list->calls[i];
     const enum known_function function = objects_function(objects, call);
-    const char *fault = objects->model->find_fault ? objects->model->find_fault(call) : NULL;
+    const char *fault = decode_call(objects, call);
     if (function_forms[function].result == RESULT_FLAG && call->outcome == OUTCOME_OK &&
         !history->conventions.is_of_run &&
         (function == FUNCTION_CONTAINS || call->output.atom != ATOM_NULL) &&
@@ -197,8 +204,7 @@ static void list_failures(struct objects *objects, const struct history *history
     failed.complete_event = NO_EVENT;
     /* The verdict ignores these operations, so a malformed one is only left out. */
     if (convert_operation(objects, i, &failed, &objects->failures, &error) == 0 &&
-        objects->model->find_fault &&
-        objects->model->find_fault(&objects->failures.calls[objects->failures.count - 1]))
+        decode_call(objects, &objects->failures.calls[objects->failures.count - 1]))
       objects->failures.count--;
   }
   free(has_call);

@@ -4,30 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* ---- States and rollback ---- */
-
-struct state_change {
-  void *at;
-  size_t size;
-};
-
-void state_change(struct object_state *state, void *at, size_t size) {
-  const struct state_change change = {at, size};
-  bytes_append(&state->undo.bytes, at, size);
-  bytes_append(&state->undo.bytes, &change, sizeof change);
-}
-
-static void roll_back(struct object_state *state, size_t mark) {
-  struct bytes *log = &state->undo.bytes;
-  while (log->size > mark) {
-    struct state_change change;
-    log->size -= sizeof change;
-    memcpy(&change, log->data + log->size, sizeof change);
-    log->size -= change.size;
-    memcpy(change.at, log->data + log->size, change.size);
-  }
-}
-
 /* ---- Visited configurations ---- */
 
 /* At this size the table overwrites entries instead of growing. That costs time but never changes the
@@ -67,6 +43,10 @@ static bool seen_add(struct seen_states *seen, struct hash key) {
 /* ---- The search ---- */
 
 #define NOTHING UINT32_MAX
+#define LOOKAHEAD_CALLS 16u /* Calls after the pending ones that are tested with is_outdated() */
+/* The stall limits of a timely pass and of the relaxed pass. */
+#define STALLED_STATES 50000u
+#define STALLED_STATES_PER_CALL 2000u
 
 /* A node in a list of unplaced calls, in invocation order. Calls of unknown outcome have a separate list. */
 struct call_link {
@@ -102,6 +82,13 @@ struct order_choice {
   uint32_t candidate; /* The last call tried in PHASE_OTHERS */
 };
 
+/* How one search treats the calls of unknown outcome. */
+struct order_pass {
+  uint32_t horizon;     /* They take effect within this many completions; NOTHING for any number */
+  bool repeats;         /* They may take effect any number of times */
+  uint64_t stall_limit; /* The search ends after this many states without progress */
+};
+
 struct order_search {
   struct region memory;
   const struct object_model *model;
@@ -113,6 +100,7 @@ struct order_search {
   uint32_t definite, unknown;
   uint32_t *due; /* Calls with a known outcome, in completion order */
   uint32_t due_count, furthest;
+  struct order_pass pass;
   uint32_t *twins; /* For each call of unknown outcome: the previous equal call, or NOTHING */
   bool *is_placed, *is_noop;
   struct effect_spot *spots, *noop_spots; /* Positions of placed calls and of no-ops */
@@ -158,7 +146,7 @@ static void backtrack(struct order_search *search, const struct order_choice *ch
   }
   while (search->now.noop_count > choice->progress.noop_count)
     search->is_noop[search->noops[--search->now.noop_count]] = false;
-  roll_back(&search->state, choice->undo);
+  state_roll_back(&search->state, choice->undo);
   search->now = choice->progress;
 }
 
@@ -178,7 +166,7 @@ static enum call_fit apply(struct order_search *search, uint32_t call) {
     return FIT_NOT;
   if (search->model->apply(&search->state, &search->part->calls[call]))
     return search->state.undo.bytes.size > mark ? FIT_CHANGE : FIT_NO_CHANGE;
-  roll_back(&search->state, mark);
+  state_roll_back(&search->state, mark);
   return FIT_NOT;
 }
 
@@ -202,7 +190,7 @@ static bool place_unchanging(struct order_search *search, struct order_budget *b
     const size_t mark = search->state.undo.bytes.size;
     const enum call_fit fit = search->is_noop[call] ? FIT_NOT : apply(search, call);
     if (fit == FIT_CHANGE) {
-      roll_back(&search->state, mark);
+      state_roll_back(&search->state, mark);
     } else if (fit == FIT_NO_CHANGE && calls[call].effect == EFFECT_NONE) {
       place(search, call, (struct effect_spot){search->now.effects, RANK_NO_CHANGE});
       budget->absorbed++;
@@ -211,6 +199,51 @@ static bool place_unchanging(struct order_search *search, struct order_budget *b
     }
     call = next;
   }
+}
+
+/* Returns true if a pending call, or one of the next, can never be placed. */
+static bool is_dead_end(const struct order_search *search) {
+  const struct call *calls = search->part->calls;
+  uint32_t call = search->links[search->definite].next, later = 0;
+  for (; search->model->is_outdated && call != search->definite && later < LOOKAHEAD_CALLS;
+       call = search->links[call].next) {
+    if (!search->is_noop[call] && search->model->is_outdated(&search->state, &calls[call]))
+      return true;
+    later += calls[call].invoke > calls[own_call(search)].complete;
+  }
+  return false;
+}
+
+static bool is_expired(const struct order_search *search, uint32_t call) {
+  const struct call *calls = search->part->calls;
+  return search->now.due >= search->pass.horizon && calls[call].complete == NO_EVENT &&
+         calls[call].invoke < calls[search->due[search->now.due - search->pass.horizon]].complete;
+}
+
+/* A commuting call can wait if no pending call observes the state, or if an equal one completes first. */
+static bool can_wait(const struct order_search *search, const struct call *call) {
+  const struct call *calls = search->part->calls;
+  bool is_observed = false;
+  for (uint32_t i = search->links[search->definite].next;
+       i != search->definite && calls[i].invoke < calls[own_call(search)].complete; i = search->links[i].next)
+    if (calls[i].effect != EFFECT_BLIND)
+      is_observed = true;
+    else if (calls[i].function == call->function && calls[i].input.atom == call->input.atom &&
+             calls[i].complete < call->complete)
+      return true;
+  return !is_observed;
+}
+
+/* Returns true if the search must try this pending call before the completing one. */
+static bool is_alternative(const struct order_search *search, uint32_t at) {
+  const struct object_model *model = search->model;
+  const struct call *call = &search->part->calls[at];
+  const uint32_t twin = search->twins[at];
+  if (is_expired(search, at) || (twin != NOTHING && !search->is_placed[twin] && !is_expired(search, twin)))
+    return false;
+  if (model->commutes && call->effect == EFFECT_BLIND && can_wait(search, call))
+    return false;
+  return !model->is_of_use || model->is_of_use(&search->part->calls[own_call(search)], call);
 }
 
 /* Returns the next call after choice->candidate that is pending at the current completion, or NOTHING. Skips
@@ -226,8 +259,7 @@ static uint32_t next_other(const struct order_search *search, struct order_choic
       if (call != search->definite && calls[call].complete == NO_EVENT)
         return NOTHING;
       call = search->unknown;
-    } else if (call != own && (search->twins[call] == NOTHING || search->is_placed[search->twins[call]]) &&
-               (!search->model->is_of_use || search->model->is_of_use(&calls[own], &calls[call]))) {
+    } else if (call != own && is_alternative(search, call)) {
       choice->candidate = call;
       return call;
     }
@@ -248,10 +280,11 @@ static bool try_effect(struct order_search *search, uint32_t call) {
   const size_t mark = search->state.undo.bytes.size;
   const enum call_fit fit = apply(search, call);
   if (fit != FIT_CHANGE) {
-    roll_back(&search->state, mark);
+    state_roll_back(&search->state, mark);
     return false;
   }
-  place(search, call, (struct effect_spot){search->now.effects, RANK_EFFECT});
+  if (!search->pass.repeats || search->part->calls[call].complete != NO_EVENT)
+    place(search, call, (struct effect_spot){search->now.effects, RANK_EFFECT});
   search->now.effects++;
   return true;
 }
@@ -322,19 +355,24 @@ bool order_budget_is_spent(struct order_budget *budget, uint64_t bytes) {
 }
 
 static enum order_end run(struct order_search *search, struct order_budget *budget) {
-  for (;;) {
+  for (uint64_t stalled = 0;; stalled++) {
     if (!place_unchanging(search, budget))
       return ORDER_FOUND;
-    if (search->now.due > search->furthest)
+    if (search->now.due > search->furthest) {
       search->furthest = search->now.due;
-    if (order_budget_is_spent(budget, bytes_used(search)))
+      stalled = 0;
+    }
+    if (order_budget_is_spent(budget, bytes_used(search)) || search->state.is_abandoned ||
+        stalled > search->pass.stall_limit)
       return ORDER_BUDGET;
-    if (seen_add(&search->seen, configuration(search)))
+    if (search->now.effects / 2 > search->part->count) /* Nothing bounds the repetitions of a relaxed pass. */
+      return ORDER_BUDGET;
+    if (!is_dead_end(search) && seen_add(&search->seen, configuration(search)))
       open_choice(search);
     else
       budget->seen++;
     if (!advance(search))
-      return ORDER_NONE;
+      return search->state.is_abandoned ? ORDER_BUDGET : ORDER_NONE;
   }
 }
 
@@ -369,8 +407,10 @@ static void link_last(struct order_search *search, uint32_t head, uint32_t call)
 /* Links a call of unknown outcome to the previous equal one. Such calls are interchangeable. */
 static void find_twin(struct order_search *search, struct key_table *classes, uint32_t position) {
   const struct call *call = &search->part->calls[position];
-  const struct hash class = hash_with(hash_pair(call->function, call->input.atom),
-                                      search->model->by_process ? (uint64_t)call->process : 0);
+  const struct hash arguments = search->model->class_of
+                                    ? hash_with(search->model->class_of(search->part, call), call->function)
+                                    : hash_pair(call->function, call->input.atom);
+  const struct hash class = hash_with(arguments, search->model->by_process ? (uint64_t)call->process : 0);
   uint32_t *last = key_table_place(classes, class.a);
   search->twins[position] = *last;
   search->names[position] = class;
@@ -378,13 +418,10 @@ static void find_twin(struct order_search *search, struct key_table *classes, ui
 }
 
 static void search_make(struct order_search *search, const struct object_model *model,
-                        struct object_calls *part) {
+                        struct object_calls *part, const struct order_budget *budget) {
   const uint32_t count = part->count;
   *search = (struct order_search){.model = model, .part = part, .definite = count, .unknown = count + 1};
-  search->state = (struct object_state){.model = model, .atoms = part->atoms};
-  search->state.memory =
-      region_take(&search->memory, model->prepare ? model->prepare(part) : model->compared);
-  search->state.knowledge = part->knowledge;
+  search->state = state_make(model, part, budget);
   search->links = region_take(&search->memory, (count + (size_t)2) * sizeof *search->links);
   search->links[count] = (struct call_link){count, count};
   search->links[count + 1] = (struct call_link){count + 1, count + 1};
@@ -397,14 +434,11 @@ static void search_make(struct order_search *search, const struct object_model *
   search->is_placed = region_take(&search->memory, count * sizeof *search->is_placed);
   search->is_noop = region_take(&search->memory, count * sizeof *search->is_noop);
   search->names = region_take(&search->memory, count * sizeof *search->names);
-  for (uint32_t i = 0; i < part->given; i++) {
-    const bool possible = model->apply(&search->state, &part->calls[i]);
-    assert(possible);
-  }
-  bytes_clear(&search->state.undo.bytes);
   struct key_table classes = {0};
   for (uint32_t i = part->given; i < count; i++) {
     const bool definite = part->calls[i].complete != NO_EVENT;
+    if (!definite && part->calls[i].effect == EFFECT_NONE)
+      continue; /* It changes nothing, and must not stand in for a twin that does. */
     link_last(search, definite ? search->definite : search->unknown, i);
     search->twins[i] = NOTHING;
     search->names[i] = hash_pair(i, 0);
@@ -418,39 +452,71 @@ static void search_make(struct order_search *search, const struct object_model *
 }
 
 static void search_free(struct order_search *search) {
-  bytes_free(&search->state.undo.bytes);
   free(search->choices);
   free(search->seen.slots);
   region_free(&search->memory);
 }
 
-enum order_end order_find(const struct object_model *model, struct object_calls *part,
-                          struct order_budget *budget, struct order *order) {
-  if (model->find_order && !(model->needs_apply && model->needs_apply(part)))
-    return model->find_order(part, budget, order);
+static enum order_end search_within(const struct object_model *model, struct object_calls *part,
+                                    struct order_pass pass, struct order_budget *budget,
+                                    struct order *order) {
   struct order_search search;
-  *order = (struct order){.stuck = NO_CALL};
-  if (model->decide && model->decide(part, budget, order)) {
-    order->is_direct = true;
-    return order->calls ? ORDER_FOUND : ORDER_NONE;
-  }
-  search_make(&search, model, part);
+  search_make(&search, model, part, budget);
+  search.pass = pass;
   search.seen.most = 256;
   while (search.seen.most < SEEN_MAX &&
          8 * search.seen.most * sizeof *search.seen.slots < budget->memory_limit)
     search.seen.most *= 2;
   const enum order_end end = run(&search, budget);
   order_budget_note(budget, bytes_used(&search));
-  if (end == ORDER_FOUND) {
+  if (end == ORDER_FOUND && !pass.repeats) {
     qsort_r(search.placed, search.now.placed, sizeof *search.placed, compare_spots, search.spots);
     order->count = search.now.placed;
     order->calls = xmalloc((order->count + (size_t)1) * sizeof *order->calls);
     memcpy(order->calls, search.placed, order->count * sizeof *order->calls);
-  } else {
+  } else if (end != ORDER_FOUND) {
     order->stuck = search.due[search.furthest];
   }
   search_free(&search);
-  if (model->forget)
-    model->forget(part);
+  state_free(&search.state, part);
+  return end;
+}
+
+/* Returns the number of calls from the first change of unknown outcome on. */
+static uint32_t calls_since_unknown(const struct object_calls *part) {
+  uint32_t first = part->given;
+  while (first < part->count &&
+         (part->calls[first].complete != NO_EVENT || part->calls[first].effect == EFFECT_NONE))
+    first++;
+  return part->count - first;
+}
+
+enum order_end order_find(const struct object_model *model, struct object_calls *part,
+                          struct order_budget *budget, struct order *order) {
+  static const uint32_t horizons[] = {16, 64, 256, 2048};
+  if (model->find_order && !(model->needs_apply && model->needs_apply(part)))
+    return model->find_order(part, budget, order);
+  *order = (struct order){.stuck = NO_CALL};
+  if (model->decide && model->decide(part, budget, order)) {
+    order->is_direct = true;
+    return order->calls ? ORDER_FOUND : ORDER_NONE;
+  }
+  const uint32_t uncertain = model->accumulates ? calls_since_unknown(part) : 0;
+  uint32_t furthest = NO_CALL;
+  for (size_t i = 0; i < ARRAY_SIZE(horizons) && 2 * horizons[i] < uncertain; i++) {
+    if (search_within(model, part, (struct order_pass){horizons[i], false, STALLED_STATES}, budget, order) ==
+        ORDER_FOUND)
+      return ORDER_FOUND;
+    if (furthest == NO_CALL || part->calls[order->stuck].complete > part->calls[furthest].complete)
+      furthest = order->stuck;
+  }
+  const struct order_pass relaxed = {NOTHING, true, (uint64_t)STALLED_STATES_PER_CALL * part->count};
+  if (uncertain > 0 && model->is_outdated && search_within(model, part, relaxed, budget, order) == ORDER_NONE)
+    return ORDER_NONE;
+  const enum order_end end =
+      search_within(model, part, (struct order_pass){NOTHING, false, UINT64_MAX}, budget, order);
+  if (end == ORDER_BUDGET && furthest != NO_CALL &&
+      part->calls[furthest].complete > part->calls[order->stuck].complete)
+    order->stuck = furthest;
   return end;
 }

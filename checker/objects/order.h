@@ -12,6 +12,9 @@
  * that change the state.
  * - Calls of unknown outcome never complete. They are tried last, and of several equal ones only the earliest
  * is tried.
+ * - If the state accumulates, every subset of such calls is another configuration, so cheaper passes precede
+ * the exact search. In the timely passes they take effect soon or never, which can only find an order. In the
+ * relaxed pass they may take effect repeatedly and are not remembered, which can only refute one.
  *
  * Registers and key-value stores have their own search (registers/accesses.h). */
 #ifndef ASSAY_CHECKER_OBJECTS_ORDER_H

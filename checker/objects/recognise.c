@@ -300,8 +300,9 @@ static const struct {
                       "Elle and elle-cli check them (--model list-append, rw-register, long-fork)",
                       " txn list-append rw-register long-fork txn-list-append txn-rw-register ", " txn "},
     [BANK] = {"bank transfers", "elle-cli checks them (--model bank)", " bank ", " transfer "},
-    [COUNTER] = {"counter operations", "elle-cli checks them (--model counter)",
-                 " counter g-counter pn-counter ", " incr decr inc dec increment decrement "},
+    [COUNTER] = {"updates of an eventually consistent counter",
+                 "elle-cli checks them (--model counter); Assay's model counter is linearizable",
+                 " g-counter pn-counter ", " "},
     [MULTI_REGISTER] =
         {"accesses to several registers at once",
          "Knossos checks them (its model multi-register); for one key per operation, pass flags such as --member value.k=key",
@@ -361,6 +362,11 @@ static bool has_keyed_counters(const struct history *history) {
   return counts > 0 && !(adds == 2 && adds_zero);
 }
 
+bool reads_totals(const struct history *history) {
+  const struct traits traits = find_traits(history);
+  return traits.adds && (traits.reads_numbers || has_keyed_counters(history));
+}
+
 /* Returns the unsupported workload that an operation belongs to, or WORKLOAD_COUNT if there is none. */
 static enum workload workload_of(const struct operation *operation) {
   const struct text argument = operation->arguments->value;
@@ -392,8 +398,6 @@ int reject_unsupported_workload(const struct history *history, struct error *err
   const struct traits traits = find_traits(history);
   if (traits.only_reads && traits.reads_objects)
     return refuse(BANK, "", error);
-  if (traits.adds && (traits.reads_numbers || has_keyed_counters(history)))
-    return refuse(COUNTER, "", error);
   return traits.appends && traits.reads ? refuse(LISTS, "", error) : 0;
 }
 

@@ -27,8 +27,11 @@ int split_call(const struct form *form, const struct operation *operation, const
                const struct function *function, struct atoms *atoms, struct call_content *content,
                struct error *error);
 
+/* Returns true if `add` and `read` are those of a counter, and not of a set. */
+bool reads_totals(const struct history *history);
+
 /* Returns ERR_BAD_INPUT, and names a tool to use instead, if the operations belong to a workload that no
- * model supports, even if a model looks similar: transactions, bank transfers, a counter, and so on. */
+ * model supports, even if a model looks similar: transactions, bank transfers, and so on. */
 int reject_unsupported_workload(const struct history *history, struct error *error);
 /* Returns ERR_BAD_INPUT, and names a tool to use instead, if `name` is another tool's model for an
  * unsupported workload. Returns 0 otherwise. */

@@ -40,11 +40,38 @@ static bool suits(enum model_id model, const struct history *history) {
   return model_table[model].is_guessable;
 }
 
+static bool is_number(struct text json) {
+  return json.data && (*json.data == '-' || (*json.data >= '0' && *json.data <= '9'));
+}
+
+/* Returns true if a read returns a number, or if all return [their key, a number]. The adds [0, 0] and [0, n]
+ * alone remain those of a set. */
+static bool is_counter(const struct history *history) {
+  bool has_keys = history->keys != KEYS_NONE, has_total = false, adds_zero = false;
+  size_t adds = 0;
+  for (const struct operation *at = history->operations; at < history->operations + history->count; at++) {
+    struct text given[2], result[2];
+    has_keys = has_keys && verified_list_split(at->arguments->value, given, 2);
+    adds += invokes(at, "add");
+    adds_zero |= canonical_equal(at->arguments->value, text_of("[0,0]"));
+    if (!invokes(at, "read") || at->outcome != OUTCOME_OK || !at->answer->value.data)
+      continue;
+    if (is_number(at->answer->value))
+      return true;
+    has_keys = has_keys && verified_list_split(at->answer->value, result, 2) &&
+               canonical_equal(given[0], result[0]) && !verified_is_list(result[1]);
+    has_total |= has_keys && result[1].data;
+  }
+  return has_keys && has_total && adds > 0 && !(adds == 2 && adds_zero);
+}
+
 static int choose_model(const struct history *history, enum model_id *model, struct error *error) {
   const struct text name = history->model;
   *model = name.data ? model_named(name) : 0;
   while (!name.data && *model < MODEL_COUNT && !suits(*model, history))
     ++*model;
+  if (!name.data && *model == MODEL_SET && is_counter(history))
+    *model = MODEL_COUNTER;
   if (*model < MODEL_COUNT)
     return 0;
   if (name.data)
@@ -144,7 +171,8 @@ static const char *strip_key(enum model_id model, struct verified_call *call) {
     call->key = pair[0];
     call->input = pair[1];
   } else if (!call->key.data &&
-             has_word(" read get delete exists dequeue drain pop acquire release ", call->function)) {
+             has_word(" read get delete exists dequeue drain pop acquire release incr decr ",
+                      call->function)) {
     call->key = verified_list_split(call->input, pair, 1) ? pair[0] : call->input;
     call->input = (struct text){0};
   }
@@ -200,7 +228,9 @@ static const char *find_fault(enum model_id model, const struct verified_call *c
     return "the \"value\" that a read of a set returns must be a list";
   const bool puts = verified_call_is(call, "put") || verified_call_is(call, "append") ||
                     verified_call_is(call, "enqueue") || verified_call_is(call, "push");
-  return puts && !call->input.data ? "\"value\" is missing: this operation needs a value to store" : NULL;
+  return puts && !call->input.data && model != MODEL_VERSIONED_KEY_VALUE
+             ? "\"value\" is missing: this operation needs a value to store"
+             : NULL;
 }
 
 static enum verified_end end_of(const struct operation *operation, bool refused) {

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "checker/verify/numbers.h"
 #include "histories/canonical.h"
 #include "histories/jscan.h"
 
@@ -25,6 +26,7 @@ struct verified_member {
 struct verified_object {
   uint64_t key;
   bool is_made;
+  struct verified_number number;
   struct text value;           /* The value of a register */
   uint64_t version;            /* The version of a versioned register */
   bool is_there;               /* True if the key exists or the lock is held */
@@ -476,6 +478,9 @@ static const char *fill(struct verified_objects *objects, struct verified_object
     object->version = (uint64_t)version;
     object->value = value_of(objects, pair[1]);
     return NULL;
+  case MODEL_COUNTER:
+  case MODEL_VERSIONED_KEY_VALUE:
+    return verified_number_fill(objects->calls->model, &object->number, json);
   case MODEL_KEY_VALUE:
     append_to_key(objects, object, json);
     return NULL;
@@ -584,7 +589,15 @@ bool verified_objects_execute(struct verified_objects *objects, size_t position,
   case MODEL_LOCK:
   case MODEL_MUTEX:
     return on_lock(objects, object, call);
-  default:
+  case MODEL_COUNTER:
+  case MODEL_VERSIONED_KEY_VALUE:
+    return verified_number_execute(objects->calls->model, &object->number, call, found);
+  case MODEL_REGISTER:
+  case MODEL_CAS_REGISTER:
+  case MODEL_VERSIONED_REGISTER:
     return on_register(objects, object, call);
+  case MODEL_COUNT: /* There is no default, so that a new model must be added here. */
+    break;
   }
+  abort();
 }

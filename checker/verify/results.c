@@ -10,7 +10,13 @@ static bool only_confirms(const struct verified_call *call) {
     return true;
   return !call->output.data || spells_acknowledgement(call->output) ||
          (canonical_equal(call->output, call->input) && !(cas && spells_flag(call->output))) ||
-         (has_word(" delete acquire release ", call->function) && canonical_equal(call->output, call->key));
+         (has_word(" delete acquire release incr decr ", call->function) &&
+          canonical_equal(call->output, call->key));
+}
+
+/* Returns true if a write may return a total or a version. */
+static bool has_numbers(const struct verified_calls *read) {
+  return read->model == MODEL_COUNTER || read->model == MODEL_VERSIONED_KEY_VALUE;
 }
 
 static enum returns guess(const struct verified_calls *read, struct text function) {
@@ -30,6 +36,8 @@ static enum returns guess(const struct verified_calls *read, struct text functio
     has_false |= text_equal(call->output, text_of("false"));
     has_value |= !spells_flag(call->output);
   }
+  if (has_numbers(read))
+    return has_value ? RETURNS_WRITTEN : RETURNS_SUCCESS;
   if (!(has_flag || has_value) ||
       ((is_zero || is_one) && has_word(" write put append enqueue push ", function)))
     return RETURNS_IGNORED;
@@ -71,6 +79,23 @@ static bool apply(struct verified_call *call, enum returns meaning, bool is_gues
   return true;
 }
 
+static bool apply_to_number(enum model_id model, struct verified_call *call, enum returns meaning,
+                            bool is_guessed) {
+  const bool is_total =
+      model == MODEL_COUNTER && call->output.data && strchr("-0123456789", *call->output.data);
+  const bool was_refused = call->end == END_REFUSED, was_done = call->end == END_DONE;
+  if (meaning == RETURNS_SUCCESS || meaning == RETURNS_IGNORED) {
+    if (!apply(call, meaning, is_guessed))
+      return false;
+  } else if (was_done && (is_total || !only_confirms(call))) {
+    call->returns = meaning == RETURNS_PREVIOUS ? meaning : RETURNS_WRITTEN;
+  }
+  /* Only a delete with a condition can be refused. */
+  if (verified_call_is(call, "delete") && (was_refused || (was_done && call->end == END_NOTHING)))
+    call->end = call->input.data ? END_REFUSED : END_NOTHING;
+  return true;
+}
+
 size_t verified_results_apply(const struct conventions *conventions, struct verified_calls *read) {
   enum returns meanings[KNOWN_FUNCTIONS] = {0};
   bool is_chosen[KNOWN_FUNCTIONS] = {false};
@@ -87,7 +112,10 @@ size_t verified_results_apply(const struct conventions *conventions, struct veri
     if ((function_forms[function].result == RESULT_VALUE || meanings[function] == RETURNS_PREVIOUS) &&
         conventions->empty.data && canonical_equal(call->output, conventions->empty))
       call->output = (struct text){0};
-    if (is_chosen[function] && !apply(call, meanings[function], given == RETURNS_GUESSED))
+    const bool is_guessed = given == RETURNS_GUESSED;
+    if (is_chosen[function] &&
+        !(has_numbers(read) ? apply_to_number(read->model, call, meanings[function], is_guessed)
+                            : apply(call, meanings[function], is_guessed)))
       return i;
   }
   return read->count;

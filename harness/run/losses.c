@@ -32,6 +32,10 @@ struct object {
    * read. */
   uint32_t written;
 
+  /* For counters: the sums of the adds that were acknowledged before the final read, that were acknowledged,
+   * and that did not fail. */
+  double settled_sum, acknowledged_sum, possible_sum;
+
   const struct operation *empty; /* queues: the final dequeue that found the queue empty */
   /* For at-least-once queues: bit (node % 64) is set if that node's last dequeue in the final read returned
    * an item. */
@@ -386,7 +390,11 @@ static void take_register_read(struct losses *losses, const struct operation *op
   if (!exists && !calls(operation, "read") && !calls(operation, "get"))
     return;
   struct object *object = object_of(losses, operation->arguments->key);
-  const struct text value = operation->answer->value;
+  struct text value = operation->answer->value;
+  if (is(losses->history->model, "versioned-key-value") && !is_null(value))
+    value = second_of(losses, value);
+  if (is(losses->history->model, "versioned-key-value") && spells_zero(value))
+    value = text_of("null");
   const struct item *item;
   if (exists && is(value, "true"))
     item = any_value(losses, object);
@@ -410,6 +418,44 @@ static void count_registers(struct losses *losses) {
       take_register_read(losses, &history->operations[i]);
   for (size_t i = 0; i < losses->object_count; i++)
     losses->acknowledged += losses->objects[i].acknowledged;
+}
+
+/* ---- Counters. The workload only adds small positive amounts. ---- */
+
+static double number_of(struct text json) {
+  return json.data ? strtod(json.data, NULL) : 0;
+}
+
+static void take_total(struct losses *losses, const struct operation *read) {
+  struct object *object = object_of(losses, read->arguments->key);
+  const struct item *item = item_of(losses, object, read->answer->value);
+  const double total = number_of(read->answer->value);
+  if (total < object->settled_sum)
+    count_key_once(losses, LOST, object, item);
+  else if (total > object->possible_sum)
+    count_key_once(losses, UNEXPECTED, object, item);
+  else if (total > object->acknowledged_sum)
+    count_key_once(losses, RECOVERED, object, item);
+}
+
+static void count_counters(struct losses *losses) {
+  const struct operation *first = losses->history->operations, *end = first + losses->history->count;
+  for (const struct operation *at = first; at < end; at++) {
+    if (!calls(at, "add") || at->outcome == OUTCOME_FAIL)
+      continue;
+    struct object *object = object_of(losses, at->arguments->key);
+    const double amount = number_of(at->arguments->value);
+    object->possible_sum += amount;
+    if (at->outcome != OUTCOME_OK)
+      continue;
+    losses->acknowledged += !object->acknowledged;
+    object->acknowledged = true;
+    object->acknowledged_sum += amount;
+    object->settled_sum += is_settled(losses, at) ? amount : 0;
+  }
+  for (const struct operation *at = first; at < end; at++)
+    if (calls(at, "read") && at->outcome == OUTCOME_OK && is_final(losses, at))
+      take_total(losses, at);
 }
 
 /* ---- File systems ---- */
@@ -550,7 +596,11 @@ static bool count_model(struct losses *losses) {
   case MODEL_REGISTER:
   case MODEL_CAS_REGISTER:
   case MODEL_KEY_VALUE:
+  case MODEL_VERSIONED_KEY_VALUE:
     count_registers(losses);
+    break;
+  case MODEL_COUNTER:
+    count_counters(losses);
     break;
   case MODEL_SET:
     count_sets(losses);

@@ -265,12 +265,20 @@ static int fetch_system_command(int argc, char **argv) {
 
 /* ---- client ---- */
 
+struct client_settings {
+  const char *name;
+  bool has_versions;
+};
+
 static int run_client(void *context, struct error *error) {
-  return builtin_client_run(*(const char **)context, error);
+  const struct client_settings *settings = context;
+  return builtin_client_run(settings->name, settings->has_versions, error);
 }
 
 static int client_system_command(int argc, char **argv) {
-  const char *name;
+  struct client_settings settings = {0};
+  const struct flag flags[] = {{"versions", FLAG_BOOL, &settings.has_versions, NULL,
+                                "use get and cas as in the model versioned-key-value (etcd only)", 0, 0}};
   return command_run(
       &(struct command_frame){
           .program = "assay system client",
@@ -280,9 +288,10 @@ static int client_system_command(int argc, char **argv) {
               "$HOST:$PORT and prints the responses (docs/reference/system-description.md). 'client builtin NAME' "
               "in a description starts it.",
           .positional = "NAME",
-          .values = {&name},
+          .values = {&settings.name},
+          FLAGS(flags),
           .run = run_client,
-          .context = &name},
+          .context = &settings},
       argc, argv);
 }
 

@@ -27,6 +27,7 @@ struct smoke_request {
   bool everywhere; /* send the request to every node, not only the first */
 };
 
+/* A model's first request is repeated until the cluster serves, so it uses "k3" if repetitions would show. */
 static const struct smoke_request requests[] = {
     {"register", "write", "\"k1\"", "1", NULL, false},
     {"register", "read", "\"k1\"", NULL, "1", true},
@@ -53,6 +54,16 @@ static const struct smoke_request requests[] = {
     {"unordered-queue", "dequeue", "\"k1\"", NULL, "1", false},
     {"at-least-once-queue", "enqueue", "\"k1\"", "1", NULL, false},
     {"at-least-once-queue", "dequeue", "\"k1\"", NULL, "1", false},
+    {"counter", "add", "\"k3\"", "1", NULL, false},
+    {"counter", "add", "\"k1\"", "2", NULL, false},
+    {"counter", "add", "\"k1\"", "1", NULL, false},
+    {"counter", "read", "\"k1\"", NULL, "3", true},
+    {"versioned-key-value", "put", "\"k3\"", "6", NULL, false},
+    {"versioned-key-value", "cas", "\"k1\"", "[0,7]", NULL, false},
+    {"versioned-key-value", "get", "\"k1\"", NULL, "[1,7]", true},
+    {"versioned-key-value", "cas", "\"k1\"", "[1,8]", NULL, false},
+    {"versioned-key-value", "get", "\"k1\"", NULL, "[2,8]", true},
+    {"versioned-key-value", "get", "\"k2\"", NULL, "null", true},
     {"stack", "push", "\"k1\"", "1", NULL, false},
     {"stack", "push", "\"k1\"", "2", NULL, false},
     {"stack", "pop", "\"k1\"", NULL, "2", false},

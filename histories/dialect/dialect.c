@@ -37,6 +37,8 @@ const struct function_form function_forms[KNOWN_FUNCTIONS] = {
     [FUNCTION_ACQUIRE] = {TEXT("acquire"), false, RESULT_OF_WRITE, ANY_WRITE, " lock trylock "},
     [FUNCTION_RELEASE] = {TEXT("release"), false, RESULT_OF_WRITE, ANY_WRITE, " unlock "},
     [FUNCTION_LAPSE] = {TEXT("lapse"), true, RESULT_OF_WRITE, 0, ""},
+    [FUNCTION_INCR] = {TEXT("incr"), false, RESULT_OF_WRITE, PREVIOUS | WRITTEN, " inc increment incrby "},
+    [FUNCTION_DECR] = {TEXT("decr"), false, RESULT_OF_WRITE, PREVIOUS | WRITTEN, " dec decrement decrby "},
     [FUNCTION_OTHER] = {TEXT(""), false, RESULT_OF_WRITE, 0, ""},
 };
 

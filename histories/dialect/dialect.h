@@ -27,6 +27,8 @@ enum known_function {
   FUNCTION_ACQUIRE,
   FUNCTION_RELEASE,
   FUNCTION_LAPSE,
+  FUNCTION_INCR,
+  FUNCTION_DECR,
   FUNCTION_OTHER,
   KNOWN_FUNCTIONS
 };
@@ -36,7 +38,7 @@ enum returns {
   RETURNS_GUESSED,
   RETURNS_PREVIOUS, /* The value that the object held before */
   RETURNS_CHANGED,  /* True if the element was new (add) or present (remove, delete) */
-  RETURNS_WRITTEN,  /* The value that was written, which replaces the argument */
+  RETURNS_WRITTEN,  /* The value that was written, which replaces the argument; for a counter, the total */
   RETURNS_SUCCESS,  /* False if the operation had no effect */
   RETURNS_IGNORED,
   RETURNS_KINDS

@@ -55,6 +55,7 @@ struct client {
   struct pending_request *first, *last;
   size_t unreported; /* number of requests without a printed result */
   struct bytes lines, output;
+  bool has_versions;
   bool over; /* standard input has ended */
 };
 
@@ -289,6 +290,7 @@ static void take_line(struct client *client, const char *line, size_t size) {
     free(pending);
     return;
   }
+  pending->question.has_versions = client->has_versions;
   pending->question.function = (enum asked_function)function;
   *(client->last ? &client->last->next : &client->first) = pending;
   client->last = pending;
@@ -416,12 +418,14 @@ static const struct protocol *find_protocol(const char *name, struct error *erro
   return NULL;
 }
 
-int builtin_client_run(const char *name, struct error *error) {
-  struct client client = {.protocol = find_protocol(name, error)};
+int builtin_client_run(const char *name, bool has_versions, struct error *error) {
+  struct client client = {.protocol = find_protocol(name, error), .has_versions = has_versions};
   const char *timeout = getenv("TIMEOUT");
   const double seconds = timeout ? atof(timeout) : 0;
   if (!client.protocol || find_node(&client.address, error) != 0)
     return ERR_BAD_INPUT;
+  if (has_versions && !client.protocol->has_versions)
+    return error_set(error, ERR_BAD_INPUT, "the client %s has no versions: omit --versions", name);
   client.limit_ns = (int64_t)(TIMEOUT_PART * (seconds > 0 ? seconds : TIMEOUT_SECONDS) * (double)NS_PER_S);
   uv_loop_init(&client.loop);
   uv_pipe_init(&client.loop, &client.input, 0);

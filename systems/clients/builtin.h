@@ -7,6 +7,6 @@
 
 /* Executes requests from standard input until EOF and writes the results to standard output. The environment
  * variables HOST and PORT name the node. `name` is "etcd" or "zookeeper". */
-int builtin_client_run(const char *name, struct error *error);
+int builtin_client_run(const char *name, bool has_versions, struct error *error);
 
 #endif

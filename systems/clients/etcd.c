@@ -50,11 +50,20 @@ static void end(void *context) {
   free(speaker);
 }
 
+static void answer_read(struct question *question, const struct etcd_answer *answered) {
+  struct bytes pair = {0};
+  if (question->has_versions && answered->count > 0)
+    bytes_append_format(&pair, "[%" PRId64 ",%.*s]", answered->version, (int)answered->value.size,
+                        answered->value.size > 0 ? answered->value.data : "");
+  question_answer(question, pair.size > 0 ? text_of_bytes(&pair) : answered->value);
+  bytes_free(&pair);
+}
+
 static void answer(struct question *question, const struct etcd_answer *answered) {
   char digest[64];
   switch (question->function) {
   case ASKED_READ:
-    question_answer(question, answered->value);
+    answer_read(question, answered);
     return;
   case ASKED_CAS:
     if (answered->count == 0)
@@ -115,11 +124,13 @@ static void ask(void *context, struct question *question) {
   const struct etcd_request request = {.kind = kinds[question->function],
                                        .key = is_transfer ? question->value : question->key,
                                        .value = question->value,
-                                       .expected = question->expected};
+                                       .expected = question->expected,
+                                       .by_version = question->has_versions};
   etcd_call(((const struct speaker *)context)->grpc, &request, is_transfer ? on_member : on_answer, question);
 }
 
 const struct protocol protocol_etcd = {.name = "etcd",
+                                       .has_versions = true,
                                        .functions = ASKED_BIT(ASKED_WRITE) | ASKED_BIT(ASKED_READ) |
                                                     ASKED_BIT(ASKED_CAS) | ASKED_BIT(ASKED_DELETE) |
                                                     ASKED_BIT(ASKED_EXISTS) | ASKED_BIT(ASKED_PRIMARY) |

@@ -45,9 +45,16 @@ static void pack_swap(const struct etcd_request *request, struct bytes *out) {
   Etcdserverpb__PutRequest put = ETCDSERVERPB__PUT_REQUEST__INIT;
   Etcdserverpb__RequestOp operation = ETCDSERVERPB__REQUEST_OP__INIT, *operations[] = {&operation};
   Etcdserverpb__TxnRequest transaction = ETCDSERVERPB__TXN_REQUEST__INIT;
-  compare.target = ETCDSERVERPB__COMPARE__TARGET__VALUE;
   compare.key = put.key = data_of(request->key);
-  compare.value = data_of(request->expected);
+  if (request->by_version) {
+    compare.target = ETCDSERVERPB__COMPARE__TARGET__VERSION;
+    compare.target_union_case = ETCDSERVERPB__COMPARE__TARGET_UNION_VERSION;
+    compare.version = strtoll(request->expected.data, NULL, 10);
+  } else {
+    compare.target = ETCDSERVERPB__COMPARE__TARGET__VALUE;
+    compare.target_union_case = ETCDSERVERPB__COMPARE__TARGET_UNION_VALUE;
+    compare.value = data_of(request->expected);
+  }
   put.value = data_of(request->value);
   operation.request_put = &put;
   transaction.n_compare = transaction.n_success = 1;
@@ -111,8 +118,10 @@ static void on_range(const struct etcd_call *call, struct etcd_answer *answer, c
   if (response) {
     answer->error = NULL;
     answer->count = response->n_kvs;
-    if (response->n_kvs > 0)
+    if (response->n_kvs > 0) {
       answer->value = text_make(response->kvs[0]->value.data, response->kvs[0]->value.len);
+      answer->version = response->kvs[0]->version;
+    }
   }
   call->done(call->context, answer);
   DISCARD(etcdserverpb__range_response, response);

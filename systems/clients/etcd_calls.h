@@ -21,6 +21,7 @@ struct etcd_request {
   enum etcd_request_kind kind;
   struct text key, value, expected; /* need to be valid only during etcd_call() */
   uint64_t member;
+  bool by_version; /* for ETCD_SWAP: `expected` is the key's version as JSON, and not its value */
 };
 
 /* Valid during the callback. */
@@ -29,6 +30,7 @@ struct etcd_answer {
   struct text error_text; /* the server's description of the error; may be empty */
   size_t count;           /* number of keys found, deleted or put */
   struct text value;      /* result of ETCD_GET */
+  int64_t version;        /* of that value */
   /* ETCD_STATUS, ETCD_HASH: the responding node's id. ETCD_FIND_MEMBER: the id of the member found, or 0 if
    * there is none. */
   uint64_t member;

@@ -21,7 +21,8 @@ enum asked_function {
 struct question {
   enum asked_function function;
   struct text key, value, expected;
-  void *speaker; /* the protocol state that it was sent with */
+  bool has_versions; /* the model is versioned-key-value */
+  void *speaker;     /* the protocol state that it was sent with */
 };
 
 /* The protocol must call exactly one of the next three functions for each question, from any of its
@@ -41,6 +42,7 @@ void connection_ready(struct connection *connection);
 
 struct protocol {
   const char *name;
+  bool has_versions;  /* it supports the model versioned-key-value */
   unsigned functions; /* ASKED_BIT mask of the supported functions */
   unsigned at_once;   /* ASKED_BIT mask of the functions that may be sent before connection_ready() */
   /* Returns the size of the frame at `data`; see struct tcp_stream_kind. If NULL, data is passed on as it

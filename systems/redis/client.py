@@ -12,6 +12,7 @@ from typing import Any
 
 READ = "redis.call('set', 'assay', '1') return redis.call('get', KEYS[1])"
 NOT_EXECUTED = ("READONLY", "LOADING", "MASTERDOWN", "MISCONF")
+WRITES = {"write": "SET", "add": "INCRBY"}
 TIMEOUT = 0.8 * float(os.environ.get("TIMEOUT", "5"))  # leaves time to report a time-out to Assay
 
 
@@ -61,8 +62,8 @@ class Connection:
 
 def perform(connection: Connection, operation: dict[str, Any]) -> dict[str, Any]:
     try:
-        if operation["f"] == "write":
-            connection.request("SET", operation["key"], str(operation["value"]))
+        if operation["f"] in WRITES:
+            connection.request(WRITES[operation["f"]], operation["key"], str(operation["value"]))
             return {"type": "ok"}
         if operation["f"] == "read":
             value = connection.request("EVAL", READ, "1", operation["key"])
@@ -70,7 +71,7 @@ def perform(connection: Connection, operation: dict[str, Any]) -> dict[str, Any]
         if operation["f"] == "primary":
             return {"type": "ok", "value": connection.request("ROLE")[0] == "master"}
     except ServerError as error:
-        unknown = operation["f"] == "write" and not str(error).startswith(NOT_EXECUTED)
+        unknown = operation["f"] in WRITES and not str(error).startswith(NOT_EXECUTED)
         return {"type": "info" if unknown else "fail", "error": str(error)}
     return {"type": "unsupported"}
 
@@ -94,7 +95,7 @@ def serve() -> None:
             sent = True
             outcome = perform(connection, operation)
         except OSError as error:
-            outcome = {"type": "info" if sent and operation["f"] == "write" else "fail", "error": str(error)}
+            outcome = {"type": "info" if sent and operation["f"] in WRITES else "fail", "error": str(error)}
             if connection:
                 connection.close()
             connection = None

@@ -23,16 +23,17 @@ struct object_calls calls_before(const struct object_calls *part, uint32_t event
   return prefix;
 }
 
-static struct order order_before(const struct object_model *model, const struct object_calls *part,
-                                 uint32_t event, int64_t deadline_ns) {
+static enum order_end order_before(const struct object_model *model, const struct object_calls *part,
+                                   uint32_t event, int64_t deadline_ns, struct order *order) {
   struct object_calls prefix = calls_before(part, event);
   struct order_budget budget = {.deadline_ns = deadline_ns,
                                 .memory_limit = TRY_MEMORY,
                                 .state_limit = TRY_STATES + TRY_STATES_PER_CALL * (uint64_t)prefix.count};
-  struct order order;
-  order_find(model, &prefix, &budget, &order);
+  if (model->accumulates)
+    budget.state_limit = 0;
+  const enum order_end end = order_find(model, &prefix, &budget, order);
   free(prefix.calls);
-  return order;
+  return end;
 }
 
 /* Uses exponential search outwards from `near`, then bisection. */
@@ -49,7 +50,11 @@ uint32_t find_first_unexplained(const struct object_model *model, const struct o
   /* The first `low` - 1 results are linearizable; the first `high` are not. */
   uint32_t low = 0, high = count;
   for (uint32_t step = 1; low < high && time_monotonic_ns() < deadline_ns; step *= 2) {
-    const struct order order = order_before(model, part, part->calls[answered[next]].complete, deadline_ns);
+    struct order order;
+    const enum order_end end =
+        order_before(model, part, part->calls[answered[next]].complete, deadline_ns, &order);
+    if (end == ORDER_BUDGET && model->accumulates) /* No later step confirms this model's culprit. */
+      break;
     if (order.calls) {
       free(before->calls);
       *before = order;

@@ -10,6 +10,8 @@
 
 /* Time limit for confirming a reason, in addition to the time for finding it. */
 #define CONFIRM_TIME_NS (3 * NS_PER_S)
+/* Extra time for the searches that locate the culprit if the state accumulates. */
+#define WINDOW_TIME_NS (5 * NS_PER_S)
 /* Maximum number of calls that a list in the sentence spells out. */
 #define NAMED_MAX 12u
 #define PROOF_MAX 50u /* Maximum number of operations in a readable proof */
@@ -28,6 +30,7 @@ static void reason_clear(struct reason *reason) {
 
 void reason_free(struct reason *reason) {
   bytes_free(&reason->text);
+  bytes_free(&reason->initial);
   free(reason->operations);
   *reason = (struct reason){0};
 }
@@ -350,12 +353,8 @@ static void append_result(struct reason *reason, uint32_t at) {
   }
 }
 
-static void describe_calls(struct reason *reason, bool *keep) {
+void reason_describe(struct reason *reason, uint32_t last, bool *keep) {
   const struct object_calls *part = reason->part;
-  uint32_t last = NONE;
-  for (uint32_t i = part->given; i < part->count; i++)
-    if (keep[i] && part->calls[i].complete != NO_EVENT && is_better_culprit(part, i, last))
-      last = i;
   for (uint32_t i = part->given; i < part->count; i++)
     keep[i] &= part->calls[i].operation != part->calls[last].operation;
   reason_name_contradicted(reason, last);
@@ -364,6 +363,15 @@ static void describe_calls(struct reason *reason, bool *keep) {
                                                      : ", which is impossible");
   reason_name_all(reason, keep, NULL, NULL);
   reason_sort(reason);
+}
+
+static void describe_calls(struct reason *reason, bool *keep) {
+  const struct object_calls *part = reason->part;
+  uint32_t last = NONE;
+  for (uint32_t i = part->given; i < part->count; i++)
+    if (keep[i] && part->calls[i].complete != NO_EVENT && is_better_culprit(part, i, last))
+      last = i;
+  reason_describe(reason, last, keep);
 }
 
 static void find_by_search(struct reason *reason, uint32_t stuck, int64_t deadline_ns) {
@@ -470,7 +478,7 @@ struct object_calls calls_with_events(const struct object_model *model, const st
     if (i < part->given) {
       call->invoke = 2 * i;
       call->complete = 2 * i + 1;
-      call->effect = model->entry->functions[call->function].effect;
+      call->effect = model->entry->functions ? model->entry->functions[call->function].effect : EFFECT_ANY;
     } else {
       call->invoke += events;
       call->complete += call->complete == NO_EVENT ? 0 : events;
@@ -534,11 +542,9 @@ static void withdraw(struct reason *reason) {
   reason_append(reason, NO_SHORT_REASON "; the counterexample has all operations on the object");
 }
 
-void explain_calls(const struct object_model *model, const struct history *history,
-                   const struct object_calls *part, uint32_t stuck, int64_t deadline_ns,
-                   struct reason *reason) {
-  struct object_calls all = calls_with_events(model, part);
-  *reason = (struct reason){.model = model, .history = history, .part = &all, .stuck = stuck};
+static void explain_by_subset(struct reason *reason, uint32_t stuck, int64_t deadline_ns) {
+  const struct object_model *model = reason->model;
+  const struct object_calls *all = reason->part;
   const bool confirms = time_monotonic_ns() < deadline_ns;
   find_reason(reason, stuck, deadline_ns);
   for (bool same = false; !same;) { /* Checked alone, the calls that were found may reduce further. */
@@ -548,7 +554,7 @@ void explain_calls(const struct object_model *model, const struct history *histo
     same = !has_no_order(model, &alone, deadline_ns, &stuck_alone);
     if (!same) {
       find_reason(&again, stuck_alone, deadline_ns);
-      again.part = &all;
+      again.part = all;
       same = is_same(reason, &again) || !may_replace(reason, &again);
       if (reason->kind == REASON_BY_SEARCH && again.kind == REASON_BY_VALUES)
         again.kind = REASON_BY_SEARCH;
@@ -564,6 +570,21 @@ void explain_calls(const struct object_model *model, const struct history *histo
   if (confirms && !reason_confirm(reason, time_monotonic_ns() + CONFIRM_TIME_NS) &&
       !replace_by_proof(reason, stuck, time_monotonic_ns() + NS_PER_S))
     withdraw(reason);
+}
+
+void explain_calls(const struct object_model *model, const struct history *history,
+                   const struct object_calls *part, uint32_t stuck, int64_t deadline_ns,
+                   struct reason *reason) {
+  struct object_calls all = calls_with_events(model, part);
+  *reason = (struct reason){.model = model, .history = history, .part = &all, .stuck = stuck};
+  if (!model->accumulates) {
+    explain_by_subset(reason, stuck, deadline_ns);
+  } else if (time_monotonic_ns() >= deadline_ns || !explain_by_window(reason, deadline_ns + WINDOW_TIME_NS)) {
+    reason_name_contradicted(reason, stuck);
+    withdraw(reason);
+    reason_append(reason, "; the search ended at ");
+    reason_name(reason, stuck);
+  }
   reason_sort(reason);
   reason->part = NULL;
   free(all.calls);

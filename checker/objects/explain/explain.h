@@ -40,6 +40,8 @@ struct reason {
   enum reason_kind kind;
   size_t claim_size; /* For a short reason: length of the text before the supporting calls, in bytes */
   struct reason_subject subject;
+  struct bytes
+      initial; /* The state in which the operations start, as JSON, unless it is that of the history */
   struct named_operation *operations; /* In history order once the reason is complete */
   uint32_t count, capacity;
 };
@@ -108,6 +110,14 @@ void reason_sort(struct reason *reason);
 
 /* For a queue, stack or set: finds a few values whose calls have no linearization, and names those calls. */
 bool explain_by_values(struct reason *reason, int64_t deadline_ns);
+
+/* For a model that accumulates: names the first impossible result and the calls around it. Returns false, and
+ * names nothing, if that result is not located in time. */
+bool explain_by_window(struct reason *reason, int64_t deadline_ns);
+
+/* Says that the result of `last` cannot be linearized with the other calls of `keep`, from which it is
+ * removed. */
+void reason_describe(struct reason *reason, uint32_t last, bool *keep);
 
 /* Explains why the part has no linearization, with a short reason or with a few calls that have none. `stuck`
  * comes from order_find(). Runs until `deadline_ns` or slightly longer. Unless the deadline had already

@@ -52,6 +52,7 @@ struct diagnosis naming_try_values(const struct naming *naming,
 static struct diagnosis diagnose(const struct naming *naming) {
   switch (naming->reason->model->contents) {
   case CONTENTS_NONE:
+  case CONTENTS_STATE:
     return (struct diagnosis){0};
   case CONTENTS_LIST:
     return naming->reason->model == &set_model ? diagnose_set(naming) : diagnose_items(naming);

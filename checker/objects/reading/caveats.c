@@ -60,7 +60,8 @@ static void add_arguments(const struct history *history, const struct objects *o
                           struct warnings *warnings) {
   for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
     const struct function_form *form = &function_forms[objects_function(objects, call)];
-    if (form->takes_value || spells_zero(objects_json(objects, call->input.atom)) ||
+    if (form->takes_value || (objects->model->accumulates && form->result == RESULT_OF_WRITE) ||
+        spells_zero(objects_json(objects, call->input.atom)) ||
         (form->result != RESULT_OF_WRITE && call->input.atom == call->output.atom))
       continue;
     const struct operation *operation = &history->operations[call->operation];

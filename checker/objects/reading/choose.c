@@ -17,6 +17,8 @@ const struct object_model *const object_models[MODEL_COUNT] = {
     [MODEL_STACK] = &stack_model,
     [MODEL_LOCK] = &lock_model,
     [MODEL_MUTEX] = &mutex_model,
+    [MODEL_COUNTER] = &counter_model,
+    [MODEL_VERSIONED_KEY_VALUE] = &versioned_key_value_model,
 };
 
 static bool suggests_model(const struct object_model *model, struct text name) {
@@ -157,6 +159,10 @@ int choose_model(const struct history *history, const struct object_model **mode
   const int result = reject_unsupported_workload(history, error);
   if (result != 0)
     return result;
+  if (reads_totals(history)) {
+    *model = &counter_model;
+    return 0;
+  }
   size_t furthest = 0;
   for (const struct object_model *const *known = object_models; known < object_models + MODEL_COUNT;
        known++) {

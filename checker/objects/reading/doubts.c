@@ -215,7 +215,50 @@ static bool doubt_unknown_write(const struct doubted *doubted, struct doubt *dou
   return write != NULL;
 }
 
+/* A number that a write returns may be something else than the new total, such as the previous one. */
+static bool doubt_totals(const struct doubted *doubted, struct doubt *doubt) {
+  for (enum known_function function = 0; function < FUNCTION_OTHER; function++) {
+    const struct write_results *results = &doubted->objects->results[function];
+    if (!results->is_guessed || results->meaning != RETURNS_WRITTEN)
+      continue;
+    doubt->other = doubt->other ? doubt->other : copy_of(doubted->history);
+    doubt->other->conventions.returns[function] = RETURNS_IGNORED;
+    results_refuse(doubted->history, doubted->objects, function,
+                   ", and the history is invalid if such results are new totals", RETURNS_WRITTEN,
+                   &doubt->refusal);
+  }
+  doubt->is_better = true;
+  return doubt->other != NULL;
+}
+
 /* ---- A guessed model ---- */
+
+/* A get returns a pair that was never written, and may be [version, value]. */
+static bool doubt_versions(const struct doubted *doubted, struct doubt *doubt) {
+  const struct objects *objects = doubted->objects;
+  const struct call *read = NULL;
+  if (doubted->history->model.data || objects->model != &key_value_model)
+    return false;
+  bool *is_written = xcalloc(objects->atoms.table.count, sizeof *is_written);
+  for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
+    is_written[written_by(objects, call)] = true;
+    if (call->input.count == 2)
+      is_written[objects->atoms.items[call->input.first + 1]] = true;
+  }
+  for (const struct call *call = objects->calls; !read && call < objects->calls + objects->call_count; call++)
+    if (objects_function(objects, call) == FUNCTION_GET && call->output.count == 2 &&
+        !is_written[call->output.atom] && is_written[objects->atoms.items[call->output.first + 1]] &&
+        atoms_integer(&objects->atoms, objects->atoms.items[call->output.first], &(int64_t){0}))
+      read = call;
+  free(is_written);
+  if (read)
+    error_set(
+        &doubt->refusal, ERR_BAD_INPUT,
+        "index %" PRIu64
+        ": if %s is [version, value], pass --model versioned-key-value, with --function put=cas if a put has a version too; otherwise pass --model key-value",
+        index_of(doubted, read), excerpt_of(objects_json(objects, read->output.atom)).text);
+  return read != NULL;
+}
 
 /* After a timeout, a client of Jepsen releases its lock under a new process number. */
 static bool doubt_holders(const struct doubted *doubted, struct doubt *doubt) {
@@ -282,8 +325,8 @@ static bool doubt_shapes(const struct doubted *doubted, struct doubt *doubt) {
 bool doubts_next(struct doubts *doubts, const struct history *history, const struct objects *objects,
                  enum verdict verdict, struct doubt *doubt) {
   static bool (*const of_invalid[])(const struct doubted *doubted, struct doubt *doubt) = {
-      doubt_keys_in_values, doubt_empty,    doubt_shapes,       doubt_changed,
-      doubt_holders,        doubt_previous, doubt_unknown_write};
+      doubt_keys_in_values, doubt_versions, doubt_empty,    doubt_shapes,
+      doubt_changed,        doubt_holders,  doubt_previous, doubt_unknown_write};
   const struct doubted doubted = {history, objects};
   *doubt = (struct doubt){0};
   if (history->conventions.is_of_run || !objects->model->entry->functions)
@@ -300,6 +343,9 @@ bool doubts_next(struct doubts *doubts, const struct history *history, const str
       return true;
     }
   }
+  if (objects->model->accumulates) /* The other doubts are about stored values. */
+    return verdict == VERDICT_INVALID && objects->model == &counter_model &&
+           !history->conventions.is_of_library && doubts->kind++ == 0 && doubt_totals(&doubted, doubt);
   while (verdict == VERDICT_INVALID && doubts->kind < ARRAY_SIZE(of_invalid)) {
     *doubt = (struct doubt){0};
     if (of_invalid[doubts->kind++](&doubted, doubt))

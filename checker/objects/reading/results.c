@@ -122,6 +122,10 @@ static int choose_meanings(const struct history *history, struct objects *object
         tally->trues + tally->falses + tally->others == 0)
       continue;
     results->is_guessed = true;
+    if (objects->model->accumulates) {
+      results->meaning = tally->others > 0 || function == FUNCTION_DELETE ? RETURNS_WRITTEN : RETURNS_SUCCESS;
+      continue;
+    }
     results->meaning = guess_meaning(function, tally);
     if (conventions->is_of_library && results->meaning != RETURNS_WRITTEN &&
         returns_receipt(objects, list, function))
@@ -130,7 +134,7 @@ static int choose_meanings(const struct history *history, struct objects *object
     if (function == FUNCTION_ADD && results->meaning == RETURNS_WRITTEN && !history->model.data)
       return results_refuse(
           history, objects, function,
-          " without an argument, as in a counter or a sequence, which no model supports, or else in a set",
+          " without an argument, as in a counter or a sequence (--function add=incr), or else in a set",
           RETURNS_WRITTEN, error);
     const enum returns of_flag =
         function_may_return(function, RETURNS_CHANGED) ? RETURNS_CHANGED : RETURNS_SUCCESS;
@@ -177,6 +181,19 @@ static bool take_flag(const struct objects *objects, struct call *call, uint32_t
   return true;
 }
 
+/* Reads the result of a write as a total or a version, which the model validates. A counter's total may equal
+ * the amount by chance. */
+static void take_number(const struct objects *objects, struct call *call, uint32_t key,
+                        enum returns meaning) {
+  int64_t number;
+  const bool is_total =
+      objects->model == &counter_model && atoms_integer(&objects->atoms, call->output.atom, &number);
+  if (!is_total && is_plain(objects, call, key))
+    return;
+  call->report = meaning == RETURNS_PREVIOUS ? REPORT_PREVIOUS : REPORT_NEW;
+  call->effect = EFFECT_ANY;
+}
+
 int results_interpret(const struct history *history, struct objects *objects, struct call_list *list,
                       struct error *error) {
   if (!objects->model->entry->functions || objects->model == &versioned_register_model)
@@ -189,7 +206,10 @@ int results_interpret(const struct history *history, struct objects *objects, st
     const enum known_function function = objects_function(objects, call);
     struct write_results *results = &objects->results[function];
     const enum returns meaning = call->outcome == OUTCOME_OK ? results->meaning : RETURNS_IGNORED;
-    if (meaning == RETURNS_PREVIOUS) {
+    const bool has_numbers = objects->model->accumulates;
+    if (has_numbers && meaning >= RETURNS_PREVIOUS && meaning <= RETURNS_WRITTEN) {
+      take_number(objects, call, list->keys[i], meaning);
+    } else if (meaning == RETURNS_PREVIOUS) {
       take_previous(objects, call);
     } else if (meaning == RETURNS_WRITTEN && call->output.atom != ATOM_NULL &&
                (call->input.atom == ATOM_NULL || !is_plain(objects, call, list->keys[i]))) {
@@ -200,10 +220,12 @@ int results_interpret(const struct history *history, struct objects *objects, st
       return results_refuse(history, objects, function, ", which is neither true nor false", RETURNS_GUESSED,
                             error);
     }
-    if (results->meaning == RETURNS_WRITTEN && call->outcome == OUTCOME_INFO &&
+    if (!has_numbers && results->meaning == RETURNS_WRITTEN && call->outcome == OUTCOME_INFO &&
         call->input.atom == ATOM_NULL) {
       objects->unknown_write = &history->operations[call->operation];
-    } else if (call->outcome == OUTCOME_FAIL && !objects->model->entry->functions[call->function].errors[0]) {
+    } else if (call->outcome == OUTCOME_FAIL &&
+               (!objects->model->entry->functions[call->function].errors[0] ||
+                (function == FUNCTION_DELETE && call->input.atom == ATOM_NULL))) {
       results->ineffective++;
     } else {
       list->keys[kept] = list->keys[i];

@@ -1,0 +1,236 @@
+/* window.c: explains a violation of a model whose state accumulates all earlier changes.
+ *
+ * No change can be left out of such a history, so a subset is either long or wrong for another reason. Instead,
+ * this finds the culprit, the first result that no order explains, and takes one order of everything before it.
+ * The counterexample is the end of that order, and starts in the state that the rest of it leaves. It has no
+ * linearization, because that would complete one of the whole prefix. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "checker/objects/explain/culprit.h"
+#include "checker/objects/explain/subset.h"
+
+#define EARLIER_CHANGES_MAX 4u /* Changes before the culprit's invocation that a window may include */
+#define UNKNOWN_MAX 3u         /* Calls of unknown outcome that are shown although the order omits them */
+#define LOOK_BACK 2000u        /* Positions before its invocation at which the culprit is tried */
+
+struct window {
+  struct reason *reason;
+  struct order_budget budget;
+  uint32_t culprit;
+  struct object_calls past; /* The calls at the moment when the culprit has completed */
+  struct order order;       /* A linearization of the moment before */
+  /* Positions in `order`: the first at which the culprit could stand, the last before that at which its result
+   * is possible (or NONE), and the start of the window. */
+  uint32_t earliest, possible, first;
+  bool *keep;
+  uint32_t *reads; /* The reads that may be dropped */
+};
+
+/* ---- Replaying the order ---- */
+
+struct replayed {
+  struct object_calls calls;
+  struct object_state state;
+  uint32_t position;
+};
+
+static struct replayed replay_begin(const struct window *window) {
+  const struct reason *reason = window->reason;
+  struct replayed replay = {.calls = calls_before(reason->part, reason->part->calls[window->culprit].complete)};
+  replay.state = state_make(reason->model, &replay.calls, &window->budget);
+  return replay;
+}
+
+static void replay_until(struct replayed *replay, const struct window *window, uint32_t position) {
+  for (; replay->position < position; replay->position++) {
+    const bool fits = replay->state.model->apply(&replay->state, &replay->calls.calls[window->order.calls[replay->position]]);
+    assert(fits);
+    bytes_clear(&replay->state.undo.bytes);
+  }
+}
+
+static void replay_end(struct replayed *replay) {
+  state_free(&replay->state, &replay->calls);
+  free(replay->calls.calls);
+}
+
+/* ---- Choosing the window ---- */
+
+static bool is_change(const struct window *window, uint32_t position) {
+  return window->past.calls[window->order.calls[position]].effect != EFFECT_NONE;
+}
+
+static uint32_t changes_since(const struct window *window, uint32_t position) {
+  uint32_t count = 0;
+  for (; position < window->earliest; position++)
+    count += is_change(window, position);
+  return count;
+}
+
+static uint32_t previous_change(const struct window *window, uint32_t position) {
+  while (position > 0 && !is_change(window, --position))
+    continue;
+  return position;
+}
+
+static void find_positions(struct window *window) {
+  const struct call *culprit = &window->past.calls[window->culprit];
+  for (uint32_t i = 0; i < window->order.count; i++)
+    if (window->past.calls[window->order.calls[i]].complete < culprit->invoke)
+      window->earliest = i + 1;
+  struct replayed replay = replay_begin(window);
+  window->possible = NONE;
+  for (uint32_t i = window->earliest > LOOK_BACK ? window->earliest - LOOK_BACK : 0; i < window->earliest; i++) {
+    replay_until(&replay, window, i);
+    if (is_change(window, i) && state_allows(&replay.state, culprit))
+      window->possible = i;
+  }
+  replay_end(&replay);
+  if (changes_since(window, 0) <= EARLIER_CHANGES_MAX)
+    window->first = 0;
+  else if (window->possible != NONE && changes_since(window, window->possible) <= EARLIER_CHANGES_MAX)
+    window->first = window->possible;
+  else
+    window->first = previous_change(window, window->earliest);
+}
+
+/* A header takes null for no initial value, so the window grows until it starts in another state. */
+static void write_first_state(struct window *window) {
+  struct reason *reason = window->reason;
+  while (window->first > 0 && reason->model->write_state) {
+    struct replayed replay = replay_begin(window);
+    replay_until(&replay, window, window->first);
+    reason->model->write_state(&replay.state, &reason->initial);
+    replay_end(&replay);
+    if (!spells_null(text_of_bytes(&reason->initial)))
+      return;
+    bytes_clear(&reason->initial);
+    window->first = previous_change(window, window->first);
+  }
+}
+
+/* ---- Dropping calls ---- */
+
+static uint32_t list_reads(void *context) {
+  const struct window *window = context;
+  uint32_t count = 0;
+  for (uint32_t i = 0; i < window->past.count; i++)
+    if (window->keep[i] && i != window->culprit && window->past.calls[i].effect == EFFECT_NONE)
+      window->reads[count++] = i;
+  return count;
+}
+
+/* Searches the kept calls. The changes before the window become setup calls. */
+static bool has_no_order(const struct window *window) {
+  const struct object_calls *past = &window->past;
+  struct object_calls trial = *past;
+  uint32_t stuck;
+  trial.calls = memcpy(xmalloc(past->count * sizeof *trial.calls), past->calls, past->given * sizeof *trial.calls);
+  for (uint32_t i = 0; i < window->first; i++)
+    if (is_change(window, i))
+      trial.calls[trial.given++] = past->calls[window->order.calls[i]];
+  trial.count = trial.given;
+  for (uint32_t i = past->given; i < past->count; i++)
+    if (window->keep[i])
+      trial.calls[trial.count++] = past->calls[i];
+  const enum order_end end = subset_search(window->reason->model, &trial, window->budget.deadline_ns, &stuck);
+  free(trial.calls);
+  return end == ORDER_NONE;
+}
+
+static bool drop_reads(void *context, uint32_t first, uint32_t end) {
+  const struct window *window = context;
+  if (time_monotonic_ns() >= window->budget.deadline_ns)
+    return false;
+  for (uint32_t i = first; i < end; i++)
+    window->keep[window->reads[i]] = false;
+  const bool holds = has_no_order(window);
+  for (uint32_t i = first; i < end; i++)
+    window->keep[window->reads[i]] = !holds;
+  return holds;
+}
+
+/* Keeps the changes of the window, those that overlap the culprit, and the reads that the contradiction needs. */
+static void choose_calls(struct window *window) {
+  const struct call *calls = window->reason->part->calls;
+  const uint32_t begin = window->first > 0 ? calls[window->order.calls[window->first]].invoke : 0;
+  for (uint32_t i = window->past.count, unknown = 0; i-- > window->past.given;)
+    window->keep[i] = calls[i].effect != EFFECT_NONE &&
+                      (calls[i].complete != NO_EVENT || (calls[i].invoke >= begin && unknown++ < UNKNOWN_MAX));
+  for (uint32_t i = 0; i < window->order.count; i++)
+    window->keep[window->order.calls[i]] = i >= window->first;
+  window->keep[window->culprit] = true;
+  ddmin(&(struct ddmin_ops){list_reads, drop_reads}, window);
+}
+
+/* ---- The sentence ---- */
+
+/* Says what is wrong with the result at the last position at which the culprit is not yet outdated. */
+static void append_conflict(const struct window *window) {
+  struct reason *reason = window->reason;
+  const struct call *culprit = &window->past.calls[window->culprit];
+  struct replayed replay = replay_begin(window);
+  struct bytes words = {0};
+  for (uint32_t i = window->earliest; i <= window->order.count; i++) {
+    replay_until(&replay, window, i);
+    if (i > window->earliest && (window->order.calls[i - 1] == window->culprit || reason->model->is_outdated(&replay.state, culprit)))
+      break;
+    bytes_clear(&words);
+    reason->model->describe_conflict(&replay.state, culprit, &words);
+  }
+  if (words.size > 0) {
+    reason_append(reason, "\nIn one order of the earlier operations, ");
+    bytes_append_shown(&reason->text, (const char *)words.data, words.size);
+    reason_append(reason, ".");
+  }
+  bytes_free(&words);
+  replay_end(&replay);
+}
+
+static void describe(const struct window *window) {
+  struct reason *reason = window->reason;
+  reason_describe(reason, window->culprit, window->keep);
+  if (reason->model->describe_conflict)
+    append_conflict(window);
+  if (window->first == 0)
+    return;
+  reason_append(reason, "\nThis is the first result that no order of the whole history explains. The operations shown follow %" PRIu32 " earlier ones", window->first);
+  if (reason->initial.size > 0) {
+    reason_append(reason, ", which can leave the state ");
+    reason_text(reason, text_of_bytes(&reason->initial));
+  }
+  reason_append(reason, ".");
+  if (window->possible < window->first)
+    reason_append(reason, " In that order, the result was last possible %" PRIu32 " writes earlier, before index %" PRIu64 ".",
+                  changes_since(window, window->possible),
+                  reason_operation(reason, window->order.calls[window->possible])->invoke_index);
+}
+
+bool explain_by_window(struct reason *reason, int64_t deadline_ns) {
+  const struct object_calls *part = reason->part;
+  struct window window = {.reason = reason, .budget.memory_limit = UINT64_MAX};
+  assert(reason->model->accumulates);
+  window.culprit = find_first_unexplained(reason->model, part, reason->stuck, deadline_ns, &window.order);
+  /* A search without lookahead explained all results before `stuck`. An earlier culprit means that a user's
+   * model rejects a call of unknown outcome that it allows with a result. */
+  if (!window.order.calls ||
+      (!reason->model->is_outdated && part->calls[window.culprit].complete < part->calls[reason->stuck].complete)) {
+    free(window.order.calls);
+    return false;
+  }
+  window.budget.deadline_ns = time_monotonic_ns() + NS_PER_S;
+  window.past = calls_before(part, part->calls[window.culprit].complete + 1);
+  window.keep = xcalloc(part->count, sizeof *window.keep);
+  window.reads = xmalloc(part->count * sizeof *window.reads);
+  find_positions(&window);
+  write_first_state(&window);
+  choose_calls(&window);
+  describe(&window);
+  free(window.reads);
+  free(window.keep);
+  free(window.past.calls);
+  free(window.order.calls);
+  return true;
+}
