@@ -16,6 +16,7 @@
 #include "checker/fs/counterexample/counterexample.h"
 #include "checker/fs/replay/replay.h"
 #include "checker/objects/check_calls.h"
+#include "checker/objects/models/program.h"
 #include "checker/pool.h"
 
 #define DEFAULT_TIME_BUDGET_NS (60 * NS_PER_S)
@@ -294,7 +295,7 @@ int check_and_claim(const struct history *history, const struct check_options *o
   *result = (struct check_result){0};
   const struct check_options given = check_options_with_defaults(options);
   if (!text_equal(history->model, text_of("fs")))
-    return check_calls(history, &given, result, error);
+    return (given.program ? check_with_program : check_calls)(history, &given, result, error);
   if (given.initial) {
     return error_set(error, ERR_BAD_INPUT,
                      "a file system always starts empty: an initial value applies only to registers, sets, "

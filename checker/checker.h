@@ -25,6 +25,14 @@ enum check_engine {
   ENGINE_FRONTIER, /* track all possible states, event by event */
 };
 
+/* The connection to a model that another program implements. */
+struct model_program {
+  /* Sends a line, unless `request` is absent, and receives one. `response` excludes the newline that follows
+   * it, and is valid until the next call. */
+  int (*exchange)(void *context, struct text request, struct text *response, struct error *error);
+  void *context;
+};
+
 struct check_options {
   enum check_engine engine;
   int64_t time_budget_ns; /* 0 for the default of 60 s */
@@ -33,6 +41,7 @@ struct check_options {
   bool surveys; /* with `minimise`: continue past the first violation, and fill in the result's survey */
   /* model for a history of calls; NULL to use the one that the history names */
   const struct object_model *object_model;
+  const struct model_program *program; /* if not NULL, it replaces the model */
   const char *initial; /* initial value of the objects as JSON; NULL to use the history's, if any */
   bool in_program;     /* called as a library: explanations must not suggest command-line flags */
   bool ignore_hints;   /* do not use the commit indices in the results to find an order */

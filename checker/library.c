@@ -26,6 +26,7 @@ struct assay_history {
   int file;               /* descriptor of `path`; `lines` then buffers only the current line */
   struct history *loaded; /* the history, if it was read from a file */
   char *initial;          /* initial value as JSON; NULL to use the history's */
+  struct words reads;     /* functions that a custom model only reads in */
   /* Lowest timestamp that the next line may have. It is monotonic time in ns when recording to a file,
    * otherwise a counter. */
   uint64_t event;
@@ -82,6 +83,7 @@ void assay_history_free(struct assay_history *history) {
   history_free(history->loaded);
   key_table_free(&history->open);
   free(history->initial);
+  words_free(&history->reads);
   free(history);
 }
 
@@ -208,6 +210,11 @@ struct assay_history *assay_history_record(const char *path, const char *model, 
 
 /* -- Models defined by the caller ------------------------------------------------------------------------ */
 
+void assay_mark_read(struct assay_history *history, const char *function) {
+  if (history)
+    words_add(&history->reads, "%s", function);
+}
+
 struct foreign_model {
   struct object_model model;
   const struct assay_model *user_model;
@@ -229,7 +236,7 @@ static bool apply(struct object_state *state, const struct call *call) {
   memcpy(foreign->scratch, state->memory, size);
   if (!foreign->user_model->step(foreign->scratch, &shown))
     return false;
-  if (memcmp(foreign->scratch, state->memory, size) != 0) {
+  if (call->effect != EFFECT_NONE && memcmp(foreign->scratch, state->memory, size) != 0) {
     state_change(state, state->memory, size);
     memcpy(state->memory, foreign->scratch, size);
   }
@@ -262,8 +269,12 @@ static int check(const struct assay_history *recorded, const struct history *his
     options.memory_budget = given->memory;
   }
   if (model) {
-    foreign.model = (struct object_model){
-        .entry = &entry, .compared = model->state_size, .by_process = true, .apply = apply};
+    foreign.model = (struct object_model){.entry = &entry,
+                                          .reads = &recorded->reads,
+                                          .accumulates = recorded->reads.count > 0,
+                                          .compared = model->state_size,
+                                          .by_process = true,
+                                          .apply = apply};
     foreign.scratch = xmalloc(model->state_size + 1);
     options.object_model = &foreign.model;
   }

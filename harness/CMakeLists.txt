@@ -39,7 +39,7 @@ add_library(assay-harness STATIC
   store/whole.c
   store/origin.c store/pack_list.c store/private.c replay/recipe.c
   check/explanation.c check/explanation_text.c check/leaderships.c check/timeline.c check/anomalies.c check/check.c check/checked.c check/explain.c
-  check/export.c check/follow.c check/recheck.c
+  check/export.c check/follow.c check/model_process.c check/recheck.c
   replay/recorded_schedule.c replay/rerun.c replay/replay.c replay/shrink.c
   compare/compare.c compare/gaps.c system/system.c system/try.c system/try_files.c
   cluster/cluster.c cluster/owner.c cluster/settings.c cluster/state.c cluster/status.c cluster/supervisor.c cluster/workers.c cluster/zookeeper.c

@@ -10,7 +10,7 @@
 void history_flags_declare(struct history_flags *history, struct flag *flags) {
   static char model_help[sizeof(struct model_names) + 40];
   snprintf(model_help, sizeof model_help, "%s (default: from the history)", model_names(false).text);
-  const struct flag declared[HISTORY_FLAGS - NAMING_FLAGS] = {
+  const struct flag declared[HISTORY_FLAGS - NAMING_FLAGS - PROGRAM_FLAGS] = {
       {"format", FLAG_STRING, &history->format, "FORMAT",
        "input format: lines, edn, elle, log, etcd or records (default: detect from the content)", 0, 0},
       {"model", FLAG_STRING, &history->reading.model, "MODEL", model_help, 0, 0},
@@ -29,6 +29,13 @@ void history_flags_declare(struct history_flags *history, struct flag *flags) {
   };
   memcpy(flags, declared, sizeof declared);
   history_flags_declare_naming(history, flags + ARRAY_SIZE(declared));
+  const struct flag of_program[PROGRAM_FLAGS] = {
+      {"model-command", FLAG_STRING, &history->model_command, "COMMAND",
+       "use a model of your own, which this shell command runs (docs/how-to/write-a-model.md)", 0, 0},
+      {"model-timeout", FLAG_DURATION, &history->model_timeout_ns, "TIME",
+       "how long that model may take to start or to answer (default 10s)", 1e6, 86400e9},
+  };
+  memcpy(flags + HISTORY_FLAGS - PROGRAM_FLAGS, of_program, sizeof of_program);
 }
 
 void history_flags_declare_naming(struct history_flags *history, struct flag *flags) {
@@ -86,7 +93,7 @@ static int take_functions(struct history_flags *history, struct error *error) {
   struct name_map *functions = &history->reading.dialect.functions;
   int status =
       take_pairs("function", "set=put", &history->functions, &history->function_renames, functions, error);
-  for (size_t i = 0; status == 0 && i < functions->count; i++) {
+  for (size_t i = 0; status == 0 && !history->model_command && i < functions->count; i++) {
     const struct text ours = functions->all[i].ours;
     if (function_named(ours) == FUNCTION_OTHER && operation_kind_of(ours) < 0 &&
         !text_equal(ours, text_of(NAME_IGNORED)))
@@ -118,6 +125,21 @@ static int take_value(const char *flag, const char *given, struct bytes *json, s
                    "--%s must be JSON or a plain word, such as 0, free or '[1,2]', not '%s'", flag, given);
 }
 
+static int take_command(struct history_flags *history, struct error *error) {
+  if (!history->model_command)
+    return history->model_timeout_ns == 0
+               ? 0
+               : error_set(error, ERR_BAD_INPUT, "--model-timeout needs --model-command");
+  if (*history->model_command == '\0')
+    return error_set(error, ERR_BAD_INPUT, "--model-command needs a command, such as 'python3 bank.py'");
+  if (history->reading.model || history->empty || history->returns.count > 0)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "--model, --returns and --empty are for the built-in models; omit them with --model-command");
+  history->reading.model = PROGRAM_MODEL_NAME;
+  return 0;
+}
+
 int history_flags_take(struct history_flags *history, const char *program) {
   struct error error;
   if ((history->format && format_parse(history->format, &history->reading.format, &error) != 0) ||
@@ -125,19 +147,20 @@ int history_flags_take(struct history_flags *history, const char *program) {
       take_value("initial", history->given_initial, &history->json, &error) != 0 ||
       take_value("empty", history->empty, &history->empty_json, &error) != 0 ||
       take_members(history, &error) != 0 || take_functions(history, &error) != 0 ||
-      take_returns(history, &error) != 0) {
+      take_returns(history, &error) != 0 || take_command(history, &error) != 0) {
     fprintf(stderr, "%s: %s\n", program, error.message);
     return EXIT_USAGE;
   }
   history->reading.dialect.conventions.empty = text_of((const char *)history->empty_json.data);
-  history->reading.dialect.folds_case = true;
+  history->reading.dialect.folds_case = !history->model_command;
   history->initial = (const char *)history->json.data;
   return 0;
 }
 
 bool history_flags_any(const struct history_flags *history) {
-  return history->format || history->keys || history->given_initial || history->reading.model ||
-         history->empty || history->members.count + history->functions.count + history->returns.count > 0 ||
+  return history->model_command || history->format || history->keys || history->given_initial ||
+         history->reading.model || history->empty ||
+         history->members.count + history->functions.count + history->returns.count > 0 ||
          history->reading.dialect.missing_is_null;
 }
 

@@ -374,3 +374,18 @@ bool jscan_string_is(const struct jscan_string *string, const char *text) {
   char room[64];
   return text_equal(jscan_resolve(string, room, sizeof room), text_of(text));
 }
+
+bool jscan_members(struct text object, const char *const *names, size_t count, struct text *found) {
+  struct jscan json = jscan_make(object.data, object.size);
+  struct jscan_string name;
+  memset(found, 0, count * sizeof *found);
+  jscan_begin_object(&json);
+  while (jscan_next_member(&json, &name)) {
+    size_t i = 0;
+    while (i < count && !jscan_string_is(&name, names[i]))
+      i++;
+    if (i == count || found[i].data || !jscan_skip(&json, &found[i]))
+      return false;
+  }
+  return jscan_end(&json);
+}

@@ -73,6 +73,10 @@ bool jscan_end(struct jscan *json);
 /* Returns true if `data` is exactly one JSON value. `data` must be followed by a sentinel byte. */
 bool jscan_is_valid(const char *data, size_t size);
 
+/* Stores the members of a JSON object that have the `count` names in `found`; the others become absent.
+ * Returns false unless `object` is one valid object with no other member, and none twice. */
+bool jscan_members(struct text object, const char *const *names, size_t count, struct text *found);
+
 /* Returns the length of the escape whose backslash is at `at`, or 0 if it is malformed. A surrogate is valid
  * only in a pair. */
 size_t jscan_escape_length(const char *at);

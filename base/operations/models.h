@@ -60,6 +60,9 @@ struct model_entry {
 
 extern const struct model_entry model_table[MODEL_COUNT];
 
+/* The name of every model that a user's program implements. Only the command line can say which program. */
+#define PROGRAM_MODEL_NAME "custom"
+
 /* Returns the model with this name or alias, or MODEL_COUNT. */
 enum model_id model_named(struct text name);
 

@@ -50,6 +50,7 @@ int main(int argc, char **argv) {
   }
   struct assay_result result;
   int exit_code = 3;
+  assay_mark_read(history, "read");
   if (assay_check(history, &counter, NULL, &result) == 0)
     exit_code = print_result(&result);
   else

@@ -6,6 +6,7 @@
 #ifndef ASSAY_CHECKER_OBJECTS_MODEL_H
 #define ASSAY_CHECKER_OBJECTS_MODEL_H
 
+#include "base/containers/words.h"
 #include "checker/common/hash.h"
 #include "checker/objects/atoms.h"
 
@@ -128,6 +129,9 @@ struct object_model {
   /* The name and the functions. If there is no list, functions have EFFECT_ANY and are numbered in order of
    * appearance. */
   const struct model_entry *entry;
+  /* For a user's model: the functions that have EFFECT_NONE, and the errors that are checked, as JSON.
+   * Optional. */
+  const struct words *reads, *errors;
   /* Indices in `functions`; `drain` is 0 if the model has no drain. A drain calls the function `drained`
    * until the object is empty and returns the list of results. It is expanded into those calls. A drain that
    * does not report its items becomes two calls of `drain` instead: one of unknown outcome that starts
@@ -182,6 +186,9 @@ struct object_model {
   /* Appends a clause on why the result is impossible in this state. Optional; needs is_outdated(). */
   void (*describe_conflict)(struct object_state *state, const struct call *call, struct bytes *words);
 };
+
+/* Returns true if the error of a failed operation observes the state. */
+bool model_checks_failure(const struct object_model *model, const struct operation *operation);
 
 /* Returns the value that the call writes, appends or inserts if it takes effect, or ATOM_NULL. */
 uint32_t call_written(const struct object_model *model, const struct object_calls *part, uint32_t call);

@@ -9,6 +9,21 @@
 #include "checker/objects/initial.h"
 #include "checker/objects/reading/choose.h"
 #include "checker/objects/reading/results.h"
+#include "histories/canonical.h"
+
+bool model_checks_failure(const struct object_model *model, const struct operation *operation) {
+  for (size_t i = 0; model->errors && i < model->errors->count; i++)
+    if (canonical_equal(operation->answer->value, text_of(model->errors->items[i])))
+      return true;
+  return model_checks_error(model->entry, operation->arguments->function, operation->answer->value);
+}
+
+static enum effect declared_effect(const struct object_model *model, struct text function) {
+  for (size_t i = 0; model->reads && i < model->reads->count; i++)
+    if (text_equal(function, text_of(model->reads->items[i])))
+      return EFFECT_NONE;
+  return EFFECT_ANY;
+}
 
 struct keyed_call {
   struct call call;
@@ -67,7 +82,7 @@ static int convert_operation(struct objects *objects, uint32_t position, const s
                                 &objects->atoms, &content, error);
   if (result != 0)
     return result;
-  const enum effect effect = known ? known[function].effect : EFFECT_ANY;
+  const enum effect effect = known ? known[function].effect : declared_effect(objects->model, name);
   keyed.key = atoms_add(&objects->atoms, content.key).atom;
   keyed.call = (struct call){
       .operation = position,
@@ -162,8 +177,7 @@ int objects_make(const struct history *history, const struct object_model *model
   }
   for (size_t i = 0; i < history->count && result == 0; i++) {
     const struct operation *operation = &history->operations[i];
-    if (operation->outcome == OUTCOME_FAIL &&
-        !model_checks_error(objects->model->entry, operation->arguments->function, operation->answer->value))
+    if (operation->outcome == OUTCOME_FAIL && !model_checks_failure(objects->model, operation))
       continue;
     result = convert_operation(objects, (uint32_t)i, operation, &list, error);
   }

@@ -195,7 +195,9 @@ static int refuse_unclear_items(const struct history *history, struct atoms *ato
 
 int recognise_form(const struct history *history, const struct object_model *model, struct atoms *atoms,
                    struct form *form, struct error *error) {
-  const bool guess = history->keys == KEYS_GUESSED, in_values = history->keys == KEYS_IN_VALUES;
+  /* A program's model may span what looks like keys, as a transfer between two accounts does. */
+  const bool guess = history->keys == KEYS_GUESSED && strcmp(model->entry->name, PROGRAM_MODEL_NAME) != 0,
+             in_values = history->keys == KEYS_IN_VALUES;
   const bool is_named = model == &versioned_register_model;
   *form = (struct form){.keys_in_values = in_values, .versioned = is_named};
   if (guess && !is_register(model) && refuse_unclear_items(history, atoms, error) != 0)
@@ -299,7 +301,9 @@ static const struct {
     [TRANSACTIONS] = {"transactions of several reads and writes",
                       "Elle and elle-cli check them (--model list-append, rw-register, long-fork)",
                       " txn list-append rw-register long-fork txn-list-append txn-rw-register ", " txn "},
-    [BANK] = {"bank transfers", "elle-cli checks them (--model bank)", " bank ", " transfer "},
+    [BANK] = {"bank transfers",
+              "elle-cli checks them (--model bank), and so can a model of your own (--model-command)",
+              " bank ", " transfer "},
     [COUNTER] = {"updates of an eventually consistent counter",
                  "elle-cli checks them (--model counter); Assay's model counter is linearizable",
                  " g-counter pn-counter ", " "},

@@ -1,6 +1,7 @@
 /* Tests the public library interface, assay/check.h. */
 #include <criterion/criterion.h>
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -172,6 +173,26 @@ Test(library, a_custom_model_gets_a_minimal_counterexample) {
       assay_result_free(&result);
       assay_history_free(history);
     }
+}
+
+Test(library, marked_reads_keep_the_counterexample_of_a_long_history_short) {
+  struct assay_history *history = assay_history_new(NULL);
+  struct assay_result result;
+  assay_mark_read(history, "read");
+  for (int i = 1; i <= 3000; i++) {
+    char sum[16];
+    snprintf(sum, sizeof sum, "%d", i == 2500 ? i - 1 : i);
+    assay_invoke(history, i % 5, NULL, "add", "1");
+    assay_complete(history, i % 5, ASSAY_OK, NULL);
+    assay_invoke(history, 5, NULL, "read", NULL);
+    assay_complete(history, 5, ASSAY_OK, sum);
+  }
+  cr_assert_eq(assay_check(history, &count_model, NULL, &result), 0, "%s", result.error);
+  cr_assert(result.verdict == ASSAY_INVALID && result.count == 2 && result.operations[0] == 4998 &&
+                result.operations[1] == 4999,
+            "%s", result.explanation);
+  assay_result_free(&result);
+  assay_history_free(history);
 }
 
 /* ---- Recording a test ---- */

@@ -116,7 +116,7 @@ int main(int argc, char **argv) {
           "3 an input cannot be read, 64 wrong usage.",
       .positional = "HISTORY CERTIFICATE",
       .flags = flags,
-      .count = ARRAY_SIZE(flags),
+      .count = ARRAY_SIZE(flags) - PROGRAM_FLAGS,
   };
   int positional;
   int code = flags_parse_or_exit_code(&set, argc, argv, &positional);

@@ -52,8 +52,8 @@ static bool on_counter(struct verified_number *counter, const struct verified_ca
 static bool on_key(struct verified_number *key, const struct verified_call *call) {
   struct verified_number read;
   if (verified_call_is(call, "get"))
-    return call->end != END_DONE ||
-           (read_key(call->output, &read) && read.number == key->number && canonical_equal(read.value, key->value));
+    return call->end != END_DONE || (read_key(call->output, &read) && read.number == key->number &&
+                                     canonical_equal(read.value, key->value));
   const bool deletes = verified_call_is(call, "delete");
   const struct text condition = deletes ? call->input : call->expected;
   if ((condition.data || verified_call_is(call, "cas")) && !equals(condition, key->number))
@@ -64,13 +64,14 @@ static bool on_key(struct verified_number *key, const struct verified_call *call
   return call->end != END_REFUSED && call->returns != RETURNS_PREVIOUS;
 }
 
-bool verified_number_execute(enum model_id model, struct verified_number *state, const struct verified_call *call,
-                             struct bytes *found) {
+bool verified_number_execute(enum model_id model, struct verified_number *state,
+                             const struct verified_call *call, struct bytes *found) {
   const struct verified_number before = *state;
   assert(model == MODEL_COUNTER || model == MODEL_VERSIONED_KEY_VALUE);
   if (model == MODEL_COUNTER ? on_counter(state, call) : on_key(state, call))
     return true;
-  bytes_append_format(found, "the %s is %.0Lf", model == MODEL_COUNTER ? "counter" : "version", (long double)before.number);
+  bytes_append_format(found, "the %s is %.0Lf", model == MODEL_COUNTER ? "counter" : "version",
+                      (long double)before.number);
   if (before.value.data)
     bytes_append_format(found, " and the value is %.*s", (int)before.value.size, before.value.data);
   return false;

@@ -14,7 +14,7 @@ struct verified_number {
 const char *verified_number_fill(enum model_id model, struct verified_number *state, struct text json);
 
 /* Executes a call. If its result is impossible, appends the state to `found` and returns false. */
-bool verified_number_execute(enum model_id model, struct verified_number *state, const struct verified_call *call,
-                             struct bytes *found);
+bool verified_number_execute(enum model_id model, struct verified_number *state,
+                             const struct verified_call *call, struct bytes *found);
 
 #endif

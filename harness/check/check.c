@@ -219,7 +219,7 @@ static int check_file(const struct check_settings *settings, const char *path,
   struct check_result result = {0};
   int exit_code;
   etcd_client_files_add(clients, path, history);
-  if (checked_decide(path, history, &options, &result, &error) != 0) {
+  if (checked_decide(path, &settings->history, history, &options, &result, &error) != 0) {
     warnings_print(&history->warnings, "assay check");
     exit_code = fail(settings, path, error.message);
   } else {

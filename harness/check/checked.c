@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "base/manual/manual.h"
+#include "harness/check/model_process.h"
 #include "harness/document.h"
 #include "harness/store/store.h"
 #include "harness/store/whole.h"
@@ -32,10 +33,12 @@ void checked_demand_answers(const struct history *history, struct check_result *
   result->verdict = VERDICT_VACUOUS;
 }
 
-int checked_decide(const char *path, const struct history *history, const struct check_options *options,
-                   struct check_result *result, struct error *error) {
+int checked_decide(const char *path, const struct history_flags *flags, const struct history *history,
+                   const struct check_options *options, struct check_result *result, struct error *error) {
   struct error own = {0};
-  const int status = check_history(history, options, result, &own);
+  const int status = flags && flags->model_command
+                         ? model_process_check(flags, history, options, result, &own)
+                         : check_history(history, options, result, &own);
   if (status != 0)
     return error_set(error, status, "%s: %s", path, own.message);
   struct warnings all = {0};
@@ -123,7 +126,7 @@ int checked_open(const char *program, const char *store, const char *argument,
   *checked = (struct checked){0};
   if (store_history_find(store, argument, &checked->path, &error) == 0 &&
       history_read_as(checked->path, &reading, &checked->history, NULL, &error) == 0 &&
-      checked_decide(checked->path, checked->history, &options, &checked->result, &error) == 0) {
+      checked_decide(checked->path, flags, checked->history, &options, &checked->result, &error) == 0) {
     checked_demand_answers(checked->history, &checked->result);
     store_demand_whole(checked->path, checked->history, &checked->result);
     warnings_print(&checked->result.warnings, program);

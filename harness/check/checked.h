@@ -30,9 +30,10 @@ void checked_append_basis(struct bytes *text, const struct history *history,
 json_t *checked_add_basis(json_t *object, const struct history *history, const struct check_result *result);
 
 /* Like check_history(), but prefixes an error and the warnings with `path`, and adds the reader's warnings.
+ * Uses the model command of `flags`, which may be NULL.
  */
-int checked_decide(const char *path, const struct history *history, const struct check_options *options,
-                   struct check_result *result, struct error *error);
+int checked_decide(const char *path, const struct history_flags *flags, const struct history *history,
+                   const struct check_options *options, struct check_result *result, struct error *error);
 
 /* Tracks the etcd client files that were checked one by one, in order to warn the user. Each client of an
  * etcd test writes one file, and only all of them together form a history. */

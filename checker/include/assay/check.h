@@ -15,10 +15,8 @@
  *     assay_result_free(&result);
  *     assay_history_free(history);
  *
- * The built-in models are "fs" (a file system), "register", "cas-register", "versioned-register",
- * "key-value", "set", "queue", "unordered-queue", "at-least-once-queue", "stack", "lock" and "mutex". You can
- * also define your own. Values are JSON texts. docs/reference/history-formats.md describes the operations of
- * each model and the supported file formats.
+ * docs/reference/history-formats.md describes the built-in models, such as "register", "key-value" and
+ * "counter", and the supported file formats. You can also define your own model. Values are JSON texts.
  *
  * A test suite can record into a file with assay_history_record(), from any number of threads, and get the
  * verdict from assay_close().
@@ -115,6 +113,11 @@ struct assay_model {
    * Failed calls are not passed to it. */
   bool (*step)(void *state, const struct assay_call *call);
 };
+
+/* Declares that `function` never changes the state of a custom model; a change that step() makes in it is
+ * ignored. Checks become faster, and the operations of an invalid result are then the first impossible one
+ * and a few around it. They contradict each other in a state that the earlier operations can leave. */
+void assay_mark_read(struct assay_history *history, const char *function);
 
 /* ---- Checking ---- */
 

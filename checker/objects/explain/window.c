@@ -1,9 +1,9 @@
 /* window.c: explains a violation of a model whose state accumulates all earlier changes.
  *
- * No change can be left out of such a history, so a subset is either long or wrong for another reason. Instead,
- * this finds the culprit, the first result that no order explains, and takes one order of everything before it.
- * The counterexample is the end of that order, and starts in the state that the rest of it leaves. It has no
- * linearization, because that would complete one of the whole prefix. */
+ * No change can be left out of such a history, so a subset is either long or wrong for another reason.
+ * Instead, this finds the culprit, the first result that no order explains, and takes one order of everything
+ * before it. The counterexample is the end of that order, and starts in the state that the rest of it leaves.
+ * It has no linearization, because that would complete one of the whole prefix. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,8 +21,8 @@ struct window {
   uint32_t culprit;
   struct object_calls past; /* The calls at the moment when the culprit has completed */
   struct order order;       /* A linearization of the moment before */
-  /* Positions in `order`: the first at which the culprit could stand, the last before that at which its result
-   * is possible (or NONE), and the start of the window. */
+  /* Positions in `order`: the first at which the culprit could stand, the last before that at which its
+   * result is possible (or NONE), and the start of the window. */
   uint32_t earliest, possible, first;
   bool *keep;
   uint32_t *reads; /* The reads that may be dropped */
@@ -38,14 +38,16 @@ struct replayed {
 
 static struct replayed replay_begin(const struct window *window) {
   const struct reason *reason = window->reason;
-  struct replayed replay = {.calls = calls_before(reason->part, reason->part->calls[window->culprit].complete)};
+  struct replayed replay = {.calls =
+                                calls_before(reason->part, reason->part->calls[window->culprit].complete)};
   replay.state = state_make(reason->model, &replay.calls, &window->budget);
   return replay;
 }
 
 static void replay_until(struct replayed *replay, const struct window *window, uint32_t position) {
   for (; replay->position < position; replay->position++) {
-    const bool fits = replay->state.model->apply(&replay->state, &replay->calls.calls[window->order.calls[replay->position]]);
+    const bool fits = replay->state.model->apply(&replay->state,
+                                                 &replay->calls.calls[window->order.calls[replay->position]]);
     assert(fits);
     bytes_clear(&replay->state.undo.bytes);
   }
@@ -82,7 +84,8 @@ static void find_positions(struct window *window) {
       window->earliest = i + 1;
   struct replayed replay = replay_begin(window);
   window->possible = NONE;
-  for (uint32_t i = window->earliest > LOOK_BACK ? window->earliest - LOOK_BACK : 0; i < window->earliest; i++) {
+  for (uint32_t i = window->earliest > LOOK_BACK ? window->earliest - LOOK_BACK : 0; i < window->earliest;
+       i++) {
     replay_until(&replay, window, i);
     if (is_change(window, i) && state_allows(&replay.state, culprit))
       window->possible = i;
@@ -127,7 +130,8 @@ static bool has_no_order(const struct window *window) {
   const struct object_calls *past = &window->past;
   struct object_calls trial = *past;
   uint32_t stuck;
-  trial.calls = memcpy(xmalloc(past->count * sizeof *trial.calls), past->calls, past->given * sizeof *trial.calls);
+  trial.calls =
+      memcpy(xmalloc(past->count * sizeof *trial.calls), past->calls, past->given * sizeof *trial.calls);
   for (uint32_t i = 0; i < window->first; i++)
     if (is_change(window, i))
       trial.calls[trial.given++] = past->calls[window->order.calls[i]];
@@ -152,13 +156,15 @@ static bool drop_reads(void *context, uint32_t first, uint32_t end) {
   return holds;
 }
 
-/* Keeps the changes of the window, those that overlap the culprit, and the reads that the contradiction needs. */
+/* Keeps the changes of the window, those that overlap the culprit, and the reads that the contradiction
+ * needs. */
 static void choose_calls(struct window *window) {
   const struct call *calls = window->reason->part->calls;
   const uint32_t begin = window->first > 0 ? calls[window->order.calls[window->first]].invoke : 0;
   for (uint32_t i = window->past.count, unknown = 0; i-- > window->past.given;)
-    window->keep[i] = calls[i].effect != EFFECT_NONE &&
-                      (calls[i].complete != NO_EVENT || (calls[i].invoke >= begin && unknown++ < UNKNOWN_MAX));
+    window->keep[i] =
+        calls[i].effect != EFFECT_NONE &&
+        (calls[i].complete != NO_EVENT || (calls[i].invoke >= begin && unknown++ < UNKNOWN_MAX));
   for (uint32_t i = 0; i < window->order.count; i++)
     window->keep[window->order.calls[i]] = i >= window->first;
   window->keep[window->culprit] = true;
@@ -175,7 +181,8 @@ static void append_conflict(const struct window *window) {
   struct bytes words = {0};
   for (uint32_t i = window->earliest; i <= window->order.count; i++) {
     replay_until(&replay, window, i);
-    if (i > window->earliest && (window->order.calls[i - 1] == window->culprit || reason->model->is_outdated(&replay.state, culprit)))
+    if (i > window->earliest &&
+        (window->order.calls[i - 1] == window->culprit || reason->model->is_outdated(&replay.state, culprit)))
       break;
     bytes_clear(&words);
     reason->model->describe_conflict(&replay.state, culprit, &words);
@@ -196,14 +203,20 @@ static void describe(const struct window *window) {
     append_conflict(window);
   if (window->first == 0)
     return;
-  reason_append(reason, "\nThis is the first result that no order of the whole history explains. The operations shown follow %" PRIu32 " earlier ones", window->first);
+  reason_append(
+      reason,
+      "\nThis is the first result that no order of the whole history explains. The operations shown follow %" PRIu32
+      " earlier ones",
+      window->first);
   if (reason->initial.size > 0) {
     reason_append(reason, ", which can leave the state ");
     reason_text(reason, text_of_bytes(&reason->initial));
   }
   reason_append(reason, ".");
   if (window->possible < window->first)
-    reason_append(reason, " In that order, the result was last possible %" PRIu32 " writes earlier, before index %" PRIu64 ".",
+    reason_append(reason,
+                  " In that order, the result was last possible %" PRIu32
+                  " writes earlier, before index %" PRIu64 ".",
                   changes_since(window, window->possible),
                   reason_operation(reason, window->order.calls[window->possible])->invoke_index);
 }
@@ -215,8 +228,8 @@ bool explain_by_window(struct reason *reason, int64_t deadline_ns) {
   window.culprit = find_first_unexplained(reason->model, part, reason->stuck, deadline_ns, &window.order);
   /* A search without lookahead explained all results before `stuck`. An earlier culprit means that a user's
    * model rejects a call of unknown outcome that it allows with a result. */
-  if (!window.order.calls ||
-      (!reason->model->is_outdated && part->calls[window.culprit].complete < part->calls[reason->stuck].complete)) {
+  if (!window.order.calls || (!reason->model->is_outdated &&
+                              part->calls[window.culprit].complete < part->calls[reason->stuck].complete)) {
     free(window.order.calls);
     return false;
   }

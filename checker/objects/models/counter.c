@@ -27,7 +27,8 @@ static const char *decode(struct atoms *atoms, struct call *call) {
     return "the \"value\" for a counter must be a whole number of at most 64 bits";
   call->numbers.amount = call->function == DECR ? -amount : amount;
   call->numbers.observed = 0;
-  if (observes(call) && call->output.atom != ATOM_NULL && !atoms_integer(atoms, call->output.atom, &call->numbers.observed))
+  if (observes(call) && call->output.atom != ATOM_NULL &&
+      !atoms_integer(atoms, call->output.atom, &call->numbers.observed))
     return "the \"value\" that a counter returns must be a whole number of at most 64 bits, or null";
   return NULL;
 }
@@ -105,7 +106,8 @@ static bool can_change_by(total change, struct sums certain, struct sums possibl
   return change >= certain.up + possible.down && change <= possible.up + certain.down;
 }
 
-static bool follows_previous_read(const struct object_calls *part, const struct surroundings *all, uint32_t at) {
+static bool follows_previous_read(const struct object_calls *part, const struct surroundings *all,
+                                  uint32_t at) {
   const struct call *calls = part->calls;
   const uint32_t previous = all[at].previous;
   struct sums between = {0};

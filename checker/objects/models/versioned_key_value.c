@@ -1,8 +1,9 @@
-/* versioned_key_value.c: a key whose writes can be conditional on its version, as in etcd, ZooKeeper and MIT's
- * 6.5840. The version counts the writes since the key was created, and is 0 while it is absent.
+/* versioned_key_value.c: a key whose writes can be conditional on its version, as in etcd, ZooKeeper and
+ * MIT's 6.5840. The version counts the writes since the key was created, and is 0 while it is absent.
  *
- * A call's `slot` is the atom of the value that it writes or reads. `expected` is the version of its condition,
- * and `observed` is the version that its result shows it to have found. Either may be ANY_VERSION. */
+ * A call's `slot` is the atom of the value that it writes or reads. `expected` is the version of its
+ * condition, and `observed` is the version that its result shows it to have found. Either may be ANY_VERSION.
+ */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -14,7 +15,8 @@ enum { ANY_VERSION = -1 };
 
 struct versioned_key {
   int64_t version;
-  uint32_t visible; /* The value if some get returned it with this version, or else NONE. No other is compared. */
+  uint32_t
+      visible; /* The value if some get returned it with this version, or else NONE. No other is compared. */
   uint32_t value;
 };
 
@@ -49,12 +51,14 @@ static const char *decode(struct atoms *atoms, struct call *call) {
     return "a get must return [version, value], or null if the key is absent";
   if (call->function == CAS && !take_pair(atoms, call->input, &call->numbers.expected, &call->slot))
     return "the \"value\" of a cas must be [expected version, new value], with version 0 for an absent key";
-  if (call->function == DELETE && call->input.atom != ATOM_NULL && !take_version(atoms, call->input.atom, &call->numbers.expected))
+  if (call->function == DELETE && call->input.atom != ATOM_NULL &&
+      !take_version(atoms, call->input.atom, &call->numbers.expected))
     return "the \"value\" of a delete must be the expected version, or null";
   if (call_report(call) == REPORT_NONE)
     return NULL;
   int64_t version;
-  if (call->function == DELETE || call->report != REPORT_NEW || !take_version(atoms, call->output.atom, &version) || version == 0)
+  if (call->function == DELETE || call->report != REPORT_NEW ||
+      !take_version(atoms, call->output.atom, &version) || version == 0)
     return "a put or cas must return its new version or null, and a delete null; to skip such results, pass "
            "--returns put=ignored,cas=ignored,delete=ignored";
   call->numbers.observed = version - 1;
@@ -62,17 +66,19 @@ static const char *decode(struct atoms *atoms, struct call *call) {
 }
 
 static uint64_t pair_of(int64_t version, uint32_t value) {
-return (uint64_t)version << 32 | value;
+  return (uint64_t)version << 32 | value;
 }
 
-/* Collects the pairs that gets returned. Sets `leads` if versions never decrease, and `watched` if some get returned the call's value. */
+/* Collects the pairs that gets returned. Sets `leads` if versions never decrease, and `watched` if some get
+ * returned the call's value. */
 static size_t prepare(struct object_calls *part) {
   struct key_table seen = {0}, *pairs = part->knowledge = xcalloc(1, sizeof *pairs);
   bool deletes = false;
   for (const struct call *call = part->calls + part->given; call < part->calls + part->count; call++) {
     deletes |= call->function == DELETE;
     if (call->function == GET && call->outcome == OUTCOME_OK)
-      *key_table_place(&seen, call->slot) = *key_table_place(pairs, pair_of(call->numbers.observed, call->slot)) = 0;
+      *key_table_place(&seen, call->slot) =
+          *key_table_place(pairs, pair_of(call->numbers.observed, call->slot)) = 0;
   }
   for (struct call *call = part->calls; call < part->calls + part->count; call++) {
     call->leads = !deletes;
@@ -88,7 +94,8 @@ static void forget(struct object_calls *part) {
 }
 
 static struct versioned_key key_with(const struct object_state *state, int64_t version, uint32_t value) {
-  return (struct versioned_key){version, key_table_find(state->knowledge, pair_of(version, value)) == NONE ? NONE : value, value};
+  return (struct versioned_key){
+      version, key_table_find(state->knowledge, pair_of(version, value)) == NONE ? NONE : value, value};
 }
 
 static struct hash class_of(const struct object_calls *part, const struct call *call) {
@@ -98,7 +105,8 @@ static struct hash class_of(const struct object_calls *part, const struct call *
 
 static bool is_outdated(const struct object_state *state, const struct call *call) {
   const struct versioned_key *key = state->memory;
-  const int64_t needed = call->numbers.observed == ANY_VERSION ? call->numbers.expected : call->numbers.observed;
+  const int64_t needed =
+      call->numbers.observed == ANY_VERSION ? call->numbers.expected : call->numbers.observed;
   return call->leads && call->outcome == OUTCOME_OK && needed != ANY_VERSION && needed < key->version;
 }
 
@@ -111,11 +119,13 @@ static bool apply(struct object_state *state, const struct call *call) {
   if (call->numbers.expected != ANY_VERSION && call->numbers.expected != key->version)
     return call->outcome != OUTCOME_OK;
   if (call->outcome == OUTCOME_FAIL ||
-      (call->outcome == OUTCOME_OK && call->numbers.observed != ANY_VERSION && call->numbers.observed != key->version))
+      (call->outcome == OUTCOME_OK && call->numbers.observed != ANY_VERSION &&
+       call->numbers.observed != key->version))
     return false;
   if (call->function == GET)
     return call->outcome != OUTCOME_OK || call->slot == key->value;
-  const struct versioned_key next = key_with(state, call->function == DELETE ? 0 : key->version + 1, call->slot);
+  const struct versioned_key next =
+      key_with(state, call->function == DELETE ? 0 : key->version + 1, call->slot);
   if (next.version != key->version || next.value != key->value) {
     state_change(state, key, sizeof *key);
     *key = next;
@@ -143,7 +153,8 @@ const struct object_model versioned_key_value_model = {
     .accumulates = true,
     .decode = decode,
     .prepare = prepare,
-    .forget = forget, .compared = offsetof(struct versioned_key, value),
+    .forget = forget,
+    .compared = offsetof(struct versioned_key, value),
     .find_seen = find_seen,
     .class_of = class_of,
     .is_outdated = is_outdated,

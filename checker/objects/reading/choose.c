@@ -122,7 +122,7 @@ static void append_remedy(struct bytes *out, const struct history *history) {
     bytes_append_format(out, ")");
   }
   bytes_append_format(out, " and their variants; --function NAME=F renames a function, and NAME=" NAME_IGNORED
-                           " drops it");
+                           " drops it; --model-command runs a model of your own");
 }
 
 /* Reports that no model has all functions of the operations 0 to `count`, inclusive. */
@@ -147,6 +147,9 @@ static int no_model(const struct history *history, size_t count, struct error *e
 }
 
 int choose_model(const struct history *history, const struct object_model **model, struct error *error) {
+  if (text_equal(history->model, text_of(PROGRAM_MODEL_NAME)))
+    return error_set(error, ERR_BAD_INPUT,
+                     "this history needs a model of your own; pass its program with --model-command");
   if (history->model.data) {
     const enum model_id named = model_named(history->model);
     *model = named < MODEL_COUNT ? object_models[named] : NULL;

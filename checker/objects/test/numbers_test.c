@@ -93,8 +93,9 @@ static void execute_versioned(struct cells *state, const struct cells *call, str
     bytes_append_format(out, "\"result\":null");
 }
 
-static const struct simulation versioned = {"{\"history\":1,\"model\":\"versioned-key-value\"}", draw_versioned,
-                                            print_versioned, execute_versioned, "\"type\":\"info\""};
+static const struct simulation versioned = {"{\"history\":1,\"model\":\"versioned-key-value\"}",
+                                            draw_versioned, print_versioned, execute_versioned,
+                                            "\"type\":\"info\""};
 
 Test(versioned_key_value, agrees_with_brute_force) {
   oracle_compare(&versioned);
@@ -106,7 +107,9 @@ Test(versioned_key_value, long_histories_are_decided_and_explained) {
 
 /* ---- Conventions ---- */
 
-#define OP(f, value, result) "{:process 0 :type :invoke :f :" f " :value " value "}\n{:process 0 :type :ok :f :" f " :value " result "}\n"
+#define OP(f, value, result)                                                                                 \
+  "{:process 0 :type :invoke :f :" f " :value " value "}\n{:process 0 :type :ok :f :" f " :value " result    \
+  "}\n"
 #define VERSIONED "versioned-key-value"
 
 Test(numbers, results_are_checked_or_refused) {
@@ -114,16 +117,24 @@ Test(numbers, results_are_checked_or_refused) {
     const char *model, *initial, *history, *outcome;
   } cases[] = {
       {NULL, NULL, OP("add", "2", "2") OP("add", "-3", "-3") OP("read", "nil", "-1"), "valid"},
-      {NULL, NULL, OP("add", "[1 2]", "[1 2]") OP("add", "[7 2]", "[7 2]") OP("read", "[1 nil]", "[1 2]") OP("read", "[3 nil]", "[3 0]"), "valid"},
-      {NULL, NULL, OP("add", "[1 2]", "[1 2]") OP("add", "[1 2]", "[1 2]") OP("read", "[1 nil]", "[1 2]"), "invalid"},
+      {NULL, NULL,
+       OP("add", "[1 2]", "[1 2]") OP("add", "[7 2]", "[7 2]") OP("read", "[1 nil]", "[1 2]")
+           OP("read", "[3 nil]", "[3 0]"),
+       "valid"},
+      {NULL, NULL, OP("add", "[1 2]", "[1 2]") OP("add", "[1 2]", "[1 2]") OP("read", "[1 nil]", "[1 2]"),
+       "invalid"},
       {NULL, "40", OP("incr", "nil", "41") OP("read", "nil", "4.1e1"), "valid"},
       {NULL, NULL, OP("incr", "nil", "false") OP("read", "nil", "nil"), "valid"},
       {NULL, NULL, OP("incr", "nil", "1") OP("incr", "nil", "1"), "--returns incr=written"},
       {NULL, NULL, OP("add", "0.5", "0.5") OP("read", "nil", "0"), "index 0: the \"value\" for a counter"},
-      {NULL, NULL, OP("incr", "9223372036854775807", "nil") OP("incr", "9223372036854775807", "nil") OP("read", "nil", "-2"), "invalid"},
+      {NULL, NULL,
+       OP("incr", "9223372036854775807", "nil") OP("incr", "9223372036854775807", "nil")
+           OP("read", "nil", "-2"),
+       "invalid"},
       {"counter", "\"x\"", OP("read", "nil", "0"), "wrong initial value"},
       {NULL, NULL, OP("cas", "[0 :a]", "[0 :a]") OP("get", "nil", "[1 :a]"), "--model " VERSIONED},
-      {VERSIONED, NULL, OP("get", "nil", "[0 \"\"]") OP("cas", "[0 :a]", "true") OP("cas", "[0 :b]", "false"), "valid"},
+      {VERSIONED, NULL, OP("get", "nil", "[0 \"\"]") OP("cas", "[0 :a]", "true") OP("cas", "[0 :b]", "false"),
+       "valid"},
       {VERSIONED, NULL, OP("cas", "[0 :a]", "false"), "invalid"},
       {VERSIONED, NULL, OP("cas", "[0 :a]", "nil") OP("cas", "[0 :b]", "nil"), "invalid"},
       {VERSIONED, "[3,0]", OP("cas", "[3 :a]", "4"), "valid"},
@@ -135,11 +146,14 @@ Test(numbers, results_are_checked_or_refused) {
     struct check_result result;
     struct error error;
     history->model = text_of(cases[i].model);
-    if (check_history(history, &(struct check_options){.minimise = true, .initial = cases[i].initial}, &result, &error) != 0) {
-      cr_expect(strchr(cases[i].outcome, ' ') && strstr(error.message, cases[i].outcome), "case %zu: %s", i, error.message);
+    if (check_history(history, &(struct check_options){.minimise = true, .initial = cases[i].initial},
+                      &result, &error) != 0) {
+      cr_expect(strchr(cases[i].outcome, ' ') && strstr(error.message, cases[i].outcome), "case %zu: %s", i,
+                error.message);
     } else {
       cr_expect_str_eq(verdict_name(result.verdict), cases[i].outcome, "case %zu: %s", i, result.explanation);
-      cr_expect(result.verdict != VERDICT_VALID || is_confirmed(history, cases[i].initial, &result, &error), "case %zu: %s", i, error.message);
+      cr_expect(result.verdict != VERDICT_VALID || is_confirmed(history, cases[i].initial, &result, &error),
+                "case %zu: %s", i, error.message);
     }
     check_result_free(&result);
     history_free(history);

@@ -52,7 +52,8 @@ static void run_free(struct simulated_run *run) {
   free(run->states);
 }
 
-static bool gives_result(const struct simulated_run *run, struct cells *state, const struct simulated_call *call) {
+static bool gives_result(const struct simulated_run *run, struct cells *state,
+                         const struct simulated_call *call) {
   struct bytes result = {0};
   run->simulation->execute(state, &call->call, &result);
   const bool is_equal = text_equal(text_of_bytes(&result), text_of_bytes(&call->result));
@@ -81,7 +82,8 @@ static struct bytes records_of(const struct simulated_run *run) {
     const struct simulated_call *call = &run->calls[i];
     bytes_append_format(&text, "{\"ClientId\":%d,\"Call\":%d,\"Return\":%d,", i, call->begin, call->end);
     run->simulation->print(&call->call, &text);
-    bytes_append_format(&text, ",%s}\n", call->is_unknown ? run->simulation->unknown : (const char *)call->result.data);
+    bytes_append_format(&text, ",%s}\n",
+                        call->is_unknown ? run->simulation->unknown : (const char *)call->result.data);
   }
   return text;
 }
@@ -96,12 +98,14 @@ static struct check_result expect(const struct simulated_run *run, bool is_valid
   options.minimise_time_ns = 60 * NS_PER_S;
   const struct check_result result = checked(history, options);
   struct error why;
-  cr_assert_eq(result.verdict, is_valid ? VERDICT_VALID : VERDICT_INVALID, "%s: %s\n%s", verdict_name(result.verdict), result.explanation, records);
+  cr_assert_eq(result.verdict, is_valid ? VERDICT_VALID : VERDICT_INVALID, "%s: %s\n%s",
+               verdict_name(result.verdict), result.explanation, records);
   if (is_valid && model_named(text_of(result.model)) < MODEL_COUNT)
     cr_assert(is_confirmed(history, NULL, &result, &why), "%s\n%s", why.message, records);
   if (!is_valid) {
     struct check_result again = checked(result.counterexample, options);
-    cr_assert(again.verdict == VERDICT_INVALID && !strstr(result.explanation, NO_SHORT_REASON), "%s\n%s", result.explanation, records);
+    cr_assert(again.verdict == VERDICT_INVALID && !strstr(result.explanation, NO_SHORT_REASON), "%s\n%s",
+              result.explanation, records);
     check_result_free(&again);
     uint32_t order[LONG_COUNT];
     for (uint32_t i = 0; i < history->count; i++)
@@ -151,7 +155,8 @@ static int plant_stale_read(struct simulated_run *run) {
 
 void oracle_try_long(const struct simulation *simulation, uint64_t variant, double unknown_share) {
   for (uint64_t seed = 0; seed < 5; seed++) {
-    struct simulated_run run = {simulation, .variant = variant, .count = LONG_COUNT, .spread = 50, .unknown_share = unknown_share};
+    struct simulated_run run = {simulation, .variant = variant, .count = LONG_COUNT, .spread = 50,
+                                .unknown_share = unknown_share};
     random_seed(&run.random, seed);
     simulate(&run);
     struct check_result result = expect(&run, true);
@@ -160,7 +165,8 @@ void oracle_try_long(const struct simulation *simulation, uint64_t variant, doub
     result = expect(&run, false);
     cr_assert_leq(result.counterexample->count, 20, "%s", result.explanation);
     for (size_t i = 0; i < result.counterexample->count; i++)
-      cr_assert_eq(result.roles[i] == REASON_CONTRADICTED, result.counterexample->operations[i].process == stale, "%s", result.explanation);
+      cr_assert_eq(result.roles[i] == REASON_CONTRADICTED,
+                   result.counterexample->operations[i].process == stale, "%s", result.explanation);
     check_result_free(&result);
     run_free(&run);
   }

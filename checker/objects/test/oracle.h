@@ -1,4 +1,5 @@
-/* oracle.h: compares the checker and the verifier with brute force, for any model that a test can simulate. */
+/* oracle.h: compares the checker and the verifier with brute force, for any model that a test can simulate.
+ */
 #ifndef ASSAY_CHECKER_OBJECTS_TEST_ORACLE_H
 #define ASSAY_CHECKER_OBJECTS_TEST_ORACLE_H
 
@@ -25,7 +26,8 @@ struct simulation {
 /* Checks 5,000 histories of up to 9 operations, or as many as ASSAY_ORACLE_HISTORIES says. */
 void oracle_compare(const struct simulation *simulation);
 
-/* Checks that long histories with unknown outcomes are valid, and that a very stale result in one is blamed. */
+/* Checks that long histories with unknown outcomes are valid, and that a very stale result in one is blamed.
+ */
 void oracle_try_long(const struct simulation *simulation, uint64_t variant, double unknown_share);
 
 #endif

@@ -1,0 +1,70 @@
+#!/usr/bin/env bash
+# Tests --model-command: the example, the protocol, and models that misbehave.
+source "$(dirname "$0")/lib.sh"
+cp "$(dirname "$0")"/../../../examples/model/*.* "$scratch"
+cd "$scratch" || exit 1
+bank=(--model-command '/usr/bin/python3 bank.py')
+
+/usr/bin/python3 record.py 600 >good
+/usr/bin/python3 record.py 600 500 >bad
+expect 0 'valid: 600 operations' "$assay" check good "${bank[@]}"
+expect 1 '^balance \(index [0-9]+\) returned [0-9]{4}' "$assay" check bad --counterexample few "${bank[@]}"
+expect 1 'invalid: [1-9] operations' "$assay" check few "${bank[@]}"
+expect 3 'pass its program with --model-command' "$assay" check few
+expect 1 'withdraw 60' "$assay" explain overdrawn.jsonl "${bank[@]}"
+expect 0 '' "$assay" report overdrawn.jsonl --output page.html "${bank[@]}"
+grep -q 'withdraw 60' page.html || fail 'the report lacks the violation'
+head -4 overdrawn.jsonl >short
+expect 1 'withdraw 150 \(index 2\) failed' "$assay" check short --initial 50 "${bank[@]}"
+sed s/insufficient/poor/ short >renamed
+expect 0 'no failure was checked.*"poor"' "$assay" check renamed --initial 50 "${bank[@]}"
+expect 64 'omit them' "$assay" check good --model counter "${bank[@]}"
+
+# A file cannot name a program.
+for header in '"model":"touch ran"' '"model":"custom","model-command":"touch ran","model_command":"touch ran"'; do
+  { echo "{\"history\":1,$header}" && cat short; } >named
+  expect 3 model "$assay" check named
+done
+[ ! -e ran ] || fail 'a history started a program'
+
+# Keys are independent, names keep their case, and a state that is an object survives in a counterexample.
+cat >owner.py <<'PYTHON'
+import json, sys
+print(json.dumps({"initial": {"n": 0}, "by_process": True}), flush=True)
+for call in map(json.loads, sys.stdin):
+    ok = call["f"] == "Put" and call["value"] == 'é"\n' and call["process"] == call["state"]["n"]
+    print(json.dumps({"ok": ok, "state": {"n": call["process"] + 1}}), flush=True)
+PYTHON
+for process in 0 1 2 3 4 5 6 6; do
+  for key in 7 '"b"'; do
+    printf '{"process":%s,"type":"%s","f":"Put","key":%s,"value":"é\\"\\n"}\n' $process invoke "$key" $process ok "$key"
+  done
+done >turns
+expect 1 'on 7 \(index 28\) succeeded' "$assay" check turns --counterexample few --model-command '/usr/bin/python3 owner.py'
+expect 1 'succeeded, which cannot be linearized with Put' "$assay" check few --model-command '/usr/bin/python3 owner.py'
+
+start='echo "{\"initial\":0,\"reads\":[\"balance\"]}"'
+answers() { echo "$start; while read -r _; do echo '$1'; ${2:-:}; done"; }
+refused() { expect 3 "$1" "$assay" check overdrawn.jsonl --model-command "$2" "${@:3}"; }
+refused 'ended without answering.*127' ./missing
+refused 'first line is .hello' 'echo hello; cat'
+refused 'first line is' "echo '{\"initial\":0,\"read\":[]}'; cat"
+refused 'index 0: the model ended without answering.*"deposit"' "$start; read -r _; kill -KILL \$\$"
+refused 'closed its standard output' "$start; exec sleep 60 >&-"
+refused 'no line within 0.3 s' "$start; tail -f $scratch/short >/dev/null; :" --model-timeout 300ms
+refused 'more than 16 MiB' "$start; read -r _; head -c 20000000 /dev/zero"
+for nonsense in '' true '{"ok":1}' '{"ok":true,"next":1}' '{"ok":true,"ok":false}' '{"ok":true,"state":NaN}'; do
+  refused 'index 0: the model answered' "$(answers "$nonsense")"
+done
+refused 'without giving the next' "$(answers '{"ok":true}')"
+refused 'changed the state to 2 in a read' "$start; read -r _; echo '{\"ok\":true,\"state\":1}'; sed -u 's/.*/{\"ok\":true,\"state\":2}/'"
+refused 'more than one line' "$(answers '{"ok":true,"state":0}'); echo late"
+expect 2 unknown "$assay" check good --time-budget 300ms --model-command "$(answers '{"ok":true,"state":0}' 'sleep 0.1')"
+
+# A stop signal ends the model too.
+"$assay" check short --model-command "sleep 0.2; touch began; tail -f $scratch/short >/dev/null; :" </dev/null &
+for _ in {1..200}; do [ -e began ] || sleep 0.05; done
+kill $!
+wait
+expect_nothing_left 'after the checks'
+finish
