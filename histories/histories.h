@@ -81,7 +81,7 @@ enum history_format {
   FORMATS
 };
 
-/* What a verdict on a file of FORMAT_ETCD does not cover. */
+/* What a verdict on a file of FORMAT_ETCD does not cover if it is read key by key. */
 #define ETCD_UNCHECKED                                                                                       \
   "only values are checked, key by key: revisions, conditions and atomicity across keys are not"
 
@@ -169,6 +169,7 @@ struct read_options {
   size_t threads;             /* Number of reader threads; 0 means one per processor if the file is large */
   struct read_budget *budget; /* If it runs out, reading fails with ERR_BUDGET; NULL for no limits */
   struct dialect dialect;
+  bool splits_etcd; /* Read FORMAT_ETCD key by key, unless `model` is etcd */
 };
 
 /* Reads a history in UTF-8 or UTF-16, optionally compressed with gzip or zstd. A `count` of 0 means a valid

@@ -153,6 +153,7 @@ int history_flags_take(struct history_flags *history, const char *program) {
   }
   history->reading.dialect.conventions.empty = text_of((const char *)history->empty_json.data);
   history->reading.dialect.folds_case = !history->model_command;
+  history->reading.splits_etcd |= history->given_initial != NULL;
   history->initial = (const char *)history->json.data;
   return 0;
 }

@@ -109,6 +109,7 @@ static int read_foreign(struct line_source *source, enum history_format format,
     lines_from_memory(&lines, source->name, (const char *)foreign.lines.data, foreign.lines.size);
     lines.budget = options->budget;
     struct read_options remaining = *options;
+    remaining.model = options->model ?: foreign.model;
     if (foreign.format == FORMAT_RECORDS) /* Its lines have our names already. */
       remaining.dialect.members = remaining.dialect.functions = (struct name_map){0};
     result = parse_source(&lines, (const struct text_place *)(const void *)foreign.places.data, &remaining,

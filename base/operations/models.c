@@ -8,6 +8,7 @@
 #define MISMATCH "\"mismatch\""
 #define EMPTY "\"empty\""
 #define HELD "\"held\""
+#define OF_REVISIONS "\"compacted\"", "\"future-revision\""
 
 #define FUNCTIONS(...) ((const struct function[]){__VA_ARGS__, {0}})
 
@@ -61,6 +62,9 @@ const struct model_entry model_table[MODEL_COUNT] = {
                                              {"cas", EFFECT_ANY, {MISMATCH}},
                                              {"delete", EFFECT_ANY, {MISMATCH}}),
                                    .runs = true, .final_reads = {"get"}},
+    [MODEL_ETCD] = {"etcd", FUNCTIONS({"range", EFFECT_NONE, {OF_REVISIONS}}, {"txn", EFFECT_ANY},
+                                      {"grant", EFFECT_ANY}, {"revoke", EFFECT_ANY},
+                                      {"compact", EFFECT_ANY, {OF_REVISIONS}})},
 };
 
 static bool is_spelled(struct text text, const char *word) {
@@ -82,12 +86,16 @@ int model_function(const struct model_entry *model, struct text name) {
   return -1;
 }
 
+int function_error(const struct function *function, struct text error) {
+  for (int i = 0; i < FUNCTION_ERRORS_MAX; i++)
+    if (is_spelled(error, function->errors[i]))
+      return i;
+  return -1;
+}
+
 bool model_checks_error(const struct model_entry *model, struct text function, struct text error) {
   const int index = model_function(model, function);
-  for (size_t i = 0; index >= 0 && i < FUNCTION_ERRORS_MAX; i++)
-    if (is_spelled(error, model->functions[index].errors[i]))
-      return true;
-  return false;
+  return index >= 0 && function_error(&model->functions[index], error) >= 0;
 }
 
 bool any_model_checks_error(struct text function, struct text error) {

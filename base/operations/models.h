@@ -43,6 +43,7 @@ enum model_id {
   MODEL_MUTEX,
   MODEL_COUNTER,
   MODEL_VERSIONED_KEY_VALUE,
+  MODEL_ETCD,
   MODEL_COUNT
 };
 
@@ -68,6 +69,9 @@ enum model_id model_named(struct text name);
 
 /* Returns the index of a function in the model, or -1. */
 int model_function(const struct model_entry *model, struct text name);
+
+/* Returns the index of an error in the function's `errors`, or -1. */
+int function_error(const struct function *function, struct text error);
 
 /* Returns true if the model checks a failure of this function with this error, which is JSON. */
 bool model_checks_error(const struct model_entry *model, struct text function, struct text error);

@@ -4,7 +4,7 @@ target_sources(assay-check PRIVATE
   explain/clash.c explain/confirm.c explain/culprit.c explain/explain.c explain/lock.c explain/mutex.c explain/queue.c explain/set.c
   explain/split.c explain/subset.c explain/text.c explain/value.c explain/values.c explain/version.c explain/window.c
   explain/words.c
-  naming/cells.c naming/items.c naming/lock.c naming/naming.c naming/text.c
+  etcd/etcd.c etcd/facts.c naming/cells.c naming/items.c naming/lock.c naming/naming.c naming/text.c
   models/at_least_once_queue.c models/key_value.c models/lock.c models/queue.c models/register.c models/set.c models/stack.c models/takers.c
   models/counter.c models/program.c models/stored_value.c models/versioned_key_value.c models/unordered_queue.c models/versioned_register.c)
 target_sources(assay-check PRIVATE
@@ -24,5 +24,6 @@ assay_test(checker-recognise test/recognise_test.c LINK assay-check)
 assay_test(checker-versioned_register test/versioned_register_test.c LINK assay-check)
 assay_test(checker-numbers test/numbers_test.c test/oracle.c LINK assay-check-bench)
 assay_test(checker-program test/program_test.c test/oracle.c LINK assay-check-bench PkgConfig::jansson)
-assay_test(checker-etcd test/etcd_test.c LINK assay-check)
+assay_test(checker-etcd test/etcd_test.c test/oracle.c LINK assay-check-bench)
+assay_test(checker-etcd_by_key test/etcd_by_key_test.c LINK assay-check)
 add_subdirectory(collections)

@@ -33,6 +33,7 @@ struct call {
   int64_t process;
   struct value input, output;
   enum report report : 8;
+  int8_t error; /* For a checked failure: the index in its function's `errors` */
   /* The remaining fields are private to the model and set by its decode() or prepare(). */
   bool watched, leads;
   uint32_t slot, rank;
@@ -47,6 +48,7 @@ struct call {
       };
       int64_t observed;
     } numbers; /* Counter and versioned key */
+    const struct etcd_operation *etcd;
   };
 };
 
@@ -198,7 +200,7 @@ bool calls_repeat_values(const struct object_model *model, const struct object_c
 
 extern const struct object_model register_model, cas_register_model, versioned_register_model,
     key_value_model, set_model, queue_model, unordered_queue_model, at_least_once_queue_model, stack_model,
-    lock_model, mutex_model, counter_model, versioned_key_value_model;
+    lock_model, mutex_model, counter_model, versioned_key_value_model, etcd_model;
 
 extern const struct object_model *const object_models[MODEL_COUNT];
 

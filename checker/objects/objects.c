@@ -95,6 +95,8 @@ static int convert_operation(struct objects *objects, uint32_t position, const s
       .input = atoms_add(&objects->atoms, content.input),
       .output = atoms_add(&objects->atoms, content.output),
   };
+  if (known && operation->outcome == OUTCOME_FAIL)
+    keyed.call.error = (int8_t)function_error(&known[function], operation->answer->value);
   if (keyed.call.output.atom == objects->empty &&
       function_forms[objects_function(objects, &keyed.call)].result == RESULT_VALUE)
     keyed.call.output = (struct value){0};

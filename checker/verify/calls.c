@@ -247,6 +247,7 @@ static const char *read_call(const struct verified_calls *read, const struct ope
   const bool refused = model_checks_error(model, operation->arguments->function, operation->answer->value);
   *call = (struct verified_call){.function = operation->arguments->function,
                                  .end = end_of(operation, refused),
+                                 .error = operation->answer->value,
                                  .process = operation->process,
                                  .invoke = operation->invoke_event,
                                  .complete = operation->complete_event,

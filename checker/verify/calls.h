@@ -27,6 +27,7 @@ struct verified_call {
   struct text input;    /* The argument; for a cas, the new value */
   struct text expected; /* The value that a cas expects */
   struct text output;   /* The result, if `end` is END_DONE */
+  struct text error;    /* If `end` is END_REFUSED */
   struct text version;  /* The version in the result of a versioned register */
   enum returns returns; /* For a write: what `output` means, if it is to be checked */
   bool only_reads;      /* True for a cas that returned a previous value other than the expected one */

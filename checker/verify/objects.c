@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "checker/verify/etcd.h"
 #include "checker/verify/numbers.h"
 #include "histories/canonical.h"
 #include "histories/jscan.h"
@@ -27,6 +28,7 @@ struct verified_object {
   uint64_t key;
   bool is_made;
   struct verified_number number;
+  struct verified_etcd *etcd;
   struct text value;           /* The value of a register */
   uint64_t version;            /* The version of a versioned register */
   bool is_there;               /* True if the key exists or the lock is held */
@@ -464,6 +466,10 @@ static const char *fill(struct verified_objects *objects, struct verified_object
   struct text pair[2], value;
   int64_t version;
   object->is_made = true;
+  if (objects->calls->model == MODEL_ETCD)
+    return verified_etcd_new(objects->values, json, &object->etcd)
+               ? "a state as in docs/reference/etcd-model.md"
+               : NULL;
   if (!verified_unless_null(json).data)
     return NULL;
   switch (objects->calls->model) {
@@ -559,6 +565,7 @@ void verified_objects_free(struct verified_objects *objects) {
     hash_table_free(&object->members, sizeof(struct verified_member));
     hash_table_free(&object->accounted, sizeof(struct verified_member));
     free(object->items);
+    verified_etcd_free(object->etcd);
   }
   hash_table_free(&objects->objects, sizeof(struct verified_object));
   hash_table_free(&objects->drains, sizeof(struct verified_drain));
@@ -596,6 +603,8 @@ bool verified_objects_execute(struct verified_objects *objects, size_t position,
   case MODEL_CAS_REGISTER:
   case MODEL_VERSIONED_REGISTER:
     return on_register(objects, object, call);
+  case MODEL_ETCD:
+    return verified_etcd_execute(object->etcd, call, found);
   case MODEL_COUNT: /* There is no default, so that a new model must be added here. */
     break;
   }

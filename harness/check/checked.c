@@ -51,6 +51,10 @@ int checked_decide(const char *path, const struct history_flags *flags, const st
   return 0;
 }
 
+static bool is_split_by_key(const struct history *history) {
+  return history->format == FORMAT_ETCD && model_named(history->model) != MODEL_ETCD;
+}
+
 static bool is_model_guessed(const struct history *history, const struct check_result *result) {
   return result->model && !history->model.data;
 }
@@ -58,7 +62,7 @@ static bool is_model_guessed(const struct history *history, const struct check_r
 void checked_append_basis(struct bytes *text, const struct history *history,
                           const struct check_result *result) {
   char count[COUNT_TEXT_SIZE];
-  if (history->format == FORMAT_ETCD)
+  if (is_split_by_key(history))
     bytes_append_format(text, "; " ETCD_UNCHECKED);
   else if (is_model_guessed(history, result))
     bytes_append_format(text, "; guessed model: %s, %s key%s", result->model,
@@ -70,9 +74,8 @@ json_t *checked_add_basis(json_t *object, const struct history *history, const s
   json_t *warnings = json_array();
   for (size_t i = 0; i < result->warnings.count; i++)
     json_array_append_new(warnings, json_string(result->warnings.all[i]));
-  json_t *unchecked = history->format == FORMAT_ETCD
-                          ? json_pack("[sss]", "revisions", "conditions", "atomicity")
-                          : json_array();
+  json_t *unchecked =
+      is_split_by_key(history) ? json_pack("[sss]", "revisions", "conditions", "atomicity") : json_array();
   json_object_update_new(object,
                          json_pack("{s:s?, s:b, s:I, s:o, s:o}", "model", result->model, "model_guessed",
                                    is_model_guessed(history, result), "keys", (json_int_t)result->key_count,

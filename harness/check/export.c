@@ -30,7 +30,7 @@ static int export_file(const char *path, const struct read_options *reading, enu
 
 int export_command(int argc, char **argv) {
   const char *format = "edn", *from = "any", *output = "-", *store = "store";
-  struct history_flags history = {0};
+  struct history_flags history = {.reading.splits_etcd = true};
   struct flag flags[OWN_FLAGS + NAMING_FLAGS] = {
       {"format", FLAG_STRING, &format, "FORMAT",
        "output format: edn (default; for Jepsen, Knossos, Elle), elle (a JSON array for "

@@ -27,8 +27,8 @@ struct model_process {
 
 /* ---- Exchanging lines ---- */
 
-/* Writes `request` while it reads, until a newline arrives. Returns ERR_TIMEOUT, ERR_UNAVAILABLE at the end of the
- * output, or ERR_BUDGET if the line is too long. */
+/* Writes `request` while it reads, until a newline arrives. Returns ERR_TIMEOUT, ERR_UNAVAILABLE at the end
+ * of the output, or ERR_BUDGET if the line is too long. */
 static int transfer(struct model_process *model, struct text *request, int64_t deadline_ns) {
   bytes_clear(&model->received);
   while (model->received.size <= LINE_MAX_MIB << 20) {
@@ -63,18 +63,23 @@ static int report_end(struct model_process *model, struct error *error) {
 }
 
 static int report_extra(const struct model_process *model, struct error *error) {
-  return error_set(error, ERR_BAD_INPUT, "the model printed more than one line for each request: '%s'; print anything else to standard error",
-                   excerpt_of(text_of_bytes(&model->received)).text);
+  return error_set(
+      error, ERR_BAD_INPUT,
+      "the model printed more than one line for each request: '%s'; print anything else to standard error",
+      excerpt_of(text_of_bytes(&model->received)).text);
 }
 
 static int exchange(void *context, struct text request, struct text *response, struct error *error) {
   struct model_process *model = context;
   const int status = transfer(model, &request, time_monotonic_ns() + model->timeout_ns);
   if (status == ERR_TIMEOUT)
-    return error_set(error, status, "the model printed no line within %g s; flush its output after each line, or raise --model-timeout",
-                     (double)model->timeout_ns / (double)NS_PER_S);
+    return error_set(
+        error, status,
+        "the model printed no line within %g s; flush its output after each line, or raise --model-timeout",
+        (double)model->timeout_ns / (double)NS_PER_S);
   if (status == ERR_BUDGET)
-    return error_set(error, ERR_BAD_INPUT, "the model printed a line of more than %u MiB; keep its state smaller", LINE_MAX_MIB);
+    return error_set(error, ERR_BAD_INPUT,
+                     "the model printed a line of more than %u MiB; keep its state smaller", LINE_MAX_MIB);
   if (status != 0)
     return report_end(model, error);
   assert(model->received.size > 0);
@@ -109,7 +114,8 @@ static void replace_stop_handlers(void (*old)(int), void (*new)(int)) {
 }
 
 static int start(struct model_process *model, const char *command, struct error *error) {
-  if (pipe2(model->input, O_CLOEXEC) != 0 || pipe2(model->output, O_CLOEXEC) != 0 || fcntl(model->input[1], F_SETFL, O_NONBLOCK) != 0)
+  if (pipe2(model->input, O_CLOEXEC) != 0 || pipe2(model->output, O_CLOEXEC) != 0 ||
+      fcntl(model->input[1], F_SETFL, O_NONBLOCK) != 0)
     return error_set(error, ERR_IO, "cannot create a pipe for the model: %s", strerror(errno));
   const char *const arguments[] = {"sh", "-c", command, NULL};
   posix_spawn_file_actions_t files;
@@ -119,7 +125,8 @@ static int start(struct model_process *model, const char *command, struct error 
   posix_spawn_file_actions_adddup2(&files, model->output[1], STDOUT_FILENO);
   posix_spawnattr_init(&attributes);
   posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
-  const int problem = posix_spawn(&model->pid, "/bin/sh", &files, &attributes, (char *const *)(uintptr_t)arguments, environ);
+  const int problem =
+      posix_spawn(&model->pid, "/bin/sh", &files, &attributes, (char *const *)(uintptr_t)arguments, environ);
   posix_spawnattr_destroy(&attributes);
   posix_spawn_file_actions_destroy(&files);
   if (problem != 0)
@@ -145,8 +152,10 @@ static void stop(struct model_process *model) {
 }
 
 int model_process_check(const struct history_flags *flags, const struct history *history,
-                        const struct check_options *options, struct check_result *result, struct error *error) {
-  struct model_process model = {.input = {-1, -1}, .output = {-1, -1}, .timeout_ns = flags->model_timeout_ns ?: TIMEOUT_NS};
+                        const struct check_options *options, struct check_result *result,
+                        struct error *error) {
+  struct model_process model = {
+      .input = {-1, -1}, .output = {-1, -1}, .timeout_ns = flags->model_timeout_ns ?: TIMEOUT_NS};
   struct check_options with_program = *options;
   with_program.program = &(struct model_program){exchange, &model};
   *result = (struct check_result){0};

@@ -614,6 +614,7 @@ static bool count_model(struct losses *losses) {
   case MODEL_VERSIONED_REGISTER:
   case MODEL_LOCK:
   case MODEL_MUTEX:
+  case MODEL_ETCD:
     break;
   case MODEL_COUNT:
     if (is(losses->history->model, "fs"))

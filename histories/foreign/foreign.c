@@ -6,7 +6,7 @@
 
 #include "histories/foreign/edn.h"
 #include "histories/foreign/encoding.h"
-#include "histories/foreign/etcd.h"
+#include "histories/foreign/etcd/etcd.h"
 #include "histories/foreign/translation.h"
 #include "histories/records/records.h"
 
@@ -135,8 +135,7 @@ static int translate_records(const char *name, const struct read_options *option
     format = records_recognise(text_of_bytes(&foreign->lines), &options->dialect.members);
   if (format == FORMAT_ETCD) {
     foreign->format = FORMAT_ETCD;
-    warnings_add(&foreign->warnings, "%s: " ETCD_UNCHECKED, name);
-    return etcd_translate(name, options->budget, foreign, error);
+    return etcd_translate(name, options, foreign, error);
   }
   if (format == FORMAT_RECORDS)
     return records_translate(name, options, foreign, error);

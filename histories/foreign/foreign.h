@@ -12,6 +12,7 @@ struct text_place {
 
 struct foreign {
   enum history_format format;
+  const char *model; /* The model that the format implies, or NULL */
   struct warnings warnings;
   struct bytes lines;  /* JSON lines; `time` and `index` may be missing */
   struct bytes places; /* Array of struct text_place: the origin of each line in the file */

@@ -4,7 +4,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "histories/foreign/etcd.h"
+#include "histories/foreign/etcd/etcd.h"
 #include "histories/records/intervals.h"
 
 /* ---- Detection ---- */

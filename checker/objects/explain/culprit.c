@@ -24,21 +24,22 @@ struct object_calls calls_before(const struct object_calls *part, uint32_t event
 }
 
 static enum order_end order_before(const struct object_model *model, const struct object_calls *part,
-                                   uint32_t event, int64_t deadline_ns, struct order *order) {
+                                   uint32_t event, bool is_exact, int64_t deadline_ns, struct order *order) {
   struct object_calls prefix = calls_before(part, event);
   struct order_budget budget = {.deadline_ns = deadline_ns,
                                 .memory_limit = TRY_MEMORY,
                                 .state_limit = TRY_STATES + TRY_STATES_PER_CALL * (uint64_t)prefix.count};
-  if (model->accumulates)
+  if (is_exact)
     budget.state_limit = 0;
   const enum order_end end = order_find(model, &prefix, &budget, order);
   free(prefix.calls);
   return end;
 }
 
-/* Uses exponential search outwards from `near`, then bisection. */
-uint32_t find_first_unexplained(const struct object_model *model, const struct object_calls *part,
-                                uint32_t near, int64_t deadline_ns, struct order *before) {
+/* Uses exponential search outwards from `near`, then bisection. Unless `is_exact`, a prefix that is hard to
+ * decide counts as not linearizable. */
+static uint32_t bisect(const struct object_model *model, const struct object_calls *part, uint32_t near,
+                       bool is_exact, int64_t deadline_ns, struct order *before) {
   uint32_t *answered = xmalloc((part->count + (size_t)1) * sizeof *answered), count = 0, next = 0;
   for (uint32_t i = part->given; i < part->count; i++)
     if (part->calls[i].complete != NO_EVENT) {
@@ -52,8 +53,8 @@ uint32_t find_first_unexplained(const struct object_model *model, const struct o
   for (uint32_t step = 1; low < high && time_monotonic_ns() < deadline_ns; step *= 2) {
     struct order order;
     const enum order_end end =
-        order_before(model, part, part->calls[answered[next]].complete, deadline_ns, &order);
-    if (end == ORDER_BUDGET && model->accumulates) /* No later step confirms this model's culprit. */
+        order_before(model, part, part->calls[answered[next]].complete, is_exact, deadline_ns, &order);
+    if (end == ORDER_BUDGET && is_exact)
       break;
     if (order.calls) {
       free(before->calls);
@@ -74,4 +75,17 @@ uint32_t find_first_unexplained(const struct object_model *model, const struct o
   near = is_found ? answered[low - 1] : near;
   free(answered);
   return near;
+}
+
+/* If the state accumulates, no later step confirms the culprit, so one exact search does that here. */
+uint32_t find_first_unexplained(const struct object_model *model, const struct object_calls *part,
+                                uint32_t near, int64_t deadline_ns, struct order *before) {
+  const uint32_t culprit = bisect(model, part, near, false, deadline_ns, before);
+  struct order order = {0};
+  if (!model->accumulates || (before->calls && order_before(model, part, part->calls[culprit].complete + 1,
+                                                            true, deadline_ns, &order) == ORDER_NONE))
+    return culprit;
+  free(order.calls);
+  free(before->calls);
+  return bisect(model, part, near, true, deadline_ns, before);
 }

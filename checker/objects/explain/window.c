@@ -173,22 +173,38 @@ static void choose_calls(struct window *window) {
 
 /* ---- The sentence ---- */
 
-/* Says what is wrong with the result at the last position at which the culprit is not yet outdated. */
+/* Applies a concurrent change, unless that makes the culprit outdated. Returns false if there is none. */
+static bool apply_concurrent(const struct window *window, struct object_state *state, bool *is_left) {
+  const struct call *calls = window->reason->part->calls;
+  for (uint32_t i = 0; i < window->past.count; i++) {
+    struct call call = calls[i];
+    call.watched = false; /* The state was prepared for other calls. */
+    const size_t mark = state->undo.bytes.size;
+    if (is_left[i] && state->model->apply(state, &call) &&
+        !state->model->is_outdated(state, &calls[window->culprit])) {
+      is_left[i] = false;
+      return true;
+    }
+    state_roll_back(state, mark);
+  }
+  return false;
+}
+
+/* Says what is wrong with the result in the latest state in which it is not yet outdated. */
 static void append_conflict(const struct window *window) {
   struct reason *reason = window->reason;
-  const struct call *culprit = &window->past.calls[window->culprit];
   struct replayed replay = replay_begin(window);
   struct bytes words = {0};
-  for (uint32_t i = window->earliest; i <= window->order.count; i++) {
-    replay_until(&replay, window, i);
-    if (i > window->earliest &&
-        (window->order.calls[i - 1] == window->culprit || reason->model->is_outdated(&replay.state, culprit)))
-      break;
-    bytes_clear(&words);
-    reason->model->describe_conflict(&replay.state, culprit, &words);
-  }
+  bool *is_left = memcpy(xmalloc(window->past.count), window->keep, window->past.count);
+  for (uint32_t i = 0; i < window->earliest; i++)
+    is_left[window->order.calls[i]] = false;
+  replay_until(&replay, window, window->earliest);
+  while (apply_concurrent(window, &replay.state, is_left))
+    continue;
+  reason->model->describe_conflict(&replay.state, &window->past.calls[window->culprit], &words);
+  free(is_left);
   if (words.size > 0) {
-    reason_append(reason, "\nIn one order of the earlier operations, ");
+    reason_append(reason, "\nIn one order of the other operations, ");
     bytes_append_shown(&reason->text, (const char *)words.data, words.size);
     reason_append(reason, ".");
   }

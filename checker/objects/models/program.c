@@ -65,12 +65,18 @@ static int read_declaration(struct program_model *own, struct error *error) {
   struct text line, found[MEMBERS];
   struct error why;
   if (own->program->exchange(own->program->context, (struct text){0}, &line, &why) != 0)
-    return error_set(error, why.code, "%s; it must first print a line such as {\"initial\":0}; see docs/how-to/write-a-model.md", why.message);
-  if (!jscan_members(line, names, MEMBERS, found) || !found[INITIAL].data || !take_list(found[READS], true, &own->reads) ||
-      !take_list(found[ERRORS], false, &own->errors) || (found[BY_PROCESS].data && !spells_flag(found[BY_PROCESS])))
-    return error_set(error, ERR_BAD_INPUT,
-                     "the model's first line is '%s'; it must be a JSON object with \"initial\", and may also have only the lists "
-                     "\"reads\" and \"errors\" and the flag \"by_process\"; see docs/how-to/write-a-model.md", excerpt_of(line).text);
+    return error_set(
+        error, why.code,
+        "%s; it must first print a line such as {\"initial\":0}; see docs/how-to/write-a-model.md",
+        why.message);
+  if (!jscan_members(line, names, MEMBERS, found) || !found[INITIAL].data ||
+      !take_list(found[READS], true, &own->reads) || !take_list(found[ERRORS], false, &own->errors) ||
+      (found[BY_PROCESS].data && !spells_flag(found[BY_PROCESS])))
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "the model's first line is '%s'; it must be a JSON object with \"initial\", and may also have only the lists "
+        "\"reads\" and \"errors\" and the flag \"by_process\"; see docs/how-to/write-a-model.md",
+        excerpt_of(line).text);
   own->model.by_process = text_equal(found[BY_PROCESS], text_of("true"));
   add_state(own, found[INITIAL]);
   return 0;
@@ -78,7 +84,8 @@ static int read_declaration(struct program_model *own, struct error *error) {
 
 /* ---- Transitions ---- */
 
-static void write_request(struct program_model *own, const struct atoms *atoms, uint32_t state, const struct call *call) {
+static void write_request(struct program_model *own, const struct atoms *atoms, uint32_t state,
+                          const struct call *call) {
   static const char *const types[] = {[OUTCOME_OK] = "ok", [OUTCOME_FAIL] = "fail", [OUTCOME_INFO] = "info"};
   const struct operation *operation = &own->history->operations[call->operation];
   struct bytes *out = &own->request, name = {0};
@@ -99,50 +106,63 @@ static void write_request(struct program_model *own, const struct atoms *atoms, 
 }
 
 /* Replaces `*state` with the next state, or with NONE if the call is not allowed. */
-static int read_response(struct program_model *own, struct text line, const struct call *call, uint32_t *state, struct error *error) {
+static int read_response(struct program_model *own, struct text line, const struct call *call,
+                         uint32_t *state, struct error *error) {
   enum { OK, STATE, MEMBERS };
   static const char *const names[MEMBERS] = {"ok", "state"};
   struct text found[MEMBERS];
   if (!jscan_members(line, names, MEMBERS, found) || !spells_flag(found[OK]))
-    return error_set(error, ERR_BAD_INPUT, "the model answered '%s'; it must answer {\"ok\":true,\"state\":…} or {\"ok\":false}, and print anything else to standard error", excerpt_of(line).text);
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "the model answered '%s'; it must answer {\"ok\":true,\"state\":…} or {\"ok\":false}, and print anything else to standard error",
+        excerpt_of(line).text);
   if (*found[OK].data == 'f')
     *state = NONE;
   else if (call->effect != EFFECT_NONE && !found[STATE].data)
-    return error_set(error, ERR_BAD_INPUT, "the model allowed a call without giving the next \"state\"; only reads and failures may omit it");
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "the model allowed a call without giving the next \"state\"; only reads and failures may omit it");
   else if (call->effect != EFFECT_NONE)
     *state = add_state(own, found[STATE]);
   else if (found[STATE].data && !canonical_equal(found[STATE], own->states.texts[*state]))
-    return error_set(error, ERR_BAD_INPUT, "the model changed the state to %s in %s", excerpt_of(found[STATE]).text,
-                     call->outcome == OUTCOME_FAIL ? "a failed call; record such a call as ok, with the error as its result" : "a read; remove the function from \"reads\"");
+    return error_set(error, ERR_BAD_INPUT, "the model changed the state to %s in %s",
+                     excerpt_of(found[STATE]).text,
+                     call->outcome == OUTCOME_FAIL
+                         ? "a failed call; record such a call as ok, with the error as its result"
+                         : "a read; remove the function from \"reads\"");
   return 0;
 }
 
 /* Returns false if the program fails. */
-static bool ask(struct program_model *own, const struct atoms *atoms, const struct call *call, uint32_t *state) {
+static bool ask(struct program_model *own, const struct atoms *atoms, const struct call *call,
+                uint32_t *state) {
   struct text line;
   struct error why;
   write_request(own, atoms, *state, call);
   if (own->program->exchange(own->program->context, text_of_bytes(&own->request), &line, &why) == 0 &&
       read_response(own, line, call, state, &why) == 0)
     return true;
-  error_set(&own->failure, why.code, "index %" PRIu64 ": %s; the request was %.*s", own->history->operations[call->operation].invoke_index,
-            why.message, (int)own->request.size - 1, (const char *)own->request.data);
+  error_set(&own->failure, why.code, "index %" PRIu64 ": %s; the request was %.*s",
+            own->history->operations[call->operation].invoke_index, why.message, (int)own->request.size - 1,
+            (const char *)own->request.data);
   return false;
 }
 
 /* Returns NULL if the program has failed or the budget is spent. */
-static const struct cached_transition *find_transition(const struct object_state *state, const struct call *call) {
+static const struct cached_transition *find_transition(const struct object_state *state,
+                                                       const struct call *call) {
   struct program_model *own = model_of(state);
   uint32_t next = *(const uint32_t *)state->memory;
   const struct text error = own->history->operations[call->operation].answer->value;
-  struct hash key = hash_pair((uint64_t)next << 32 | call->function, (uint64_t)call->input.atom << 32 | call->output.atom);
+  struct hash key =
+      hash_pair((uint64_t)next << 32 | call->function, (uint64_t)call->input.atom << 32 | call->output.atom);
   key = hash_with(key, call->outcome == OUTCOME_FAIL ? checksum(error.data, error.size) : call->outcome);
   key = hash_with(key, own->model.by_process ? (uint64_t)call->process : 0);
   struct cached_transition *transition = hashes_find(&own->transitions, sizeof *transition, key);
   if (transition)
     return transition;
-  if (own->failure.code != 0 || own->used_bytes > own->memory_limit || time_monotonic_ns() > state->budget->deadline_ns ||
-      !ask(own, state->atoms, call, &next))
+  if (own->failure.code != 0 || own->used_bytes > own->memory_limit ||
+      time_monotonic_ns() > state->budget->deadline_ns || !ask(own, state->atoms, call, &next))
     return NULL;
   bool is_new;
   transition = hashes_add(&own->transitions, sizeof *transition, key, &is_new);
@@ -189,16 +209,28 @@ static void warn_of_failures(const struct program_model *own, struct warnings *w
       first = at;
   }
   if (first)
-    warnings_add(warnings, "index %" PRIu64 ": no failure was checked, because the model's \"errors\" has none of their errors, such as %s",
-                 first->invoke_index, first->answer->value.data ? excerpt_of(first->answer->value).text : "null");
+    warnings_add(
+        warnings,
+        "index %" PRIu64
+        ": no failure was checked, because the model's \"errors\" has none of their errors, such as %s",
+        first->invoke_index, first->answer->value.data ? excerpt_of(first->answer->value).text : "null");
 }
 
 int check_with_program(const struct history *history, const struct check_options *options,
                        struct check_result *result, struct error *error) {
   static const struct model_entry entry = {.name = PROGRAM_MODEL_NAME};
-  struct program_model own = {.program = options->program, .history = history, .texts = history_new(), .memory_limit = options->memory_budget / 2};
-  own.model = (struct object_model){.entry = &entry, .reads = &own.reads, .errors = &own.errors, .contents = CONTENTS_STATE,
-      .compared = sizeof(uint32_t), .accumulates = true, .apply = apply, .write_state = write_state};
+  struct program_model own = {.program = options->program,
+                              .history = history,
+                              .texts = history_new(),
+                              .memory_limit = options->memory_budget / 2};
+  own.model = (struct object_model){.entry = &entry,
+                                    .reads = &own.reads,
+                                    .errors = &own.errors,
+                                    .contents = CONTENTS_STATE,
+                                    .compared = sizeof(uint32_t),
+                                    .accumulates = true,
+                                    .apply = apply,
+                                    .write_state = write_state};
   struct check_options with_model = *options;
   with_model.object_model = &own.model;
   with_model.memory_budget -= own.memory_limit;

@@ -2,6 +2,8 @@
 
 #include <inttypes.h>
 
+#include "histories/etcd_operation.h"
+
 /* A recorder that never writes the model's error probably has another word for it, or none. */
 static void add_failures(const struct history *history, const struct object_model *model,
                          struct warnings *warnings) {
@@ -109,6 +111,18 @@ static void add_for_store(const struct history *history, const struct objects *o
                  "no operation has a \"key\", so all were checked on one key; --keys none confirms that");
 }
 
+static void add_old_reads(const struct history *history, const struct objects *objects,
+                          struct warnings *warnings) {
+  for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++)
+    if (call->function == ETCD_OP_RANGE && call->etcd->argument > 0 &&
+        call->etcd->argument < call->etcd->revision) {
+      warnings_add(warnings,
+                   "index %" PRIu64 ": the keys that a range returns for an old revision are not checked",
+                   history->operations[call->operation].invoke_index);
+      return;
+    }
+}
+
 void caveats_add(const struct history *history, const struct objects *objects, struct warnings *warnings) {
   if (!objects->model->entry->functions || history->count == 0)
     return;
@@ -119,6 +133,8 @@ void caveats_add(const struct history *history, const struct objects *objects, s
     add_null_results(objects, warnings);
   if (history->keys != KEYS_NONE)
     add_arguments(history, objects, warnings);
+  if (objects->model == &etcd_model)
+    add_old_reads(history, objects, warnings);
   if (objects->model == &key_value_model)
     add_for_store(history, objects, warnings);
 }

@@ -107,7 +107,7 @@ static struct check_result expect(const struct simulated_run *run, bool is_valid
     cr_assert(again.verdict == VERDICT_INVALID && !strstr(result.explanation, NO_SHORT_REASON), "%s\n%s",
               result.explanation, records);
     check_result_free(&again);
-    uint32_t order[LONG_COUNT];
+    uint32_t order[LONG_COUNT + 1];
     for (uint32_t i = 0; i < history->count; i++)
       order[i] = i;
     const struct check_result forged = {.linearization = order, .linearization_count = history->count};

@@ -47,18 +47,24 @@ static int exchange(void *context, struct text request, struct text *response, s
   const char *f, *type;
   int state, value;
   json_t *call = json_loadb(request.data, request.size, 0, NULL), *result;
-  if (json_unpack(call, "{ss ss si si so}", "f", &f, "type", &type, "state", &state, "value", &value, "result", &result) != 0)
+  if (json_unpack(call, "{ss ss si si so}", "f", &f, "type", &type, "state", &state, "value", &value,
+                  "result", &result) != 0)
     cr_assert_fail("%s", request.data);
   const bool reads = *f == 'b', failed = *type == 'f';
   const int after = state + (*f == 'd' ? value : -value);
   const bool is_allowed = reads ? json_integer_value(result) == state : failed == (after < 0);
-  snprintf(line, sizeof line, "{\"ok\":%s,\"state\":%d}", is_allowed ? "true" : "false", reads || failed ? state : after);
+  snprintf(line, sizeof line, "{\"ok\":%s,\"state\":%d}", is_allowed ? "true" : "false",
+           reads || failed ? state : after);
   *response = text_of(line);
   json_decref(call);
   return 0;
 }
 
-static const struct simulation bank = {"{\"history\":1,\"model\":\"custom\"}", draw, print, execute, "\"type\":\"info\"",
+static const struct simulation bank = {"{\"history\":1,\"model\":\"custom\"}",
+                                       draw,
+                                       print,
+                                       execute,
+                                       "\"type\":\"info\"",
                                        {.program = &(const struct model_program){exchange}}};
 
 Test(program, agrees_with_brute_force) {

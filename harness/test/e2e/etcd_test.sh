@@ -7,7 +7,7 @@ needs etcd namespaces
 expect 0 'n[0-9] +reports being the primary' "$assay" system try etcd
 valid() { # NEMESIS NODES FAULT
   local result
-  result=$("$assay" run --system etcd --nodes "$2" --nemesis "$1" --time 20s --seed 1 --store "$store" --json 2>"$scratch/errors")
+  result=$("$assay" run --system "${system:-etcd}" --nodes "$2" --nemesis "$1" --time 20s --seed 1 --store "$store" --json 2>"$scratch/errors")
   [ "$(field "$result" verdict)" = valid ] || fail "$1: $result $(cat "$scratch/errors")"
   grep -q "\"fault\":\"$3" "$(field "$result" run)/events.jsonl" || fail "$3 was never injected"
   [ "$(field "$result" per_operation.cas.ok)" -gt 10 ] || fail "too few successful cas operations: $result"
@@ -16,5 +16,10 @@ valid partition,pause,kill 3 partition
 if have fuse; then
   valid disk-power-loss-all,disk-slow-all 1 disk-power-loss-all
 fi
+system=$scratch/versioned
+mkdir "$system"
+sed 's/cas-register/versioned-key-value/' "$(dirname "$0")/../../../systems/etcd/system" >"$system/system"
+expect 0 'get "k1" -> ok \[2,8\]' "$assay" system try "$system"
+valid partition,pause,kill 3 partition
 expect_nothing_left "after the runs"
 finish

@@ -173,8 +173,16 @@ calls 'acquire - ?' 'release - -'
 needs_flags 0 --model mutex
 calls 'put 1 - "key":1' 'get - "1" "key":1'
 gives 0 'compares values as text'
-expect 0 'valid: .*revisions' "$assay" check "$examples/operations.json"
-json_has "$examples/operations.json" '.unchecked | contains(["revisions"])'
+cp "$examples/operations.json" h
+gives 0 'old revision are not checked'
+json_has h '.model == "etcd" and .operations == 42'
+gives 0 'valid: .*revisions' --model key-value
+expect 0 ':f :put' "$assay" export h
+sed -i -E 's/,"Revision":[0-9]+//g' h
+sed -i '/"Type":"range"/d' h
+json_has h '.unchecked | contains(["revisions"])'
+cp "$examples/operations-stale.json" h
+gives 1 'the revision before the call is'
 
 # ---- Lines that are not operations
 for remark in '{"type":"meta","seed":4}' '{"seed":4}' '{"type":"info","event":"up"}' '{"process":"nemesis","type":"ok","f":"kill"}' \

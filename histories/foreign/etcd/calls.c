@@ -1,4 +1,4 @@
-#include "histories/foreign/etcd_calls.h"
+#include "histories/foreign/etcd/calls.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* etcd_absences.c: adds the reads that a complete range implies: a key that it does not list was absent.
+/* absences.c: adds the reads that a complete range implies: a key that it does not list was absent.
  *
  * One such call for every key ever written would be mostly redundant, because most of those keys were deleted
  * long ago. So this file walks all changes and lists in time order, and adds a call only if the key may have
@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "histories/arena.h"
-#include "histories/foreign/etcd_calls.h"
+#include "histories/foreign/etcd/calls.h"
 #include "histories/jscan.h"
 
 #define UNKNOWN SIZE_MAX

@@ -1,4 +1,4 @@
-/* etcd_calls.h: collects the per-key calls of etcd's operations, so that they can be sorted by time at the
+/* calls.h: collects the per-key calls of etcd's operations, so that they can be sorted by time at the
  * end. */
 #ifndef ASSAY_HISTORIES_FOREIGN_ETCD_CALLS_H
 #define ASSAY_HISTORIES_FOREIGN_ETCD_CALLS_H
