@@ -46,7 +46,8 @@ static struct text take_key(struct etcd_parser *parser, struct text json) {
 typedef void take_item(struct etcd_parser *parser, struct text json, void *item);
 
 /* Returns an array of items of `size` bytes, or NULL if the list is absent. */
-static void *take_list(struct etcd_parser *parser, struct text json, take_item *take, size_t size, size_t *count) {
+static void *take_list(struct etcd_parser *parser, struct text json, take_item *take, size_t size,
+                       size_t *count) {
   if (spells_null(json))
     return NULL;
   struct jscan list = jscan_make(json.data, json.size);
@@ -64,10 +65,11 @@ static void *take_list(struct etcd_parser *parser, struct text json, take_item *
 }
 
 /* Declares `found`, with the members of the object `json` in the order of the given names. */
-#define TAKE_MEMBERS(json, ...) \
-  static const char *const names[] = {__VA_ARGS__}; \
-  struct text found[ARRAY_SIZE(names)]; \
-  parser->is_wrong |= !jscan_members(spells_null(json) ? text_of("{}") : (json), names, ARRAY_SIZE(names), found)
+#define TAKE_MEMBERS(json, ...)                                                                              \
+  static const char *const names[] = {__VA_ARGS__};                                                          \
+  struct text found[ARRAY_SIZE(names)];                                                                      \
+  parser->is_wrong |=                                                                                        \
+      !jscan_members(spells_null(json) ? text_of("{}") : (json), names, ARRAY_SIZE(names), found)
 
 /* ---- Arguments ---- */
 
@@ -76,16 +78,28 @@ static void take_condition(struct etcd_parser *parser, struct text json, void *c
   TAKE_MEMBERS(json, "key", "mod_revision", "version");
   const bool is_of_version = !spells_null(found[VERSION]);
   parser->is_wrong |= is_of_version != spells_null(found[MOD_REVISION]);
-  *(struct etcd_condition *)condition = (struct etcd_condition){take_key(parser, found[KEY]), is_of_version,
-      take_signed(parser, found[is_of_version ? VERSION : MOD_REVISION], 0)};
+  *(struct etcd_condition *)condition =
+      (struct etcd_condition){take_key(parser, found[KEY]), is_of_version,
+                              take_signed(parser, found[is_of_version ? VERSION : MOD_REVISION], 0)};
 }
 
 /* Returns the revision to read. */
 static int64_t take_step_at(struct etcd_parser *parser, struct text json, struct etcd_step *step) {
-  enum { GET = ETCD_STEP_GET, PUT = ETCD_STEP_PUT, DELETE = ETCD_STEP_DELETE, END, LIMIT, REVISION, VALUE, LEASE };
+  enum {
+    GET = ETCD_STEP_GET,
+    PUT = ETCD_STEP_PUT,
+    DELETE = ETCD_STEP_DELETE,
+    END,
+    LIMIT,
+    REVISION,
+    VALUE,
+    LEASE
+  };
   static const unsigned owners[] = {GET, PUT, DELETE, GET, GET, GET, PUT, PUT};
   TAKE_MEMBERS(json, "get", "put", "delete", "end", "limit", "revision", "value", "lease");
-  *step = (struct etcd_step){.value = take_value(parser, found[VALUE]), .limit = take_count(parser, found[LIMIT], 0), .lease = take_signed(parser, found[LEASE], 0)};
+  *step = (struct etcd_step){.value = take_value(parser, found[VALUE]),
+                             .limit = take_count(parser, found[LIMIT], 0),
+                             .lease = take_signed(parser, found[LEASE], 0)};
   while (step->kind < ETCD_STEP_DELETE && !found[step->kind].data)
     step->kind++;
   for (size_t i = 0; i < ARRAY_SIZE(owners); i++)
@@ -105,9 +119,11 @@ static void take_step(struct etcd_parser *parser, struct text json, void *step) 
 static void take_transaction(struct etcd_parser *parser, struct text json, struct etcd_operation *operation) {
   enum { ELSE, THEN, IF };
   TAKE_MEMBERS(json, "else", "then", "if");
-  operation->conditions = take_list(parser, found[IF], take_condition, sizeof(struct etcd_condition), &operation->condition_count);
+  operation->conditions = take_list(parser, found[IF], take_condition, sizeof(struct etcd_condition),
+                                    &operation->condition_count);
   for (size_t i = ELSE; i <= THEN; i++)
-    operation->branches[i].all = take_list(parser, found[i], take_step, sizeof(struct etcd_step), &operation->branches[i].count);
+    operation->branches[i].all =
+        take_list(parser, found[i], take_step, sizeof(struct etcd_step), &operation->branches[i].count);
 }
 
 /* ---- Results ---- */
@@ -119,15 +135,17 @@ static void take_pair(struct etcd_parser *parser, struct text json, void *pair) 
   for (size_t i = 0; jscan_next_element(&list) && i < ARRAY_SIZE(items); i++)
     jscan_skip(&list, &items[i]);
   parser->is_wrong |= !jscan_end(&list);
-  *(struct etcd_pair *)pair = (struct etcd_pair){take_key(parser, items[0]), take_value(parser, items[1]),
-      take_count(parser, items[2], ETCD_OMITTED), take_count(parser, items[3], ETCD_OMITTED), take_signed(parser, items[4], 0)};
+  *(struct etcd_pair *)pair = (struct etcd_pair){
+      take_key(parser, items[0]), take_value(parser, items[1]), take_count(parser, items[2], ETCD_OMITTED),
+      take_count(parser, items[3], ETCD_OMITTED), take_signed(parser, items[4], 0)};
 }
 
 /* Returns the revision of the result. */
 static int64_t take_result_at(struct etcd_parser *parser, struct text json, struct etcd_step_result *result) {
   enum { COUNT, DELETED, KVS, REVISION };
   TAKE_MEMBERS(json, "count", "deleted", "kvs", "revision");
-  *result = (struct etcd_step_result){take_count(parser, found[COUNT], ETCD_OMITTED), take_count(parser, found[DELETED], ETCD_OMITTED)};
+  *result = (struct etcd_step_result){take_count(parser, found[COUNT], ETCD_OMITTED),
+                                      take_count(parser, found[DELETED], ETCD_OMITTED)};
   result->pairs = take_list(parser, found[KVS], take_pair, sizeof *result->pairs, &result->pair_count);
   for (size_t i = 0; i < result->pair_count; i++)
     parser->is_wrong |= result->pairs[i].lease != 0;
@@ -143,7 +161,8 @@ static void take_response(struct etcd_parser *parser, struct text json, struct e
   enum { REVISION, SUCCEEDED, RESULTS };
   TAKE_MEMBERS(json, "revision", "succeeded", "results");
   operation->revision = take_count(parser, found[REVISION], ETCD_OMITTED);
-  operation->results = take_list(parser, found[RESULTS], take_result, sizeof *operation->results, &operation->result_count);
+  operation->results =
+      take_list(parser, found[RESULTS], take_result, sizeof *operation->results, &operation->result_count);
   operation->succeeded = !text_equal(found[SUCCEEDED], text_of("false"));
   parser->is_wrong |= found[SUCCEEDED].data && (!spells_flag(found[SUCCEEDED]) || !operation->results);
   parser->is_wrong |= operation->results && operation->function != ETCD_OP_TXN;
@@ -166,17 +185,19 @@ static void take_state(struct etcd_parser *parser, struct text json, struct etcd
   struct etcd_step_result *all = only_result(parser, state);
   state->revision = take_count(parser, found[REVISION], 1);
   state->argument = take_signed(parser, found[COMPACTED], -1);
-parser->is_wrong |= state->argument < -1 || state->argument > state->revision;
+  parser->is_wrong |= state->argument < -1 || state->argument > state->revision;
   state->leases = take_list(parser, found[LEASES], take_lease, sizeof *state->leases, &state->lease_count);
   all->pairs = take_list(parser, found[KVS], take_pair, sizeof *all->pairs, &all->pair_count);
   for (size_t i = 0; i < all->pair_count; i++) {
     const struct etcd_pair *pair = &all->pairs[i];
-    parser->is_wrong |= !pair->value.data || pair->version < 1 || pair->mod_revision < 1 || pair->mod_revision > state->revision;
+    parser->is_wrong |= !pair->value.data || pair->version < 1 || pair->mod_revision < 1 ||
+                        pair->mod_revision > state->revision;
   }
 }
 
 /* Returns the format to show if the call is malformed. */
-static const char *take_call(struct etcd_parser *parser, struct text argument, struct text result, struct etcd_operation *operation) {
+static const char *take_call(struct etcd_parser *parser, struct text argument, struct text result,
+                             struct etcd_operation *operation) {
   struct etcd_steps *steps = &operation->branches[true];
   switch (operation->function) {
   case ETCD_OP_STATE:

@@ -1,5 +1,5 @@
-/* etcd_operation.h: parses the arguments and results of the model etcd (docs/reference/etcd-model.md). It gives
- * them no meaning, so the checker and the verifier can both use it. */
+/* etcd_operation.h: parses the arguments and results of the model etcd (docs/reference/etcd-model.md). It
+ * gives them no meaning, so the checker and the verifier can both use it. */
 #ifndef ASSAY_HISTORIES_ETCD_OPERATION_H
 #define ASSAY_HISTORIES_ETCD_OPERATION_H
 
@@ -9,7 +9,14 @@
 enum { ETCD_OMITTED = -1 };
 
 /* In the order of the model's functions. An initial state is the result of ETCD_OP_STATE. */
-enum etcd_function { ETCD_OP_RANGE, ETCD_OP_TXN, ETCD_OP_GRANT, ETCD_OP_REVOKE, ETCD_OP_COMPACT, ETCD_OP_STATE };
+enum etcd_function {
+  ETCD_OP_RANGE,
+  ETCD_OP_TXN,
+  ETCD_OP_GRANT,
+  ETCD_OP_REVOKE,
+  ETCD_OP_COMPACT,
+  ETCD_OP_STATE
+};
 
 /* Keys and values are interned canonical texts (canonical.h), so equal ones have equal numbers. */
 struct etcd_pair {

@@ -59,7 +59,7 @@ const struct model_entry model_table[MODEL_COUNT] = {
                        .is_guessable = true, .runs = true, .final_reads = {"read"}},
     [MODEL_VERSIONED_KEY_VALUE] = {"versioned-key-value",
                                    FUNCTIONS({"get", EFFECT_NONE}, {"put", EFFECT_ANY},
-                                             {"cas", EFFECT_ANY, {MISMATCH}},
+                                             {"cas", EFFECT_ANY, {MISMATCH, "\"ErrVersion\""}},
                                              {"delete", EFFECT_ANY, {MISMATCH}}),
                                    .runs = true, .final_reads = {"get"}},
     [MODEL_ETCD] = {"etcd", FUNCTIONS({"range", EFFECT_NONE, {OF_REVISIONS}}, {"txn", EFFECT_ANY},

@@ -33,6 +33,7 @@ static const struct {
                        " success succeeded ok swapped applied added inserted removed deleted changed "
                        "acquired "},
     [FIELD_FOUND] = {"found", " found exists existed present "},
+    [FIELD_VERSION] = {"version", ""},
     [FIELD_UNKNOWN] = {"unknown", " unknown timeout timedout indeterminate "},
     [FIELD_CALL] = {"call", " call called start started begin invoke invoked invocation "},
     [FIELD_RETURN] = {"return", " return end ended finish finished complete completed completion "},
@@ -259,6 +260,18 @@ struct text result_of_members(enum known_function function, struct text result, 
   return spells_null(success) ? result : success;
 }
 
+void member_append_result(struct bytes *out, enum known_function function, struct text result,
+                          struct text version) {
+  if (function_forms[function].result == RESULT_VALUE && !spells_null(version) && !spells_null(result))
+    bytes_append_format(out, ",\"value\":[%.*s,%.*s]", (int)version.size, version.data, (int)result.size,
+                        result.data);
+  else if ((function == FUNCTION_PUT || function == FUNCTION_CAS) && !spells_zero(version) &&
+           !text_equal(result, text_of("false")))
+    member_append(out, text_of("value"), version);
+  else
+    member_append(out, text_of("value"), result);
+}
+
 struct text function_renamed(const struct dialect *dialect, struct text json) {
   if (!json.data || spells_null(json) || *json.data == '[' || *json.data == '{')
     return (struct text){0};
@@ -269,11 +282,13 @@ struct text function_renamed(const struct dialect *dialect, struct text json) {
 static void append_value(const struct fields *fields, enum known_function function, struct bytes *out) {
   const struct text value = fields_get(fields, FIELD_VALUE), expected = fields_get(fields, FIELD_EXPECTED);
   struct text result = {0};
-  if (has_word(" \"ok\" ", fields_get(fields, FIELD_TYPE)))
+  const bool is_ok = has_word(" \"ok\" ", fields_get(fields, FIELD_TYPE));
+  const struct text version = fields_get(fields, FIELD_VERSION);
+  if (is_ok)
     result = result_of_members(function, fields_get(fields, FIELD_RESULT), fields_get(fields, FIELD_SUCCESS),
                                fields_get(fields, FIELD_FOUND));
-  if (result.data)
-    member_append(out, text_of("value"), result);
+  if (result.data || (is_ok && version.data))
+    member_append_result(out, function, result.data ? result : value, version);
   else
     member_append_argument(out, function, expected, value);
 }

@@ -20,6 +20,7 @@ enum field_role {
   FIELD_EXPECTED,
   FIELD_SUCCESS,
   FIELD_FOUND,
+  FIELD_VERSION,
   FIELD_UNKNOWN,
   FIELD_CALL,
   FIELD_RETURN,
@@ -86,6 +87,10 @@ void member_append_argument(struct bytes *out, enum known_function function, str
 /* Returns the result of an operation, given the values of the roles "result", "success" and "found". */
 struct text result_of_members(enum known_function function, struct text result, struct text success,
                               struct text found);
+/* Appends a result as the "value" of a completion. `version` may be absent, and is combined as in the model
+ * versioned-key-value. */
+void member_append_result(struct bytes *out, enum known_function function, struct text result,
+                          struct text version);
 /* Returns our name for the function `json`, without quotes. */
 struct text function_renamed(const struct dialect *dialect, struct text json);
 

@@ -280,7 +280,8 @@ static void append_values(struct record_reader *reader, enum known_function func
   } else if (form->result == RESULT_VALUE && !found.data) {
     found = success;
   }
-  member_append(&reader->completion, text_of("value"), result_of_members(function, result, success, found));
+  member_append_result(&reader->completion, function, result_of_members(function, result, success, found),
+                       roles[FIELD_VERSION].json);
 }
 
 /* Passes the members without a role on, so that the parser reports them. */

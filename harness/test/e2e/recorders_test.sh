@@ -173,6 +173,21 @@ calls 'acquire - ?' 'release - -'
 needs_flags 0 --model mutex
 calls 'put 1 - "key":1' 'get - "1" "key":1'
 gives 0 'compares values as text'
+versioned() { # TIME OP VALUE VERSION RESULT RESULT_VERSION ERROR …
+  printf '{"Call":%s0,"Input":{"Op":%s,"Key":"k","Value":"%s","Version":%s},"Output":{"Value":"%s","Version":%s,"Err":"%s"}}\n' "$@" |
+    jq -c '.Return = .Call + 1' >h
+}
+versions=(--model versioned-key-value --function '0=get,1=cas' --member 'Input.Version=expected,Output.Version=version')
+versioned 1 0 '' 0 '' 0 ErrNoKey 2 1 a 0 '' 0 OK 3 1 b 0 '' 0 ErrVersion 4 1 c 1 '' 0 ErrMaybe 5 0 '' 0 c 2 OK
+gives 0 '' "${versions[@]}"
+versioned 1 1 a 0 '' 0 OK 2 1 b 1 '' 0 ErrVersion
+gives 1 '' "${versions[@]}"
+versioned 1 1 a 0 '' 0 OK 2 0 '' 0 a 2 OK
+gives 1 '' "${versions[@]}"
+calls 'put "a" - - "v":1' 'get - "a" - "v":1'
+gives 0 '' --model versioned-key-value --member v=version
+calls 'put "a" - - "v":2'
+gives 1 '' --model versioned-key-value --member v=version
 cp "$examples/operations.json" h
 gives 0 'old revision are not checked'
 json_has h '.model == "etcd" and .operations == 42'

@@ -1,5 +1,6 @@
 /* by_key.c: splits an operation into calls on single keys. This drops information (atomicity across keys,
- * revisions, conditions) but adds none: if the converted history is not linearizable, neither is the original. */
+ * revisions, conditions) but adds none: if the converted history is not linearizable, neither is the
+ * original. */
 #include "histories/foreign/etcd/record.h"
 #include "histories/jscan.h"
 
@@ -71,8 +72,8 @@ static void add_branch(struct etcd *etcd, struct text operations, struct text re
     if (text_equal(type, text_of("\"put-operation\"")))
       add_put(etcd, etcd_member(operation, "Put"));
     else if (text_equal(type, text_of("\"delete-operation\"")))
-      etcd_calls_add(&etcd->calls, "delete", etcd_member(etcd_member(operation, "Delete"), "Key"), (struct text){0},
-                     (struct text){0});
+      etcd_calls_add(&etcd->calls, "delete", etcd_member(etcd_member(operation, "Delete"), "Key"),
+                     (struct text){0}, (struct text){0});
     /* Inside a transaction, the keys-only option is not recorded. */
     else if (result.data && !etcd->calls.interval.unknown)
       add_range(etcd, etcd_member(operation, "Range"), result, true);

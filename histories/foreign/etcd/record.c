@@ -6,7 +6,6 @@
 #include "histories/foreign/etcd/record.h"
 #include "histories/jscan.h"
 
-
 void etcd_members(struct text object, const struct text *names, size_t count, struct text *found) {
   struct jscan json = jscan_make(object.data, object.size);
   struct jscan_string key;
@@ -83,4 +82,3 @@ struct text etcd_value(struct etcd *etcd, struct text object) {
                                  : (struct text){0};
   return hashed.data ? hashed : text;
 }
-

@@ -4,7 +4,16 @@
 
 #include "histories/foreign/etcd/calls.h"
 
-enum { ETCD_RANGE, ETCD_TXN, ETCD_ERROR, ETCD_CLIENT_ERROR, ETCD_REVISION, ETCD_PERSISTED, ETCD_PERSISTED_REVISION, ETCD_MEMBERS };
+enum {
+  ETCD_RANGE,
+  ETCD_TXN,
+  ETCD_ERROR,
+  ETCD_CLIENT_ERROR,
+  ETCD_REVISION,
+  ETCD_PERSISTED,
+  ETCD_PERSISTED_REVISION,
+  ETCD_MEMBERS
+};
 
 /* The texts are JSON, and absent if they are missing or null. */
 struct etcd_record {

@@ -1,5 +1,5 @@
-/* whole.c: writes an operation in the form of docs/reference/etcd-model.md. What it cannot translate becomes null,
- * which the model refuses. */
+/* whole.c: writes an operation in the form of docs/reference/etcd-model.md. What it cannot translate becomes
+ * null, which the model refuses. */
 #include <inttypes.h>
 
 #include "histories/foreign/etcd/record.h"
@@ -79,7 +79,8 @@ static void append_condition(struct etcd *etcd, struct text condition) {
 }
 
 /* Appends a member that is a list of objects, unless the list is empty. */
-static void append_objects(struct etcd *etcd, const char *name, struct jscan items, void (*append_members)(struct etcd *etcd, struct text item)) {
+static void append_objects(struct etcd *etcd, const char *name, struct jscan items,
+                           void (*append_members)(struct etcd *etcd, struct text item)) {
   size_t count = 0;
   for (struct text item; next_item(&items, &item); count++) {
     separate(etcd);
@@ -96,7 +97,9 @@ static void append_objects(struct etcd *etcd, const char *name, struct jscan ite
 static bool append_request(struct etcd *etcd, const struct etcd_record *record) {
   static const struct {
     const char *theirs, *argument, *ours;
-  } simple[] = {{"LeaseGrant", "LeaseID", "grant"}, {"LeaseRevoke", "LeaseID", "revoke"}, {"Compact", "Revision", "compact"}};
+  } simple[] = {{"LeaseGrant", "LeaseID", "grant"},
+                {"LeaseRevoke", "LeaseID", "revoke"},
+                {"Compact", "Revision", "compact"}};
   const struct text range = record->request[ETCD_RANGE], txn = record->request[ETCD_TXN];
   if (range.data || txn.data) {
     bytes_append_format(&etcd->calls.members, ",\"f\":\"%s\",\"value\":{", range.data ? "range" : "txn");
@@ -121,7 +124,8 @@ static bool append_request(struct etcd *etcd, const struct etcd_record *record) 
 
 /* ---- Responses ---- */
 
-/* A count without keys answers a request for the count alone. With `hides_values`, an empty value is omitted. */
+/* A count without keys answers a request for the count alone. With `hides_values`, an empty value is omitted.
+ */
 static void append_found(struct etcd *etcd, struct text response, bool hides_values) {
   const struct text count = etcd_member(response, "Count");
   struct jscan pairs = items_of(response, "KVs");
@@ -143,7 +147,8 @@ static void append_found(struct etcd *etcd, struct text response, bool hides_val
 
 static void append_results(struct etcd *etcd, struct text request, struct text response) {
   const bool failed = etcd_is_true(etcd_member(response, "Failure"));
-  struct jscan steps = items_of(request, failed ? "OperationsOnFailure" : "OperationsOnSuccess"), results = items_of(response, "Results");
+  struct jscan steps = items_of(request, failed ? "OperationsOnFailure" : "OperationsOnSuccess"),
+               results = items_of(response, "Results");
   bytes_append_format(&etcd->calls.members, "%s,\"results\":[", failed ? ",\"succeeded\":false" : "");
   for (struct text step, result; next_item(&results, &result);) {
     if (!next_item(&steps, &step))
@@ -171,7 +176,8 @@ static void append_response(struct etcd *etcd, const struct etcd_record *record,
   const struct text *request = record->request, *response = record->response;
   const int64_t number = etcd_number(revision);
   const bool has_keys = request[ETCD_RANGE].data || request[ETCD_TXN].data;
-  if (!has_keys && (etcd_member(record->input, "Compact").data || (number <= 0 && etcd_member(record->input, "LeaseGrant").data)))
+  if (!has_keys && (etcd_member(record->input, "Compact").data ||
+                    (number <= 0 && etcd_member(record->input, "LeaseGrant").data)))
     return;
   etcd->lacks_revision |= !revision.data || number < 0;
   if (number > 0 && (etcd->lowest_revision == 0 || number < etcd->lowest_revision))
@@ -189,7 +195,8 @@ static void append_response(struct etcd *etcd, const struct etcd_record *record,
 void etcd_add_whole(struct etcd *etcd, const struct etcd_record *record) {
   struct etcd_calls *calls = &etcd->calls;
   const struct text *response = record->response, range = record->request[ETCD_RANGE];
-  const struct text revision = response[spells_zero(response[ETCD_PERSISTED_REVISION]) ? ETCD_REVISION : ETCD_PERSISTED_REVISION];
+  const struct text revision =
+      response[spells_zero(response[ETCD_PERSISTED_REVISION]) ? ETCD_REVISION : ETCD_PERSISTED_REVISION];
   /* Any replica may serve a serializable read. */
   if (range.data && (etcd_number(revision) == -1 || etcd_is_true(etcd_member(range, "Serializable"))))
     return;
@@ -197,8 +204,10 @@ void etcd_add_whole(struct etcd *etcd, const struct etcd_record *record) {
   if (!append_request(etcd, record))
     return;
   const size_t size = calls->members.size;
-  struct timed_operation operation = {.call_time = calls->interval.call_ns, .return_time = calls->interval.return_ns,
-                                      .process = record->client, .place = calls->place};
+  struct timed_operation operation = {.call_time = calls->interval.call_ns,
+                                      .return_time = calls->interval.return_ns,
+                                      .process = record->client,
+                                      .place = calls->place};
   if (calls->interval.unknown || (spells_zero(revision) && etcd_is_true(response[ETCD_PERSISTED]))) {
     operation.outcome = OUTCOME_INFO;
     etcd->unknown_count++;
