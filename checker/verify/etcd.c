@@ -64,7 +64,10 @@ static struct etcd_step_result execute_step(struct verified_etcd *etcd, const st
   if (end <= first)
     return (struct etcd_step_result){0};
   const int64_t count = (int64_t)(end - first);
-  return (struct etcd_step_result){.count = count, .pairs = etcd->pairs + first, .pair_count = (size_t)(step->limit > 0 && step->limit < count ? step->limit : count)};
+  return (struct etcd_step_result){
+      .count = count,
+      .pairs = etcd->pairs + first,
+      .pair_count = (size_t)(step->limit > 0 && step->limit < count ? step->limit : count)};
 }
 
 static bool agrees(int64_t recorded, int64_t correct) {
@@ -87,11 +90,13 @@ static bool execute_steps(struct verified_etcd *etcd, const struct etcd_operatio
   size_t met = 0;
   for (size_t i = 0; i < operation->condition_count; i++) {
     const struct etcd_pair pair = look_up(etcd, operation->conditions[i].key);
-    met += (operation->conditions[i].is_of_version ? pair.version : pair.mod_revision) == operation->conditions[i].expected;
+    met += (operation->conditions[i].is_of_version ? pair.version : pair.mod_revision) ==
+           operation->conditions[i].expected;
   }
   const bool succeeds = met == operation->condition_count;
   const struct etcd_steps steps = operation->branches[succeeds];
-  bool fits = !operation->results || (operation->succeeded == succeeds && operation->result_count == steps.count);
+  bool fits =
+      !operation->results || (operation->succeeded == succeeds && operation->result_count == steps.count);
   for (size_t i = 0; fits && i < steps.count; i++) {
     const struct etcd_step_result correct = execute_step(etcd, &steps.all[i]);
     fits = !operation->results || results_agree(&operation->results[i], correct);
@@ -102,13 +107,15 @@ static bool execute_steps(struct verified_etcd *etcd, const struct etcd_operatio
 /* Returns the error with which the call fails, or NULL. */
 static const char *error_of(const struct verified_etcd *etcd, const struct etcd_operation *operation) {
   const int64_t revision = operation->argument;
-  const bool reads = operation->function == ETCD_OP_RANGE && revision != 0, compacts = operation->function == ETCD_OP_COMPACT;
+  const bool reads = operation->function == ETCD_OP_RANGE && revision != 0,
+             compacts = operation->function == ETCD_OP_COMPACT;
   if ((reads && revision < etcd->compacted) || (compacts && revision <= etcd->compacted))
     return "\"compacted\"";
   return (reads || compacts) && revision > etcd->revision ? "\"future-revision\"" : NULL;
 }
 
-static bool execute(struct verified_etcd *etcd, const struct verified_call *call, const struct etcd_operation *operation) {
+static bool execute(struct verified_etcd *etcd, const struct verified_call *call,
+                    const struct etcd_operation *operation) {
   const char *error = error_of(etcd, operation);
   const int64_t argument = operation->argument;
   if (call->end == END_REFUSED)
@@ -132,13 +139,15 @@ static bool execute(struct verified_etcd *etcd, const struct verified_call *call
   return agrees(operation->revision, etcd->revision);
 }
 
-bool verified_etcd_execute(struct verified_etcd *etcd, const struct verified_call *call, struct bytes *found) {
+bool verified_etcd_execute(struct verified_etcd *etcd, const struct verified_call *call,
+                           struct bytes *found) {
   const int64_t revision = etcd->revision;
   const int function = model_function(&model_table[MODEL_ETCD], call->function);
   const struct text result = call->end == END_DONE && !call->output.data ? text_of("null") : call->output;
   struct etcd_operation operation;
   assert(function >= 0);
-  const char *fault = etcd_operation_parse(etcd->texts, (enum etcd_function)function, call->input, result, &operation);
+  const char *fault =
+      etcd_operation_parse(etcd->texts, (enum etcd_function)function, call->input, result, &operation);
   if (fault)
     bytes_append_format(found, "%s", fault);
   else if (!execute(etcd, call, &operation))

@@ -11,9 +11,9 @@ enum { ERROR_COMPACTED, ERROR_FUTURE_REVISION }; /* As in the table of models */
 
 /* The state. It is followed by a flag for each lease. */
 struct etcd_store {
-  struct hash contents; /* Of the keys and leases, as far as any call can tell them apart */
-  int64_t changes;      /* The revision minus 1 */
-  int64_t oldest;       /* The compacted revision plus 1 */
+  struct hash contents;     /* Of the keys and leases, as far as any call can tell them apart */
+  int64_t changes;          /* The revision minus 1 */
+  int64_t oldest;           /* The compacted revision plus 1 */
   struct etcd_pair pairs[]; /* For each key of the facts; zeros if it is absent */
 };
 
@@ -23,8 +23,8 @@ struct execution {
   struct etcd_store *store;
   const struct etcd_facts *facts;
   const struct call *call;
-  int64_t revision;    /* Before the call */
-  bool is_guess;       /* The search tries a call of unknown outcome, so the facts may rule it out. */
+  int64_t revision; /* Before the call */
+  bool is_guess;    /* The search tries a call of unknown outcome, so the facts may rule it out. */
   bool has_written;
   struct bytes *words; /* Receives why the result is impossible, unless it is NULL */
 };
@@ -80,7 +80,8 @@ static bool store_pair(struct execution *run, struct text key, struct etcd_pair 
   assert(slot < run->facts->key_count);
   state_change(run->state, store, sizeof *store);
   state_change(run->state, &store->pairs[slot], sizeof pair);
-  store->contents = hash_sum(hash_difference(store->contents, hash_of(run->facts, &store->pairs[slot])), hash_of(run->facts, &pair));
+  store->contents = hash_sum(hash_difference(store->contents, hash_of(run->facts, &store->pairs[slot])),
+                             hash_of(run->facts, &pair));
   store->pairs[slot] = pair;
   store->changes = run->revision;
   run->has_written = true;
@@ -98,7 +99,8 @@ static void set_lease(const struct execution *run, int64_t lease, bool exists) {
   bool *flag = &lease_flags(run->state)[key_table_find(&run->facts->lease_slots, (uint64_t)lease)];
   state_change(run->state, run->store, sizeof *run->store);
   state_change(run->state, flag, sizeof *flag);
-  run->store->contents = (exists ? hash_sum : hash_difference)(run->store->contents, hash_pair((uint64_t)lease, 0));
+  run->store->contents =
+      (exists ? hash_sum : hash_difference)(run->store->contents, hash_pair((uint64_t)lease, 0));
   *flag = exists;
 }
 
@@ -113,7 +115,8 @@ static bool revoke_lease(struct execution *run, int64_t lease) {
 /* ---- Ranges and transactions ---- */
 
 static bool shows(const struct etcd_pair *seen, const struct etcd_pair *pair) {
-  return seen->key.number == pair->key.number && (!seen->value.data || seen->value.number == pair->value.number) &&
+  return seen->key.number == pair->key.number &&
+         (!seen->value.data || seen->value.number == pair->value.number) &&
          (seen->mod_revision == ETCD_OMITTED || seen->mod_revision == pair->mod_revision) &&
          (seen->version == ETCD_OMITTED || seen->version == pair->version);
 }
@@ -124,7 +127,8 @@ static bool is_within_end(const struct etcd_step *step, struct text key) {
   return text_equal(step->end, text_make("\"\0\"", 3)) || etcd_key_order(key, step->end) < 0;
 }
 
-static bool check_get(const struct execution *run, const struct etcd_step *step, const struct etcd_step_result *result) {
+static bool check_get(const struct execution *run, const struct etcd_step *step,
+                      const struct etcd_step_result *result) {
   const struct etcd_facts *facts = run->facts;
   int64_t count = 0;
   size_t listed = 0;
@@ -148,7 +152,8 @@ static bool check_get(const struct execution *run, const struct etcd_step *step,
 }
 
 /* `result` is NULL if it is unknown. */
-static bool run_step(struct execution *run, const struct etcd_step *step, const struct etcd_step_result *result) {
+static bool run_step(struct execution *run, const struct etcd_step *step,
+                     const struct etcd_step_result *result) {
   const struct etcd_pair *old = find(run, step->key);
   const bool deletes = step->kind == ETCD_STEP_DELETE && old->version > 0;
   if (result && result->deleted != ETCD_OMITTED && result->deleted != deletes)
@@ -158,7 +163,9 @@ static bool run_step(struct execution *run, const struct etcd_step *step, const 
   if (result && (result->pair_count > 0 || result->count > 0))
     return conflict(run, "the number of keys that a write lists is", 0);
   if (step->kind == ETCD_STEP_PUT && (step->lease == 0 || has_lease(run, step->lease)))
-    return store_pair(run, step->key, (struct etcd_pair){step->key, step->value, run->revision + 1, old->version + 1, step->lease});
+    return store_pair(
+        run, step->key,
+        (struct etcd_pair){step->key, step->value, run->revision + 1, old->version + 1, step->lease});
   return !deletes || store_pair(run, step->key, (struct etcd_pair){0});
 }
 
@@ -172,7 +179,8 @@ static bool run_transaction(struct execution *run, const struct etcd_operation *
   }
   const struct etcd_steps *steps = &operation->branches[holds];
   if (results && operation->succeeded != holds)
-    return conflict(run, holds ? "the conditions hold at revision" : "a condition fails at revision", run->revision);
+    return conflict(run, holds ? "the conditions hold at revision" : "a condition fails at revision",
+                    run->revision);
   if (results && operation->result_count != steps->count)
     return conflict(run, "the number of results is", (int64_t)steps->count);
   for (size_t i = 0; i < steps->count; i++)
@@ -214,7 +222,8 @@ static bool run_function(struct execution *run, const struct etcd_operation *ope
     load_state(run, operation);
     return true;
   case ETCD_OP_TXN:
-    return (!run->is_guess || etcd_revision_is_open(run->facts, run->revision + 1)) && run_transaction(run, operation);
+    return (!run->is_guess || etcd_revision_is_open(run->facts, run->revision + 1)) &&
+           run_transaction(run, operation);
   case ETCD_OP_GRANT:
     set_lease(run, operation->argument, true);
     return true;
@@ -226,10 +235,14 @@ static bool run_function(struct execution *run, const struct etcd_operation *ope
 }
 
 static bool execute(struct object_state *state, const struct call *call, struct bytes *words) {
-  struct execution run = {state, state->memory, state->knowledge, call, revision_of(state),
-                          .is_guess = call->outcome == OUTCOME_INFO && call->watched, .words = words};
-  const int64_t reported = call->outcome == OUTCOME_OK && call->operation != NO_OPERATION ? call->etcd->revision : ETCD_OMITTED;
-  if (reported != ETCD_OMITTED && (reported < run.revision || reported > run.revision + (call->effect != EFFECT_NONE)))
+  struct execution run = {
+      state,         state->memory,      state->knowledge,
+      call,          revision_of(state), .is_guess = call->outcome == OUTCOME_INFO && call->watched,
+      .words = words};
+  const int64_t reported =
+      call->outcome == OUTCOME_OK && call->operation != NO_OPERATION ? call->etcd->revision : ETCD_OMITTED;
+  if (reported != ETCD_OMITTED &&
+      (reported < run.revision || reported > run.revision + (call->effect != EFFECT_NONE)))
     return conflict(&run, "the revision before the call is", run.revision);
   if (!run_function(&run, call->etcd))
     return false;
@@ -238,7 +251,8 @@ static bool execute(struct object_state *state, const struct call *call, struct 
     const struct etcd_pair *seen = etcd_written_at(run.facts, revision);
     return etcd_revision_is_open(run.facts, revision) && (!seen || shows(seen, find(&run, seen->key)));
   }
-  return reported == ETCD_OMITTED || reported == revision || conflict(&run, "the revision after the call is", revision);
+  return reported == ETCD_OMITTED || reported == revision ||
+         conflict(&run, "the revision after the call is", revision);
 }
 
 /* ---- The model ---- */
@@ -246,10 +260,14 @@ static bool execute(struct object_state *state, const struct call *call, struct 
 static const char *decode(struct atoms *atoms, struct call *call) {
   struct etcd_operation *operation = history_allocate(atoms->texts, sizeof *operation);
   const struct text argument = atoms->table.texts[call->input.atom],
-                    result = call->outcome == OUTCOME_OK ? atoms->table.texts[call->output.atom] : (struct text){0};
-  if (*argument.data == '"' || (result.data && *result.data == '"')) /* The text of such an atom is not JSON. */
+                    result = call->outcome == OUTCOME_OK ? atoms->table.texts[call->output.atom]
+                                                         : (struct text){0};
+  if (*argument.data == '"' ||
+      (result.data && *result.data == '"')) /* The text of such an atom is not JSON. */
     return "no argument or result of the model etcd is a string; see docs/reference/etcd-model.md";
-  const char *fault = etcd_operation_parse(atoms->texts, call->operation == NO_OPERATION ? ETCD_OP_STATE : call->function, argument, result, operation);
+  const char *fault =
+      etcd_operation_parse(atoms->texts, call->operation == NO_OPERATION ? ETCD_OP_STATE : call->function,
+                           argument, result, operation);
   call->etcd = operation;
   if (!etcd_may_write(operation))
     call->effect = EFFECT_NONE;
@@ -273,7 +291,8 @@ static struct hash class_of(const struct object_calls *part, const struct call *
   struct hash hash = hash_pair((uint64_t)operation->argument, operation->condition_count);
   for (size_t i = 0; i < operation->condition_count; i++) {
     const struct etcd_condition *condition = &operation->conditions[i];
-    hash = hash_with(hash_with(hash, (uint64_t)condition->key.number << 1 | condition->is_of_version), (uint64_t)condition->expected);
+    hash = hash_with(hash_with(hash, (uint64_t)condition->key.number << 1 | condition->is_of_version),
+                     (uint64_t)condition->expected);
   }
   for (uint64_t branch = 0; branch < 2; branch++)
     for (size_t i = 0; i < operation->branches[branch].count; i++) {
@@ -281,7 +300,8 @@ static struct hash class_of(const struct object_calls *part, const struct call *
       if (step->kind == ETCD_STEP_GET)
         continue;
       hash = hash_with(hash, (uint64_t)step->key.number << 3 | step->kind << 1 | branch);
-      hash = hash_with(hash_with(hash, etcd_visible_value(part->knowledge, step->key, step->value)), (uint64_t)step->lease);
+      hash = hash_with(hash_with(hash, etcd_visible_value(part->knowledge, step->key, step->value)),
+                       (uint64_t)step->lease);
     }
   return hash;
 }

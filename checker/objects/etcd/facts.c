@@ -30,7 +30,8 @@ bool etcd_may_write(const struct etcd_operation *operation) {
 bool etcd_surely_wrote(const struct etcd_operation *operation) {
   const struct etcd_steps *steps = &operation->branches[operation->succeeded];
   for (size_t i = 0; i < steps->count && i < operation->result_count; i++)
-    if ((steps->all[i].kind == ETCD_STEP_PUT && steps->all[i].lease == 0) || operation->results[i].deleted > 0)
+    if ((steps->all[i].kind == ETCD_STEP_PUT && steps->all[i].lease == 0) ||
+        operation->results[i].deleted > 0)
       return true;
   return false;
 }
@@ -51,10 +52,10 @@ static void add_writer(struct etcd_facts *facts, struct text key, struct text va
 static void add_lease(struct etcd_facts *facts, int64_t lease) {
   uint32_t *slot = key_table_place(&facts->lease_slots, (uint64_t)lease);
   if (*slot != NONE)
-return;
-ARRAY_MAKE_ROOM(facts->leases, facts->lease_count, facts->lease_capacity);
-*slot = facts->lease_count++;
-facts->leases[*slot] = lease;
+    return;
+  ARRAY_MAKE_ROOM(facts->leases, facts->lease_count, facts->lease_capacity);
+  *slot = facts->lease_count++;
+  facts->leases[*slot] = lease;
 }
 
 static void add_puts(struct etcd_facts *facts, const struct call *call, const struct etcd_steps *steps) {
@@ -106,7 +107,8 @@ static void add_response(struct etcd_facts *facts, const struct etcd_operation *
     return; /* The contents of an old revision are not checked. */
   for (size_t i = 0; i < operation->result_count; i++)
     for (size_t j = 0; j < operation->results[i].pair_count; j++)
-      add_observation(facts, &operation->results[i].pairs[j], operation->revision - etcd_may_write(operation));
+      add_observation(facts, &operation->results[i].pairs[j],
+                      operation->revision - etcd_may_write(operation));
 }
 
 static int compare_keys(const void *a, const void *b) {
@@ -186,7 +188,9 @@ bool etcd_allows_write(const struct etcd_facts *facts, int64_t revision, struct 
 
 const struct etcd_pair *etcd_written_at(const struct etcd_facts *facts, int64_t revision) {
   const size_t at = COUNT_WHILE(i, facts->observation_count, facts->by_mod[i].pair->mod_revision < revision);
-  return at < facts->observation_count && facts->by_mod[at].pair->mod_revision == revision ? facts->by_mod[at].pair : NULL;
+  return at < facts->observation_count && facts->by_mod[at].pair->mod_revision == revision
+             ? facts->by_mod[at].pair
+             : NULL;
 }
 
 bool etcd_lease_is_used_after(const struct etcd_facts *facts, int64_t lease, uint32_t event) {

@@ -16,7 +16,7 @@ struct etcd_observation {
 
 struct etcd_facts {
   struct text *keys; /* Every key that may exist, in byte order */
-  int64_t *leases; /* Every lease that may exist */
+  int64_t *leases;   /* Every lease that may exist */
   uint32_t key_count, key_capacity, lease_count, lease_capacity;
   struct key_table key_slots;   /* From the number of a key's text to its index in `keys` */
   struct key_table lease_slots; /* From a lease to its index in `leases` */
@@ -39,13 +39,15 @@ bool etcd_may_write(const struct etcd_operation *operation);
 /* Returns true if the result of a successful call shows that it created its revision. */
 bool etcd_surely_wrote(const struct etcd_operation *operation);
 
-/* These return 0 for a value or mod revision that no call looks at, and otherwise a number that identifies it. */
+/* These return 0 for a value or mod revision that no call looks at, and otherwise a number that identifies
+ * it. */
 uint32_t etcd_visible_value(const struct etcd_facts *facts, struct text key, struct text value);
 int64_t etcd_visible_revision(const struct etcd_facts *facts, int64_t mod_revision);
 
 /* Returns true if an order may need a call of unknown outcome to create this revision. */
 bool etcd_revision_is_open(const struct etcd_facts *facts, int64_t revision);
-/* Returns false if the results show that this revision did not give the key this value. An absent one deletes. */
+/* Returns false if the results show that this revision did not give the key this value. An absent one
+ * deletes. */
 bool etcd_allows_write(const struct etcd_facts *facts, int64_t revision, struct text key, struct text value);
 /* Returns a key that was seen with this mod revision, or NULL. */
 const struct etcd_pair *etcd_written_at(const struct etcd_facts *facts, int64_t revision);

@@ -88,6 +88,15 @@ static struct call make_call(const struct operation *operation, const json_t *re
 
 static json_t *make_result(enum result result, const struct bytes *values) {
   const uint64_t first = values->size > 0 ? le64_load(values->data) : 0;
+  uint64_t sum = 0, last = 0;
+  for (size_t at = 0; at < values->size; at += sizeof(uint64_t)) {
+    last = le64_load(values->data + at);
+    sum += last;
+  }
+  if (result == RESULT_VALUE && setting_is("MODEL", "counter"))
+    return json_integer((json_int_t)sum);
+  if (result == RESULT_VALUE && values->size > 0 && setting_is("MODEL", "versioned-key-value"))
+    return json_pack("[II]", (json_int_t)(values->size / sizeof last), (json_int_t)last);
   if (result == RESULT_PRESENT)
     return json_boolean(values->size > 0);
   if (result == RESULT_IS_LEADER)

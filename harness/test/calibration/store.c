@@ -120,6 +120,7 @@ static uint64_t lock_owner(void) {
 
 static enum status execute(const struct call *call, struct bytes *values) {
   struct object *object = object_of(call->key);
+  const bool has_versions = setting_is("MODEL", "versioned-key-value"); /* The list then has every version. */
   switch (call->function) {
   case CALL_READ:
     bytes_append(values, object->values.data, object->values.size);
@@ -132,8 +133,11 @@ static enum status execute(const struct call *call, struct bytes *values) {
     bytes_append_le64(values, record_count);
     return STATUS_OK;
   case CALL_WRITE:
-    return commit(EFFECT_SET, call->key, call->value);
+    return commit(has_versions ? EFFECT_APPEND : EFFECT_SET, call->key, call->value);
   case CALL_CAS:
+    if (has_versions)
+      return count_of(object) == call->expected ? commit(EFFECT_APPEND, call->key, call->value)
+                                                : STATUS_MISMATCH;
     return contains(object, call->expected) ? commit(EFFECT_SET, call->key, call->value) : STATUS_MISMATCH;
   case CALL_DELETE:
     return commit(EFFECT_CLEAR, call->key, 0);

@@ -11,6 +11,16 @@ expect 0 'right +n3 +read "k1" -> ok 1' "$assay" system try ./mine
 expect 64 'already exists' "$assay" system new mine
 expect 0 'etcd +cas-register' "$assay" system list
 
+# Every model that runs has requests to try.
+models=$("$assay" system new --help | tr -s '\n ,' ' ' | sed -E 's/.*data model: fs (.*) .default register.*/\1/')
+[[ $models == *counter* ]] || fail "the models are not listed: $models"
+for model in $models; do
+  expect 0 '' "$assay" system new "of-$model" --model "$model"
+  echo 'nodes 1' >>"of-$model/system"
+  "$assay" system try "./of-$model" </dev/null >tried 2>&1
+  grep -qE '^right +n1 ' tried || fail "$model: $(cat tried)"
+done
+
 # The example is not linearizable, and a run detects that.
 result=$("$assay" run --system ./mine --time 8s --seed 1 --store "$store" --json 2>err)
 [ $? -eq 1 ] || fail "no violation was found in the example: $(cat err)"
