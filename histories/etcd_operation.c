@@ -164,7 +164,14 @@ static void take_response(struct etcd_parser *parser, struct text json, struct e
   operation->results =
       take_list(parser, found[RESULTS], take_result, sizeof *operation->results, &operation->result_count);
   operation->succeeded = !text_equal(found[SUCCEEDED], text_of("false"));
-  parser->is_wrong |= found[SUCCEEDED].data && (!spells_flag(found[SUCCEEDED]) || !operation->results);
+  parser->is_wrong |= !spells_null(found[SUCCEEDED]) && !spells_flag(found[SUCCEEDED]);
+  if (!operation->results && spells_flag(found[SUCCEEDED])) {
+    operation->result_count = operation->branches[operation->succeeded].count;
+    operation->results =
+        history_allocate(parser->texts, (operation->result_count + 1) * sizeof *operation->results);
+    for (size_t i = 0; i < operation->result_count; i++)
+      operation->results[i] = (struct etcd_step_result){ETCD_OMITTED, ETCD_OMITTED};
+  }
   parser->is_wrong |= operation->results && operation->function != ETCD_OP_TXN;
 }
 

@@ -109,7 +109,7 @@ struct history {
   struct conventions conventions; /* From the header and the read options */
   /* The reader's findings. A subset of the history has none. */
   struct warnings warnings;
-  const char *objection; /* Why a built-in model would misunderstand the operations, with a fix; or NULL */
+  const char *objection; /* Why the history's model would misunderstand the operations, with a fix; or NULL */
   const struct key_candidate *key_candidates;
   struct history_arena *arena;
 };

@@ -79,15 +79,13 @@ static bool apply(struct verified_call *call, enum returns meaning, bool is_gues
   return true;
 }
 
-static bool apply_to_number(enum model_id model, struct verified_call *call, enum returns meaning,
-                            bool is_guessed) {
-  const bool is_total =
-      model == MODEL_COUNTER && call->output.data && strchr("-0123456789", *call->output.data);
+static bool apply_to_number(struct verified_call *call, enum returns meaning, bool is_guessed) {
+  const bool is_number = call->output.data && strchr("-0123456789", *call->output.data);
   const bool was_refused = call->end == END_REFUSED, was_done = call->end == END_DONE;
   if (meaning == RETURNS_SUCCESS || meaning == RETURNS_IGNORED) {
     if (!apply(call, meaning, is_guessed))
       return false;
-  } else if (was_done && (is_total || !only_confirms(call))) {
+  } else if (was_done && (is_number || !only_confirms(call))) {
     call->returns = meaning == RETURNS_PREVIOUS ? meaning : RETURNS_WRITTEN;
   }
   /* Only a delete with a condition can be refused. */
@@ -113,9 +111,8 @@ size_t verified_results_apply(const struct conventions *conventions, struct veri
         conventions->empty.data && canonical_equal(call->output, conventions->empty))
       call->output = (struct text){0};
     const bool is_guessed = given == RETURNS_GUESSED;
-    if (is_chosen[function] &&
-        !(has_numbers(read) ? apply_to_number(read->model, call, meanings[function], is_guessed)
-                            : apply(call, meanings[function], is_guessed)))
+    if (is_chosen[function] && !(has_numbers(read) ? apply_to_number(call, meanings[function], is_guessed)
+                                                   : apply(call, meanings[function], is_guessed)))
       return i;
   }
   return read->count;

@@ -327,6 +327,11 @@ static void add_candidate(struct history *history, const struct unused_member *m
   history->key_candidates = candidate;
 }
 
+/* Only a user's model knows which members matter and which functions have values. */
+static bool is_for_program(const struct history *history) {
+  return text_equal(history->model, text_of(PROGRAM_MODEL_NAME));
+}
+
 static void conclude_unused(const struct census *census, struct history *history, const char *name) {
   struct bytes names = {0};
   uint64_t line = 0;
@@ -344,7 +349,13 @@ static void conclude_unused(const struct census *census, struct history *history
     if (count++ < MEMBERS_SHOWN)
       bytes_append_format(&names, "%s\"%s\"", names.size ? ", " : "", excerpt_of(member->name).text);
   }
-  if (count > 0)
+  if (count > 0 && is_for_program(history))
+    object(
+        history,
+        "line %" PRIu64
+        ": the model would not see %s; record arguments and results in \"value\", or pass --member NAME=ROLE with the role key, value, result or " NAME_IGNORED,
+        line, (const char *)names.data);
+  else if (count > 0)
     warnings_add(&history->warnings,
                  "%s:%" PRIu64
                  ": the check does not use the member%s %s%s; --member NAME=ROLE assigns a role, such "
@@ -356,10 +367,11 @@ static void conclude_unused(const struct census *census, struct history *history
 
 void census_conclude(const struct census *census, struct history *history, const char *name,
                      enum omission omission) {
-  object_to_members(census, history);
+  if (!is_for_program(history))
+    object_to_members(census, history);
   if (history->objection)
     return;
-  if (omission != OMISSION_NULL)
+  if (omission != OMISSION_NULL && !is_for_program(history))
     conclude_missing(census, history, name, omission);
   conclude_unused(census, history, name);
 }

@@ -74,6 +74,7 @@ struct record_reader {
   bool has_success;
   struct error unclear_failure;
   bool has_return;
+  bool is_for_program; /* A user's model gets requests and responses whole, as in Porcupine. */
   uint32_t error_line; /* The first record whose error was taken for an unknown outcome, or 0 */
   uint32_t open_line;  /* The first record whose return time was taken for an unknown outcome, or 0 */
   struct error *error;
@@ -122,6 +123,24 @@ static enum field_role role_in_record(const struct fields *fields, const struct 
   return field->role;
 }
 
+static bool is_nested(const struct field *field) {
+  return field_is_of_input(field->path) || field_is_of_output(field->path);
+}
+
+/* Removes the guesses that only make sense for the built-in models. */
+static enum field_role role_for_program(const struct field *field) {
+  const enum field_role role = field->role;
+  if (field->is_renamed)
+    return role;
+  if (is_nested(field))
+    return (field_is_of_input(field->path) ? role == FIELD_F || role == FIELD_KEY : role == FIELD_UNKNOWN)
+               ? role
+               : FIELD_IGNORED;
+  if (role == FIELD_VALUE)
+    return has_word(" value input arg args argument ", field->path) ? role : FIELD_OTHER;
+  return role >= FIELD_EXPECTED && role <= FIELD_FOUND ? FIELD_OTHER : role;
+}
+
 static bool precedes(const struct field *field, const struct field *other) {
   if (field->is_renamed != other->is_renamed)
     return field->is_renamed;
@@ -138,6 +157,8 @@ static int assign_roles(struct record_reader *reader) {
   for (size_t i = 0; i < reader->fields.count; i++) {
     struct field *field = &reader->fields.all[i];
     field->role = role_in_record(&reader->fields, field);
+    if (reader->is_for_program)
+      field->role = role_for_program(field);
     struct field *holder = &reader->roles[field->role];
     if (field->role == FIELD_OTHER || field->role == FIELD_IGNORED || field->role == FIELD_TIME ||
         field->role == FIELD_KEY)
@@ -284,6 +305,31 @@ static void append_values(struct record_reader *reader, enum known_function func
                        roles[FIELD_VERSION].json);
 }
 
+/* Appends the member that has the role as the "value", or else the whole request or response. */
+static void append_whole(const struct record_reader *reader, enum field_role role,
+                         bool (*is_inside)(struct text path), struct bytes *out) {
+  struct bytes object = {0};
+  for (size_t i = 0; i < reader->fields.count && !reader->roles[role].json.data; i++) {
+    const struct field *field = &reader->fields.all[i];
+    if (is_inside(field->path) && !(field->is_renamed && field->role == FIELD_IGNORED))
+      member_append(&object, text_of(strchr(field->path.data, '.') + 1), field->json);
+  }
+  if (object.size > 0) {
+    object.data[0] = '{';
+    bytes_append_u8(&object, '}');
+  }
+  member_append(out, text_of("value"), object.size > 0 ? text_of_bytes(&object) : reader->roles[role].json);
+  bytes_free(&object);
+}
+
+static void append_for_program(struct record_reader *reader, enum outcome outcome) {
+  append_whole(reader, FIELD_VALUE, field_is_of_input, &reader->invocation);
+  if (outcome == OUTCOME_OK)
+    append_whole(reader, FIELD_RESULT, field_is_of_output, &reader->completion);
+  else
+    member_append(&reader->completion, text_of("error"), reader->roles[FIELD_ERROR].json);
+}
+
 /* Passes the members without a role on, so that the parser reports them. */
 static void append_others(struct record_reader *reader) {
   for (size_t i = 0; i < reader->fields.count; i++) {
@@ -304,7 +350,7 @@ static int add_record(struct record_reader *reader) {
     return missing(reader, FIELD_F, "function");
   if (text_equal(name, text_of(NAME_IGNORED)))
     return 0;
-  const enum known_function function = function_named(name);
+  const enum known_function function = reader->is_for_program ? FUNCTION_OTHER : function_named(name);
   struct timed_operation operation = {.process = spells_null(process) ? (struct text){0} : process,
                                       .needs_process =
                                           function == FUNCTION_ACQUIRE || function == FUNCTION_RELEASE,
@@ -317,7 +363,10 @@ static int add_record(struct record_reader *reader) {
   bytes_append(&reader->completion, reader->invocation.data, reader->invocation.size);
   member_append_key(&reader->invocation, &reader->fields);
   member_append(&reader->completion, text_of("node"), reader->roles[FIELD_NODE].json);
-  append_values(reader, function, operation.outcome);
+  if (reader->is_for_program)
+    append_for_program(reader, operation.outcome);
+  else
+    append_values(reader, function, operation.outcome);
   append_others(reader);
   operation.invocation = text_of_bytes(&reader->invocation);
   operation.completion = text_of_bytes(&reader->completion);
@@ -374,7 +423,11 @@ static int finish(struct record_reader *reader, struct foreign *out) {
 
 int records_translate(const char *name, const struct read_options *options, struct foreign *foreign,
                       struct error *error) {
-  struct record_reader reader = {.name = name, .options = options, .error = error};
+  struct record_reader reader = {.name = name,
+                                 .options = options,
+                                 .error = error,
+                                 .is_for_program =
+                                     text_equal(text_of(options->model), text_of(PROGRAM_MODEL_NAME))};
   struct foreign out = {.format = FORMAT_RECORDS, .torn_line = foreign->torn_line};
   const struct text_place *places = (const struct text_place *)(const void *)foreign->places.data;
   int result = 0;

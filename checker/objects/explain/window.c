@@ -232,8 +232,8 @@ static void describe(const struct window *window) {
   if (window->possible < window->first)
     reason_append(reason,
                   " In that order, the result was last possible %" PRIu32
-                  " writes earlier, before index %" PRIu64 ".",
-                  changes_since(window, window->possible),
+                  " operations earlier, before index %" PRIu64 ".",
+                  window->earliest - window->possible,
                   reason_operation(reason, window->order.calls[window->possible])->invoke_index);
 }
 

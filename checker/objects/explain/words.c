@@ -74,7 +74,8 @@ static void add(struct reason *reason, uint32_t operation, enum reason_role role
 
 static void append_operation(struct reason *reason, const struct operation *operation, bool with_key) {
   append_text(reason, "", operation->arguments->function);
-  append_text(reason, " ", operation->arguments->value);
+  if (with_key || !reason->model->describe_conflict) /* Such a model has long arguments. */
+    append_text(reason, " ", operation->arguments->value);
   if (with_key)
     append_text(reason, " on ", operation->arguments->key);
   reason_append(reason, " (index %" PRIu64 ")", operation->invoke_index);

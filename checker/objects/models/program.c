@@ -7,6 +7,7 @@
 #include "histories/canonical.h"
 #include "histories/jscan.h"
 
+#define WARNED_ERRORS_MAX 5u
 #define ENTRY_BYTES 100u /* Estimated memory of a cached transition, or of a state without its text */
 
 struct cached_transition {
@@ -25,6 +26,7 @@ struct program_model {
   struct history *texts;
   struct hash_table transitions;
   uint64_t used_bytes, memory_limit;
+  bool has_answered_unknown[2]; /* Indexed by whether it allowed the call */
   struct bytes request;
   struct error failure; /* Once this is set, the program is not asked again. */
 };
@@ -168,6 +170,8 @@ static const struct cached_transition *find_transition(const struct object_state
   transition = hashes_add(&own->transitions, sizeof *transition, key, &is_new);
   assert(is_new);
   transition->next = next;
+  own->has_answered_unknown[next != NONE] |=
+      own->history->operations[call->operation].outcome == OUTCOME_INFO;
   own->used_bytes += ENTRY_BYTES;
   return transition;
 }
@@ -199,26 +203,41 @@ static void write_state(const struct object_state *state, struct bytes *json) {
 
 /* ---- Checking ---- */
 
-/* If no failure has one of the model's errors, the recorder may have other words for them. */
-static void warn_of_failures(const struct program_model *own, struct warnings *warnings) {
-  const struct operation *all = own->history->operations, *first = NULL;
-  for (const struct operation *at = all; at < all + own->history->count; at++) {
-    if (at->outcome == OUTCOME_FAIL && model_checks_failure(&own->model, at))
-      return;
-    if (at->outcome == OUTCOME_FAIL && !first)
-      first = at;
+/* The reader of records does not know the model's errors, and takes them for unknown outcomes. */
+static int refuse_untyped_errors(const struct program_model *own, struct error *error) {
+  for (size_t i = 0; i < own->history->count && own->history->format == FORMAT_RECORDS; i++) {
+    const struct operation *at = &own->history->operations[i];
+    if (at->outcome == OUTCOME_INFO && !spells_null(at->answer->value) &&
+        model_checks_failure(&own->model, at))
+      return error_set(error, ERR_BAD_INPUT,
+                       "index %" PRIu64
+                       ": the model checks the error %s, so the record needs the \"type\" fail",
+                       at->invoke_index, excerpt_of(at->answer->value).text);
   }
-  if (first)
-    warnings_add(
-        warnings,
-        "index %" PRIu64
-        ": no failure was checked, because the model's \"errors\" has none of their errors, such as %s",
-        first->invoke_index, first->answer->value.data ? excerpt_of(first->answer->value).text : "null");
+  return 0;
+}
+
+static void warn_of_failures(const struct program_model *own, struct warnings *warnings) {
+  struct text_table errors = {0};
+  for (size_t i = 0; i < own->history->count && errors.count < WARNED_ERRORS_MAX; i++) {
+    const struct operation *at = &own->history->operations[i];
+    const struct text error = at->answer->value.data ? at->answer->value : text_of("null");
+    const uint32_t known = errors.count;
+    if (at->outcome == OUTCOME_FAIL && !model_checks_failure(&own->model, at) &&
+        text_table_add(&errors, error) == known)
+      warnings_add(warnings,
+                   "index %" PRIu64
+                   ": failures with the error %s were not checked, because the model's \"errors\" lacks it",
+                   at->invoke_index, excerpt_of(error).text);
+  }
+  text_table_free(&errors);
 }
 
 int check_with_program(const struct history *history, const struct check_options *options,
                        struct check_result *result, struct error *error) {
   static const struct model_entry entry = {.name = PROGRAM_MODEL_NAME};
+  if (history->objection)
+    return error_set(error, ERR_BAD_INPUT, "%s", history->objection);
   struct program_model own = {.program = options->program,
                               .history = history,
                               .texts = history_new(),
@@ -234,7 +253,7 @@ int check_with_program(const struct history *history, const struct check_options
   struct check_options with_model = *options;
   with_model.object_model = &own.model;
   with_model.memory_budget -= own.memory_limit;
-  int status = read_declaration(&own, error) ?: check_calls(history, &with_model, result, error);
+  int status = read_declaration(&own, error) ?: refuse_untyped_errors(&own, error) ?: check_calls(history, &with_model, result, error);
   if (status == 0 && own.failure.code != 0) {
     check_result_free(result);
     status = error_set(error, own.failure.code, "%s", own.failure.message);
@@ -242,6 +261,11 @@ int check_with_program(const struct history *history, const struct check_options
   result->peak_bytes += own.used_bytes;
   if (status == 0 && result->verdict == VERDICT_VALID)
     warn_of_failures(&own, &result->warnings);
+  if (status == 0 && result->verdict == VERDICT_INVALID && own.has_answered_unknown[false] &&
+      !own.has_answered_unknown[true])
+    warnings_add(
+        &result->warnings,
+        "the model allowed no call of unknown outcome; for the \"type\" info, it must not compare \"result\"");
   bytes_free(&own.request);
   hash_table_free(&own.transitions, sizeof(struct cached_transition));
   text_table_free(&own.states);

@@ -13,11 +13,17 @@
 enum { GET, PUT, CAS, DELETE };
 enum { ANY_VERSION = -1 };
 
+/* The search compares only what some call can tell apart. */
 struct versioned_key {
-  int64_t version;
-  uint32_t
-      visible; /* The value if some get returned it with this version, or else NONE. No other is compared. */
+  int64_t visible_version; /* At most one above the highest version that a call mentions */
+  uint32_t visible_value;  /* NONE unless some get returned the value with this version */
   uint32_t value;
+  int64_t version;
+};
+
+struct version_facts {
+  struct key_table pairs; /* The results of gets */
+  int64_t highest;
 };
 
 static bool take_version(const struct atoms *atoms, uint32_t atom, int64_t *version) {
@@ -59,8 +65,8 @@ static const char *decode(struct atoms *atoms, struct call *call) {
   int64_t version;
   if (call->function == DELETE || call->report != REPORT_NEW ||
       !take_version(atoms, call->output.atom, &version) || version == 0)
-    return "a put or cas must return its new version or null, and a delete null; to skip such results, pass "
-           "--returns put=ignored,cas=ignored,delete=ignored";
+    return "a put or cas must return its new version or null, and a delete null; record a refusal as fail with the error "
+           "\"mismatch\", or pass --returns F=ignored if every such call took effect";
   call->numbers.observed = version - 1;
   return NULL;
 }
@@ -69,16 +75,21 @@ static uint64_t pair_of(int64_t version, uint32_t value) {
   return (uint64_t)version << 32 | value;
 }
 
-/* Collects the pairs that gets returned. Sets `leads` if versions never decrease, and `watched` if some get
+/* Collects the facts. Sets `leads` if versions never decrease, and `watched` if some get
  * returned the call's value. */
 static size_t prepare(struct object_calls *part) {
-  struct key_table seen = {0}, *pairs = part->knowledge = xcalloc(1, sizeof *pairs);
+  struct key_table seen = {0};
+  struct version_facts *facts = part->knowledge = xcalloc(1, sizeof *facts);
   bool deletes = false;
   for (const struct call *call = part->calls + part->given; call < part->calls + part->count; call++) {
     deletes |= call->function == DELETE;
+    if (call->numbers.expected > facts->highest)
+      facts->highest = call->numbers.expected;
+    if (call->numbers.observed > facts->highest)
+      facts->highest = call->numbers.observed;
     if (call->function == GET && call->outcome == OUTCOME_OK)
       *key_table_place(&seen, call->slot) =
-          *key_table_place(pairs, pair_of(call->numbers.observed, call->slot)) = 0;
+          *key_table_place(&facts->pairs, pair_of(call->numbers.observed, call->slot)) = 0;
   }
   for (struct call *call = part->calls; call < part->calls + part->count; call++) {
     call->leads = !deletes;
@@ -89,13 +100,16 @@ static size_t prepare(struct object_calls *part) {
 }
 
 static void forget(struct object_calls *part) {
-  key_table_free(part->knowledge);
-  free(part->knowledge);
+  struct version_facts *facts = part->knowledge;
+  key_table_free(&facts->pairs);
+  free(facts);
 }
 
 static struct versioned_key key_with(const struct object_state *state, int64_t version, uint32_t value) {
-  return (struct versioned_key){
-      version, key_table_find(state->knowledge, pair_of(version, value)) == NONE ? NONE : value, value};
+  const struct version_facts *facts = state->knowledge;
+  return (struct versioned_key){version > facts->highest ? facts->highest + 1 : version,
+                                key_table_find(&facts->pairs, pair_of(version, value)) == NONE ? NONE : value,
+                                value, version};
 }
 
 static struct hash class_of(const struct object_calls *part, const struct call *call) {

@@ -231,6 +231,30 @@ static bool doubt_totals(const struct doubted *doubted, struct doubt *doubt) {
   return doubt->other != NULL;
 }
 
+/* Every put of a versioned key has a pair, and a get returns a value that is none. */
+static bool doubt_conditional_puts(const struct doubted *doubted, struct doubt *doubt) {
+  const struct objects *objects = doubted->objects;
+  const struct call *put = NULL;
+  bool reads_plain = false;
+  for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
+    const enum known_function function = objects_function(objects, call);
+    if (function == FUNCTION_CAS || (function == FUNCTION_PUT && call->input.count != 2))
+      return false;
+    if (function == FUNCTION_PUT && !put)
+      put = call;
+    if (function == FUNCTION_GET && call->output.count == 2) {
+      const struct text value = objects_json(objects, objects->atoms.items[call->output.first + 1]);
+      reads_plain |= !spells_zero(value) && *value.data != '[';
+    }
+  }
+  if (put && reads_plain)
+    error_set(&doubt->refusal, ERR_BAD_INPUT,
+              "index %" PRIu64
+              ": %s looks like [version, value], but a put is unconditional; pass --function put=cas",
+              index_of(doubted, put), excerpt_of(objects_json(objects, put->input.atom)).text);
+  return put && reads_plain;
+}
+
 /* ---- A guessed model ---- */
 
 /* A get returns a pair that was never written, and may be [version, value]. */
@@ -344,8 +368,8 @@ bool doubts_next(struct doubts *doubts, const struct history *history, const str
     }
   }
   if (objects->model->accumulates) /* The other doubts are about stored values. */
-    return verdict == VERDICT_INVALID && objects->model == &counter_model &&
-           !history->conventions.is_of_library && doubts->kind++ == 0 && doubt_totals(&doubted, doubt);
+    return verdict == VERDICT_INVALID && !history->conventions.is_of_library && doubts->kind++ == 0 &&
+           (objects->model == &counter_model ? doubt_totals : doubt_conditional_puts)(&doubted, doubt);
   while (verdict == VERDICT_INVALID && doubts->kind < ARRAY_SIZE(of_invalid)) {
     *doubt = (struct doubt){0};
     if (of_invalid[doubts->kind++](&doubted, doubt))

@@ -181,14 +181,13 @@ static bool take_flag(const struct objects *objects, struct call *call, uint32_t
   return true;
 }
 
-/* Reads the result of a write as a total or a version, which the model validates. A counter's total may equal
- * the amount by chance. */
+/* Reads the result of a write as a total or a version, which the model validates. It may equal the argument
+ * by chance. */
 static void take_number(const struct objects *objects, struct call *call, uint32_t key,
                         enum returns meaning) {
   int64_t number;
-  const bool is_total =
-      objects->model == &counter_model && atoms_integer(&objects->atoms, call->output.atom, &number);
-  if (!is_total && is_plain(objects, call, key))
+  const bool is_number = atoms_integer(&objects->atoms, call->output.atom, &number);
+  if (!is_number && is_plain(objects, call, key))
     return;
   call->report = meaning == RETURNS_PREVIOUS ? REPORT_PREVIOUS : REPORT_NEW;
   call->effect = EFFECT_ANY;
@@ -207,7 +206,11 @@ int results_interpret(const struct history *history, struct objects *objects, st
     struct write_results *results = &objects->results[function];
     const enum returns meaning = call->outcome == OUTCOME_OK ? results->meaning : RETURNS_IGNORED;
     const bool has_numbers = objects->model->accumulates;
-    if (has_numbers && meaning >= RETURNS_PREVIOUS && meaning <= RETURNS_WRITTEN) {
+    if (has_numbers && meaning == RETURNS_CHANGED)
+      return error_set(error, ERR_BAD_INPUT,
+                       "the model %s has no results that mean changed; pass --returns %s=ignored",
+                       objects->model->entry->name, function_forms[function].name.data);
+    if (has_numbers && (meaning == RETURNS_PREVIOUS || meaning == RETURNS_WRITTEN)) {
       take_number(objects, call, list->keys[i], meaning);
     } else if (meaning == RETURNS_PREVIOUS) {
       take_previous(objects, call);

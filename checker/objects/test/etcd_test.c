@@ -224,8 +224,8 @@ Test(etcd, documented_behaviour_is_valid_and_its_opposite_is_not) {
       {PUT_AT("a", "", 2), DELETE_AT(3, 1), DELETE_AT(3, 0), "deleted keys is 1"},
       {PUT_AT("a", "", 2) DELETE_AT(3, 1) PUT_AT("a", "", 4), LIST("", 4, ":kvs [[:a 0 4 1]]"),
        LIST("", 4, ":kvs [[:a 0 4 2]]"), "is [\"a\",0,4,1]"},
-      {PUT_AT("a", "", 2), OP("txn", CREATE, 2, ":succeeded false :results []"),
-       OP("txn", CREATE, 3, ":results [{}]"), "a condition fails"},
+      {PUT_AT("a", "", 2), OP("txn", CREATE, 2, ":succeeded false"), OP("txn", CREATE, 3, ":succeeded true"),
+       "a condition fails"},
       {PUT_AT("c", "", 2), LIST("", 2, ":kvs []"), LIST("", 2, ":kvs [[:c]]"), "to list is 0"},
       {LEASED, LIST("", 3, ":kvs [[:a] [:b]]"), LIST("", 3, ":kvs [[:b] [:a]]"), "key number 1"},
       {LEASED, LIST(":limit 1", 3, ":count 2 :kvs [[:a]]"), LIST(":limit 1", 3, ":count 1 :kvs [[:a]]"),
@@ -257,7 +257,7 @@ Test(etcd, malformed_calls_are_refused) {
                                       OP("txn", "{:then [{:delete :a :end :z}]}", 1, ""),
                                       OP("txn", "{:if [{:key :a}]}", 1, ""),
                                       OP("txn", "{:then 5}", 1, ""),
-                                      OP("txn", "{}", 1, ":succeeded false"),
+                                      OP("txn", "{}", 1, ":succeeded 0"),
                                       OP("revoke", "nil", 1, "")};
   for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
     struct history *history = parsed(cases[i]);

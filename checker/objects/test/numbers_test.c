@@ -137,6 +137,8 @@ Test(numbers, results_are_checked_or_refused) {
        "valid"},
       {VERSIONED, NULL, OP("cas", "[0 :a]", "false"), "invalid"},
       {VERSIONED, NULL, OP("cas", "[0 :a]", "nil") OP("cas", "[0 :b]", "nil"), "invalid"},
+      {VERSIONED, NULL, OP("put", "7", "1") OP("put", "1", "1"), "invalid"},
+      {VERSIONED, NULL, OP("put", "[0 :a]", "nil") OP("get", "nil", "[1 :a]"), "--function put=cas"},
       {VERSIONED, "[3,0]", OP("cas", "[3 :a]", "4"), "valid"},
       {VERSIONED, NULL, OP("put", ":a", ":b"), "must return its new version"},
       {VERSIONED, NULL, OP("get", "nil", ":a"), "must return [version, value]"},

@@ -17,7 +17,10 @@ grep -q 'withdraw 60' page.html || fail 'the report lacks the violation'
 head -4 overdrawn.jsonl >short
 expect 1 'withdraw 150 \(index 2\) failed' "$assay" check short --initial 50 "${bank[@]}"
 sed s/insufficient/poor/ short >renamed
-expect 0 'no failure was checked.*"poor"' "$assay" check renamed --initial 50 "${bank[@]}"
+expect 0 'error "poor" were not checked' "$assay" check renamed --initial 50 "${bank[@]}"
+head -6 overdrawn.jsonl | sed '6s/value/result/' >renamed
+expect 3 'line 6: the model would not see "result"' "$assay" check renamed "${bank[@]}"
+expect 0 valid "$assay" check renamed --member result=result "${bank[@]}"
 expect 64 'omit them' "$assay" check good --model counter "${bank[@]}"
 
 # A file cannot name a program.
@@ -60,6 +63,15 @@ refused 'without giving the next' "$(answers '{"ok":true}')"
 refused 'changed the state to 2 in a read' "$start; read -r _; echo '{\"ok\":true,\"state\":1}'; sed -u 's/.*/{\"ok\":true,\"state\":2}/'"
 refused 'more than one line' "$(answers '{"ok":true,"state":0}'); echo late"
 expect 2 unknown "$assay" check good --time-budget 300ms --model-command "$(answers '{"ok":true,"state":0}' 'sleep 0.1')"
+
+# Porcupine's requests and responses arrive whole. An error of the model never passes for an unknown outcome.
+echo '{"Call":1,"Return":2,"Input":{"Op":"read","From":"a","To":"b"},"Output":{"Err":"busy","a":9}}' >record
+expect 0 valid "$assay" check record --model-command "tee sent | { $(answers '{"ok":true,"state":0}'); }"
+jq -e '.value == {Op: "read", From: "a", To: "b"} and .result == {Err: "busy", a: 9}' sent >/dev/null || fail "$(cat sent)"
+echo '{"call":1,"return":2,"f":"withdraw","value":0,"error":"insufficient"}' >record
+expect 3 'needs the "type" fail' "$assay" check record "${bank[@]}"
+sed '2s/ok/info/' overdrawn.jsonl >open
+expect 1 'allowed no call of unknown outcome' "$assay" check open --model-command "$(answers '{"ok":false}')"
 
 # A stop signal ends the model too.
 "$assay" check short --model-command "sleep 0.2; touch began; tail -f $scratch/short >/dev/null; :" </dev/null &
