@@ -16,7 +16,7 @@
 #include "checker/fs/counterexample/counterexample.h"
 #include "checker/fs/replay/replay.h"
 #include "checker/objects/check_calls.h"
-#include "checker/objects/models/program.h"
+#include "checker/objects/program.h"
 #include "checker/pool.h"
 
 #define DEFAULT_TIME_BUDGET_NS (60 * NS_PER_S)

@@ -6,7 +6,7 @@ target_sources(assay-check PRIVATE
   explain/words.c
   etcd/etcd.c etcd/facts.c naming/cells.c naming/items.c naming/lock.c naming/naming.c naming/text.c
   models/at_least_once_queue.c models/key_value.c models/lock.c models/queue.c models/register.c models/set.c models/stack.c models/takers.c
-  models/counter.c models/program.c models/stored_value.c models/versioned_key_value.c models/unordered_queue.c models/versioned_register.c)
+  models/counter.c program.c models/stored_value.c models/versioned_key_value.c models/unordered_queue.c models/versioned_register.c)
 target_sources(assay-check PRIVATE
   registers/accesses.c registers/failures.c registers/graph.c registers/moves.c registers/pieces.c registers/position.c
   registers/search.c registers/supply.c registers/versions.c registers/zones.c)

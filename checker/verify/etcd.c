@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "histories/etcd_operation.h"
+#include "histories/values/etcd_operation.h"
 
 struct verified_etcd {
   struct history *texts;

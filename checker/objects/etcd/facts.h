@@ -6,7 +6,7 @@
 #define ASSAY_CHECKER_OBJECTS_ETCD_FACTS_H
 
 #include "checker/objects/model.h"
-#include "histories/etcd_operation.h"
+#include "histories/values/etcd_operation.h"
 
 /* A key that a result showed, as it was at `revision` or later. */
 struct etcd_observation {

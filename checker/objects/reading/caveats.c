@@ -2,7 +2,7 @@
 
 #include <inttypes.h>
 
-#include "histories/etcd_operation.h"
+#include "histories/values/etcd_operation.h"
 
 /* A recorder that never writes the model's error probably has another word for it, or none. */
 static void add_failures(const struct history *history, const struct object_model *model,

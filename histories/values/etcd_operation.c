@@ -1,4 +1,4 @@
-#include "histories/etcd_operation.h"
+#include "histories/values/etcd_operation.h"
 
 #include "histories/canonical.h"
 #include "histories/jscan.h"

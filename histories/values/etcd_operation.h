@@ -1,7 +1,7 @@
 /* etcd_operation.h: parses the arguments and results of the model etcd (docs/reference/etcd-model.md). It
  * gives them no meaning, so the checker and the verifier can both use it. */
-#ifndef ASSAY_HISTORIES_ETCD_OPERATION_H
-#define ASSAY_HISTORIES_ETCD_OPERATION_H
+#ifndef ASSAY_HISTORIES_VALUES_ETCD_OPERATION_H
+#define ASSAY_HISTORIES_VALUES_ETCD_OPERATION_H
 
 #include "histories/histories.h"
 

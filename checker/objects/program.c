@@ -1,4 +1,4 @@
-#include "checker/objects/models/program.h"
+#include "checker/objects/program.h"
 
 #include <inttypes.h>
 

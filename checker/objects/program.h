@@ -1,6 +1,6 @@
 /* program.h: a model that another program implements. docs/how-to/write-a-model.md specifies the protocol. */
-#ifndef ASSAY_CHECKER_OBJECTS_MODELS_PROGRAM_H
-#define ASSAY_CHECKER_OBJECTS_MODELS_PROGRAM_H
+#ifndef ASSAY_CHECKER_OBJECTS_PROGRAM_H
+#define ASSAY_CHECKER_OBJECTS_PROGRAM_H
 
 #include "checker/checker.h"
 
