@@ -115,12 +115,12 @@ Test(checker, rejected_operations_are_ignored) {
 
 Test(checker, unknown_model_and_reused_op_ids_are_errors) {
   struct history *history = history_new();
-  history->model = text_of("etcd");
+  history->model = text_of("ledger");
   const struct check_options options = {0};
   struct check_result result;
   struct error error = {0};
   cr_assert_eq(check_history(history, &options, &result, &error), ERR_BAD_INPUT);
-  cr_assert(strstr(error.message, "etcd") != NULL);
+  cr_assert(strstr(error.message, "ledger") != NULL);
   history->model = text_of("fs");
   answer_ok(history, ask(history, 0, 7, create("/f")), (struct answer){0});
   answer_ok(history, ask(history, 0, 7, create("/g")), (struct answer){0});
