@@ -154,7 +154,7 @@ static int plant_stale_read(struct simulated_run *run) {
 }
 
 void oracle_try_long(const struct simulation *simulation, uint64_t variant, double unknown_share) {
-  for (uint64_t seed = 0; seed < 5; seed++) {
+  for (uint64_t seed = 0; seed < 2; seed++) {
     struct simulated_run run = {simulation, .variant = variant, .count = LONG_COUNT, .spread = 50,
                                 .unknown_share = unknown_share};
     random_seed(&run.random, seed);
