@@ -165,11 +165,8 @@ void assay_invoke(struct assay_history *history, int64_t process, const char *ke
                  process, operation, *open);
   *open = operation;
   append_head(history, operation, process, "invoke");
-  struct bytes name = {0};
-  bytes_append_format(&name, "\"%s\"", function);
   bytes_append_format(&history->lines, ",\"f\":");
-  canonical_write(text_make((const char *)name.data, name.size), &history->lines);
-  bytes_free(&name);
+  canonical_write_string(text_of(function), &history->lines);
   append_member(history, operation, "key", key);
   append_member(history, operation, "value", value);
   bytes_append_format(&history->lines, "}\n");

@@ -225,6 +225,10 @@ void canonical_write(struct text canonical, struct bytes *out) {
     bytes_append(out, canonical.data, canonical.size);
 }
 
+void canonical_write_string(struct text content, struct bytes *out) {
+  encode_string(out, content);
+}
+
 bool canonical_take_word(const char *typed, struct bytes *out) {
   const size_t start = out->size, size = strlen(typed);
   bytes_append(out, typed, size + 1);

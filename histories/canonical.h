@@ -18,6 +18,8 @@ void canonical_append(struct text json, struct bytes *out);
 
 /* Converts a canonical text back into valid JSON, and appends it. */
 void canonical_write(struct text canonical, struct bytes *out);
+/* Appends unescaped text as a JSON string. */
+void canonical_write_string(struct text content, struct bytes *out);
 
 /* Appends user input as one line of JSON and a NUL. Valid JSON is kept, and other text becomes a JSON string.
  * Returns false if the input is empty, or is malformed JSON that starts with [, { or a quote. */

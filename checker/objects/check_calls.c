@@ -213,17 +213,14 @@ static void suggest_initial(const struct calls_check *check, struct initial_gues
 
 /* Returns a state as an initial value. An object is wrapped, or its members would be taken for keys. */
 static struct text initial_of_state(const struct objects *objects, uint32_t key, struct text state) {
-  struct bytes json = {0}, name = {0};
+  struct bytes json = {0};
   if (key != ATOM_NULL && *state.data == '{') {
-    const struct text content = atoms_text(&objects->atoms, key);
-    bytes_append_format(&name, "\"%.*s\"", (int)content.size, content.data);
     bytes_append_u8(&json, '{');
-    canonical_write(text_of_bytes(&name), &json);
+    canonical_write_string(atoms_text(&objects->atoms, key), &json);
     bytes_append_format(&json, ":%.*s}", (int)state.size, state.data);
     state = text_of_bytes(&json);
   }
   state = history_text(objects->atoms.texts, state.data, state.size);
-  bytes_free(&name);
   bytes_free(&json);
   return state;
 }

@@ -132,11 +132,8 @@ static struct text guess_list(struct initial_guess *guess, const struct object_c
 
 /* Returns the contents of a string in canonical form as JSON. */
 static struct text quoted(const struct initial_guess *guess, struct text text) {
-  struct bytes canonical = {0}, json = {0};
-  bytes_append_u8(&canonical, '"');
-  bytes_append(&canonical, text.data, text.size);
-  bytes_append_u8(&canonical, '"');
-  canonical_write(keep(guess, &canonical), &json);
+  struct bytes json = {0};
+  canonical_write_string(text, &json);
   return keep(guess, &json);
 }
 

@@ -84,6 +84,9 @@ struct undo_log {
 
 /* Sorts an array of call indices by the completion of the calls. */
 void sort_by_completion(const struct object_calls *part, uint32_t *calls, uint32_t count);
+/* Returns the indices of the calls with a known outcome, without setup calls, in that order. The caller frees
+ * them. */
+uint32_t *calls_by_completion(const struct object_calls *part, uint32_t *count);
 
 enum order_end { ORDER_FOUND, ORDER_NONE, ORDER_BUDGET };
 

@@ -388,6 +388,16 @@ void sort_by_completion(const struct object_calls *part, uint32_t *calls, uint32
   qsort_r(calls, count, sizeof *calls, compare_completions, part->calls);
 }
 
+uint32_t *calls_by_completion(const struct object_calls *part, uint32_t *count) {
+  uint32_t *calls = xmalloc((part->count + (size_t)1) * sizeof *calls);
+  *count = 0;
+  for (uint32_t i = part->given; i < part->count; i++)
+    if (part->calls[i].complete != NO_EVENT)
+      calls[(*count)++] = i;
+  sort_by_completion(part, calls, *count);
+  return calls;
+}
+
 /* Orders calls by position. Calls at the same position need only respect real time, so they are ordered by
  * invocation. */
 static int compare_spots(const void *a, const void *b, void *spots) {
@@ -438,7 +448,7 @@ static void search_make(struct order_search *search, const struct object_model *
   for (uint32_t i = part->given; i < count; i++) {
     const bool definite = part->calls[i].complete != NO_EVENT;
     if (!definite && part->calls[i].effect == EFFECT_NONE)
-      continue; /* It changes nothing, and must not stand in for a twin that does. */
+      continue; /* It changes nothing, and so cannot be the twin of a call that does. */
     link_last(search, definite ? search->definite : search->unknown, i);
     search->twins[i] = NOTHING;
     search->names[i] = hash_pair(i, 0);

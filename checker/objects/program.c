@@ -90,11 +90,10 @@ static void write_request(struct program_model *own, const struct atoms *atoms, 
                           const struct call *call) {
   static const char *const types[] = {[OUTCOME_OK] = "ok", [OUTCOME_FAIL] = "fail", [OUTCOME_INFO] = "info"};
   const struct operation *operation = &own->history->operations[call->operation];
-  struct bytes *out = &own->request, name = {0};
-  bytes_append_format(&name, "\"%s\"", operation->arguments->function.data);
+  struct bytes *out = &own->request;
   bytes_clear(out);
   bytes_append_format(out, "{\"f\":");
-  canonical_write(text_of_bytes(&name), out);
+  canonical_write_string(operation->arguments->function, out);
   bytes_append_format(out, ",\"value\":");
   canonical_write(atoms->table.texts[call->input.atom], out);
   bytes_append_format(out, ",\"type\":\"%s\",\"result\":", types[call->outcome]);
@@ -104,7 +103,6 @@ static void write_request(struct program_model *own, const struct atoms *atoms, 
   if (own->model.by_process)
     bytes_append_format(out, ",\"process\":%" PRId64, call->process);
   bytes_append_format(out, ",\"state\":%s}\n", own->states.texts[state].data);
-  bytes_free(&name);
 }
 
 /* Replaces `*state` with the next state, or with NONE if the call is not allowed. */

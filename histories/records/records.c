@@ -123,19 +123,15 @@ static enum field_role role_in_record(const struct fields *fields, const struct 
   return field->role;
 }
 
-static bool is_nested(const struct field *field) {
-  return field_is_of_input(field->path) || field_is_of_output(field->path);
-}
-
 /* Removes the guesses that only make sense for the built-in models. */
 static enum field_role role_for_program(const struct field *field) {
   const enum field_role role = field->role;
   if (field->is_renamed)
     return role;
-  if (is_nested(field))
-    return (field_is_of_input(field->path) ? role == FIELD_F || role == FIELD_KEY : role == FIELD_UNKNOWN)
-               ? role
-               : FIELD_IGNORED;
+  if (field_is_of_input(field->path))
+    return role == FIELD_F || role == FIELD_KEY ? role : FIELD_IGNORED;
+  if (field_is_of_output(field->path))
+    return role == FIELD_UNKNOWN ? role : FIELD_IGNORED;
   if (role == FIELD_VALUE)
     return has_word(" value input arg args argument ", field->path) ? role : FIELD_OTHER;
   return role >= FIELD_EXPECTED && role <= FIELD_FOUND ? FIELD_OTHER : role;

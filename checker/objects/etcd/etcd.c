@@ -320,12 +320,8 @@ static bool is_outdated(const struct object_state *state, const struct call *cal
 static bool decide(struct object_calls *part, struct order_budget *budget, struct order *order) {
   (void)budget;
   const struct call *calls = part->calls;
-  uint32_t *ends = xmalloc((part->count + (size_t)1) * sizeof *ends), count = 0, next = 0;
+  uint32_t count, *ends = calls_by_completion(part, &count), next = 0;
   int64_t newest = 0;
-  for (uint32_t i = part->given; i < part->count; i++)
-    if (calls[i].outcome == OUTCOME_OK)
-      ends[count++] = i;
-  sort_by_completion(part, ends, count);
   for (uint32_t i = part->given; i < part->count && order->stuck == NO_CALL; i++) {
     for (; next < count && calls[ends[next]].complete < calls[i].invoke; next++)
       if (calls[ends[next]].etcd->revision > newest)

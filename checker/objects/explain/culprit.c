@@ -40,13 +40,8 @@ static enum order_end order_before(const struct object_model *model, const struc
  * decide counts as not linearizable. */
 static uint32_t bisect(const struct object_model *model, const struct object_calls *part, uint32_t near,
                        bool is_exact, int64_t deadline_ns, struct order *before) {
-  uint32_t *answered = xmalloc((part->count + (size_t)1) * sizeof *answered), count = 0, next = 0;
-  for (uint32_t i = part->given; i < part->count; i++)
-    if (part->calls[i].complete != NO_EVENT) {
-      answered[count++] = i;
-      next += part->calls[i].complete < part->calls[near].complete;
-    }
-  sort_by_completion(part, answered, count);
+  uint32_t count, *answered = calls_by_completion(part, &count);
+  uint32_t next = COUNT_WHILE(i, count, part->calls[answered[i]].complete < part->calls[near].complete);
   *before = (struct order){0};
   /* The first `low` - 1 results are linearizable; the first `high` are not. */
   uint32_t low = 0, high = count;

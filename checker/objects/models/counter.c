@@ -82,11 +82,7 @@ struct surroundings {
 static struct surroundings *find_surroundings(const struct object_calls *part) {
   const struct call *calls = part->calls;
   struct surroundings *all = xcalloc(part->count + (size_t)1, sizeof *all), now = {.previous = NO_CALL};
-  uint32_t *ends = xmalloc((part->count + (size_t)1) * sizeof *ends), count = 0, next = part->given;
-  for (uint32_t i = 0; i < part->count; i++)
-    if (i >= part->given && calls[i].complete != NO_EVENT)
-      ends[count++] = i;
-  sort_by_completion(part, ends, count);
+  uint32_t count, *ends = calls_by_completion(part, &count), next = part->given;
   for (const uint32_t *end = ends; end < ends + count; end++) {
     for (; next < part->count && calls[next].invoke < calls[*end].complete; next++) {
       all[next] = now;
