@@ -19,12 +19,23 @@
 /* Equal adds of unknown outcome are interchangeable, so few amounts keep the check of a counter fast. */
 #define AMOUNT_MAX 2
 
-enum takes { NOTHING, NEW_VALUE, CHAIN_START, AMOUNT, VERSION_AND_NEW, KNOWN_VALUE, KNOWN_AND_NEW };
+enum takes {
+  NOTHING,
+  NEW_VALUE,
+  CHAIN_START,
+  AMOUNT,
+  VERSION_AND_NEW,
+  KNOWN_OR_NULL_AND_NEW,
+  KNOWN_VALUE,
+  KNOWN_AND_NEW
+};
 
 struct call_function {
   const char *name;
   unsigned weight;
   enum takes takes;
+  /* It is used on only one key of a set. A concurrent delete would excuse a read that misses an object. */
+  bool is_for_last_key;
 };
 
 struct object_workload {
@@ -43,6 +54,8 @@ static bool only_reads(const struct workload *workload, const struct call_functi
 
 static bool can_take(const struct working_set *set, int object, enum takes takes) {
   const uint64_t known = set->versions[object], chain_max = object == 0 ? 2 : 1;
+  if (takes == KNOWN_OR_NULL_AND_NEW)
+    return known % CHAIN_BASE < chain_max;
   return takes < KNOWN_VALUE || (known != 0 && (takes == KNOWN_VALUE || known % CHAIN_BASE < chain_max));
 }
 
@@ -55,7 +68,7 @@ static const struct call_function *draw_function(const struct draw *draw, const 
     can_read |= only_reads(draw->workload, &all[i]) && !(draw->unsupported >> i & 1);
   for (int i = 0; all[i].name; i++)
     if (!(draw->unsupported >> i & 1) && (!can_read || only_reads(draw->workload, &all[i])) &&
-        can_take(draw->set, object, all[i].takes))
+        can_take(draw->set, object, all[i].takes) && (!all[i].is_for_last_key || object == KEYS_PER_SET - 1))
       weights[count++] = (struct weight){(enum operation_kind)i, all[i].weight};
   return &all[count > 0 ? (int)draw_kind(draw->random, weights, count) : 0];
 }
@@ -89,6 +102,7 @@ static uint64_t draw_argument(struct draw *draw, enum takes takes, uint64_t know
     return 1 + random_below(draw->random, AMOUNT_MAX);
   case CHAIN_START:
     return draw_number(draw) * CHAIN_BASE;
+  case KNOWN_OR_NULL_AND_NEW:
   case KNOWN_AND_NEW:
     return draw_number(draw) * CHAIN_BASE + known % CHAIN_BASE + 1;
   default:
@@ -104,10 +118,15 @@ static void draw_call_of(struct draw *draw, const struct call_function *function
   if (function->takes == NOTHING)
     return;
   const unsigned long long new = draw_argument(draw, function->takes, known);
-  const int size =
-      function->takes == KNOWN_AND_NEW || function->takes == VERSION_AND_NEW
-          ? snprintf(text->value, sizeof text->value, "[%llu,%llu]", (unsigned long long)known, new)
-          : snprintf(text->value, sizeof text->value, "%llu", new);
+  /* A delete does not reset `known`, so both kinds of condition meet both missing and present keys. */
+  const bool may_create = function->takes == KNOWN_OR_NULL_AND_NEW;
+  int size;
+  if (may_create && (known == 0 || random_chance(draw->random, object == KEYS_PER_SET - 1 ? 0.7 : 0.1)))
+    size = snprintf(text->value, sizeof text->value, "[null,%llu]", new - new % CHAIN_BASE);
+  else if (may_create || function->takes == KNOWN_AND_NEW || function->takes == VERSION_AND_NEW)
+    size = snprintf(text->value, sizeof text->value, "[%llu,%llu]", (unsigned long long)known, new);
+  else
+    size = snprintf(text->value, sizeof text->value, "%llu", new);
   arguments->value = text_make(text->value, (size_t)size);
 }
 
@@ -197,6 +216,13 @@ static const struct object_workload objects[] = {
     {OBJECTS("key-value", "put, get, delete and exists"), .overwrites = true,
      .functions =
          {{"put", 40, NEW_VALUE}, {"get", 40, NOTHING}, {"delete", 10, NOTHING}, {"exists", 10, NOTHING}}},
+    {OBJECTS("s3", "put, cas, get, head, list and delete"), .overwrites = true,
+     .functions = {{"put", 25, CHAIN_START},
+                   {"cas", 45, KNOWN_OR_NULL_AND_NEW},
+                   {"get", 12, NOTHING},
+                   {"head", 6, NOTHING},
+                   {"list", 30, NOTHING},
+                   {"delete", 40, NOTHING, .is_for_last_key = true}}},
     {OBJECTS("set", "add, contains and read"),
      .functions = {{"add", 50, NEW_VALUE}, {"contains", 40, KNOWN_VALUE}, {"read", 10, NOTHING}}},
     {OBJECTS("queue", "enqueue and dequeue"),

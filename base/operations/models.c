@@ -65,6 +65,10 @@ const struct model_entry model_table[MODEL_COUNT] = {
     [MODEL_ETCD] = {"etcd", FUNCTIONS({"range", EFFECT_NONE, {OF_REVISIONS}}, {"txn", EFFECT_ANY},
                                       {"grant", EFFECT_ANY}, {"revoke", EFFECT_ANY},
                                       {"compact", EFFECT_ANY, {OF_REVISIONS}})},
+    [MODEL_S3] = {"s3",
+                  FUNCTIONS({"get", EFFECT_NONE}, {"put", EFFECT_OVERWRITE}, {"delete", EFFECT_OVERWRITE},
+                            {"cas", EFFECT_ANY, {MISMATCH}}, {"head", EFFECT_NONE}, {"list", EFFECT_NONE}),
+                  .runs = true, .final_reads = {"get", "head"}},
 };
 
 static bool is_spelled(struct text text, const char *word) {

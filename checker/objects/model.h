@@ -36,6 +36,7 @@ struct call {
   int8_t error; /* For a checked failure: the index in its function's `errors` */
   /* The remaining fields are private to the model and set by its decode() or prepare(). */
   bool watched, leads;
+  bool shows_presence; /* An S3 head or list that found an object, but does not say which */
   uint32_t slot, rank;
   union {
     struct hash hash;
@@ -203,7 +204,7 @@ bool calls_repeat_values(const struct object_model *model, const struct object_c
 
 extern const struct object_model register_model, cas_register_model, versioned_register_model,
     key_value_model, set_model, queue_model, unordered_queue_model, at_least_once_queue_model, stack_model,
-    lock_model, mutex_model, counter_model, versioned_key_value_model, etcd_model;
+    lock_model, mutex_model, counter_model, versioned_key_value_model, etcd_model, s3_model;
 
 extern const struct object_model *const object_models[MODEL_COUNT];
 

@@ -171,7 +171,7 @@ static const char *strip_key(enum model_id model, struct verified_call *call) {
     call->key = pair[0];
     call->input = pair[1];
   } else if (!call->key.data &&
-             has_word(" read get delete exists dequeue drain pop acquire release incr decr ",
+             has_word(" read get head list delete exists dequeue drain pop acquire release incr decr ",
                       call->function)) {
     call->key = verified_list_split(call->input, pair, 1) ? pair[0] : call->input;
     call->input = (struct text){0};

@@ -137,12 +137,15 @@ static bool on_register(struct verified_objects *objects, struct verified_object
   const bool versioned = objects->calls->model == MODEL_VERSIONED_REGISTER;
   if (!reports_change(objects, call, object->value.data != NULL))
     return false;
-  if (verified_call_is(call, "read") || call->returns == RETURNS_PREVIOUS) {
+  if (has_word(" head list ", call->function) && spells_flag(call->output))
+    return answers_flag(objects, call, object->value.data != NULL);
+  const bool reads = has_word(" read get head list ", call->function);
+  if (reads || call->returns == RETURNS_PREVIOUS) {
     const bool has_result = call->end == END_DONE && (call->output.data || !versioned);
     if (has_result && value_of(objects, call->output).number != object->value.number)
       return mismatch(objects, "the register holds ", object->value, "");
   }
-  if (!verified_call_is(call, "read") && !call->only_reads) {
+  if (!reads && !call->only_reads) {
     const bool possible =
         !verified_call_is(call, "cas") || value_of(objects, call->expected).number == object->value.number;
     if (call->end == (possible ? END_REFUSED : END_DONE))
@@ -475,6 +478,7 @@ static const char *fill(struct verified_objects *objects, struct verified_object
   switch (objects->calls->model) {
   case MODEL_REGISTER:
   case MODEL_CAS_REGISTER:
+  case MODEL_S3:
     object->value = value_of(objects, json);
     return NULL;
   case MODEL_VERSIONED_REGISTER:
@@ -602,6 +606,7 @@ bool verified_objects_execute(struct verified_objects *objects, size_t position,
   case MODEL_REGISTER:
   case MODEL_CAS_REGISTER:
   case MODEL_VERSIONED_REGISTER:
+  case MODEL_S3:
     return on_register(objects, object, call);
   case MODEL_ETCD:
     return verified_etcd_execute(object->etcd, call, found);

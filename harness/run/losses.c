@@ -371,7 +371,7 @@ static void take_register_write(struct losses *losses, const struct operation *o
   struct object *object = object_of(losses, operation->arguments->key);
   const struct text value = operation->arguments->value;
   record_write(item_of(losses, object, cas ? second_of(losses, value) : value), operation);
-  if (losses->key_value && !deletes)
+  if ((losses->key_value || is(losses->history->model, "s3")) && !deletes)
     record_write(any_value(losses, object), operation);
   object->acknowledged |= operation->outcome == OUTCOME_OK;
   if (is_settled(losses, operation))
@@ -386,8 +386,9 @@ static void count_key_once(struct losses *losses, enum finding finding, struct o
 }
 
 static void take_register_read(struct losses *losses, const struct operation *operation) {
-  const bool exists = calls(operation, "exists");
-  if (!exists && !calls(operation, "read") && !calls(operation, "get"))
+  const bool exists =
+      calls(operation, "exists") || (calls(operation, "head") && spells_flag(operation->answer->value));
+  if (!exists && !calls(operation, "head") && !calls(operation, "read") && !calls(operation, "get"))
     return;
   struct object *object = object_of(losses, operation->arguments->key);
   struct text value = operation->answer->value;
@@ -597,6 +598,7 @@ static bool count_model(struct losses *losses) {
   case MODEL_CAS_REGISTER:
   case MODEL_KEY_VALUE:
   case MODEL_VERSIONED_KEY_VALUE:
+  case MODEL_S3:
     count_registers(losses);
     break;
   case MODEL_COUNTER:

@@ -31,8 +31,11 @@ static bool observe(const struct reason *reason, uint32_t at, struct observation
   const struct call *call = &part->calls[at];
   const bool is_ok = call->outcome == OUTCOME_OK;
   *observation = call_observation(part, at);
-  if (reason_is(reason, at, "read") || reason_is(reason, at, "get")) {
-    if (is_ok)
+  if (reason_is(reason, at, "read") || reason_is(reason, at, "get") || reason_is(reason, at, "head") ||
+      reason_is(reason, at, "list")) {
+    if (is_ok && call->shows_presence)
+      observation->refused = ATOM_NULL;
+    else if (is_ok)
       observation->seen = seen_by(reason, call);
   } else if (reason_is(reason, at, "write") || reason_is(reason, at, "put")) {
     observation->written = left_by(reason, call);

@@ -1,10 +1,15 @@
-/* register.c: the register and cas-register models: one value with read, write, delete and compare-and-set.
- */
+/* register.c: the models register, cas-register and s3: one value with read, write, delete and
+ * compare-and-set. In s3 the first two are called get and put, and head and list are reads that may show only
+ * presence. */
 #include "checker/objects/explain/explain.h"
 #include "checker/objects/models/stored_value.h"
 #include "checker/objects/registers/accesses.h"
 
-enum { READ, WRITE, DELETE, CAS };
+enum { READ, WRITE, DELETE, CAS, HEAD, LIST };
+
+static bool is_read(const struct call *call) {
+  return call->function == READ || call->function >= HEAD;
+}
 
 static const char *find_fault(const struct call *call) {
   if (call->function == CAS && call->input.count != 2)
@@ -31,7 +36,9 @@ static struct access access_of(struct accesses *accesses, struct key_table *valu
     return access_of_swap(expected, value_of(accesses, values, pair[1]));
   }
   assert(call->outcome != OUTCOME_FAIL);
-  if (call->function != READ) {
+  if (call->shows_presence)
+    return (struct access){.kind = ACCESS_REFUSAL, .from = VALUE_NULL};
+  if (!is_read(call)) {
     const uint32_t new = value_of(accesses, values, call->function == WRITE ? call->input.atom : ATOM_NULL);
     if (call_report(call) == REPORT_NONE)
       return (struct access){.kind = ACCESS_WRITE, .to = new};
@@ -61,7 +68,8 @@ static bool needs_apply(const struct object_calls *part) {
 }
 
 static void find_seen(const struct object_calls *part, const struct call *call, struct bytes *atoms) {
-  if ((call->function == READ && call->outcome == OUTCOME_OK) || call_report(call) == REPORT_PREVIOUS)
+  if ((is_read(call) && !call->shows_presence && call->outcome == OUTCOME_OK) ||
+      call_report(call) == REPORT_PREVIOUS)
     bytes_append(atoms, &call->output.atom, sizeof call->output.atom);
   if (call->function == CAS && call->outcome == OUTCOME_OK)
     bytes_append(atoms, part->atoms->items + call->input.first, sizeof(uint32_t));
@@ -90,5 +98,53 @@ const struct object_model cas_register_model = {
     .needs_apply = needs_apply,
     .compared = sizeof(struct stored_value),
     .apply = stored_value_apply,
+    .explain = explain_value,
+};
+
+/* ---- S3 ---- */
+
+static bool can_be_body(const struct atoms *atoms, uint32_t atom) {
+  return atom != ATOM_NULL && !spells_flag(atoms->table.texts[atom]);
+}
+
+static const char *decode_s3(struct atoms *atoms, struct call *call) {
+  const char *fault = find_fault(call);
+  if (fault)
+    return fault;
+  if (call->function == WRITE && !can_be_body(atoms, call->input.atom))
+    return "the \"value\" of a put must identify the body: it cannot be null, true or false";
+  if (call->function == CAS && spells_flag(atoms->table.texts[atoms->items[call->input.first + 1]]))
+    return "the new value of a cas must identify the body: it cannot be true or false";
+  if (call->function < HEAD)
+    return NULL;
+  if (call->output.is_list)
+    return "head and list must return the value of their \"key\", true or null: record a listing as one operation per key";
+  const struct text result = atoms->table.texts[call->output.atom];
+  call->shows_presence = text_equal(result, text_of("true"));
+  if (text_equal(result, text_of("false")))
+    call->output = (struct value){0};
+  return NULL;
+}
+
+static bool apply_s3(struct object_state *state, const struct call *call) {
+  if (call->function < HEAD)
+    return stored_value_apply(state, call);
+  if (call->shows_presence)
+    return call->outcome != OUTCOME_OK || ((const struct stored_value *)state->memory)->is_present;
+  struct call get = *call;
+  get.function = READ;
+  return stored_value_apply(state, &get);
+}
+
+const struct object_model s3_model = {
+    .entry = &model_table[MODEL_S3],
+    .contents = CONTENTS_VALUE,
+    .filling = WRITE,
+    .decode = decode_s3,
+    .find_seen = find_seen,
+    .find_order = find_order,
+    .needs_apply = needs_apply,
+    .compared = sizeof(struct stored_value),
+    .apply = apply_s3,
     .explain = explain_value,
 };

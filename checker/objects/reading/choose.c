@@ -20,6 +20,7 @@ const struct object_model *const object_models[MODEL_COUNT] = {
     [MODEL_COUNTER] = &counter_model,
     [MODEL_VERSIONED_KEY_VALUE] = &versioned_key_value_model,
     [MODEL_ETCD] = &etcd_model,
+    [MODEL_S3] = &s3_model,
 };
 
 static bool suggests_model(const struct object_model *model, struct text name) {
