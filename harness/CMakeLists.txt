@@ -79,5 +79,6 @@ endif()
 
 add_executable(assay main.c)
 target_link_libraries(assay PRIVATE assay-harness)
+add_dependencies(assay assay-s3)
 
 add_subdirectory(test)

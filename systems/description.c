@@ -310,9 +310,36 @@ static int check_model(const struct reading *reading, const struct system_descri
   return check_word(reading, "model", system->model, names, count);
 }
 
+/* A store that Assay starts has fixed credentials, so that the user's own are never sent to it. */
+#define LOCAL_S3                                                                                             \
+  "unset AWS_SESSION_TOKEN; export AWS_ACCESS_KEY_ID=assay AWS_SECRET_ACCESS_KEY=assay-test AWS_REGION=us-east-1; "
+
+/* `url` is the shell word after "builtin s3", or "". */
+static int use_builtin_s3(const struct reading *reading, struct system_description *system, const char *url) {
+  const enum model_id model = model_named(text_of(system->model));
+  const int line = line_of(reading, "client");
+  if (model != MODEL_S3 && model != MODEL_REGISTER && model != MODEL_CAS_REGISTER && model != MODEL_KEY_VALUE)
+    return REFUSE(
+        reading, line,
+        "the built-in client s3 supports the models s3, register, cas-register and key-value, not %.60s",
+        system->model);
+  if (!*url && system->external)
+    return REFUSE(reading, line,
+                  "an external store needs a URL, as in: builtin s3 http://$HOST:$PORT/BUCKET");
+  if (!*url)
+    set_default(&system->setup,
+                LOCAL_S3 "for node in $NODES; do \"$ASSAY-s3\" setup http://$node/assay $RUN || exit; done");
+  struct bytes command = {0};
+  bytes_append_format(&command, "%sexec \"$ASSAY-s3\" client %s $RUN", *url ? "" : LOCAL_S3,
+                      *url ? url : "http://$HOST:$PORT/assay");
+  free(system->client);
+  system->client = (char *)command.data;
+  return 0;
+}
+
 /* Turns a client such as "builtin etcd" into an ordinary command. */
 static int find_builtin(const struct reading *reading, struct system_description *system) {
-  static const char *const clients[] = {"etcd", "zookeeper", "assay"};
+  static const char *const clients[] = {"etcd", "zookeeper", "s3", "assay"};
   const char *name = system->client + strcspn(system->client, " \t");
   const bool builtin =
       text_equal(text_make(system->client, (size_t)(name - system->client)), text_of("builtin"));
@@ -321,6 +348,8 @@ static int find_builtin(const struct reading *reading, struct system_description
   if (!builtin)
     return 0;
   name += strspn(name, " \t");
+  if (text_equal(text_make(name, strcspn(name, BLANKS)), text_of("s3")))
+    return use_builtin_s3(reading, system, name + 2 + strspn(name + 2, BLANKS));
   const int status = check_word(reading, "client", name, clients, ARRAY_SIZE(clients));
   /* The reference master needs no client command: Assay's client processes use its protocol directly. */
   system->ours = strcmp(name, "assay") == 0;
@@ -328,7 +357,8 @@ static int find_builtin(const struct reading *reading, struct system_description
     return status;
   const enum model_id model = model_named(text_of(system->model));
   const bool has_versions = model == MODEL_VERSIONED_KEY_VALUE;
-  if (status == 0 && (model == MODEL_COUNTER || (has_versions && strcmp(name, "etcd") != 0)))
+  if (status == 0 &&
+      (model == MODEL_COUNTER || model == MODEL_S3 || (has_versions && strcmp(name, "etcd") != 0)))
     return REFUSE(reading, line_of(reading, "client"),
                   "the built-in client %s does not support the model %s; write a client for it", name,
                   system->model);
@@ -641,6 +671,16 @@ int system_find(const char *name, struct system_description **system, struct err
   free(example);
   free(share);
   free(directory);
+  free(shipped);
+  return status;
+}
+
+int system_find_endpoint(const char *kind, struct system_description **system, struct error *error) {
+  char *shipped = system_shipped_directory(), *endpoints = path_join(shipped, "endpoints"),
+       *directory = path_join(endpoints, kind);
+  const int status = open_folder(directory, system, error);
+  free(directory);
+  free(endpoints);
   free(shipped);
   return status;
 }

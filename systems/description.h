@@ -73,6 +73,8 @@ struct system_description {
 /* Loads a system by name: one that ships with Assay, a folder path, a folder in the working directory, or an
  * example ("examples/toy"). Returns ERR_NOT_FOUND, or ERR_BAD_INPUT with the file and line of an error. */
 int system_find(const char *name, struct system_description **system, struct error *error);
+/* Loads the description behind a flag such as --s3, from the shipped folder endpoints/. */
+int system_find_endpoint(const char *kind, struct system_description **system, struct error *error);
 void system_free(struct system_description *system); /* accepts NULL */
 
 /* Returns the description of the reference master, the default system. It is never freed. */

@@ -10,6 +10,7 @@
 
 /* Open-loop pacing falls behind while the cluster is unresponsive. It catches up by at most this much. */
 #define LAG_MAX_NS (100 * NS_PER_MS)
+#define BURST 8
 /* Connections to each node of the reference master for the final read. */
 #define FINAL_SESSIONS_PER_NODE 8
 
@@ -223,6 +224,9 @@ static uint64_t due_by_now(struct client_process *process) {
     if (lag_ns > LAG_MAX_NS)
       process->start_ns += lag_ns - LAG_MAX_NS;
     due = (uint64_t)((double)(now_ns - process->start_ns) / step_ns) + 1;
+    /* At the low rate that suits a paid service, evenly spaced requests would never race. */
+    if (options->system && model_named(text_of(options->system->model)) == MODEL_S3)
+      due = (due + BURST - 1) / BURST * BURST;
   }
   if (options->operations > 0 && due > (uint64_t)options->operations)
     due = (uint64_t)options->operations;

@@ -75,7 +75,8 @@ static bool is_harmless_flag(const struct flag *flag, const char *value) {
 /* Returns true for a variable that shipped systems use only to choose a mode, if its value is a plain word.
  * Other variables can name a program. */
 static bool is_harmless_variable(const char *name, const char *value) {
-  static const char *const modes[] = {"CACHE", "CLIENT", "PROPAGATION", "READS", "SYNC", "W", NULL};
+  static const char *const modes[] = {"CACHE",     "CLIENT", "PROPAGATION", "READS",
+                                      "S3_BODIES", "SYNC",   "W",           NULL};
   return is_among(name, modes) && value[strspn(value, "abcdefghijklmnopqrstuvwxyz0123456789")] == '\0';
 }
 
@@ -187,6 +188,8 @@ static json_t *choose_variables(struct recipe *recipe) {
   json_t *chosen = json_object(), *value;
   if (known && system_name && system_find(system_name, &found, NULL) != 0)
     return chosen; /* `assay run` reports the error. */
+  if (!system_name && recipe->settings.s3 && system_find_endpoint("s3", &found, NULL) != 0)
+    return chosen;
   const struct system_description *system = found ? found : system_own();
   json_object_foreach(json_object_get(recipe->request->parameters, "variables"), name, value) {
     if (known && !is_among(name, (const char *const *)system->variables.items)) {

@@ -20,6 +20,7 @@
 #include "harness/run/analysis.h"
 #include "harness/run/collect.h"
 #include "harness/run/diagnose.h"
+#include "harness/run/s3_guard.h"
 #include "harness/run/summary.h"
 #include "harness/runner/runner.h"
 #include "harness/secure.h"
@@ -248,8 +249,10 @@ static int run(const struct settings *settings, json_t *line, char **directory, 
 static int run_here(const struct settings *settings, json_t *line) {
   struct error error = {0};
   char *directory = NULL, *command = settings_command(settings);
+  struct s3_guard guard;
+  const int access = s3_guard_start(settings, &guard, &error);
   stops_catch(); /* until finish() */
-  int exit_code = run(settings, line, &directory, command, &error);
+  int exit_code = access ?: run(settings, line, &directory, command, &error);
   if (exit_code < 0) {
     stops_release();
     fprintf(stderr, "assay run: %s\n", error.message);
@@ -258,8 +261,9 @@ static int run_here(const struct settings *settings, json_t *line) {
     if (settings->json)
       document_print(json_incref(result));
     json_decref(result);
-    exit_code = EXIT_HARNESS;
+    exit_code = access == ERR_BAD_INPUT ? EXIT_USAGE : EXIT_HARNESS;
   }
+  s3_guard_finish(&guard);
   free(directory);
   free(command);
   return exit_code;

@@ -23,6 +23,11 @@
 #define SYSTEM_CLIENTS 24
 #define CLIENT_PROCESSES 2
 
+/* The defaults for --s3, where requests may cost money and large bodies may cross a slow link. */
+#define S3_CLIENTS 8
+#define S3_RATE 50
+#define S3_REQUEST_TIMEOUT_NS (10 * NS_PER_S)
+
 static const struct settings defaults = {
     .cache_size = -1,
     .time_ns = 30 * NS_PER_S,
@@ -43,6 +48,8 @@ static const struct settings defaults = {
 
 int64_t settings_usual_clients(const struct settings *settings) {
   const struct system_description *system = settings->cluster.system;
+  if (settings->s3)
+    return S3_CLIENTS;
   return system->ours || system->clients > 1 ? CLIENTS : SYSTEM_CLIENTS;
 }
 
@@ -59,7 +66,9 @@ static int64_t clients_needed_per_process(const struct settings *s) {
 }
 
 int64_t settings_usual_client_processes(const struct settings *settings) {
-  return settings->clients >= CLIENT_PROCESSES * clients_needed_per_process(settings) ? CLIENT_PROCESSES : 1;
+  return !settings->s3 && settings->clients >= CLIENT_PROCESSES * clients_needed_per_process(settings)
+             ? CLIENT_PROCESSES
+             : 1;
 }
 
 bool settings_covers_all_nodes(const struct settings *settings) {
@@ -112,6 +121,8 @@ struct settings settings_defaults(const struct system_description *system) {
 size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
   const struct flag flags[] = {
       CLUSTER_FLAGS(&s->cluster),
+      {"s3", FLAG_STRING, &s->s3, "URL",
+       "test a bucket of a running S3 endpoint, below a fresh prefix (docs/how-to/s3.md)", 0, 0},
       {"time", FLAG_DURATION, &s->time_ns, "TIME", "duration of the load under faults (default 30s)", 1e9,
        86400e9},
       {"workload", FLAG_STRING, &s->workload, "NAME",
@@ -132,16 +143,17 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
        (double)SEED_LIMIT},
       {"clients", FLAG_INT, &s->clients, "N",
        "number of logical clients, each with one operation outstanding (default 64; 24 if each "
-       "needs its own process)",
+       "needs its own process; 8 with --s3)",
        1, 4096},
       {"client-processes", FLAG_INT, &s->client_processes, "N",
        "number of client processes, each with its own keys (default 2; 1 for few clients)", 1,
        CLIENT_PROCESSES_MAX},
-      {"rate", FLAG_DOUBLE, &s->rate, "N", "total operations per second (default 0: unlimited)", 0, 1e9},
+      {"rate", FLAG_DOUBLE, &s->rate, "N", "total operations per second (default 0: unlimited; 50 with --s3)",
+       0, 1e9},
       {"operations-per-set", FLAG_INT, &s->operations_per_set, "N",
        "number of operations before a working set is replaced (0: the workload's default)", 0, 1e9},
       {"request-timeout", FLAG_DURATION, &s->request_timeout_ns, "TIME",
-       "time after which an operation's outcome counts as unknown (default 2s)", 1e7, 600e9},
+       "time after which an operation's outcome counts as unknown (default 2s; 10s with --s3)", 1e7, 600e9},
       {"final", FLAG_DURATION, &s->final_ns, "TIME",
        "duration of the fault-free load after the last fault is healed (default 2s)", 0, 3600e9},
       {"live-within", FLAG_DURATION, &s->live_within_ns, "TIME",
@@ -199,7 +211,7 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
 }
 
 static const struct flag_group flag_groups[] = {
-    {"the system under test", "system nodes old"},
+    {"the system under test", "system s3 nodes old"},
     {"the load",
      "time seed seeds clients client-processes rate workload leave-out operations-per-set request-timeout"},
     {"faults", "nemesis schedule fault-interval fault-duration fault-every"},
@@ -450,7 +462,31 @@ static void choose_durations(struct settings *s, bool emulated) {
     s->live_within_ns = emulated ? scaled(MACHINES_LIVE_WITHIN_NS, system) : usual.live_within_ns;
 }
 
+/* Selects the description and the defaults for --s3. assay-s3 checks the rest of the URL. */
+static int choose_endpoint(struct settings *s, struct error *error) {
+  if (strpbrk(s->s3, "@?#"))
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "--s3: the URL is stored with the run, so it must not contain credentials or a query; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+  if (s->cluster.system_name || s->cluster.nodes > 1 || !is_on_this_machine(s))
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "--s3 tests one running endpoint from this machine: omit --system, --nodes, --provider and --host");
+  if (s->schedule || s->paces.count > 0 || (s->nemesis && strcmp(s->nemesis, "none") != 0))
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "--s3 cannot be combined with faults, because Assay injects them only into nodes that it starts, as with --system minio");
+  if (s->request_timeout_ns == 0)
+    s->request_timeout_ns = S3_REQUEST_TIMEOUT_NS;
+  struct system_description *system = NULL;
+  const int status = system_find_endpoint("s3", &system, error);
+  s->cluster.system = system;
+  return status;
+}
+
 static int choose_machines(struct settings *s, struct error *error) {
+  if (s->s3 && choose_endpoint(s, error) != 0)
+    return ERR_BAD_INPUT;
   const int status = cluster_settings_nodes(&s->cluster, error);
   const bool emulated = strcmp(s->cluster.provider_name, "vagrant") == 0;
   choose_durations(s, emulated);
@@ -463,16 +499,19 @@ static int choose_machines(struct settings *s, struct error *error) {
 int settings_parse(struct settings *settings, int argc, char **argv) {
   *settings = defaults;
   settings->time_ns = settings->request_timeout_ns = settings->live_within_ns = 0;
+  settings->rate = -1;
   const int code = parse_flags(settings, argc, argv);
   if (code >= 0)
     return code;
+  if (settings->rate < 0)
+    settings->rate = settings->s3 ? S3_RATE : 0;
   struct error error = {0};
   const int64_t given_nodes = settings->cluster.nodes;
   int status = choose_machines(settings, &error);
   if (status != 0 || check(settings, &error) != 0) {
     manual_print_error("assay run", error.message);
     junit_add_error(settings->junit, error.message);
-    return status != 0 && !settings->cluster.system_name ? EXIT_HARNESS : EXIT_USAGE;
+    return status != 0 && !settings->cluster.system_name && !settings->s3 ? EXIT_HARNESS : EXIT_USAGE;
   }
   if (settings->delegated) {
     settings->cluster.nodes = given_nodes; /* The control host chooses the default. */

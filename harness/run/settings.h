@@ -21,6 +21,7 @@ enum crash_policy { CRASHES_WITHOUT_FAULT, CRASHES_FAIL, CRASHES_IGNORE };
 struct settings {
   const char *name; /* name of the test, which is also its directory in the store */
   struct cluster_settings cluster;
+  const char *s3;   /* URL of a bucket, which replaces --system; NULL if none */
   int64_t time_ns;  /* duration of the load under faults */
   int64_t final_ns; /* duration of the load after the last fault was healed */
   const char *workload;

@@ -23,6 +23,10 @@ struct words settings_arguments(const struct settings *settings) {
   usual.nemesis = given.nemesis_given ? "" : given.nemesis;
   usual.online = given.stop_at_first;
   usual.json = given.json;
+  if (given.s3) { /* It has other defaults, so state both. */
+    usual.rate = -1;
+    usual.request_timeout_ns = 0;
+  }
   if (strcmp(given.cluster.provider_name, "vagrant") == 0) /* this provider finds its hosts by itself */
     usual.cluster.hosts = given.cluster.hosts;
   words_add_all(&words, (const char *const[]){"assay", "run", NULL});

@@ -13,7 +13,8 @@ static struct cells draw(struct random *random, uint64_t variant, const struct c
   call.at[KEY] = variant & TWO_KEYS && random_chance(random, 0.3);
   call.at[EXPECTED] = random_chance(random, 0.6) ? state->at[call.at[KEY]] : (int)random_below(random, 3);
   call.at[VALUE] = (int)random_between(random, 1, variant & MANY_VALUES ? 1000000 : 3);
-  call.at[IS_FLAG] = call.at[KIND] == DELETE ? (variant & DELETES_REPORT) != 0 : call.at[KIND] != GET && random_chance(random, 0.5);
+  call.at[IS_FLAG] = call.at[KIND] == DELETE ? (variant & DELETES_REPORT) != 0
+                                             : call.at[KIND] != GET && random_chance(random, 0.5);
   return call;
 }
 
@@ -44,13 +45,17 @@ static void execute(struct cells *state, const struct cells *call, struct bytes 
     bytes_append_format(out, "\"result\":null");
 }
 
-static const struct simulation store = {"{\"history\":1,\"model\":\"s3\",\"returns\":{\"delete\":\"changed\"}}", draw, print, execute, "\"type\":\"info\""};
+static const struct simulation store = {
+    "{\"history\":1,\"model\":\"s3\",\"returns\":{\"delete\":\"changed\"}}", draw, print, execute,
+    "\"type\":\"info\""};
 
 Test(s3, agrees_with_brute_force) {
   oracle_compare(&store);
 }
 
-#define OP(f, value, result) "{:process 0 :type :invoke :f :" f " :key :k :value " value "}\n{:process 0 :type :ok :f :" f " :key :k :value " result "}\n"
+#define OP(f, value, result)                                                                                 \
+  "{:process 0 :type :invoke :f :" f " :key :k :value " value "}\n{:process 0 :type :ok :f :" f              \
+  " :key :k :value " result "}\n"
 
 Test(s3, violations_are_explained_and_unclear_results_refused) {
   static const struct {

@@ -1,0 +1,96 @@
+#include "harness/run/s3_guard.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define READY "ready "
+
+static int spawn_guard(char *const *command, struct s3_guard *guard, struct error *error) {
+  int ends[2];
+  if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
+    return error_set_errno(error, ERR_IO, "cannot create a socket pair");
+  posix_spawn_file_actions_t files;
+  posix_spawnattr_t attributes;
+  posix_spawn_file_actions_init(&files);
+  posix_spawn_file_actions_adddup2(&files, ends[1], STDIN_FILENO);
+  posix_spawn_file_actions_adddup2(&files, ends[1], STDOUT_FILENO);
+  posix_spawnattr_init(&attributes);
+  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
+  pid_t pid;
+  const int failure = posix_spawn(&pid, command[0], &files, &attributes, command, environ);
+  posix_spawn_file_actions_destroy(&files);
+  posix_spawnattr_destroy(&attributes);
+  close(ends[1]);
+  if (failure != 0) {
+    close(ends[0]);
+    return error_set(error, ERR_IO, "cannot run %s: %s; build or install all of Assay", command[0],
+                     strerror(failure));
+  }
+  fcntl(ends[0], F_SETFD, 0);
+  *guard = (struct s3_guard){pid, ends[0]};
+  return 0;
+}
+
+/* Returns the wait status. The guard limits the time of its own requests. */
+static int release(struct s3_guard *guard) {
+  int wait_status = 0;
+  assert(guard->pid > 0);
+  send(guard->socket, "\n", 1, MSG_NOSIGNAL);
+  close(guard->socket);
+  TEMP_FAILURE_RETRY(waitpid(guard->pid, &wait_status, 0));
+  guard->pid = 0;
+  return wait_status;
+}
+
+/* Clients work in the folder of their description. */
+static void export_variables(const char *url) {
+  const char *bundle = getenv("AWS_CA_BUNDLE");
+  char *path = bundle ? realpath(bundle, NULL) : NULL;
+  if (path)
+    setenv("AWS_CA_BUNDLE", path, true);
+  free(path);
+  setenv("ASSAY_S3_URL", url, true);
+}
+
+int s3_guard_start(const struct settings *settings, struct s3_guard *guard, struct error *error) {
+  *guard = (struct s3_guard){0};
+  if (!settings->s3)
+    return 0;
+  export_variables(settings->s3);
+  char *programs = program_directory(), line[1400] = "";
+  struct words command = {0};
+  words_add(&command, "%s/assay-s3", programs ?: ".");
+  words_add_all(&command, (const char *const[]){"guard", "--", settings->s3, NULL});
+  words_add(&command, "%" PRId64, settings->cluster_id);
+  const int status = spawn_guard(command.items, guard, error);
+  words_free(&command);
+  free(programs);
+  if (status != 0)
+    return status;
+  const bool has_spoken = TEMP_FAILURE_RETRY(read(guard->socket, line, sizeof line - 1)) > 0;
+  line[strcspn(line, "\n")] = '\0';
+  if (strncmp(line, READY, strlen(READY)) == 0) {
+    fprintf(settings->json ? stderr : stdout, "working below %s, which is removed afterwards\n",
+            line + strlen(READY));
+    return 0;
+  }
+  const int wait_status = release(guard);
+  return error_set(error,
+                   WIFEXITED(wait_status) && WEXITSTATUS(wait_status) == EXIT_USAGE ? ERR_BAD_INPUT
+                                                                                    : ERR_UNAVAILABLE,
+                   "--s3: %s", has_spoken ? line : "assay-s3 ended without a result");
+}
+
+void s3_guard_finish(struct s3_guard *guard) {
+  if (guard->pid == 0)
+    return;
+  fflush(stdout);
+  if (release(guard) != 0)
+    fprintf(stderr,
+            "assay run: warning: assay-s3 was killed, so the prefix may remain; see assay-s3 --help\n");
+}

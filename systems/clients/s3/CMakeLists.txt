@@ -1,0 +1,4 @@
+# The built-in S3 client.
+add_executable(assay-s3 access.c body.c calls.c endpoint.c etags.c http.c main.c removal.c serve.c signature.c xml.c)
+target_link_libraries(assay-s3 PRIVATE assay-version assay-base PkgConfig::libcurl PkgConfig::expat PkgConfig::jansson
+  PkgConfig::openssl Threads::Threads)
