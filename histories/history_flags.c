@@ -95,7 +95,7 @@ static int take_functions(struct history_flags *history, struct error *error) {
       take_pairs("function", "set=put", &history->functions, &history->function_renames, functions, error);
   for (size_t i = 0; status == 0 && !history->model_command && i < functions->count; i++) {
     const struct text ours = functions->all[i].ours;
-    if (function_named(ours) == FUNCTION_OTHER && operation_kind_of(ours) < 0 &&
+    if (function_named(ours) == FUNCTION_OTHER && operation_kind_of(ours) < 0 && !function_answers(ours) &&
         !text_equal(ours, text_of(NAME_IGNORED)))
       status = error_set(error, ERR_BAD_INPUT,
                          "--function: no model has \"%s\"; write the file's name first, as in offer=enqueue",

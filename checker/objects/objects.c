@@ -175,7 +175,9 @@ int objects_make(const struct history *history, const struct object_model *model
     objects->model = &versioned_register_model;
   for (size_t i = 0; objects->model->entry->functions && objects->model->entry->functions[i].name; i++) {
     assert(i < ARRAY_SIZE(objects->known));
-    objects->known[i] = function_named(text_of(objects->model->entry->functions[i].name));
+    const struct text name = text_of(objects->model->entry->functions[i].name);
+    /* Conventions such as --empty apply to all reads of the model s3. */
+    objects->known[i] = has_word(" head list ", name) ? FUNCTION_GET : function_named(name);
   }
   for (size_t i = 0; i < history->count && result == 0; i++) {
     const struct operation *operation = &history->operations[i];

@@ -99,7 +99,8 @@ size_t verified_results_apply(const struct conventions *conventions, struct veri
   bool is_chosen[KNOWN_FUNCTIONS] = {false};
   for (size_t i = 0; i < read->count; i++) {
     struct verified_call *call = &read->calls[i];
-    const enum known_function function = function_named(call->function);
+    const enum known_function function =
+        has_word(" head list ", call->function) ? FUNCTION_GET : function_named(call->function);
     const enum returns given = conventions->returns[function];
     if (function_forms[function].returns != 0 && read->model != MODEL_VERSIONED_REGISTER) {
       if (!is_chosen[function])

@@ -192,7 +192,8 @@ static bool decide_unexercised(const struct run_evidence *evidence, struct decis
       append_text(decision, "Vacuous: no %.*s operation succeeded.", (int)kind->name.size, kind->name.data);
       return true;
     }
-    if (function_answers(kind->name)) {
+    /* The answer to a file system's list may leave out its entries. */
+    if (function_answers(kind->name) && !text_equal(kind->name, text_of("list"))) {
       answers += kind->ok;
       values += kind->values;
     }

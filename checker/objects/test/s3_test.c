@@ -66,6 +66,7 @@ Test(s3, violations_are_explained_and_unclear_results_refused) {
       {OP("put", "1", "1") OP("put", "2", "2") OP("list", "nil", "1"), "which is stale"},
       {OP("put", "1", "1") OP("delete", "nil", "nil") OP("list", "nil", "true"), "returned true, but"},
       {OP("put", "1", "1") OP("list", "nil", "[:k]"), "one operation per key"},
+      {OP("head", "nil", ":not-found") OP("put", "1", "1"), "--empty"},
       {OP("put", "true", "true"), "must identify the body"},
       {OP("cas", "[nil false]", "nil"), "must identify the body"},
   };

@@ -2,3 +2,5 @@
 add_executable(assay-s3 access.c body.c calls.c endpoint.c etags.c http.c main.c removal.c serve.c signature.c xml.c)
 target_link_libraries(assay-s3 PRIVATE assay-version assay-base PkgConfig::libcurl PkgConfig::expat PkgConfig::jansson
   PkgConfig::openssl Threads::Threads)
+assay_script_test(systems-s3-client COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/test/client_test.py)
+assay_script_test(systems-s3-run COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/test/run_test.py LABELS e2e)

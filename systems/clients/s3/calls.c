@@ -62,11 +62,7 @@ static json_t *get(struct s3_client *client, const char *key) {
 static json_t *head(struct s3_client *client, const char *key) {
   const struct s3_response *response = &client->connection.response;
   const bool found = s3_send(&client->connection, &(struct s3_request){"HEAD", key});
-  const bool has_id = *s3_header(response, "x-amz-request-id") != '\0';
-  client->saw_request_id |= has_id;
-  /* A 404 that lacks the store's usual header comes from something in front of the store. */
-  if (has_error(response, "NoSuchKey") ||
-      (has_error(response, "http-404") && has_id == client->saw_request_id))
+  if (has_error(response, "NoSuchKey") || (has_error(response, "http-404") && !response->is_foreign))
     return ok(json_null());
   if (!found)
     return fail(response->error);

@@ -8,7 +8,6 @@
 struct s3_client {
   struct s3_connection connection;
   bool has_mixed_bodies;
-  bool saw_request_id; /* A response to HEAD had the header x-amz-request-id. */
   unsigned listings;
 };
 

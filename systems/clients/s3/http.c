@@ -1,6 +1,7 @@
 #include "systems/clients/s3/http.h"
 
 #include <ctype.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 
 #include "systems/clients/s3/signature.h"
@@ -33,6 +34,14 @@ static size_t on_header(char *data, size_t one, size_t size, void *context) {
 
 const char *s3_header(const struct s3_response *response, const char *name) {
   return json_string_value(json_object_get(response->headers, name)) ?: "";
+}
+
+static bool is_foreign(const struct s3_response *response) {
+  static atomic_bool store_sends_ids;
+  if (*s3_header(response, "x-amz-request-id") == '\0')
+    return store_sends_ids;
+  store_sends_ids = true;
+  return false;
 }
 
 static bool is_error_code(const char *text) {
@@ -183,6 +192,7 @@ bool s3_send(struct s3_connection *connection, const struct s3_request *request)
   if (response.transfer == CURLE_OK) {
     assert(response.was_sent);
     curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &response.status);
+    response.is_foreign = is_foreign(&response);
     response.document = xml_parse(text_of_bytes(&response.body));
   }
   curl_easy_reset(curl);

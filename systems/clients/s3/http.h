@@ -25,6 +25,8 @@ struct s3_request {
 
 struct s3_response {
   bool was_sent; /* The server may have received the request. */
+  /* It lacks the request id that earlier responses had, so it comes from something in front of the store. */
+  bool is_foreign;
   CURLcode transfer;
   long status; /* 0 without a complete response */
   /* S3's error code, or a word such as "timeout" or "http-502"; "" for a success. The server's message is

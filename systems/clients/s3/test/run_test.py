@@ -1,0 +1,121 @@
+"""Tests `assay run --s3` against the store of store.py."""
+
+import json
+import os
+import shlex
+import signal
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from store import CREDENTIALS, Store, error
+
+BIN = os.environ["ASSAY_BIN"]
+ENVIRONMENT = {**{name: value for name, value in os.environ.items() if not name.startswith(("AWS_", "S3_"))}, **CREDENTIALS}
+FOREIGN = {key: (b"mine", {"ETag": '"mine"'}) for key in ("assay-1/probe", "a=b/mine", "probe")}
+SHORT = "--time=3s", "--final=0s", "--floor=10"
+
+
+class RunTest(unittest.TestCase):
+    def setUp(self):
+        self.store = Store()
+        self.store.objects.update(FOREIGN)
+        self.addCleanup(self.store.server_close)
+        self.addCleanup(self.store.shutdown)
+        scratch = tempfile.TemporaryDirectory()
+        self.addCleanup(scratch.cleanup)
+        self.runs = Path(scratch.name)
+
+    def start(self, *flags, url=None, **variables):
+        return subprocess.Popen(["env", "--default-signal", BIN + "/assay", "run", "--s3", url or self.store.url, "--store", self.runs,
+                                 "--json", "--no-compress", "--seed=1", *flags], env={**ENVIRONMENT, **variables}, text=True,
+                                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, start_new_session=True)
+
+    def finish(self, run, code):
+        """Reads to the end of standard error, which the guard holds too."""
+        result, messages = run.communicate(timeout=200)
+        self.assertEqual(run.returncode, code, messages)
+        written = [result.encode(), messages.encode(), *(path.read_bytes() for path in self.runs.rglob("*") if path.is_file())]
+        for secret in CREDENTIALS.values():
+            self.assertFalse(any(secret.encode() in text for text in written), secret)
+        return messages
+
+    def assert_clean(self):
+        self.assertEqual((self.store.objects, self.store.uploads, self.store.versions), (FOREIGN, {}, set()))
+
+    def test_a_correct_store_is_valid_despite_lost_responses(self):
+        def unreliable(request, response):
+            turn = len(self.store.requests)
+            return {0: None, 1: error(500, "InternalError")}.get(turn % 40, response) if turn > 20 else response
+        self.store.override = unreliable
+        self.finish(self.start(*SHORT, "--rate=300", url=self.store.url + "/a=b"), 0)
+        self.assert_clean()
+        self.assertEqual(len({key.rpartition("/")[0] for _, key, _ in self.store.requests if key}), 1)
+        self.assertRegex(self.store.requests[0][2]["prefix"], r"^a=b/assay-\d+/$")
+        subprocess.run([BIN + "/assay-verify", "history.jsonl", "certificate"], cwd=self.runs / "latest", check=True)
+
+    def test_races_are_found_at_the_default_rate(self):
+        for self.store.defect in "racy If-Match", "racy If-None-Match":
+            self.assertIn("cas [", self.finish(self.start("--stop-at-first", "--time=100s", "--final=0s"), 1))
+            self.assertEqual(json.loads((self.runs / "latest/test.json").read_text())["rate"], 50)
+            self.assert_clean()
+
+    def test_a_corrupt_body_is_a_violation(self):
+        self.store.override = lambda request, response: (200, b"", {}) if isinstance(response[1], bytes) else response
+        self.assertIn("corrupt body", self.finish(self.start(*SHORT), 1))
+
+    def test_a_store_without_conditions_does_not_pass(self):
+        self.store.put = lambda request, *rest: (
+            error(501, "NotImplemented") if "match" in str(request.headers) else Store.put(self.store, request, *rest))
+        self.assertRegex(self.finish(self.start(*SHORT), 2), "(?s)refuses If-Match.*refuses If-None-Match.*no cas operation succeeded")
+        self.finish(self.start(*SHORT, "--leave-out=cas"), 0)
+
+    def test_the_prefix_is_removed_after_a_signal(self):
+        self.store.defect = "ignores prefix"
+        for number, code in (signal.SIGINT, 2), (signal.SIGTERM, 2), (signal.SIGHUP, 2), (signal.SIGKILL, -9):
+            run = self.start("--time=100s")
+            self.store.wait_until(lambda: len(self.store.versions) > 20)
+            os.killpg(run.pid, number)
+            self.finish(run, code)
+            self.assert_clean()
+
+    def test_a_failed_removal_prints_the_command_that_completes_it(self):
+        self.store.override = lambda request, response: error(503, "SlowDown") if "versions" in request.query else response
+        command = shlex.split(self.finish(self.start(*SHORT), 0).partition("to remove it later:")[2])
+        self.assertTrue(self.store.versions)
+        self.store.override = lambda request, response: response
+        subprocess.run([f"{BIN}/{command[0]}", *command[1:]], env=ENVIRONMENT, check=True)
+        self.assert_clean()
+
+    def test_mistakes_are_reported_before_anything_is_written(self):
+        url = self.store.url
+        for words, flags, settings in [
+            ("NoSuchBucket (HTTP 404); create the bucket", [], {"url": url + "s"}),
+            ("names no bucket", [], {"url": url.removesuffix("bucket")}),
+            ("must begin with http", [], {"url": "s3://bucket"}),
+            ("malformed host or port", [], {"url": "http://127.0.0.1:99999/bucket"}),
+            ("must not contain credentials", [], {"url": url.replace("//", "//TESTKEYID:x@")}),
+            ("in AWS_ACCESS_KEY_ID", [], {"AWS_ACCESS_KEY_ID": "other"}),
+            ("in AWS_SECRET_ACCESS_KEY", [], {"AWS_SECRET_ACCESS_KEY": "other"}),
+            ("set both", [], {"AWS_SECRET_ACCESS_KEY": ""}),
+            ("set the credentials", [], {"AWS_ACCESS_KEY_ID": "", "AWS_SECRET_ACCESS_KEY": ""}),
+            ("line ending", [], {"AWS_ACCESS_KEY_ID": "TESTKEYID\r"}),
+            ("set AWS_REGION", [], {"AWS_DEFAULT_REGION": "eu-west-1"}),
+            ("mixed or small", [], {"S3_BODIES": "big"}),
+            ("omit --system", ["--system=minio"], {}),
+            ("combined with faults", ["--nemesis=kill"], {}),
+        ]:
+            self.assertIn(words, self.finish(self.start(*flags, **settings), 64))
+        self.store.override = lambda *_: (200, "<html></html>", {})
+        self.assertIn("in an S3 API", self.finish(self.start(), 64))
+        self.store.override = lambda *_: None
+        self.assertIn("that the server runs", self.finish(self.start(), 3))
+        self.assertEqual({method for method, _, _ in self.store.requests}, {"GET"})
+        self.store.override = lambda request, response: error(403, "AccessDenied") if request.command == "PUT" else response
+        self.assertIn("cannot put an object", self.finish(self.start(), 64))
+        self.assertEqual(list(self.runs.iterdir()), [])
+        self.assert_clean()
+
+
+unittest.main()
