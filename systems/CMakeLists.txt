@@ -19,6 +19,9 @@ foreach(name alluxio alluxio-zookeeper)
   assay_fetched_test(${name} --nemesis none --leave-out list,overwrite,parents --time 45s)
 endforeach()
 assay_fetched_test(ratis --nemesis partition,pause,kill)
+set(s3_test ${CMAKE_CURRENT_SOURCE_DIR}/test/s3_stores_test.sh)
+assay_script_test(systems-s3-minio COMMAND ${s3_test} minio minio-server=2025.01.20 --leave-out list,delete LABELS e2e TIMEOUT 1200)
+assay_script_test(systems-s3-seaweedfs COMMAND ${s3_test} seaweedfs seaweedfs=4.18 LABELS e2e TIMEOUT 1200)
 
 # The programs look for the systems and examples in share/assay, both in the build tree and when installed.
 file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/share/assay)

@@ -1,0 +1,16 @@
+#!/usr/bin/env bash
+# Tests a shipped S3 store's description, and the built-in client against its real servers.
+#   s3_stores_test.sh SYSTEM PACKAGE FLAG…     a run with these flags must be valid
+set -euo pipefail
+source "$(dirname "$0")/../../base/test/skip.sh"
+needs namespaces
+command -v micromamba >/dev/null || skip "micromamba is not installed" "install it from conda-forge"
+system=$1 package=$2
+shift 2
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+
+micromamba create -y -q -p "$scratch/conda" -c conda-forge "$package"
+PATH=$scratch/conda/bin:$PATH
+"$ASSAY_BIN/assay" system try "$system"
+"$ASSAY_BIN/assay" run --system "$system" --store "$scratch/a store" --nemesis none --request-timeout 30s "$@"
