@@ -18,7 +18,8 @@ class ClientTest(unittest.TestCase):
         self.call = self.start_client()
 
     def start_client(self, bodies="small", timeout="60"):
-        client = subprocess.Popen([os.environ["ASSAY_BIN"] + "/assay-s3", "client", self.store.url, "7"], text=True, stdin=subprocess.PIPE,
+        command = [os.environ["ASSAY_BIN"] + "/assay-s3", "client", self.store.url, "7"]
+        client = subprocess.Popen(command, text=True, stdin=subprocess.PIPE,
                                   stdout=subprocess.PIPE, env={**CREDENTIALS, "S3_BODIES": bodies, "TIMEOUT": timeout})
         self.addCleanup(lambda: self.assertEqual((client.communicate()[0], client.returncode), ("", 0)))
 
@@ -53,7 +54,7 @@ class ClientTest(unittest.TestCase):
     def test_only_a_definite_refusal_is_a_fail(self):
         self.call("put", 1)
         for status, code, outcome in [(500, "InternalError", "info"), (503, "SlowDown", "info"), (400, "RequestTimeout", "info"),
-                                      (404, "NoSuchBucket", "info"), (200, "InternalError", "info"), (429, "SlowDownWrite", "info"),
+                                      (404, "NoSuchBucket", "info"), (200, "InternalError", "info"), (429, "Busy", "info"),
                                       (409, "ConditionalRequestConflict", "fail"), (403, "AccessDenied", "fail"),
                                       (501, "NotImplemented", "fail"), (307, "TemporaryRedirect", "fail")]:
             self.respond(error(status, code))
@@ -72,7 +73,7 @@ class ClientTest(unittest.TestCase):
 
     def test_a_completion_without_its_result_is_unknown(self):
         call = self.start_client("mixed")
-        self.store.override = lambda request, response: (200, "  ", {}) if request.command == "POST" and request.body else response
+        self.store.override = lambda request, response: (200, "  ", {}) if request.body.startswith(b"<") else response
         self.assertEqual({tuple(call("put", value).values()) for value in range(100)}, {("ok",), ("info", "malformed-response")})
 
     def test_only_a_404_for_the_key_means_absent(self):

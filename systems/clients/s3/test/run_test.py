@@ -28,9 +28,10 @@ class RunTest(unittest.TestCase):
         self.runs = Path(scratch.name)
 
     def start(self, *flags, url=None, **variables):
-        return subprocess.Popen(["env", "--default-signal", BIN + "/assay", "run", "--s3", url or self.store.url, "--store", self.runs,
-                                 "--json", "--no-compress", "--seed=1", *flags], env={**ENVIRONMENT, **variables}, text=True,
-                                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, start_new_session=True)
+        command = ["env", "--default-signal", BIN + "/assay", "run", "--s3", url or self.store.url, "--store", self.runs]
+        return subprocess.Popen([*command, "--json", "--no-compress", "--seed=1", *flags], env={**ENVIRONMENT, **variables},
+                                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
+                                start_new_session=True)
 
     def finish(self, run, code):
         """Reads to the end of standard error, which the guard holds too."""
@@ -68,7 +69,8 @@ class RunTest(unittest.TestCase):
     def test_a_store_without_conditions_does_not_pass(self):
         self.store.put = lambda request, *rest: (
             error(501, "NotImplemented") if "match" in str(request.headers) else Store.put(self.store, request, *rest))
-        self.assertRegex(self.finish(self.start(*SHORT), 2), "(?s)refuses If-Match.*refuses If-None-Match.*no cas operation succeeded")
+        self.assertRegex(self.finish(self.start(*SHORT), 2),
+                         "(?s)refuses If-Match.*refuses If-None-Match.*no cas operation succeeded")
         self.finish(self.start(*SHORT, "--leave-out=cas"), 0)
 
     def test_the_prefix_is_removed_after_a_signal(self):

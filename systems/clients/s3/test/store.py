@@ -42,7 +42,8 @@ class Store(ThreadingHTTPServer):
         prefix = "" if self.defect == "ignores prefix" else query["prefix"]
         if "uploads" in query:
             return document("ListMultipartUploadsResult", "".join(
-                f"<Upload><Key>{key}</Key><UploadId>{number}</UploadId></Upload>" for key, number in self.uploads if key.startswith(prefix)))
+                f"<Upload><Key>{key}</Key><UploadId>{number}</UploadId></Upload>"
+                for key, number in self.uploads if key.startswith(prefix)))
         if "versions" in query:
             return document("ListVersionsResult", "".join([
                 f"<{kind}><Key>{key}</Key><VersionId>{number}</VersionId></{kind}>"
@@ -61,7 +62,8 @@ class Store(ThreadingHTTPServer):
         key, headers = request.key, request.headers
         if "If-Match" in headers and key not in self.objects:
             return error(404, "NoSuchKey")
-        if key in self.objects and ("If-None-Match" in headers or headers["If-Match"] not in (None, self.objects[key][1]["ETag"])):
+        etag = self.objects[key][1]["ETag"] if key in self.objects else None
+        if etag and ("If-None-Match" in headers or headers["If-Match"] not in (None, etag)):
             return error(412, "PreconditionFailed")
         if "If-Match" in headers:
             self.yield_to_others("racy If-Match")
@@ -128,14 +130,16 @@ class Handler(BaseHTTPRequestHandler):
         if "Authorization" not in self.headers or self.headers["x-amz-security-token"] != CREDENTIALS["AWS_SESSION_TOKEN"]:
             return error(403, "AccessDenied")
         key_id, scope, names, signature = re.fullmatch(
-            r"AWS4-HMAC-SHA256 Credential=(\w+)/(\S+), SignedHeaders=(\S+), Signature=(\w+)", self.headers["Authorization"]).groups()
+            r"AWS4-HMAC-SHA256 Credential=(\w+)/(\S+), SignedHeaders=(\S+), Signature=(\w+)",
+            self.headers["Authorization"]).groups()
         if key_id != CREDENTIALS["AWS_ACCESS_KEY_ID"]:
             return error(403, "InvalidAccessKeyId")
         if "/us-east-1/" not in scope:
             return error(400, "AuthorizationHeaderMalformed")
         canonical = "\n".join([
             self.command, quote(path), "&".join(f"{name}={quote(value, '')}" for name, value in sorted(self.query.items())),
-            *(f"{name}:{self.headers[name]}" for name in sorted(names.split(";"))), "", names, hashlib.sha256(self.body).hexdigest()])
+            *(f"{name}:{self.headers[name]}" for name in sorted(names.split(";"))),
+            "", names, hashlib.sha256(self.body).hexdigest()])
         message = f"AWS4-HMAC-SHA256\n{self.headers['x-amz-date']}\n{scope}\n{hashlib.sha256(canonical.encode()).hexdigest()}"
         key = ("AWS4" + CREDENTIALS["AWS_SECRET_ACCESS_KEY"]).encode()
         for step in *scope.split("/"), message:
