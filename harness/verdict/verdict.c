@@ -198,6 +198,13 @@ static bool decide_unexercised(const struct run_evidence *evidence, struct decis
       values += kind->values;
     }
   }
+  if (statistics->creates > 0 && statistics->swaps > 0 &&
+      (statistics->creates_checked == 0) != (statistics->swaps_ok == 0)) {
+    conclude(decision, VERDICT_VACUOUS, VIOLATION_NONE);
+    append_text(decision, "Vacuous: no cas that expects %s succeeded.",
+                statistics->swaps_ok == 0 ? "a value (If-Match)" : "null (If-None-Match)");
+    return true;
+  }
   if (answers == 0 || values > 0)
     return false;
   conclude(decision, VERDICT_VACUOUS, VIOLATION_NONE);

@@ -130,6 +130,15 @@ static void append_remedy(struct bytes *out, const struct history *history) {
 /* Reports that no model has all functions of the operations 0 to `count`, inclusive. */
 static int no_model(const struct history *history, size_t count, struct error *error) {
   const struct operation *operation = &history->operations[count];
+  size_t of_s3 = 0;
+  while (of_s3 < history->count &&
+         model_function(s3_model.entry, history->operations[of_s3].arguments->function) >= 0)
+    of_s3++;
+  if (of_s3 == history->count)
+    return error_set(error, ERR_BAD_INPUT,
+                     "index %" PRIu64
+                     ": only the model s3 has the function \"%s\", and it is never guessed; pass --model s3",
+                     operation->invoke_index, operation->arguments->function.data);
   struct bytes what = {0};
   for (size_t i = 0; i < history->count && what.size == 0; i++)
     if (!is_known(history->operations[i].arguments->function)) {

@@ -1,12 +1,32 @@
 #include "systems/clients/s3/access.h"
 
+#include <stdlib.h>
+
+#include "systems/clients/s3/body.h"
 #include "systems/clients/s3/etags.h"
 
 #define PROBE "probe"
+#define ATTEMPTS 3
+#define PATIENCE_NS (10 * NS_PER_S) /* For all attempts together */
+
+bool s3_is_busy(const struct s3_response *response) {
+  return response->status == 429 || (response->status >= 500 && response->status != 501);
+}
 
 bool s3_send_patiently(struct s3_connection *connection, const struct s3_request *request) {
-  connection->deadline_ns = time_monotonic_ns() + S3_PATIENCE_NS;
-  return s3_send(connection, request);
+  const struct s3_response *response = &connection->response;
+  connection->deadline_ns = time_monotonic_ns() + PATIENCE_NS;
+  for (int attempt = 1; !s3_send(connection, request); attempt++)
+    if (attempt == ATTEMPTS || (!s3_is_busy(response) && strcmp(response->error, "connection-lost") != 0))
+      return false;
+  return true;
+}
+
+const json_t *s3_list_prefix(struct s3_connection *connection) {
+  s3_send_patiently(
+      connection,
+      &(struct s3_request){"GET", .query = {{"list-type", "2"}, {"prefix", connection->endpoint->prefix}}});
+  return s3_result(&connection->response, "ListBucketResult");
 }
 
 static const char *fix_for(const struct s3_connection *connection) {
@@ -37,8 +57,8 @@ static const char *fix_for(const struct s3_connection *connection) {
     return connection->endpoint->key_id
                ? "check that the credentials may list, put, get and delete objects there"
                : "set the credentials in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; profiles are not read";
-  return response->status >= 500 ? "see the server's log"
-                                 : "check that the URL is that of a bucket in an S3 API";
+  return s3_is_busy(response) ? "see the server's log"
+                              : "check that the URL is that of a bucket in an S3 API";
 }
 
 int s3_explain(const struct s3_connection *connection, const char *what, struct error *error) {
@@ -50,14 +70,13 @@ int s3_explain(const struct s3_connection *connection, const char *what, struct 
   else
     snprintf(cause, sizeof cause, "%s",
              response->was_sent ? response->error : curl_easy_strerror(response->transfer));
-  return error_set(error, response->status == 0 || response->status >= 500 ? ERR_UNAVAILABLE : ERR_BAD_INPUT,
+  return error_set(error, response->status == 0 || s3_is_busy(response) ? ERR_UNAVAILABLE : ERR_BAD_INPUT,
                    "cannot %s in %s%s: %s; %s", what, endpoint->host, endpoint->bucket, cause,
                    fix_for(connection));
 }
 
 int s3_check_fresh(struct s3_connection *connection, struct error *error) {
-  connection->deadline_ns = time_monotonic_ns() + S3_PATIENCE_NS;
-  const json_t *page = s3_list(connection, "", NULL, "1", NULL);
+  const json_t *page = s3_list_prefix(connection);
   if (!page)
     return s3_explain(connection, "list objects", error);
   if (s3_listed_key(connection->endpoint, xml_child(page, "Contents", 0)))
@@ -84,14 +103,29 @@ static void try_feature(struct s3_connection *connection, const char *feature,
 
 static void try_multipart(struct s3_connection *connection) {
   try_feature(connection, "multipart uploads", &(struct s3_request){"POST", PROBE, {{"uploads", ""}}});
-  const char *id = xml_text(s3_result(&connection->response, "InitiateMultipartUploadResult"), "UploadId");
+  char *id = xstrdup(xml_text(s3_result(&connection->response, "InitiateMultipartUploadResult"), "UploadId"));
   if (id[0] != '\0')
     s3_send_patiently(connection, &(struct s3_request){"DELETE", PROBE, {{"uploadId", id}}});
+  free(id);
 }
 
 static bool is_permitted(struct s3_connection *connection, const char *method) {
   return s3_send_patiently(connection, &(struct s3_request){method, PROBE}) ||
          strcmp(connection->response.error, "NoSuchKey") == 0;
+}
+
+/* A run could pass although every transfer of a large body fails. */
+static int check_large_body(struct s3_connection *connection, struct error *error) {
+  static char zeros[S3_LARGE_SIZE];
+  if (s3_send_patiently(connection,
+                        &(struct s3_request){"PUT", PROBE, .body = text_make(zeros, sizeof zeros)}) &&
+      is_permitted(connection, "GET"))
+    return 0;
+  return error_set(
+      error, ERR_UNAVAILABLE,
+      "cannot put and get an object of %d KiB in %s%s: %s; S3_BODIES=small tests only small objects",
+      S3_LARGE_SIZE >> 10, connection->endpoint->host, connection->endpoint->bucket,
+      connection->response.error);
 }
 
 int s3_check_access(struct s3_connection *connection, bool has_mixed_bodies, struct error *error) {
@@ -111,7 +145,8 @@ int s3_check_access(struct s3_connection *connection, bool has_mixed_bodies, str
             "assay-s3: warning: the server returned no strong ETag, so a run may not test If-Match\n");
   put.headers[0] = (struct s3_pair){"if-none-match", "*"};
   try_feature(connection, "If-None-Match", &put);
-  if (has_mixed_bodies)
-    try_multipart(connection);
-  return 0;
+  if (!has_mixed_bodies)
+    return 0;
+  try_multipart(connection);
+  return check_large_body(connection, error);
 }

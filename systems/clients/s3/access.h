@@ -5,10 +5,14 @@
 
 #include "systems/clients/s3/http.h"
 
-/* The limit for one request outside the load. */
-#define S3_PATIENCE_NS (10 * NS_PER_S)
+/* Returns true for a status that a later attempt may not get. */
+bool s3_is_busy(const struct s3_response *response);
 
-/* Like s3_send(), with that limit. */
+/* Returns the first page of the objects below the prefix, or NULL. */
+const json_t *s3_list_prefix(struct s3_connection *connection);
+
+/* Sends a request that is not part of the history, and so may be repeated. It must not point into the
+ * previous response. */
 bool s3_send_patiently(struct s3_connection *connection, const struct s3_request *request);
 
 /* Describes the last response as a failure to do `what`, with a likely fix. */

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #define SMALL_SIZE 32
-#define LARGE_SIZE (300 << 10) /* More than MinIO keeps inline with the metadata on four drives */
 
 struct body_shape body_shape(int64_t value, bool is_mixed) {
   struct random random;
@@ -15,7 +14,7 @@ struct body_shape body_shape(int64_t value, bool is_mixed) {
   if (!is_mixed || per_mille >= 80)
     return (struct body_shape){small, false};
   if (per_mille >= 40)
-    return (struct body_shape){LARGE_SIZE + small, false};
+    return (struct body_shape){S3_LARGE_SIZE + small, false};
   return (struct body_shape){per_mille >= 5 ? small : S3_PART_SIZE + small, true};
 }
 

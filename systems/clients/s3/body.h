@@ -5,7 +5,8 @@
 
 #include "base/base.h"
 
-#define S3_PART_SIZE (5 << 20) /* The minimum for every part but the last */
+#define S3_LARGE_SIZE (300 << 10) /* More than MinIO keeps inline with the metadata on four drives */
+#define S3_PART_SIZE (5 << 20)    /* The minimum for every part but the last */
 
 struct body_shape {
   size_t size;

@@ -3,6 +3,7 @@
 #include <curl/curl.h>
 #include <stdlib.h>
 #include <strings.h>
+#include <unistd.h>
 
 #define DIGITS "0123456789"
 #define NAME_CHARACTERS DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_."
@@ -43,6 +44,8 @@ static int take_url(const char *url, const char *run, struct s3_endpoint *endpoi
     return refuse_url("must begin with http:// or https://", error);
   if (strpbrk(url, "@?#"))
     return refuse_url("must not contain credentials or a query", error);
+  if (strstr(url, "/.."))
+    return refuse_url("must not contain \"/..\"", error);
   if (strlen(url) > URL_SIZE_MAX)
     return refuse_url("is too long", error);
   CURLU *parsed = curl_url();
@@ -80,6 +83,9 @@ static int take_variables(struct s3_endpoint *endpoint, struct error *error) {
                        variables[i].name);
     *variables[i].target = value;
   }
+  if (endpoint->uses_tls && endpoint->ca_bundle && access(endpoint->ca_bundle, R_OK) != 0)
+    return error_set_errno(error, ERR_BAD_INPUT, "cannot read %.300s, which AWS_CA_BUNDLE names",
+                           endpoint->ca_bundle);
   if (!endpoint->key_id != !endpoint->secret)
     return error_set(error, ERR_BAD_INPUT,
                      "only one of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY is set; set both");

@@ -14,7 +14,8 @@ struct s3_endpoint {
   const char *token, *ca_bundle; /* Each may be NULL */
 };
 
-/* Parses the URL and reads the AWS variables. Returns ERR_BAD_INPUT, with a message that quotes neither. */
+/* Parses the URL and reads the AWS variables. Returns ERR_BAD_INPUT, with a message that quotes no
+ * credential. */
 int s3_endpoint_make(const char *url, const char *run, struct s3_endpoint *endpoint, struct error *error);
 
 #endif

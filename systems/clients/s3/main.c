@@ -29,7 +29,11 @@ static int set_up(struct job *job, struct error *error) {
 }
 
 static int remove_prefix(struct job *job, struct error *error) {
-  return s3_remove_prefix(&job->connection, error);
+  const struct s3_endpoint *endpoint = job->connection.endpoint;
+  const int status = s3_remove_prefix(&job->connection, error);
+  if (status == 0)
+    printf("%s%s/%s is empty\n", endpoint->host, endpoint->bucket, endpoint->prefix);
+  return status;
 }
 
 /* The other side is harness/run/s3_guard.c. */
@@ -49,7 +53,7 @@ static int guard(struct job *job, struct error *error) {
     getchar();
   }
   struct error cause;
-  if (remove_prefix(job, &cause) != 0)
+  if (s3_remove_prefix(&job->connection, &cause) != 0)
     fprintf(stderr, "assay-s3: warning: %s was not removed: %s\nto remove it later: assay-s3 remove %s %s\n",
             endpoint->prefix, cause.message, shell_word(job->url), job->run);
   return status;

@@ -18,10 +18,11 @@ struct leftover {
 };
 
 /* Versions come last, because deleting an object in a versioned bucket adds one. */
+enum { UPLOADS, OBJECTS, VERSIONS };
 static const struct leftover leftovers[] = {
-    {"uploads", "ListMultipartUploadsResult", {"Upload"}, "UploadId", "uploadId"},
-    {.entries = {"Contents"}},
-    {"versions", "ListVersionsResult", {"Version", "DeleteMarker"}, "VersionId", "versionId"},
+    [UPLOADS] = {"uploads", "ListMultipartUploadsResult", {"Upload"}, "UploadId", "uploadId"},
+    [OBJECTS] = {.entries = {"Contents"}},
+    [VERSIONS] = {"versions", "ListVersionsResult", {"Version", "DeleteMarker"}, "VersionId", "versionId"},
 };
 
 struct batch {
@@ -67,14 +68,12 @@ static void delete_in_parallel(struct batch *batch) {
  * listings of uploads and versions. */
 static json_t *list_leftovers(struct s3_connection *connection, const struct leftover *kind) {
   const struct s3_endpoint *endpoint = connection->endpoint;
-  connection->deadline_ns = time_monotonic_ns() + S3_PATIENCE_NS;
   if (kind->listing)
-    s3_send(connection,
-            &(struct s3_request){"GET", .query = {{"prefix", endpoint->prefix}, {kind->listing, ""}}});
-  const json_t *page = kind->listing ? s3_result(&connection->response, kind->root)
-                                     : s3_list(connection, "", NULL, NULL, NULL);
-  const long status = connection->response.status;
-  if (!page && (!kind->listing || status == 0 || status == 429 || (status >= 500 && status != 501)))
+    s3_send_patiently(connection, &(struct s3_request){
+                                      "GET", .query = {{"prefix", endpoint->prefix}, {kind->listing, ""}}});
+  const json_t *page =
+      kind->listing ? s3_result(&connection->response, kind->root) : s3_list_prefix(connection);
+  if (!page && (!kind->listing || connection->response.status == 0 || s3_is_busy(&connection->response)))
     return NULL;
   json_t *entries = json_array(), *entry;
   for (size_t name = 0; name < ARRAY_SIZE(kind->entries) && kind->entries[name]; name++)
@@ -134,5 +133,9 @@ int s3_remove_prefix(struct s3_connection *connection, struct error *error) {
     if (connection->response.status == 0) /* The server is gone. */
       break;
   }
-  return status;
+  if (status != 0)
+    return status;
+  /* A store with real directories keeps the empty one. */
+  s3_send_patiently(connection, &(struct s3_request){"DELETE", ""});
+  return remove_kind(connection, &leftovers[VERSIONS], error);
 }

@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "systems/clients/s3/calls.h"
 
@@ -10,6 +11,7 @@
 /* A request ends after this share of TIMEOUT, so that its result reaches Assay in time. */
 #define TIMEOUT_SHARE 0.9
 #define THREADS_MAX 4096
+#define ERROR_PAUSE_US 10000 /* Keeps a client from flooding a server that refuses everything. */
 
 struct server {
   struct s3_client unused_client; /* Each thread begins with a copy. */
@@ -35,6 +37,9 @@ static void add_thread(struct server *server, struct helper_threads *helpers) {
 static void respond(struct s3_client *client, const char *line) {
   json_t *request = json_loads(line, 0, NULL), *response = s3_call(client, request),
          *number = json_object_get(request, "client");
+  const char *error = json_string_value(json_object_get(response, "error"));
+  if (error && strcmp(error, "mismatch") != 0 && strcmp(error, "timeout") != 0)
+    usleep(ERROR_PAUSE_US);
   if (number)
     json_object_set(response, "client", number);
   char *text = json_dumps(response, JSON_COMPACT);

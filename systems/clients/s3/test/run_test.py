@@ -14,7 +14,7 @@ from store import CREDENTIALS, Store, error
 BIN = os.environ["ASSAY_BIN"]
 ENVIRONMENT = {**{name: value for name, value in os.environ.items() if not name.startswith(("AWS_", "S3_"))}, **CREDENTIALS}
 FOREIGN = {key: (b"mine", {"ETag": '"mine"'}) for key in ("assay-1/probe", "a=b/mine", "probe")}
-SHORT = "--time=3s", "--final=0s", "--floor=10"
+SHORT = "--time=3s", "--final=0s", "--floor=10", "--rate=300"
 
 
 class RunTest(unittest.TestCase):
@@ -48,9 +48,9 @@ class RunTest(unittest.TestCase):
     def test_a_correct_store_is_valid_despite_lost_responses(self):
         def unreliable(request, response):
             turn = len(self.store.requests)
-            return {0: None, 1: error(500, "InternalError")}.get(turn % 40, response) if turn > 20 else response
+            return {0: None, 1: error(500, "InternalError")}.get((turn - 1) % 40, response)
         self.store.override = unreliable
-        self.finish(self.start(*SHORT, "--rate=300", url=self.store.url + "/a=b"), 0)
+        self.finish(self.start(*SHORT, url=self.store.url + "/a=b"), 0)
         self.assert_clean()
         self.assertEqual(len({key.rpartition("/")[0] for _, key, _ in self.store.requests if key}), 1)
         self.assertRegex(self.store.requests[0][2]["prefix"], r"^a=b/assay-\d+/$")
@@ -66,11 +66,11 @@ class RunTest(unittest.TestCase):
         self.store.override = lambda request, response: (200, b"", {}) if isinstance(response[1], bytes) else response
         self.assertIn("corrupt body", self.finish(self.start(*SHORT), 1))
 
-    def test_a_store_without_conditions_does_not_pass(self):
-        self.store.put = lambda request, *rest: (
-            error(501, "NotImplemented") if "match" in str(request.headers) else Store.put(self.store, request, *rest))
-        self.assertRegex(self.finish(self.start(*SHORT), 2),
-                         "(?s)refuses If-Match.*refuses If-None-Match.*no cas operation succeeded")
+    def test_a_store_that_refuses_a_condition_does_not_pass(self):
+        for header in "If-Match", "If-None-Match":
+            self.store.put = lambda request, *rest: (
+                error(501, "NotImplemented") if header in request.headers else Store.put(self.store, request, *rest))
+            self.assertRegex(self.finish(self.start(*SHORT), 2), f"(?s)refuses {header}.*Vacuous: no cas")
         self.finish(self.start(*SHORT, "--leave-out=cas"), 0)
 
     def test_the_prefix_is_removed_after_a_signal(self):
@@ -95,6 +95,8 @@ class RunTest(unittest.TestCase):
         for words, flags, settings in [
             ("NoSuchBucket (HTTP 404); create the bucket", [], {"url": url + "s"}),
             ("names no bucket", [], {"url": url.removesuffix("bucket")}),
+            ('must not contain "/.."', [], {"url": url + "/../bucket"}),
+            ("cannot read missing", [], {"url": url.replace("http", "https"), "AWS_CA_BUNDLE": "missing"}),
             ("must begin with http", [], {"url": "s3://bucket"}),
             ("malformed host or port", [], {"url": "http://127.0.0.1:99999/bucket"}),
             ("must not contain credentials", [], {"url": url.replace("//", "//TESTKEYID:x@")}),
@@ -116,6 +118,8 @@ class RunTest(unittest.TestCase):
         self.assertEqual({method for method, _, _ in self.store.requests}, {"GET"})
         self.store.override = lambda request, response: error(403, "AccessDenied") if request.command == "PUT" else response
         self.assertIn("cannot put an object", self.finish(self.start(), 64))
+        self.store.override = lambda request, response: None if len(response[1]) > 100000 else response
+        self.assertIn("S3_BODIES=small", self.finish(self.start(), 3))
         self.assertEqual(list(self.runs.iterdir()), [])
         self.assert_clean()
 
