@@ -651,13 +651,23 @@ static bool is_system(const char *directory) {
   return there;
 }
 
+bool system_name_is_reserved(const char *name) {
+  /* Never extend this list: a command that names a user's folder would then test another system. */
+  static const char *const reserved[] = {"assay",   "consul", "dqlite",  "etcd",     "galera", "maelstrom",
+                                         "mongodb", "nats",   "patroni", "rabbitmq", "redis",  "zookeeper"};
+  for (size_t i = 0; i < ARRAY_SIZE(reserved); i++)
+    if (strcmp(name, reserved[i]) == 0)
+      return true;
+  return false;
+}
+
 int system_find(const char *name, struct system_description **system, struct error *error) {
   char *shipped = system_shipped_directory(), *directory = path_join(shipped, name),
        *share = path_join(shipped, "..");
   char *example = path_join(share, name); /* finds "examples/toy" from any working directory */
   const bool is_path = strchr(name, '/') || name[0] == '.';
   int status;
-  if (!is_path && is_system(directory))
+  if (!is_path && is_system(directory) && (system_name_is_reserved(name) || !is_system(name)))
     status = open_folder(directory, system, error);
   else if (is_system(name))
     status = open_folder(name, system, error);

@@ -70,6 +70,9 @@ struct system_description {
   bool posix_names;
 };
 
+/* Returns true if `name` means the shipped system even when the working directory has one of that name. */
+bool system_name_is_reserved(const char *name);
+
 /* Loads a system by name: one that ships with Assay, a folder path, a folder in the working directory, or an
  * example ("examples/toy"). Returns ERR_NOT_FOUND, or ERR_BAD_INPUT with the file and line of an error. */
 int system_find(const char *name, struct system_description **system, struct error *error);

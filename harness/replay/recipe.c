@@ -30,7 +30,7 @@ static bool is_among(const char *word, const char *const *words) {
 /* ---- Harmless settings ---- */
 
 /* Returns true if system_find() resolves `name` to a system that ships with Assay. A path in the working
- * directory takes precedence over a shipped example, but not over a shipped system. */
+ * directory takes precedence, unless the name is reserved. */
 static bool is_shipped_system(const char *name) {
   static const char examples[] = "examples/";
   const bool is_example = strncmp(name, examples, sizeof examples - 1) == 0;
@@ -38,9 +38,11 @@ static bool is_shipped_system(const char *name) {
   if (folder[0] == '.' || folder[0] == '\0' || strchr(folder, '/'))
     return false;
   char *systems = system_shipped_directory(), *parent = path_join(systems, is_example ? ".." : "."),
-       *directory = path_join(parent, name), *description = path_join(directory, "system");
-  const bool shipped =
-      file_exists(description) && (!is_example || !file_exists(name) || file_is_same(name, directory));
+       *directory = path_join(parent, name), *description = path_join(directory, "system"),
+       *local = path_join(name, "system");
+  const bool shipped = file_exists(description) && (system_name_is_reserved(name) || !file_exists(local) ||
+                                                    file_is_same(name, directory));
+  free(local);
   free(description);
   free(directory);
   free(parent);

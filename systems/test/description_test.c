@@ -247,3 +247,24 @@ Test(description, a_folder_without_a_description_is_not_found) {
   cr_assert(strstr(error.message, "contains a file 'system'"), "%s", error.message);
   cr_assert_eq(system_find("no-such-system", &system, &error), ERR_NOT_FOUND);
 }
+
+Test(description, a_newly_shipped_system_does_not_hide_a_folder) {
+  static const char text[] = "start mine\nclient b\n";
+  const struct {
+    const char *name;
+    bool folder_wins;
+  } cases[] = {{"minio", true}, {"seaweedfs", true}, {"ratis", true}, {"etcd", false}};
+  cr_assert_eq(chdir(folder), 0);
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    struct system_description *system;
+    char *path = path_join(cases[i].name, "system");
+    cr_assert_eq(directory_make(cases[i].name, NULL), 0);
+    cr_assert_eq(system_find(cases[i].name, &system, NULL), 0);
+    system_free(system);
+    cr_assert_eq(file_replace(path, text, strlen(text), NULL), 0);
+    cr_assert_eq(system_find(cases[i].name, &system, NULL), 0);
+    cr_assert_eq(strcmp(system->start, "mine") == 0, cases[i].folder_wins, "%s", cases[i].name);
+    system_free(system);
+    free(path);
+  }
+}

@@ -47,6 +47,8 @@ done
 refused '--master program' "$(arguments --name --schedule --master program)"
 mkdir examples && cp -r described examples/toy
 refused '--system examples/toy' "$(arguments --system examples/toy)"
+cp -r described minio
+refused '--system minio' "$(arguments --system minio)"
 
 # Harmless settings reach `assay run`, which stops at the invalid name.
 receive "$(arguments --system zookeeper --provider host --time 1s --name .x), variables: {SYNC: \"no\", LD_PRELOAD: \"x\"}"
