@@ -74,8 +74,8 @@ def main(name: str, prefix: Path) -> int:
     faults = [json.loads(line)["fault"] for line in output_of("assay", "nemesis", "list", "--json").splitlines()]
     every = {
         "assay ": re.findall(r"^  ([a-z-]+) ", output_of("assay", "--help"), re.MULTILINE),
-        "assay run --": re.findall(r"^  (--[a-z-]+) ", output_of("assay", "run", "--help"), re.MULTILINE),
-        "assay-worker --": re.findall(r"^  (--[a-z-]+) ", output_of("assay-worker", "--help"), re.MULTILINE),
+        "assay run --": re.findall(r"^  (--[a-z0-9-]+) ", output_of("assay", "run", "--help"), re.MULTILINE),
+        "assay-worker --": re.findall(r"^  (--[a-z0-9-]+) ", output_of("assay-worker", "--help"), re.MULTILINE),
         "assay admin journal quorum ": ["info", "add", "promote", "demote", "remove", "elect"],
         "assay nemesis ": ["list", "start", "heal", "status"],
         "assay nemesis start ": faults,

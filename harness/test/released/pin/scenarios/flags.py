@@ -80,7 +80,7 @@ def list_commands(session: Session) -> str:
     """Returns the contents of flags.txt for a new release, taken from its help texts."""
     def visit(command: str) -> str:
         text = session.must(command, "--help").text
-        flags = sorted({*re.findall(r"^  (--[a-z-]+)", text, re.MULTILINE), *ALIASES.get(command, [])})
+        flags = sorted({*re.findall(r"^  (--[a-z0-9-]+)", text, re.MULTILINE), *ALIASES.get(command, [])})
         listed = text.partition("\ncommands:\n")[2].partition("\n\n")[0]
         below = re.findall(r"^  ([a-z-]+) ", listed, re.MULTILINE)
         return " ".join([command, *flags]) + "\n" + "".join(visit(f"{command} {name}") for name in below)
