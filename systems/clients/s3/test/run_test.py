@@ -66,6 +66,13 @@ class RunTest(unittest.TestCase):
         self.store.override = lambda request, response: (200, b"", {}) if isinstance(response[1], bytes) else response
         self.assertIn("corrupt body", self.finish(self.start(*SHORT), 1))
 
+    def test_a_store_without_conditions_does_not_pass(self):
+        self.store.put = lambda request, *rest: (
+            error(501, "NotImplemented") if "match" in str(request.headers) else Store.put(self.store, request, *rest))
+        self.assertRegex(self.finish(self.start(*SHORT), 2),
+                         "(?s)refuses If-Match.*refuses If-None-Match.*no cas operation succeeded")
+        self.finish(self.start(*SHORT, "--leave-out=cas"), 0)
+
     def test_a_store_that_refuses_a_condition_does_not_pass(self):
         for header in "If-Match", "If-None-Match":
             self.store.put = lambda request, *rest: (
