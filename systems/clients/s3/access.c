@@ -7,15 +7,15 @@
 
 #define PROBE "probe"
 #define ATTEMPTS 3
-#define PATIENCE_NS (10 * NS_PER_S) /* For all attempts together */
+#define TIMEOUT_NS (10 * NS_PER_S) /* For all attempts together */
 
 bool s3_is_busy(const struct s3_response *response) {
   return response->status == 429 || (response->status >= 500 && response->status != 501);
 }
 
-bool s3_send_patiently(struct s3_connection *connection, const struct s3_request *request) {
+bool s3_send_with_retries(struct s3_connection *connection, const struct s3_request *request) {
   const struct s3_response *response = &connection->response;
-  connection->deadline_ns = time_monotonic_ns() + PATIENCE_NS;
+  connection->deadline_ns = time_monotonic_ns() + TIMEOUT_NS;
   for (int attempt = 1; !s3_send(connection, request); attempt++)
     if (attempt == ATTEMPTS || (!s3_is_busy(response) && strcmp(response->error, "connection-lost") != 0))
       return false;
@@ -23,7 +23,7 @@ bool s3_send_patiently(struct s3_connection *connection, const struct s3_request
 }
 
 const json_t *s3_list_prefix(struct s3_connection *connection) {
-  s3_send_patiently(
+  s3_send_with_retries(
       connection,
       &(struct s3_request){"GET", .query = {{"list-type", "2"}, {"prefix", connection->endpoint->prefix}}});
   return s3_result(&connection->response, "ListBucketResult");
@@ -83,7 +83,7 @@ int s3_check_fresh(struct s3_connection *connection, struct error *error) {
     return error_set(error, ERR_BAD_INPUT, "%s is not empty; start another run",
                      connection->endpoint->prefix);
   /* Some servers list a missing bucket as empty, and create it at the first write. */
-  s3_send_patiently(connection, &(struct s3_request){.method = "HEAD"});
+  s3_send_with_retries(connection, &(struct s3_request){.method = "HEAD"});
   if (connection->response.status != 404)
     return 0;
   snprintf(connection->response.error, sizeof connection->response.error, "NoSuchBucket");
@@ -94,7 +94,7 @@ int s3_check_fresh(struct s3_connection *connection, struct error *error) {
 static void try_feature(struct s3_connection *connection, const char *feature,
                         const struct s3_request *request) {
   const struct s3_response *response = &connection->response;
-  s3_send_patiently(connection, request);
+  s3_send_with_retries(connection, request);
   if (response->status == 400 || response->status == 403 || response->status == 405 ||
       response->status == 501)
     fprintf(stderr, "assay-s3: warning: the server refuses %s (%s), so a run cannot test that\n", feature,
@@ -105,20 +105,20 @@ static void try_multipart(struct s3_connection *connection) {
   try_feature(connection, "multipart uploads", &(struct s3_request){"POST", PROBE, {{"uploads", ""}}});
   char *id = xstrdup(xml_text(s3_result(&connection->response, "InitiateMultipartUploadResult"), "UploadId"));
   if (id[0] != '\0')
-    s3_send_patiently(connection, &(struct s3_request){"DELETE", PROBE, {{"uploadId", id}}});
+    s3_send_with_retries(connection, &(struct s3_request){"DELETE", PROBE, {{"uploadId", id}}});
   free(id);
 }
 
 static bool is_permitted(struct s3_connection *connection, const char *method) {
-  return s3_send_patiently(connection, &(struct s3_request){method, PROBE}) ||
+  return s3_send_with_retries(connection, &(struct s3_request){method, PROBE}) ||
          strcmp(connection->response.error, "NoSuchKey") == 0;
 }
 
 /* A run could pass although every transfer of a large body fails. */
 static int check_large_body(struct s3_connection *connection, struct error *error) {
   static char zeros[S3_LARGE_SIZE];
-  if (s3_send_patiently(connection,
-                        &(struct s3_request){"PUT", PROBE, .body = text_make(zeros, sizeof zeros)}) &&
+  if (s3_send_with_retries(connection,
+                           &(struct s3_request){"PUT", PROBE, .body = text_make(zeros, sizeof zeros)}) &&
       is_permitted(connection, "GET"))
     return 0;
   return error_set(
@@ -132,7 +132,7 @@ int s3_check_access(struct s3_connection *connection, bool has_mixed_bodies, str
   struct s3_request put = {"PUT", PROBE, .body = TEXT(PROBE)};
   if (!is_permitted(connection, "DELETE")) /* Write nothing that could not be removed. */
     return s3_explain(connection, "delete an object", error);
-  if (!s3_send_patiently(connection, &put))
+  if (!s3_send_with_retries(connection, &put))
     return s3_explain(connection, "put an object", error);
   const struct etag etag = etag_parse(s3_header(&connection->response, "etag"));
   if (!is_permitted(connection, "GET"))

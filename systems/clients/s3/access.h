@@ -13,7 +13,7 @@ const json_t *s3_list_prefix(struct s3_connection *connection);
 
 /* Sends a request that is not part of the history, and so may be repeated. It must not point into the
  * previous response. */
-bool s3_send_patiently(struct s3_connection *connection, const struct s3_request *request);
+bool s3_send_with_retries(struct s3_connection *connection, const struct s3_request *request);
 
 /* Describes the last response as a failure to do `what`, with a likely fix. */
 int s3_explain(const struct s3_connection *connection, const char *what, struct error *error);

@@ -22,7 +22,7 @@ static int serve(struct job *job, struct error *error) {
 }
 
 static int set_up(struct job *job, struct error *error) {
-  if (!s3_send_patiently(&job->connection, &(struct s3_request){.method = "PUT"}) &&
+  if (!s3_send_with_retries(&job->connection, &(struct s3_request){.method = "PUT"}) &&
       job->connection.response.status != 409)
     return s3_explain(&job->connection, "create the bucket", error);
   return s3_check_access(&job->connection, job->has_mixed_bodies, error);

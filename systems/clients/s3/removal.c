@@ -44,7 +44,7 @@ static void *delete_entries(void *context) {
         s3_listed_key(batch->endpoint, entry),
         {{kind->id_parameter, kind->id_element ? xml_text(entry, kind->id_element) : NULL}}};
     assert(request.key); /* Without a key, the request would delete the bucket. */
-    if (s3_send_patiently(&connection, &request) || connection.response.status == 404)
+    if (s3_send_with_retries(&connection, &request) || connection.response.status == 404)
       continue;
     if (!atomic_exchange(&batch->has_failed, true))
       s3_explain(&connection, "delete an object", batch->error);
@@ -69,8 +69,8 @@ static void delete_in_parallel(struct batch *batch) {
 static json_t *list_leftovers(struct s3_connection *connection, const struct leftover *kind) {
   const struct s3_endpoint *endpoint = connection->endpoint;
   if (kind->listing)
-    s3_send_patiently(connection, &(struct s3_request){
-                                      "GET", .query = {{"prefix", endpoint->prefix}, {kind->listing, ""}}});
+    s3_send_with_retries(connection, &(struct s3_request){"GET", .query = {{"prefix", endpoint->prefix},
+                                                                           {kind->listing, ""}}});
   const json_t *page =
       kind->listing ? s3_result(&connection->response, kind->root) : s3_list_prefix(connection);
   if (!page && (!kind->listing || connection->response.status == 0 || s3_is_busy(&connection->response)))
@@ -136,6 +136,6 @@ int s3_remove_prefix(struct s3_connection *connection, struct error *error) {
   if (status != 0)
     return status;
   /* A store with real directories keeps the empty one. */
-  s3_send_patiently(connection, &(struct s3_request){"DELETE", ""});
+  s3_send_with_retries(connection, &(struct s3_request){"DELETE", ""});
   return remove_kind(connection, &leftovers[VERSIONS], error);
 }
