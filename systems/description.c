@@ -288,11 +288,17 @@ static int take(void *context, const struct description_key *key, const char *va
 
 /* ---- One folder ---- */
 
-static int check_word(const struct reading *reading, const char *key, const char *word,
-                      const char *const *words, size_t count) {
+static bool is_listed(const char *word, const char *const *words, size_t count) {
   for (size_t i = 0; i < count; i++)
     if (strcmp(words[i], word) == 0)
-      return 0;
+      return true;
+  return false;
+}
+
+static int check_word(const struct reading *reading, const char *key, const char *word,
+                      const char *const *words, size_t count) {
+  if (is_listed(word, words, count))
+    return 0;
   const char *subject = strcmp(key, "client") == 0 ? "a built-in client" : key;
   char *known = list_words(words, count);
   REFUSE(reading, line_of(reading, key), "%s must be %s, not '%.60s'", subject, known, word);
@@ -651,14 +657,12 @@ static bool is_system(const char *directory) {
   return there;
 }
 
-bool system_name_is_reserved(const char *name) {
-  /* Never extend this list: a command that names a user's folder would then test another system. */
+bool system_is_local(const char *name) {
+  /* These always mean the shipped system. Never extend the list: a command that names a user's folder would
+   * then test another system. */
   static const char *const reserved[] = {"assay",   "consul", "dqlite",  "etcd",     "galera", "maelstrom",
                                          "mongodb", "nats",   "patroni", "rabbitmq", "redis",  "zookeeper"};
-  for (size_t i = 0; i < ARRAY_SIZE(reserved); i++)
-    if (strcmp(name, reserved[i]) == 0)
-      return true;
-  return false;
+  return !is_listed(name, reserved, ARRAY_SIZE(reserved)) && is_system(name);
 }
 
 int system_find(const char *name, struct system_description **system, struct error *error) {
@@ -667,7 +671,7 @@ int system_find(const char *name, struct system_description **system, struct err
   char *example = path_join(share, name); /* finds "examples/toy" from any working directory */
   const bool is_path = strchr(name, '/') || name[0] == '.';
   int status;
-  if (!is_path && is_system(directory) && (system_name_is_reserved(name) || !is_system(name)))
+  if (!is_path && is_system(directory) && !system_is_local(name))
     status = open_folder(directory, system, error);
   else if (is_system(name))
     status = open_folder(name, system, error);

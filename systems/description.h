@@ -70,8 +70,8 @@ struct system_description {
   bool posix_names;
 };
 
-/* Returns true if `name` means the shipped system even when the working directory has one of that name. */
-bool system_name_is_reserved(const char *name);
+/* Returns true if `name` is a system in the working directory that takes precedence over a shipped one. */
+bool system_is_local(const char *name);
 
 /* Loads a system by name: one that ships with Assay, a folder path, a folder in the working directory, or an
  * example ("examples/toy"). Returns ERR_NOT_FOUND, or ERR_BAD_INPUT with the file and line of an error. */

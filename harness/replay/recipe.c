@@ -29,8 +29,7 @@ static bool is_among(const char *word, const char *const *words) {
 
 /* ---- Harmless settings ---- */
 
-/* Returns true if system_find() resolves `name` to a system that ships with Assay. A path in the working
- * directory takes precedence, unless the name is reserved. */
+/* Returns true if system_find() resolves `name` to a system that ships with Assay. */
 static bool is_shipped_system(const char *name) {
   static const char examples[] = "examples/";
   const bool is_example = strncmp(name, examples, sizeof examples - 1) == 0;
@@ -38,11 +37,8 @@ static bool is_shipped_system(const char *name) {
   if (folder[0] == '.' || folder[0] == '\0' || strchr(folder, '/'))
     return false;
   char *systems = system_shipped_directory(), *parent = path_join(systems, is_example ? ".." : "."),
-       *directory = path_join(parent, name), *description = path_join(directory, "system"),
-       *local = path_join(name, "system");
-  const bool shipped = file_exists(description) && (system_name_is_reserved(name) || !file_exists(local) ||
-                                                    file_is_same(name, directory));
-  free(local);
+       *directory = path_join(parent, name), *description = path_join(directory, "system");
+  const bool shipped = file_exists(description) && (!system_is_local(name) || file_is_same(name, directory));
   free(description);
   free(directory);
   free(parent);
