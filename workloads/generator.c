@@ -99,7 +99,7 @@ int generator_new(const struct generator_options *options, struct generator **ge
   made->options.workload = made->options.model = NULL;
   made->options.leave_out = NULL;
   if (made->options.operations_per_set == 0)
-    made->options.operations_per_set = OPERATIONS_PER_SET_DEFAULT;
+    made->options.operations_per_set = workload->operations_per_set ?: OPERATIONS_PER_SET_DEFAULT;
   /* Mix in the shard, because all shards of a run have the same seed. */
   random_seed(&made->random, options->seed ^ (options->shard + 1) * UINT64_C(0x9E3779B97F4A7C15));
   made->cold_random = made->random;
@@ -433,7 +433,9 @@ void generator_next_against(struct generator *generator, size_t client, const st
   struct note *note;
   struct working_set *set = set_of(generator, client, &note);
   const bool reader = generator_only_reads(client);
-  if (!reader && set->drawn++ == generator->options.operations_per_set) {
+  const unsigned unknowns_max = generator->workload->unknowns_per_set;
+  if (!reader && (set->drawn++ == generator->options.operations_per_set ||
+                  (unknowns_max > 0 && set->unknowns >= unknowns_max))) {
     begin_set(generator, client / GROUP_SIZE, set->number + 1);
     set->drawn = 1;
   }
@@ -498,10 +500,14 @@ void generator_learn(struct generator *generator, size_t client, const struct ar
   if (note->cold || note->set != set->number || note->above)
     return;
   /* Do not count a failed call towards the rotation. During an outage thousands are refused, and the same
-   * keys must still be in use afterwards. A lock held by another client is a normal response. */
+   * keys must still be in use afterwards. A lock held by another client and an error of the model posix are
+   * normal responses. */
   if (arguments->kind == OPERATION_CALL && outcome == OUTCOME_FAIL && !generator_only_reads(client) &&
-      set->drawn > 0 && !text_equal(answer->value, text_of(LOCK_REFUSED)))
+      set->drawn > 0 && !text_equal(answer->value, text_of(LOCK_REFUSED)) &&
+      !model_checks_error(&model_table[MODEL_POSIX], arguments->function, answer->value))
     set->drawn--;
+  if (outcome == OUTCOME_INFO && workload_is_write(arguments))
+    set->unknowns++;
   if (arguments->kind == OPERATION_CALL)
     learn_locks(note, arguments, outcome, answer);
   if (note->step < 0) {

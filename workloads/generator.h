@@ -61,6 +61,8 @@ struct working_set {
   char keys[KEYS_PER_SET][KEY_CAPACITY]; /* For calls: the key of each object, as JSON. */
   int last_written; /* The object of the last successful write, or -1 if its key has been frozen. */
   char frozen_key[KEY_CAPACITY]; /* A former key that is still read but never written, or "". */
+  unsigned unknowns;             /* Number of writes of unknown outcome. */
+  int listings[KEYS_PER_SET], replacements[KEYS_PER_SET]; /* See posix.c. */
 };
 
 /* Per-client state about the last generated operation, used to interpret its response. */
@@ -101,6 +103,8 @@ struct workload {
   size_t setup_count;
   /* Every name that the paths of a file system's workload contain. The final read looks for these. */
   const char *directories[NAMES_MAX], *files[NAMES_MAX];
+  /* For a model whose check needs small sets, the limits at which a group moves on; otherwise 0. */
+  unsigned operations_per_set, unknowns_per_set;
   void (*begin)(struct working_set *set); /* Initializes a new working set. May be NULL. */
   void (*draw)(struct draw *draw);
   /* Updates the current set from the response to an operation that is not a setup step. It is not called for
@@ -139,8 +143,9 @@ void generator_set_top(const struct generator *generator, size_t index, char top
 /* Returns an upper bound for the number of elements that any key has received. */
 uint64_t generator_largest_set(const struct generator *generator);
 
-/* objects.c: returns the key of an object of the set with this top directory, as JSON stored in `text`. */
-struct text object_key(const char *top, int object, struct drawn_text *text);
+/* objects.c: returns a read of an object of the set with this top directory. It points into `text`. */
+struct arguments workload_read(const struct workload *workload, const char *top, int object,
+                               struct text function, struct drawn_text *text);
 
 /* objects.c: returns the workload for the model with that name, or NULL if there is none. */
 const struct workload *workload_of_model(const char *model);

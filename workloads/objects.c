@@ -13,37 +13,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "workloads/generator.h"
+#include "workloads/objects.h"
 
 #define CHAIN_BASE 10
 /* Equal adds of unknown outcome are interchangeable, so few amounts keep the check of a counter fast. */
 #define AMOUNT_MAX 2
-
-enum takes {
-  NOTHING,
-  NEW_VALUE,
-  CHAIN_START,
-  AMOUNT,
-  VERSION_AND_NEW,
-  KNOWN_OR_NULL_AND_NEW,
-  KNOWN_VALUE,
-  KNOWN_AND_NEW
-};
-
-struct call_function {
-  const char *name;
-  unsigned weight;
-  enum takes takes;
-  /* It is used on only one key of a set. A concurrent delete would excuse a read that misses an object. */
-  bool is_for_last_key;
-};
-
-struct object_workload {
-  struct workload workload;
-  bool overwrites;
-  struct call_function
-      functions[MODEL_FUNCTIONS_MAX]; /* Begins with the plain write, and ends with a NULL name. */
-};
 
 static bool only_reads(const struct workload *workload, const struct call_function *function) {
   const struct model_entry *model = &model_table[model_named(text_of(workload->description.name))];
@@ -59,8 +33,8 @@ static bool can_take(const struct working_set *set, int object, enum takes takes
   return takes < KNOWN_VALUE || (known != 0 && (takes == KNOWN_VALUE || known % CHAIN_BASE < chain_max));
 }
 
-static const struct call_function *draw_function(const struct draw *draw, const struct call_function *all,
-                                                 int object) {
+const struct call_function *draw_function(const struct draw *draw, const struct call_function *all,
+                                          int object) {
   struct weight weights[MODEL_FUNCTIONS_MAX]; /* Here `kind` holds an index into `all`. */
   size_t count = 0;
   bool can_read = false;
@@ -73,9 +47,17 @@ static const struct call_function *draw_function(const struct draw *draw, const 
   return &all[count > 0 ? (int)draw_kind(draw->random, weights, count) : 0];
 }
 
-struct text object_key(const char *top, int object, struct drawn_text *text) {
+static struct text object_key(const char *top, int object, struct drawn_text *text) {
   const int size = snprintf(text->path, sizeof text->path, "\"k%s-%d\"", top + strlen("/w"), object);
   return text_make(text->path, (size_t)size);
+}
+
+struct arguments workload_read(const struct workload *workload, const char *top, int object,
+                               struct text function, struct drawn_text *text) {
+  if (workload == &workload_posix.workload)
+    return posix_read(top, object, function, text);
+  return (struct arguments){
+      .kind = OPERATION_CALL, .function = function, .key = object_key(top, object, text)};
 }
 
 static void begin_keys(struct working_set *set) {
@@ -131,7 +113,10 @@ static void draw_call_of(struct draw *draw, const struct call_function *function
 }
 
 void draw_plain_write(struct draw *draw, int object) {
-  draw_call_of(draw, &CONTAINER_OF(draw->workload, struct object_workload, workload)->functions[0], object);
+  if (draw->workload == &workload_posix.workload)
+    posix_draw_write(draw, object);
+  else
+    draw_call_of(draw, &CONTAINER_OF(draw->workload, struct object_workload, workload)->functions[0], object);
 }
 
 static void draw_call(struct draw *draw) {
@@ -247,7 +232,7 @@ const struct workload *workload_of_model(const char *model) {
   for (size_t i = 0; i < ARRAY_SIZE(objects); i++)
     if (strcmp(objects[i].workload.description.name, model) == 0)
       return &objects[i].workload;
-  return NULL;
+  return model_named(text_of(model)) == MODEL_POSIX ? &workload_posix.workload : NULL;
 }
 
 bool workload_stores_data(const struct workload *workload) {
@@ -255,7 +240,7 @@ bool workload_stores_data(const struct workload *workload) {
 }
 
 bool workload_overwrites(const struct workload *workload) {
-  return workload->draw == draw_call && CONTAINER_OF(workload, struct object_workload, workload)->overwrites;
+  return workload->setup_count == 0 && CONTAINER_OF(workload, struct object_workload, workload)->overwrites;
 }
 
 int workload_function(const struct workload *workload, struct text function) {
@@ -275,7 +260,7 @@ bool workload_is_exhausted(const struct workload *workload, unsigned unsupported
 }
 
 /* The plain write must remain because cold data uses it, and one function that returns data because the final
- * read uses it. */
+ * read uses it. That cannot be readdir, which is not possible at every moment. */
 int workload_leave_out(const struct workload *workload, const char *function, unsigned *unsupported,
                        struct error *error) {
   const struct call_function *all = CONTAINER_OF(workload, struct object_workload, workload)->functions;
@@ -286,7 +271,8 @@ int workload_leave_out(const struct workload *workload, const char *function, un
   *unsupported |= 1u << index;
   bool can_read = false;
   for (int i = 0; all[i].name; i++)
-    can_read |= !(*unsupported >> i & 1) && function_answers(text_of(all[i].name));
+    can_read |= !(*unsupported >> i & 1) && function_answers(text_of(all[i].name)) &&
+                strcmp(all[i].name, "readdir") != 0;
   if (index == 0 || !can_read)
     return error_set(error, ERR_BAD_INPUT,
                      "--leave-out %s: the model %s cannot be tested with the functions that remain; keep %s",

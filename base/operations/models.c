@@ -9,6 +9,7 @@
 #define EMPTY "\"empty\""
 #define HELD "\"held\""
 #define OF_REVISIONS "\"compacted\"", "\"future-revision\""
+#define OF_NAMES "\"ENOENT\"", "\"EEXIST\"", "\"EISDIR\"", "\"ENOTDIR\"", "\"ENOTEMPTY\""
 
 #define FUNCTIONS(...) ((const struct function[]){__VA_ARGS__, {0}})
 
@@ -18,6 +19,17 @@ static const struct function of_queues[] = {{"enqueue", EFFECT_BLIND},
                                             {0}};
 static const struct function of_locks[] = {
     {"acquire", EFFECT_ANY, {HELD}}, {"release", EFFECT_ANY, {HELD}}, {"lapse", EFFECT_ANY, {HELD}}, {0}};
+static const struct function of_posix[] = {[POSIX_REPLACE] = {"replace", EFFECT_ANY, {OF_NAMES}},
+                                           [POSIX_LINK] = {"link", EFFECT_ANY, {OF_NAMES}},
+                                           [POSIX_CREATE] = {"create", EFFECT_ANY, {OF_NAMES}},
+                                           [POSIX_MKDIR] = {"mkdir", EFFECT_ANY, {OF_NAMES}},
+                                           [POSIX_RENAME] = {"rename", EFFECT_ANY, {OF_NAMES}},
+                                           [POSIX_UNLINK] = {"unlink", EFFECT_ANY, {OF_NAMES, "\"EPERM\""}},
+                                           [POSIX_RMDIR] = {"rmdir", EFFECT_ANY, {OF_NAMES}},
+                                           [POSIX_READFILE] = {"readfile", EFFECT_NONE, {OF_NAMES}},
+                                           [POSIX_LSTAT] = {"lstat", EFFECT_NONE, {OF_NAMES}},
+                                           [POSIX_READDIR] = {"readdir", EFFECT_NONE},
+                                           {0}};
 
 const struct model_entry model_table[MODEL_COUNT] = {
     [MODEL_REGISTER] = {"register",
@@ -69,6 +81,7 @@ const struct model_entry model_table[MODEL_COUNT] = {
                   FUNCTIONS({"get", EFFECT_NONE}, {"put", EFFECT_OVERWRITE}, {"delete", EFFECT_OVERWRITE},
                             {"cas", EFFECT_ANY, {MISMATCH}}, {"head", EFFECT_NONE}, {"list", EFFECT_NONE}),
                   .runs = true, .final_reads = {"get", "head"}},
+    [MODEL_POSIX] = {"posix", of_posix, .runs = true, .final_reads = {"readfile", "lstat"}},
 };
 
 static bool is_spelled(struct text text, const char *word) {
@@ -117,7 +130,7 @@ bool is_model_error(struct text error) {
   for (enum model_id model = 0; model < MODEL_COUNT && error.data; model++)
     for (const struct function *known = model_table[model].functions; known->name; known++)
       for (size_t i = 0; i < FUNCTION_ERRORS_MAX; i++)
-        if (is_spelled_in_any_case(error, known->errors[i]))
+        if (model != MODEL_POSIX && is_spelled_in_any_case(error, known->errors[i]))
           return true;
   return false;
 }

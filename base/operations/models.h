@@ -17,7 +17,7 @@ enum effect {
 };
 
 #define MODEL_FUNCTIONS_MAX 16
-#define FUNCTION_ERRORS_MAX 4
+#define FUNCTION_ERRORS_MAX 6
 #define FINAL_READS_MAX 2
 
 struct function {
@@ -45,8 +45,24 @@ enum model_id {
   MODEL_VERSIONED_KEY_VALUE,
   MODEL_ETCD,
   MODEL_S3,
+  MODEL_POSIX,
   MODEL_COUNT
 };
+
+/* The indices of the functions of the model posix, with the reads last, and of their errors. */
+enum posix_function {
+  POSIX_REPLACE,
+  POSIX_LINK,
+  POSIX_CREATE,
+  POSIX_MKDIR,
+  POSIX_RENAME,
+  POSIX_UNLINK,
+  POSIX_RMDIR,
+  POSIX_READFILE,
+  POSIX_LSTAT,
+  POSIX_READDIR
+};
+enum posix_error { POSIX_ENOENT, POSIX_EEXIST, POSIX_EISDIR, POSIX_ENOTDIR, POSIX_ENOTEMPTY, POSIX_EPERM };
 
 struct model_entry {
   const char *name;
@@ -77,7 +93,8 @@ int function_error(const struct function *function, struct text error);
 /* Returns true if the model checks a failure of this function with this error, which is JSON. */
 bool model_checks_error(const struct model_entry *model, struct text function, struct text error);
 bool any_model_checks_error(struct text function, struct text error);
-/* Returns true if some function of some model has this error, in any case. */
+/* Returns true if some function of some model has this error, in any case. The errors of the model posix do
+ * not count, because any client can get them from its own system calls. */
 bool is_model_error(struct text error);
 
 /* Returns true for a name, in any case, of a function that returns data, such as "read" or "dequeue". */

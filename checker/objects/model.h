@@ -50,6 +50,10 @@ struct call {
       int64_t observed;
     } numbers; /* Counter and versioned key */
     const struct etcd_operation *etcd;
+    struct posix_call {
+      uint32_t name, target; /* Atoms, which differ only in a rename */
+      uint32_t entry;        /* What the call leaves at `name`, or what a read shows of it */
+    } posix;
   };
 };
 
@@ -151,6 +155,9 @@ struct object_model {
   const char *(*find_fault)(const struct call *call);
   /* Like find_fault(), but also sets private fields of the call, which its copies keep. Optional. */
   const char *(*decode)(struct atoms *atoms, struct call *call);
+  /* Returns a call that the model cannot combine with the others and sets `fault`, or returns NULL. Optional.
+   */
+  const struct call *(*find_misfit)(const struct object_calls *part, const char **fault);
   /* Returns the size of the state, which starts as zeros. May set `knowledge` and the model's private fields
    * of the calls. Optional: the default size is `compared`. */
   size_t (*prepare)(struct object_calls *part);
@@ -191,6 +198,13 @@ struct object_model {
   void (*write_state)(const struct object_state *state, struct bytes *json);
   /* Appends a clause on why the result is impossible in this state. Optional; needs is_outdated(). */
   void (*describe_conflict)(struct object_state *state, const struct call *call, struct bytes *words);
+  /* Returns false if two calls use disjoint parts of the state. This makes a window smaller. Optional. */
+  bool (*overlap)(const struct call *one, const struct call *other);
+  /* Returns the call that wrote what `reader` returned, which a window should show, or NO_CALL. Optional. */
+  uint32_t (*find_origin)(const struct object_calls *part, uint32_t reader);
+  /* Appends lines on what the first `earliest` calls of `order` leave for the culprit of a window. Optional.
+   */
+  void (*trace)(struct reason *reason, uint32_t culprit, const struct order *order, uint32_t earliest);
 };
 
 /* Returns true if the error of a failed operation observes the state. */
@@ -204,7 +218,7 @@ bool calls_repeat_values(const struct object_model *model, const struct object_c
 
 extern const struct object_model register_model, cas_register_model, versioned_register_model,
     key_value_model, set_model, queue_model, unordered_queue_model, at_least_once_queue_model, stack_model,
-    lock_model, mutex_model, counter_model, versioned_key_value_model, etcd_model, s3_model;
+    lock_model, mutex_model, counter_model, versioned_key_value_model, etcd_model, s3_model, posix_model;
 
 extern const struct object_model *const object_models[MODEL_COUNT];
 

@@ -158,6 +158,17 @@ static void partition_by_key(struct objects *objects, struct call_list *list) {
   free(next);
 }
 
+static int check_parts(const struct history *history, const struct objects *objects, struct error *error) {
+  for (uint32_t i = 0; objects->model->find_misfit && i < objects->part_count; i++) {
+    const char *fault;
+    const struct call *misfit = objects->model->find_misfit(&objects->parts[i], &fault);
+    if (misfit)
+      return error_set(error, ERR_BAD_INPUT, "index %" PRIu64 ": %s",
+                       history->operations[misfit->operation].invoke_index, fault);
+  }
+  return 0;
+}
+
 int objects_make(const struct history *history, const struct object_model *model, struct objects *objects,
                  struct error *error) {
   *objects = (struct objects){.model = model};
@@ -187,9 +198,11 @@ int objects_make(const struct history *history, const struct object_model *model
   }
   if (result == 0)
     result = results_interpret(history, objects, &list, error) ?: check_forms(history, objects, &list, error);
-  if (result == 0)
+  if (result == 0) {
     partition_by_key(objects, &list);
-  else
+    result = check_parts(history, objects, error);
+  }
+  if (result != 0)
     objects_free(objects);
   free(list.calls);
   free(list.keys);

@@ -5,6 +5,7 @@
 
 #include "checker/verify/etcd.h"
 #include "checker/verify/numbers.h"
+#include "checker/verify/posix.h"
 #include "histories/canonical.h"
 #include "histories/jscan.h"
 
@@ -29,6 +30,7 @@ struct verified_object {
   bool is_made;
   struct verified_number number;
   struct verified_etcd *etcd;
+  struct verified_names names;
   struct text value;           /* The value of a register */
   uint64_t version;            /* The version of a versioned register */
   bool is_there;               /* True if the key exists or the lock is held */
@@ -491,6 +493,8 @@ static const char *fill(struct verified_objects *objects, struct verified_object
   case MODEL_COUNTER:
   case MODEL_VERSIONED_KEY_VALUE:
     return verified_number_fill(objects->calls->model, &object->number, json);
+  case MODEL_POSIX:
+    return verified_posix_fill(&object->names, json);
   case MODEL_KEY_VALUE:
     append_to_key(objects, object, json);
     return NULL;
@@ -569,6 +573,7 @@ void verified_objects_free(struct verified_objects *objects) {
     hash_table_free(&object->members, sizeof(struct verified_member));
     hash_table_free(&object->accounted, sizeof(struct verified_member));
     free(object->items);
+    free(object->names.all);
     verified_etcd_free(object->etcd);
   }
   hash_table_free(&objects->objects, sizeof(struct verified_object));
@@ -610,6 +615,8 @@ bool verified_objects_execute(struct verified_objects *objects, size_t position,
     return on_register(objects, object, call);
   case MODEL_ETCD:
     return verified_etcd_execute(object->etcd, call, found);
+  case MODEL_POSIX:
+    return verified_posix_execute(&object->names, call, found);
   case MODEL_COUNT: /* There is no default, so that a new model must be added here. */
     break;
   }

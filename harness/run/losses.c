@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "histories/canonical.h"
+#include "histories/jscan.h"
 
 #define EXAMPLES_MAX 5
 
@@ -364,18 +365,23 @@ static struct text second_of(struct losses *losses, struct text pair) {
   return second;
 }
 
+static void write_register(struct losses *losses, struct object *object, struct text value,
+                           const struct operation *operation) {
+  record_write(item_of(losses, object, value), operation);
+  object->acknowledged |= operation->outcome == OUTCOME_OK;
+  if (is_settled(losses, operation))
+    raise_to(&object->written, start_of(operation));
+}
+
 static void take_register_write(struct losses *losses, const struct operation *operation) {
   const bool cas = calls(operation, "cas"), deletes = calls(operation, "delete");
   if (!cas && !deletes && !calls(operation, "write") && !calls(operation, "put"))
     return;
   struct object *object = object_of(losses, operation->arguments->key);
   const struct text value = operation->arguments->value;
-  record_write(item_of(losses, object, cas ? second_of(losses, value) : value), operation);
+  write_register(losses, object, cas ? second_of(losses, value) : value, operation);
   if ((losses->key_value || is(losses->history->model, "s3")) && !deletes)
     record_write(any_value(losses, object), operation);
-  object->acknowledged |= operation->outcome == OUTCOME_OK;
-  if (is_settled(losses, operation))
-    raise_to(&object->written, start_of(operation));
 }
 
 static void count_key_once(struct losses *losses, enum finding finding, struct object *object,
@@ -383,6 +389,16 @@ static void count_key_once(struct losses *losses, enum finding finding, struct o
   if (!(object->findings >> finding & 1))
     count(losses, finding, object, item);
   object->findings |= 1u << finding;
+}
+
+static void read_register(struct losses *losses, struct object *object, const struct item *item) {
+  const bool initial = is_null(item->value);
+  if (item->writes == 0 && !initial)
+    count_key_once(losses, UNEXPECTED, object, item);
+  else if (item->may_write < object->written)
+    count_key_once(losses, LOST, object, item);
+  else if (item->acknowledged_at == 0 && !initial)
+    count_key_once(losses, RECOVERED, object, item);
 }
 
 static void take_register_read(struct losses *losses, const struct operation *operation) {
@@ -401,13 +417,7 @@ static void take_register_read(struct losses *losses, const struct operation *op
     item = any_value(losses, object);
   else
     item = item_of(losses, object, exists ? text_of("null") : value);
-  const bool initial = is_null(item->value);
-  if (item->writes == 0 && !initial)
-    count_key_once(losses, UNEXPECTED, object, item);
-  else if (item->may_write < object->written)
-    count_key_once(losses, LOST, object, item);
-  else if (item->acknowledged_at == 0 && !initial)
-    count_key_once(losses, RECOVERED, object, item);
+  read_register(losses, object, item);
 }
 
 static void count_registers(struct losses *losses) {
@@ -417,6 +427,60 @@ static void count_registers(struct losses *losses) {
   for (size_t i = 0; i < history->count; i++)
     if (history->operations[i].outcome == OUTCOME_OK && is_final(losses, &history->operations[i]))
       take_register_read(losses, &history->operations[i]);
+  for (size_t i = 0; i < losses->object_count; i++)
+    losses->acknowledged += losses->objects[i].acknowledged;
+}
+
+/* ---- The model posix: each name is a register, in which a rename may have left any contents. ---- */
+
+static struct object *name_of(struct losses *losses, const struct operation *operation, size_t index) {
+  struct text name = operation->arguments->value;
+  struct jscan pair = jscan_make(name.data, name.size);
+  if (jscan_begin_array(&pair))
+    for (size_t i = 0; i <= index && jscan_next_element(&pair); i++)
+      jscan_skip(&pair, &name);
+  const struct text key = without_quotes(operation->arguments->key), path = without_quotes(name);
+  bytes_clear(&losses->scratch);
+  bytes_append_format(&losses->scratch, "\"%.*s/%.*s\"", (int)key.size, key.data, (int)path.size, path.data);
+  return object_of(losses, text_of_bytes(&losses->scratch));
+}
+
+static void take_name_change(struct losses *losses, const struct operation *change) {
+  struct text left = text_of("null");
+  if (calls(change, "link") || calls(change, "replace"))
+    left = second_of(losses, change->arguments->value);
+  else if (calls(change, "create") || calls(change, "mkdir"))
+    left = text_of(calls(change, "create") ? "\"\"" : "{}");
+  write_register(losses, name_of(losses, change, 0), left, change);
+  if (!calls(change, "rename"))
+    return;
+  struct object *target = name_of(losses, change, 1);
+  write_register(losses, target, text_of("true"), change);
+  raise_to(&target->may_move_here, end_of(change));
+}
+
+static void take_name_read(struct losses *losses, const struct operation *read) {
+  struct object *object = name_of(losses, read, 0);
+  struct text found = read->answer->value;
+  if (is(found, "\"ENOENT\""))
+    found = text_of("null");
+  else if (object->may_move_here > object->written || !calls(read, "readfile"))
+    return;
+  const struct item *item = item_of(losses, object, is(found, "\"EISDIR\"") ? text_of("{}") : found);
+  if (item->writes == 0 && object->may_move_here > 0 && !is_null(found))
+    count_key_once(losses, LOST, object, item);
+  else
+    read_register(losses, object, item);
+}
+
+static void count_names(struct losses *losses) {
+  const struct history *history = losses->history;
+  for (const struct operation *at = history->operations; at < history->operations + history->count; at++)
+    if (at->outcome != OUTCOME_FAIL && !function_answers(at->arguments->function))
+      take_name_change(losses, at);
+  for (const struct operation *at = history->operations; at < history->operations + history->count; at++)
+    if (is_final(losses, at) && function_answers(at->arguments->function) && operation_observes_state(at))
+      take_name_read(losses, at);
   for (size_t i = 0; i < losses->object_count; i++)
     losses->acknowledged += losses->objects[i].acknowledged;
 }
@@ -600,6 +664,9 @@ static bool count_model(struct losses *losses) {
   case MODEL_VERSIONED_KEY_VALUE:
   case MODEL_S3:
     count_registers(losses);
+    break;
+  case MODEL_POSIX:
+    count_names(losses);
     break;
   case MODEL_COUNTER:
     count_counters(losses);

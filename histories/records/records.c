@@ -222,6 +222,11 @@ static bool marks_unknown(const struct field *field) {
   return text_equal(field->json, text_of("true"));
 }
 
+static bool is_posix_error(const struct record_reader *reader, struct text error) {
+  return model_named(text_of(reader->options->model)) == MODEL_POSIX &&
+         model_checks_error(&model_table[MODEL_POSIX], without_quotes(reader->roles[FIELD_F].json), error);
+}
+
 static int read_outcome(struct record_reader *reader, enum known_function function, enum outcome *outcome) {
   const struct field *type = &reader->roles[FIELD_TYPE];
   const struct text error = reader->roles[FIELD_ERROR].json;
@@ -238,7 +243,7 @@ static int read_outcome(struct record_reader *reader, enum known_function functi
           "the outcome %s is not ok, fail or info; if \"%s\" is not an outcome, pass --member %s=" NAME_IGNORED,
           excerpt_of(type->json).text, excerpt_of(type->path).text, shell_word(type->path.data));
     *outcome = (enum outcome)named;
-  } else if (is_model_error(error)) {
+  } else if (is_model_error(error) || is_posix_error(reader, error)) {
     *outcome = OUTCOME_FAIL;
   } else if (has_error && function_forms[function].result == RESULT_VALUE && spells_absence(error)) {
     reader->roles[FIELD_FOUND].json = text_of("false");

@@ -184,9 +184,7 @@ void reading_free(struct reading *reading) {
 static struct arguments call_on(struct reading *reading, int object) {
   char top[PATH_CAPACITY];
   generator_set_top(reading->plan->generator, reading->item / KEYS_PER_SET, top);
-  return (struct arguments){.kind = OPERATION_CALL,
-                            .function = reader_name(reading->plan),
-                            .key = object_key(top, object, &reading->text)};
+  return workload_read(reading->plan->workload, top, object, reader_name(reading->plan), &reading->text);
 }
 
 struct arguments reading_next(struct reading *reading) {

@@ -341,6 +341,8 @@ static void append_result(struct reason *reason, uint32_t at) {
   const struct call *call = &reason->part->calls[at];
   if (call->outcome == OUTCOME_FAIL) {
     reason_append(reason, " failed");
+    if (reason->model == &posix_model)
+      reason_append(reason, " with %s", reason->model->entry->functions[call->function].errors[call->error]);
   } else if (reason->model->contents == CONTENTS_LIST && call->effect == EFFECT_ANY &&
              call->output.atom == ATOM_NULL) {
     reason_append(reason, " returned nothing");

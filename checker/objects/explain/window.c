@@ -12,6 +12,7 @@
 #include "checker/objects/explain/subset.h"
 
 #define EARLIER_CHANGES_MAX 4u /* Changes before the culprit's invocation that a window may include */
+#define ORIGIN_CHANGES_MAX 12u /* Replaces that limit for showing the write that the culprit read */
 #define UNKNOWN_MAX 3u         /* Calls of unknown outcome that are shown although the order omits them */
 #define LOOK_BACK 2000u        /* Positions before its invocation at which the culprit is tried */
 
@@ -19,6 +20,7 @@ struct window {
   struct reason *reason;
   struct order_budget budget;
   uint32_t culprit;
+  uint32_t origin;          /* The write that the culprit read, or NO_CALL */
   struct object_calls past; /* The calls at the moment when the culprit has completed */
   struct order order;       /* A linearization of the moment before */
   /* Positions in `order`: the first at which the culprit could stand, the last before that at which its
@@ -64,15 +66,22 @@ static bool is_change(const struct window *window, uint32_t position) {
   return window->past.calls[window->order.calls[position]].effect != EFFECT_NONE;
 }
 
+static bool is_relevant_change(const struct window *window, uint32_t position) {
+  const struct object_model *model = window->reason->model;
+  const struct call *calls = window->past.calls;
+  return is_change(window, position) &&
+         (!model->overlap || model->overlap(&calls[window->order.calls[position]], &calls[window->culprit]));
+}
+
 static uint32_t changes_since(const struct window *window, uint32_t position) {
   uint32_t count = 0;
   for (; position < window->earliest; position++)
-    count += is_change(window, position);
+    count += is_relevant_change(window, position);
   return count;
 }
 
 static uint32_t previous_change(const struct window *window, uint32_t position) {
-  while (position > 0 && !is_change(window, --position))
+  while (position > 0 && !is_relevant_change(window, --position))
     continue;
   return position;
 }
@@ -87,7 +96,7 @@ static void find_positions(struct window *window) {
   for (uint32_t i = window->earliest > LOOK_BACK ? window->earliest - LOOK_BACK : 0; i < window->earliest;
        i++) {
     replay_until(&replay, window, i);
-    if (is_change(window, i) && state_allows(&replay.state, culprit))
+    if (is_relevant_change(window, i) && state_allows(&replay.state, culprit))
       window->possible = i;
   }
   replay_end(&replay);
@@ -97,6 +106,9 @@ static void find_positions(struct window *window) {
     window->first = window->possible;
   else
     window->first = previous_change(window, window->earliest);
+  for (uint32_t i = 0; i < window->first; i++)
+    if (window->order.calls[i] == window->origin && changes_since(window, i) <= ORIGIN_CHANGES_MAX)
+      window->first = i;
 }
 
 /* A header takes null for no initial value, so the window grows until it starts in another state. */
@@ -120,7 +132,8 @@ static uint32_t list_reads(void *context) {
   const struct window *window = context;
   uint32_t count = 0;
   for (uint32_t i = 0; i < window->past.count; i++)
-    if (window->keep[i] && i != window->culprit && window->past.calls[i].effect == EFFECT_NONE)
+    if (window->keep[i] && i != window->culprit && i != window->origin &&
+        window->past.calls[i].effect == EFFECT_NONE)
       window->reads[count++] = i;
   return count;
 }
@@ -156,6 +169,26 @@ static bool drop_reads(void *context, uint32_t first, uint32_t end) {
   return holds;
 }
 
+/* Drops the calls that no chain of overlapping calls connects to the culprit or its origin. They cannot
+ * affect the others. */
+static void drop_unrelated(const struct window *window) {
+  const struct call *calls = window->past.calls;
+  uint32_t *related = xmalloc(window->past.count * sizeof *related), count = 0;
+  related[count++] = window->culprit;
+  window->keep[window->culprit] = false;
+  for (uint32_t next = 0; next < count; next++)
+    for (uint32_t i = 0; i < window->past.count; i++)
+      if (window->keep[i] &&
+          (i == window->origin || window->reason->model->overlap(&calls[related[next]], &calls[i]))) {
+        related[count++] = i;
+        window->keep[i] = false;
+      }
+  memset(window->keep, false, window->past.count);
+  while (count > 0)
+    window->keep[related[--count]] = true;
+  free(related);
+}
+
 /* Keeps the changes of the window, those that overlap the culprit, and the reads that the contradiction
  * needs. */
 static void choose_calls(struct window *window) {
@@ -169,6 +202,8 @@ static void choose_calls(struct window *window) {
     window->keep[window->order.calls[i]] = i >= window->first;
   window->keep[window->culprit] = true;
   ddmin(&(struct ddmin_ops){list_reads, drop_reads}, window);
+  if (window->reason->model->overlap)
+    drop_unrelated(window);
 }
 
 /* ---- The sentence ---- */
@@ -217,6 +252,8 @@ static void describe(const struct window *window) {
   reason_describe(reason, window->culprit, window->keep);
   if (reason->model->describe_conflict)
     append_conflict(window);
+  if (reason->model->trace)
+    reason->model->trace(reason, window->culprit, &window->order, window->earliest);
   if (window->first == 0)
     return;
   reason_append(
@@ -253,6 +290,7 @@ bool explain_by_window(struct reason *reason, int64_t deadline_ns) {
   window.past = calls_before(part, part->calls[window.culprit].complete + 1);
   window.keep = xcalloc(part->count, sizeof *window.keep);
   window.reads = xmalloc(part->count * sizeof *window.reads);
+  window.origin = reason->model->find_origin ? reason->model->find_origin(part, window.culprit) : NO_CALL;
   find_positions(&window);
   write_first_state(&window);
   choose_calls(&window);

@@ -106,7 +106,8 @@ void reason_name_done(struct reason *reason, uint32_t call, enum reason_role rol
 
 /* Derives a call's role in the reason from its function. */
 static enum reason_role role_of(const struct reason *reason, uint32_t call) {
-  static const char *const freeing[] = {"delete", "remove", "dequeue", "drain", "pop", "release"};
+  static const char *const freeing[] = {"delete", "remove",  "dequeue", "drain",
+                                        "pop",    "release", "unlink",  "rmdir"};
   if (reason->part->calls[call].effect == EFFECT_NONE)
     return REASON_SHOWED;
   for (size_t i = 0; i < ARRAY_SIZE(freeing); i++)

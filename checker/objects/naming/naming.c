@@ -53,7 +53,7 @@ static struct diagnosis diagnose(const struct naming *naming) {
   switch (naming->reason->model->contents) {
   case CONTENTS_NONE:
   case CONTENTS_STATE:
-    return (struct diagnosis){0};
+    return naming->reason->model == &posix_model ? diagnose_entry(naming) : (struct diagnosis){0};
   case CONTENTS_LIST:
     return naming->reason->model == &set_model ? diagnose_set(naming) : diagnose_items(naming);
   case CONTENTS_PROCESS:

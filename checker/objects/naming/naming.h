@@ -41,6 +41,7 @@ struct diagnosis diagnose_value(const struct naming *naming); /* Registers and k
 struct diagnosis diagnose_set(const struct naming *naming);
 struct diagnosis diagnose_text(const struct naming *naming);  /* Keys with appends */
 struct diagnosis diagnose_items(const struct naming *naming); /* Queues and stacks */
+struct diagnosis diagnose_entry(const struct naming *naming); /* The model posix */
 struct diagnosis diagnose_lock(const struct naming *naming);
 
 #endif

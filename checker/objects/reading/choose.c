@@ -21,6 +21,7 @@ const struct object_model *const object_models[MODEL_COUNT] = {
     [MODEL_VERSIONED_KEY_VALUE] = &versioned_key_value_model,
     [MODEL_ETCD] = &etcd_model,
     [MODEL_S3] = &s3_model,
+    [MODEL_POSIX] = &posix_model,
 };
 
 static bool suggests_model(const struct object_model *model, struct text name) {
@@ -127,18 +128,23 @@ static void append_remedy(struct bytes *out, const struct history *history) {
                            " drops it; --model-command runs a model of your own");
 }
 
+static bool has_all_functions(const struct model_entry *model, const struct history *history) {
+  for (size_t i = 0; i < history->count; i++)
+    if (model_function(model, history->operations[i].arguments->function) < 0)
+      return false;
+  return true;
+}
+
 /* Reports that no model has all functions of the operations 0 to `count`, inclusive. */
 static int no_model(const struct history *history, size_t count, struct error *error) {
   const struct operation *operation = &history->operations[count];
-  size_t of_s3 = 0;
-  while (of_s3 < history->count &&
-         model_function(s3_model.entry, history->operations[of_s3].arguments->function) >= 0)
-    of_s3++;
-  if (of_s3 == history->count)
-    return error_set(error, ERR_BAD_INPUT,
-                     "index %" PRIu64
-                     ": only the model s3 has the function \"%s\", and it is never guessed; pass --model s3",
-                     operation->invoke_index, operation->arguments->function.data);
+  for (const struct model_entry *model = model_table; model < model_table + MODEL_COUNT; model++)
+    if (model->runs && has_all_functions(model, history))
+      return error_set(
+          error, ERR_BAD_INPUT,
+          "index %" PRIu64
+          ": only the model %s has the function \"%s\", and it is never guessed; pass --model %s",
+          operation->invoke_index, model->name, operation->arguments->function.data, model->name);
   struct bytes what = {0};
   for (size_t i = 0; i < history->count && what.size == 0; i++)
     if (!is_known(history->operations[i].arguments->function)) {

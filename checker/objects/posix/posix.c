@@ -1,0 +1,175 @@
+/* posix.c: the semantics of the model posix. */
+#include "checker/objects/posix/posix.h"
+
+#include <stdlib.h>
+
+#include "histories/canonical.h"
+
+struct posix_state {
+  struct hash sum; /* Of the names that are present, each with its entry */
+  uint32_t entries[];
+};
+
+struct posix_names {
+  struct key_table slots; /* From the atom of a name to its index in `entries` */
+  uint32_t *atoms;
+  uint32_t count, capacity;
+};
+
+static void add_name(struct posix_names *names, uint32_t name) {
+  uint32_t *slot = key_table_place(&names->slots, name);
+  if (*slot != NONE)
+    return;
+  *slot = names->count;
+  ARRAY_MAKE_ROOM(names->atoms, names->count, names->capacity);
+  names->atoms[names->count++] = name;
+}
+
+static size_t prepare(struct object_calls *part) {
+  struct posix_names *names = part->knowledge = xcalloc(1, sizeof *names);
+  for (const struct call *call = part->calls; call < part->calls + part->count; call++) {
+    add_name(names, call->posix.name);
+    add_name(names, call->posix.target);
+  }
+  return sizeof(struct posix_state) + names->count * sizeof(uint32_t);
+}
+
+static void forget(struct object_calls *part) {
+  struct posix_names *names = part->knowledge;
+  key_table_free(&names->slots);
+  free(names->atoms);
+  free(names);
+}
+
+static uint32_t *place_of(const struct object_state *state, uint32_t name) {
+  const struct posix_names *names = state->knowledge;
+  const uint32_t slot = key_table_find(&names->slots, name);
+  assert(slot < names->count);
+  return &((struct posix_state *)state->memory)->entries[slot];
+}
+
+uint32_t posix_entry(const struct object_state *state, uint32_t name) {
+  return *place_of(state, name);
+}
+
+static void set_entry(struct object_state *state, uint32_t name, uint32_t entry) {
+  struct hash *sum = &((struct posix_state *)state->memory)->sum;
+  uint32_t *place = place_of(state, name);
+  if (*place == entry)
+    return;
+  state_change(state, sum, sizeof *sum);
+  state_change(state, place, sizeof *place);
+  *sum = hash_sum(hash_difference(*sum, hash_pair(name, *place)), hash_pair(name, entry));
+  *place = entry;
+}
+
+static unsigned error_if(bool applies, enum posix_error error) {
+  return (unsigned)applies << error;
+}
+
+static bool is_file(uint32_t entry) {
+  return entry != ABSENT && entry != DIRECTORY;
+}
+
+unsigned posix_errors(const struct object_state *state, const struct call *call) {
+  const uint32_t entry = posix_entry(state, call->posix.name);
+  const unsigned if_absent = error_if(entry == ABSENT, POSIX_ENOENT), if_directory = error_if(entry == DIRECTORY, POSIX_EISDIR);
+  switch ((enum posix_function)call->function) {
+  case POSIX_CREATE:
+  case POSIX_LINK:
+  case POSIX_MKDIR:
+    return error_if(entry != ABSENT, POSIX_EEXIST) | (call->function == POSIX_CREATE ? if_directory : 0);
+  case POSIX_REPLACE:
+    return if_directory;
+  case POSIX_RENAME: {
+    const uint32_t target = posix_entry(state, call->posix.target);
+    return if_absent | error_if(is_file(entry) && target == DIRECTORY, POSIX_EISDIR) | error_if(entry == DIRECTORY && is_file(target), POSIX_ENOTDIR);
+  }
+  case POSIX_UNLINK:
+    return if_absent | if_directory | error_if(entry == DIRECTORY, POSIX_EPERM);
+  case POSIX_RMDIR:
+    return if_absent | error_if(is_file(entry), POSIX_ENOTDIR);
+  case POSIX_READFILE:
+    return if_absent | if_directory;
+  case POSIX_LSTAT:
+    return if_absent;
+  case POSIX_READDIR:
+    break;
+  }
+  return 0;
+}
+
+bool posix_finds_nothing(const struct call *call) {
+  const bool creates = call->function == POSIX_CREATE || call->function == POSIX_LINK || call->function == POSIX_MKDIR;
+  if (call->outcome == OUTCOME_OK)
+    return creates || (call->function == POSIX_READDIR && call->posix.entry == ABSENT);
+  return call->complete != NO_EVENT && call->error == POSIX_ENOENT && !creates && call->function != POSIX_REPLACE;
+}
+
+static bool shows(const struct atoms *atoms, const struct call *read, uint32_t entry) {
+  if (read->posix.entry == SOME_FILE)
+    return is_file(entry) && text_equal(atoms_text(atoms, read->output.atom), text_of("file"));
+  return read->posix.entry == SOME_ENTRY ? entry != ABSENT : entry == read->posix.entry;
+}
+
+static bool apply(struct object_state *state, const struct call *call) {
+  if (call->operation == NO_OPERATION) {
+    const struct posix_names *names = state->knowledge;
+    for (uint32_t i = 0; i < names->count; i++)
+      set_entry(state, names->atoms[i], posix_initial_entry(state->atoms, call, names->atoms[i]));
+    return true;
+  }
+  const unsigned errors = posix_errors(state, call);
+  if (call->outcome == OUTCOME_FAIL)
+    return errors >> call->error & 1;
+  if (errors != 0)
+    return call->outcome == OUTCOME_INFO;
+  const uint32_t entry = posix_entry(state, call->posix.name);
+  if (call->function >= POSIX_READFILE)
+    return call->outcome == OUTCOME_INFO || shows(state->atoms, call, entry);
+  if (call->posix.name != call->posix.target)
+    set_entry(state, call->posix.name, ABSENT);
+  set_entry(state, call->posix.target, call->function == POSIX_RENAME ? entry : call->posix.entry);
+  return true;
+}
+
+static bool overlap(const struct call *one, const struct call *other) {
+  const struct posix_call *a = &one->posix, *b = &other->posix;
+  return a->name == b->name || a->name == b->target || a->target == b->name || a->target == b->target;
+}
+
+static void write_state(const struct object_state *state, struct bytes *json) {
+  const struct posix_names *names = state->knowledge;
+  const struct text *texts = state->atoms->table.texts;
+  const char *separator = "";
+  bytes_append_u8(json, '[');
+  for (uint32_t i = 0; i < names->count; i++) {
+    const uint32_t entry = posix_entry(state, names->atoms[i]);
+    if (entry == ABSENT)
+      continue;
+    bytes_append_format(json, "%s[", separator);
+    canonical_write(texts[names->atoms[i]], json);
+    bytes_append_u8(json, ',');
+    canonical_write(entry == DIRECTORY ? text_of("{}") : texts[entry], json);
+    bytes_append_u8(json, ']');
+    separator = ",";
+  }
+  bytes_append_u8(json, ']');
+}
+
+const struct object_model posix_model = {
+    .entry = &model_table[MODEL_POSIX],
+    .contents = CONTENTS_STATE,
+    .filling = POSIX_REPLACE,
+    .accumulates = true,
+    .decode = posix_decode,
+    .find_misfit = posix_find_misfit,
+    .prepare = prepare,
+    .forget = forget,
+    .compared = sizeof(struct hash),
+    .apply = apply,
+    .write_state = write_state,
+    .overlap = overlap,
+    .find_origin = posix_find_origin,
+    .trace = posix_trace,
+};

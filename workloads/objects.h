@@ -1,0 +1,44 @@
+/* objects.h: what the workloads of the object models have in common. */
+#ifndef ASSAY_WORKLOADS_OBJECTS_H
+#define ASSAY_WORKLOADS_OBJECTS_H
+
+#include "workloads/generator.h"
+
+enum takes {
+  NOTHING,
+  NEW_VALUE,
+  CHAIN_START,
+  AMOUNT,
+  VERSION_AND_NEW,
+  KNOWN_OR_NULL_AND_NEW,
+  KNOWN_VALUE,
+  KNOWN_AND_NEW
+};
+
+struct call_function {
+  const char *name;
+  unsigned weight;
+  enum takes takes;
+  /* It is used on only one key of a set. A concurrent delete would excuse a read that misses an object. */
+  bool is_for_last_key;
+};
+
+struct object_workload {
+  struct workload workload;
+  bool overwrites;
+  struct call_function
+      functions[MODEL_FUNCTIONS_MAX]; /* Begins with the plain write, and ends with a NULL name. */
+};
+
+/* Chooses a function that the client may call on this object. */
+const struct call_function *draw_function(const struct draw *draw, const struct call_function *all, int object);
+
+/* ---- posix.c ---- */
+
+extern const struct object_workload workload_posix;
+
+/* These implement workload_read() and draw_plain_write(). */
+struct arguments posix_read(const char *top, int object, struct text function, struct drawn_text *text);
+void posix_draw_write(struct draw *draw, int object);
+
+#endif

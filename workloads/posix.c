@@ -1,0 +1,85 @@
+/* posix.c: the workload of the model posix. A working set is one key, whose objects are names in two directories.
+ *
+ * POSIX lets a listing omit an entry that is replaced while it runs. So a readdir of a name never overlaps a
+ * rename onto it: `listings` and `replacements` count such calls until their outcome is known. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "workloads/objects.h"
+
+/* The last name is for reading_probe(). */
+static const char *const names[KEYS_PER_SET + 1] = {"\"a/x\"", "\"a/y\"", "\"b/x\"", "\"b/y\"", "\"a/unused\""};
+
+static struct text key_of(const char *top, char *out) {
+  const int size = snprintf(out, KEY_CAPACITY, "\"k%s\"", top + strlen("/w"));
+  assert(size < KEY_CAPACITY);
+  return text_make(out, (size_t)size);
+}
+
+static void begin(struct working_set *set) {
+  set->last_written = -1; /* Sets are short-lived, so no key is frozen. */
+  key_of(set->top, set->keys[0]);
+}
+
+struct arguments posix_read(const char *top, int object, struct text function, struct drawn_text *text) {
+  return (struct arguments){.kind = OPERATION_CALL, .function = function, .key = key_of(top, text->path), .value = text_of(names[object])};
+}
+
+static void make_call(struct draw *draw, enum posix_function function, int object, int target) {
+  char *value = draw->text->value;
+  if (function == POSIX_RENAME)
+    snprintf(value, sizeof draw->text->value, "[%s,%s]", names[object], names[target]);
+  else if (function == POSIX_REPLACE || function == POSIX_LINK)
+    snprintf(value, sizeof draw->text->value, "[%s,%" PRIu64 "]", names[object], draw_number(draw));
+  else
+    snprintf(value, sizeof draw->text->value, "%s", names[object]);
+  *draw->arguments = (struct arguments){.kind = OPERATION_CALL, .function = text_of(workload_posix.functions[function].name),
+                                        .key = text_of(draw->set->keys[0]), .value = text_of(value)};
+}
+
+void posix_draw_write(struct draw *draw, int object) {
+  make_call(draw, POSIX_REPLACE, object, object);
+}
+
+static void count_open(struct working_set *set, int function, int target, int change) {
+  if (function == POSIX_READDIR)
+    set->listings[target] += change;
+  else if (function == POSIX_REPLACE || function == POSIX_RENAME)
+    set->replacements[target] += change;
+}
+
+static void draw_call(struct draw *draw) {
+  const unsigned replacing = 1u << POSIX_REPLACE | 1u << POSIX_RENAME;
+  const int target = (int)random_below(draw->random, KEYS_PER_SET);
+  struct draw allowed = *draw;
+  if (draw->set->replacements[target] > 0)
+    allowed.unsupported |= 1u << POSIX_READDIR;
+  if (draw->set->listings[target] > 0)
+    allowed.unsupported |= replacing;
+  const enum posix_function function = (enum posix_function)(draw_function(&allowed, workload_posix.functions, target) - workload_posix.functions);
+  int object = target;
+  if (function == POSIX_RENAME)
+    object = (target + (int)random_between(draw->random, 1, KEYS_PER_SET - 1)) % KEYS_PER_SET;
+  make_call(draw, function, object, target);
+  draw->note->object = target;
+  count_open(draw->set, (int)function, target, 1);
+}
+
+static void learn(struct working_set *set, const struct note *note, const struct arguments *arguments, enum outcome outcome, const struct answer *answer) {
+  (void)outcome;
+  (void)answer;
+  count_open(set, workload_function(&workload_posix.workload, arguments->function), note->object, -1);
+}
+
+const struct object_workload workload_posix = {
+    .workload = {.description = {"posix", "replace, link, create, mkdir, rename, unlink, rmdir, readfile, lstat and readdir"},
+                 .operations_per_set = 150,
+                 .unknowns_per_set = 3,
+                 .begin = begin,
+                 .draw = draw_call,
+                 .learn = learn},
+    .overwrites = true,
+    .functions = {[POSIX_REPLACE] = {"replace", 14}, [POSIX_LINK] = {"link", 7}, [POSIX_CREATE] = {"create", 11}, [POSIX_MKDIR] = {"mkdir", 4},
+                  [POSIX_RENAME] = {"rename", 12}, [POSIX_UNLINK] = {"unlink", 14}, [POSIX_RMDIR] = {"rmdir", 8},
+                  [POSIX_READFILE] = {"readfile", 16}, [POSIX_LSTAT] = {"lstat", 7}, [POSIX_READDIR] = {"readdir", 7}},
+};
