@@ -55,6 +55,7 @@ add_library(assay-harness STATIC
   report/command.c report/report.c report/page.c report/counterexample.c report/lifelines.c report/html.c report/history_page.c
   report/aliases.c report/tables/errors.c report/tables/findings.c
   report/explorer.c report/blocks.c report/order.c report/circumstances.c ${assets})
+add_subdirectory(attach)
 add_subdirectory(run)
 add_subdirectory(nemesis)
 if(ASSAY_BUGS)
@@ -79,6 +80,6 @@ endif()
 
 add_executable(assay main.c)
 target_link_libraries(assay PRIVATE assay-harness)
-add_dependencies(assay assay-s3)
+add_dependencies(assay assay-s3 assay-posix)
 
 add_subdirectory(test)

@@ -343,9 +343,29 @@ static int use_builtin_s3(const struct reading *reading, struct system_descripti
   return 0;
 }
 
+/* `directory` is the shell word after "builtin posix", or "". */
+static int use_builtin_posix(const struct reading *reading, struct system_description *system,
+                             const char *directory) {
+  if (model_named(text_of(system->model)) != MODEL_POSIX || !*directory)
+    return REFUSE(
+        reading, line_of(reading, "client"),
+        "the built-in client posix needs 'model posix' and the mount of its node, as in: builtin posix /mnt/$NAME");
+  struct bytes setup = {0}, client = {0};
+  if (system->setup)
+    bytes_append_format(&setup, "(%s\n) && ", system->setup);
+  bytes_append_format(&setup, "\"$ASSAY-posix\" setup -- $RUN %s", directory);
+  bytes_append_format(&client, "exec \"$ASSAY-posix\" client -- $RUN %s", directory);
+  free(system->setup);
+  free(system->client);
+  system->setup = (char *)setup.data;
+  system->client = (char *)client.data;
+  system->clients = 1;
+  return 0;
+}
+
 /* Turns a client such as "builtin etcd" into an ordinary command. */
 static int find_builtin(const struct reading *reading, struct system_description *system) {
-  static const char *const clients[] = {"etcd", "zookeeper", "s3", "assay"};
+  static const char *const clients[] = {"etcd", "zookeeper", "s3", "posix", "assay"};
   const char *name = system->client + strcspn(system->client, " \t");
   const bool builtin =
       text_equal(text_make(system->client, (size_t)(name - system->client)), text_of("builtin"));
@@ -356,6 +376,8 @@ static int find_builtin(const struct reading *reading, struct system_description
   name += strspn(name, " \t");
   if (text_equal(text_make(name, strcspn(name, BLANKS)), text_of("s3")))
     return use_builtin_s3(reading, system, name + 2 + strspn(name + 2, BLANKS));
+  if (text_equal(text_make(name, strcspn(name, BLANKS)), text_of("posix")))
+    return use_builtin_posix(reading, system, name + 5 + strspn(name + 5, BLANKS));
   const int status = check_word(reading, "client", name, clients, ARRAY_SIZE(clients));
   /* The reference master needs no client command: Assay's client processes use its protocol directly. */
   system->ours = strcmp(name, "assay") == 0;
@@ -363,8 +385,8 @@ static int find_builtin(const struct reading *reading, struct system_description
     return status;
   const enum model_id model = model_named(text_of(system->model));
   const bool has_versions = model == MODEL_VERSIONED_KEY_VALUE;
-  if (status == 0 &&
-      (model == MODEL_COUNTER || model == MODEL_S3 || (has_versions && strcmp(name, "etcd") != 0)))
+  if (status == 0 && (model == MODEL_COUNTER || model == MODEL_S3 || model == MODEL_POSIX ||
+                      (has_versions && strcmp(name, "etcd") != 0)))
     return REFUSE(reading, line_of(reading, "client"),
                   "the built-in client %s does not support the model %s; write a client for it", name,
                   system->model);

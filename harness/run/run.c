@@ -14,13 +14,13 @@
 
 #include "base/base.h"
 #include "base/version.h"
+#include "harness/attach/guard.h"
 #include "harness/commands.h"
 #include "harness/document.h"
 #include "harness/nemesis/vagrant.h"
 #include "harness/run/analysis.h"
 #include "harness/run/collect.h"
 #include "harness/run/diagnose.h"
-#include "harness/run/s3_guard.h"
 #include "harness/run/summary.h"
 #include "harness/runner/runner.h"
 #include "harness/secure.h"
@@ -249,8 +249,8 @@ static int run(const struct settings *settings, json_t *line, char **directory, 
 static int run_here(const struct settings *settings, json_t *line) {
   struct error error = {0};
   char *directory = NULL, *command = settings_command(settings);
-  struct s3_guard guard;
-  const int access = s3_guard_start(settings, &guard, &error);
+  struct guard guard;
+  const int access = guard_start(settings, &guard, &error);
   stops_catch(); /* until finish() */
   int exit_code = access ?: run(settings, line, &directory, command, &error);
   if (exit_code < 0) {
@@ -263,7 +263,7 @@ static int run_here(const struct settings *settings, json_t *line) {
     json_decref(result);
     exit_code = access == ERR_BAD_INPUT ? EXIT_USAGE : EXIT_HARNESS;
   }
-  s3_guard_finish(&guard);
+  guard_finish(&guard);
   free(directory);
   free(command);
   return exit_code;

@@ -21,10 +21,10 @@
  * per client. */
 #define CLIENTS 64
 #define SYSTEM_CLIENTS 24
+#define ENDPOINT_CLIENTS 8 /* For --s3 and --dir: one group */
 #define CLIENT_PROCESSES 2
 
 /* The defaults for --s3, where requests may cost money and large bodies may cross a slow link. */
-#define S3_CLIENTS 8
 #define S3_RATE 50
 #define S3_REQUEST_TIMEOUT_NS (10 * NS_PER_S)
 
@@ -46,10 +46,16 @@ static const struct settings defaults = {
     .time_budget_ns = 60 * NS_PER_S,
 };
 
+const char *settings_endpoint_flag(const struct settings *settings) {
+  if (settings->s3)
+    return "--s3";
+  return settings->directories.count > 0 ? "--dir" : NULL;
+}
+
 int64_t settings_usual_clients(const struct settings *settings) {
   const struct system_description *system = settings->cluster.system;
-  if (settings->s3)
-    return S3_CLIENTS;
+  if (settings_endpoint_flag(settings))
+    return ENDPOINT_CLIENTS;
   return system->ours || system->clients > 1 ? CLIENTS : SYSTEM_CLIENTS;
 }
 
@@ -66,7 +72,8 @@ static int64_t clients_needed_per_process(const struct settings *s) {
 }
 
 int64_t settings_usual_client_processes(const struct settings *settings) {
-  return !settings->s3 && settings->clients >= CLIENT_PROCESSES * clients_needed_per_process(settings)
+  return !settings_endpoint_flag(settings) &&
+                 settings->clients >= CLIENT_PROCESSES * clients_needed_per_process(settings)
              ? CLIENT_PROCESSES
              : 1;
 }
@@ -123,6 +130,9 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
       CLUSTER_FLAGS(&s->cluster),
       {"s3", FLAG_STRING, &s->s3, "URL",
        "test a bucket of a running S3 endpoint, below a fresh prefix (docs/how-to/s3.md)", 0, 0},
+      {"dir", FLAG_LIST, &s->directories, "DIR",
+       "test a mounted file system, below a fresh directory; repeat for each mount (docs/how-to/file-system.md)",
+       0, 0},
       {"time", FLAG_DURATION, &s->time_ns, "TIME", "duration of the load under faults (default 30s)", 1e9,
        86400e9},
       {"workload", FLAG_STRING, &s->workload, "NAME",
@@ -143,7 +153,7 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
        (double)SEED_LIMIT},
       {"clients", FLAG_INT, &s->clients, "N",
        "number of logical clients, each with one operation outstanding (default 64; 24 if each "
-       "needs its own process; 8 with --s3)",
+       "needs its own process; 8 with --s3 or --dir)",
        1, 4096},
       {"client-processes", FLAG_INT, &s->client_processes, "N",
        "number of client processes, each with its own keys (default 2; 1 for few clients)", 1,
@@ -211,7 +221,7 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
 }
 
 static const struct flag_group flag_groups[] = {
-    {"the system under test", "system s3 nodes old"},
+    {"the system under test", "system s3 dir nodes old"},
     {"the load",
      "time seed seeds clients client-processes rate workload leave-out operations-per-set request-timeout"},
     {"faults", "nemesis schedule fault-interval fault-duration fault-every"},
@@ -326,7 +336,7 @@ static int check_system(struct settings *s, struct error *error) {
     return 0;
   if (strcmp(s->workload, defaults.workload) != 0)
     return error_set(error, ERR_BAD_INPUT,
-                     "--workload applies only to file systems, and the model of %s is %s: omit "
+                     "--workload applies only to the model fs, and the model of %s is %s: omit "
                      "the flag",
                      system->name, system->model);
   s->workload = system->model;
@@ -462,30 +472,50 @@ static void choose_durations(struct settings *s, bool emulated) {
     s->live_within_ns = emulated ? scaled(MACHINES_LIVE_WITHIN_NS, system) : usual.live_within_ns;
 }
 
-/* Selects the description and the defaults for --s3. assay-s3 checks the rest of the URL. */
-static int choose_endpoint(struct settings *s, struct error *error) {
-  if (strpbrk(s->s3, "@?#"))
+/* The guard (harness/attach/guard.h) checks the rest. */
+static int check_endpoint(const struct settings *s, struct error *error) {
+  if (s->s3 && s->directories.count > 0)
+    return error_set(error, ERR_BAD_INPUT, "--s3 and --dir select different systems: omit one");
+  if (s->s3 && strpbrk(s->s3, "@?#"))
     return error_set(
         error, ERR_BAD_INPUT,
         "--s3: the URL is stored with the run, so it must not contain credentials or a query; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
-  if (s->cluster.system_name || s->cluster.nodes > 1 || !is_on_this_machine(s))
+  if (s->directories.count > ENDPOINT_CLIENTS)
+    return error_set(error, ERR_BAD_INPUT,
+                     "--dir: at most %d mounts can share a working set; omit the others", ENDPOINT_CLIENTS);
+  for (size_t i = 0; i < s->directories.count; i++)
+    if (s->directories.items[i][0] == '\0')
+      return error_set(error, ERR_BAD_INPUT, "--dir is empty: name a directory of the mounted file system");
+  return 0;
+}
+
+/* Selects the description and the defaults for --s3 or --dir. */
+static int choose_endpoint(struct settings *s, struct error *error) {
+  const int64_t nodes = s->s3 ? 1 : (int64_t)s->directories.count;
+  if (check_endpoint(s, error) != 0)
+    return ERR_BAD_INPUT;
+  if (s->cluster.system_name || (s->cluster.nodes != 0 && s->cluster.nodes != nodes) ||
+      !is_on_this_machine(s))
     return error_set(
         error, ERR_BAD_INPUT,
-        "--s3 tests one running endpoint from this machine: omit --system, --nodes, --provider and --host");
+        "%s tests a running system from this machine: omit --system, --nodes, --provider and --host",
+        settings_endpoint_flag(s));
   if (s->schedule || s->paces.count > 0 || (s->nemesis && strcmp(s->nemesis, "none") != 0))
     return error_set(
         error, ERR_BAD_INPUT,
-        "--s3 cannot be combined with faults, because Assay injects them only into nodes that it starts, as with --system minio");
-  if (s->request_timeout_ns == 0)
+        "%s cannot be combined with faults, because Assay injects them only into nodes that it starts",
+        settings_endpoint_flag(s));
+  if (s->s3 && s->request_timeout_ns == 0)
     s->request_timeout_ns = S3_REQUEST_TIMEOUT_NS;
+  s->cluster.nodes = nodes;
   struct system_description *system = NULL;
-  const int status = system_find_endpoint("s3", &system, error);
+  const int status = system_find_endpoint(s->s3 ? "s3" : "posix", &system, error);
   s->cluster.system = system;
   return status;
 }
 
 static int choose_machines(struct settings *s, struct error *error) {
-  if (s->s3 && choose_endpoint(s, error) != 0)
+  if (settings_endpoint_flag(s) && choose_endpoint(s, error) != 0)
     return ERR_BAD_INPUT;
   const int status = cluster_settings_nodes(&s->cluster, error);
   const bool emulated = strcmp(s->cluster.provider_name, "vagrant") == 0;
@@ -511,7 +541,8 @@ int settings_parse(struct settings *settings, int argc, char **argv) {
   if (status != 0 || check(settings, &error) != 0) {
     manual_print_error("assay run", error.message);
     junit_add_error(settings->junit, error.message);
-    return status != 0 && !settings->cluster.system_name && !settings->s3 ? EXIT_HARNESS : EXIT_USAGE;
+    return status != 0 && !settings->cluster.system_name && !settings_endpoint_flag(settings) ? EXIT_HARNESS
+                                                                                              : EXIT_USAGE;
   }
   if (settings->delegated) {
     settings->cluster.nodes = given_nodes; /* The control host chooses the default. */

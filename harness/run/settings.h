@@ -21,9 +21,10 @@ enum crash_policy { CRASHES_WITHOUT_FAULT, CRASHES_FAIL, CRASHES_IGNORE };
 struct settings {
   const char *name; /* name of the test, which is also its directory in the store */
   struct cluster_settings cluster;
-  const char *s3;   /* URL of a bucket, which replaces --system; NULL if none */
-  int64_t time_ns;  /* duration of the load under faults */
-  int64_t final_ns; /* duration of the load after the last fault was healed */
+  const char *s3;               /* URL of a bucket, which replaces --system; NULL if none */
+  struct flag_list directories; /* mounts of one file system, which replace --system */
+  int64_t time_ns;              /* duration of the load under faults */
+  int64_t final_ns;             /* duration of the load after the last fault was healed */
   const char *workload;
   const char *reads_name; /* where clients read: "primary" or "any" */
   bool reads_any;
@@ -77,6 +78,8 @@ int settings_parse(struct settings *settings, int argc, char **argv);
 /* Returns the default settings for a system. `clients` and `client_processes` are 0, because they depend on
  * other settings. */
 struct settings settings_defaults(const struct system_description *system);
+/* Returns "--s3" or "--dir" if that flag selects the system, and otherwise NULL. */
+const char *settings_endpoint_flag(const struct settings *settings);
 int64_t settings_usual_clients(const struct settings *settings);
 int64_t settings_usual_client_processes(const struct settings *settings);
 

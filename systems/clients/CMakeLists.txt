@@ -7,3 +7,4 @@ target_link_libraries(assay-system-clients PUBLIC assay-base assay-zookeeper Pkg
 assay_test(system-clients-grpc test/grpc_test.c LINK assay-system-clients assay-etcd-generated)
 assay_test(system-clients-builtin test/builtin_test.c LINK assay-system-clients)
 add_subdirectory(s3)
+add_subdirectory(posix)

@@ -65,7 +65,7 @@ broken $'start sleep 100\nclient while read -r l; do case $l in *write*) echo "{
   2 'no write operation succeeded'
 broken "$(answers '{"type": "unsupported"}')"$'\nmodel fs' 3 'the model fs needs mkdir, create and stat'
 expect 64 'unknown workload' "$assay" run --system ./files --workload none --store "$store"
-expect 64 '--workload applies only to file systems' "$assay" run --system ./mine --workload names --store "$store"
+expect 64 '--workload applies only to the model fs' "$assay" run --system ./mine --workload names --store "$store"
 expect 64 '--tls applies only to the reference master' "$assay" run --system ./broken --tls --store "$store"
 expect 64 'unknown system' "$assay" run --system nowhere --store "$store"
 expect_nothing_left "after the broken systems"

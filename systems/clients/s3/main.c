@@ -36,7 +36,7 @@ static int remove_prefix(struct job *job, struct error *error) {
   return status;
 }
 
-/* The other side is harness/run/s3_guard.c. */
+/* The other side is harness/attach/guard.c. */
 static int guard(struct job *job, struct error *error) {
   const struct s3_endpoint *endpoint = job->connection.endpoint;
   int status = s3_check_fresh(&job->connection, error);

@@ -1,4 +1,4 @@
-#include "harness/run/s3_guard.h"
+#include "harness/attach/guard.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
@@ -10,7 +10,7 @@
 
 #define READY "ready "
 
-static int spawn_guard(char *const *command, struct s3_guard *guard, struct error *error) {
+static int spawn_guard(char *const *command, struct guard *guard, struct error *error) {
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
     return error_set_errno(error, ERR_IO, "cannot create a socket pair");
@@ -32,12 +32,13 @@ static int spawn_guard(char *const *command, struct s3_guard *guard, struct erro
                      strerror(failure));
   }
   fcntl(ends[0], F_SETFD, 0);
-  *guard = (struct s3_guard){pid, ends[0]};
+  guard->pid = pid;
+  guard->socket = ends[0];
   return 0;
 }
 
 /* Returns the wait status. The guard limits the time of its own requests. */
-static int release(struct s3_guard *guard) {
+static int release(struct guard *guard) {
   int wait_status = 0;
   assert(guard->pid > 0);
   send(guard->socket, "\n", 1, MSG_NOSIGNAL);
@@ -47,26 +48,46 @@ static int release(struct s3_guard *guard) {
   return wait_status;
 }
 
-/* Clients work in the folder of their description. */
-static void export_variables(const char *url) {
+/* Clients work in the folder of their description, so they need absolute paths. */
+static void prepare_bucket(const struct settings *settings, struct words *command) {
   const char *bundle = getenv("AWS_CA_BUNDLE");
   char *path = bundle ? realpath(bundle, NULL) : NULL;
   if (path)
     setenv("AWS_CA_BUNDLE", path, true);
   free(path);
-  setenv("ASSAY_S3_URL", url, true);
+  setenv("ASSAY_S3_URL", settings->s3, true);
+  words_add(command, "%s", settings->s3);
+  words_add(command, "%" PRId64, settings->cluster_id);
 }
 
-int s3_guard_start(const struct settings *settings, struct s3_guard *guard, struct error *error) {
-  *guard = (struct s3_guard){0};
-  if (!settings->s3)
+/* realpath() would touch the mount. The last slash keeps a shell from dropping a final newline. */
+static void prepare_mounts(const struct settings *settings, struct words *command) {
+  char *here = getcwd(NULL, 0);
+  words_add(command, "%" PRId64, settings->cluster_id);
+  for (size_t i = 0; i < settings->directories.count; i++) {
+    const char *directory = settings->directories.items[i];
+    struct words variable = {0};
+    words_add(&variable, "ASSAY_DIR_n%zu", i + 1);
+    if (directory[0] == '/' || !here)
+      words_add(&variable, "%s/", directory);
+    else
+      words_add(&variable, "%s/%s/", here, directory);
+    setenv(variable.items[0], variable.items[1], true);
+    words_free(&variable);
+    words_add(command, "%s", directory);
+  }
+  free(here);
+}
+
+int guard_start(const struct settings *settings, struct guard *guard, struct error *error) {
+  *guard = (struct guard){.program = settings->s3 ? "assay-s3" : "assay-posix"};
+  if (!settings_endpoint_flag(settings))
     return 0;
-  export_variables(settings->s3);
   char *programs = program_directory(), line[1400] = "";
   struct words command = {0};
-  words_add(&command, "%s/assay-s3", programs ?: ".");
-  words_add_all(&command, (const char *const[]){"guard", "--", settings->s3, NULL});
-  words_add(&command, "%" PRId64, settings->cluster_id);
+  words_add(&command, "%s/%s", programs ?: ".", guard->program);
+  words_add_all(&command, (const char *const[]){"guard", "--", NULL});
+  (settings->s3 ? prepare_bucket : prepare_mounts)(settings, &command);
   const int status = spawn_guard(command.items, guard, error);
   words_free(&command);
   free(programs);
@@ -83,14 +104,15 @@ int s3_guard_start(const struct settings *settings, struct s3_guard *guard, stru
   return error_set(error,
                    WIFEXITED(wait_status) && WEXITSTATUS(wait_status) == EXIT_USAGE ? ERR_BAD_INPUT
                                                                                     : ERR_UNAVAILABLE,
-                   "--s3: %s", has_spoken ? line : "assay-s3 ended without a result");
+                   "%s: %s", settings_endpoint_flag(settings),
+                   has_spoken ? line : "the access check ended without a result");
 }
 
-void s3_guard_finish(struct s3_guard *guard) {
+void guard_finish(struct guard *guard) {
   if (guard->pid == 0)
     return;
   fflush(stdout);
   if (release(guard) != 0)
-    fprintf(stderr,
-            "assay run: warning: assay-s3 was killed, so the prefix may remain; see assay-s3 --help\n");
+    fprintf(stderr, "assay run: warning: %s was killed, so the test data may remain; see %s --help\n",
+            guard->program, guard->program);
 }

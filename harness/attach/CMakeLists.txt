@@ -1,0 +1,1 @@
+target_sources(assay-harness PRIVATE guard.c)

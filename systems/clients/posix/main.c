@@ -1,0 +1,84 @@
+/* main.c: the program assay-posix, the only part of Assay that touches a file system under test. */
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "base/version.h"
+#include "systems/clients/posix/calls.h"
+#include "systems/clients/posix/root.h"
+
+#define PREFIX "assay-"
+
+static int serve(const struct root *root, struct error *error) {
+  (void)error;
+  char *path = path_join(root->mounts[0], root->name);
+  posix_serve(path);
+  free(path);
+  return 0;
+}
+
+/* The other side is harness/attach/guard.c. */
+static int guard(const struct root *root, struct error *error) {
+  signal(SIGINT, SIG_IGN);
+  signal(SIGTERM, SIG_IGN);
+  signal(SIGHUP, SIG_IGN);
+  int status = root_create(root, error);
+  if (status != 0)
+    return status;
+  char *path = path_join(root->mounts[0], root->name);
+  status = root_check(root, error);
+  if (status == 0) {
+    printf("ready %s\n", shell_word(path));
+    fflush(stdout);
+    getchar();
+  }
+  struct error cause;
+  if (root_remove(root, &cause) != 0)
+    fprintf(stderr, "assay-posix: warning: %s may remain: %s\nto remove it later: assay-posix remove -- %s %s\n",
+            shell_word(path), cause.message, root->name + strlen(PREFIX), shell_word(root->mounts[0]));
+  free(path);
+  return status;
+}
+
+static int run(char *const *words, size_t count, struct error *error) {
+  static const struct {
+    const char *name;
+    int (*run)(const struct root *root, struct error *error);
+  } actions[] = {{"client", serve}, {"setup", root_create}, {"remove", root_remove}, {"guard", guard}};
+  if (count < 3 || !*words[1] || words[1][strspn(words[1], "0123456789")] || strlen(words[1]) > 20 || !*words[2])
+    return error_set(error, ERR_BAD_INPUT, "expected ACTION NUMBER DIR, as in: remove 17 /mnt/a");
+  struct root root = {.mounts = words + 2, .mount_count = count - 2};
+  snprintf(root.name, sizeof root.name, PREFIX "%s", words[1]);
+  for (size_t i = 0; i < ARRAY_SIZE(actions); i++)
+    if (strcmp(words[0], actions[i].name) == 0)
+      return actions[i].run(&root, error);
+  return error_set(error, ERR_BAD_INPUT, "the action must be remove, client, setup or guard");
+}
+
+int main(int argc, char **argv) {
+  if (version_print_if_requested("assay-posix", argc, argv))
+    return 0;
+  const struct flag_set set = {
+      .program = "assay-posix",
+      .summary = "Works below DIR/assay-NUMBER in a mounted file system (docs/how-to/file-system.md).\n"
+                 "The action remove deletes what a run has left there. assay run uses the others: client executes\n"
+                 "requests, setup creates the directory, and guard also checks each DIR and cleans up when its input ends.\n"
+                 "Exit codes: 0 success, 3 the file system failed, 64 usage error or a wrong directory.",
+      .positional = "ACTION NUMBER DIR..."};
+  int count;
+  const int code = flags_parse_or_exit_code(&set, argc, argv, &count);
+  if (code >= 0)
+    return code;
+  struct error error = {0};
+  signal(SIGPIPE, SIG_IGN);
+  signal(SIGCHLD, SIG_DFL);
+  umask(0077);
+  const int status = run(argv + 1, (size_t)count, &error);
+  if (status == 0)
+    return 0;
+  if (count > 0 && strcmp(argv[1], "guard") == 0)
+    printf("%s\n", error.message);
+  else
+    fprintf(stderr, "assay-posix: %s\n", error.message);
+  return status == ERR_BAD_INPUT ? EXIT_USAGE : EXIT_HARNESS;
+}

@@ -1,0 +1,75 @@
+/* A preloaded library that gives the client a defective file system. DEFECT selects the defect. */
+#undef _FORTIFY_SOURCE
+#include <errno.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+/* If DEFECT_WHILE is set, the defect is present only while that file exists. */
+static bool has_defect(const char *name) {
+  const char *flag = getenv("DEFECT_WHILE");
+  return strcmp(getenv("DEFECT") ?: "", name) == 0 && strcmp(program_invocation_short_name, "assay-posix") == 0 && (!flag || access(flag, F_OK) == 0);
+}
+
+static int fail(int number) {
+  errno = number;
+  return -1;
+}
+
+static int real_stat(int directory, const char *name, struct stat *status, int flags) {
+  return (int)syscall(SYS_newfstatat, directory, name, status, flags);
+}
+
+int renameat(int from, const char *old, int to, const char *new) {
+  if (has_defect("two-step-rename") && strchr(old, '.')) /* A private file, whose rename will succeed */
+    unlinkat(to, new, 0);
+  if (has_defect("hang"))
+    pause();
+  if (has_defect("unknown-outcome") && random() % 2 == 0)
+    return fail(EIO);
+  const int result = (int)syscall(SYS_renameat2, from, old, to, new, 0);
+  return has_defect("unknown-outcome") ? fail(EIO) : result;
+}
+
+int linkat(int from, const char *old, int to, const char *new, int flags) {
+  return has_defect("no-links") ? fail(EPERM) : (int)syscall(SYS_linkat, from, old, to, new, flags);
+}
+
+int openat(int directory, const char *name, int flags, ...) {
+  va_list rest;
+  va_start(rest, flags);
+  const mode_t mode = flags & O_CREAT ? va_arg(rest, mode_t) : 0;
+  va_end(rest);
+  if (has_defect("ignored-excl"))
+    flags &= ~O_EXCL;
+  if (has_defect("read-only") && (flags & O_CREAT))
+    return fail(EROFS);
+  if (has_defect("dead") && (flags & O_CREAT))
+    pause();
+  return (int)syscall(SYS_openat, directory, name, flags, mode);
+}
+
+/* The defect caches the last result. */
+int fstatat(int directory, const char *name, struct stat *status, int flags) {
+  static struct {
+    ino_t directory;
+    char letter;
+    int error;
+    struct stat status;
+  } last;
+  struct stat parent;
+  if (!has_defect("stale-lookup") || fstat(directory, &parent) != 0)
+    return real_stat(directory, name, status, flags);
+  if (last.directory != parent.st_ino || last.letter != name[0])
+    last.error = real_stat(directory, name, &last.status, flags) == 0 ? 0 : errno;
+  last.directory = parent.st_ino;
+  last.letter = name[0];
+  *status = last.status;
+  return last.error == 0 ? 0 : fail(last.error);
+}
