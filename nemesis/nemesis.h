@@ -316,6 +316,14 @@ int nemesis_schedule_visit(const char *path, size_t nodes, schedule_visitor *vis
  * cluster whenever it is due. The name must be in the catalogue. The nodes need not be running. */
 bool nemesis_cannot_inject(const struct cluster *cluster, const char *fault, struct error *why);
 
+/* The fault `command` is available if this variable has the number of an inherited SOCK_SEQPACKET socket.
+ * Each request on it gets a struct error as its response, when the user's command has ended. */
+#define FAULT_COMMANDS_SOCKET "ASSAY_FAULT_COMMANDS"
+struct fault_command_request {
+  bool heals;
+  size_t node; /* The index of the target of an injection. */
+};
+
 struct nemesis;
 
 /* Creates a nemesis. It calls `event` for everything that happens, with one JSON object as NUL-terminated

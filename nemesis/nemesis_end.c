@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nemesis/inject/fault_ops.h"
 #include "nemesis/inject/member_changes.h"
 #include "nemesis/nemesis_internal.h"
 
@@ -33,7 +34,7 @@ static int restore_node(struct cluster *cluster, size_t node, struct error *erro
 
 /* Restores the state that nemesis_stop() guarantees, regardless of what the faults left behind. */
 static int restore(struct nemesis *nemesis, struct error *error) {
-  int status = 0;
+  int status = command_check_healed(nemesis->cluster, error);
   for (size_t i = 0; i < cluster_size(nemesis->cluster); i++) {
     const int restored = restore_node(nemesis->cluster, i, status == 0 ? error : NULL);
     status = status == 0 ? restored : status;

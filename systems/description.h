@@ -50,7 +50,7 @@ struct system_description {
   char *corrupt;          /* space-separated globs of the files below DATA that may be corrupted, or NULL */
   char *log_errors;       /* an extended regular expression for log lines that fail a run, or NULL */
   struct words needs;     /* programs and files that must be installed; may contain shell variables */
-  bool external;          /* the cluster already runs: Assay starts no node and injects no fault */
+  bool external;          /* the cluster already runs: Assay starts no node */
   struct words addresses; /* HOST:PORT of each external node; empty if the client finds them itself */
   int faults_line, needs_line; /* for errors that are found after loading; 0 if the key is absent */
   enum system_tmp tmp;

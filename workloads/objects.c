@@ -19,11 +19,16 @@
 /* Equal adds of unknown outcome are interchangeable, so few amounts keep the check of a counter fast. */
 #define AMOUNT_MAX 2
 
-static bool only_reads(const struct workload *workload, const struct call_function *function) {
+/* Returns the bit set of the functions that change nothing. */
+static unsigned reads_of(const struct workload *workload, const struct call_function *all) {
   const struct model_entry *model = &model_table[model_named(text_of(workload->description.name))];
-  const int index = model_function(model, text_of(function->name));
-  assert(index >= 0);
-  return model->functions[index].effect == EFFECT_NONE;
+  unsigned reads = 0;
+  for (int i = 0; all[i].name; i++) {
+    const int index = model_function(model, text_of(all[i].name));
+    assert(index >= 0);
+    reads |= (unsigned)(model->functions[index].effect == EFFECT_NONE) << i;
+  }
+  return reads;
 }
 
 static bool can_take(const struct working_set *set, int object, enum takes takes) {
@@ -37,12 +42,11 @@ const struct call_function *draw_function(const struct draw *draw, const struct 
                                           int object) {
   struct weight weights[MODEL_FUNCTIONS_MAX]; /* Here `kind` holds an index into `all`. */
   size_t count = 0;
-  bool can_read = false;
-  for (int i = 0; all[i].name && generator_only_reads(draw->client); i++)
-    can_read |= only_reads(draw->workload, &all[i]) && !(draw->unsupported >> i & 1);
+  const unsigned reads =
+      generator_only_reads(draw->client) ? reads_of(draw->workload, all) & ~draw->unsupported : 0;
   for (int i = 0; all[i].name; i++)
-    if (!(draw->unsupported >> i & 1) && (!can_read || only_reads(draw->workload, &all[i])) &&
-        can_take(draw->set, object, all[i].takes) && (!all[i].is_for_last_key || object == KEYS_PER_SET - 1))
+    if ((reads ?: ~draw->unsupported) >> i & 1 && can_take(draw->set, object, all[i].takes) &&
+        (!all[i].is_for_last_key || object == KEYS_PER_SET - 1))
       weights[count++] = (struct weight){(enum operation_kind)i, all[i].weight};
   return &all[count > 0 ? (int)draw_kind(draw->random, weights, count) : 0];
 }
@@ -124,7 +128,8 @@ static void draw_call(struct draw *draw) {
   const int object = (int)random_below(draw->random, KEYS_PER_SET);
   const struct call_function *function = draw_function(draw, objects->functions, object);
   draw_call_of(draw, function, object);
-  if (draw->set->frozen_key[0] != '\0' && only_reads(draw->workload, function) &&
+  if (draw->set->frozen_key[0] != '\0' &&
+      reads_of(draw->workload, objects->functions) >> (function - objects->functions) & 1 &&
       random_below(draw->random, KEYS_PER_SET + 1) == 0)
     draw->arguments->key = text_of(draw->set->frozen_key);
 }

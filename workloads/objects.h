@@ -31,7 +31,8 @@ struct object_workload {
 };
 
 /* Chooses a function that the client may call on this object. */
-const struct call_function *draw_function(const struct draw *draw, const struct call_function *all, int object);
+const struct call_function *draw_function(const struct draw *draw, const struct call_function *all,
+                                          int object);
 
 /* ---- posix.c ---- */
 

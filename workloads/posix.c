@@ -1,4 +1,5 @@
-/* posix.c: the workload of the model posix. A working set is one key, whose objects are names in two directories.
+/* posix.c: the workload of the model posix. A working set is one key, whose objects are names in two
+ * directories.
  *
  * POSIX lets a listing omit an entry that is replaced while it runs. So a readdir of a name never overlaps a
  * rename onto it: `listings` and `replacements` count such calls until their outcome is known. */
@@ -8,7 +9,8 @@
 #include "workloads/objects.h"
 
 /* The last name is for reading_probe(). */
-static const char *const names[KEYS_PER_SET + 1] = {"\"a/x\"", "\"a/y\"", "\"b/x\"", "\"b/y\"", "\"a/unused\""};
+static const char *const names[KEYS_PER_SET + 1] = {"\"a/x\"", "\"a/y\"", "\"b/x\"", "\"b/y\"",
+                                                    "\"a/unused\""};
 
 static struct text key_of(const char *top, char *out) {
   const int size = snprintf(out, KEY_CAPACITY, "\"k%s\"", top + strlen("/w"));
@@ -22,7 +24,10 @@ static void begin(struct working_set *set) {
 }
 
 struct arguments posix_read(const char *top, int object, struct text function, struct drawn_text *text) {
-  return (struct arguments){.kind = OPERATION_CALL, .function = function, .key = key_of(top, text->path), .value = text_of(names[object])};
+  return (struct arguments){.kind = OPERATION_CALL,
+                            .function = function,
+                            .key = key_of(top, text->path),
+                            .value = text_of(names[object])};
 }
 
 static void make_call(struct draw *draw, enum posix_function function, int object, int target) {
@@ -33,8 +38,10 @@ static void make_call(struct draw *draw, enum posix_function function, int objec
     snprintf(value, sizeof draw->text->value, "[%s,%" PRIu64 "]", names[object], draw_number(draw));
   else
     snprintf(value, sizeof draw->text->value, "%s", names[object]);
-  *draw->arguments = (struct arguments){.kind = OPERATION_CALL, .function = text_of(workload_posix.functions[function].name),
-                                        .key = text_of(draw->set->keys[0]), .value = text_of(value)};
+  *draw->arguments = (struct arguments){.kind = OPERATION_CALL,
+                                        .function = text_of(workload_posix.functions[function].name),
+                                        .key = text_of(draw->set->keys[0]),
+                                        .value = text_of(value)};
 }
 
 void posix_draw_write(struct draw *draw, int object) {
@@ -56,7 +63,8 @@ static void draw_call(struct draw *draw) {
     allowed.unsupported |= 1u << POSIX_READDIR;
   if (draw->set->listings[target] > 0)
     allowed.unsupported |= replacing;
-  const enum posix_function function = (enum posix_function)(draw_function(&allowed, workload_posix.functions, target) - workload_posix.functions);
+  const enum posix_function function = (enum posix_function)(
+      draw_function(&allowed, workload_posix.functions, target) - workload_posix.functions);
   int object = target;
   if (function == POSIX_RENAME)
     object = (target + (int)random_between(draw->random, 1, KEYS_PER_SET - 1)) % KEYS_PER_SET;
@@ -65,21 +73,31 @@ static void draw_call(struct draw *draw) {
   count_open(draw->set, (int)function, target, 1);
 }
 
-static void learn(struct working_set *set, const struct note *note, const struct arguments *arguments, enum outcome outcome, const struct answer *answer) {
+static void learn(struct working_set *set, const struct note *note, const struct arguments *arguments,
+                  enum outcome outcome, const struct answer *answer) {
   (void)outcome;
   (void)answer;
   count_open(set, workload_function(&workload_posix.workload, arguments->function), note->object, -1);
 }
 
 const struct object_workload workload_posix = {
-    .workload = {.description = {"posix", "replace, link, create, mkdir, rename, unlink, rmdir, readfile, lstat and readdir"},
-                 .operations_per_set = 150,
-                 .unknowns_per_set = 3,
-                 .begin = begin,
-                 .draw = draw_call,
-                 .learn = learn},
+    .workload =
+        {.description = {"posix",
+                         "replace, link, create, mkdir, rename, unlink, rmdir, readfile, lstat and readdir"},
+         .operations_per_set = 150,
+         .unknowns_per_set = 3,
+         .begin = begin,
+         .draw = draw_call,
+         .learn = learn},
     .overwrites = true,
-    .functions = {[POSIX_REPLACE] = {"replace", 14}, [POSIX_LINK] = {"link", 7}, [POSIX_CREATE] = {"create", 11}, [POSIX_MKDIR] = {"mkdir", 4},
-                  [POSIX_RENAME] = {"rename", 12}, [POSIX_UNLINK] = {"unlink", 14}, [POSIX_RMDIR] = {"rmdir", 8},
-                  [POSIX_READFILE] = {"readfile", 16}, [POSIX_LSTAT] = {"lstat", 7}, [POSIX_READDIR] = {"readdir", 7}},
+    .functions = {[POSIX_REPLACE] = {"replace", 14},
+                  [POSIX_LINK] = {"link", 7},
+                  [POSIX_CREATE] = {"create", 11},
+                  [POSIX_MKDIR] = {"mkdir", 4},
+                  [POSIX_RENAME] = {"rename", 12},
+                  [POSIX_UNLINK] = {"unlink", 14},
+                  [POSIX_RMDIR] = {"rmdir", 8},
+                  [POSIX_READFILE] = {"readfile", 16},
+                  [POSIX_LSTAT] = {"lstat", 7},
+                  [POSIX_READDIR] = {"readdir", 7}},
 };

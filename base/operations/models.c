@@ -1,6 +1,7 @@
 #include "base/operations/models.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -84,8 +85,9 @@ const struct model_entry model_table[MODEL_COUNT] = {
     [MODEL_POSIX] = {"posix", of_posix, .runs = true, .final_reads = {"readfile", "lstat"}},
 };
 
+/* The first byte decides most comparisons, of which every operation causes hundreds. */
 static bool is_spelled(struct text text, const char *word) {
-  return word && text_equal(text, text_of(word));
+  return word && text.size > 0 && *text.data == *word && text_equal(text, text_of(word));
 }
 
 enum model_id model_named(struct text name) {
@@ -123,7 +125,8 @@ bool any_model_checks_error(struct text function, struct text error) {
 }
 
 static bool is_spelled_in_any_case(struct text text, const char *word) {
-  return word && strlen(word) == text.size && strncasecmp(word, text.data, text.size) == 0;
+  return word && text.size > 0 && tolower((unsigned char)*text.data) == tolower((unsigned char)*word) &&
+         strlen(word) == text.size && strncasecmp(word, text.data, text.size) == 0;
 }
 
 bool is_model_error(struct text error) {

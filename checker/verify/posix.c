@@ -64,10 +64,12 @@ static struct text result_of(const struct verified_call *read, struct text entry
   return entry;
 }
 
-static bool follows(const struct rule *rule, struct verified_names *names, const struct verified_call *call, const struct text arguments[2]) {
+static bool follows(const struct rule *rule, struct verified_names *names, const struct verified_call *call,
+                    const struct text arguments[2]) {
   const struct text entry = *entry_of(names, arguments[0]);
   const bool renames = verified_call_is(call, "rename");
-  const enum kind kind = kind_of(entry), replaced = renames ? kind_of(*entry_of(names, arguments[1])) : MISSING;
+  const enum kind kind = kind_of(entry),
+                  replaced = renames ? kind_of(*entry_of(names, arguments[1])) : MISSING;
   const char *errors = rule->errors[kind];
   if (!errors && replaced != MISSING && replaced != kind)
     errors = replaced == FOLDER ? " EISDIR " : " ENOTDIR ";
@@ -83,13 +85,15 @@ static bool follows(const struct rule *rule, struct verified_names *names, const
   return true;
 }
 
-bool verified_posix_execute(struct verified_names *names, const struct verified_call *call, struct bytes *found) {
+bool verified_posix_execute(struct verified_names *names, const struct verified_call *call,
+                            struct bytes *found) {
   const struct rule *rule = rules;
   while (rule + 1 < rules + ARRAY_SIZE(rules) && !verified_call_is(call, rule->function))
     rule++;
   assert(verified_call_is(call, rule->function));
   struct text arguments[2] = {call->input, text_of(rule->leaves)};
-  if ((rule->takes_pair && !verified_list_split(call->input, arguments, 2)) || !arguments[0].data || *arguments[0].data != '"') {
+  if ((rule->takes_pair && !verified_list_split(call->input, arguments, 2)) || !arguments[0].data ||
+      *arguments[0].data != '"') {
     bytes_append_format(found, "its \"value\" is malformed");
     return false;
   }

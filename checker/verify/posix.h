@@ -4,7 +4,8 @@
 
 #include "checker/verify/calls.h"
 
-/* All zero is a set of absent names. It points into the calls and the initial value. Free `all` afterwards. */
+/* All zero is a set of absent names. It points into the calls and the initial value. Free `all` afterwards.
+ */
 struct verified_names {
   struct verified_name *all;
   size_t count, capacity;
@@ -14,6 +15,7 @@ struct verified_names {
 const char *verified_posix_fill(struct verified_names *names, struct text initial);
 
 /* Executes a call. If its result is impossible, appends why to `found` and returns false. */
-bool verified_posix_execute(struct verified_names *names, const struct verified_call *call, struct bytes *found);
+bool verified_posix_execute(struct verified_names *names, const struct verified_call *call,
+                            struct bytes *found);
 
 #endif

@@ -34,7 +34,7 @@ int cluster_settings_check_faults(const struct system_description *system, struc
   if (!system->faults)
     return 0;
   if (system->external && strcmp(system->faults, "none") != 0)
-    error_set(&why, ERR_BAD_INPUT, "Assay injects no faults into an external system: remove this line");
+    error_set(&why, ERR_BAD_INPUT, "an external system gets faults only from --inject: remove this line");
   else if (fault_list_check(system->faults, &why) == 0)
     return 0;
   return error_set(error, ERR_BAD_INPUT, "%s/system:%d: faults: %s", system->directory, system->faults_line,

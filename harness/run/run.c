@@ -14,6 +14,7 @@
 
 #include "base/base.h"
 #include "base/version.h"
+#include "harness/attach/fault_commands.h"
 #include "harness/attach/guard.h"
 #include "harness/commands.h"
 #include "harness/document.h"
@@ -231,11 +232,14 @@ static int run(const struct settings *settings, json_t *line, char **directory, 
   struct runner_plan plan = {.settings = settings, .run = *directory, .outcome = outcome};
   struct error cause = {0};
   char *certificates = path_join(*directory, "tls");
-  if ((settings->tls && secure_make(certificates, settings->time_ns, &cause) != 0) ||
+  struct fault_commands commands;
+  if (fault_commands_start(settings, *directory, &commands, &cause) != 0 ||
+      (settings->tls && secure_make(certificates, settings->time_ns, &cause) != 0) ||
       run_phase(&plan, &cause) != 0) {
     outcome->ending = RUNNER_FAILED;
     snprintf(outcome->message, sizeof outcome->message, "%s", cause.message);
   }
+  fault_commands_finish(&commands);
   directory_remove(certificates, NULL); /* all processes that used the keys have exited */
   free(certificates);
   const struct recorded_run recorded = {

@@ -148,6 +148,11 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
        "inject the scripted faults in FILE (docs/reference/faults-and-schedules.md); no random faults unless "
        "--nemesis is given",
        0, 0},
+      {"inject", FLAG_STRING, &s->inject, "COMMAND",
+       "shell command that starts a fault in a running system: --dir, --s3 or external (docs/how-to/fault-commands.md)",
+       0, 0},
+      {"heal", FLAG_STRING, &s->heal, "COMMAND",
+       "shell command that ends that fault; it also runs after an interruption", 0, 0},
       PACE_FLAGS(&s->paces, &s->fault_interval_ns, &s->fault_duration_ns),
       {"seed", FLAG_INT, &s->seed, "N", "seed for the workload and the faults (default: random)", 0,
        (double)SEED_LIMIT},
@@ -224,7 +229,7 @@ static const struct flag_group flag_groups[] = {
     {"the system under test", "system s3 dir nodes old"},
     {"the load",
      "time seed seeds clients client-processes rate workload leave-out operations-per-set request-timeout"},
-    {"faults", "nemesis schedule fault-interval fault-duration fault-every"},
+    {"faults", "nemesis schedule inject heal fault-interval fault-duration fault-every"},
     {"the verdict",
      "final live-within crashes floor availability availability-response availability-transfer "
      "availability-errors online stop-at-first time-budget memory-budget"},
@@ -382,11 +387,29 @@ static int choose_crash_policy(struct settings *s, struct error *error) {
                    s->crashes_name);
 }
 
-/* Chooses the random faults if --nemesis was not given: none with --schedule, else those in the system's
- * description, else the standard mix. Also multiplies the default interval and duration of faults by the
- * system's time scale. */
+static int check_commands(const struct settings *s, struct error *error) {
+  if (!s->inject && !s->heal)
+    return 0;
+  if (!s->inject || !s->heal || !*s->inject || !*s->heal)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "--inject and --heal belong together: give both a command, such as --heal true if the fault ends by itself");
+  if (!s->cluster.system->external)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "--inject is for a system that already runs (--dir, --s3 or the key 'external'); use --nemesis for this one");
+  return 0;
+}
+
+/* Chooses the random faults if --nemesis was not given: none with --schedule, else --inject, else those in
+ * the system's description, else the standard mix. Also multiplies the default interval and duration of
+ * faults by the system's time scale. */
 static int choose_faults(struct settings *s, struct error *error) {
   const struct system_description *system = s->cluster.system;
+  if (check_commands(s, error) != 0)
+    return ERR_BAD_INPUT;
+  if (s->inject && !s->nemesis && !s->schedule)
+    s->nemesis = "command";
   s->nemesis_given = s->nemesis != NULL;
   if (!s->nemesis && !s->schedule && cluster_settings_check_faults(system, error) != 0)
     return ERR_BAD_INPUT;
@@ -500,10 +523,10 @@ static int choose_endpoint(struct settings *s, struct error *error) {
         error, ERR_BAD_INPUT,
         "%s tests a running system from this machine: omit --system, --nodes, --provider and --host",
         settings_endpoint_flag(s));
-  if (s->schedule || s->paces.count > 0 || (s->nemesis && strcmp(s->nemesis, "none") != 0))
+  if (!s->inject && (s->schedule || s->paces.count > 0 || (s->nemesis && strcmp(s->nemesis, "none") != 0)))
     return error_set(
         error, ERR_BAD_INPUT,
-        "%s cannot be combined with faults, because Assay injects them only into nodes that it starts",
+        "%s cannot be combined with faults that need nodes started by Assay; give your own with --inject and --heal",
         settings_endpoint_flag(s));
   if (s->s3 && s->request_timeout_ns == 0)
     s->request_timeout_ns = S3_REQUEST_TIMEOUT_NS;

@@ -28,10 +28,11 @@ struct settings {
   const char *workload;
   const char *reads_name; /* where clients read: "primary" or "any" */
   bool reads_any;
-  const char *nemesis;    /* comma-separated families, faults and mixes, or "swarm" or "none" */
-  bool nemesis_given;     /* --nemesis was on the command line */
-  const char *schedule;   /* file of scripted faults; NULL if none */
-  struct flag_list paces; /* values of --fault-every, such as "kill=20s" */
+  const char *nemesis;       /* comma-separated families, faults and mixes, or "swarm" or "none" */
+  bool nemesis_given;        /* --nemesis was on the command line */
+  const char *inject, *heal; /* the shell commands of the fault `command`; NULL if none */
+  const char *schedule;      /* file of scripted faults; NULL if none */
+  struct flag_list paces;    /* values of --fault-every, such as "kill=20s" */
   int64_t fault_interval_ns, fault_duration_ns; /* 0 for the nemesis's defaults */
   int64_t seed;                                 /* -1 if not given */
   int64_t clients;                              /* total number of logical clients in all processes */

@@ -134,6 +134,10 @@ struct cluster {
   struct disk_counters store_begun[CLUSTER_NODES_MAX];
   int *ports; /* Sockets that hold the reserved ports. */
   size_t port_count;
+  struct {
+    enum { COMMAND_IDLE, COMMAND_INJECTING, COMMAND_ACTIVE, COMMAND_HEALING, COMMAND_UNHEALED } state;
+    struct error error; /* The result of the last command. */
+  } command;            /* For inject/command.c. */
   void (*died)(void *context, size_t node);
   void *died_context;
   void (*hung)(void *context, size_t node);

@@ -40,10 +40,15 @@ static const char *lack_reason(const struct fault *fault, const struct facts *fa
 }
 
 bool fault_unsuitable(const struct fault *fault, const struct facts *facts, struct error *error) {
-  if (facts->external) {
+  if (fault->kind == FAULT_COMMAND && !facts->has_commands) {
+    error_set(error, ERR_UNSUPPORTED,
+              "the fault needs assay run with --inject and --heal, on a system that already runs");
+    return true;
+  }
+  if (facts->external && fault->kind != FAULT_COMMAND) {
     error_set(
         error, ERR_UNSUPPORTED,
-        "the system is external: Assay injects faults only into nodes that it starts (use --nemesis none)");
+        "the system is external: Assay injects its own faults only into nodes that it starts (use --inject and --heal, or --nemesis none)");
     return true;
   }
   if (facts->role && role_unsuitable(fault, facts, error))

@@ -65,6 +65,7 @@ enum fault_kind {
   FAULT_PROCESSOR,
   FAULT_MEMBERSHIP_REPLACE,
   FAULT_MEMBERSHIP_CUT,
+  FAULT_COMMAND,
   FAULT_KINDS
 };
 
@@ -95,7 +96,8 @@ struct facts {
   struct node_facts node[CLUSTER_NODES_MAX];
   const char *lacks[CAPABILITIES]; /* Why the cluster lacks each capability; NULL if it has it. */
   bool simulated;                  /* The cluster runs in the simulator. */
-  bool external;                   /* Assay did not start the nodes, so no fault is possible. */
+  bool external;                   /* Assay did not start the nodes, so only FAULT_COMMAND is possible. */
+  bool has_commands;               /* The user gave --inject and --heal. */
   struct roles roles;
   const char *role; /* Name of the only role that the fault may target; NULL for any role. */
   int *stage; /* State that the fault keeps between its actions, initially 0. Set only during an action. */
@@ -203,6 +205,7 @@ struct fault {
    * one. */
   size_t cards;
   int64_t duration_min_ns; /* Minimum duration that the planner gives the fault. */
+  int64_t install_ns;      /* Added to the usual time limit of the injection. */
   struct drawn_number numbers[6];
   int (*aim)(const struct aiming *aiming);
   /* Timing of further actions while the fault is active; 0 if it has none. The first action (step 0) is due
@@ -287,7 +290,8 @@ struct fault_table {
 };
 
 extern const struct fault_table partition_faults, process_faults, lifecycle_faults, link_faults, clock_faults,
-    disk_faults, snapshot_faults, resource_faults, membership_faults, zookeeper_faults, store_faults;
+    disk_faults, snapshot_faults, resource_faults, membership_faults, zookeeper_faults, store_faults,
+    command_faults;
 
 #define FAMILIES_MAX 24
 

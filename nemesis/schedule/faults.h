@@ -14,6 +14,7 @@
 #include "base/base.h"
 
 #define CLUSTER_NODES_MAX 9
+#define FAULT_COMMAND_SECONDS 20 /* The time limit of --inject and of --heal. */
 
 /* Features that a cluster may support and that faults may need. Sending signals to processes is always
  * possible. */

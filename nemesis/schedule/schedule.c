@@ -193,7 +193,8 @@ void schedule_began(struct schedule *schedule, size_t which, const struct aim *a
                                   .begins = true,
                                   .began_ns = now_ns,
                                   .sight = *sight,
-                                  .give_up_ns = now_ns + INSTALL_TIMEOUT_NS};
+                                  .give_up_ns = now_ns + INSTALL_TIMEOUT_NS +
+                                                schedule_plan(schedule, which)->fault->install_ns};
   add_present(schedule, which, &present, now_ns);
   extend_overlapped(schedule, schedule->present_count - 1, present.give_up_ns);
 }

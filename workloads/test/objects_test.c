@@ -153,3 +153,39 @@ Test(objects, every_runnable_model_has_a_workload_that_uses_its_functions_and_fi
     generator_free(generator);
   }
 }
+
+Test(objects, no_name_is_listed_while_it_may_be_replaced) {
+  struct generator *generator = open_generator("posix", 0);
+  char listed[CLIENTS][100] = {0}, replaced[CLIENTS][100] = {0};
+  struct arguments calls[CLIENTS];
+  size_t listings = 0;
+  for (size_t n = 0; n < DRAWN; n++) {
+    const size_t client = n % CLIENTS;
+    struct arguments *call = &calls[client];
+    if (n >= CLIENTS)
+      generator_learn(generator, client, call, OUTCOME_OK, &(struct answer){0});
+    generator_next(generator, client, call);
+    listed[client][0] = replaced[client][0] = '\0';
+    const bool lists = has(call->function, "readdir");
+    listings += lists;
+    if (lists || has(call->function, "rename") || has(call->function, "replace"))
+      snprintf(lists ? listed[client] : replaced[client], 100, "%s%.3s", call->key.data,
+               strrchr(call->value.data, '/') - 1);
+    for (size_t i = 0; i < (size_t)CLIENTS * CLIENTS; i++)
+      cr_assert(!listed[i / CLIENTS][0] || strcmp(listed[i / CLIENTS], replaced[i % CLIENTS]) != 0);
+  }
+  cr_expect_gt(listings, DRAWN / 20);
+  generator_free(generator);
+}
+
+Test(objects, a_set_of_names_is_left_after_three_unknown_changes) {
+  struct generator *generator = open_generator("posix", 0);
+  for (int unknowns = 0; unknowns < 9;) {
+    struct arguments call;
+    generator_next(generator, 0, &call);
+    cr_assert_eq(call.key.data[call.key.size - 2], '0' + unknowns / 3);
+    generator_learn(generator, 0, &call, OUTCOME_INFO, &(struct answer){0});
+    unknowns += workload_is_write(&call);
+  }
+  generator_free(generator);
+}

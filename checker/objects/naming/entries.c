@@ -28,9 +28,11 @@ static void find_places(struct entry_cell *cell, const struct object_calls *part
   for (bool has_grown = true; has_grown;) {
     has_grown = false;
     for (const struct call *call = part->calls + part->given; call < part->calls + part->count; call++) {
-      if (part->given > 0 && posix_initial_entry(part->atoms, part->calls, call->posix.name) == cell->contents)
+      if (part->given > 0 &&
+          posix_initial_entry(part->atoms, part->calls, call->posix.name) == cell->contents)
         *key_table_place(&cell->places, call->posix.name) = 0;
-      if (may_move_contents(cell, call) || (call->function < POSIX_READFILE && call->posix.entry == cell->contents)) {
+      if (may_move_contents(cell, call) ||
+          (call->function < POSIX_READFILE && call->posix.entry == cell->contents)) {
         uint32_t *mark = key_table_place(&cell->places, call->posix.target);
         has_grown |= *mark == NONE;
         *mark = 0;
@@ -54,7 +56,8 @@ static uint32_t seen_by(const struct entry_cell *cell, const struct call *call) 
   return cell->contents == ABSENT && finds_something(call) ? BLAMED : NOT_ANY;
 }
 
-static struct observation observe(const struct entry_cell *cell, const struct object_calls *part, uint32_t at) {
+static struct observation observe(const struct entry_cell *cell, const struct object_calls *part,
+                                  uint32_t at) {
   const struct call *call = &part->calls[at];
   const bool renames = call->function == POSIX_RENAME;
   struct observation observation = call_observation(part, at);
@@ -79,7 +82,8 @@ static enum anomaly narrow(const struct entry_cell *cell, const struct call *bla
     return posix_finds_nothing(blamed) ? ANOMALY_DOUBLE_CREATE : ANOMALY_DOUBLE_DELETE;
   if (blamed->function < POSIX_READFILE)
     return ANOMALY_NONE;
-  const bool is_outdated = anomaly == ANOMALY_STALE_READ || anomaly == ANOMALY_NON_MONOTONIC_READ || anomaly == ANOMALY_LOST_WRITE;
+  const bool is_outdated =
+      anomaly == ANOMALY_STALE_READ || anomaly == ANOMALY_NON_MONOTONIC_READ || anomaly == ANOMALY_LOST_WRITE;
   const bool is_unwritten = anomaly == ANOMALY_UNWRITTEN_VALUE && cell->contents != ABSENT;
   return is_outdated || is_unwritten ? anomaly : ANOMALY_NONE;
 }
@@ -88,7 +92,8 @@ static enum anomaly narrow(const struct entry_cell *cell, const struct call *bla
 struct diagnosis diagnose_entry(const struct naming *naming) {
   const struct object_calls *part = naming->part;
   const struct call *blamed = &part->calls[naming->blamed];
-  struct entry_cell cell = {blamed->posix.name, blamed->function == POSIX_READFILE ? blamed->posix.entry : ABSENT};
+  struct entry_cell cell = {blamed->posix.name,
+                            blamed->function == POSIX_READFILE ? blamed->posix.entry : ABSENT};
   struct observation *observations = xmalloc(part->count * sizeof *observations);
   if (cell.contents != ABSENT)
     find_places(&cell, part);

@@ -38,10 +38,13 @@ static bool decode_state(struct atoms *atoms, struct call *setup) {
   for (uint32_t i = 0; i < setup->input.count && is_right; i++) {
     bytes_clear(&json);
     canonical_write(atoms->table.texts[atoms->items[setup->input.first + i]], &json);
-    const struct value pair = atoms_add(atoms, history_text(atoms->texts, (const char *)json.data, json.size));
+    const struct value pair =
+        atoms_add(atoms, history_text(atoms->texts, (const char *)json.data, json.size));
     const uint32_t *items = atoms->items + pair.first;
-    is_right = pair.count == 2 && is_name(atoms, items[0]) && posix_initial_entry(atoms, setup, items[0]) == ABSENT &&
-               (is_integer(atoms, items[1]) || is_json(atoms, items[1], "\"\"") || is_json(atoms, items[1], "{}"));
+    is_right =
+        pair.count == 2 && is_name(atoms, items[0]) &&
+        posix_initial_entry(atoms, setup, items[0]) == ABSENT &&
+        (is_integer(atoms, items[1]) || is_json(atoms, items[1], "\"\"") || is_json(atoms, items[1], "{}"));
     setup->output.count += 2;
   }
   bytes_free(&json);
@@ -87,7 +90,8 @@ static const char *decode_result(const struct atoms *atoms, struct call *call) {
     return "a readfile must return the contents, or \"\" for an empty file; record a missing file as fail with the error \"ENOENT\"";
   case POSIX_LSTAT:
     call->posix.entry = is_json(atoms, result, "\"directory\"") ? DIRECTORY : SOME_FILE;
-    if (call->posix.entry == DIRECTORY || is_json(atoms, result, "\"file\"") || is_json(atoms, result, "\"other\""))
+    if (call->posix.entry == DIRECTORY || is_json(atoms, result, "\"file\"") ||
+        is_json(atoms, result, "\"other\""))
       return NULL;
     return "an lstat must return \"file\", \"directory\" or \"other\"; record a missing name as fail with the error \"ENOENT\"";
   case POSIX_READDIR:
@@ -96,7 +100,8 @@ static const char *decode_result(const struct atoms *atoms, struct call *call) {
       return NULL;
     return "a readdir must return true or false: record a listing as one operation per name";
   default:
-    if (result == ATOM_NULL || result == call->input.atom || is_json(atoms, result, "0") || is_json(atoms, result, "true"))
+    if (result == ATOM_NULL || result == call->input.atom || is_json(atoms, result, "0") ||
+        is_json(atoms, result, "true"))
       return NULL;
     return "a change that succeeded must return null; record an error as fail with its name, such as \"EEXIST\"";
   }
@@ -104,7 +109,9 @@ static const char *decode_result(const struct atoms *atoms, struct call *call) {
 
 const char *posix_decode(struct atoms *atoms, struct call *call) {
   if (call->operation == NO_OPERATION)
-    return decode_state(atoms, call) ? NULL : "it must list distinct names with their contents, as in [[\"a/x\",17],[\"a/directory\",{}]]";
+    return decode_state(atoms, call)
+               ? NULL
+               : "it must list distinct names with their contents, as in [[\"a/x\",17],[\"a/directory\",{}]]";
   const char *fault = decode_arguments(atoms, call);
   return fault || call->outcome != OUTCOME_OK ? fault : decode_result(atoms, call);
 }
@@ -120,14 +127,17 @@ const struct call *posix_find_misfit(const struct object_calls *part, const char
   struct key_table names = {0};
   const struct call *misfit = NULL;
   for (const struct call *call = part->calls; call < part->calls + part->count; call++) {
-    const struct text name = atoms_text(part->atoms, call->posix.name), target = atoms_text(part->atoms, call->posix.target);
+    const struct text name = atoms_text(part->atoms, call->posix.name),
+                      target = atoms_text(part->atoms, call->posix.target);
     *key_table_place(&names, checksum(name.data, name.size)) = 0;
     *key_table_place(&names, checksum(target.data, target.size)) = 0;
   }
   for (const struct call *call = part->calls; call < part->calls + part->count && !misfit; call++)
-    if (is_below_any(&names, atoms_text(part->atoms, call->posix.name)) || is_below_any(&names, atoms_text(part->atoms, call->posix.target)))
+    if (is_below_any(&names, atoms_text(part->atoms, call->posix.name)) ||
+        is_below_any(&names, atoms_text(part->atoms, call->posix.target)))
       misfit = call;
   key_table_free(&names);
-  *fault = "its name is below that of another operation, but the model posix needs fixed parent directories; leave the operations on them out";
+  *fault =
+      "its name is below that of another operation, but the model posix needs fixed parent directories; leave the operations on them out";
   return misfit;
 }

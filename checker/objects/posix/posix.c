@@ -73,7 +73,8 @@ static bool is_file(uint32_t entry) {
 
 unsigned posix_errors(const struct object_state *state, const struct call *call) {
   const uint32_t entry = posix_entry(state, call->posix.name);
-  const unsigned if_absent = error_if(entry == ABSENT, POSIX_ENOENT), if_directory = error_if(entry == DIRECTORY, POSIX_EISDIR);
+  const unsigned if_absent = error_if(entry == ABSENT, POSIX_ENOENT),
+                 if_directory = error_if(entry == DIRECTORY, POSIX_EISDIR);
   switch ((enum posix_function)call->function) {
   case POSIX_CREATE:
   case POSIX_LINK:
@@ -83,7 +84,8 @@ unsigned posix_errors(const struct object_state *state, const struct call *call)
     return if_directory;
   case POSIX_RENAME: {
     const uint32_t target = posix_entry(state, call->posix.target);
-    return if_absent | error_if(is_file(entry) && target == DIRECTORY, POSIX_EISDIR) | error_if(entry == DIRECTORY && is_file(target), POSIX_ENOTDIR);
+    return if_absent | error_if(is_file(entry) && target == DIRECTORY, POSIX_EISDIR) |
+           error_if(entry == DIRECTORY && is_file(target), POSIX_ENOTDIR);
   }
   case POSIX_UNLINK:
     return if_absent | if_directory | error_if(entry == DIRECTORY, POSIX_EPERM);
@@ -100,10 +102,12 @@ unsigned posix_errors(const struct object_state *state, const struct call *call)
 }
 
 bool posix_finds_nothing(const struct call *call) {
-  const bool creates = call->function == POSIX_CREATE || call->function == POSIX_LINK || call->function == POSIX_MKDIR;
+  const bool creates =
+      call->function == POSIX_CREATE || call->function == POSIX_LINK || call->function == POSIX_MKDIR;
   if (call->outcome == OUTCOME_OK)
     return creates || (call->function == POSIX_READDIR && call->posix.entry == ABSENT);
-  return call->complete != NO_EVENT && call->error == POSIX_ENOENT && !creates && call->function != POSIX_REPLACE;
+  return call->complete != NO_EVENT && call->error == POSIX_ENOENT && !creates &&
+         call->function != POSIX_REPLACE;
 }
 
 static bool shows(const struct atoms *atoms, const struct call *read, uint32_t entry) {

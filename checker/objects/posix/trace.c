@@ -24,7 +24,8 @@ uint32_t posix_find_origin(const struct object_calls *part, uint32_t reader) {
     return NO_CALL;
   for (uint32_t i = part->count; i-- > part->given;) {
     const struct call *call = &part->calls[i];
-    if ((call->function == POSIX_LINK || call->function == POSIX_REPLACE) && call->posix.entry == read->posix.entry && call->invoke < read->complete)
+    if ((call->function == POSIX_LINK || call->function == POSIX_REPLACE) &&
+        call->posix.entry == read->posix.entry && call->invoke < read->complete)
       return i;
   }
   return NO_CALL;
@@ -33,7 +34,8 @@ uint32_t posix_find_origin(const struct object_calls *part, uint32_t reader) {
 /* Unlike reason_name(), this does not add the call to the counterexample. */
 static void mention(struct reason *reason, const char *before, uint32_t call) {
   const struct operation *operation = reason_operation(reason, call);
-  reason_append(reason, "%s%s (index %" PRIu64 ")", before, operation->arguments->function.data, operation->invoke_index);
+  reason_append(reason, "%s%s (index %" PRIu64 ")", before, operation->arguments->function.data,
+                operation->invoke_index);
 }
 
 static void describe_origin(const struct trace *trace) {
@@ -76,7 +78,8 @@ static void follow_change(struct trace *trace, uint32_t at) {
   }
 }
 
-static void describe_name(struct reason *reason, const struct object_state *state, uint32_t name, uint32_t changer) {
+static void describe_name(struct reason *reason, const struct object_state *state, uint32_t name,
+                          uint32_t changer) {
   const uint32_t entry = posix_entry(state, name);
   reason_value(reason, name);
   if (entry == ABSENT || entry == DIRECTORY) {
@@ -105,7 +108,8 @@ static void describe_state(const struct trace *trace, const struct object_state 
     describe_name(reason, state, culprit->posix.target, trace->target_changer);
   }
   if (errors != 0)
-    reason_append(reason, ", so the %s must fail with %s", function->name, function->errors[__builtin_ctz(errors)]);
+    reason_append(reason, ", so the %s must fail with %s", function->name,
+                  function->errors[__builtin_ctz(errors)]);
   else if (culprit->outcome == OUTCOME_FAIL)
     reason_append(reason, ", so the %s must succeed", function->name);
   reason_append(reason, ".");
@@ -115,9 +119,11 @@ static void describe_replacement(struct reason *reason, const struct call *culpr
   for (uint32_t i = reason->part->count; i-- > reason->part->given;) {
     const struct call *call = &reason->part->calls[i];
     if ((call->function == POSIX_RENAME || call->function == POSIX_REPLACE) && call != culprit &&
-        call->posix.target == culprit->posix.name && call->invoke < culprit->complete && call->complete > culprit->invoke) {
+        call->outcome != OUTCOME_FAIL && call->posix.target == culprit->posix.name &&
+        call->invoke < culprit->complete && call->complete > culprit->invoke) {
       mention(reason, " A ", i);
-      reason_append(reason, " onto that name was in progress, but it must be atomic and never leave the name absent.");
+      reason_append(
+          reason, " onto that name was in progress, but it must be atomic and never leave the name absent.");
       return;
     }
   }

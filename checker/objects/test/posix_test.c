@@ -21,7 +21,8 @@ static struct cells draw(struct random *random, uint64_t variant, const struct c
 
 static void print(const struct cells *call, struct bytes *out) {
   const int kind = call->at[KIND];
-  bytes_append_format(out, "\"f\":\"%s\",\"key\":\"k\",\"value\":", model_table[MODEL_POSIX].functions[kind].name);
+  bytes_append_format(out,
+                      "\"f\":\"%s\",\"key\":\"k\",\"value\":", model_table[MODEL_POSIX].functions[kind].name);
   if (kind == POSIX_RENAME)
     bytes_append_format(out, "[\"a/%d\",\"a/%d\"]", call->at[NAME], call->at[SECOND]);
   else if (kind == POSIX_LINK || kind == POSIX_REPLACE)
@@ -49,7 +50,8 @@ static const char *error_of(const struct cells *state, const struct cells *call)
 
 static void execute(struct cells *state, const struct cells *call, struct bytes *out) {
   const int kind = call->at[KIND], entry = state->at[call->at[NAME]], second = call->at[SECOND];
-  const int left[POSIX_READFILE] = {[POSIX_REPLACE] = second, [POSIX_LINK] = second, [POSIX_CREATE] = EMPTY, [POSIX_MKDIR] = FOLDER};
+  const int left[POSIX_READFILE] = {
+      [POSIX_REPLACE] = second, [POSIX_LINK] = second, [POSIX_CREATE] = EMPTY, [POSIX_MKDIR] = FOLDER};
   const char *error = error_of(state, call);
   if (error) {
     bytes_append_format(out, "\"type\":\"fail\",\"error\":\"%s\"", error);
@@ -69,7 +71,8 @@ static void execute(struct cells *state, const struct cells *call, struct bytes 
   }
 }
 
-static const struct simulation names = {"{\"history\":1,\"model\":\"posix\"}", draw, print, execute, "\"type\":\"info\""};
+static const struct simulation names = {"{\"history\":1,\"model\":\"posix\"}", draw, print, execute,
+                                        "\"type\":\"info\""};
 
 Test(posix, agrees_with_brute_force) {
   oracle_compare(&names);
@@ -80,12 +83,14 @@ Test(posix, agrees_with_brute_force) {
 #define READ(f, value, result) BEGIN(0, f, value) END(0, f, result)
 #define OK(f, value) READ(f, value, "nil")
 #define FAIL(f, value, error) BEGIN(0, f, value) "{:process 0 :type :fail :f :" f " :error \"" error "\"}\n"
-#define NOISE OK("mkdir", ":z") OK("rmdir", ":z") OK("mkdir", ":z") OK("rmdir", ":z") OK("mkdir", ":z") OK("rmdir", ":z")
+#define NOISE                                                                                                \
+  OK("mkdir", ":z") OK("rmdir", ":z") OK("mkdir", ":z") OK("rmdir", ":z") OK("mkdir", ":z") OK("rmdir", ":z")
 
 static int check(const char *text, const char *initial, struct check_result *result, struct error *error) {
   struct history *history = parsed(text);
   history->model = text_of("posix");
-  const int status = check_history(history, &(struct check_options){.minimise = true, .initial = initial}, result, error);
+  const int status =
+      check_history(history, &(struct check_options){.minimise = true, .initial = initial}, result, error);
   history_free(history);
   return status;
 }
@@ -95,22 +100,34 @@ Test(posix, a_violation_is_explained_by_the_operations_on_its_names) {
     const char *history, *anomaly, *words;
     size_t operations;
   } cases[] = {
-      {OK("link", "[:x 1]") NOISE OK("rename", "[:x :y]") NOISE OK("replace", "[:y 2]") READ("readfile", ":y", "1") READ("readfile", ":y", "2"),
-       "stale read", "1 was written by link (index 0) as \"x\", moved to \"y\" by rename (index 14), and overwritten by replace (index 28).", 4},
-      {OK("replace", "[:x 1]") NOISE FAIL("readfile", ":x", "ENOENT"), "lost write", "\"x\" is the file 1 after replace (index 0)", 2},
+      {OK("link", "[:x 1]") NOISE OK("rename", "[:x :y]") NOISE OK("replace", "[:y 2]")
+           READ("readfile", ":y", "1") READ("readfile", ":y", "2"),
+       "stale read",
+       "1 was written by link (index 0) as \"x\", moved to \"y\" by rename (index 14), and overwritten by replace (index 28).",
+       4},
+      {OK("replace", "[:x 1]") NOISE FAIL("readfile", ":x", "ENOENT"), "lost write",
+       "\"x\" is the file 1 after replace (index 0)", 2},
       {NOISE OK("create", ":x") OK("create", ":x"), "double create", "must fail with \"EEXIST\"", 2},
-      {OK("create", ":x") OK("unlink", ":x") OK("unlink", ":x"), "double delete", "is absent after unlink", 3},
-      {OK("create", ":x") BEGIN(1, "replace", "[:x 1]") FAIL("lstat", ":x", "ENOENT") END(1, "replace", "nil"), "", "must be atomic", 3},
-      {OK("create", ":x") FAIL("link", "[:x 1]", "EEXIST") READ("readfile", ":x", "1"), "", "link (index 2) as \"x\", which failed", 3},
+      {OK("create", ":x") OK("unlink", ":x") OK("unlink", ":x"), "double delete", "is absent after unlink",
+       3},
+      {OK("create", ":x") BEGIN(1, "replace", "[:x 1]") FAIL("lstat", ":x", "ENOENT")
+           END(1, "replace", "nil"),
+       "", "must be atomic", 3},
+      {OK("create", ":x") FAIL("link", "[:x 1]", "EEXIST") READ("readfile", ":x", "1"), "",
+       "link (index 2) as \"x\", which failed", 3},
       {OK("create", ":x") FAIL("replace", "[:x 1]", "EEXIST"), "", "failed with \"EEXIST\"", 2},
       {OK("mkdir", ":x") FAIL("rmdir", ":x", "ENOTEMPTY"), "", "must succeed", 2},
       {OK("create", ":x") READ("lstat", ":x", ":other"), "", "is an empty file", 2},
-      {OK("link", "[:x 1]") READ("readfile", ":x", "\"\""), "read of a value that was never written", "is the file 1", 2},
+      {OK("link", "[:x 1]") READ("readfile", ":x", "\"\""), "read of a value that was never written",
+       "is the file 1", 2},
   };
   for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
     struct check_result result;
-    cr_assert(check(cases[i].history, NULL, &result, NULL) == 0 && result.verdict == VERDICT_INVALID, "case %zu", i);
-    cr_expect(strstr(result.explanation, cases[i].words) && result.counterexample->count == cases[i].operations, "case %zu: %s", i, result.explanation);
+    cr_assert(check(cases[i].history, NULL, &result, NULL) == 0 && result.verdict == VERDICT_INVALID,
+              "case %zu", i);
+    cr_expect(strstr(result.explanation, cases[i].words) &&
+                  result.counterexample->count == cases[i].operations,
+              "case %zu: %s", i, result.explanation);
     cr_expect_str_eq(result.anomaly ?: "", cases[i].anomaly, "case %zu: %s", i, result.anomaly);
     check_result_free(&result);
   }
@@ -118,8 +135,11 @@ Test(posix, a_violation_is_explained_by_the_operations_on_its_names) {
 
 Test(posix, any_error_that_applies_is_allowed) {
   struct check_result result;
-  cr_assert_eq(check(FAIL("create", ":d", "EEXIST") FAIL("create", ":d", "EISDIR") FAIL("unlink", ":d", "EPERM") FAIL("unlink", ":d", "EISDIR")
-                     FAIL("unlink", ":x", "EROFS") READ("readfile", ":x", "7"), "[[\"d\",{}],[\"x\",7]]", &result, NULL), 0);
+  cr_assert_eq(check(FAIL("create", ":d", "EEXIST") FAIL("create", ":d", "EISDIR")
+                         FAIL("unlink", ":d", "EPERM") FAIL("unlink", ":d", "EISDIR")
+                             FAIL("unlink", ":x", "EROFS") READ("readfile", ":x", "7"),
+                     "[[\"d\",{}],[\"x\",7]]", &result, NULL),
+               0);
   cr_expect_eq(result.verdict, VERDICT_VALID);
   check_result_free(&result);
 }
@@ -150,7 +170,8 @@ Test(posix, what_the_model_cannot_express_is_refused) {
 }
 
 Test(posix, a_model_that_is_never_guessed_is_suggested) {
-  static const char *const cases[][2] = {{READ("lstat", ":x", ":file"), "pass --model posix"}, {OK("head", "nil"), "pass --model s3"}};
+  static const char *const cases[][2] = {{READ("lstat", ":x", ":file"), "pass --model posix"},
+                                         {OK("head", "nil"), "pass --model s3"}};
   for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
     struct history *history = parsed(cases[i][0]);
     struct check_result result;

@@ -83,7 +83,8 @@ static const struct row {
 };
 
 /* n1 is the primary. */
-static const struct facts facts = {.nodes = RECORDING_MEMBERS + 1,
+static const struct facts facts = {.has_commands = true,
+                                   .nodes = RECORDING_MEMBERS + 1,
                                    .initial_members = RECORDING_MEMBERS,
                                    .old_primary = -1,
                                    .free = {true, true, true},

@@ -44,7 +44,8 @@ static const struct parameter {
 
 /* Returns a healthy cluster that supports every fault. If there is room, it has a stopped spare node. */
 static struct facts ideal_cluster(size_t nodes) {
-  struct facts facts = {.nodes = nodes, .initial_members = nodes, .old_primary = -1, .simulated = true};
+  struct facts facts = {
+      .has_commands = true, .nodes = nodes, .initial_members = nodes, .old_primary = -1, .simulated = true};
   memset(facts.free, true, nodes);
   if (nodes < CLUSTER_NODES_MAX)
     facts.outside[facts.nodes++] = true;

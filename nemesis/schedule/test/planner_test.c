@@ -396,7 +396,7 @@ static size_t count_in(const bool *nodes) {
 /* n1 was removed and n6 has joined, so halves, majorities and node numbers refer to n2 to n6. */
 Test(members, non_members_are_never_targeted_or_counted) {
   struct facts facts = facts_with(6, 5);
-  facts.outside[0] = true;
+  facts.outside[0] = facts.has_commands = true;
   for (uint64_t seed = 0; seed < 200; seed++) {
     struct aim aim;
     facts.primary = 1 + (int)(seed % 5);

@@ -248,10 +248,17 @@ static bool contains(const char *list, const char *word) {
   return false;
 }
 
+/* The user decides the effect of the fault `command`. The test systems-posix-run covers it. */
+static bool has_own_effect(const struct fault_description *fault) {
+  return catalogue_find(fault->name)->kind != FAULT_COMMAND;
+}
+
 /* Checks that every fault has a proof, every proof has a fault, and every family is in the list. */
 static int check_complete(const char *families) {
   int code = 0;
   for (const struct fault_description *fault = fault_list(); fault->name; fault++) {
+    if (!has_own_effect(fault))
+      continue;
     if (!find_proof(fault->name)) {
       printf("%s has no proof: write one in nemesis/test/table/\n", fault->name);
       code = 1;
@@ -304,7 +311,7 @@ static int prove_all(const struct table_settings *settings, unsigned required) {
     print_line("fault", "probe", "expected", "before", "during", "after", "");
   for (const struct fault_description *it = fault_list(); it->name; it++) {
     const struct fault *fault = catalogue_find(it->name);
-    if ((settings->fault && !contains(settings->fault, it->name)) ||
+    if (!has_own_effect(it) || (settings->fault && !contains(settings->fault, it->name)) ||
         (settings->families && !contains(settings->families, it->family)))
       continue;
     *row = (struct table_row){0};
@@ -358,7 +365,8 @@ int main(int argc, char **argv) {
     return check_complete(settings.complete);
   if (settings.list) {
     for (const struct fault_description *fault = fault_list(); fault->name; fault++)
-      printf("%-24s %s\n", fault->name, probe_of(catalogue_find(fault->name)));
+      if (has_own_effect(fault))
+        printf("%-24s %s\n", fault->name, probe_of(catalogue_find(fault->name)));
     return 0;
   }
   if (settings.require && read_required(settings.require, &required) != 0)

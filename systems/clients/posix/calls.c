@@ -1,16 +1,19 @@
-/* calls.c: each request opens its directories anew and follows no symbolic link, so a mount may be replaced
- * between requests. One system call then decides the result. The error of any other step gets that step's name
- * as a prefix, so that the model does not check it. */
+/* calls.c: a request opens the directories of its names without following a symbolic link. One system call
+ * then decides the result. The error of any other step gets that step's name as a prefix, so that the model
+ * does not check it. */
 #include "systems/clients/posix/calls.h"
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/operations/models.h"
+#include "histories/jscan.h"
 #include "systems/clients/posix/contents.h"
 
 #define ERROR_PAUSE_US 10000 /* Keeps a client from flooding a mount that refuses everything. */
@@ -19,8 +22,13 @@
 
 struct posix_client {
   const char *root;
-  uint64_t made[8]; /* Hashes of the paths of the last directories that mkdir created or found */
-  size_t made_count;
+  /* The last two parent directories stay open until an unchecked error, after which the mount may be a new
+   * one. */
+  struct parent {
+    char path[2 * NAME_MAX];
+    int directory; /* -1 if it is not open */
+  } parents[2];
+  size_t last_used;
 };
 
 struct place {
@@ -30,82 +38,102 @@ struct place {
 
 /* ---- Responses ---- */
 
-static json_t *ok(json_t *value) {
-  return json_pack("{s:s, s:o*}", "type", "ok", "value", value);
-}
+struct response {
+  const char *type;
+  char json[CONTENTS_JSON_SIZE]; /* The value or the error */
+  bool is_unchecked;
+};
 
-static const char *errno_name(void) {
-  return strerrorname_np(errno) ?: "unknown error";
-}
-
-static json_t *unchecked(const char *type, const char *step) {
-  json_t *response = json_pack("{s:s, s:s+}", "type", type, "error", step, errno_name());
-  usleep(ERROR_PAUSE_US);
+static struct response ok(const char *json) {
+  struct response response = {"ok"};
+  stpcpy(response.json, json);
   return response;
 }
 
-/* A distributed file system can return any other error after some of its servers made the change. */
-static json_t *failure(enum posix_function function) {
-  char quoted[40];
-  snprintf(quoted, sizeof quoted, "\"%s\"", errno_name());
-  if (function_error(&model_table[MODEL_POSIX].functions[function], text_of(quoted)) >= 0)
-    return json_pack("{s:s, s:s}", "type", "fail", "error", errno_name());
-  if (function == POSIX_LINK && (errno == EPERM || errno == ENOTSUP || errno == ENOSYS))
-    return json_pack("{s:s}", "type", "unsupported");
-  return unchecked(function >= POSIX_READFILE || errno == EXDEV ? "fail" : "info", "");
+static bool is_ok(const struct response *response) {
+  return strcmp(response->type, "ok") == 0;
 }
 
-static json_t *outcome(enum posix_function function, int result) {
-  return result < 0 ? failure(function) : ok(NULL);
+static struct response step_failure(const char *step) {
+  struct response response = {"fail", .is_unchecked = true};
+  snprintf(response.json, sizeof response.json, "\"%s%s\"", step, strerrorname_np(errno) ?: "unknown error");
+  return response;
+}
+
+/* A distributed file system can return an unchecked error after some of its servers made the change. */
+static struct response failure(enum posix_function function) {
+  const int cause = errno;
+  struct response response = step_failure("");
+  if (function_error(&model_table[MODEL_POSIX].functions[function], text_of(response.json)) >= 0)
+    response.is_unchecked = false;
+  else if (function == POSIX_LINK && (cause == EPERM || cause == ENOTSUP || cause == ENOSYS))
+    response.type = "unsupported";
+  else if (function < POSIX_READFILE && cause != EXDEV)
+    response.type = "info";
+  return response;
+}
+
+static struct response outcome(enum posix_function function, int result) {
+  return result < 0 ? failure(function) : ok("null");
 }
 
 /* ---- Directories ---- */
 
-static bool is_plain(const char *path) {
-  const size_t size = strlen(path);
-  return size > 0 && size < NAME_MAX && path[0] != '/' && path[size - 1] != '/' && !strchr(path, '.') && !strstr(path, "//");
+static void close_parent(struct parent *parent) {
+  if (parent->directory >= 0)
+    close(parent->directory);
+  parent->directory = -1;
+  parent->path[0] = '\0';
 }
 
-/* Returns true if the directory is known to exist. This precedes the first lookup, which a mount might
- * otherwise cache as missing. */
-static bool make_once(struct posix_client *client, int parent, const char *name, uint64_t hash) {
-  for (size_t i = 0; i < ARRAY_SIZE(client->made); i++)
-    if (client->made[i] == hash)
-      return true;
-  if (mkdirat(parent, name, 0700) != 0 && errno != EEXIST)
-    return false;
-  client->made[client->made_count++ % ARRAY_SIZE(client->made)] = hash;
-  return true;
-}
-
-/* Returns NULL or the response. No parent is ever removed, so the model checks the error if one vanishes. The
- * root is different: it is missing while the file system is unmounted. */
-static json_t *open_place(struct posix_client *client, enum posix_function function, const char *key, const char *name, struct place *place) {
-  char path[2 * NAME_MAX];
-  snprintf(path, sizeof path, "%s/%s", key, name);
-  place->leaf = strrchr(name, '/') ? strrchr(name, '/') + 1 : name;
-  place->directory = open(client->root, TO_SEARCH);
-  if (place->directory < 0)
-    return unchecked("fail", "root: ");
+/* Each mkdir precedes the lookup, which a mount might otherwise cache as
+ * missing. No parent is ever removed, so the model checks the error if one vanishes. The root is different:
+ * it is missing while the file system is unmounted. */
+static struct response open_parent(const char *root, enum posix_function function, char *path,
+                                   int *directory) {
+  *directory = open(root, TO_SEARCH);
+  if (*directory < 0)
+    return step_failure("root: ");
   for (char *part = path, *end; (end = strchr(part, '/')); part = end + 1) {
     *end = '\0';
-    const int mkdir_errno = make_once(client, place->directory, part, checksum(path, (size_t)(end - path))) ? 0 : errno;
-    const int child = openat(place->directory, part, TO_SEARCH);
+    const int mkdir_errno = mkdirat(*directory, part, 0700) == 0 || errno == EEXIST ? 0 : errno;
+    const int child = openat(*directory, part, TO_SEARCH);
+    *end = '/';
     if (child < 0 && errno == ENOENT && mkdir_errno == 0)
       return failure(function);
     if (child < 0) {
       errno = mkdir_errno ?: errno;
-      return unchecked("fail", "parent: ");
+      return step_failure("parent: ");
     }
-    close(place->directory);
-    place->directory = child;
+    close(*directory);
+    *directory = child;
   }
-  return NULL;
+  return ok("null");
+}
+
+/* The place that the previous call found stays valid. */
+static struct response open_place(struct posix_client *client, enum posix_function function, const char *key,
+                                  const char *name, struct place *place) {
+  char path[sizeof client->parents[0].path];
+  place->leaf = strrchr(name, '/') ? strrchr(name, '/') + 1 : name;
+  snprintf(path, sizeof path, "%s/%.*s", key, (int)(place->leaf - name), name);
+  if (strcmp(client->parents[client->last_used].path, path) != 0)
+    client->last_used ^= 1;
+  struct parent *parent = &client->parents[client->last_used];
+  if (strcmp(parent->path, path) != 0) {
+    close_parent(parent);
+    struct response response = open_parent(client->root, function, path, &parent->directory);
+    if (!is_ok(&response))
+      return response;
+    memcpy(parent->path, path, strlen(path) + 1);
+  }
+  place->directory = parent->directory;
+  return ok("null");
 }
 
 /* ---- The functions ---- */
 
-static bool write_private(int directory, const char *name, json_int_t number) {
+static bool write_private(int directory, const char *name, int64_t number) {
   const int file = openat(directory, name, TO_CREATE, 0600);
   if (file < 0)
     return false;
@@ -113,58 +141,58 @@ static bool write_private(int directory, const char *name, json_int_t number) {
   return close(file) == 0 && is_written;
 }
 
-static json_t *publish(enum posix_function function, struct place place, json_int_t number) {
+static struct response publish(enum posix_function function, struct place place, int64_t number) {
   char private[64];
-  snprintf(private, sizeof private, "%" JSON_INTEGER_FORMAT ".%d", number, (int)getpid());
-  json_t *response;
+  snprintf(private, sizeof private, "%" PRId64 ".%d", number, (int)getpid());
+  struct response response;
   if (!write_private(place.directory, private, number))
-    response = unchecked("fail", "write: ");
+    response = step_failure("write: ");
   else if (function == POSIX_LINK)
     response = outcome(function, linkat(place.directory, private, place.directory, place.leaf, 0));
   else if (renameat(place.directory, private, place.directory, place.leaf) != 0)
     response = failure(function);
   else
-    return ok(NULL);
+    return ok("null");
   unlinkat(place.directory, private, 0);
   return response;
 }
 
-static json_t *create(struct place place) {
+static struct response create(struct place place) {
   const int file = openat(place.directory, place.leaf, TO_CREATE, 0600);
   if (file >= 0)
     close(file);
   return outcome(POSIX_CREATE, file);
 }
 
-static json_t *read_file(struct place place) {
+static struct response read_file(struct place place) {
   const int file = openat(place.directory, place.leaf, O_RDONLY | O_NOFOLLOW);
   if (file < 0)
     return failure(POSIX_READFILE);
-  json_t *contents = contents_read(file), *response;
-  if (contents)
-    response = ok(contents);
-  else /* Another mount may have removed the open file. */
-    response = errno == EISDIR ? failure(POSIX_READFILE) : unchecked("fail", "read: ");
+  struct response response = {"ok"};
+  if (!contents_read(file, response.json)) /* Another mount may have removed the open file. */
+    response = errno == EISDIR ? failure(POSIX_READFILE) : step_failure("read: ");
   close(file);
   return response;
 }
 
-static json_t *look_up(struct place place) {
+static struct response look_up(struct place place) {
   struct stat status;
   if (fstatat(place.directory, place.leaf, &status, AT_SYMLINK_NOFOLLOW) != 0)
     return failure(POSIX_LSTAT);
   if (S_ISDIR(status.st_mode))
-    return ok(json_string("directory"));
-  return ok(json_string(S_ISREG(status.st_mode) ? "file" : "other"));
+    return ok("\"directory\"");
+  return ok(S_ISREG(status.st_mode) ? "\"file\"" : "\"other\"");
 }
 
-static json_t *list(struct place place) {
+static struct response list(struct place place) {
   const int directory = openat(place.directory, ".", O_RDONLY | O_DIRECTORY);
   DIR *listing = directory < 0 ? NULL : fdopendir(directory);
   const struct dirent *entry = NULL;
   while (listing && (errno = 0, entry = readdir(listing)) && strcmp(entry->d_name, place.leaf) != 0)
     continue;
-  json_t *response = entry || errno == 0 ? ok(json_boolean(entry)) : failure(POSIX_READDIR);
+  struct response response = ok(entry ? "true" : "false");
+  if (!entry && errno != 0)
+    response = failure(POSIX_READDIR);
   if (listing)
     closedir(listing);
   else if (directory >= 0)
@@ -172,7 +200,8 @@ static json_t *list(struct place place) {
   return response;
 }
 
-static json_t *call(enum posix_function function, struct place place, struct place target, json_int_t contents) {
+static struct response call(enum posix_function function, struct place place, struct place target,
+                            int64_t contents) {
   switch (function) {
   case POSIX_REPLACE:
   case POSIX_LINK:
@@ -199,45 +228,77 @@ static json_t *call(enum posix_function function, struct place place, struct pla
 
 /* ---- Requests ---- */
 
-static json_t *respond(struct posix_client *client, json_t *request) {
-  const int index = model_function(&model_table[MODEL_POSIX], text_of(json_string_value(json_object_get(request, "f"))));
-  if (index < 0)
-    return json_pack("{s:s}", "type", "unsupported");
-  const enum posix_function function = (enum posix_function)index;
-  const char *key, *name, *new_name = NULL;
-  json_int_t contents = 0;
-  int status;
-  if (function == POSIX_RENAME)
-    status = json_unpack(request, "{s:s, s:[ss]}", "key", &key, "value", &name, &new_name);
-  else if (function == POSIX_REPLACE || function == POSIX_LINK)
-    status = json_unpack(request, "{s:s, s:[sI]}", "key", &key, "value", &name, &contents);
-  else
-    status = json_unpack(request, "{s:s, s:s}", "key", &key, "value", &name);
-  if (status != 0 || !is_plain(key) || !is_plain(name) || (new_name && !is_plain(new_name)))
-    return json_pack("{s:s, s:s}", "type", "fail", "error", "malformed request");
-  struct place places[2] = {{-1, ""}, {-1, ""}};
-  json_t *response = open_place(client, function, key, name, &places[0]);
-  if (!response && new_name)
-    response = open_place(client, function, key, new_name, &places[1]);
-  if (!response)
-    response = call(function, places[0], places[1], contents);
-  for (size_t i = 0; i < ARRAY_SIZE(places); i++)
-    if (places[i].directory >= 0)
-      close(places[i].directory);
-  return response;
+struct posix_request {
+  enum posix_function function;
+  char key[NAME_MAX], name[NAME_MAX], new_name[NAME_MAX];
+  int64_t contents;
+};
+
+/* Copies a JSON string, unless it could lead out of the root or collide with a private file. */
+static bool take_path(struct jscan *json, char path[NAME_MAX]) {
+  struct jscan_string string;
+  if (!jscan_take_string(json, &string) || string.raw.size == 0 || string.raw.size >= NAME_MAX)
+    return false;
+  memcpy(path, string.raw.data, string.raw.size);
+  path[string.raw.size] = '\0';
+  return path[0] != '/' && path[string.raw.size - 1] != '/' && !strpbrk(path, ".\\") && !strstr(path, "//");
+}
+
+static bool take_arguments(struct text value, struct posix_request *request) {
+  struct jscan json = jscan_make(value.data, value.size);
+  const bool renames = request->function == POSIX_RENAME;
+  if (!renames && request->function != POSIX_REPLACE && request->function != POSIX_LINK)
+    return take_path(&json, request->name);
+  return jscan_begin_array(&json) && jscan_next_element(&json) && take_path(&json, request->name) &&
+         jscan_next_element(&json) &&
+         (renames ? take_path(&json, request->new_name) : jscan_signed(&json, &request->contents));
+}
+
+static bool parse(const char *line, struct posix_request *request) {
+  struct jscan json = jscan_make(line, strcspn(line, "\n"));
+  struct jscan_string member, name = {0};
+  struct text value = {0};
+  bool has_key = false;
+  jscan_begin_object(&json);
+  while (jscan_next_member(&json, &member))
+    if (jscan_string_is(&member, "f"))
+      jscan_take_string(&json, &name);
+    else if (jscan_string_is(&member, "key"))
+      has_key = take_path(&json, request->key);
+    else
+      jscan_skip(&json, jscan_string_is(&member, "value") ? &value : NULL);
+  const int function = model_function(&model_table[MODEL_POSIX], name.raw);
+  if (!jscan_end(&json) || function < 0 || !has_key || !value.data)
+    return false;
+  request->function = (enum posix_function)function;
+  return take_arguments(value, request);
+}
+
+static struct response respond(struct posix_client *client, const char *line) {
+  struct posix_request request = {0};
+  if (!parse(line, &request))
+    return (struct response){"fail", "\"malformed request\""};
+  struct place place = {-1, ""}, target = place;
+  struct response response = open_place(client, request.function, request.key, request.name, &place);
+  if (is_ok(&response) && request.function == POSIX_RENAME)
+    response = open_place(client, request.function, request.key, request.new_name, &target);
+  return is_ok(&response) ? call(request.function, place, target, request.contents) : response;
 }
 
 void posix_serve(const char *root) {
-  struct posix_client client = {.root = root};
+  struct posix_client client = {.root = root, .parents = {{.directory = -1}, {.directory = -1}}};
   char *line = NULL;
   size_t capacity = 0;
   while (getline(&line, &capacity, stdin) > 0) {
-    json_t *request = json_loads(line, 0, NULL), *response = respond(&client, request);
-    json_dumpf(response, stdout, JSON_COMPACT);
-    putchar('\n');
+    const struct response response = respond(&client, line);
+    if (response.is_unchecked) {
+      close_parent(&client.parents[0]);
+      close_parent(&client.parents[1]);
+      usleep(ERROR_PAUSE_US);
+    }
+    printf("{\"type\":\"%s\",\"%s\":%s}\n", response.type, is_ok(&response) ? "value" : "error",
+           response.json);
     fflush(stdout);
-    json_decref(response);
-    json_decref(request);
   }
   free(line);
 }

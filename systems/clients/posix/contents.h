@@ -3,13 +3,16 @@
 #ifndef ASSAY_SYSTEMS_CLIENTS_POSIX_CONTENTS_H
 #define ASSAY_SYSTEMS_CLIENTS_POSIX_CONTENTS_H
 
-#include <jansson.h>
 #include <stdbool.h>
+#include <stdint.h>
+
+#define CONTENTS_JSON_SIZE 96
 
 /* Returns false, with errno, on failure. */
-bool contents_write(int file, json_int_t number);
+bool contents_write(int file, int64_t number);
 
-/* Returns the number, "" for an empty file, or a description of other bytes. Returns NULL, with errno, on failure. */
-json_t *contents_read(int file);
+/* Stores as JSON the number, "" for an empty file, or a description of other bytes. Returns false, with
+ * errno, on failure. */
+bool contents_read(int file, char json[CONTENTS_JSON_SIZE]);
 
 #endif

@@ -13,7 +13,7 @@
 static struct report {
   _Atomic int64_t progress_ns;
   struct error error;
-} *report;
+} * report;
 
 void expendable_note_progress(void) {
   assert(report);
@@ -25,7 +25,8 @@ static int await(pid_t child, const char *mount, struct error *error) {
   while (waitpid(child, &wait_status, WNOHANG) == 0) {
     if (time_monotonic_ns() - report->progress_ns > SILENCE_SECONDS * NS_PER_S) {
       kill(child, SIGKILL);
-      return error_set(error, ERR_TIMEOUT, "%s did not respond within %d s; check the mount and its servers", shell_word(mount), SILENCE_SECONDS);
+      return error_set(error, ERR_TIMEOUT, "%s did not respond within %d s; check the mount and its servers",
+                       shell_word(mount), SILENCE_SECONDS);
     }
     usleep(POLL_US);
   }
@@ -46,7 +47,8 @@ int expendable_run(mount_work *work, const char *mount, const char *root, struct
     closefrom(0); /* A stuck process must not keep the output of the run open. */
     _exit(work(mount, root, &report->error) != 0);
   }
-  const int status = child < 0 ? error_set_errno(error, ERR_IO, "cannot start a process") : await(child, mount, error);
+  const int status =
+      child < 0 ? error_set_errno(error, ERR_IO, "cannot start a process") : await(child, mount, error);
   munmap(report, sizeof *report);
   report = NULL;
   return status;

@@ -1,4 +1,5 @@
-/* expendable.h: does work on a mount in a child process, which is abandoned if a system call does not return. */
+/* expendable.h: does work on a mount in a child process, which is abandoned if a system call does not return.
+ */
 #ifndef ASSAY_SYSTEMS_CLIENTS_POSIX_EXPENDABLE_H
 #define ASSAY_SYSTEMS_CLIENTS_POSIX_EXPENDABLE_H
 

@@ -1,4 +1,5 @@
 /* main.c: the program assay-posix, the only part of Assay that touches a file system under test. */
+#include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -12,6 +13,9 @@
 static int serve(const struct root *root, struct error *error) {
   (void)error;
   char *path = path_join(root->mounts[0], root->name);
+  /* A client that preempted the recorder at each request would delay the requests that should race with it.
+   */
+  sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0});
   posix_serve(path);
   free(path);
   return 0;
@@ -34,7 +38,8 @@ static int guard(const struct root *root, struct error *error) {
   }
   struct error cause;
   if (root_remove(root, &cause) != 0)
-    fprintf(stderr, "assay-posix: warning: %s may remain: %s\nto remove it later: assay-posix remove -- %s %s\n",
+    fprintf(stderr,
+            "assay-posix: warning: %s may remain: %s\nto remove it later: assay-posix remove -- %s %s\n",
             shell_word(path), cause.message, root->name + strlen(PREFIX), shell_word(root->mounts[0]));
   free(path);
   return status;
@@ -45,7 +50,8 @@ static int run(char *const *words, size_t count, struct error *error) {
     const char *name;
     int (*run)(const struct root *root, struct error *error);
   } actions[] = {{"client", serve}, {"setup", root_create}, {"remove", root_remove}, {"guard", guard}};
-  if (count < 3 || !*words[1] || words[1][strspn(words[1], "0123456789")] || strlen(words[1]) > 20 || !*words[2])
+  if (count < 3 || !*words[1] || words[1][strspn(words[1], "0123456789")] || strlen(words[1]) > 20 ||
+      !*words[2])
     return error_set(error, ERR_BAD_INPUT, "expected ACTION NUMBER DIR, as in: remove 17 /mnt/a");
   struct root root = {.mounts = words + 2, .mount_count = count - 2};
   snprintf(root.name, sizeof root.name, PREFIX "%s", words[1]);
@@ -60,10 +66,11 @@ int main(int argc, char **argv) {
     return 0;
   const struct flag_set set = {
       .program = "assay-posix",
-      .summary = "Works below DIR/assay-NUMBER in a mounted file system (docs/how-to/file-system.md).\n"
-                 "The action remove deletes what a run has left there. assay run uses the others: client executes\n"
-                 "requests, setup creates the directory, and guard also checks each DIR and cleans up when its input ends.\n"
-                 "Exit codes: 0 success, 3 the file system failed, 64 usage error or a wrong directory.",
+      .summary =
+          "Works below DIR/assay-NUMBER in a mounted file system (docs/how-to/file-system.md).\n"
+          "The action remove deletes what a run has left there. assay run uses the others: client executes\n"
+          "requests, setup creates the directory, and guard also checks each DIR and cleans up when its input ends.\n"
+          "Exit codes: 0 success, 3 the file system failed, 64 usage error or a wrong directory.",
       .positional = "ACTION NUMBER DIR..."};
   int count;
   const int code = flags_parse_or_exit_code(&set, argc, argv, &count);

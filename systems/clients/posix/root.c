@@ -26,7 +26,8 @@ static int refuse(const char *action, const char *mount, struct error *error) {
     fix = "name an existing directory of the mounted file system";
   else if (is_read_only)
     fix = "name a directory that this user can write to";
-  return error_set(error, is_missing || is_read_only ? ERR_BAD_INPUT : ERR_IO, "cannot %s %s: %s; %s", action, shell_word(mount), strerror(cause), fix);
+  return error_set(error, is_missing || is_read_only ? ERR_BAD_INPUT : ERR_IO, "cannot %s %s: %s; %s", action,
+                   shell_word(mount), strerror(cause), fix);
 }
 
 static int check_mount(const char *mount, const char *root, struct error *error) {
@@ -52,13 +53,17 @@ static int write_probe(const char *mount, const char *root, struct error *error)
   }
   char name[32];
   snprintf(name, sizeof name, "probe.%d", (int)getpid());
-  const int file = directory < 0 ? -1 : openat(directory, name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, 0600);
-  return file >= 0 && contents_write(file, 1) && close(file) == 0 ? 0 : refuse("write a file below", mount, error);
+  const int file =
+      directory < 0 ? -1 : openat(directory, name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, 0600);
+  return file >= 0 && contents_write(file, 1) && close(file) == 0
+             ? 0
+             : refuse("write a file below", mount, error);
 }
 
 static bool remove_entry(int parent, const char *name, int depth);
 
-/* Lists all names first, because some file systems skip entries if others are removed meanwhile. Closes `directory`. */
+/* Lists all names first, because some file systems skip entries if others are removed meanwhile. Closes
+ * `directory`. */
 static void remove_children(int directory, int depth) {
   DIR *listing = fdopendir(directory);
   if (!listing) {
@@ -75,12 +80,14 @@ static void remove_children(int directory, int depth) {
   closedir(listing);
 }
 
-/* Only a directory that refuses to go because it has entries is entered. A mount point gives EBUSY instead. */
+/* Only a directory that refuses to go because it has entries is entered. A mount point gives EBUSY instead.
+ */
 static bool remove_entry(int parent, const char *name, int depth) {
   expendable_note_progress();
   if (unlinkat(parent, name, 0) == 0 || unlinkat(parent, name, AT_REMOVEDIR) == 0)
     return true;
-  const int directory = (errno == ENOTEMPTY || errno == EEXIST) && depth < DEPTH_MAX ? openat(parent, name, TO_LIST) : -1;
+  const int directory =
+      (errno == ENOTEMPTY || errno == EEXIST) && depth < DEPTH_MAX ? openat(parent, name, TO_LIST) : -1;
   if (directory < 0)
     return false;
   remove_children(directory, depth);
@@ -96,7 +103,8 @@ static int remove_tree(const char *mount, const char *root, struct error *error)
       break;
     sleep(1);
   }
-  return error_set_errno(error, errno == ENOENT ? ERR_BAD_INPUT : ERR_IO, "cannot remove %s from %s", root, shell_word(mount));
+  return error_set_errno(error, errno == ENOENT ? ERR_BAD_INPUT : ERR_IO, "cannot remove %s from %s", root,
+                         shell_word(mount));
 }
 
 /* ---- All mounts ---- */
@@ -114,8 +122,10 @@ int root_check(const struct root *root, struct error *error) {
   for (size_t i = 0; i < root->mount_count && status == 0; i++) {
     status = expendable_run(write_probe, root->mounts[i], root->name, error);
     if (status == ERR_NOT_FOUND)
-      status = error_set(error, ERR_BAD_INPUT, "a directory created in %s did not appear in %s within %d s; each --dir must be the same directory of the same file system",
-                         shell_word(root->mounts[0]), shell_word(root->mounts[i]), CACHE_SECONDS);
+      status = error_set(
+          error, ERR_BAD_INPUT,
+          "a directory created in %s did not appear in %s within %d s; each --dir must be the same directory of the same file system",
+          shell_word(root->mounts[0]), shell_word(root->mounts[i]), CACHE_SECONDS);
   }
   return status;
 }

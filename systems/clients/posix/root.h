@@ -1,5 +1,6 @@
 /* root.h: creates, checks and removes the root: the directory assay-NUMBER, below which a run works.
- * The calling process never touches a mount itself. ERR_BAD_INPUT means that the user named a wrong directory. */
+ * The calling process never touches a mount itself. ERR_BAD_INPUT means that the user named a wrong
+ * directory. */
 #ifndef ASSAY_SYSTEMS_CLIENTS_POSIX_ROOT_H
 #define ASSAY_SYSTEMS_CLIENTS_POSIX_ROOT_H
 
@@ -11,7 +12,8 @@ struct root {
   size_t mount_count;
 };
 
-/* Checks that each mount is a writable directory, and creates the root, which must not exist, in the first. */
+/* Checks that each mount is a writable directory, and creates the root, which must not exist, in the first.
+ */
 int root_create(const struct root *root, struct error *error);
 
 /* Checks that each mount shows the root and can write a file in it. */

@@ -14,7 +14,8 @@
 /* If DEFECT_WHILE is set, the defect is present only while that file exists. */
 static bool has_defect(const char *name) {
   const char *flag = getenv("DEFECT_WHILE");
-  return strcmp(getenv("DEFECT") ?: "", name) == 0 && strcmp(program_invocation_short_name, "assay-posix") == 0 && (!flag || access(flag, F_OK) == 0);
+  return strcmp(getenv("DEFECT") ?: "", name) == 0 &&
+         strcmp(program_invocation_short_name, "assay-posix") == 0 && (!flag || access(flag, F_OK) == 0);
 }
 
 static int fail(int number) {
@@ -31,10 +32,11 @@ int renameat(int from, const char *old, int to, const char *new) {
     unlinkat(to, new, 0);
   if (has_defect("hang"))
     pause();
-  if (has_defect("unknown-outcome") && random() % 2 == 0)
+  const bool is_unknown = has_defect("unknown-outcome");
+  if (is_unknown && random() % 2 == 0)
     return fail(EIO);
   const int result = (int)syscall(SYS_renameat2, from, old, to, new, 0);
-  return has_defect("unknown-outcome") ? fail(EIO) : result;
+  return is_unknown ? fail(EIO) : result;
 }
 
 int linkat(int from, const char *old, int to, const char *new, int flags) {

@@ -1,0 +1,165 @@
+"""Tests `assay run --dir`, --inject and --heal on local directories. DEFECTS is the library of defects.c."""
+
+import json
+import os
+import shutil
+import signal
+import subprocess
+import tempfile
+import time
+import unittest
+from pathlib import Path
+
+BIN = os.environ["ASSAY_BIN"]
+MOUNT = "it's a $mount\n"
+TWICE = "--dir", MOUNT, "--dir", "other"
+SHORT = "--time=1s", "--final=0s", "--floor=10"
+FAULTS = "--fault-interval=100ms", "--fault-duration=200ms"
+
+
+class Fixture(unittest.TestCase):
+    def setUp(self):
+        scratch = tempfile.TemporaryDirectory()
+        self.addCleanup(scratch.cleanup)
+        self.here = Path(scratch.name)
+        self.mount, self.latest = self.here / MOUNT, self.here / "store/latest"
+        self.mount.mkdir()
+        (self.mount / "mine").write_text("mine")
+        (self.here / "other").symlink_to(MOUNT)
+
+    def start(self, *words, **variables):
+        if "DEFECT" in variables:
+            variables.update(LD_PRELOAD=os.environ["DEFECTS"], ASAN_OPTIONS="verify_asan_link_order=0")
+        return subprocess.Popen(["env", "--default-signal", BIN + "/assay", *words], env={**os.environ, **variables},
+                                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                                cwd=self.here, start_new_session=True)
+
+    def finish(self, run, code):
+        """Reads to the end of the output, which the guard holds too."""
+        output = run.communicate(timeout=200)[0]
+        self.assertEqual(run.returncode, code, output)
+        self.assertEqual(os.listdir(self.mount), ["mine"], output)
+        return output
+
+    def expect(self, code, *flags, **variables):
+        return self.finish(self.start("run", *flags, **variables), code)
+
+
+class Quick(Fixture):
+    def test_a_local_file_system_is_valid(self):
+        self.assertIn("unread 0", self.expect(0, *TWICE, *SHORT, "--no-compress"))
+        subprocess.run([BIN + "/assay-verify", "history.jsonl", "certificate"], cwd=self.latest, check=True)
+
+    def test_wrong_flags_are_refused_before_the_load(self):
+        for words, *flags in [
+            ("cannot open missing: No such file", *TWICE, "--dir=missing"),
+            ("Not a directory", "--dir=other/mine"),
+            ("did not appear in .", *TWICE, "--dir=."),
+            ("is empty", "--dir="),
+            ("at most 8", *["--dir=other"] * 9),
+            ("omit one", *TWICE, "--s3=http://127.0.0.1:1/bucket"),
+            ("omit --system", *TWICE, "--nodes=3"),
+            ("--inject", *TWICE, "--nemesis=kill"),
+            ("give both", *TWICE, "--inject=true"),
+            ("give both", *TWICE, "--inject=true", "--heal="),
+            ("already runs", "--system=examples/toy", "--inject=true", "--heal=true"),
+            ("keep lstat", *TWICE, "--leave-out=readfile,lstat"),
+        ]:
+            self.assertIn(words, self.expect(64, *flags))
+        self.assertIn("Read-only file system", self.expect(64, *TWICE, DEFECT="read-only"))
+        self.assertFalse((self.here / "store").exists())
+
+    def call(self, function, key, value):
+        request = json.dumps({"f": function, "key": key, "value": value})
+        response = json.loads(subprocess.check_output([BIN + "/assay-posix", "client", "1", self.here], input=request, text=True))
+        return response.get("error", response.get("value"))
+
+    def test_no_symbolic_link_is_followed(self):
+        root = self.here / "assay-1"
+        (root / "k").mkdir(parents=True)
+        (root / "link").symlink_to(self.mount)
+        (root / "k/a").symlink_to(self.mount)
+        (root / "k/x").symlink_to(self.mount / "mine")
+        self.assertEqual(self.call("unlink", "link", "mine"), "parent: ENOTDIR")
+        self.assertEqual(self.call("rename", "k", ["x", "a/mine"]), "parent: ENOTDIR")
+        self.assertEqual(self.call("readfile", "k", "x"), "ELOOP")
+        self.assertEqual(self.call("unlink", "..", "other"), "malformed request")
+        subprocess.run([BIN + "/assay-posix", "remove", "1", self.here], check=True)
+        self.assertEqual(self.call("create", "k", "x"), "root: ENOENT")
+        root.symlink_to(self.mount)
+        self.assertEqual(self.call("create", "k", "x"), "root: ENOTDIR")
+        subprocess.run([BIN + "/assay-posix", "remove", "1", self.here], check=True)
+        self.assertFalse(root.exists())
+        self.assertEqual([path.read_text() for path in self.mount.iterdir()], ["mine"])
+
+    def test_damaged_contents_are_no_number(self):
+        (self.here / "assay-1").mkdir()
+        path = self.here / "assay-1/k/x"
+        for number in 2, 17, 10**15:
+            self.assertIsNone(self.call("replace", "k", ["x", number]))
+            self.assertEqual(self.call("readfile", "k", "x"), number)
+            whole = path.read_bytes()
+            for damaged in whole[:len(str(number)) + 1], whole + b"\0", whole[:-1] + b"x", bytes(len(whole)), whole * 9:
+                path.write_bytes(damaged)
+                self.assertRegex(self.call("readfile", "k", "x"), "^corrupt")
+
+
+class Runs(Fixture):
+    def test_planted_defects_are_found(self):
+        for defect, words in ("two-step-rename", "replace"), ("ignored-excl", "create"), ("stale-lookup", "lstat"):
+            output = self.expect(1, *TWICE, "--time=100s", "--final=0s", "--stop-at-first", DEFECT=defect)
+            self.assertRegex(output, rf"(?s)\[\d+\] index \d+ +{words} .*In one order of the earlier operations")
+
+    def test_a_file_system_without_links_is_valid(self):
+        self.assertIn("unsupported", self.expect(0, *TWICE, *SHORT, DEFECT="no-links"))
+
+    def test_calls_that_hang_or_fail_during_faults_are_no_violation(self):
+        for defect in "hang", "unknown-outcome":
+            output = self.expect(0, *TWICE, *FAULTS, "--time=2s", "--final=0s", "--floor=10", "--request-timeout=500ms",
+                                 '--inject=test -d "$DIR" && touch on', "--heal=rm on",
+                                 DEFECT=defect, DEFECT_WHILE=str(self.here / "on"))
+            self.assertRegex(output, r"\nre(place|name) +\d[\d ]*?  +\d[\d ]*?  +[1-9]\d*  ")
+
+    def test_a_dead_mount_is_reported(self):
+        self.assertIn("did not respond", self.expect(3, *TWICE, DEFECT="dead"))
+
+    def test_the_final_read_finds_lost_files(self):
+        output = self.expect(1, *TWICE, *SHORT, *FAULTS, "--inject=rm other/assay-*/k*-999-0/a/*", "--heal=true")
+        self.assertRegex(output, "lost [12] ")
+
+    def test_an_interrupted_run_heals_before_it_cleans_up(self):
+        for stop, code in (signal.SIGINT, 2), (signal.SIGKILL, -signal.SIGKILL):
+            run = self.start("run", *TWICE, "--time=100s", "--rate=500", "--fault-interval=100ms", "--fault-duration=60s",
+                             "--inject=touch on", "--heal=sleep 2; test -d other/assay-* && rm on")
+            while not (self.here / "on").exists() and run.poll() is None:
+                time.sleep(0.02)
+            os.killpg(run.pid, stop)
+            self.finish(run, code)
+            self.assertFalse((self.here / "on").exists())
+
+    def test_commands_that_fail_do_not_pass(self):
+        output = self.expect(2, *TWICE, *SHORT, *FAULTS, "--inject=echo why; exit 7", "--heal=echo undone")
+        self.assertIn("--inject command exited with code 7", output)
+        self.assertRegex((self.latest / "logs/commands.log").read_text(), "why\n.*\nundone")
+        self.assertIn("heal it by hand", self.expect(3, *TWICE, *SHORT, *FAULTS, "--inject=true", "--heal=false"))
+
+    def test_a_received_run_executes_nothing_unasked(self):
+        self.expect(0, *TWICE, *SHORT, *FAULTS, "--inject=touch on", "--heal=touch on")
+        (self.here / "on").unlink()
+        shutil.copytree(self.latest, self.here / "received", copy_function=shutil.copyfile)
+        self.assertIn("--inject 'touch on'", self.finish(self.start("replay", "received"), 64))
+        self.assertFalse((self.here / "on").exists())
+        self.start("replay", "received", "--trust").communicate(timeout=200)
+        self.assertTrue((self.here / "on").exists())
+
+    def test_a_description_uses_the_client_and_the_commands(self):
+        (self.here / "mine").mkdir()
+        (self.here / "mine/system").write_text("external 127.0.0.1:1 127.0.0.1:2\nmodel posix\nclient builtin posix $NAME\n"
+                                               "setup mkdir -p n1; ln -sfn n1 n2\n")
+        self.finish(self.start("system", "try", "./mine"), 0)
+        self.expect(0, "--system=./mine", *SHORT, *FAULTS, "--inject=echo $NAME $HOST:$PORT >>log", "--heal=echo $NAME >>log")
+        self.assertRegex((self.here / "log").read_text(), r"^(n(\d) 127.0.0.1:\2\nn\2\n)+$")
+
+
+if __name__ == "__main__":
+    unittest.main()
