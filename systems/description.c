@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "base/operations/models.h"
-#include "systems/syntax.h"
+#include "systems/storage_clients.h"
 
 #define KEYS_MAX 40
 #define ROLE_NAME_MAX 24
@@ -316,53 +316,6 @@ static int check_model(const struct reading *reading, const struct system_descri
   return check_word(reading, "model", system->model, names, count);
 }
 
-/* A store that Assay starts has fixed credentials, so that the user's own are never sent to it. */
-#define LOCAL_S3                                                                                             \
-  "unset AWS_SESSION_TOKEN; export AWS_ACCESS_KEY_ID=assay AWS_SECRET_ACCESS_KEY=assay-test AWS_REGION=us-east-1; "
-
-/* `url` is the shell word after "builtin s3", or "". */
-static int use_builtin_s3(const struct reading *reading, struct system_description *system, const char *url) {
-  const enum model_id model = model_named(text_of(system->model));
-  const int line = line_of(reading, "client");
-  if (model != MODEL_S3 && model != MODEL_REGISTER && model != MODEL_CAS_REGISTER && model != MODEL_KEY_VALUE)
-    return REFUSE(
-        reading, line,
-        "the built-in client s3 supports the models s3, register, cas-register and key-value, not %.60s",
-        system->model);
-  if (!*url && system->external)
-    return REFUSE(reading, line,
-                  "an external store needs a URL, as in: builtin s3 http://$HOST:$PORT/BUCKET");
-  if (!*url)
-    set_default(&system->setup,
-                LOCAL_S3 "for node in $NODES; do \"$ASSAY-s3\" setup http://$node/assay $RUN || exit; done");
-  struct bytes command = {0};
-  bytes_append_format(&command, "%sexec \"$ASSAY-s3\" client %s $RUN", *url ? "" : LOCAL_S3,
-                      *url ? url : "http://$HOST:$PORT/assay");
-  free(system->client);
-  system->client = (char *)command.data;
-  return 0;
-}
-
-/* `directory` is the shell word after "builtin posix", or "". */
-static int use_builtin_posix(const struct reading *reading, struct system_description *system,
-                             const char *directory) {
-  if (model_named(text_of(system->model)) != MODEL_POSIX || !*directory)
-    return REFUSE(
-        reading, line_of(reading, "client"),
-        "the built-in client posix needs 'model posix' and the mount of its node, as in: builtin posix /mnt/$NAME");
-  struct bytes setup = {0}, client = {0};
-  if (system->setup)
-    bytes_append_format(&setup, "(%s\n) && ", system->setup);
-  bytes_append_format(&setup, "\"$ASSAY-posix\" setup -- $RUN %s", directory);
-  bytes_append_format(&client, "exec \"$ASSAY-posix\" client -- $RUN %s", directory);
-  free(system->setup);
-  free(system->client);
-  system->setup = (char *)setup.data;
-  system->client = (char *)client.data;
-  system->clients = 1;
-  return 0;
-}
-
 /* Turns a client such as "builtin etcd" into an ordinary command. */
 static int find_builtin(const struct reading *reading, struct system_description *system) {
   static const char *const clients[] = {"etcd", "zookeeper", "s3", "posix", "assay"};
@@ -375,9 +328,11 @@ static int find_builtin(const struct reading *reading, struct system_description
     return 0;
   name += strspn(name, " \t");
   if (text_equal(text_make(name, strcspn(name, BLANKS)), text_of("s3")))
-    return use_builtin_s3(reading, system, name + 2 + strspn(name + 2, BLANKS));
+    return use_builtin_s3(&reading->source, line_of(reading, "client"), system,
+                          name + 2 + strspn(name + 2, BLANKS));
   if (text_equal(text_make(name, strcspn(name, BLANKS)), text_of("posix")))
-    return use_builtin_posix(reading, system, name + 5 + strspn(name + 5, BLANKS));
+    return use_builtin_posix(&reading->source, line_of(reading, "client"), system,
+                             name + 5 + strspn(name + 5, BLANKS));
   const int status = check_word(reading, "client", name, clients, ARRAY_SIZE(clients));
   /* The reference master needs no client command: Assay's client processes use its protocol directly. */
   system->ours = strcmp(name, "assay") == 0;

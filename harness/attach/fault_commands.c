@@ -40,7 +40,8 @@ static void export_target(const struct settings *settings, size_t node) {
   words_free(&variables);
 }
 
-/* A server that the command starts outlives the run, so it must inherit none of its descriptors. Returns an errno. */
+/* A server that the command starts outlives the run, so it must inherit none of its descriptors. Returns an
+ * errno. */
 static int spawn_shell(const char *command, int log, pid_t *pid) {
   posix_spawn_file_actions_t files;
   posix_spawnattr_t attributes;
@@ -65,7 +66,8 @@ static int spawn_shell(const char *command, int log, pid_t *pid) {
   return failure;
 }
 
-static int execute(const struct executor *executor, const char *flag, const char *command, struct error *error) {
+static int execute(const struct executor *executor, const char *flag, const char *command,
+                   struct error *error) {
   pid_t pid;
   int wait_status;
   dprintf(executor->log, "%s for %s\n", flag, getenv("NAME"));
@@ -75,12 +77,15 @@ static int execute(const struct executor *executor, const char *flag, const char
   if (!reap_by(pid, time_monotonic_ns() + FAULT_COMMAND_SECONDS * NS_PER_S, &wait_status)) {
     kill(-pid, SIGKILL);
     kill_and_reap(pid, NULL);
-    return error_set(error, ERR_TIMEOUT, "the %s command was killed after %d s; run slow work in the background", flag, FAULT_COMMAND_SECONDS);
+    return error_set(error, ERR_TIMEOUT,
+                     "the %s command was killed after %d s; run slow work in the background", flag,
+                     FAULT_COMMAND_SECONDS);
   }
   if (WIFSIGNALED(wait_status))
     return error_set(error, ERR_IO, "the %s command got signal %d; see " LOG, flag, WTERMSIG(wait_status));
   if (wait_status != 0)
-    return error_set(error, ERR_IO, "the %s command exited with code %d; see " LOG, flag, WEXITSTATUS(wait_status));
+    return error_set(error, ERR_IO, "the %s command exited with code %d; see " LOG, flag,
+                     WEXITSTATUS(wait_status));
   return 0;
 }
 
@@ -116,7 +121,8 @@ static void run_executor(struct executor *executor) {
   struct error error = {0};
   heal(executor, &error);
   if (executor->is_injected)
-    fprintf(stderr, "assay run: warning: the fault on %s may still be active, so heal it by hand: %s\n", getenv("NAME"), error.message);
+    fprintf(stderr, "assay run: warning: the fault on %s may still be active, so heal it by hand: %s\n",
+            getenv("NAME"), error.message);
 }
 
 /* ---- The run ---- */
@@ -128,7 +134,8 @@ static int open_log(const char *run) {
   return log;
 }
 
-int fault_commands_start(const struct settings *settings, const char *run, struct fault_commands *commands, struct error *error) {
+int fault_commands_start(const struct settings *settings, const char *run, struct fault_commands *commands,
+                         struct error *error) {
   *commands = (struct fault_commands){0};
   unsetenv(FAULT_COMMANDS_SOCKET);
   if (!settings->inject)
@@ -136,7 +143,8 @@ int fault_commands_start(const struct settings *settings, const char *run, struc
   assert(settings->heal && settings->cluster.provider == PROVIDER_HOST);
   int requests[2], lifeline[2];
   const int log = open_log(run);
-  const bool is_ready = log >= 0 && socketpair(AF_UNIX, SOCK_SEQPACKET, 0, requests) == 0 && pipe2(lifeline, O_CLOEXEC) == 0;
+  const bool is_ready =
+      log >= 0 && socketpair(AF_UNIX, SOCK_SEQPACKET, 0, requests) == 0 && pipe2(lifeline, O_CLOEXEC) == 0;
   const pid_t pid = is_ready ? fork() : -1;
   if (pid < 0)
     return error_set_errno(error, ERR_IO, "cannot prepare --inject and --heal");
@@ -164,6 +172,7 @@ void fault_commands_finish(struct fault_commands *commands) {
   close(commands->requests);
   TEMP_FAILURE_RETRY(waitpid(commands->pid, &wait_status, 0));
   if (wait_status != 0)
-    fprintf(stderr, "assay run: warning: the process that runs --heal was killed, so run that command by hand\n");
+    fprintf(stderr,
+            "assay run: warning: the process that runs --heal was killed, so run that command by hand\n");
   commands->pid = 0;
 }

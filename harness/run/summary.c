@@ -141,6 +141,12 @@ static void print_evidence(FILE *out, const json_t *result) {
             "warning: %s operations have an unknown outcome because a client exited, and each can "
             "hide a bug; make the client return \"fail\" when it sent nothing\n",
             count_text(exits, count));
+  const char *function;
+  const json_t *counts;
+  json_object_foreach(json_object_get(result, "per_operation"), function,
+                      counts) if (document_integer(counts, "ok", 0) == 0 &&
+                                  document_integer(counts, "unsupported", 0) > 0)
+      fprintf(out, "%s is unsupported, so it was not tested\n", shown(function));
 }
 
 static void print_final_read(FILE *out, const json_t *result) {

@@ -196,12 +196,39 @@ static void apply_call(struct simulation *s, const struct arguments *call, struc
     answer->value = text_of_bytes(&s->text);
 }
 
+/* The first value of a name is 0 if it is absent, -1 for an empty file, or else its contents. */
+static long *entry_at(struct simulation *s, const char *slash) {
+  return s->values[2 * (slash[-1] - 'a') + slash[1] - 'x'];
+}
+
+static void apply_to_names(struct simulation *s, const struct arguments *call, struct answer *answer) {
+  const char *text = call->value.data;
+  long *entry = entry_at(s, strchr(text, '/'));
+  const bool creates = call_is(call, "create") || call_is(call, "link");
+  *answer = (struct answer){0};
+  if (!call_is(call, "replace") && creates == (*entry != 0)) {
+    *answer =
+        (struct answer){.code = ANSWER_REFUSED, .value = text_of(creates ? "\"EEXIST\"" : "\"ENOENT\"")};
+  } else if (call_is(call, "readfile")) {
+    bytes_clear(&s->text);
+    bytes_append_format(&s->text, "%ld", *entry);
+    answer->value = *entry < 0 ? text_of("\"\"") : text_of_bytes(&s->text);
+  } else if (call_is(call, "rename") || call_is(call, "unlink")) {
+    *entry_at(s, strrchr(text, '/')) = *entry;
+    *entry = 0;
+  } else {
+    *entry = call_is(call, "create") ? -1 : strtol(strchr(text, ',') + 1, NULL, 10);
+  }
+}
+
 static enum outcome apply(struct simulation *s, size_t position, struct answer *answer) {
   const struct operation *operation = &s->history->operations[position];
   if (s->files) {
     specification_answer_free(&s->answer);
     specification_execute(s->files, operation->arguments, operation->op_id, &s->answer);
     *answer = s->answer;
+  } else if (strcmp(s->model, "posix") == 0) {
+    apply_to_names(s, operation->arguments, answer);
   } else {
     apply_call(s, operation->arguments, answer);
   }
@@ -216,6 +243,7 @@ static size_t invoke(struct simulation *s, const struct arguments *arguments) {
 
 static void forget_everything(struct simulation *s) {
   memset(s->counts, 0, sizeof s->counts);
+  memset(s->values, 0, sizeof s->values);
   if (s->files) {
     specification_free(s->files);
     s->files = specification_new();
@@ -241,7 +269,8 @@ static void load_step(struct simulation *s, struct generator *generator, size_t 
     else
       outcome = apply(s, position, &answer);
     history_complete(s->history, position, outcome, &answer, ++s->now_ns);
-    generator_learn(generator, clients[i], s->history->operations[position].arguments, outcome, &answer);
+    if (strcmp(s->model, "posix") != 0 || outcome != OUTCOME_INFO) /* The load must stay with one key. */
+      generator_learn(generator, clients[i], s->history->operations[position].arguments, outcome, &answer);
   }
   struct answer unseen;
   if (*late_count > 0 && random_chance(&s->random, 0.1))
@@ -261,7 +290,9 @@ static bool perform(struct simulation *s, const struct arguments *arguments) {
 static void read_everything(struct simulation *s, const char *function) {
   for (size_t i = s->history->count; i-- > 0;) {
     const struct arguments *args = s->history->operations[i].arguments;
-    const struct arguments call = {.kind = OPERATION_CALL, .function = text_of(function), .key = args->key};
+    struct arguments call = {.kind = OPERATION_CALL, .function = text_of(function), .key = args->key};
+    if (call_is(&call, "readfile"))
+      call.value = text_make(strchr(args->value.data, '"'), strlen("\"a/x\""));
     if (!s->files)
       while (perform(s, &call) && (call_is(&call, "dequeue") || call_is(&call, "pop")))
         ;
@@ -279,7 +310,11 @@ static int64_t simulate(const char *model, const char *workload, const char *fun
   random_seed(&s.random, seed);
   struct generator *generator;
   const struct generator_options options = {
-      .workload = workload, .model = workload ? NULL : model, .seed = seed};
+      .workload = workload,
+      .model = workload ? NULL : model,
+      .seed = seed,
+      .leave_out =
+          (const char *const[]){strcmp(model, "posix") == 0 ? "mkdir,rmdir,lstat,readdir" : NULL, NULL}};
   cr_assert_eq(generator_new(&options, &generator, NULL), 0);
   size_t late[STEPS], late_count = 0;
   const size_t size = 5 + random_below(&s.random, STEPS - 5 - CLIENTS);
@@ -323,7 +358,8 @@ static void compare_with_checker(const char *model, const char *workload, const 
 Test(losses, only_invalid_histories_have_losses) {
   static const char *const models[][2] = {
       {"register", "read"}, {"cas-register", "read"}, {"key-value", "get"}, {"key-value", "exists"},
-      {"set", "read"},      {"queue", "dequeue"},     {"stack", "pop"},     {"unordered-queue", "dequeue"}};
+      {"set", "read"},      {"queue", "dequeue"},     {"stack", "pop"},     {"unordered-queue", "dequeue"},
+      {"posix", "readfile"}};
   for (size_t i = 0; i < ARRAY_SIZE(models); i++)
     compare_with_checker(models[i][0], NULL, models[i][1]);
   for (const struct workload_description *workload = workload_list(); workload->name; workload++)

@@ -47,12 +47,15 @@ static int await(struct cluster *cluster, const struct aim *aim, struct error *e
 int command_check_healed(const struct cluster *cluster, struct error *error) {
   if (cluster->command.state == COMMAND_UNHEALED)
     return error_set(error, ERR_IO, "%s", cluster->command.error.message);
-  return cluster->command.state == COMMAND_IDLE ? 0 : error_set(error, ERR_TIMEOUT, "the --heal command has not finished");
+  return cluster->command.state == COMMAND_IDLE
+             ? 0
+             : error_set(error, ERR_TIMEOUT, "the --heal command has not finished");
 }
 
 /* A heal that failed is not repeated during the run, because it may have done part of its work. */
 static int heal(struct cluster *cluster, const struct aim *aim, struct error *error) {
-  const bool is_running = cluster->command.state == COMMAND_INJECTING || cluster->command.state == COMMAND_HEALING;
+  const bool is_running =
+      cluster->command.state == COMMAND_INJECTING || cluster->command.state == COMMAND_HEALING;
   if (is_running && await(cluster, aim, NULL) == GOES_ON)
     return GOES_ON;
   if (cluster->command.state == COMMAND_ACTIVE)

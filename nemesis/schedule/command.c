@@ -2,7 +2,8 @@
 #include "nemesis/schedule/fault.h"
 
 static const struct fault faults[] = {
-    {.description = {"command", "command", "run --inject and later --heal for a random node of a running system"},
+    {.description = {"command", "command",
+                     "run --inject and later --heal for a random node of a running system"},
      .kind = FAULT_COMMAND,
      .touches = TOUCHES_LINKS, /* A cluster-wide resource, so two never overlap. */
      .alone = true,

@@ -111,7 +111,7 @@ class Runs(Fixture):
             self.assertRegex(output, rf"(?s)\[\d+\] index \d+ +{words} .*In one order of the earlier operations")
 
     def test_a_file_system_without_links_is_valid(self):
-        self.assertIn("unsupported", self.expect(0, *TWICE, *SHORT, DEFECT="no-links"))
+        self.assertIn("link is unsupported", self.expect(0, *TWICE, *SHORT, DEFECT="no-links"))
 
     def test_calls_that_hang_or_fail_during_faults_are_no_violation(self):
         for defect in "hang", "unknown-outcome":

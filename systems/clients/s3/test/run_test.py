@@ -62,6 +62,14 @@ class RunTest(unittest.TestCase):
             self.assertEqual(json.loads((self.runs / "latest/test.json").read_text())["rate"], 50)
             self.assert_clean()
 
+    def test_commands_inject_an_outage(self):
+        flag = self.runs / "outage"
+        self.store.override = lambda request, response: error(500, "InternalError") if flag.exists() else response
+        self.finish(self.start(*SHORT, '--inject=touch "$FLAG"', '--heal=rm "$FLAG"', "--fault-interval=500ms",
+                               "--fault-duration=300ms", FLAG=str(flag)), 0)
+        self.assertIn("InternalError", (self.runs / "latest/history.jsonl").read_text())
+        self.assert_clean()
+
     def test_a_corrupt_body_is_a_violation(self):
         self.store.override = lambda request, response: (200, b"", {}) if isinstance(response[1], bytes) else response
         self.assertIn("corrupt body", self.finish(self.start(*SHORT), 1))

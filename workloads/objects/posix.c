@@ -6,7 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "workloads/objects.h"
+#include "workloads/objects/objects.h"
 
 /* The last name is for reading_probe(). */
 static const char *const names[KEYS_PER_SET + 1] = {"\"a/x\"", "\"a/y\"", "\"b/x\"", "\"b/y\"",

@@ -1,6 +1,6 @@
 /* objects.h: what the workloads of the object models have in common. */
-#ifndef ASSAY_WORKLOADS_OBJECTS_H
-#define ASSAY_WORKLOADS_OBJECTS_H
+#ifndef ASSAY_WORKLOADS_OBJECTS_OBJECTS_H
+#define ASSAY_WORKLOADS_OBJECTS_OBJECTS_H
 
 #include "workloads/generator.h"
 

@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "workloads/objects.h"
+#include "workloads/objects/objects.h"
 
 #define CHAIN_BASE 10
 /* Equal adds of unknown outcome are interchangeable, so few amounts keep the check of a counter fast. */
