@@ -64,6 +64,7 @@ struct system_description {
   bool reports_digest;
   bool ours;        /* the nodes have the protocol and flags of the reference master */
   bool file_system; /* the model is fs: clients run file-system workloads, not generic calls */
+  bool has_mounts;  /* the model is posix: there are no followers, so every node must serve writes */
   bool one_process; /* `start` execs the node and has no child processes that faults must hit */
   /* If true, a new file name is durable only after its directory is synced. If false, any sync makes it
    * durable. */

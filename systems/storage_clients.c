@@ -8,18 +8,20 @@
 #define LOCAL_S3                                                                                             \
   "unset AWS_SESSION_TOKEN; export AWS_ACCESS_KEY_ID=assay AWS_SECRET_ACCESS_KEY=assay-test AWS_REGION=us-east-1; "
 
-int use_builtin_s3(const struct description_source *source, int line, struct system_description *system, const char *url) {
+int use_builtin_s3(const struct description_source *source, int line, struct system_description *system,
+                   const char *url) {
   const enum model_id model = model_named(text_of(system->model));
   if (model != MODEL_S3 && model != MODEL_REGISTER && model != MODEL_CAS_REGISTER && model != MODEL_KEY_VALUE)
-    return SOURCE_REFUSE(source, line,
+    return SOURCE_REFUSE(
+        source, line,
         "the built-in client s3 supports the models s3, register, cas-register and key-value, not %.60s",
         system->model);
   if (!*url && system->external)
     return SOURCE_REFUSE(source, line,
-                  "an external store needs a URL, as in: builtin s3 http://$HOST:$PORT/BUCKET");
+                         "an external store needs a URL, as in: builtin s3 http://$HOST:$PORT/BUCKET");
   if (!*url && !system->setup)
- system->setup = xstrdup(
-                LOCAL_S3 "for node in $NODES; do \"$ASSAY-s3\" setup http://$node/assay $RUN || exit; done");
+    system->setup =
+        xstrdup(LOCAL_S3 "for node in $NODES; do \"$ASSAY-s3\" setup http://$node/assay $RUN || exit; done");
   struct bytes command = {0};
   bytes_append_format(&command, "%sexec \"$ASSAY-s3\" client %s $RUN", *url ? "" : LOCAL_S3,
                       *url ? url : "http://$HOST:$PORT/assay");
@@ -29,9 +31,10 @@ int use_builtin_s3(const struct description_source *source, int line, struct sys
 }
 
 int use_builtin_posix(const struct description_source *source, int line, struct system_description *system,
-                             const char *directory) {
+                      const char *directory) {
   if (model_named(text_of(system->model)) != MODEL_POSIX || !*directory)
-    return SOURCE_REFUSE(source, line,
+    return SOURCE_REFUSE(
+        source, line,
         "the built-in client posix needs 'model posix' and the mount of its node, as in: builtin posix /mnt/$NAME");
   struct bytes setup = {0}, client = {0};
   if (system->setup)
@@ -45,4 +48,3 @@ int use_builtin_posix(const struct description_source *source, int line, struct 
   system->clients = 1;
   return 0;
 }
-

@@ -40,6 +40,7 @@ struct adapter_call {
   enum { IDLE, WAITING, SENT } state;
   struct bytes line;
   const struct arguments *args; /* Arguments of a file system operation; NULL for a call. */
+  bool reads_mount;             /* Its success does not show that the node serves. */
   int64_t deadline_ns;
   int64_t prompt_until_ns; /* See PROMPT_FAIL_DIVISOR. */
   uint64_t offset;         /* Position of the request in the program's input, once it is SENT. */
@@ -101,6 +102,8 @@ static void note_outcome(struct adapter_node *node, const struct adapter_call *c
   const int64_t now_ns = time_monotonic_ns();
   if (outcome == OUTCOME_OK || (outcome == OUTCOME_FAIL && now_ns < call->prompt_until_ns))
     node->response_ns = now_ns;
+  if (call->reads_mount)
+    return;
   if (outcome == OUTCOME_OK) {
     node->ok_ns = now_ns;
     node->error[0] = '\0';
@@ -522,6 +525,7 @@ void adapter_submit(struct adapter *adapter, size_t client, const struct request
   assert(call->state == IDLE && request->args.kind <= OPERATION_CALL);
   call->args = request->args.kind == OPERATION_CALL ? NULL : &request->args;
   write_line(&call->line, request, client / programs, adapter->options.system->clients > 1);
+  call->reads_mount = adapter->options.system->has_mounts && function_answers(request->args.function);
   call->state = WAITING;
   call->named_node = 0;
   program->waiting++;

@@ -55,7 +55,7 @@ void adapter_submit(struct adapter *adapter, size_t client, const struct request
 
 /* The latest results that one node's clients have received. */
 struct adapter_node {
-  int64_t ok_ns; /* Time of the last ok; 0 if there was none. */
+  int64_t ok_ns; /* Time of the last ok (at a mount, of a write); 0 if there was none. */
   /* Time of the last ok, or of a prompt fail; 0 if there was none. */
   int64_t response_ns;
   char error[200]; /* The last error since the last ok, or "". */

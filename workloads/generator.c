@@ -292,8 +292,8 @@ uint64_t generator_largest_set(const struct generator *generator) {
  * as a write times out. A read-only client stays as long as it gets responses, so it detects a primary that
  * keeps serving reads after it has been replaced. Readers neither set up working sets nor count towards their
  * rotation. */
-bool generator_only_reads(size_t client) {
-  return client % READER_EVERY == READER_EVERY - 1;
+bool generator_only_reads(const struct workload *workload, size_t client) {
+  return !workload->all_clients_write && client % READER_EVERY == READER_EVERY - 1;
 }
 
 size_t workload_clients_to_cover(size_t nodes) {
@@ -356,7 +356,7 @@ static void draw_anything(struct draw *draw, const struct workload *workload) {
                         .values = note->values,
                         .held = note->set == draw->set->number ? note->held : 0};
   *draw->arguments = (struct arguments){.kind = OPERATION_STAT};
-  if (!generator_only_reads(draw->client) && draw->set->made_count < workload->setup_count)
+  if (!generator_only_reads(draw->workload, draw->client) && draw->set->made_count < workload->setup_count)
     draw_setup(draw, workload);
   else
     workload->draw(draw);
@@ -365,7 +365,7 @@ static void draw_anything(struct draw *draw, const struct workload *workload) {
 /* Generates operations until one is allowed for this client and supported by the system. */
 static void draw_allowed(struct draw *draw) {
   const struct arguments *arguments = draw->arguments;
-  const bool reader = generator_only_reads(draw->client);
+  const bool reader = generator_only_reads(draw->workload, draw->client);
   do
     draw_anything(draw, draw->workload);
   while (arguments->kind != OPERATION_CALL && ((reader && operation_is_mutation(arguments->kind)) ||
@@ -432,7 +432,7 @@ void generator_next_against(struct generator *generator, size_t client, const st
                             struct arguments *arguments) {
   struct note *note;
   struct working_set *set = set_of(generator, client, &note);
-  const bool reader = generator_only_reads(client);
+  const bool reader = generator_only_reads(generator->workload, client);
   const unsigned unknowns_max = generator->workload->unknowns_per_set;
   if (!reader && (set->drawn++ == generator->options.operations_per_set ||
                   (unknowns_max > 0 && set->unknowns >= unknowns_max))) {
@@ -502,8 +502,9 @@ void generator_learn(struct generator *generator, size_t client, const struct ar
   /* Do not count a failed call towards the rotation. During an outage thousands are refused, and the same
    * keys must still be in use afterwards. A lock held by another client and an error of the model posix are
    * normal responses. */
-  if (arguments->kind == OPERATION_CALL && outcome == OUTCOME_FAIL && !generator_only_reads(client) &&
-      set->drawn > 0 && !text_equal(answer->value, text_of(LOCK_REFUSED)) &&
+  if (arguments->kind == OPERATION_CALL && outcome == OUTCOME_FAIL &&
+      !generator_only_reads(generator->workload, client) && set->drawn > 0 &&
+      !text_equal(answer->value, text_of(LOCK_REFUSED)) &&
       !model_checks_error(&model_table[MODEL_POSIX], arguments->function, answer->value))
     set->drawn--;
   if (outcome == OUTCOME_INFO && workload_is_write(arguments))

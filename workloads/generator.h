@@ -105,6 +105,7 @@ struct workload {
   const char *directories[NAMES_MAX], *files[NAMES_MAX];
   /* For a model whose check needs small sets, the limits at which a group moves on; otherwise 0. */
   unsigned operations_per_set, unknowns_per_set;
+  bool all_clients_write;                 /* No client only reads, so that every node gets writes. */
   void (*begin)(struct working_set *set); /* Initializes a new working set. May be NULL. */
   void (*draw)(struct draw *draw);
   /* Updates the current set from the response to an operation that is not a setup step. It is not called for
@@ -125,7 +126,7 @@ struct weight {
 enum operation_kind draw_kind(struct random *random, const struct weight *weights, size_t count);
 
 /* Returns true for the one client in four that only reads. See generator.c for the reason. */
-bool generator_only_reads(size_t client);
+bool generator_only_reads(const struct workload *workload, size_t client);
 
 /* Returns a number that is unique within the run. */
 uint64_t draw_number(struct draw *draw);

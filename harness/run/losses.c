@@ -431,7 +431,7 @@ static void count_registers(struct losses *losses) {
     losses->acknowledged += losses->objects[i].acknowledged;
 }
 
-/* ---- The model posix: each name is a register, in which a rename may have left any contents. ---- */
+/* ---- The model posix: each name is a register, in which a rename may have left any file of its key. ---- */
 
 static struct object *name_of(struct losses *losses, const struct operation *operation, size_t index) {
   struct text name = operation->arguments->value;
@@ -451,6 +451,7 @@ static void take_name_change(struct losses *losses, const struct operation *chan
     left = second_of(losses, change->arguments->value);
   else if (calls(change, "create") || calls(change, "mkdir"))
     left = text_of(calls(change, "create") ? "\"\"" : "{}");
+  record_write(item_of(losses, object_of(losses, change->arguments->key), left), change);
   write_register(losses, name_of(losses, change, 0), left, change);
   if (!calls(change, "rename"))
     return;
@@ -460,14 +461,17 @@ static void take_name_change(struct losses *losses, const struct operation *chan
 }
 
 static void take_name_read(struct losses *losses, const struct operation *read) {
-  struct object *object = name_of(losses, read, 0);
   struct text found = read->answer->value;
-  if (is(found, "\"ENOENT\""))
-    found = text_of("null");
-  else if (object->may_move_here > object->written || !calls(read, "readfile"))
+  if (read->outcome == OUTCOME_FAIL)
+    found = text_of(is(found, "\"EISDIR\"") ? "{}" : "null");
+  const bool has_source = item_of(losses, object_of(losses, read->arguments->key), found)->writes > 0;
+  struct object *object = name_of(losses, read, 0);
+  const bool may_be_moved = !is_null(found) && has_source && object->may_move_here > 0;
+  if ((!is_null(found) && !calls(read, "readfile")) ||
+      (may_be_moved && object->may_move_here > object->written))
     return;
-  const struct item *item = item_of(losses, object, is(found, "\"EISDIR\"") ? text_of("{}") : found);
-  if (item->writes == 0 && object->may_move_here > 0 && !is_null(found))
+  const struct item *item = item_of(losses, object, found);
+  if (item->writes == 0 && may_be_moved)
     count_key_once(losses, LOST, object, item);
   else
     read_register(losses, object, item);

@@ -526,7 +526,7 @@ static int choose_endpoint(struct settings *s, struct error *error) {
   if (!s->inject && (s->schedule || s->paces.count > 0 || (s->nemesis && strcmp(s->nemesis, "none") != 0)))
     return error_set(
         error, ERR_BAD_INPUT,
-        "%s cannot be combined with faults that need nodes started by Assay; give your own with --inject and --heal",
+        "%s can be combined with faults only through your own commands: give --inject and --heal",
         settings_endpoint_flag(s));
   if (s->s3 && s->request_timeout_ns == 0)
     s->request_timeout_ns = S3_REQUEST_TIMEOUT_NS;

@@ -23,6 +23,8 @@ struct words settings_arguments(const struct settings *settings) {
   usual.nemesis = given.nemesis_given ? "" : given.nemesis;
   usual.online = given.stop_at_first;
   usual.json = given.json;
+  if (settings_endpoint_flag(settings))
+    usual.cluster.nodes = given.cluster.nodes;
   if (given.s3) { /* It has other defaults, so state both. */
     usual.rate = -1;
     usual.request_timeout_ns = 0;

@@ -56,6 +56,8 @@ static void count_kind(const struct history *history, const uint8_t *kinds, size
     out->ok += operation->outcome == OUTCOME_OK;
     out->fail += operation->outcome == OUTCOME_FAIL;
     out->info += operation->outcome == OUTCOME_INFO;
+    out->unknown_since_ok =
+        operation->outcome == OUTCOME_OK ? 0 : out->unknown_since_ok + (operation->outcome == OUTCOME_INFO);
     const struct answer *answer = operation->answer;
     out->values += operation->outcome == OUTCOME_OK && (answer->value.data || answer->seen != 0);
     out->unsupported += operation->arguments->kind == OPERATION_CALL

@@ -13,6 +13,7 @@ struct operation_statistics {
   int64_t ok, fail, info;
   int64_t values;      /* number of ok results that carried a value */
   int64_t unsupported; /* failures that were "unsupported" (docs/reference/system-description.md) */
+  int64_t unknown_since_ok;
   int64_t p50_ns, p99_ns, max_ns; /* latencies of the ok operations; 0 if there are none */
 };
 

@@ -10,6 +10,7 @@
 
 #define CRASHES_SHOWN_MAX 5
 #define CLIENT_EXITS_WARNING 10
+#define UNKNOWNS_WARNING 100
 
 const struct table_column summary_operation_columns[] = {
     {"operation", "operation"}, {"ok", "ok"},      {"fail", "fail"}, {"info", "info"},
@@ -107,6 +108,20 @@ static void print_availability(FILE *out, const json_t *result) {
     fprintf(out, "  %s\n", shown(document_string(json_array_get(broken, i), "sentence", "")));
 }
 
+static void print_untested(FILE *out, const json_t *result) {
+  const char *function;
+  const json_t *counts;
+  char count[COUNT_TEXT_SIZE];
+  json_object_foreach(json_object_get(result, "per_operation"), function, counts) {
+    const int64_t unknowns = document_integer(counts, "unknown_since_ok", 0);
+    if (document_integer(counts, "ok", 0) == 0 && document_integer(counts, "unsupported", 0) > 0)
+      fprintf(out, "%s is unsupported, so it was not tested\n", shown(function));
+    else if (unknowns >= UNKNOWNS_WARNING && document_boolean(result, "live", false))
+      fprintf(out, "warning: %s stopped working: since its last success, %s calls had an unknown outcome\n",
+              shown(function), count_text(unknowns, count));
+  }
+}
+
 static void print_evidence(FILE *out, const json_t *result) {
   const json_t *evidence = json_object_get(result, "evidence");
   char count[COUNT_TEXT_SIZE];
@@ -141,12 +156,7 @@ static void print_evidence(FILE *out, const json_t *result) {
             "warning: %s operations have an unknown outcome because a client exited, and each can "
             "hide a bug; make the client return \"fail\" when it sent nothing\n",
             count_text(exits, count));
-  const char *function;
-  const json_t *counts;
-  json_object_foreach(json_object_get(result, "per_operation"), function,
-                      counts) if (document_integer(counts, "ok", 0) == 0 &&
-                                  document_integer(counts, "unsupported", 0) > 0)
-      fprintf(out, "%s is unsupported, so it was not tested\n", shown(function));
+  print_untested(out, result);
 }
 
 static void print_final_read(FILE *out, const json_t *result) {

@@ -20,6 +20,10 @@ void recovery_init(struct recovery *recovery, double time_scale) {
   *recovery = (struct recovery){.time_scale = time_scale};
 }
 
+void recovery_require_all(struct recovery *recovery) {
+  recovery->serving.quick = recovery->responding.quick = QUICK_ROUNDS;
+}
+
 static struct recovery_node *find(struct recovery *recovery, const char *name) {
   size_t i = 0;
   while (i < recovery->count && strcmp(recovery->nodes[i].name, name) != 0)

@@ -50,6 +50,8 @@ struct recovery {
 };
 
 void recovery_init(struct recovery *recovery, double time_scale);
+/* Declares that all nodes serve at the same time, without waiting to see that. */
+void recovery_require_all(struct recovery *recovery);
 
 /* Records the last success, response and error that one client process saw at a node. Call
  * recovery_end_round() after reporting all nodes. */

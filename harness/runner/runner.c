@@ -511,6 +511,8 @@ int runner_main(void *context) {
   if (open_events(&runner) != 0)
     return EXIT_HARNESS;
   recovery_init(&runner.recovery, runner.plan->settings->cluster.system->time_scale);
+  if (runner.plan->settings->cluster.system->has_mounts)
+    recovery_require_all(&runner.recovery);
   live_open(&runner.live, runner.plan->settings->json ? stderr : stdout);
   uv_loop_init(&runner.loop);
   uv_timer_init(&runner.loop, &runner.tick);

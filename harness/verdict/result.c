@@ -38,10 +38,11 @@ static json_t *operations_json(const struct statistics *statistics) {
   for (size_t kind = 0; kind < statistics->kind_count; kind++) {
     const struct operation_statistics *one = &statistics->kinds[kind];
     json_object_setn_new(operations, one->name.data, one->name.size,
-                         json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "ok", (json_int_t)one->ok, "fail",
-                                   (json_int_t)one->fail, "info", (json_int_t)one->info, "p50_ns",
+                         json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "ok", (json_int_t)one->ok,
+                                   "fail", (json_int_t)one->fail, "info", (json_int_t)one->info, "p50_ns",
                                    (json_int_t)one->p50_ns, "p99_ns", (json_int_t)one->p99_ns, "max_ns",
-                                   (json_int_t)one->max_ns, "unsupported", (json_int_t)one->unsupported));
+                                   (json_int_t)one->max_ns, "unsupported", (json_int_t)one->unsupported,
+                                   "unknown_since_ok", (json_int_t)one->unknown_since_ok));
   }
   return operations;
 }

@@ -84,7 +84,8 @@ const struct object_workload workload_posix = {
     .workload =
         {.description = {"posix",
                          "replace, link, create, mkdir, rename, unlink, rmdir, readfile, lstat and readdir"},
-         .operations_per_set = 150,
+         .operations_per_set = 200,
+         .all_clients_write = true,
          .unknowns_per_set = 3,
          .begin = begin,
          .draw = draw_call,
@@ -97,7 +98,7 @@ const struct object_workload workload_posix = {
                   [POSIX_RENAME] = {"rename", 12},
                   [POSIX_UNLINK] = {"unlink", 14},
                   [POSIX_RMDIR] = {"rmdir", 8},
-                  [POSIX_READFILE] = {"readfile", 16},
-                  [POSIX_LSTAT] = {"lstat", 7},
-                  [POSIX_READDIR] = {"readdir", 7}},
+                  [POSIX_READFILE] = {"readfile", 32},
+                  [POSIX_LSTAT] = {"lstat", 15},
+                  [POSIX_READDIR] = {"readdir", 13}},
 };

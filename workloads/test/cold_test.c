@@ -132,7 +132,7 @@ Test(cold, writers_that_take_turns_all_write_cold_data) {
     for (size_t i = 0; i < OPERATIONS; i++)
       writes[i % CLIENTS] += load->log[i].cold;
     for (size_t client = 0; client < CLIENTS; client++)
-      cr_expect(generator_only_reads(client) ? writes[client] == 0 : writes[client] >= 5,
+      cr_expect(generator_only_reads(&workload_mixed, client) ? writes[client] == 0 : writes[client] >= 5,
                 "client %zu at rate %d", client, (int)rate);
     load_free(load);
   }

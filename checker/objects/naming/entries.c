@@ -10,6 +10,7 @@ enum { NOTHING, BLAMED, OTHER, CELL_VALUES };
 struct entry_cell {
   uint32_t name;
   uint32_t contents;       /* What the blamed call read, or ABSENT */
+  bool is_missed;          /* The blamed call found nothing */
   struct key_table places; /* The names that can have held those contents */
 };
 
@@ -71,8 +72,11 @@ static struct observation observe(const struct entry_cell *cell, const struct ob
     observation.written = cell->contents == ABSENT || may_move_contents(cell, call) ? BLAMED : OTHER;
   }
   /* A rename that is not atomic may remove its target first, which is not a stale read. */
-  if (call->posix.target == cell->name && (renames || call->function == POSIX_REPLACE))
+  if (call->posix.target == cell->name && (renames || call->function == POSIX_REPLACE) && cell->is_missed) {
+    if (call->outcome == OUTCOME_FAIL)
+      observation.written = NOT_ANY;
     observation.attempted = NOTHING;
+  }
   return observation;
 }
 
@@ -82,8 +86,7 @@ static enum anomaly narrow(const struct entry_cell *cell, const struct call *bla
     return posix_finds_nothing(blamed) ? ANOMALY_DOUBLE_CREATE : ANOMALY_DOUBLE_DELETE;
   if (blamed->function < POSIX_READFILE)
     return ANOMALY_NONE;
-  const bool is_outdated =
-      anomaly == ANOMALY_STALE_READ || anomaly == ANOMALY_NON_MONOTONIC_READ || anomaly == ANOMALY_LOST_WRITE;
+  const bool is_outdated = anomaly == ANOMALY_STALE_READ || anomaly == ANOMALY_LOST_WRITE;
   const bool is_unwritten = anomaly == ANOMALY_UNWRITTEN_VALUE && cell->contents != ABSENT;
   return is_outdated || is_unwritten ? anomaly : ANOMALY_NONE;
 }
@@ -93,7 +96,8 @@ struct diagnosis diagnose_entry(const struct naming *naming) {
   const struct object_calls *part = naming->part;
   const struct call *blamed = &part->calls[naming->blamed];
   struct entry_cell cell = {blamed->posix.name,
-                            blamed->function == POSIX_READFILE ? blamed->posix.entry : ABSENT};
+                            blamed->function == POSIX_READFILE ? blamed->posix.entry : ABSENT,
+                            posix_finds_nothing(blamed)};
   struct observation *observations = xmalloc(part->count * sizeof *observations);
   if (cell.contents != ABSENT)
     find_places(&cell, part);

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "checker/objects/explain/culprit.h"
-#include "checker/objects/explain/explain.h"
+#include "checker/objects/explain/subset.h"
 #include "checker/objects/posix/posix.h"
 
 #define MOVES_SHOWN 4u
@@ -119,13 +119,24 @@ static void describe_replacement(struct reason *reason, const struct call *culpr
   for (uint32_t i = reason->part->count; i-- > reason->part->given;) {
     const struct call *call = &reason->part->calls[i];
     if ((call->function == POSIX_RENAME || call->function == POSIX_REPLACE) && call != culprit &&
-        call->outcome != OUTCOME_FAIL && call->posix.target == culprit->posix.name &&
-        call->invoke < culprit->complete && call->complete > culprit->invoke) {
+        call->posix.target == culprit->posix.name && call->invoke < culprit->complete &&
+        call->complete > culprit->invoke) {
       mention(reason, " A ", i);
       reason_append(
-          reason, " onto that name was in progress, but it must be atomic and never leave the name absent.");
+          reason, " onto that name was in progress%s, but it must be atomic and never leave the name absent.",
+          call->outcome == OUTCOME_FAIL ? " and failed" : "");
       return;
     }
+  }
+}
+
+/* A report contrasts the culprit with the last operation that has the role REASON_CHANGED. */
+static void mark_changes(struct reason *reason, const struct call *culprit) {
+  for (struct named_operation *named = reason->operations; named < reason->operations + reason->count;
+       named++) {
+    const struct call *call = &reason->part->calls[subset_find_call(reason->part, named->operation)];
+    if (call != culprit && call->effect != EFFECT_NONE && uses(call, culprit->posix.name))
+      named->role = REASON_CHANGED;
   }
 }
 
@@ -148,6 +159,7 @@ void posix_trace(struct reason *reason, uint32_t culprit, const struct order *or
   describe_state(&trace, &state);
   if (posix_finds_nothing(trace.culprit))
     describe_replacement(reason, trace.culprit);
+  mark_changes(reason, trace.culprit);
   state_free(&state, &past);
   free(past.calls);
 }

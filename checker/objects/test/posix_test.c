@@ -116,6 +116,9 @@ Test(posix, a_violation_is_explained_by_the_operations_on_its_names) {
       {OK("create", ":x") FAIL("link", "[:x 1]", "EEXIST") READ("readfile", ":x", "1"), "",
        "link (index 2) as \"x\", which failed", 3},
       {OK("create", ":x") FAIL("replace", "[:x 1]", "EEXIST"), "", "failed with \"EEXIST\"", 2},
+      {OK("create", ":x") BEGIN(1, "rename", "[:y :x]")
+           FAIL("lstat", ":x", "ENOENT") "{:process 1 :type :fail :f :rename :error \"ENOENT\"}\n",
+       "", "rename (index 2) onto that name was in progress and failed", 2},
       {OK("mkdir", ":x") FAIL("rmdir", ":x", "ENOTEMPTY"), "", "must succeed", 2},
       {OK("create", ":x") READ("lstat", ":x", ":other"), "", "is an empty file", 2},
       {OK("link", "[:x 1]") READ("readfile", ":x", "\"\""), "read of a value that was never written",
@@ -131,6 +134,16 @@ Test(posix, a_violation_is_explained_by_the_operations_on_its_names) {
     cr_expect_str_eq(result.anomaly ?: "", cases[i].anomaly, "case %zu: %s", i, result.anomaly);
     check_result_free(&result);
   }
+}
+
+Test(posix, only_the_changes_of_the_blamed_name_are_marked) {
+  struct check_result result;
+  cr_assert_eq(check(OK("create", ":x") OK("rename", "[:x :y]") OK("mkdir", ":x") OK("create", ":y"), NULL,
+                     &result, NULL),
+               0);
+  cr_assert_eq(result.counterexample->count, 4);
+  cr_expect(result.roles[1] == REASON_CHANGED && result.roles[2] != REASON_CHANGED);
+  check_result_free(&result);
 }
 
 Test(posix, any_error_that_applies_is_allowed) {

@@ -131,7 +131,9 @@ static int check_applicable(const json_t *object, const struct planned_fault *en
        "it only renames listed nodes; use targets to choose nodes"},
       {"strength", entry->strength == 0 || strength_sets(fault->kind, NULL),
        sample->number_count > 0 ? "use numbers" : "it has no parameter"},
-      {"targets", !(fault->touches & TOUCHES_MEMBERS) || !has_several_targets(entry), "name only one node"},
+      {"targets",
+       (!(fault->touches & TOUCHES_MEMBERS) && fault->kind != FAULT_COMMAND) || !has_several_targets(entry),
+       "name only one node"},
       {"targets", !fault->ring || entry->has_links || entry->whom == WHOM_ALL,
        "a ring includes all nodes; use grudge for another shape"},
   };

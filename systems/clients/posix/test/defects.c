@@ -18,6 +18,10 @@ static bool has_defect(const char *name) {
          strcmp(program_invocation_short_name, "assay-posix") == 0 && (!flag || access(flag, F_OK) == 0);
 }
 
+static bool is_read_only(void) {
+  return has_defect("read-only-n2") && strcmp(getenv("NAME") ?: "", "n2") == 0;
+}
+
 static int fail(int number) {
   errno = number;
   return -1;
@@ -30,6 +34,8 @@ static int real_stat(int directory, const char *name, struct stat *status, int f
 int renameat(int from, const char *old, int to, const char *new) {
   if (has_defect("two-step-rename") && strchr(old, '.')) /* A private file, whose rename will succeed */
     unlinkat(to, new, 0);
+  if (is_read_only())
+    return fail(EROFS);
   if (has_defect("hang"))
     pause();
   const bool is_unknown = has_defect("unknown-outcome");
@@ -37,6 +43,14 @@ int renameat(int from, const char *old, int to, const char *new) {
     return fail(EIO);
   const int result = (int)syscall(SYS_renameat2, from, old, to, new, 0);
   return is_unknown ? fail(EIO) : result;
+}
+
+int mkdirat(int directory, const char *name, mode_t mode) {
+  return is_read_only() ? fail(EROFS) : (int)syscall(SYS_mkdirat, directory, name, mode);
+}
+
+int unlinkat(int directory, const char *name, int flags) {
+  return is_read_only() ? fail(EROFS) : (int)syscall(SYS_unlinkat, directory, name, flags);
 }
 
 int linkat(int from, const char *old, int to, const char *new, int flags) {
@@ -50,7 +64,7 @@ int openat(int directory, const char *name, int flags, ...) {
   va_end(rest);
   if (has_defect("ignored-excl"))
     flags &= ~O_EXCL;
-  if (has_defect("read-only") && (flags & O_CREAT))
+  if ((has_defect("read-only") || is_read_only()) && (flags & O_CREAT))
     return fail(EROFS);
   if (has_defect("dead") && (flags & O_CREAT))
     pause();

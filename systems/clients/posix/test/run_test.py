@@ -51,6 +51,7 @@ class Quick(Fixture):
         subprocess.run([BIN + "/assay-verify", "history.jsonl", "certificate"], cwd=self.latest, check=True)
 
     def test_wrong_flags_are_refused_before_the_load(self):
+        (self.here / "both").write_text('{"schedule": 1, "faults": [{"fault": "command", "at_ms": 1, "targets": "all"}]}')
         for words, *flags in [
             ("cannot open missing: No such file", *TWICE, "--dir=missing"),
             ("Not a directory", "--dir=other/mine"),
@@ -60,6 +61,7 @@ class Quick(Fixture):
             ("omit one", *TWICE, "--s3=http://127.0.0.1:1/bucket"),
             ("omit --system", *TWICE, "--nodes=3"),
             ("--inject", *TWICE, "--nemesis=kill"),
+            ("only one node", *TWICE, "--inject=true", "--heal=true", "--schedule=both"),
             ("give both", *TWICE, "--inject=true"),
             ("give both", *TWICE, "--inject=true", "--heal="),
             ("already runs", "--system=examples/toy", "--inject=true", "--heal=true"),
@@ -119,6 +121,17 @@ class Runs(Fixture):
                                  '--inject=test -d "$DIR" && touch on', "--heal=rm on",
                                  DEFECT=defect, DEFECT_WHILE=str(self.here / "on"))
             self.assertRegex(output, r"\nre(place|name) +\d[\d ]*?  +\d[\d ]*?  +[1-9]\d*  ")
+
+    def test_a_function_that_stops_working_gets_a_warning(self):
+        output = self.expect(0, *TWICE, *FAULTS, "--time=3s", "--floor=10", "--inject=sleep 0.5; touch on", "--heal=true",
+                             DEFECT="unknown-outcome", DEFECT_WHILE=str(self.here / "on"))
+        self.assertIn("replace stopped working", output)
+
+    def test_every_mount_must_come_back(self):
+        self.expect(0, *TWICE, *TWICE, *SHORT)
+        self.assertRegex(self.expect(1, *TWICE, *SHORT, "--live-within=2s", DEFECT="read-only-n2"), "Not live.*n2")
+        output = self.expect(1, *TWICE, *SHORT, *FAULTS, "--live-within=2s", "--inject=rm -f other", "--heal=true")
+        self.assertRegex(output, "Not live.*n2.*root: ENOENT")
 
     def test_a_dead_mount_is_reported(self):
         self.assertIn("did not respond", self.expect(3, *TWICE, DEFECT="dead"))
