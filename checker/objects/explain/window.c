@@ -100,9 +100,11 @@ static void find_positions(struct window *window) {
       window->possible = i;
   }
   replay_end(&replay);
-  if (changes_since(window, 0) <= EARLIER_CHANGES_MAX)
+  /* Any number of other changes can lie between two relevant ones. */
+  const uint32_t limit = window->reason->model->overlap ? 0 : EARLIER_CHANGES_MAX;
+  if (changes_since(window, 0) <= limit)
     window->first = 0;
-  else if (window->possible != NONE && changes_since(window, window->possible) <= EARLIER_CHANGES_MAX)
+  else if (window->possible != NONE && changes_since(window, window->possible) <= limit)
     window->first = window->possible;
   else
     window->first = previous_change(window, window->earliest);

@@ -115,19 +115,20 @@ static void describe_state(const struct trace *trace, const struct object_state 
   reason_append(reason, ".");
 }
 
+/* Prefers a rename that did not fail. */
 static void describe_replacement(struct reason *reason, const struct call *culprit) {
-  for (uint32_t i = reason->part->count; i-- > reason->part->given;) {
-    const struct call *call = &reason->part->calls[i];
+  const struct call *calls = reason->part->calls, *found = NULL;
+  for (const struct call *call = calls + reason->part->given; call < calls + reason->part->count; call++)
     if ((call->function == POSIX_RENAME || call->function == POSIX_REPLACE) && call != culprit &&
         call->posix.target == culprit->posix.name && call->invoke < culprit->complete &&
-        call->complete > culprit->invoke) {
-      mention(reason, " A ", i);
-      reason_append(
-          reason, " onto that name was in progress%s, but it must be atomic and never leave the name absent.",
-          call->outcome == OUTCOME_FAIL ? " and failed" : "");
-      return;
-    }
-  }
+        call->complete > culprit->invoke && (!found || call->outcome != OUTCOME_FAIL))
+      found = call;
+  if (!found)
+    return;
+  mention(reason, " A ", (uint32_t)(found - calls));
+  reason_append(reason,
+                " onto that name was in progress%s, but it must be atomic and never leave the name absent.",
+                found->outcome == OUTCOME_FAIL ? " and failed" : "");
 }
 
 /* A report contrasts the culprit with the last operation that has the role REASON_CHANGED. */

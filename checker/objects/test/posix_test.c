@@ -109,7 +109,7 @@ Test(posix, a_violation_is_explained_by_the_operations_on_its_names) {
        "\"x\" is the file 1 after replace (index 0)", 2},
       {NOISE OK("create", ":x") OK("create", ":x"), "double create", "must fail with \"EEXIST\"", 2},
       {OK("create", ":x") OK("unlink", ":x") OK("unlink", ":x"), "double delete", "is absent after unlink",
-       3},
+       2},
       {OK("create", ":x") BEGIN(1, "replace", "[:x 1]") FAIL("lstat", ":x", "ENOENT")
            END(1, "replace", "nil"),
        "", "must be atomic", 3},
@@ -141,8 +141,8 @@ Test(posix, only_the_changes_of_the_blamed_name_are_marked) {
   cr_assert_eq(check(OK("create", ":x") OK("rename", "[:x :y]") OK("mkdir", ":x") OK("create", ":y"), NULL,
                      &result, NULL),
                0);
-  cr_assert_eq(result.counterexample->count, 4);
-  cr_expect(result.roles[1] == REASON_CHANGED && result.roles[2] != REASON_CHANGED);
+  cr_assert_eq(result.counterexample->count, 3);
+  cr_expect(result.roles[0] == REASON_CHANGED && result.roles[1] != REASON_CHANGED);
   check_result_free(&result);
 }
 
