@@ -222,8 +222,9 @@ static bool marks_unknown(const struct field *field) {
   return text_equal(field->json, text_of("true"));
 }
 
+/* No other built-in model has a function of the model posix. */
 static bool is_posix_error(const struct record_reader *reader, struct text error) {
-  return model_named(text_of(reader->options->model)) == MODEL_POSIX &&
+  return !reader->is_for_program &&
          model_checks_error(&model_table[MODEL_POSIX], without_quotes(reader->roles[FIELD_F].json), error);
 }
 

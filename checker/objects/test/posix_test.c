@@ -194,3 +194,14 @@ Test(posix, a_model_that_is_never_guessed_is_suggested) {
     history_free(history);
   }
 }
+
+Test(posix, an_errno_in_a_record_is_a_failure_only_in_this_model) {
+#define RECORD                                                                                               \
+  "{\"ClientId\":0,\"Call\":1,\"Return\":2,\"key\":\"k\",\"value\":\"x\",\"error\":\"EEXIST\",\"f\":"
+  struct history *ours = parsed("{\"history\":1,\"model\":\"posix\"}\n" RECORD "\"mkdir\"}\n"),
+                 *other = parsed(RECORD "\"put\"}\n");
+  cr_expect_eq(ours->operations[0].outcome, OUTCOME_FAIL);
+  cr_expect_eq(other->operations[0].outcome, OUTCOME_INFO);
+  history_free(ours);
+  history_free(other);
+}
