@@ -29,7 +29,8 @@ class Fixture(unittest.TestCase):
 
     def start(self, *words, **variables):
         if "DEFECT" in variables:
-            variables.update(LD_PRELOAD=os.environ["DEFECTS"], ASAN_OPTIONS="verify_asan_link_order=0")
+            folder, name = os.path.split(os.environ["DEFECTS"])  # LD_PRELOAD cannot hold a path with a space.
+            variables.update(LD_LIBRARY_PATH=folder, LD_PRELOAD=name, ASAN_OPTIONS="verify_asan_link_order=0")
         return subprocess.Popen(["env", "--default-signal", BIN + "/assay", *words], env={**os.environ, **variables},
                                 stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                                 cwd=self.here, start_new_session=True)
