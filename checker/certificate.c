@@ -12,6 +12,8 @@ void certificate_print(const struct history *history, const struct check_result 
     last[steps[i]] = i;
   bytes_append_format(
       out, "# index of each invocation, in linearization order; operations left out took no effect\n");
+  if (consistency_is_weak(result->consistency))
+    bytes_append_format(out, "# verify with --consistency %s\n", consistency_name(result->consistency).text);
   if (result->steps)
     bytes_append_format(out, "# + marks a step of a drain that is not its last\n");
   for (size_t i = 0; i < count; i++) {

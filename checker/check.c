@@ -1,4 +1,4 @@
-/* check.c: the entry point of the checker. Validates a history and tries each method until one gives a
+/* check.c: decides linearizability. Validates a history and tries each method until one gives a
  * verdict. */
 #include "checker/checker.h"
 
@@ -132,7 +132,7 @@ static void explain_unknown(struct check *check, const struct pool_verdict *foun
   struct bytes text = {0};
   bytes_append_format(&text,
                       "the budget ran out before the search finished: %u of %u parts are "
-                      "undecided; the first %u of %u events are linearizable",
+                      "undecided; the first %u of %u events are valid",
                       found->undecided, components, found->proved_events, check->history->event_count);
   bytes_append_u8(&text, 0);
   check->result->explanation = (char *)text.data;
@@ -276,11 +276,6 @@ static void decide_by_components(struct check *check) {
   components_free(&check->components);
 }
 
-int check_history(const struct history *history, const struct check_options *options,
-                  struct check_result *result, struct error *error) {
-  return check_and_claim(history, options, result, NULL, error);
-}
-
 struct check_options check_options_with_defaults(const struct check_options *options) {
   struct check_options given = *options;
   given.time_budget_ns = given.time_budget_ns > 0 ? given.time_budget_ns : DEFAULT_TIME_BUDGET_NS;
@@ -327,6 +322,7 @@ void check_result_free(struct check_result *result) {
   free(result->steps);
   free(result->explanation);
   free(result->roles);
+  free(result->weaker.sentence);
   free(result->hints);
   survey_free(&result->survey);
   warnings_free(&result->warnings);

@@ -3,7 +3,7 @@
  * A history is linearizable (Herlihy and Wing, 1990) if every operation can be assigned a point between its
  * invocation and its completion such that executing the operations in that order on the sequential
  * specification gives the recorded results. An operation with an unknown outcome may take effect at any point
- * after its invocation, or never. */
+ * after its invocation, or never. `conventions.consistency` of the history can select a weaker guarantee. */
 #ifndef ASSAY_CHECKER_H
 #define ASSAY_CHECKER_H
 
@@ -49,7 +49,10 @@ struct check_options {
   /* Time limit for each minimisation method. 0 selects the default, which is 0.3 to 4 s depending on the
    * history's length. */
   int64_t minimise_time_ns;
+  int64_t weaker_budget_ns; /* time limit for the result's `weaker`, within `time_budget_ns`; 0 omits it */
 };
+
+#define WEAKER_BUDGET_NS (2 * NS_PER_S)
 
 /* Returns `options` with the default in place of each budget that is 0. */
 struct check_options check_options_with_defaults(const struct check_options *options);
@@ -91,8 +94,19 @@ struct survey {
   uint32_t parts, undecided;
 };
 
+enum guarantee { GUARANTEE_UNDECIDED, GUARANTEE_HOLDS, GUARANTEE_FAILS };
+
+/* The other levels of an invalid history. */
+struct weaker {
+  enum guarantee writes, stale, ordered_sequential, sequential; /* `stale` refers to any bound */
+  int64_t stale_ns, exceeded_ns; /* the least bound that held and the greatest that failed; 0 for none */
+  bool is_least;                 /* `stale_ns` is the least possible bound, rounded up to two digits */
+  char *sentence;                /* NULL if there is nothing to report. Owned. */
+};
+
 struct check_result {
-  enum verdict verdict; /* never VERDICT_VACUOUS, which only the harness assigns */
+  struct consistency consistency; /* the level that was checked */
+  enum verdict verdict;           /* never VERDICT_VACUOUS, which only the harness assigns */
   const char *method; /* static name of the deciding method: "search", "witness", "direct", "refutation", … */
   /* For the method "search", the last pass that was needed: "timely", "local" or "exact". Otherwise NULL.
    * Static. */
@@ -122,6 +136,7 @@ struct check_result {
   /* If invalid and options.minimise is set: the usual name of the violation, in lower case, such as "stale
    * read" or "lost write". NULL if the history does not prove a specific anomaly. Static. */
   const char *anomaly;
+  struct weaker weaker; /* if invalid and options.weaker_budget_ns is set */
   struct survey survey; /* if invalid and options.surveys is set */
   /* Message that is set if the history is valid but contradicts its own commit indices, which indicates a bug
    * in the system under test. Otherwise NULL. Owned. */

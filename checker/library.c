@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "checker/checker.h"
+#include "checker/common/rewrite.h"
 #include "checker/include/assay/check.h"
 #include "checker/objects/model.h"
 #include "histories/canonical.h"
@@ -275,7 +276,9 @@ static int check(const struct assay_history *recorded, const struct history *his
     foreign.scratch = xmalloc(model->state_size + 1);
     options.object_model = &foreign.model;
   }
-  const int status = check_history(history, &options, found, error);
+  /* The library's verdict is always about linearizability, whatever a file's header says. */
+  const struct history linearizable = history_at_level(history, (struct consistency){0});
+  const int status = check_history(&linearizable, &options, found, error);
   free(foreign.scratch);
   return status;
 }

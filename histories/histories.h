@@ -111,6 +111,7 @@ struct history {
   struct warnings warnings;
   const char *objection; /* Why the history's model would misunderstand the operations, with a fix; or NULL */
   const struct key_candidate *key_candidates;
+  uint32_t sessionless_line; /* The line of an operation whose process the reader made up, or 0 */
   struct history_arena *arena;
 };
 
@@ -136,6 +137,10 @@ void history_complete(struct history *history, size_t position, enum outcome out
 /* Returns true if the history's times look like clock readings. Returns false if they look like sequence
  * numbers: no time exceeds 10 * (index + 1). */
 bool history_is_timed(const struct history *history);
+/* Returns ERR_BAD_INPUT if the history's level needs clock readings that it lacks. */
+int history_check_timed(const struct history *history, struct error *error);
+/* Returns the time from the first invocation to the last. */
+int64_t history_span_ns(const struct history *history);
 
 /* These replace the arguments or the result of the operation at `position` with an unshared copy, and return
  * that copy for modification. */

@@ -214,6 +214,24 @@ bool history_is_timed(const struct history *history) {
   return false;
 }
 
+int history_check_timed(const struct history *history, struct error *error) {
+  if (history->conventions.consistency.level != CONSISTENCY_STALE || history->count <= 1 ||
+      history_is_timed(history))
+    return 0;
+  return error_set(
+      error, ERR_BAD_INPUT,
+      "the level %s needs clock times, but this history has none or only counts its events; record \"time\" in nanoseconds, or choose a level without a bound",
+      consistency_name(history->conventions.consistency).text);
+}
+
+int64_t history_span_ns(const struct history *history) {
+  int64_t span_ns = 0;
+  if (history->count > 0 && __builtin_sub_overflow(history->operations[history->count - 1].invoke_time_ns,
+                                                   history->operations[0].invoke_time_ns, &span_ns))
+    return INT64_MAX;
+  return span_ns;
+}
+
 struct arguments *history_change_arguments(struct history *history, size_t position) {
   struct operation *operation = &history->operations[position];
   struct arguments *own = history_allocate(history, sizeof *own);

@@ -14,6 +14,8 @@ void history_flags_declare(struct history_flags *history, struct flag *flags) {
       {"format", FLAG_STRING, &history->format, "FORMAT",
        "input format: lines, edn, elle, log, etcd or records (default: detect from the content)", 0, 0},
       {"model", FLAG_STRING, &history->reading.model, "MODEL", model_help, 0, 0},
+      {"consistency", FLAG_STRING, &history->consistency, "LEVEL",
+       "the guarantee: " CONSISTENCY_NAMES " (default: from the history, or linearizable)", 0, 0},
       {"keys", FLAG_STRING, &history->keys, "PLACE",
        "in-values: each value is [key, value]; none: values have no keys (default: detect from "
        "the values)",
@@ -144,6 +146,9 @@ int history_flags_take(struct history_flags *history, const char *program) {
   struct error error;
   if ((history->format && format_parse(history->format, &history->reading.format, &error) != 0) ||
       (history->keys && keys_parse(history->keys, &history->reading.keys, &error) != 0) ||
+      (history->consistency &&
+       consistency_parse("--consistency", text_of(history->consistency),
+                         &history->reading.dialect.conventions.consistency, &error) != 0) ||
       take_value("initial", history->given_initial, &history->json, &error) != 0 ||
       take_value("empty", history->empty, &history->empty_json, &error) != 0 ||
       take_members(history, &error) != 0 || take_functions(history, &error) != 0 ||
@@ -160,7 +165,7 @@ int history_flags_take(struct history_flags *history, const char *program) {
 
 bool history_flags_any(const struct history_flags *history) {
   return history->model_command || history->format || history->keys || history->given_initial ||
-         history->reading.model || history->empty ||
+         history->reading.model || history->empty || history->consistency ||
          history->members.count + history->functions.count + history->returns.count > 0 ||
          history->reading.dialect.missing_is_null;
 }

@@ -4,13 +4,13 @@
 
 #include "histories/histories.h"
 
-#define HISTORY_FLAGS 11u
+#define HISTORY_FLAGS 12u
 #define PROGRAM_FLAGS 2u /* The last of them, which assay-verify does not have */
 #define NAMING_FLAGS 3u  /* Those of them that `assay export` needs */
 
 /* Must be zero-initialised. */
 struct history_flags {
-  const char *format, *keys, *given_initial, *empty; /* The flags' raw values, or NULL */
+  const char *format, *keys, *given_initial, *empty, *consistency; /* The flags' raw values, or NULL */
   const char *model_command;
   int64_t model_timeout_ns; /* 0 for the default */
   struct flag_list members, functions, returns;

@@ -120,8 +120,10 @@ static int read_foreign(struct line_source *source, enum history_format format,
       *history = NULL;
     }
   }
-  if (result == 0)
+  if (result == 0) {
     (*history)->format = foreign.format;
+    (*history)->sessionless_line = foreign.sessionless_line;
+  }
   for (size_t i = 0; result == 0 && i < foreign.warnings.count; i++)
     warnings_add(&(*history)->warnings, "%s", foreign.warnings.all[i]);
   if (result == 0 && foreign.torn_line != 0)

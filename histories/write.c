@@ -4,6 +4,7 @@
 
 #include "histories/arena.h"
 #include "histories/foreign/edn.h"
+#include "histories/jscan.h"
 #include "histories/lines/encode.h"
 #include "histories/lines/output.h"
 
@@ -189,17 +190,37 @@ static int save_events(struct history_saving *saving, struct error *error) {
   return result;
 }
 
+/* Appends a header in which the member "consistency" has this level. */
+static void append_with_level(struct bytes *out, struct text header, struct consistency consistency) {
+  struct jscan json = jscan_make(header.data, header.size);
+  struct jscan_string name;
+  struct text value;
+  bytes_append_u8(out, '{');
+  jscan_begin_object(&json);
+  while (jscan_next_member(&json, &name) && jscan_skip(&json, &value))
+    if (!jscan_string_is(&name, "consistency"))
+      bytes_append_format(out, "\"%.*s\":%.*s,", (int)name.raw.size, name.raw.data, (int)value.size,
+                          value.data);
+  bytes_append_format(out, "\"consistency\":\"%s\"}\n", consistency_name(consistency).text);
+}
+
 /* Writes the header. A history of calls that does not name its model gets none. */
 static int save_header(struct history_saving *saving, struct error *error) {
   const struct history *history = saving->history;
-  struct bytes *buffer = &saving->output.buffer;
+  struct bytes *buffer = &saving->output.buffer, header = {0};
   static const char *const keys[] = {
       [KEYS_IN_VALUES] = "{\"keys\":\"in-values\"}", [KEYS_NONE] = "{\"keys\":\"none\"}"};
-  if (!history->header.data)
-    return history->model.data ? encode_header(buffer, history->model.data, keys[history->keys], error) : 0;
-  bytes_append(buffer, history->header.data, history->header.size);
-  bytes_append_u8(buffer, '\n');
-  return 0;
+  int status = 0;
+  if (history->header.data)
+    bytes_append_format(&header, "%.*s\n", (int)history->header.size, history->header.data);
+  else if (history->model.data)
+    status = encode_header(&header, history->model.data, keys[history->keys], error);
+  if (header.size > 0 && history->conventions.consistency.level != CONSISTENCY_UNSPECIFIED)
+    append_with_level(buffer, text_of_bytes(&header), history->conventions.consistency);
+  else if (header.size > 0)
+    bytes_append(buffer, header.data, header.size);
+  bytes_free(&header);
+  return status;
 }
 
 int history_export(const struct history *history, enum history_format format, const char *path,

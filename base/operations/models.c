@@ -36,11 +36,11 @@ const struct model_entry model_table[MODEL_COUNT] = {
     [MODEL_REGISTER] = {"register",
                         FUNCTIONS({"read", EFFECT_NONE}, {"write", EFFECT_OVERWRITE},
                                   {"delete", EFFECT_OVERWRITE}),
-                        .is_guessable = true, .runs = true, .final_reads = {"read"}},
+                        .is_guessable = true, .runs = true, .is_register = true, .final_reads = {"read"}},
     [MODEL_CAS_REGISTER] = {"cas-register",
                             FUNCTIONS({"read", EFFECT_NONE}, {"write", EFFECT_OVERWRITE},
                                       {"delete", EFFECT_OVERWRITE}, {"cas", EFFECT_ANY, {MISMATCH}}),
-                            .is_guessable = true, .runs = true, .final_reads = {"read"}},
+                            .is_guessable = true, .runs = true, .is_register = true, .final_reads = {"read"}},
     /* A write is not EFFECT_OVERWRITE here, because the version still counts an overwritten change. */
     [MODEL_VERSIONED_REGISTER] = {"versioned-register",
                                   FUNCTIONS({"read", EFFECT_NONE}, {"write", EFFECT_ANY},
@@ -49,7 +49,8 @@ const struct model_entry model_table[MODEL_COUNT] = {
                          FUNCTIONS({"get", EFFECT_NONE}, {"put", EFFECT_OVERWRITE}, {"append", EFFECT_BLIND},
                                    {"delete", EFFECT_OVERWRITE}, {"exists", EFFECT_NONE},
                                    {"cas", EFFECT_ANY, {MISMATCH}}),
-                         .is_guessable = true, .runs = true, .final_reads = {"get", "exists"}},
+                         .is_guessable = true, .runs = true, .is_register = true,
+                         .final_reads = {"get", "exists"}},
     [MODEL_SET] = {"set",
                    FUNCTIONS({"add", EFFECT_BLIND}, {"remove", EFFECT_BLIND}, {"contains", EFFECT_NONE},
                              {"read", EFFECT_NONE}),
@@ -81,7 +82,7 @@ const struct model_entry model_table[MODEL_COUNT] = {
     [MODEL_S3] = {"s3",
                   FUNCTIONS({"get", EFFECT_NONE}, {"put", EFFECT_OVERWRITE}, {"delete", EFFECT_OVERWRITE},
                             {"cas", EFFECT_ANY, {MISMATCH}}, {"head", EFFECT_NONE}, {"list", EFFECT_NONE}),
-                  .runs = true, .final_reads = {"get", "head"}},
+                  .runs = true, .is_register = true, .final_reads = {"get", "head"}},
     [MODEL_POSIX] = {"posix", of_posix, .runs = true, .final_reads = {"readfile", "lstat"}},
 };
 

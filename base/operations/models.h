@@ -72,6 +72,7 @@ struct model_entry {
   const char *alias; /* The name in other tools, or NULL */
   bool is_guessable; /* Function names alone can select it */
   bool runs;         /* `assay run` has a workload for it */
+  bool is_register;  /* Each key holds one value that a write replaces */
   /* The functions that can read an object after the load, in order of preference */
   const char *final_reads[FINAL_READS_MAX];
 };

@@ -11,6 +11,7 @@ const char *anomaly_name(enum anomaly anomaly) {
       [ANOMALY_NONE] = NULL,
       [ANOMALY_STALE_READ] = "stale read",
       [ANOMALY_NON_MONOTONIC_READ] = "non-monotonic read",
+      [ANOMALY_OWN_WRITE_UNSEEN] = "read-your-writes violation",
       [ANOMALY_LOST_WRITE] = "lost write",
       [ANOMALY_LOST_UPDATE] = "lost update",
       [ANOMALY_DIRTY_READ] = "dirty read",

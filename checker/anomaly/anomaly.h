@@ -9,6 +9,7 @@ enum anomaly {
   ANOMALY_NONE, /* the history does not prove a specific anomaly */
   ANOMALY_STALE_READ,
   ANOMALY_NON_MONOTONIC_READ,
+  ANOMALY_OWN_WRITE_UNSEEN,
   ANOMALY_LOST_WRITE,
   ANOMALY_LOST_UPDATE,
   ANOMALY_DIRTY_READ,

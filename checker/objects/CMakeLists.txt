@@ -10,7 +10,8 @@ target_sources(assay-check PRIVATE
   models/counter.c program.c models/stored_value.c models/versioned_key_value.c models/unordered_queue.c models/versioned_register.c)
 target_sources(assay-check PRIVATE
   registers/accesses.c registers/failures.c registers/graph.c registers/moves.c registers/pieces.c registers/position.c
-  registers/search.c registers/supply.c registers/versions.c registers/zones.c)
+  registers/search.c registers/supply.c registers/versions.c registers/zones.c
+  sessions/chains.c sessions/explain.c sessions/search.c sessions/sessions.c sessions/shrink.c sessions/steps.c)
 
 assay_test(checker-models test/models_test.c test/small_calls.c LINK assay-check)
 assay_test(checker-explain_calls test/explain_test.c test/small_calls.c LINK assay-check)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "checker/anomaly/survey.h"
+#include "checker/common/rewrite.h"
 #include "checker/objects/decision.h"
 #include "checker/objects/explain/explain.h"
 #include "checker/objects/explain/subset.h"
@@ -12,6 +13,7 @@
 #include "checker/objects/naming/naming.h"
 #include "checker/objects/reading/caveats.h"
 #include "checker/objects/reading/doubts.h"
+#include "checker/objects/sessions/sessions.h"
 #include "histories/canonical.h"
 #include "histories/jscan.h"
 
@@ -226,7 +228,7 @@ static struct text initial_of_state(const struct objects *objects, uint32_t key,
 }
 
 /* Stores only the name if `survey` already has an example of it. */
-static void explain_failure(struct calls_check *check, const struct survey *survey) {
+static void explain_real_time(struct calls_check *check, const struct survey *survey) {
   const int64_t start_ns = time_monotonic_ns();
   const bool minimises = check->options->minimise, guesses = minimises && !check->initial.data;
   const struct object_calls *part = check->decision.failed;
@@ -259,6 +261,24 @@ static void explain_failure(struct calls_check *check, const struct survey *surv
   store_reason(check, &reason);
   check->initial = given;
   reason_free(&reason);
+}
+
+static void explain_sessions(struct calls_check *check) {
+  const int64_t deadline_ns =
+      time_monotonic_ns() + (check->options->minimise ? 4 * time_to_reduce(check) : 0);
+  struct reason reason;
+  check->result->anomaly = anomaly_name(
+      sessions_explain(check->history, &check->objects, check->decision.failed, deadline_ns, &reason));
+  store_reason(check, &reason);
+  reason_free(&reason);
+}
+
+static void explain_failure(struct calls_check *check, const struct survey *survey) {
+  const int64_t start_ns = time_monotonic_ns();
+  if (consistency_has_sessions(check->history->conventions.consistency))
+    explain_sessions(check);
+  else
+    explain_real_time(check, survey);
   check->result->minimise_seconds = (double)(time_monotonic_ns() - start_ns) / (double)NS_PER_S;
 }
 
@@ -268,21 +288,22 @@ static void explain_failure(struct calls_check *check, const struct survey *surv
 static void explain_unknown(struct calls_check *check) {
   const struct decision *decision = &check->decision;
   struct bytes text = {0};
+  const bool has_place = !consistency_has_sessions(check->history->conventions.consistency);
   bytes_append_format(&text, "the budget ran out during the search");
   for (uint32_t i = 0; i < decision->undecided_count && i < UNDECIDED_SHOWN; i++) {
     const struct object_calls *part = decision->undecided[i].part;
     const struct call *stuck = &part->calls[decision->undecided[i].stuck];
     bytes_append_format(&text, "%s", i > 0 ? "," : "");
     if (check->objects.part_count == 1)
-      check->result->proved_events = stuck->complete;
+      check->result->proved_events = has_place ? stuck->complete : 0;
     else
       bytes_append_format(&text, " of key %s", excerpt_of(part->atoms->table.texts[part->key]).text);
-    if (stuck->operation != NO_OPERATION)
+    if (has_place && stuck->operation != NO_OPERATION)
       bytes_append_format(&text, " at index %" PRIu64,
                           check->history->operations[stuck->operation].invoke_index);
   }
   if (check->objects.part_count > 1)
-    bytes_append_format(&text, "; undecided keys: %" PRIu32 ", linearizable keys: %" PRIu32,
+    bytes_append_format(&text, "; undecided keys: %" PRIu32 ", valid keys: %" PRIu32,
                         decision->undecided_count, check->objects.part_count - decision->undecided_count);
   bytes_append_u8(&text, 0);
   check->result->explanation = (char *)text.data;
@@ -307,8 +328,10 @@ static struct calls_check *check_new(const struct calls_check *like, const struc
 }
 
 static int decide(struct calls_check *check, struct error *error) {
-  const int status = objects_make(check->history, check->options->object_model, &check->objects, error)
-                         ?: apply_initial_value(check, error);
+  int status = objects_make(check->history, check->options->object_model, &check->objects, error)
+                   ?: apply_initial_value(check, error);
+  if (status == 0 && consistency_has_sessions(check->history->conventions.consistency))
+    status = sessions_validate(check->history, &check->objects, error);
   if (status == 0)
     check->decision = decision_make(check->history, &check->objects, &check->budget);
   return status;
@@ -375,8 +398,8 @@ static void store_result(struct calls_check *check, int64_t start_ns) {
   };
 }
 
-int check_calls(const struct history *history, const struct check_options *options,
-                struct check_result *result, struct error *error) {
+static int check_as_recorded(const struct history *history, const struct check_options *options,
+                             struct check_result *result, struct error *error) {
   *result = (struct check_result){.method = "search"};
   const int64_t start_ns = time_monotonic_ns();
   const struct calls_check settings = {
@@ -394,5 +417,22 @@ int check_calls(const struct history *history, const struct check_options *optio
     survey_make(&parts, settings.budget.deadline_ns, result);
   }
   check_free(check);
+  return status;
+}
+
+int check_calls(const struct history *history, const struct check_options *options,
+                struct check_result *result, struct error *error) {
+  if (history->conventions.consistency.level != CONSISTENCY_STALE)
+    return check_as_recorded(history, options, result, error);
+  struct objects objects;
+  int status = objects_make(history, options->object_model, &objects, error);
+  if (status != 0)
+    return status;
+  bool *observes = xcalloc(history->count + 1, sizeof *observes);
+  for (size_t i = 0; i < objects.call_count; i++)
+    observes[objects.calls[i].operation] = call_observes(objects.model, &objects.calls[i]);
+  objects_free(&objects);
+  status = rewrite_and_check(history, observes, check_as_recorded, options, result, error);
+  free(observes);
   return status;
 }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "checker/objects/explain/explain.h"
+#include "checker/objects/sessions/sessions.h"
 
 /* Time limit of an object's first search. If that is not enough, results that directly contradict each other
  * are looked for, which is faster than a longer search. */
@@ -37,7 +38,10 @@ static bool search_for(struct deciding *deciding, struct undecided_object *objec
   struct order order;
   assert(!decision->failed);
   budget->deadline_ns = end_ns;
-  const enum order_end end = order_find(deciding->objects->model, object->part, budget, &order);
+  const enum order_end end =
+      consistency_has_sessions(deciding->history->conventions.consistency)
+          ? sessions_order(deciding->history, deciding->objects->model, object->part, budget, &order)
+          : order_find(deciding->objects->model, object->part, budget, &order);
   budget->deadline_ns = deadline_ns;
   if (!order.is_direct)
     decision->method = "search";
@@ -58,7 +62,8 @@ static bool search_for(struct deciding *deciding, struct undecided_object *objec
 /* Returns true if some results of the object contradict each other directly. */
 static bool refute(struct deciding *deciding, const struct object_calls *part) {
   const int64_t deadline_ns = deciding->budget->deadline_ns;
-  if (time_monotonic_ns() >= deadline_ns)
+  if (time_monotonic_ns() >= deadline_ns ||
+      consistency_has_sessions(deciding->history->conventions.consistency))
     return false;
   const uint32_t contradicted =
       explain_refute(deciding->objects->model, deciding->history, part, deadline_ns);

@@ -150,6 +150,8 @@ struct object_model {
   bool drain_is_odd; /* True if model detection should pick another model for a history that has a drain */
   enum contents contents;
   uint32_t filling; /* Index in `functions` of the function that setup calls use to insert a value */
+  /* Announces the history whose calls follow. Their atoms are new. Optional. */
+  void (*begin)(const struct object_model *model, const struct history *history);
   /* Validates a call's arguments and result. Returns a message that describes the expected format, or NULL if
    * the call is well formed. Optional. */
   const char *(*find_fault)(const struct call *call);
@@ -206,6 +208,13 @@ struct object_model {
    */
   void (*trace)(struct reason *reason, uint32_t culprit, const struct order *order, uint32_t earliest);
 };
+
+/* Returns true for a read or a checked failure, which the weaker levels relax. */
+static inline bool call_observes(const struct object_model *model, const struct call *call) {
+  const struct function *functions = model->entry->functions;
+  return call->outcome == OUTCOME_FAIL ||
+         (functions ? functions[call->function].effect : call->effect) == EFFECT_NONE;
+}
 
 /* Returns true if the error of a failed operation observes the state. */
 bool model_checks_failure(const struct object_model *model, const struct operation *operation);

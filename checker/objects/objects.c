@@ -132,6 +132,16 @@ static int check_forms(const struct history *history, struct objects *objects, c
   return 0;
 }
 
+static void remove_observers(const struct objects *objects, struct call_list *list) {
+  size_t kept = 0;
+  for (size_t i = 0; i < list->count; i++)
+    if (!call_observes(objects->model, &list->calls[i])) {
+      list->keys[kept] = list->keys[i];
+      list->calls[kept++] = list->calls[i];
+    }
+  list->count = kept;
+}
+
 /* Partitions the calls by key with a counting sort. If there is only one object, its array is used as it
  * is. */
 static void partition_by_key(struct objects *objects, struct call_list *list) {
@@ -184,6 +194,10 @@ int objects_make(const struct history *history, const struct object_model *model
   result = recognise_form(history, objects->model, &objects->atoms, &objects->form, error);
   if (objects->form.versioned)
     objects->model = &versioned_register_model;
+  result =
+      result ?: consistency_check_model(history->conventions.consistency, objects->model->entry->name, error);
+  if (objects->model->begin)
+    objects->model->begin(objects->model, history);
   for (size_t i = 0; objects->model->entry->functions && objects->model->entry->functions[i].name; i++) {
     assert(i < ARRAY_SIZE(objects->known));
     const struct text name = text_of(objects->model->entry->functions[i].name);
@@ -199,6 +213,9 @@ int objects_make(const struct history *history, const struct object_model *model
   if (result == 0)
     result = results_interpret(history, objects, &list, error) ?: check_forms(history, objects, &list, error);
   if (result == 0) {
+    /* The reads are removed only now, because they help to recognise the model and the form. */
+    if (history->conventions.consistency.level == CONSISTENCY_WRITES)
+      remove_observers(objects, &list);
     partition_by_key(objects, &list);
     result = check_parts(history, objects, error);
   }

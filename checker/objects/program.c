@@ -194,6 +194,12 @@ static bool apply(struct object_state *state, const struct call *call) {
   return true;
 }
 
+static void begin(const struct object_model *model, const struct history *history) {
+  struct program_model *own = CONTAINER_OF(model, struct program_model, model);
+  assert(own->transitions.count == 0); /* They would refer to other atoms. */
+  own->history = history;
+}
+
 static void write_state(const struct object_state *state, struct bytes *json) {
   const struct text text = model_of(state)->states.texts[*(const uint32_t *)state->memory];
   bytes_append(json, text.data, text.size);
@@ -246,12 +252,14 @@ int check_with_program(const struct history *history, const struct check_options
                                     .contents = CONTENTS_STATE,
                                     .compared = sizeof(uint32_t),
                                     .accumulates = true,
+                                    .begin = begin,
                                     .apply = apply,
                                     .write_state = write_state};
   struct check_options with_model = *options;
   with_model.object_model = &own.model;
   with_model.memory_budget -= own.memory_limit;
   int status = read_declaration(&own, error) ?: refuse_untyped_errors(&own, error) ?: check_calls(history, &with_model, result, error);
+  own.history = history; /* It may have been a rewritten one. */
   if (status == 0 && own.failure.code != 0) {
     check_result_free(result);
     status = error_set(error, own.failure.code, "%s", own.failure.message);

@@ -583,6 +583,10 @@ void verified_objects_free(struct verified_objects *objects) {
   free(objects);
 }
 
+uint32_t verified_objects_key(struct verified_objects *objects, size_t position) {
+  return (uint32_t)object_of(objects, objects->calls->calls[position].key)->key;
+}
+
 bool verified_objects_execute(struct verified_objects *objects, size_t position, bool ends,
                               struct bytes *found) {
   const struct verified_call *call = &objects->calls->calls[position];

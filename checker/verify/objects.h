@@ -15,6 +15,9 @@ int verified_objects_new(const struct verified_calls *calls, struct text initial
                          struct verified_objects **objects, struct error *error);
 void verified_objects_free(struct verified_objects *objects); /* Accepts NULL */
 
+/* Returns a number that identifies the object of the call at `position`. */
+uint32_t verified_objects_key(struct verified_objects *objects, size_t position);
+
 /* Executes the call at `position`, whose `end` must not be END_NOTHING. For a drain, executes only the next
  * step unless `ends` is true. Returns false if the recorded result is impossible; a description of the actual
  * state is then appended to `found`, and the objects must not be used again. */

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "checker/verify/objects.h"
+#include "checker/verify/precedence.h"
 #include "checker/verify/specification.h"
 #include "histories/jscan.h"
 
@@ -19,9 +20,8 @@ struct certificate_check {
   struct specification *specification;
   struct verified_calls calls;
   struct verified_objects *objects;
-  bool *placed;              /* For each operation: true once its last step is placed */
-  uint32_t latest_invoke;    /* The latest invocation event among the operations placed so far */
-  uint64_t latest_operation; /* The history index of the invocation at `latest_invoke` */
+  bool *placed; /* For each operation: true once its last step is placed */
+  struct precedence precedence;
 };
 
 static bool refuse(struct certificate_check *check, uint64_t index, const char *format, ...)
@@ -58,8 +58,21 @@ static bool answer_fits(const struct answer *recorded, const struct answer *righ
   return true;
 }
 
-/* Returns true if the operation had no effect and did not observe the state. */
+/* Returns true for a read or a failure. */
+static bool only_observes(const struct certificate_check *check, const struct operation *operation) {
+  if (!check->objects)
+    return operation->outcome == OUTCOME_FAIL || !operation_is_mutation(operation->arguments->kind);
+  const struct verified_call *call = &check->calls.calls[operation - check->history->operations];
+  const struct model_entry *model = &model_table[check->calls.model];
+  const int function = model_function(model, call->function);
+  return call->end == END_REFUSED || call->only_reads ||
+         (function >= 0 && model->functions[function].effect == EFFECT_NONE);
+}
+
+/* Returns true if the operation had no effect, and observed nothing that the level checks. */
 static bool is_void(const struct certificate_check *check, const struct operation *operation) {
+  if (check->precedence.consistency.level == CONSISTENCY_WRITES && only_observes(check, operation))
+    return true;
   if (check->objects)
     return check->calls.calls[operation - check->history->operations].end == END_NOTHING;
   return operation->outcome == OUTCOME_FAIL && !answer_is_observation(operation->answer->code);
@@ -73,18 +86,18 @@ static bool is_definite(const struct certificate_check *check, const struct oper
 
 /* ---- The steps ---- */
 
-static bool keeps_real_time(struct certificate_check *check, const struct operation *operation) {
-  if (operation->complete_event != NO_EVENT && is_definite(check, operation) &&
-      check->latest_invoke != NO_EVENT && operation->complete_event < check->latest_invoke)
-    return refuse(check, operation->invoke_index,
-                  "the operation of index %" PRIu64 " completed before that of index %" PRIu64
-                  " was invoked, but is listed after it",
-                  operation->invoke_index, check->latest_operation);
-  if (check->latest_invoke == NO_EVENT || operation->invoke_event > check->latest_invoke) {
-    check->latest_invoke = operation->invoke_event;
-    check->latest_operation = operation->invoke_index;
-  }
-  return true;
+static bool keeps_precedence(struct certificate_check *check, size_t position) {
+  const struct operation *operation = &check->history->operations[position];
+  const struct consistency consistency = check->precedence.consistency;
+  const uint32_t key =
+      consistency_has_sessions(consistency) ? verified_objects_key(check->objects, position) : 0;
+  const struct operation *later =
+      precedence_append(&check->precedence, operation, key,
+                        consistency_is_weak(consistency) && only_observes(check, operation));
+  return !later || refuse(check, operation->invoke_index,
+                          "the operation of index %" PRIu64 " completed before that of index %" PRIu64
+                          " was invoked, but is listed after it, which the level %s forbids",
+                          operation->invoke_index, later->invoke_index, consistency_name(consistency).text);
 }
 
 static bool check_fs_result(struct certificate_check *check, const struct operation *operation) {
@@ -133,7 +146,7 @@ static bool place(struct certificate_check *check, uint64_t index, bool ends) {
   const struct operation *operation = &check->history->operations[position];
   if (is_void(check, operation))
     return true;
-  if (!keeps_real_time(check, operation))
+  if (!keeps_precedence(check, position))
     return false;
   check->verification->executed += ends;
   return check->objects ? check_object_result(check, position, ends) : check_fs_result(check, operation);
@@ -221,6 +234,14 @@ static int make_specification(struct certificate_check *check, const char *given
   return 0;
 }
 
+static int check_level(const struct certificate_check *check, struct error *error) {
+  struct error why;
+  if (history_check_timed(check->history, &why) != 0 ||
+      consistency_check_model(check->precedence.consistency, check->verification->model, &why) != 0)
+    return error_set(error, ERR_UNSUPPORTED, "%s", why.message);
+  return 0;
+}
+
 int verify_certificate(const struct history *history, const char *name, struct text text,
                        struct verification *verification, struct error *error) {
   return verify_certificate_from(history, NULL, name, text, verification, error);
@@ -229,9 +250,10 @@ int verify_certificate(const struct history *history, const char *name, struct t
 int verify_certificate_from(const struct history *history, const char *initial, const char *name,
                             struct text text, struct verification *verification, struct error *error) {
   *verification = (struct verification){0};
-  struct certificate_check check = {
-      .history = history, .verification = verification, .latest_invoke = NO_EVENT};
-  int result = make_specification(&check, initial, error);
+  struct certificate_check check = {.history = history,
+                                    .verification = verification,
+                                    .precedence.consistency = history->conventions.consistency};
+  int result = make_specification(&check, initial, error) ?: check_level(&check, error);
   check.placed = xcalloc(history->count + 1, sizeof(bool));
   const char *at = text.data, *end = text.data + text.size;
   bool accepted = true;
@@ -248,5 +270,6 @@ int verify_certificate_from(const struct history *history, const char *initial, 
   verified_objects_free(check.objects);
   free(check.calls.calls);
   free(check.placed);
+  precedence_free(&check.precedence);
   return result;
 }

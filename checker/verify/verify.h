@@ -10,6 +10,9 @@
  * operation that certainly had no effect and observed nothing (fail, unchecked) may also be omitted; it is
  * never executed.
  *
+ * A weaker level relaxes the second condition (precedence.h), and the level writes does not need the reads.
+ * The level comes from the history, never from the certificate.
+ *
  * A certificate does not say what a dequeue of unknown outcome removed from an unordered queue: it may be any
  * item that was present, or none.
  *

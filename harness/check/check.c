@@ -88,6 +88,8 @@ static void append_explanation(struct bytes *text, const struct check_result *re
     anomalies_append(text, result);
   else if (result->explanation && result->verdict != VERDICT_VALID)
     bytes_append_format(text, "%s\n", result->explanation);
+  if (result->weaker.sentence)
+    bytes_append_format(text, "%s\n", result->weaker.sentence);
   if (result->hints)
     bytes_append_format(text, "the system's commit indices contradict the history: %s\n", result->hints);
 }
@@ -189,7 +191,10 @@ static int read_within_budgets(const struct check_settings *settings, const char
 /* Reports the verdict unknown for a history that could not be read within the budgets. */
 static int give_up_reading(const struct check_settings *settings, const char *path, struct error *why,
                            double seconds) {
-  const struct check_result result = {.verdict = VERDICT_UNKNOWN, .explanation = why->message};
+  const struct check_result result = {.consistency =
+                                          settings->history.reading.dialect.conventions.consistency,
+                                      .verdict = VERDICT_UNKNOWN,
+                                      .explanation = why->message};
   const char *verdict = verdict_name(result.verdict);
   struct bytes details = {0};
   add_case(settings,
@@ -307,11 +312,13 @@ static int check_all(struct check_settings *settings, char *const *names, int co
   return worst;
 }
 
-#define OWN_FLAGS 11u
+#define OWN_FLAGS 12u
 
 int check_command(int argc, char **argv) {
-  struct check_settings settings = {
-      .options.minimise = true, .threads = processor_count(), .engine = "auto", .store = "store"};
+  struct check_settings settings = {.options = {.minimise = true, .weaker_budget_ns = WEAKER_BUDGET_NS},
+                                    .threads = processor_count(),
+                                    .engine = "auto",
+                                    .store = "store"};
   struct flag flags[OWN_FLAGS + HISTORY_FLAGS] = {
       {"all", FLAG_BOOL, &settings.options.surveys, NULL,
        "continue past the first violation, and list each kind of anomaly with a count and a counterexample",
@@ -328,6 +335,9 @@ int check_command(int argc, char **argv) {
        "give up with the verdict unknown after reading and checking a file for this time (default 60s); a counterexample may "
        "take 10 s more",
        1e6, 86400e9},
+      {"weaker-budget", FLAG_DURATION, &settings.options.weaker_budget_ns, "TIME",
+       "if invalid, look this long for weaker guarantees that still hold (default 2s; 0 omits that)", 0,
+       86400e9},
       {"memory-budget", FLAG_SIZE, &settings.memory_budget, "SIZE",
        "give up with the verdict unknown at this memory use (default: half of the memory)", 1 << 20, 1e15},
       {"threads", FLAG_INT, &settings.threads, "N",

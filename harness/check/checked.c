@@ -62,6 +62,12 @@ static bool is_model_guessed(const struct history *history, const struct check_r
 void checked_append_basis(struct bytes *text, const struct history *history,
                           const struct check_result *result) {
   char count[COUNT_TEXT_SIZE];
+  if (consistency_is_weak(result->consistency))
+    bytes_append_format(text, "; consistency: %s", consistency_name(result->consistency).text);
+  if (consistency_has_sessions(result->consistency))
+    bytes_append_format(text, ", keys were checked separately");
+  if (result->consistency.level == CONSISTENCY_WRITES)
+    bytes_append_format(text, ", reads were not checked");
   if (is_split_by_key(history))
     bytes_append_format(text, "; " ETCD_UNCHECKED);
   else if (is_model_guessed(history, result))
@@ -70,12 +76,33 @@ void checked_append_basis(struct bytes *text, const struct history *history,
                         result->key_count == 1 ? "" : "s");
 }
 
+static json_t *guarantee_json(enum guarantee guarantee) {
+  return guarantee == GUARANTEE_UNDECIDED ? json_null() : json_boolean(guarantee == GUARANTEE_HOLDS);
+}
+
+json_t *checked_weaker(const struct check_result *result) {
+  const struct weaker *weaker = &result->weaker;
+  if (!weaker->sentence)
+    return json_null();
+  return json_pack("{s:o, s:o, s:o, s:o, s:o, s:s}", "writes", guarantee_json(weaker->writes), "stale",
+                   guarantee_json(weaker->stale), "stale_ns",
+                   weaker->stale_ns > 0 ? json_integer(weaker->stale_ns) : json_null(), "ordered_sequential",
+                   guarantee_json(weaker->ordered_sequential), "sequential",
+                   guarantee_json(weaker->sequential), "sentence", weaker->sentence);
+}
+
 json_t *checked_add_basis(json_t *object, const struct history *history, const struct check_result *result) {
   json_t *warnings = json_array();
   for (size_t i = 0; i < result->warnings.count; i++)
     json_array_append_new(warnings, json_string(result->warnings.all[i]));
   json_t *unchecked =
       is_split_by_key(history) ? json_pack("[sss]", "revisions", "conditions", "atomicity") : json_array();
+  if (consistency_has_sessions(result->consistency))
+    json_array_append_new(unchecked, json_string("order across keys"));
+  if (result->consistency.level == CONSISTENCY_WRITES)
+    json_array_append_new(unchecked, json_string("reads"));
+  json_object_set_new(object, "consistency", json_string(consistency_name(result->consistency).text));
+  json_object_set_new(object, "weaker", checked_weaker(result));
   json_object_update_new(object,
                          json_pack("{s:s?, s:b, s:I, s:o, s:o}", "model", result->model, "model_guessed",
                                    is_model_guessed(history, result), "keys", (json_int_t)result->key_count,
@@ -123,8 +150,10 @@ void etcd_client_files_end(struct etcd_client_files *clients, const char *progra
 int checked_open(const char *program, const char *store, const char *argument,
                  const struct history_flags *flags, struct checked *checked) {
   const struct read_options reading = flags ? flags->reading : (struct read_options){0};
-  const struct check_options options = {
-      .minimise = true, .threads = processor_count(), .initial = flags ? flags->initial : NULL};
+  const struct check_options options = {.minimise = true,
+                                        .weaker_budget_ns = WEAKER_BUDGET_NS,
+                                        .threads = processor_count(),
+                                        .initial = flags ? flags->initial : NULL};
   struct error error = {0};
   *checked = (struct checked){0};
   if (store_history_find(store, argument, &checked->path, &error) == 0 &&
@@ -152,7 +181,8 @@ void checked_print_good(const struct checked *checked) {
   checked_append_basis(&basis, checked->history, &checked->result);
   bytes_append_u8(&basis, 0);
   if (checked->result.verdict == VERDICT_VALID)
-    printf("%s is linearizable: no violation was found%s\n", shown(checked->path), (const char *)basis.data);
+    printf("%s is %s: no violation was found%s\n", shown(checked->path),
+           consistency_phrase(checked->result.consistency).text, (const char *)basis.data);
   else
     printf("%s: no violation was found: %s\n", shown(checked->path), checked->result.explanation);
   bytes_free(&basis);

@@ -29,6 +29,9 @@ void checked_append_basis(struct bytes *text, const struct history *history,
 /* Adds the same to a JSON object, with the warnings. Returns `object`. */
 json_t *checked_add_basis(json_t *object, const struct history *history, const struct check_result *result);
 
+/* Returns the member `weaker` of a result: a new object, or JSON null. */
+json_t *checked_weaker(const struct check_result *result);
+
 /* Like check_history(), but prefixes an error and the warnings with `path`, and adds the reader's warnings.
  * Uses the model command of `flags`, which may be NULL.
  */

@@ -92,6 +92,8 @@ static void print_reason(const struct checked *checked, const struct surrounding
     printf("\n%s.\n", shown(document_string(explanation, "sentence", "")));
   /* Add no full stop to an explanation of two lines: its second line ends with a flag to copy. */
   printf("\n%s%s\n", checked->result.explanation, strchr(checked->result.explanation, '\n') ? "" : ".");
+  if (checked->result.weaker.sentence)
+    puts(checked->result.weaker.sentence);
   if (explanation)
     putchar('\n');
   explanation_print_events(stdout, explanation);
@@ -103,7 +105,7 @@ static void print_counterexample(const struct checked *checked, const struct sur
   const int64_t zero_ns = explanation_zero_ns(checked->history, around->known ? &around->timeline : NULL);
   const bool timed = history_is_timed(checked->history);
   char count[COUNT_TEXT_SIZE];
-  printf("%s is not linearizable: ", shown(checked->path));
+  printf("%s is not %s: ", shown(checked->path), consistency_phrase(checked->result.consistency).text);
   if (checked->result.anomaly)
     printf("%s; ", checked->result.anomaly);
   if (checked->history->count == 1)

@@ -25,11 +25,16 @@ static void append_sentence(struct bytes *page, const struct checked *checked) {
   count_text((int64_t)checked->history->count, all);
   switch (checked->result.verdict) {
   case VERDICT_VALID:
-    html_format(page, "Linearizable: an order explains %s of %s %s", one ? "the result" : "all results", all,
-                operations);
+    if (checked->result.consistency.level == CONSISTENCY_WRITES)
+      html_format(page, "%s: the reads among %s %s were not checked",
+                  consistency_headline(checked->result.consistency).text, all, operations);
+    else
+      html_format(page, "%s: an order explains %s of %s %s",
+                  consistency_headline(checked->result.consistency).text, one ? "the result" : "all results",
+                  all, operations);
     return;
   case VERDICT_INVALID:
-    html_raw(page, "Not linearizable");
+    html_format(page, "Not %s", consistency_phrase(checked->result.consistency).text);
     if (checked->result.anomaly)
       html_format(page, " (%s)", checked->result.anomaly);
     if (one)
@@ -213,6 +218,8 @@ int history_page_write(const char *path, const struct checked *checked, const ch
                        struct error *error) {
   struct bytes page = {0};
   append_head(&page, checked);
+  if (checked->result.weaker.sentence)
+    html_element(&page, "p", NULL, checked->result.weaker.sentence);
   for (size_t i = 0; i < checked->result.warnings.count; i++)
     html_element(&page, "p", "class=\"warning\"", checked->result.warnings.all[i]);
   append_reading(&page, checked->history);

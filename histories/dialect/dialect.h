@@ -4,6 +4,7 @@
 #define ASSAY_HISTORIES_DIALECT_DIALECT_H
 
 #include "base/base.h"
+#include "base/operations/consistency.h"
 
 /* ---- The functions of the built-in models ---- */
 
@@ -87,7 +88,8 @@ bool is_nemesis(struct text process); /* A name that begins with "nemesis" */
 /* How the results of a history are to be understood. */
 struct conventions {
   enum returns returns[KNOWN_FUNCTIONS];
-  struct text empty; /* A result that stands for null, as JSON; absent if none was specified */
+  struct text empty;              /* A result that stands for null, as JSON; absent if none was specified */
+  struct consistency consistency; /* The guarantee to check */
   /* True if `assay run` recorded the history. The client protocol fixes its form, so nothing is guessed, and
    * the results of writes have no meaning. */
   bool is_of_run;

@@ -18,7 +18,8 @@ struct foreign {
   struct bytes places; /* Array of struct text_place: the origin of each line in the file */
   /* In a file of JSON objects: the number of the first line that has text but no operation, or 0 */
   uint32_t text_line;
-  uint32_t torn_line; /* The line at which a dropped, incomplete last operation begins, or 0 */
+  uint32_t sessionless_line; /* As in struct history */
+  uint32_t torn_line;        /* The line at which a dropped, incomplete last operation begins, or 0 */
 };
 
 /* Translates a file. `format` must not be FORMAT_ANY, FORMAT_LINES or FORMAT_RECORDS: records can occur in

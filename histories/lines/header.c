@@ -36,24 +36,37 @@ static int take_returns(struct parser *parser, struct jscan *json) {
   return 0;
 }
 
+static int take_consistency(struct parser *parser, struct text name) {
+  struct consistency *consistency = &parser->history->conventions.consistency;
+  struct error problem;
+  if (spells_null(name) || consistency->level != CONSISTENCY_UNSPECIFIED ||
+      consistency_parse("in \"consistency\"", without_quotes(name), consistency, &problem) == 0)
+    return 0;
+  parser_defect(parser, "%s, or override it with --consistency", problem.message);
+  return ERR_BAD_INPUT;
+}
+
 /* Reads the conventions of the header that the read options have not set. */
 static int take_conventions(struct parser *parser) {
   struct conventions *conventions = &parser->history->conventions;
   struct jscan json = jscan_make(parser->history->header.data, parser->history->header.size);
   struct jscan_string key;
+  struct text consistency = {0};
   int of_run = 0, of_part = 0; /* The members that `assay run` writes to a run's history and to its parts */
   jscan_begin_object(&json);
   while (jscan_next_member(&json, &key)) {
     of_run += has_word(" test nodes seed ", key.raw);
     of_part += has_word(" shard clients seed ", key.raw);
-    if (!jscan_string_is(&key, "returns") || jscan_peek(&json) != '{')
+    if (jscan_string_is(&key, "consistency"))
+      jscan_skip(&json, &consistency);
+    else if (!jscan_string_is(&key, "returns") || jscan_peek(&json) != '{')
       jscan_skip(&json,
                  jscan_string_is(&key, "empty") && !conventions->empty.data ? &conventions->empty : NULL);
     else if (take_returns(parser, &json) != 0)
       return ERR_BAD_INPUT;
   }
   conventions->is_of_run |= of_run == 3 || of_part == 3;
-  return 0;
+  return take_consistency(parser, consistency);
 }
 
 int parser_take_header(struct parser *parser, const struct line_text *text) {

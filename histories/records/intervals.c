@@ -104,6 +104,8 @@ static void invoke(struct interval_writer *writer, const struct timed_event *eve
       writer->uses.overlap = operation->place;
     if (operation->needs_process && writer->uses.needed.line == 0)
       writer->uses.needed = operation->place;
+    if (writer->foreign->sessionless_line == 0)
+      writer->foreign->sessionless_line = operation->place.line;
     operation->process = (struct text){0};
     writer->spares[event->operation] =
         writer->idle_count > 0 ? writer->idle_spares[--writer->idle_count] : writer->next_spare++;

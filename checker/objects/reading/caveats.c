@@ -123,10 +123,42 @@ static void add_old_reads(const struct history *history, const struct objects *o
     }
 }
 
+static bool has_checked_write(const struct objects *objects) {
+  for (size_t i = 0; i < objects->call_count; i++)
+    if (objects->calls[i].outcome == OUTCOME_OK && objects->calls[i].effect == EFFECT_ANY)
+      return true;
+  return false;
+}
+
+static bool has_session(const struct objects *objects) {
+  struct key_table last_keys = {0}; /* By process */
+  bool found = false;
+  for (const struct object_calls *part = objects->parts; part < objects->parts + objects->part_count; part++)
+    for (uint32_t i = part->given; i < part->count && !found; i++) {
+      uint32_t *last_key = key_table_place(&last_keys, (uint64_t)part->calls[i].process);
+      found = *last_key == part->key;
+      *last_key = part->key;
+    }
+  key_table_free(&last_keys);
+  return found;
+}
+
+static void add_for_level(struct consistency consistency, const struct objects *objects,
+                          struct warnings *warnings) {
+  if (consistency.level == CONSISTENCY_WRITES && !has_checked_write(objects))
+    warnings_add(
+        warnings,
+        "no write depends on the state, as a cas does, so any such history passes the level writes; stale:TIME checks the reads too");
+  if (consistency_has_sessions(consistency) && !has_session(objects))
+    warnings_add(warnings,
+                 "no process has two operations on one key, so the order within processes was not tested");
+}
+
 void caveats_add(const struct history *history, const struct objects *objects, struct warnings *warnings) {
   if (!objects->model->entry->functions || history->count == 0)
     return;
   add_failures(history, objects->model, warnings);
+  add_for_level(history->conventions.consistency, objects, warnings);
   add_failed_reads(history, warnings);
   add_results(history, objects, warnings);
   if (history->format == FORMAT_LOG || history->format == FORMAT_RECORDS)

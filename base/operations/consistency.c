@@ -1,0 +1,98 @@
+#include "base/operations/consistency.h"
+
+#include <assert.h>
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/operations/models.h"
+
+static const struct {
+  const char *name, *phrase;
+} levels[] = {
+    [CONSISTENCY_UNSPECIFIED] = {"linearizable", "linearizable"},
+    [CONSISTENCY_LINEARIZABLE] = {"linearizable", "linearizable"},
+    [CONSISTENCY_STALE] = {"stale:", "consistent at stale:"},
+    [CONSISTENCY_WRITES] = {"writes", "consistent in writes alone"},
+    [CONSISTENCY_ORDERED_SEQUENTIAL] = {"ordered-sequential", "ordered-sequential (keys checked separately)"},
+    [CONSISTENCY_SEQUENTIAL] = {"sequential", "sequential (keys checked separately)"},
+};
+
+/* Requires a unit, because a bound in the wrong one would pass almost any history. */
+static int parse_bound(const char *source, const char *name, struct consistency *consistency, struct error *error) {
+  int64_t bound_ns = 0;
+  const struct flag flag = {.name = "", .kind = FLAG_DURATION, .target = &bound_ns, .high = (double)STALE_BOUND_MAX_NS};
+  const char *colon = name + strlen("stale");
+  const bool has_unit = isalpha((unsigned char)name[strlen(name) - 1]);
+  if (*colon != ':' || flag_assign(&flag, colon + 1, NULL) != 0 || (bound_ns > 0 && !has_unit))
+    return error_set(error, ERR_BAD_INPUT,
+                     "%s: '%s' needs a bound of at most 24h with a unit, as in stale:2s or stale:500ms", source, name);
+  *consistency = (struct consistency){bound_ns > 0 ? CONSISTENCY_STALE : CONSISTENCY_LINEARIZABLE, bound_ns};
+  return 0;
+}
+
+int consistency_parse(const char *source, struct text name, struct consistency *consistency, struct error *error) {
+  char word[64];
+  snprintf(word, sizeof word, "%.*s", (int)name.size, name.data);
+  if (strlen(word) == name.size && strncmp(word, "stale", strlen("stale")) == 0)
+    return parse_bound(source, word, consistency, error);
+  for (size_t level = CONSISTENCY_LINEARIZABLE; level < ARRAY_SIZE(levels); level++)
+    if (text_equal(name, text_of(levels[level].name))) {
+      *consistency = (struct consistency){.level = (enum consistency_level)level};
+      return 0;
+    }
+  return error_set(error, ERR_BAD_INPUT, "%s: unknown level '%s'; expected " CONSISTENCY_NAMES, source, word);
+}
+
+static bool has_reads(const struct model_entry *model) {
+  for (const struct function *function = model->functions; function->name; function++)
+    if (function->effect == EFFECT_NONE)
+      return true;
+  return false;
+}
+
+int consistency_check_model(struct consistency consistency, const char *model, struct error *error) {
+  const enum model_id id = model_named(text_of(model));
+  if (consistency_is_weak(consistency) && id < MODEL_COUNT && !has_reads(&model_table[id]))
+    return error_set(error, ERR_BAD_INPUT,
+                     "the level %s relaxes reads, and the model %s has none; use --consistency linearizable",
+                     consistency_name(consistency).text, model);
+  if (consistency_has_sessions(consistency) && (id == MODEL_COUNT || !model_table[id].is_register))
+    return error_set(error, ERR_BAD_INPUT,
+                     "the level %s needs the model register, cas-register, key-value or s3, not %s; use --consistency stale:TIME or writes",
+                     consistency_name(consistency).text, model);
+  return 0;
+}
+
+static struct consistency_text with_bound(const char *words, int64_t bound_ns, const char *space) {
+  static const char *const units[] = {"s", "ms", "us", "ns"};
+  struct consistency_text out;
+  size_t unit = 0;
+  int64_t unit_ns = NS_PER_S;
+  assert(bound_ns >= 0 && bound_ns <= STALE_BOUND_MAX_NS);
+  for (; unit + 1 < ARRAY_SIZE(units) && bound_ns < unit_ns; unit++)
+    unit_ns /= 1000;
+  if (bound_ns == 0)
+    snprintf(out.text, sizeof out.text, "%s", words);
+  else
+    snprintf(out.text, sizeof out.text, "%s%.14g%s%s", words, (double)bound_ns / (double)unit_ns, space, units[unit]);
+  return out;
+}
+
+struct consistency_text consistency_name(struct consistency consistency) {
+  return with_bound(levels[consistency.level].name, consistency.bound_ns, "");
+}
+
+struct consistency_text consistency_bound(int64_t bound_ns) {
+  return with_bound("", bound_ns, " ");
+}
+
+struct consistency_text consistency_phrase(struct consistency consistency) {
+  return with_bound(levels[consistency.level].phrase, consistency.bound_ns, "");
+}
+
+struct consistency_text consistency_headline(struct consistency consistency) {
+  struct consistency_text out = consistency_phrase(consistency);
+  out.text[0] = (char)toupper((unsigned char)out.text[0]);
+  return out;
+}

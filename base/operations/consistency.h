@@ -1,0 +1,54 @@
+/* consistency.h: the names of the guarantees that a history can be checked against (docs/how-to/weaker-guarantees.md).
+ *
+ * It holds no semantics: the checker and the verifier each implement those on their own. */
+#ifndef ASSAY_BASE_OPERATIONS_CONSISTENCY_H
+#define ASSAY_BASE_OPERATIONS_CONSISTENCY_H
+
+#include "base/base.h"
+
+enum consistency_level {
+  CONSISTENCY_UNSPECIFIED, /* Means linearizable, unless a header or a description says otherwise */
+  CONSISTENCY_LINEARIZABLE,
+  CONSISTENCY_STALE,
+  CONSISTENCY_WRITES,
+  CONSISTENCY_ORDERED_SEQUENTIAL,
+  CONSISTENCY_SEQUENTIAL,
+};
+
+struct consistency {
+  enum consistency_level level;
+  int64_t bound_ns; /* Positive for CONSISTENCY_STALE, and otherwise 0 */
+};
+
+#define CONSISTENCY_NAMES "linearizable, stale:TIME, writes, ordered-sequential or sequential"
+#define STALE_BOUND_MAX_NS (86400 * NS_PER_S)
+
+static inline bool consistency_is_weak(struct consistency consistency) {
+  return consistency.level > CONSISTENCY_LINEARIZABLE;
+}
+
+/* Returns true for the levels that keep the order of each process, and are checked key by key. */
+static inline bool consistency_has_sessions(struct consistency consistency) {
+  return consistency.level == CONSISTENCY_ORDERED_SEQUENTIAL || consistency.level == CONSISTENCY_SEQUENTIAL;
+}
+
+/* Parses a name such as "stale:2s". An error starts with `source`, which is the flag, key or member. */
+int consistency_parse(const char *source, struct text name, struct consistency *consistency, struct error *error);
+
+/* Returns ERR_BAD_INPUT if the level is not defined for the model of this name. */
+int consistency_check_model(struct consistency consistency, const char *model, struct error *error);
+
+struct consistency_text {
+  char text[80];
+};
+
+/* Returns the name that consistency_parse() accepts. */
+struct consistency_text consistency_name(struct consistency consistency);
+/* Returns the bound for a sentence, such as "1.5 s". */
+struct consistency_text consistency_bound(int64_t bound_ns);
+/* Returns the words that complete "The history is …" or "The history is not …". */
+struct consistency_text consistency_phrase(struct consistency consistency);
+/* Returns the same words with a capital letter. */
+struct consistency_text consistency_headline(struct consistency consistency);
+
+#endif

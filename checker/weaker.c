@@ -1,0 +1,113 @@
+#include "checker/weaker.h"
+
+#include <string.h>
+
+#include "checker/anomaly/anomaly.h"
+
+/* The candidate bounds have two significant digits: 10 ns, 11 ns, … 99 ns, 100 ns, 110 ns and so on, up to 86,000 s. */
+#define BOUNDS_PER_DECADE 90u
+#define BOUND_COUNT (12 * BOUNDS_PER_DECADE + 77)
+
+struct weakening {
+  const struct history *history;
+  history_checker *check;
+  struct check_options options;
+  int64_t deadline_ns;
+};
+
+static int64_t bound_at(uint32_t rank) {
+  int64_t bound_ns = 10 + rank % BOUNDS_PER_DECADE;
+  for (uint32_t decade = 0; decade < rank / BOUNDS_PER_DECADE; decade++)
+    bound_ns *= 10;
+  assert(bound_ns <= STALE_BOUND_MAX_NS);
+  return bound_ns;
+}
+
+/* Takes at most a third of the remaining time. A level that the history does not support is undecided. */
+static enum guarantee try_level(struct weakening *weakening, enum consistency_level level, int64_t bound_ns) {
+  const struct history history = history_at_level(weakening->history, (struct consistency){level, bound_ns});
+  struct check_result result = {0};
+  struct error error;
+  weakening->options.time_budget_ns = (weakening->deadline_ns - time_monotonic_ns()) / 3;
+  if (weakening->options.time_budget_ns <= 0 || weakening->check(&history, &weakening->options, &result, &error) != 0)
+    return GUARANTEE_UNDECIDED;
+  const enum verdict verdict = result.verdict;
+  check_result_free(&result);
+  if (verdict == VERDICT_UNKNOWN)
+    return GUARANTEE_UNDECIDED;
+  return verdict == VERDICT_VALID ? GUARANTEE_HOLDS : GUARANTEE_FAILS;
+}
+
+/* Bisects the candidates. An undecided bound counts as too large, because smaller ones are easier to decide. */
+static void find_staleness(struct weakening *weakening, struct weaker *weaker) {
+  const int64_t span_ns = history_span_ns(weakening->history), given_ns = weakening->history->conventions.consistency.bound_ns;
+  const uint32_t top = COUNT_WHILE(rank, BOUND_COUNT - 1, bound_at(rank) < span_ns);
+  uint32_t low = COUNT_WHILE(rank, top, bound_at(rank) <= given_ns), end = top + 1;
+  while (low < end && time_monotonic_ns() < weakening->deadline_ns) {
+    const uint32_t middle = low + (end - low) / 2;
+    const enum guarantee found = try_level(weakening, CONSISTENCY_STALE, bound_at(middle));
+    if (found == GUARANTEE_HOLDS)
+      weaker->stale_ns = bound_at(middle);
+    if (found == GUARANTEE_FAILS) {
+      weaker->exceeded_ns = bound_at(middle);
+      low = middle + 1;
+    } else {
+      end = middle;
+    }
+  }
+  weaker->is_least = weaker->stale_ns > 0 && weaker->stale_ns == bound_at(low);
+  if (weaker->stale_ns > 0)
+    weaker->stale = GUARANTEE_HOLDS;
+  else if (weaker->exceeded_ns >= span_ns && weaker->exceeded_ns > 0)
+    weaker->stale = GUARANTEE_FAILS;
+}
+
+static void append_staleness(struct bytes *text, const struct weaker *weaker, bool is_lost) {
+  if (weaker->stale == GUARANTEE_HOLDS)
+    bytes_append_format(text, "; reads were %s %s stale%s", weaker->is_least ? "up to" : "at most", consistency_bound(weaker->stale_ns).text,
+                        is_lost ? ", or a write was lost for good" : "");
+  else if (weaker->stale == GUARANTEE_FAILS)
+    bytes_append_format(text, ", taken alone; no staleness explains the reads");
+  else if (weaker->exceeded_ns > 0)
+    bytes_append_format(text, ", taken alone; a staleness of %s does not explain the reads", consistency_bound(weaker->exceeded_ns).text);
+  else
+    bytes_append_format(text, ", taken alone");
+}
+
+static char *describe(const struct check_result *result) {
+  const struct weaker *weaker = &result->weaker;
+  struct bytes text = {0};
+  bytes_append_format(&text, "Not %s", consistency_phrase(result->consistency).text);
+  if (weaker->writes == GUARANTEE_FAILS) {
+    bytes_append_format(&text, ". The writes alone are not linearizable either");
+  } else if (weaker->writes == GUARANTEE_HOLDS) {
+    bytes_append_format(&text, ". Writes are%s", consistency_is_weak(result->consistency) ? " linearizable" : "");
+    append_staleness(&text, weaker, result->anomaly && strcmp(result->anomaly, anomaly_name(ANOMALY_LOST_WRITE)) == 0);
+  }
+  if (weaker->sequential == GUARANTEE_HOLDS)
+    bytes_append_format(&text, ". Each key by itself is %ssequential", weaker->ordered_sequential == GUARANTEE_HOLDS ? "ordered-" : "");
+  bytes_append_format(&text, ".");
+  return (char *)text.data;
+}
+
+void weaker_find(const struct history *history, history_checker *check, const struct check_options *options, int64_t deadline_ns,
+                 struct check_result *result) {
+  assert(result->verdict == VERDICT_INVALID);
+  struct weakening weakening = {history, check, *options, deadline_ns};
+  struct weaker *weaker = &result->weaker;
+  weakening.options.minimise = weakening.options.surveys = false;
+  if (result->consistency.level == CONSISTENCY_WRITES ||
+      consistency_check_model((struct consistency){.level = CONSISTENCY_WRITES}, result->model, NULL) != 0)
+    return;
+  weaker->writes = try_level(&weakening, CONSISTENCY_WRITES, 0);
+  if (weaker->writes == GUARANTEE_FAILS)
+    weaker->stale = GUARANTEE_FAILS;
+  else if (history_is_timed(history))
+    find_staleness(&weakening, weaker);
+  if (weaker->stale == GUARANTEE_HOLDS)
+    weaker->writes = GUARANTEE_HOLDS;
+  weaker->ordered_sequential = try_level(&weakening, CONSISTENCY_ORDERED_SEQUENTIAL, 0);
+  weaker->sequential = weaker->ordered_sequential == GUARANTEE_HOLDS ? GUARANTEE_HOLDS : try_level(&weakening, CONSISTENCY_SEQUENTIAL, 0);
+  if (weaker->writes != GUARANTEE_UNDECIDED || weaker->sequential == GUARANTEE_HOLDS)
+    weaker->sentence = describe(result);
+}
