@@ -323,6 +323,7 @@ void check_result_free(struct check_result *result) {
   free(result->explanation);
   free(result->roles);
   free(result->weaker.sentence);
+  free(result->weaker.findings);
   free(result->hints);
   survey_free(&result->survey);
   warnings_free(&result->warnings);

@@ -101,7 +101,8 @@ struct weaker {
   enum guarantee writes, stale, ordered_sequential, sequential; /* `stale` refers to any bound */
   int64_t stale_ns, exceeded_ns; /* the least bound that held and the greatest that failed; 0 for none */
   bool is_least;                 /* `stale_ns` is the least possible bound, rounded up to two digits */
-  char *sentence;                /* NULL if there is nothing to report. Owned. */
+  /* The text with and without the verdict before it; NULL if there is nothing to report. Owned. */
+  char *sentence, *findings;
 };
 
 struct check_result {

@@ -4,16 +4,19 @@
 #include "checker/fs/counterexample/counterexample.h"
 #include "checker/weaker.h"
 
-static int check_unchanged(const struct history *history, const struct check_options *options, struct check_result *result, struct error *error) {
+static int check_unchanged(const struct history *history, const struct check_options *options,
+                           struct check_result *result, struct error *error) {
   return check_and_claim(history, options, result, NULL, error);
 }
 
-static int check_file_system(const struct history *history, const struct check_options *options, struct check_result *result, struct error *error) {
+static int check_file_system(const struct history *history, const struct check_options *options,
+                             struct check_result *result, struct error *error) {
   if (consistency_check_model(history->conventions.consistency, "fs", error) != 0)
     return ERR_BAD_INPUT;
   bool *observes = xmalloc(history->count + 1);
   for (size_t i = 0; i < history->count; i++)
-    observes[i] = history->operations[i].outcome == OUTCOME_FAIL || !operation_is_mutation(history->operations[i].arguments->kind);
+    observes[i] = history->operations[i].outcome == OUTCOME_FAIL ||
+                  !operation_is_mutation(history->operations[i].arguments->kind);
   const int status = rewrite_and_check(history, observes, check_unchanged, options, result, error);
   free(result->hints); /* A stale read need not agree with the commit index that it reports. */
   result->hints = NULL;
@@ -22,21 +25,25 @@ static int check_file_system(const struct history *history, const struct check_o
 }
 
 /* Histories of calls apply the level themselves, because only their model knows the reads. */
-static int check_at_level(const struct history *history, const struct check_options *options, struct check_result *result, struct error *error) {
-  const bool is_rewritten = consistency_is_weak(history->conventions.consistency) && text_equal(history->model, text_of("fs"));
+static int check_at_level(const struct history *history, const struct check_options *options,
+                          struct check_result *result, struct error *error) {
+  const bool is_rewritten =
+      consistency_is_weak(history->conventions.consistency) && text_equal(history->model, text_of("fs"));
   *result = (struct check_result){0};
   return (is_rewritten ? check_file_system : check_unchanged)(history, options, result, error);
 }
 
 /* Returns true if the history is valid with a smaller bound, which leaves far fewer operations concurrent. */
-static bool holds_with_smaller_bound(const struct history *history, struct check_options options, struct check_result *result) {
+static bool holds_with_smaller_bound(const struct history *history, struct check_options options,
+                                     struct check_result *result) {
   const int64_t bound_ns = history->conventions.consistency.bound_ns;
   const int64_t smaller_ns[] = {1, bound_ns / 100 + 1};
   struct error error;
   options.minimise = options.surveys = false;
   options.time_budget_ns = options.time_budget_ns / 4 + 1;
   for (size_t i = 0; i < ARRAY_SIZE(smaller_ns); i++) {
-    const struct history stricter = history_at_level(history, (struct consistency){CONSISTENCY_STALE, smaller_ns[i]});
+    const struct history stricter =
+        history_at_level(history, (struct consistency){CONSISTENCY_STALE, smaller_ns[i]});
     if (check_at_level(&stricter, &options, result, &error) == 0 && result->verdict == VERDICT_VALID)
       return true;
     check_result_free(result);
@@ -44,7 +51,8 @@ static bool holds_with_smaller_bound(const struct history *history, struct check
   return false;
 }
 
-static int check_stale(const struct history *history, struct check_options options, struct check_result *result, struct error *error) {
+static int check_stale(const struct history *history, struct check_options options,
+                       struct check_result *result, struct error *error) {
   const struct consistency consistency = history->conventions.consistency;
   const int64_t start_ns = time_monotonic_ns(), span_ns = history_span_ns(history);
   if (history_check_timed(history, error) != 0)
@@ -55,16 +63,21 @@ static int check_stale(const struct history *history, struct check_options optio
   const int status = holds ? 0 : check_at_level(history, &options, result, error);
   result->seconds = (holds ? 0 : result->seconds) + (double)used_ns / (double)NS_PER_S;
   if (status == 0 && result->verdict == VERDICT_VALID && span_ns > 0 && span_ns <= consistency.bound_ns)
-    warnings_add(&result->warnings, "the history spans only %s, so no read can violate %s by its age; integer times are taken as nanoseconds",
-                 consistency_bound(span_ns).text, consistency_name(consistency).text);
+    warnings_add(
+        &result->warnings,
+        "the history spans only %s, so no read can violate %s by its age; integer times are taken as nanoseconds",
+        consistency_bound(span_ns).text, consistency_name(consistency).text);
   return status;
 }
 
-int check_history(const struct history *history, const struct check_options *options, struct check_result *result, struct error *error) {
+int check_history(const struct history *history, const struct check_options *options,
+                  struct check_result *result, struct error *error) {
   const struct check_options given = check_options_with_defaults(options);
   const int64_t deadline_ns = time_monotonic_ns() + given.time_budget_ns;
   *result = (struct check_result){0};
-  const int status = history->conventions.consistency.level == CONSISTENCY_STALE ? check_stale(history, given, result, error) : check_at_level(history, &given, result, error);
+  const int status = history->conventions.consistency.level == CONSISTENCY_STALE
+                         ? check_stale(history, given, result, error)
+                         : check_at_level(history, &given, result, error);
   result->consistency = history->conventions.consistency;
   if (status == 0 && result->verdict == VERDICT_INVALID && given.weaker_budget_ns > 0 && !given.program) {
     const int64_t end_ns = time_monotonic_ns() + given.weaker_budget_ns;

@@ -1,10 +1,12 @@
 #include "checker/weaker.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "checker/anomaly/anomaly.h"
 
-/* The candidate bounds have two significant digits: 10 ns, 11 ns, … 99 ns, 100 ns, 110 ns and so on, up to 86,000 s. */
+/* The candidate bounds have two significant digits: 10 ns, 11 ns, … 99 ns, 100 ns, 110 ns and so on, up to
+ * 86,000 s. */
 #define BOUNDS_PER_DECADE 90u
 #define BOUND_COUNT (12 * BOUNDS_PER_DECADE + 77)
 
@@ -29,7 +31,8 @@ static enum guarantee try_level(struct weakening *weakening, enum consistency_le
   struct check_result result = {0};
   struct error error;
   weakening->options.time_budget_ns = (weakening->deadline_ns - time_monotonic_ns()) / 3;
-  if (weakening->options.time_budget_ns <= 0 || weakening->check(&history, &weakening->options, &result, &error) != 0)
+  if (weakening->options.time_budget_ns <= 0 ||
+      weakening->check(&history, &weakening->options, &result, &error) != 0)
     return GUARANTEE_UNDECIDED;
   const enum verdict verdict = result.verdict;
   check_result_free(&result);
@@ -38,9 +41,11 @@ static enum guarantee try_level(struct weakening *weakening, enum consistency_le
   return verdict == VERDICT_VALID ? GUARANTEE_HOLDS : GUARANTEE_FAILS;
 }
 
-/* Bisects the candidates. An undecided bound counts as too large, because smaller ones are easier to decide. */
+/* Bisects the candidates. An undecided bound counts as too large, because smaller ones are easier to decide.
+ */
 static void find_staleness(struct weakening *weakening, struct weaker *weaker) {
-  const int64_t span_ns = history_span_ns(weakening->history), given_ns = weakening->history->conventions.consistency.bound_ns;
+  const int64_t span_ns = history_span_ns(weakening->history),
+                given_ns = weakening->history->conventions.consistency.bound_ns;
   const uint32_t top = COUNT_WHILE(rank, BOUND_COUNT - 1, bound_at(rank) < span_ns);
   uint32_t low = COUNT_WHILE(rank, top, bound_at(rank) <= given_ns), end = top + 1;
   while (low < end && time_monotonic_ns() < weakening->deadline_ns) {
@@ -64,34 +69,38 @@ static void find_staleness(struct weakening *weakening, struct weaker *weaker) {
 
 static void append_staleness(struct bytes *text, const struct weaker *weaker, bool is_lost) {
   if (weaker->stale == GUARANTEE_HOLDS)
-    bytes_append_format(text, "; reads were %s %s stale%s", weaker->is_least ? "up to" : "at most", consistency_bound(weaker->stale_ns).text,
+    bytes_append_format(text, "; reads were %s %s stale%s", weaker->is_least ? "up to" : "at most",
+                        consistency_bound(weaker->stale_ns).text,
                         is_lost ? ", or a write was lost for good" : "");
   else if (weaker->stale == GUARANTEE_FAILS)
     bytes_append_format(text, ", taken alone; no staleness explains the reads");
   else if (weaker->exceeded_ns > 0)
-    bytes_append_format(text, ", taken alone; a staleness of %s does not explain the reads", consistency_bound(weaker->exceeded_ns).text);
+    bytes_append_format(text, ", taken alone; a staleness of %s does not explain the reads",
+                        consistency_bound(weaker->exceeded_ns).text);
   else
     bytes_append_format(text, ", taken alone");
 }
 
-static char *describe(const struct check_result *result) {
+/* With `is_elliptical`, the text must follow "Not linearizable." */
+static char *describe(const struct check_result *result, bool is_elliptical) {
   const struct weaker *weaker = &result->weaker;
   struct bytes text = {0};
-  bytes_append_format(&text, "Not %s", consistency_phrase(result->consistency).text);
   if (weaker->writes == GUARANTEE_FAILS) {
-    bytes_append_format(&text, ". The writes alone are not linearizable either");
+    bytes_append_format(&text, "The writes alone are not linearizable either");
   } else if (weaker->writes == GUARANTEE_HOLDS) {
-    bytes_append_format(&text, ". Writes are%s", consistency_is_weak(result->consistency) ? " linearizable" : "");
-    append_staleness(&text, weaker, result->anomaly && strcmp(result->anomaly, anomaly_name(ANOMALY_LOST_WRITE)) == 0);
+    bytes_append_format(&text, "Writes are%s", is_elliptical ? "" : " linearizable");
+    append_staleness(&text, weaker,
+                     result->anomaly && strcmp(result->anomaly, anomaly_name(ANOMALY_LOST_WRITE)) == 0);
   }
   if (weaker->sequential == GUARANTEE_HOLDS)
-    bytes_append_format(&text, ". Each key by itself is %ssequential", weaker->ordered_sequential == GUARANTEE_HOLDS ? "ordered-" : "");
+    bytes_append_format(&text, "%sEach key by itself is %ssequential", text.size > 0 ? ". " : "",
+                        weaker->ordered_sequential == GUARANTEE_HOLDS ? "ordered-" : "");
   bytes_append_format(&text, ".");
   return (char *)text.data;
 }
 
-void weaker_find(const struct history *history, history_checker *check, const struct check_options *options, int64_t deadline_ns,
-                 struct check_result *result) {
+void weaker_find(const struct history *history, history_checker *check, const struct check_options *options,
+                 int64_t deadline_ns, struct check_result *result) {
   assert(result->verdict == VERDICT_INVALID);
   struct weakening weakening = {history, check, *options, deadline_ns};
   struct weaker *weaker = &result->weaker;
@@ -107,7 +116,15 @@ void weaker_find(const struct history *history, history_checker *check, const st
   if (weaker->stale == GUARANTEE_HOLDS)
     weaker->writes = GUARANTEE_HOLDS;
   weaker->ordered_sequential = try_level(&weakening, CONSISTENCY_ORDERED_SEQUENTIAL, 0);
-  weaker->sequential = weaker->ordered_sequential == GUARANTEE_HOLDS ? GUARANTEE_HOLDS : try_level(&weakening, CONSISTENCY_SEQUENTIAL, 0);
-  if (weaker->writes != GUARANTEE_UNDECIDED || weaker->sequential == GUARANTEE_HOLDS)
-    weaker->sentence = describe(result);
+  weaker->sequential = weaker->ordered_sequential == GUARANTEE_HOLDS
+                           ? GUARANTEE_HOLDS
+                           : try_level(&weakening, CONSISTENCY_SEQUENTIAL, 0);
+  if (weaker->writes == GUARANTEE_UNDECIDED && weaker->sequential != GUARANTEE_HOLDS)
+    return;
+  struct bytes sentence = {0};
+  char *rest = describe(result, !consistency_is_weak(result->consistency));
+  bytes_append_format(&sentence, "Not %s. %s", consistency_phrase(result->consistency).text, rest);
+  free(rest);
+  weaker->sentence = (char *)sentence.data;
+  weaker->findings = describe(result, false);
 }

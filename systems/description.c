@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/operations/consistency.h"
 #include "base/operations/models.h"
 #include "systems/storage_clients.h"
 
@@ -57,6 +58,8 @@ static void name_keys(struct reading *reading, struct system_description *system
        .syntax = VALUE_NUMBER},
       {{"faults", FLAG_STRING, &system->faults, NULL, NULL, 0, 0}, .syntax = VALUE_LIST},
       {{"corrupt", FLAG_STRING, &system->corrupt, NULL, NULL, 0, 0}, .syntax = VALUE_GLOBS},
+      {{"consistency", FLAG_STRING, &system->consistency, NULL, NULL, 0, 0}, .syntax = VALUE_WORD},
+      {{"settle", FLAG_DURATION, &system->settle_ns, NULL, NULL, 1e6, 86400e9}, .syntax = VALUE_NUMBER},
       {{"log-errors", FLAG_STRING, &system->log_errors, NULL, NULL, 0, 0}, .syntax = VALUE_PATTERN},
       {{"disk", FLAG_STRING, &reading->disk, NULL, NULL, 0, 0},
        .syntax = VALUE_WORD,
@@ -388,6 +391,15 @@ static int check_variables(const struct reading *reading, struct system_descript
   return 0;
 }
 
+static int check_consistency(const struct reading *reading, const struct system_description *system) {
+  struct consistency consistency;
+  struct error why;
+  if (consistency_parse("consistency", text_of(system->consistency), &consistency, &why) != 0 ||
+      consistency_check_model(consistency, system->model, &why) != 0)
+    return REFUSE(reading, line_of(reading, "consistency"), "%s", why.message);
+  return 0;
+}
+
 static int check_log_errors(const struct reading *reading, const char *pattern) {
   regex_t compiled;
   char cause[200];
@@ -511,6 +523,8 @@ static int check(const struct reading *reading, struct system_description *syste
     status = check_questions(reading, system);
   if (status == 0 && reading->variables)
     status = check_variables(reading, system);
+  if (status == 0 && system->consistency)
+    status = check_consistency(reading, system);
   if (status == 0 && system->log_errors)
     status = check_log_errors(reading, system->log_errors);
   if (status == 0)
@@ -560,10 +574,10 @@ static int read_file(const char *path, struct system_description *system, struct
 void system_free(struct system_description *system) {
   if (!system)
     return;
-  char *const texts[] = {system->name,       system->directory, system->start,  system->join,
-                         system->peer,       system->between,   system->setup,  system->client,
-                         system->model,      system->snapshots, system->faults, system->corrupt,
-                         system->log_errors, system->bootstrap};
+  char *const texts[] = {system->name,       system->directory, system->start,      system->join,
+                         system->peer,       system->between,   system->setup,      system->client,
+                         system->model,      system->snapshots, system->faults,     system->corrupt,
+                         system->log_errors, system->bootstrap, system->consistency};
   for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
     free(texts[i]);
   for (struct system_role *role = system->roles; role < system->roles + system->role_count; role++) {

@@ -48,6 +48,8 @@ struct system_description {
   double time_scale;      /* multiplies the default durations of a run */
   char *faults;           /* the default of --nemesis, or NULL */
   char *corrupt;          /* space-separated globs of the files below DATA that may be corrupted, or NULL */
+  char *consistency;      /* the default for --consistency, or NULL */
+  int64_t settle_ns;      /* the default for --settle, or 0 */
   char *log_errors;       /* an extended regular expression for log lines that fail a run, or NULL */
   struct words needs;     /* programs and files that must be installed; may contain shell variables */
   bool external;          /* the cluster already runs: Assay starts no node */

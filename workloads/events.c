@@ -18,6 +18,10 @@ void event_ready(void) {
   print_event(json_pack("{s:s}", "event", "ready"));
 }
 
+void event_idle(void) {
+  print_event(json_pack("{s:s}", "event", "idle"));
+}
+
 void event_one_node(const struct client_session *session) {
   print_event(json_pack("{s:s, s:I, s:I}", "event", "one-node", "process",
                         (json_int_t)session->process_number, "node", (json_int_t)session->only_node));

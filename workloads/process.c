@@ -55,7 +55,9 @@ void process_session_ended(struct client_process *process) {
     return;
   if (process->stopping)
     close_soon(process);
-  else if (process->load_ended && !process->final_read)
+  else if (process->load_ended && !process->must_read)
+    event_idle();
+  else if (process->must_read && !process->final_read)
     final_read_begin(process);
 }
 
@@ -93,9 +95,10 @@ static void on_pace(uv_timer_t *timer) {
   sessions_start_due(timer->data);
 }
 
-static void end_load(struct client_process *process) {
-  if (process->load_ended)
+static void end_load(struct client_process *process, bool reads) {
+  if (process->must_read)
     return;
+  process->must_read = reads;
   process->load_ended = true;
   uv_timer_stop(&process->pace_timer);
   process_session_ended(process);
@@ -113,7 +116,9 @@ static void take_command(struct client_process *process, struct text command) {
   else if (text_equal(command, text_of("recovered")))
     note_recovery(process);
   else if (text_equal(command, text_of("read")))
-    end_load(process);
+    end_load(process, true);
+  else if (text_equal(command, text_of("pause")))
+    end_load(process, false);
   else if (text_equal(command, text_of("probe")) && process->final_read)
     final_read_probe(process->final_read);
 }

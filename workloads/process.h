@@ -89,10 +89,11 @@ struct client_process {
   uint64_t ok, fail, info;
   int64_t last_ok_ns;
   int64_t writes_ok, last_write_ns, last_refused_write_ns;
-  bool load_ended; /* The final read has been requested. */
-  bool stopping;   /* No new operations are started. */
-  bool closing;    /* The process is shutting down, and no longer waits for operations in progress. */
-  bool polling;    /* Standard input is being watched. */
+  bool load_ended;
+  bool must_read; /* The final read has been requested. */
+  bool stopping;  /* No new operations are started. */
+  bool closing;   /* The process is shutting down, and no longer waits for operations in progress. */
+  bool polling;   /* Standard input is being watched. */
   int exit_code;
 };
 
@@ -140,6 +141,7 @@ struct client_session *session_queue_pop(struct session_queue *queue);
 /* events.c: the JSON lines on standard output. */
 
 void event_ready(void);
+void event_idle(void);
 void event_one_node(const struct client_session *session);
 void event_counts(const struct client_process *process, const char *event);
 /* Prints the "final-read" event. `node` (from 1) and `error` identify a node that left items unread, and are

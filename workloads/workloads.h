@@ -154,6 +154,7 @@ struct client_options {
  *
  *   fault       A fault has begun or ended; see generator_freeze_last_writes().
  *   recovered   The system has recovered from the last fault.
+ *   pause       Ends the load, and prints {"event": "idle"} once no operation is outstanding.
  *   read        Ends the load and starts the final read (docs/reference/verdicts-and-results.md). That ends
  *               with {"event": "final-read", "items": …, "unread": …}, plus "node" and "error" if items are
  *               unread. The process then idles until it is stopped.

@@ -19,19 +19,23 @@ static const struct {
 };
 
 /* Requires a unit, because a bound in the wrong one would pass almost any history. */
-static int parse_bound(const char *source, const char *name, struct consistency *consistency, struct error *error) {
+static int parse_bound(const char *source, const char *name, struct consistency *consistency,
+                       struct error *error) {
   int64_t bound_ns = 0;
-  const struct flag flag = {.name = "", .kind = FLAG_DURATION, .target = &bound_ns, .high = (double)STALE_BOUND_MAX_NS};
+  const struct flag flag = {
+      .name = "", .kind = FLAG_DURATION, .target = &bound_ns, .high = (double)STALE_BOUND_MAX_NS};
   const char *colon = name + strlen("stale");
   const bool has_unit = isalpha((unsigned char)name[strlen(name) - 1]);
   if (*colon != ':' || flag_assign(&flag, colon + 1, NULL) != 0 || (bound_ns > 0 && !has_unit))
     return error_set(error, ERR_BAD_INPUT,
-                     "%s: '%s' needs a bound of at most 24h with a unit, as in stale:2s or stale:500ms", source, name);
+                     "%s: '%s' needs a bound of at most 24h with a unit, as in stale:2s or stale:500ms",
+                     source, name);
   *consistency = (struct consistency){bound_ns > 0 ? CONSISTENCY_STALE : CONSISTENCY_LINEARIZABLE, bound_ns};
   return 0;
 }
 
-int consistency_parse(const char *source, struct text name, struct consistency *consistency, struct error *error) {
+int consistency_parse(const char *source, struct text name, struct consistency *consistency,
+                      struct error *error) {
   char word[64];
   snprintf(word, sizeof word, "%.*s", (int)name.size, name.data);
   if (strlen(word) == name.size && strncmp(word, "stale", strlen("stale")) == 0)
@@ -55,12 +59,13 @@ int consistency_check_model(struct consistency consistency, const char *model, s
   const enum model_id id = model_named(text_of(model));
   if (consistency_is_weak(consistency) && id < MODEL_COUNT && !has_reads(&model_table[id]))
     return error_set(error, ERR_BAD_INPUT,
-                     "the level %s relaxes reads, and the model %s has none; use --consistency linearizable",
+                     "the level %s relaxes reads, and the model %s has none; use the level linearizable",
                      consistency_name(consistency).text, model);
   if (consistency_has_sessions(consistency) && (id == MODEL_COUNT || !model_table[id].is_register))
-    return error_set(error, ERR_BAD_INPUT,
-                     "the level %s needs the model register, cas-register, key-value or s3, not %s; use --consistency stale:TIME or writes",
-                     consistency_name(consistency).text, model);
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "the level %s needs the model register, cas-register, key-value or s3, not %s; use the level stale:TIME or writes",
+        consistency_name(consistency).text, model);
   return 0;
 }
 
@@ -75,7 +80,8 @@ static struct consistency_text with_bound(const char *words, int64_t bound_ns, c
   if (bound_ns == 0)
     snprintf(out.text, sizeof out.text, "%s", words);
   else
-    snprintf(out.text, sizeof out.text, "%s%.14g%s%s", words, (double)bound_ns / (double)unit_ns, space, units[unit]);
+    snprintf(out.text, sizeof out.text, "%s%.14g%s%s", words, (double)bound_ns / (double)unit_ns, space,
+             units[unit]);
   return out;
 }
 

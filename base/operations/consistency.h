@@ -1,4 +1,5 @@
-/* consistency.h: the names of the guarantees that a history can be checked against (docs/how-to/weaker-guarantees.md).
+/* consistency.h: the names of the guarantees that a history can be checked against
+ * (docs/how-to/weaker-guarantees.md).
  *
  * It holds no semantics: the checker and the verifier each implement those on their own. */
 #ifndef ASSAY_BASE_OPERATIONS_CONSISTENCY_H
@@ -33,7 +34,8 @@ static inline bool consistency_has_sessions(struct consistency consistency) {
 }
 
 /* Parses a name such as "stale:2s". An error starts with `source`, which is the flag, key or member. */
-int consistency_parse(const char *source, struct text name, struct consistency *consistency, struct error *error);
+int consistency_parse(const char *source, struct text name, struct consistency *consistency,
+                      struct error *error);
 
 /* Returns ERR_BAD_INPUT if the level is not defined for the model of this name. */
 int consistency_check_model(struct consistency consistency, const char *model, struct error *error);

@@ -23,7 +23,8 @@ static void add_invocation(struct rewriting *rewriting, uint32_t position) {
 }
 
 static bool is_invoked_by(const struct operation *observer, int64_t time_ns, int64_t bound_ns) {
-  return observer->invoke_time_ns <= time_ns || (uint64_t)observer->invoke_time_ns - (uint64_t)time_ns <= (uint64_t)bound_ns;
+  return observer->invoke_time_ns <= time_ns ||
+         (uint64_t)observer->invoke_time_ns - (uint64_t)time_ns <= (uint64_t)bound_ns;
 }
 
 /* Merges the invocations of the observers, which keep their order, with all other events. */
@@ -37,7 +38,9 @@ static void add_events(struct rewriting *rewriting, const bool *observes) {
     const bool completes = events[event] % 2;
     const struct operation *operation = &history->operations[position];
     const int64_t time_ns = completes ? operation->complete_time_ns : operation->invoke_time_ns;
-    for (; next < history->count && (next <= position || is_invoked_by(&history->operations[next], time_ns, consistency.bound_ns)); next++)
+    for (; next < history->count &&
+           (next <= position || is_invoked_by(&history->operations[next], time_ns, consistency.bound_ns));
+         next++)
       if (observes[next])
         add_invocation(rewriting, next);
     if (!completes && !observes[position])
@@ -74,7 +77,8 @@ static int compare_entries(const void *a, const void *b) {
   return COMPARE(x->operation.invoke_index, y->operation.invoke_index);
 }
 
-/* Gives a counterexample the recorded order of events, which is that of their indexes. `roles` may be NULL. */
+/* Gives a counterexample the recorded order of events, which is that of their indexes. `roles` may be NULL.
+ */
 static void restore_order(struct history *example, enum reason_role *roles) {
   struct example_entry *entries = xmalloc((example->count + 1) * sizeof *entries);
   uint64_t *indexes = xmalloc((2 * example->count + 1) * sizeof *indexes);
@@ -101,14 +105,16 @@ static void restore_order(struct history *example, enum reason_role *roles) {
   free(entries);
 }
 
-static void restore_example(struct consistency consistency, struct history *example, enum reason_role *roles, char **explanation) {
+static void restore_example(struct consistency consistency, struct history *example, enum reason_role *roles,
+                            char **explanation) {
   restore_order(example, roles);
   example->conventions.consistency = consistency;
   if (consistency.level != CONSISTENCY_STALE || !*explanation)
     return;
   struct bytes text = {0};
-  bytes_append_format(&text, "%s\nThis counts each read, and each error that shows the state, as invoked %s earlier.", *explanation,
-                      consistency_bound(consistency.bound_ns).text);
+  bytes_append_format(
+      &text, "%s\nThis counts each read, and each error that shows the state, as invoked %s earlier.",
+      *explanation, consistency_bound(consistency.bound_ns).text);
   free(*explanation);
   *explanation = (char *)text.data;
 }
@@ -121,7 +127,8 @@ static void restore_result(const struct rewriting *rewriting, struct check_resul
   if (result->counterexample)
     restore_example(consistency, result->counterexample, result->roles, &result->explanation);
   for (uint32_t i = 0; i < result->survey.count; i++)
-    restore_example(consistency, result->survey.kinds[i].counterexample, NULL, &result->survey.kinds[i].explanation);
+    restore_example(consistency, result->survey.kinds[i].counterexample, NULL,
+                    &result->survey.kinds[i].explanation);
   result->proved_events = 0; /* It counted the events of the view. */
 }
 
@@ -129,12 +136,14 @@ int rewrite_and_check(const struct history *history, const bool *observes, histo
                       const struct check_options *options, struct check_result *result, struct error *error) {
   const enum consistency_level level = history->conventions.consistency.level;
   assert(level == CONSISTENCY_STALE || level == CONSISTENCY_WRITES);
-  struct rewriting rewriting = {.original = history, .view = history_at_level(history, (struct consistency){0})};
+  struct rewriting rewriting = {.original = history,
+                                .view = history_at_level(history, (struct consistency){0})};
   const size_t capacity = history->count + 1;
   rewriting.view.count = rewriting.view.event_count = 0;
   rewriting.view.operations = region_take(&rewriting.memory, capacity * sizeof *history->operations);
   rewriting.origins = region_take(&rewriting.memory, capacity * sizeof(uint32_t));
-  rewriting.places = memset(region_take(&rewriting.memory, capacity * sizeof(uint32_t)), 0xff, capacity * sizeof(uint32_t));
+  rewriting.places =
+      memset(region_take(&rewriting.memory, capacity * sizeof(uint32_t)), 0xff, capacity * sizeof(uint32_t));
   add_events(&rewriting, observes);
   reorder_key_candidates(&rewriting);
   const int status = check(&rewriting.view, options, result, error);

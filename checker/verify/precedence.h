@@ -1,4 +1,5 @@
-/* precedence.h: checks that the order of a certificate keeps the precedences that the history's level requires. */
+/* precedence.h: checks that the order of a certificate keeps the precedences that the history's level
+ * requires. */
 #ifndef ASSAY_CHECKER_VERIFY_PRECEDENCE_H
 #define ASSAY_CHECKER_VERIFY_PRECEDENCE_H
 
@@ -10,9 +11,10 @@ struct precedence {
   struct hash_table scopes, processes;
 };
 
-/* Appends an operation to the order. `key` is a number for its object, and `observes` is true if it only reads. Returns an operation
- * that is already in the order but must follow this one, or NULL. */
-const struct operation *precedence_append(struct precedence *precedence, const struct operation *operation, uint32_t key, bool observes);
+/* Appends an operation to the order. `key` is a number for its object, and `observes` is true if it only
+ * reads. Returns an operation that is already in the order but must follow this one, or NULL. */
+const struct operation *precedence_append(struct precedence *precedence, const struct operation *operation,
+                                          uint32_t key, bool observes);
 void precedence_free(struct precedence *precedence);
 
 #endif

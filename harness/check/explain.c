@@ -92,8 +92,8 @@ static void print_reason(const struct checked *checked, const struct surrounding
     printf("\n%s.\n", shown(document_string(explanation, "sentence", "")));
   /* Add no full stop to an explanation of two lines: its second line ends with a flag to copy. */
   printf("\n%s%s\n", checked->result.explanation, strchr(checked->result.explanation, '\n') ? "" : ".");
-  if (checked->result.weaker.sentence)
-    puts(checked->result.weaker.sentence);
+  if (checked->result.weaker.findings)
+    puts(checked->result.weaker.findings);
   if (explanation)
     putchar('\n');
   explanation_print_events(stdout, explanation);

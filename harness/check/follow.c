@@ -25,7 +25,7 @@
 
 struct follower {
   struct stream *stream;
-  struct recheck *recheck; /* With --calls, used instead of `stream`; otherwise NULL */
+  struct recheck *recheck; /* With --calls or a weaker level, used instead of `stream`; otherwise NULL */
   char *const *paths;
   int *files; /* File descriptors; -1 if the file does not exist yet */
   size_t count;
@@ -146,9 +146,12 @@ static int follow(struct follower *follower, struct error *error) {
 int follow_command(int argc, char **argv) {
   int64_t memory_budget = 0;
   bool calls = false;
+  const char *level = "linearizable";
   const struct flag flags[] = {
       {"calls", FLAG_BOOL, &calls, NULL,
        "the histories are of objects (registers, queues, …), not of a file system", 0, 0},
+      {"consistency", FLAG_STRING, &level, "LEVEL",
+       "the guarantee: " CONSISTENCY_NAMES " (default linearizable)", 0, 0},
       {"memory-budget", FLAG_SIZE, &memory_budget, "SIZE",
        "leave parts that need more memory than this to the final check (default 1G)", 1 << 20, 1e15},
   };
@@ -169,8 +172,16 @@ int follow_command(int argc, char **argv) {
     fprintf(stderr, "assay follow: no history given: assay follow FILE…\n");
     return EXIT_USAGE;
   }
-  if (calls && count > RECHECK_FILES_MAX) {
-    fprintf(stderr, "assay follow: --calls accepts at most %d files, not %d\n", RECHECK_FILES_MAX, count);
+  struct error error = {0};
+  struct consistency consistency;
+  if (consistency_parse("--consistency", text_of(level), &consistency, &error) != 0) {
+    fprintf(stderr, "assay follow: %s\n", error.message);
+    return EXIT_USAGE;
+  }
+  const bool rechecks = calls || consistency_is_weak(consistency);
+  if (rechecks && count > RECHECK_FILES_MAX) {
+    fprintf(stderr, "assay follow: --calls and --consistency accept at most %d files, not %d\n",
+            RECHECK_FILES_MAX, count);
     return EXIT_USAGE;
   }
   const struct stream_options options = {.sources = (size_t)count, .memory_budget = (uint64_t)memory_budget};
@@ -180,10 +191,10 @@ int follow_command(int argc, char **argv) {
                               .count = (size_t)count,
                               .buffer = xmalloc(READ_SIZE)};
   memset(follower.files, 0xff, (size_t)count * sizeof(int));
-  struct recheck recheck = {.paths = argv + 1, .count = (size_t)count, .verdict = VERDICT_VALID};
-  if (calls)
+  struct recheck recheck = {
+      .paths = argv + 1, .count = (size_t)count, .consistency = consistency, .verdict = VERDICT_VALID};
+  if (rechecks)
     follower.recheck = &recheck;
-  struct error error = {0};
   const int status = follow(&follower, &error);
   if (status != 0)
     fprintf(stderr, "assay follow: %s\n", error.message);

@@ -83,6 +83,7 @@ int recheck_look(struct recheck *recheck, bool last, struct culprit *culprit, st
   int status = read_whole(recheck, &history, error);
   if (!history)
     return status;
+  history->conventions.consistency = recheck->consistency;
   status = check_history(history, &options, &result, error);
   if (status == 0) {
     recheck->verdict = result.verdict;

@@ -1,6 +1,6 @@
-/* recheck.h: checks histories of objects while they are being written. Whenever they have grown enough, the
- * complete part is checked again from the start. That is cheap, because workloads switch to new objects every
- * few hundred operations. */
+/* recheck.h: checks histories of objects, and any at a weaker level, while they are being written. Whenever
+ * they have grown enough, the complete part is checked again from the start. That is cheap, because workloads
+ * switch to new objects every few hundred operations. */
 #ifndef ASSAY_HARNESS_CHECK_RECHECK_H
 #define ASSAY_HARNESS_CHECK_RECHECK_H
 
@@ -11,6 +11,7 @@
 struct recheck {
   char *const *paths;
   size_t count;
+  struct consistency consistency;
   int64_t written_ns[RECHECK_FILES_MAX]; /* Time up to which each file is complete; INT64_MAX once its writer
                                             has exited */
   int64_t checked_bytes;                 /* Total size of the files at the last check */

@@ -122,11 +122,12 @@ static void take_phase(struct timeline *timeline, const char *phase, int64_t tim
   if (strcmp(phase, "healing") == 0)
     timeline->load_ended_ns = time_ns;
   if (strcmp(phase, "final read") == 0)
-    timeline->drained_ns = timeline->final_read.began_ns = time_ns;
-  if (strcmp(phase, "clients finish") != 0)
-    return;
-  timeline->final_read.ended_ns = time_ns;
-  if (timeline->drained_ns == 0)
+    timeline->final_read.began_ns = time_ns;
+  const bool finishes = strcmp(phase, "clients finish") == 0;
+  if (finishes)
+    timeline->final_read.ended_ns = time_ns;
+  if (timeline->drained_ns == 0 &&
+      (finishes || timeline->final_read.began_ns != 0 || strcmp(phase, "ending the load") == 0))
     timeline->drained_ns = time_ns;
 }
 

@@ -89,8 +89,8 @@ struct timeline {
   /* Times at which the load and the faults began, and at which the final healing began; 0 if the run did not
    * get that far */
   int64_t load_began_ns, load_ended_ns;
-  /* Time at which the clients stopped the load: the start of the final read or, without one, of the clients'
-   * shutdown */
+  /* Time at which the clients stopped the load: the start of --settle, of the final read or of their shutdown
+   */
   int64_t drained_ns;
   bool liveness_known, live;
   bool all_nodes_responded; /* The recovery check saw a response from every node, and required it. */

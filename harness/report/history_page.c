@@ -218,8 +218,8 @@ int history_page_write(const char *path, const struct checked *checked, const ch
                        struct error *error) {
   struct bytes page = {0};
   append_head(&page, checked);
-  if (checked->result.weaker.sentence)
-    html_element(&page, "p", NULL, checked->result.weaker.sentence);
+  if (checked->result.weaker.findings)
+    html_element(&page, "p", NULL, checked->result.weaker.findings);
   for (size_t i = 0; i < checked->result.warnings.count; i++)
     html_element(&page, "p", "class=\"warning\"", checked->result.warnings.all[i]);
   append_reading(&page, checked->history);

@@ -13,7 +13,7 @@
 #include "harness/document.h"
 #include "harness/replay/recorded_schedule.h"
 #include "harness/report/report.h"
-#include "harness/run/losses.h"
+#include "harness/run/losses/losses.h"
 #include "harness/stops.h"
 #include "harness/store/parts.h"
 #include "harness/store/store.h"
@@ -77,6 +77,7 @@ static void check(struct analysis *analysis) {
   const struct check_options options = {.time_budget_ns = settings->time_budget_ns,
                                         .memory_budget = (uint64_t)settings->memory_budget,
                                         .threads = processor_count(),
+                                        .weaker_budget_ns = WEAKER_BUDGET_NS,
                                         .minimise = true};
   if (check_history(analysis->history, &options, &analysis->check, &analysis->error) == 0)
     analysis->evidence.check = &analysis->check;

@@ -124,6 +124,8 @@ void command_of_follower(struct words *words, const struct runner_plan *plan) {
   add_program(words, "follow");
   if (!plan->settings->cluster.system->file_system)
     words_add(words, "--calls");
+  if (consistency_is_weak(plan->settings->consistency))
+    words_add(words, "--consistency=%s", consistency_name(plan->settings->consistency).text);
   for (int64_t i = 0; i < plan->settings->client_processes; i++)
     words_add(words, "%s/parts/client-%" PRId64 ".jsonl", plan->run, i);
 }

@@ -24,6 +24,8 @@
 #define ENDPOINT_CLIENTS 8 /* For --s3 and --dir: one group */
 #define CLIENT_PROCESSES 2
 
+#define SETTLE_DEFAULT_NS (5 * NS_PER_S) /* For the levels that put no bound on staleness */
+
 /* The defaults for --s3, where requests may cost money and large bodies may cross a slow link. */
 #define S3_RATE 50
 #define S3_REQUEST_TIMEOUT_NS (10 * NS_PER_S)
@@ -169,6 +171,11 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
        "number of operations before a working set is replaced (0: the workload's default)", 0, 1e9},
       {"request-timeout", FLAG_DURATION, &s->request_timeout_ns, "TIME",
        "time after which an operation's outcome counts as unknown (default 2s; 10s with --s3)", 1e7, 600e9},
+      {"consistency", FLAG_STRING, &s->consistency_name, "LEVEL",
+       "the guarantee: " CONSISTENCY_NAMES " (default: from the system, or linearizable)", 0, 0},
+      {"settle", FLAG_DURATION, &s->settle_ns, "TIME",
+       "idle time before the final read (default: the bound of stale, 5s for the other weaker levels)", 1e6,
+       86400e9},
       {"final", FLAG_DURATION, &s->final_ns, "TIME",
        "duration of the fault-free load after the last fault is healed (default 2s)", 0, 3600e9},
       {"live-within", FLAG_DURATION, &s->live_within_ns, "TIME",
@@ -231,7 +238,7 @@ static const struct flag_group flag_groups[] = {
      "time seed seeds clients client-processes rate workload leave-out operations-per-set request-timeout"},
     {"faults", "nemesis schedule inject heal fault-interval fault-duration fault-every"},
     {"the verdict",
-     "final live-within crashes floor availability availability-response availability-transfer "
+     "consistency settle final live-within crashes floor availability availability-response availability-transfer "
      "availability-errors online stop-at-first time-budget memory-budget"},
     {"the machines that run the nodes",
      "provider link host ssh ssh-config agent remote-directory clocks vagrant-directory"},
@@ -387,6 +394,35 @@ static int choose_crash_policy(struct settings *s, struct error *error) {
                    s->crashes_name);
 }
 
+int64_t settings_settle_ns(const struct settings *settings) {
+  const struct system_description *system = settings->cluster.system;
+  const int64_t given_ns = settings->settle_ns ?: system->settle_ns,
+                bound_ns = settings->consistency.bound_ns;
+  if (given_ns == 0 && bound_ns == 0 && consistency_is_weak(settings->consistency))
+    return scaled(SETTLE_DEFAULT_NS, system);
+  return given_ns > bound_ns ? given_ns : bound_ns;
+}
+
+static int choose_consistency(struct settings *s, struct error *error) {
+  const struct system_description *system = s->cluster.system;
+  const char *name = s->consistency_name ?: system->consistency,
+             *model = system->file_system ? "fs" : system->model;
+  if (name && (consistency_parse("--consistency", text_of(name), &s->consistency, error) != 0 ||
+               consistency_check_model(s->consistency, model, error) != 0))
+    return ERR_BAD_INPUT;
+  if (s->settle_ns > 0 && s->settle_ns < s->consistency.bound_ns)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "--settle is shorter than the bound of %s, so stale data would count as lost: omit --settle", name);
+  if ((s->online || s->stop_at_first) && s->consistency.level == CONSISTENCY_SEQUENTIAL &&
+      model_named(text_of(model)) != MODEL_REGISTER)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "at the level sequential, a later write can explain a result of the model %s: omit --online and --stop-at-first",
+        model);
+  return 0;
+}
+
 static int check_commands(const struct settings *s, struct error *error) {
   if (!s->inject && !s->heal)
     return 0;
@@ -449,7 +485,7 @@ static int check(struct settings *s, struct error *error) {
   if (status == 0)
     status = check_seeds(s, error);
   if (status == 0)
-    status = choose_crash_policy(s, error);
+    status = choose_crash_policy(s, error) ?: choose_consistency(s, error);
   if (status == 0)
     status = choose_faults(s, error);
   for (size_t i = 0; i < s->paces.count && status == 0; i++)

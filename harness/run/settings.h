@@ -6,6 +6,7 @@
 
 #include "base/base.h"
 #include "base/containers/words.h"
+#include "base/operations/consistency.h"
 #include "harness/cluster/settings.h"
 #include "harness/junit/junit.h"
 #include "nemesis/nemesis.h"
@@ -45,7 +46,10 @@ struct settings {
   const char *availability_name;       /* "off", "report" or "require"; NULL for the default */
   enum availability_mode availability; /* the mode that `availability_name` resolved to */
   int64_t availability_response_ns, availability_transfer_ns,
-      availability_errors;  /* the availability bounds (workloads/availability.h) */
+      availability_errors;      /* the availability bounds (workloads/availability.h) */
+  const char *consistency_name; /* value of --consistency; NULL for the system's default */
+  struct consistency consistency;
+  int64_t settle_ns;        /* value of --settle, or 0; see settings_settle_ns() */
   const char *crashes_name; /* value of --crashes; NULL for the system's default */
   enum crash_policy crashes;
   bool pcap; /* capture the network traffic */
@@ -110,6 +114,9 @@ const char *settings_recorded_workload(const struct settings *settings);
  * number. */
 #define SETTINGS_FLAGS_MAX 72
 size_t settings_flags(struct settings *settings, struct flag out[SETTINGS_FLAGS_MAX]);
+
+/* Returns how long the clients are idle before the final read. */
+int64_t settings_settle_ns(const struct settings *settings);
 
 /* Returns all settings as JSON, for test.json. */
 json_t *settings_to_json(const struct settings *settings);

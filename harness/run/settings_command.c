@@ -140,6 +140,8 @@ json_t *settings_to_json(const struct settings *settings) {
   json_object_set_new(object, "provider", json_string(provider_name(cluster->provider)));
   json_object_set_new(object, "provider_reason", json_string(cluster->provider_reason));
   json_object_set_new(object, "calm", json_string(availability_mode_name(settings->availability)));
+  json_object_set_new(object, "consistency", json_string(consistency_name(settings->consistency).text));
+  json_object_set_new(object, "settle_ns", json_integer(settings_settle_ns(settings)));
   json_object_set_new(object, "master", json_string(cluster->master_path));
   json_object_set_new(object, "journal", json_string(cluster->journal.is_shared ? "shared" : "raft"));
   if (cluster->system->time_scale != 1)

@@ -240,7 +240,7 @@ static void handle_answers(struct runner *runner, const json_t *nodes) {
           last_response_ns(runner, address, answer_ns, document_integer(reads, "refusal_ns", 0)));
   }
   /* What is required of the nodes follows from the load alone. */
-  if (runner->phase < READING)
+  if (runner->phase < PAUSING)
     recovery_end_round(&runner->recovery, time_monotonic_ns(), runner->fault_count > 0);
 }
 
@@ -271,6 +271,8 @@ static void on_client_line(struct child *child, const char *text) {
   }
   if (strcmp(kind, "ready") == 0)
     client->ready = true;
+  if (strcmp(kind, "idle") == 0)
+    client->is_idle = true;
   if (strcmp(kind, "final-read") == 0)
     client->has_read = true;
   if (strcmp(kind, "error") == 0)
@@ -326,7 +328,8 @@ static void handle_violation(struct runner *runner, const json_t *event) {
   char delay[COUNT_TEXT_SIZE];
   runner->violated = true;
   const int64_t completed_ns = document_integer(event, "completed_ns", 0);
-  live_print(&runner->live, "not linearizable, detected %s after the operation completed: %s",
+  live_print(&runner->live, "not %s, detected %s after the operation completed: %s",
+             consistency_phrase(runner->plan->settings->consistency).text,
              duration_text(document_integer(event, "time_ns", 0) - completed_ns, delay),
              document_string(event, "operation", "?"));
   if (runner->plan->settings->stop_at_first && runner->phase == RUNNING)

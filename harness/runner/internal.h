@@ -19,6 +19,8 @@ enum run_phase {
   HEALING,
   RECOVERING,
   FINAL,
+  PAUSING,
+  SETTLING,
   READING,
   RECHECKING,
   DRAINING,
@@ -29,6 +31,7 @@ enum run_phase {
 struct runner_client {
   struct child child;
   struct runner *runner;
+  bool is_idle;         /* it has completed the last operation of the load */
   bool ready, has_read; /* has_read: the client has completed its final read */
   int64_t ok, fail, info, last_ok_ns, written_ns;
   int64_t writes_ok, last_write_ns, last_refused_write_ns;

@@ -36,6 +36,8 @@ static const char *const phase_names[] = {"starting",
                                           "healing",
                                           "waiting for the cluster to recover",
                                           "load without faults",
+                                          "ending the load",
+                                          "waiting for reads to catch up",
                                           "final read",
                                           "checking recovery again",
                                           "clients finish",
@@ -117,6 +119,13 @@ static bool all_clients_ready(const struct runner *runner) {
 static bool all_clients_ok_since(const struct runner *runner, int64_t since_ns) {
   for (size_t i = 0; i < runner->client_count; i++)
     if (runner->clients[i].last_ok_ns <= since_ns)
+      return false;
+  return true;
+}
+
+static bool all_clients_idle(const struct runner *runner) {
+  for (size_t i = 0; i < runner->client_count; i++)
+    if (!runner->clients[i].is_idle)
       return false;
   return true;
 }
@@ -218,6 +227,10 @@ void runner_advance(struct runner *runner) {
     if (has_recovered(runner))
       runner_enter(runner, FINAL);
     break;
+  case PAUSING:
+    if (all_clients_idle(runner))
+      runner_enter(runner, SETTLING);
+    break;
   case READING:
     if (all_clients_have_read(runner) && runner->data_clients_running == 0)
       runner_enter(runner, RECHECKING);
@@ -232,6 +245,7 @@ void runner_advance(struct runner *runner) {
     break;
   case RUNNING:
   case FINAL:
+  case SETTLING:
   case COMPARING:
     break;
   case ENDING:
@@ -273,6 +287,13 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
                                   recovery_requires_responses(&runner->recovery)));
     runner_send_clients(runner, "recovered\n");
     set_deadline(runner, final_load_ns(runner, now_ns));
+    break;
+  case PAUSING:
+    runner_send_clients(runner, "pause\n");
+    set_deadline(runner, drain_time_ns(runner));
+    break;
+  case SETTLING: /* The loop's clock is coarser than that of the history. */
+    set_deadline(runner, settings_settle_ns(runner->plan->settings) + 10 * NS_PER_MS);
     break;
   case READING:
     runner_send_clients(runner, "read\n");
@@ -364,7 +385,7 @@ static void fail_to_start(struct runner *runner) {
 static void end_final_load(struct runner *runner) {
   const int64_t now_ns = time_monotonic_ns();
   if (recovery_is_complete(&runner->recovery, now_ns) && !refuses_writes(runner))
-    runner_enter(runner, READING);
+    runner_enter(runner, settings_settle_ns(runner->plan->settings) > 0 ? PAUSING : READING);
   else if (now_ns < runner->recover_by_ns + runner->plan->settings->final_ns)
     set_deadline(runner, TICK_MS * NS_PER_MS);
   else
@@ -373,7 +394,7 @@ static void end_final_load(struct runner *runner) {
 
 static void on_deadline(uv_timer_t *timer) {
   struct runner *runner = timer->data;
-  if (runner->phase != RUNNING && runner->phase != FINAL && !runner->interrupted)
+  if (runner->phase != RUNNING && runner->phase != FINAL && runner->phase != SETTLING && !runner->interrupted)
     write_stacks(runner);
   switch (runner->phase) {
   case STARTING:
@@ -392,6 +413,13 @@ static void on_deadline(uv_timer_t *timer) {
     break;
   case FINAL:
     end_final_load(runner);
+    break;
+  case PAUSING:
+    runner_fail(runner, "a client did not end its load within %d s: see %s/logs",
+                (int)(drain_time_ns(runner) / NS_PER_S), runner->plan->run);
+    break;
+  case SETTLING:
+    runner_enter(runner, READING);
     break;
   case READING:
     runner_enter(runner, DRAINING); /* The verdict reports the final read as incomplete. */

@@ -6,6 +6,8 @@
  *   healing     waits until the nemesis has healed all faults
  *   recovering  waits for the same conditions as `starting`, counted from the last heal
  *   final       applies the load without faults
+ *   pausing     with --settle, waits for the last operations of the load
+ *   settling    then waits for that time
  *   reading     performs the final read
  *   rechecking  waits until the nodes respond after the final read
  *   draining    waits for the clients to complete their outstanding operations and exit

@@ -226,6 +226,8 @@ static char *summary_sentence(const struct series *series) {
     bytes_append_format(&text, "%s%" PRIu64 " %s", separator, series->counts[i], classes[i].name);
     separator = ", ";
   }
+  if (consistency_is_weak(series->settings->consistency))
+    bytes_append_format(&text, " at the level %s", consistency_name(series->settings->consistency).text);
   bytes_append_format(&text, ".");
   if (series->done < series->total)
     bytes_append_format(&text, " %" PRIu64 " not run: %s.", series->total - series->done,

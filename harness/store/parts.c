@@ -44,6 +44,8 @@ static char *merged_header(const char *run) {
     if (value)
       json_object_set(header, members[i][0], value);
   }
+  if (strcmp(document_string(parameters, "consistency", "linearizable"), "linearizable") != 0)
+    json_object_set(header, "consistency", json_object_get(parameters, "consistency"));
   char *text = json_dumps(header, JSON_COMPACT);
   json_decref(header);
   json_decref(parameters);

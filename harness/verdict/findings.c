@@ -53,10 +53,11 @@ static void decide_diverged(const struct run_evidence *evidence, struct decision
     append_holders(nodes, state, true, decision);
     append_text(decision, ". ");
   }
-  append_text(decision, "%s, although the clients' history is linearizable.",
+  append_text(decision, "%s, although the clients' history is %s.",
               evidence->settings->cluster.system->ours
                   ? "They applied the same entries but have different states"
-                  : "Their data still differs without load or faults");
+                  : "Their data still differs without load or faults",
+              consistency_phrase(evidence->settings->consistency).text);
 }
 
 /* Appends the last line of the node's log, or the message of a Go program that ended with a stack trace. */
@@ -221,6 +222,11 @@ bool decide_findings(const struct run_evidence *evidence, struct decision *decis
     conclude(decision, VERDICT_INVALID, VIOLATION_FINAL_READ);
     append_text(decision, "Lost or unexpected data: the final read differs from what was acknowledged.");
     append_losses(evidence, decision);
+    if (consistency_is_weak(evidence->settings->consistency))
+      append_text(decision,
+                  " For the level %s, it began %s after the load; raise --settle if reads may lag longer.",
+                  consistency_name(evidence->settings->consistency).text,
+                  consistency_bound(settings_settle_ns(evidence->settings)).text);
     return true;
   }
   if (evidence->timeline->replicas == REPLICAS_DIVERGED) {

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "harness/check/checked.h"
 #include "harness/check/explanation.h"
 #include "harness/document.h"
 #include "harness/verdict/internal.h"
@@ -68,6 +69,9 @@ static void add_check(json_t *result, const struct run_evidence *evidence) {
   json_object_set_new(result, "check_seconds", check ? json_real(check->seconds) : json_null());
   json_object_set_new(result, "counterexample", json_null());
   json_object_set_new(result, "anomaly", json_pack("s?", check ? check->anomaly : NULL));
+  json_object_set_new(result, "consistency",
+                      json_string(consistency_name(evidence->settings->consistency).text));
+  json_object_set_new(result, "weaker", check ? checked_weaker(check) : json_null());
   if (!check)
     return;
   json_object_set_new(result, "history_verdict", json_string(verdict_name(check->verdict)));

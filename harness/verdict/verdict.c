@@ -46,8 +46,9 @@ void append_history_verdict(const struct run_evidence *evidence, struct decision
   char count[COUNT_TEXT_SIZE], faults[300];
   const int64_t checked = checked_operations(evidence);
   requested_describe(evidence->timeline, faults, sizeof faults);
-  append_text(decision, " The %s checked %s linearizable, with %s.", count_text(checked, count),
-              checked == 1 ? "operation is" : "operations are", faults);
+  append_text(decision, " The %s checked %s %s, with %s.", count_text(checked, count),
+              checked == 1 ? "operation is" : "operations are",
+              consistency_phrase(evidence->settings->consistency).text, faults);
 }
 
 static void decide_invalid(const struct run_evidence *evidence, struct decision *decision) {
@@ -55,7 +56,7 @@ static void decide_invalid(const struct run_evidence *evidence, struct decision 
   char count[COUNT_TEXT_SIZE], faults[300];
   requested_describe(evidence->timeline, faults, sizeof faults);
   conclude(decision, VERDICT_INVALID, VIOLATION_HISTORY);
-  append_text(decision, "Not linearizable: ");
+  append_text(decision, "Not %s: ", consistency_phrase(evidence->settings->consistency).text);
   if (check->anomaly)
     append_text(decision, "%s. No", check->anomaly);
   append_text(decision, "%s order of the %s checked operations explains every answer (%s)",
@@ -64,6 +65,8 @@ static void decide_invalid(const struct run_evidence *evidence, struct decision 
     append_text(decision, "; %zu of them %s enough to show it", check->counterexample->count,
                 check->counterexample->count == 1 ? "is" : "are");
   append_text(decision, ".");
+  if (check->weaker.findings)
+    append_text(decision, " %s", check->weaker.findings);
   append_losses(evidence, decision);
   if (harness_failure(evidence))
     append_text(decision, " In addition, %s", harness_failure(evidence));
@@ -77,7 +80,8 @@ static void decide_failed(const struct run_evidence *evidence, struct decision *
   const char last = decision->sentence[strlen(decision->sentence) - 1];
   if (last != '\n')
     append_text(decision, last == '.' ? " " : ". ");
-  append_text(decision, "The history up to that point is linearizable.");
+  append_text(decision, "The history up to that point is %s.",
+              consistency_phrase(evidence->settings->consistency).text);
 }
 
 /* Appends the point of the run at which it was interrupted. */
@@ -308,8 +312,19 @@ static void decide_valid(const struct run_evidence *evidence, struct decision *d
   char count[COUNT_TEXT_SIZE], faults[300];
   requested_describe(evidence->timeline, faults, sizeof faults);
   conclude(decision, VERDICT_VALID, VIOLATION_NONE);
-  append_text(decision, "Linearizable: one order of all %s checked operations explains every answer, with %s",
-              count_text(checked_operations(evidence), count), faults);
+  const struct consistency consistency = evidence->settings->consistency;
+  append_text(decision, "%s: ", consistency_headline(consistency).text);
+  if (consistency.level == CONSISTENCY_WRITES)
+    append_text(
+        decision,
+        "one order explains every write and the final read lacks none, but other reads were not checked");
+  else
+    append_text(decision, "one order%s of all %s checked operations explains every answer",
+                consistency_has_sessions(consistency) ? " per key" : "",
+                count_text(checked_operations(evidence), count));
+  if (consistency.level == CONSISTENCY_STALE)
+    append_text(decision, " if reads may be %s stale", consistency_bound(consistency.bound_ns).text);
+  append_text(decision, ", with %s", faults);
   append_missing_faults(evidence, decision);
   append_idle_faults(evidence->timeline, decision);
   append_data_counts(evidence, decision);
@@ -327,11 +342,15 @@ static void decide_valid(const struct run_evidence *evidence, struct decision *d
 static void decide_unknown(const struct run_evidence *evidence, struct decision *decision) {
   char proved[COUNT_TEXT_SIZE], events[COUNT_TEXT_SIZE];
   conclude(decision, VERDICT_UNKNOWN, VIOLATION_NONE);
-  append_text(decision,
-              "Unknown: the checker ran out of time or memory; the first %s of %s events are "
-              "linearizable. Retry with a larger budget: assay check %s --time-budget 10m",
-              count_text((int64_t)evidence->check->proved_events, proved),
-              count_text((int64_t)evidence->history->event_count, events), shell_word(evidence->run));
+  append_text(decision, "Unknown: the checker ran out of time or memory");
+  if (consistency_is_weak(evidence->settings->consistency))
+    append_text(decision, " at the level %s", consistency_name(evidence->settings->consistency).text);
+  else
+    append_text(decision, "; the first %s of %s events are linearizable",
+                count_text((int64_t)evidence->check->proved_events, proved),
+                count_text((int64_t)evidence->history->event_count, events));
+  append_text(decision, ". Retry with a larger budget: assay check %s --time-budget 10m",
+              shell_word(evidence->run));
 }
 
 static void add_crashes(const struct run_evidence *evidence, struct decision *decision) {

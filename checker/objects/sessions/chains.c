@@ -1,9 +1,11 @@
 /* chains.c: orders the steps of a register whose reads each identify their write, in O(n log n).
  *
- * A chain is a blind write or the initial value, the compare-and-sets that continue from it, and the reads of all their values. Its steps
- * are contiguous in every valid order, and their own order is fixed. So it remains to sort the chains topologically.
+ * A chain is a blind write or the initial value, the compare-and-sets that continue from it, and the reads of
+ * all their values. Its steps are contiguous in every valid order, and their own order is fixed. So it
+ * remains to sort the chains topologically.
  *
- * An expectation that several writes can meet is ignored. That only removes constraints, so a violation is still a proof. */
+ * An expectation that several writes can meet is ignored. That only removes constraints, so a violation is
+ * still a proof. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,8 +13,8 @@
 #include "checker/objects/sessions/steps.h"
 
 struct chain_value {
-  uint32_t writers; /* Their number; the initial value counts as one */
-  uint32_t writer;  /* One of them, or NONE */
+  uint32_t writers;   /* Their number; the initial value counts as one */
+  uint32_t writer;    /* One of them, or NONE */
   uint32_t successor; /* The step that replaces exactly this value, or NONE */
 };
 
@@ -34,8 +36,8 @@ struct chaining {
   struct region memory;
   struct chain_value *values;
   struct chain_step *marks;
-  struct groups reads;     /* By value */
-  struct groups followers; /* By chain: the chains that a session enters next */
+  struct groups reads;       /* By value */
+  struct groups followers;   /* By chain: the chains that a session enters next */
   struct step_chain *chains; /* The first is that of the initial value */
   uint32_t *laid;            /* The steps, chain by chain */
   uint32_t *ready;           /* The chains that wait for nothing, in their final order */
@@ -99,12 +101,14 @@ static void lay_chain(struct chaining *chaining, uint32_t write) {
   chaining->chain_count++;
 }
 
-/* Returns false if a step is in no chain: its value was never written, or another step replaced that value too. */
+/* Returns false if a step is in no chain: its value was never written, or another step replaced that value
+ * too. */
 static bool lay_chains(struct chaining *chaining) {
   const struct session_steps *steps = chaining->steps;
   count_writers(chaining);
   for (uint32_t i = 0; i < steps->count; i++)
-    if (steps->all[i].complete != NO_EVENT && (steps->all[i].to != NONE || has_one_source(chaining, &steps->all[i])))
+    if (steps->all[i].complete != NO_EVENT &&
+        (steps->all[i].to != NONE || has_one_source(chaining, &steps->all[i])))
       include(chaining, i);
   for (groups_begin(&chaining->reads, steps->value_count); groups_next_pass(&chaining->reads);)
     for (uint32_t i = 0; i < steps->count; i++)
@@ -122,7 +126,8 @@ static bool lay_chains(struct chaining *chaining) {
 static void link_sessions(struct chaining *chaining) {
   const struct session_steps *steps = chaining->steps;
   for (groups_begin(&chaining->followers, chaining->chain_count); groups_next_pass(&chaining->followers);) {
-    uint32_t *latest = xcalloc(steps->session_count + (size_t)1, sizeof *latest); /* Every session starts in the first chain. */
+    uint32_t *latest = xcalloc(steps->session_count + (size_t)1,
+                               sizeof *latest); /* Every session starts in the first chain. */
     for (uint32_t i = 0; i < steps->count; i++) {
       if (!chaining->marks[i].is_included)
         continue;
@@ -154,12 +159,14 @@ static bool release_before(struct chaining *chaining, uint32_t at, uint32_t even
   return true;
 }
 
-/* Returns entries with the event in the upper half and the chain in the lower one, and then two with NO_EVENT. */
+/* Returns entries with the event in the upper half and the chain in the lower one, and then two with
+ * NO_EVENT. */
 static uint64_t *chains_sorted(struct chaining *chaining, bool by_write) {
   const uint32_t count = chaining->chain_count;
   uint64_t *entries = region_take(&chaining->memory, (count + (size_t)2) * sizeof *entries);
   for (uint32_t i = 0; i < count; i++)
-    entries[i] = (uint64_t)(by_write ? chaining->chains[i].last_write : chaining->chains[i].first_complete) << 32 | i;
+    entries[i] =
+        (uint64_t)(by_write ? chaining->chains[i].last_write : chaining->chains[i].first_complete) << 32 | i;
   qsort(entries, count, sizeof *entries, compare_uint64);
   entries[count] = entries[count + 1] = UINT64_MAX;
   return entries;
@@ -171,7 +178,8 @@ static uint32_t next_unplaced(const struct chaining *chaining, const uint64_t *e
   return at;
 }
 
-/* Real time releases a chain once no other unplaced chain has a completion before its last write. Returns false for a cycle. */
+/* Real time releases a chain once no other unplaced chain has a completion before its last write. Returns
+ * false for a cycle. */
 static bool sort_chains(struct chaining *chaining) {
   link_sessions(chaining);
   const uint64_t *by_write = chains_sorted(chaining, true), *by_completion = chains_sorted(chaining, false);
@@ -179,7 +187,8 @@ static bool sort_chains(struct chaining *chaining) {
   for (uint32_t placed = 0; placed < chaining->chain_count; placed++) {
     first = next_unplaced(chaining, by_completion, first);
     second = next_unplaced(chaining, by_completion, second > first ? second : first + 1);
-    while (released < chaining->chain_count && release_before(chaining, (uint32_t)by_write[released], (uint32_t)(by_completion[first] >> 32)))
+    while (released < chaining->chain_count &&
+           release_before(chaining, (uint32_t)by_write[released], (uint32_t)(by_completion[first] >> 32)))
       released++;
     release_before(chaining, (uint32_t)by_completion[first], (uint32_t)(by_completion[second] >> 32));
     if (placed == chaining->ready_count)
@@ -193,7 +202,8 @@ static bool sort_chains(struct chaining *chaining) {
   return true;
 }
 
-/* Executes the sorted chains, which also checks the order within each and the expectations that were ignored. */
+/* Executes the sorted chains, which also checks the order within each and the expectations that were ignored.
+ */
 static enum order_end execute_chains(struct chaining *chaining, struct order *order) {
   const struct session_steps *steps = chaining->steps;
   uint32_t *latest = region_take(&chaining->memory, (steps->session_count + (size_t)1) * sizeof *latest);
@@ -228,7 +238,8 @@ enum order_end steps_order_chains(const struct session_steps *steps, struct orde
   chaining.laid = region_take(&chaining.memory, capacity * sizeof *chaining.laid);
   chaining.ready = region_take(&chaining.memory, capacity * sizeof *chaining.ready);
   struct order found = {.calls = xmalloc(capacity * sizeof *found.calls)};
-  const enum order_end end = lay_chains(&chaining) && sort_chains(&chaining) ? execute_chains(&chaining, &found) : ORDER_NONE;
+  const enum order_end end =
+      lay_chains(&chaining) && sort_chains(&chaining) ? execute_chains(&chaining, &found) : ORDER_NONE;
   if (end == ORDER_FOUND)
     *order = found;
   else

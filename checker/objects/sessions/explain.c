@@ -31,35 +31,43 @@ static struct step_sources sources_of(const struct session_steps *whole, const s
 }
 
 /* Returns true if the level puts every source of the reader before `write`, or after the reader. */
-static bool sees_older_than(const struct session_steps *whole, const struct session_step *reader, const struct session_step *write) {
+static bool sees_older_than(const struct session_steps *whole, const struct session_step *reader,
+                            const struct session_step *write) {
   for (const struct session_step *step = whole->all; step < whole->all + whole->count; step++)
-    if (step != reader && step->to != NONE && step_accepts(reader, step->to) && !step_precedes(whole, step, write) && !step_precedes(whole, reader, step))
+    if (step != reader && step->to != NONE && step_accepts(reader, step->to) &&
+        !step_precedes(whole, step, write) && !step_precedes(whole, reader, step))
       return false;
   return true;
 }
 
 static void append_process(struct reason *reason, const struct session_step *step) {
   char process[PROCESS_TEXT_SIZE];
-  reason_append(reason, "process %s", recorded_process_text(reason->history, reason->part->calls[step->call].process, process));
+  reason_append(reason, "process %s",
+                recorded_process_text(reason->history, reason->part->calls[step->call].process, process));
 }
 
 static uint32_t seen_atom(const struct session_example *example, const struct session_step *step) {
   const struct call *call = &example->reason->part->calls[step->call];
-  return objects_function(example->objects, call) == FUNCTION_CAS ? example->objects->atoms.items[call->input.first] : call->output.atom;
+  return objects_function(example->objects, call) == FUNCTION_CAS
+             ? example->objects->atoms.items[call->input.first]
+             : call->output.atom;
 }
 
-static void append_step(const struct session_example *example, const struct session_step *step, bool is_blamed) {
+static void append_step(const struct session_example *example, const struct session_step *step,
+                        bool is_blamed) {
   struct reason *reason = example->reason;
   (is_blamed ? reason_name_contradicted : reason_name)(reason, step->call);
   if (step->complete == NO_EVENT) {
     reason_append(reason, " of unknown outcome");
   } else if (step->expects != EXPECTS_ANY) {
-    reason_append(reason, reason->part->calls[step->call].outcome == OUTCOME_FAIL ? " did not find " : " saw ");
+    reason_append(reason,
+                  reason->part->calls[step->call].outcome == OUTCOME_FAIL ? " did not find " : " saw ");
     reason_value(reason, seen_atom(example, step));
   }
 }
 
-static enum anomaly explain_unwritten(const struct session_example *example, const struct session_step *reader) {
+static enum anomaly explain_unwritten(const struct session_example *example,
+                                      const struct session_step *reader) {
   struct reason *reason = example->reason;
   const struct object_calls *part = reason->part;
   const struct object_calls all = objects_with_failures(example->objects, reason->history, part);
@@ -82,9 +90,12 @@ static enum anomaly explain_unwritten(const struct session_example *example, con
 }
 
 /* Describes how the reader contradicts an earlier step of its process, if it does. */
-static enum anomaly explain_regression(const struct session_example *example, const struct session_step *reader, const struct session_step *earlier) {
+static enum anomaly explain_regression(const struct session_example *example,
+                                       const struct session_step *reader,
+                                       const struct session_step *earlier) {
   struct reason *reason = example->reason;
-  const struct step_sources newer = earlier->to != NONE ? (struct step_sources){1, earlier} : sources_of(&example->whole, earlier);
+  const struct step_sources newer =
+      earlier->to != NONE ? (struct step_sources){1, earlier} : sources_of(&example->whole, earlier);
   if (newer.count != 1 || !newer.write || !sees_older_than(&example->whole, reader, newer.write))
     return ANOMALY_NONE;
   append_process(reason, reader);
@@ -96,7 +107,8 @@ static enum anomaly explain_regression(const struct session_example *example, co
   if (older.count == 1 && older.write) {
     reason_append(reason, ", although ");
     reason_name_done(reason, older.write->call, REASON_MADE, " had completed before ");
-    reason_name_done(reason, newer.write->call, REASON_MADE, older.write->session == newer.write->session ? " of the same process" : " began");
+    reason_name_done(reason, newer.write->call, REASON_MADE,
+                     older.write->session == newer.write->session ? " of the same process" : " began");
   } else {
     reason_append(reason, ", which only an older state explains");
   }
@@ -136,7 +148,8 @@ static enum anomaly explain_reader(const struct session_example *example, const 
 static void list_sessions(const struct session_example *example, const struct session_step *blamed) {
   struct reason *reason = example->reason;
   bool is_listed[DESCRIBED_MAX] = {false};
-  reason_append(reason, "no order explains these results and keeps the order of each process%s", example->whole.is_ordered ? " and the real-time order of writes" : "");
+  reason_append(reason, "no order explains these results and keeps the order of each process%s",
+                example->whole.is_ordered ? " and the real-time order of writes" : "");
   for (uint32_t first = 0; first < example->count; first++) {
     if (is_listed[first])
       continue;
@@ -156,11 +169,14 @@ static bool has_result(const struct session_step *step) {
 }
 
 /* Adds the needed steps that the sentence does not name. */
-static void add_unnamed(const struct session_example *example, const bool *needed, const struct session_step *blamed) {
+static void add_unnamed(const struct session_example *example, const bool *needed,
+                        const struct session_step *blamed) {
   struct reason *reason = example->reason;
   const uint32_t named = reason->count;
-  for (const struct session_step *step = example->whole.all; step < example->whole.all + example->whole.count; step++) {
-    struct named_operation entry = {.operation = reason->part->calls[step->call].operation, .role = step->to == NONE ? REASON_SHOWED : REASON_MADE};
+  for (const struct session_step *step = example->whole.all; step < example->whole.all + example->whole.count;
+       step++) {
+    struct named_operation entry = {.operation = reason->part->calls[step->call].operation,
+                                    .role = step->to == NONE ? REASON_SHOWED : REASON_MADE};
     bool is_missing = needed[step->call];
     for (uint32_t i = 0; i < named; i++)
       is_missing &= reason->operations[i].operation != entry.operation;
@@ -172,13 +188,17 @@ static void add_unnamed(const struct session_example *example, const bool *neede
   }
 }
 
-enum anomaly sessions_explain(const struct history *history, struct objects *objects, const struct object_calls *part,
-                              int64_t deadline_ns, struct reason *reason) {
+enum anomaly sessions_explain(const struct history *history, struct objects *objects,
+                              const struct object_calls *part, int64_t deadline_ns, struct reason *reason) {
   *reason = (struct reason){.model = objects->model, .history = history, .part = part, .stuck = NONE};
-  struct session_example example = {.reason = reason, .objects = objects, .whole = steps_make(objects->model, part, history->conventions.consistency)};
+  struct session_example example = {.reason = reason,
+                                    .objects = objects,
+                                    .whole =
+                                        steps_make(objects->model, part, history->conventions.consistency)};
   bool *needed = steps_shrink(&example.whole, part->count, deadline_ns);
   const struct session_step *last = NULL;
-  for (const struct session_step *step = example.whole.all; step < example.whole.all + example.whole.count; step++) {
+  for (const struct session_step *step = example.whole.all; step < example.whole.all + example.whole.count;
+       step++) {
     if (needed[step->call] && example.count++ < DESCRIBED_MAX)
       example.steps[example.count - 1] = step;
     last = needed[step->call] && has_result(step) ? step : last;

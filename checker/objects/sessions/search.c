@@ -1,15 +1,18 @@
 /* search.c: a depth-first search over the order of the writes, for steps that chains.c cannot decide.
  *
- * - A read that is next in its session and accepts the value is placed at once, because that keeps every later order valid.
+ * - A read that is next in its session and accepts the value is placed at once, because that keeps every
+ * later order valid.
  * - A value is never replaced while a step still needs it and no write can restore it.
- * - A write of unknown outcome is placed only if the next step uses its value. Of equivalent ones, only the first is tried.
+ * - A write of unknown outcome is placed only if the next step uses its value. Of equivalent ones, only the
+ * first is tried.
  * - A configuration is the value and the set of placed steps, and is visited once. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "checker/objects/sessions/steps.h"
 
-/* A step's node in a circular list of the unplaced steps, from which it is removed and restored in stack order. */
+/* A step's node in a circular list of the unplaced steps, from which it is removed and restored in stack
+ * order. */
 struct step_link {
   uint32_t previous, next;
 };
@@ -49,7 +52,8 @@ struct session_search {
 /* `change` is 1 if the step becomes unplaced, and -1 if it is placed. */
 static void count_step(struct session_search *search, uint32_t at, int change) {
   const struct session_step *step = &search->steps->all[at];
-  search->placed_hash = (change < 0 ? hash_sum : hash_difference)(search->placed_hash, hash_with(hash_pair(at, 0), 0));
+  search->placed_hash =
+      (change < 0 ? hash_sum : hash_difference)(search->placed_hash, hash_with(hash_pair(at, 0), 0));
   search->marks[at].is_placed = change < 0;
   if (step->to != NONE)
     search->values[step->to].writers += (uint32_t)change;
@@ -100,7 +104,8 @@ static uint32_t most_urgent(const struct session_search *search) {
 
 /* Returns true if the last step is a write of unknown outcome, so that the next one must use its value. */
 static bool must_use_value(const struct session_search *search) {
-  return search->placed_count > 0 && search->steps->all[search->placed[search->placed_count - 1]].complete == NO_EVENT;
+  return search->placed_count > 0 &&
+         search->steps->all[search->placed[search->placed_count - 1]].complete == NO_EVENT;
 }
 
 static bool can_write(const struct session_search *search, uint32_t at) {
@@ -117,11 +122,13 @@ static bool can_write(const struct session_search *search, uint32_t at) {
   return step_accepts(step, search->value) && (current->writers > 0 || current->needs == own_need);
 }
 
-static bool has_equivalent_choice(const struct session_search *search, size_t first, const struct session_step *step) {
+static bool has_equivalent_choice(const struct session_search *search, size_t first,
+                                  const struct session_step *step) {
   for (size_t i = first; i < search->choice_count; i++) {
     const struct session_step *other = &search->steps->all[(uint32_t)search->choices[i]];
     if (other->expects == step->expects && other->from == step->from &&
-        (other->to == step->to || search->values[other->to].mentions + search->values[step->to].mentions == 0))
+        (other->to == step->to ||
+         search->values[other->to].mentions + search->values[step->to].mentions == 0))
       return true;
   }
   return false;
@@ -137,7 +144,8 @@ static void add_choice(struct session_search *search, uint32_t at) {
 }
 
 static bool is_new(struct session_search *search) {
-  const struct hash hash = hash_with(search->placed_hash, 2 * (uint64_t)search->value + must_use_value(search));
+  const struct hash hash =
+      hash_with(search->placed_hash, 2 * (uint64_t)search->value + must_use_value(search));
   bool is_added;
   hashes_add(&search->visited, sizeof hash, hash, &is_added);
   return is_added;
@@ -146,7 +154,8 @@ static bool is_new(struct session_search *search) {
 static void push_frame(struct session_search *search) {
   const size_t first = search->choice_count;
   for (uint32_t i = 0; i < search->unknown_count; i++)
-    if (can_write(search, search->unknown[i]) && !has_equivalent_choice(search, first, &search->steps->all[search->unknown[i]]))
+    if (can_write(search, search->unknown[i]) &&
+        !has_equivalent_choice(search, first, &search->steps->all[search->unknown[i]]))
       add_choice(search, search->unknown[i]);
   for (uint32_t i = 0; i < search->steps->session_count; i++)
     if (search->heads[i] != NONE && can_write(search, search->heads[i]))
@@ -166,7 +175,8 @@ static enum order_end run(struct session_search *search, struct order_budget *bu
       search->depth--;
     if (search->depth == 0)
       return ORDER_NONE;
-    if (order_budget_is_spent(budget, search->visited.capacity * sizeof(struct hash) + search->choice_capacity * sizeof *search->choices))
+    if (order_budget_is_spent(budget, search->visited.capacity * sizeof(struct hash) +
+                                          search->choice_capacity * sizeof *search->choices))
       return ORDER_BUDGET;
     return_to(search, &search->frames[search->depth - 1]);
     place(search, (uint32_t)search->choices[--search->choice_count]);
@@ -203,9 +213,11 @@ static void link_steps(struct session_search *search) {
   free(tails);
 }
 
-enum order_end steps_search(const struct session_steps *steps, struct order_budget *budget, struct order *order) {
+enum order_end steps_search(const struct session_steps *steps, struct order_budget *budget,
+                            struct order *order) {
   const size_t capacity = steps->count + (size_t)1;
-  struct session_search search = {.steps = steps, .value = steps->initial, .placed = xmalloc(capacity * sizeof *search.placed)};
+  struct session_search search = {
+      .steps = steps, .value = steps->initial, .placed = xmalloc(capacity * sizeof *search.placed)};
   search.marks = region_take(&search.memory, capacity * sizeof *search.marks);
   search.values = region_take(&search.memory, steps->value_count * sizeof *search.values);
   search.by_completion = region_take(&search.memory, capacity * sizeof *search.by_completion);

@@ -1,7 +1,7 @@
 /* shrink.c: reduces steps that have no order to a few that prove it.
  *
- * Removing a read only removes constraints. So does removing a write that no remaining step can have observed. The result therefore
- * refutes the whole history, and not only itself. */
+ * Removing a read only removes constraints. So does removing a write that no remaining step can have
+ * observed. The result therefore refutes the whole history, and not only itself. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,7 +14,8 @@
 struct step_shrinking {
   struct session_steps steps;
   bool *keep, *trial;
-  bool *is_only_writer; /* By call. Such a write stays with its readers even if they cannot have seen it, because it explains them. */
+  bool *is_only_writer; /* By call. Such a write stays with its readers even if they cannot have seen it,
+                           because it explains them. */
   bool searches;
   int64_t deadline_ns;
 };
@@ -32,7 +33,8 @@ static uint32_t list_steps(void *context) {
 static uint32_t *find_own_writes(const struct step_shrinking *shrinking) {
   const struct session_steps *steps = &shrinking->steps;
   uint32_t *own = xmalloc(steps->count * sizeof *own);
-  uint32_t *latest = memset(xmalloc(steps->session_count * sizeof *latest), 0xff, steps->session_count * sizeof *latest);
+  uint32_t *latest =
+      memset(xmalloc(steps->session_count * sizeof *latest), 0xff, steps->session_count * sizeof *latest);
   for (uint32_t i = 0; i < steps->count; i++) {
     own[i] = latest[steps->all[i].session];
     if (shrinking->trial[i] && steps->all[i].to != NONE && steps->all[i].complete != NO_EVENT)
@@ -42,17 +44,19 @@ static uint32_t *find_own_writes(const struct step_shrinking *shrinking) {
   return own;
 }
 
-static bool may_observe(const struct step_shrinking *shrinking, const struct session_step *reader, uint32_t own_write,
-                        const struct session_step *write) {
+static bool may_observe(const struct step_shrinking *shrinking, const struct session_step *reader,
+                        uint32_t own_write, const struct session_step *write) {
   const struct session_steps *steps = &shrinking->steps;
   if (!step_accepts(reader, write->to))
     return false;
   if (reader->expects == EXPECTS_EQUAL && shrinking->is_only_writer[write->call])
     return true;
-  return !step_precedes(steps, reader, write) && (own_write == NONE || !step_precedes(steps, write, &steps->all[own_write]));
+  return !step_precedes(steps, reader, write) &&
+         (own_write == NONE || !step_precedes(steps, write, &steps->all[own_write]));
 }
 
-/* Returns the removed writes to the trial if its steps may have observed them. Returns false if the time ran out. */
+/* Returns the removed writes to the trial if its steps may have observed them. Returns false if the time ran
+ * out. */
 static bool restore_observed(struct step_shrinking *shrinking, const struct groups *removed) {
   const struct session_steps *steps = &shrinking->steps;
   uint32_t *own = find_own_writes(shrinking), *pending = xmalloc(steps->count * sizeof *pending), count = 0;
@@ -64,7 +68,8 @@ static bool restore_observed(struct step_shrinking *shrinking, const struct grou
     const struct session_step *reader = &steps->all[at];
     const bool is_exact = reader->expects == EXPECTS_EQUAL;
     const uint32_t end = removed->first[is_exact ? reader->from + 1 : steps->value_count];
-    for (uint32_t i = is_exact ? removed->first[reader->from] : 0; reader->expects != EXPECTS_ANY && i < end; i++) {
+    for (uint32_t i = is_exact ? removed->first[reader->from] : 0; reader->expects != EXPECTS_ANY && i < end;
+         i++) {
       const uint32_t write = removed->items[i];
       if (!shrinking->trial[write] && may_observe(shrinking, reader, own[at], &steps->all[write])) {
         shrinking->trial[write] = true;
@@ -79,7 +84,9 @@ static bool restore_observed(struct step_shrinking *shrinking, const struct grou
 
 static bool is_refuted(const struct step_shrinking *shrinking, const bool *keep) {
   const struct session_steps steps = steps_select(&shrinking->steps, keep);
-  struct order_budget budget = {.deadline_ns = shrinking->deadline_ns, .memory_limit = TRIAL_BYTES, .state_limit = TRIAL_STATES + 4 * (uint64_t)steps.count};
+  struct order_budget budget = {.deadline_ns = shrinking->deadline_ns,
+                                .memory_limit = TRIAL_BYTES,
+                                .state_limit = TRIAL_STATES + 4 * (uint64_t)steps.count};
   struct order order = {0};
   enum order_end end = steps_order_chains(&steps, &order);
   if (end == ORDER_BUDGET && shrinking->searches)
@@ -102,7 +109,8 @@ static bool drop_steps(void *context, uint32_t first, uint32_t end) {
     for (uint32_t i = steps->count - end; i < steps->count - first; i++)
       if (steps->all[i].to != NONE)
         groups_add(&removed, steps->all[i].to, i);
-  const bool is_dropped = restore_observed(shrinking, &removed) && memcmp(shrinking->trial, shrinking->keep, steps->count) != 0 &&
+  const bool is_dropped = restore_observed(shrinking, &removed) &&
+                          memcmp(shrinking->trial, shrinking->keep, steps->count) != 0 &&
                           is_refuted(shrinking, shrinking->trial);
   groups_free(&removed);
   if (is_dropped)

@@ -10,20 +10,25 @@ struct step_reader {
   struct text_table values;
 };
 
-/* The model key-value compares texts, and reads a missing key as "". No call writes "" (sessions_validate()). */
+/* The model key-value compares texts, and reads a missing key as "". No call writes "" (sessions_validate()).
+ */
 static uint32_t value_of(struct step_reader *reader, uint32_t atom) {
   if (atom == ATOM_NULL)
     return VALUE_MISSING;
-  const struct text text = reader->model->contents == CONTENTS_TEXT ? atoms_text(reader->atoms, atom) : reader->atoms->table.texts[atom];
-  return text.size == 0 ? VALUE_MISSING : 1 + text_table_add(&reader->values, text_make(text.data, text.size));
+  const struct text text = reader->model->contents == CONTENTS_TEXT ? atoms_text(reader->atoms, atom)
+                                                                    : reader->atoms->table.texts[atom];
+  return text.size == 0 ? VALUE_MISSING
+                        : 1 + text_table_add(&reader->values, text_make(text.data, text.size));
 }
 
 static struct session_step expecting_presence(bool is_present) {
-  return (struct session_step){.expects = is_present ? EXPECTS_OTHER : EXPECTS_EQUAL, .from = VALUE_MISSING, .to = NONE};
+  return (struct session_step){
+      .expects = is_present ? EXPECTS_OTHER : EXPECTS_EQUAL, .from = VALUE_MISSING, .to = NONE};
 }
 
 static struct session_step expecting_output(struct step_reader *reader, const struct call *call) {
-  return (struct session_step){.expects = EXPECTS_EQUAL, .from = value_of(reader, call->output.atom), .to = NONE};
+  return (struct session_step){
+      .expects = EXPECTS_EQUAL, .from = value_of(reader, call->output.atom), .to = NONE};
 }
 
 static struct session_step step_of_cas(struct step_reader *reader, const struct call *call) {
@@ -31,8 +36,10 @@ static struct session_step step_of_cas(struct step_reader *reader, const struct 
   const uint32_t from = value_of(reader, pair[0]);
   if (call->outcome != OUTCOME_FAIL)
     return (struct session_step){.expects = EXPECTS_EQUAL, .from = from, .to = value_of(reader, pair[1])};
-  const bool expects_empty_text = from == VALUE_MISSING && pair[0] != ATOM_NULL; /* A missing key may refuse it. */
-  return (struct session_step){.expects = expects_empty_text ? EXPECTS_ANY : EXPECTS_OTHER, .from = from, .to = NONE};
+  const bool expects_empty_text =
+      from == VALUE_MISSING && pair[0] != ATOM_NULL; /* A missing key may refuse it. */
+  return (struct session_step){
+      .expects = expects_empty_text ? EXPECTS_ANY : EXPECTS_OTHER, .from = from, .to = NONE};
 }
 
 static struct session_step step_of(struct step_reader *reader, const struct call *call) {
@@ -58,7 +65,8 @@ static struct session_step step_of(struct step_reader *reader, const struct call
   if (spells_flag(flag))
     return expecting_presence(*flag.data == 't');
   /* No state gives this result, and no written value has the empty text. */
-  return (struct session_step){.expects = EXPECTS_EQUAL, .from = 1 + text_table_add(&reader->values, text_of("")), .to = NONE};
+  return (struct session_step){
+      .expects = EXPECTS_EQUAL, .from = 1 + text_table_add(&reader->values, text_of("")), .to = NONE};
 }
 
 static uint32_t dense_number(struct key_table *numbers, uint32_t *count, uint64_t key) {
@@ -68,12 +76,14 @@ static uint32_t dense_number(struct key_table *numbers, uint32_t *count, uint64_
   return *number;
 }
 
-struct session_steps steps_make(const struct object_model *model, const struct object_calls *part, struct consistency consistency) {
+struct session_steps steps_make(const struct object_model *model, const struct object_calls *part,
+                                struct consistency consistency) {
   assert(model->entry->is_register && consistency_has_sessions(consistency) && part->given <= 1);
   struct step_reader reader = {.model = model, .atoms = part->atoms};
   struct key_table sessions = {0};
   struct session_steps steps = {.all = xmalloc((part->count + (size_t)1) * sizeof *steps.all),
-                                .initial = part->given > 0 ? value_of(&reader, part->calls[0].input.atom) : VALUE_MISSING,
+                                .initial = part->given > 0 ? value_of(&reader, part->calls[0].input.atom)
+                                                           : VALUE_MISSING,
                                 .is_ordered = consistency.level == CONSISTENCY_ORDERED_SEQUENTIAL};
   for (uint32_t i = part->given; i < part->count; i++) {
     const struct call *call = &part->calls[i];
@@ -94,7 +104,8 @@ struct session_steps steps_make(const struct object_model *model, const struct o
 
 struct session_steps steps_select(const struct session_steps *steps, const bool *keep) {
   struct key_table sessions = {0}, values = {0};
-  struct session_steps kept = {.all = xmalloc((steps->count + (size_t)1) * sizeof *kept.all), .is_ordered = steps->is_ordered};
+  struct session_steps kept = {.all = xmalloc((steps->count + (size_t)1) * sizeof *kept.all),
+                               .is_ordered = steps->is_ordered};
   key_table_announce(&sessions, 0, steps->session_count, steps->session_count);
   key_table_announce(&values, 0, steps->value_count, steps->value_count);
   kept.initial = dense_number(&values, &kept.value_count, steps->initial);

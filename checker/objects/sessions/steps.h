@@ -24,7 +24,8 @@ struct session_steps {
 };
 
 /* Leaves out the reads of unknown outcome. The caller frees `all`. */
-struct session_steps steps_make(const struct object_model *model, const struct object_calls *part, struct consistency consistency);
+struct session_steps steps_make(const struct object_model *model, const struct object_calls *part,
+                                struct consistency consistency);
 
 /* Returns the kept steps, with new numbers for their values and sessions. The caller frees `all`. */
 struct session_steps steps_select(const struct session_steps *steps, const bool *keep);
@@ -34,8 +35,10 @@ static inline bool step_accepts(const struct session_step *step, uint32_t value)
 }
 
 /* Returns true if the level itself puts `one` before `other`, whatever their values are. */
-static inline bool step_precedes(const struct session_steps *steps, const struct session_step *one, const struct session_step *other) {
-  return one->complete < other->invoke && (one->session == other->session || (steps->is_ordered && other->to != NONE));
+static inline bool step_precedes(const struct session_steps *steps, const struct session_step *one,
+                                 const struct session_step *other) {
+  return one->complete < other->invoke &&
+         (one->session == other->session || (steps->is_ordered && other->to != NONE));
 }
 
 /* Both methods fill in `order` only with ORDER_FOUND. */
@@ -43,9 +46,11 @@ static inline bool step_precedes(const struct session_steps *steps, const struct
 /* Decides without a search (chains.c). Returns ORDER_BUDGET if that is not possible. */
 enum order_end steps_order_chains(const struct session_steps *steps, struct order *order);
 /* Decides any steps, in exponential time at worst (search.c). */
-enum order_end steps_search(const struct session_steps *steps, struct order_budget *budget, struct order *order);
+enum order_end steps_search(const struct session_steps *steps, struct order_budget *budget,
+                            struct order *order);
 
-/* For steps without an order: returns a flag for each call, set for a few that prove it (shrink.c). The caller frees them. */
+/* For steps without an order: returns a flag for each call, set for a few that prove it (shrink.c). The
+ * caller frees them. */
 bool *steps_shrink(const struct session_steps *steps, uint32_t call_count, int64_t deadline_ns);
 
 #endif

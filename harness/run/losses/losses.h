@@ -1,7 +1,7 @@
 /* losses.h: counts what the final read found to be lost, duplicated or unexpected
  * (docs/reference/verdicts-and-results.md). */
-#ifndef ASSAY_HARNESS_RUN_LOSSES_H
-#define ASSAY_HARNESS_RUN_LOSSES_H
+#ifndef ASSAY_HARNESS_RUN_LOSSES_LOSSES_H
+#define ASSAY_HARNESS_RUN_LOSSES_LOSSES_H
 
 #include <jansson.h>
 
