@@ -113,6 +113,8 @@ static int parse_scaled(const struct flag *flag, const char *text, double *value
   if (end == text || errno != 0 || !unit->name || !isfinite(number))
     return error_set(error, ERR_BAD_INPUT, "--%s takes %s, not '%s'", flag->name, expected, text);
   *value = number * unit->factor;
+  if (flag->kind == FLAG_DURATION && fabs(*value - round(*value)) <= fabs(*value) * 1e-15)
+    *value = round(*value); /* The product for 4.1s is not a whole number. */
   return 0;
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "checker/anomaly/anomaly.h"
+#include "checker/anomaly/nodes.h"
 
 /* The candidate bounds have two significant digits: 10 ns, 11 ns, … 99 ns, 100 ns, 110 ns and so on, up to
  * 86,000 s. */
@@ -67,6 +68,13 @@ static void find_staleness(struct weakening *weakening, struct weaker *weaker) {
     weaker->stale = GUARANTEE_FAILS;
 }
 
+/* A lost write looks like one that stays invisible until the history ends. */
+static bool may_have_lost(const struct history *history, const char *anomaly) {
+  return strcmp(anomaly, anomaly_name(ANOMALY_LOST_WRITE)) == 0 ||
+         (strcmp(anomaly, anomaly_name(ANOMALY_STALE_READ)) != 0 &&
+          nodes_crashed_between(history, INT64_MIN, INT64_MAX));
+}
+
 static void append_staleness(struct bytes *text, const struct weaker *weaker, bool is_lost) {
   if (weaker->stale == GUARANTEE_HOLDS)
     bytes_append_format(text, "; reads were %s %s stale%s", weaker->is_least ? "up to" : "at most",
@@ -82,15 +90,14 @@ static void append_staleness(struct bytes *text, const struct weaker *weaker, bo
 }
 
 /* With `is_elliptical`, the text must follow "Not linearizable." */
-static char *describe(const struct check_result *result, bool is_elliptical) {
+static char *describe(const struct history *history, const struct check_result *result, bool is_elliptical) {
   const struct weaker *weaker = &result->weaker;
   struct bytes text = {0};
   if (weaker->writes == GUARANTEE_FAILS) {
     bytes_append_format(&text, "The writes alone are not linearizable either");
   } else if (weaker->writes == GUARANTEE_HOLDS) {
     bytes_append_format(&text, "Writes are%s", is_elliptical ? "" : " linearizable");
-    append_staleness(&text, weaker,
-                     result->anomaly && strcmp(result->anomaly, anomaly_name(ANOMALY_LOST_WRITE)) == 0);
+    append_staleness(&text, weaker, may_have_lost(history, result->anomaly ?: ""));
   }
   if (weaker->sequential == GUARANTEE_HOLDS)
     bytes_append_format(&text, "%sEach key by itself is %ssequential", text.size > 0 ? ". " : "",
@@ -109,22 +116,22 @@ void weaker_find(const struct history *history, history_checker *check, const st
       consistency_check_model((struct consistency){.level = CONSISTENCY_WRITES}, result->model, NULL) != 0)
     return;
   weaker->writes = try_level(&weakening, CONSISTENCY_WRITES, 0);
+  weaker->ordered_sequential = try_level(&weakening, CONSISTENCY_ORDERED_SEQUENTIAL, 0);
   if (weaker->writes == GUARANTEE_FAILS)
     weaker->stale = GUARANTEE_FAILS;
   else if (history_is_timed(history))
     find_staleness(&weakening, weaker);
   if (weaker->stale == GUARANTEE_HOLDS)
     weaker->writes = GUARANTEE_HOLDS;
-  weaker->ordered_sequential = try_level(&weakening, CONSISTENCY_ORDERED_SEQUENTIAL, 0);
   weaker->sequential = weaker->ordered_sequential == GUARANTEE_HOLDS
                            ? GUARANTEE_HOLDS
                            : try_level(&weakening, CONSISTENCY_SEQUENTIAL, 0);
   if (weaker->writes == GUARANTEE_UNDECIDED && weaker->sequential != GUARANTEE_HOLDS)
     return;
   struct bytes sentence = {0};
-  char *rest = describe(result, !consistency_is_weak(result->consistency));
+  char *rest = describe(history, result, !consistency_is_weak(result->consistency));
   bytes_append_format(&sentence, "Not %s. %s", consistency_phrase(result->consistency).text, rest);
   free(rest);
   weaker->sentence = (char *)sentence.data;
-  weaker->findings = describe(result, false);
+  weaker->findings = describe(history, result, false);
 }

@@ -365,3 +365,23 @@ Test(losses, only_invalid_histories_have_losses) {
   for (const struct workload_description *workload = workload_list(); workload->name; workload++)
     compare_with_checker("fs", workload->name, NULL);
 }
+
+Test(losses, sequential_orders_writes_only_within_a_process) {
+  static const struct {
+    const char *script;
+    int64_t lost[2]; /* By whether the second and third operations are of one process */
+  } cases[] = {{"read null ok null\nwrite 1 ok 1\nwrite 2 ok 2\nfinal\nread null ok 1\n", {0, 1}},
+               {"write 1 ok 1\nread null ok 1\nwrite 2 ok 2\nfinal\nread null ok 1\n", {0, 1}},
+               {"write 1 ok 1\nread null ok 1\nwrite 2 ok 2\nfinal\nread null ok 2\n", {0, 0}},
+               {"write 1 ok 1\nread null ok 1\nwrite 2 ok 2\nfinal\nread null ok null\n", {1, 1}}};
+  for (size_t i = 0; i < 2 * ARRAY_SIZE(cases); i++) {
+    struct history *history = history_of("register", cases[i / 2].script);
+    history->conventions.consistency.level = CONSISTENCY_SEQUENTIAL;
+    if (i % 2)
+      history->operations[2].process = history->operations[1].process;
+    json_t *counts = losses_count(history, FINAL_NS);
+    cr_expect_eq(number_of(counts, "lost"), cases[i / 2].lost[i % 2], "case %zu", i);
+    json_decref(counts);
+    history_free(history);
+  }
+}

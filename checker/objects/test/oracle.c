@@ -11,8 +11,8 @@
 
 struct simulated_call {
   struct cells call;
-  int begin, end;
-  bool is_unknown;
+  int begin, end, process; /* Times are in µs */
+  bool is_unknown, observes;
   struct bytes result;
 };
 
@@ -20,11 +20,32 @@ struct simulated_run {
   const struct simulation *simulation;
   struct random random;
   uint64_t variant;
+  struct consistency consistency;
   int count, spread;
   double unknown_share, defect_share;
   struct simulated_call *calls;
   struct cells *states; /* The state before each call */
 };
+
+static bool is_read(const struct simulated_run *run, const struct simulated_call *call) {
+  struct bytes members = {0};
+  run->simulation->print(&call->call, &members);
+  const char *name = strstr((const char *)members.data, ":\"") + 2; /* The first string is the function. */
+  const bool reads = has_word(" read get head list exists contains Range readfile lstat readdir balance ",
+                              text_make(name, strcspn(name, "\"")));
+  bytes_free(&members);
+  return reads;
+}
+
+static int idle_process(struct simulated_run *run, int call) {
+  for (int process = (int)random_between(&run->random, 0, 1);; process++) {
+    bool is_idle = true;
+    for (int i = 0; i < call; i++)
+      is_idle &= run->calls[i].process != process || run->calls[i].end < run->calls[call].begin;
+    if (is_idle)
+      return process;
+  }
+}
 
 /* A defect executes a call in an earlier state, which then replaces the current one or is dropped. */
 static void simulate(struct simulated_run *run) {
@@ -40,6 +61,9 @@ static void simulate(struct simulated_run *run) {
     call->end = 100 + 10 * i + (int)random_between(random, 1, run->spread);
     call->is_unknown = random_chance(random, run->unknown_share);
     run->simulation->execute(&state, &call->call, &call->result);
+    call->observes =
+        is_read(run, call) || (!call->is_unknown && strcasestr((const char *)call->result.data, "error\""));
+    call->process = consistency_has_sessions(run->consistency) ? idle_process(run, i) : i;
     const bool is_dropped = (is_defective || call->is_unknown) && random_chance(random, 0.5);
     run->states[i + 1] = is_dropped ? run->states[i] : state;
   }
@@ -61,18 +85,36 @@ static bool gives_result(const struct simulated_run *run, struct cells *state,
   return is_equal || call->is_unknown;
 }
 
+static bool is_checked(const struct simulated_run *run, const struct simulated_call *call) {
+  return !call->observes || run->consistency.level != CONSISTENCY_WRITES;
+}
+
+/* The definition of each level. */
+static bool must_precede(const struct simulated_run *run, const struct simulated_call *one,
+                         const struct simulated_call *other) {
+  if (one->is_unknown || !is_checked(run, one) || one->end >= other->begin)
+    return false;
+  if (!consistency_has_sessions(run->consistency))
+    return !other->observes || (other->begin - one->end) * NS_PER_US > run->consistency.bound_ns;
+  return one->call.at[1] == other->call.at[1] &&
+         (one->process == other->process ||
+          (run->consistency.level == CONSISTENCY_ORDERED_SEQUENTIAL && !other->observes));
+}
+
 static bool has_order(const struct simulated_run *run, const struct cells *state, unsigned placed) {
-  int first_end = INT32_MAX;
-  for (int i = 0; i < run->count; i++)
-    if (!(placed >> i & 1) && !run->calls[i].is_unknown && run->calls[i].end < first_end)
-      first_end = run->calls[i].end;
-  for (int i = 0; i < run->count && first_end != INT32_MAX; i++) {
+  bool is_complete = true;
+  for (int i = 0; i < run->count; i++) {
+    if (placed >> i & 1 || !is_checked(run, &run->calls[i]))
+      continue;
+    is_complete &= run->calls[i].is_unknown;
+    bool may_be_next = true;
+    for (int j = 0; j < run->count; j++)
+      may_be_next &= placed >> j & 1 || !must_precede(run, &run->calls[j], &run->calls[i]);
     struct cells next = *state;
-    if (!(placed >> i & 1) && run->calls[i].begin <= first_end && gives_result(run, &next, &run->calls[i]) &&
-        has_order(run, &next, placed | 1u << i))
+    if (may_be_next && gives_result(run, &next, &run->calls[i]) && has_order(run, &next, placed | 1u << i))
       return true;
   }
-  return first_end == INT32_MAX;
+  return is_complete;
 }
 
 static struct bytes records_of(const struct simulated_run *run) {
@@ -80,12 +122,30 @@ static struct bytes records_of(const struct simulated_run *run) {
   bytes_append_format(&text, "%s\n", run->simulation->header);
   for (int i = 0; i < run->count; i++) {
     const struct simulated_call *call = &run->calls[i];
-    bytes_append_format(&text, "{\"ClientId\":%d,\"Call\":%d,\"Return\":%d,", i, call->begin, call->end);
+    bytes_append_format(&text, "{\"ClientId\":%d,\"Call\":%d000,\"Return\":%d000,", call->process,
+                        call->begin, call->end);
     run->simulation->print(&call->call, &text);
     bytes_append_format(&text, ",%s}\n",
                         call->is_unknown ? run->simulation->unknown : (const char *)call->result.data);
   }
   return text;
+}
+
+/* An order for another level explains every result, so only its precedences make the verifier refuse it. */
+static void expect_refusal_of_weaker_orders(const struct history *history, const char *records) {
+  const struct consistency others[] = {
+      {CONSISTENCY_STALE, history->conventions.consistency.bound_ns + 10 * NS_PER_US},
+      {.level = CONSISTENCY_SEQUENTIAL}};
+  for (size_t i = 0; i < ARRAY_SIZE(others); i++) {
+    struct history other = *history;
+    struct check_result result;
+    struct error error;
+    other.conventions.consistency = others[i];
+    if (check_history(&other, &(struct check_options){0}, &result, &error) == 0 &&
+        result.verdict == VERDICT_VALID)
+      cr_assert_not(is_confirmed(history, NULL, &result, NULL), "the verifier accepts\n%s", records);
+    check_result_free(&result);
+  }
 }
 
 /* Also checks the certificate, or that the counterexample is invalid on its own. */
@@ -94,12 +154,14 @@ static struct check_result expect(const struct simulated_run *run, bool is_valid
   struct history *history = parsed_bytes(text.data, text.size, NULL);
   const char *records = run->count <= SMALL_MAX ? (const char *)text.data : "";
   struct check_options options = run->simulation->options;
+  history->conventions.consistency = run->consistency;
   options.minimise = true;
   options.minimise_time_ns = 60 * NS_PER_S;
   const struct check_result result = checked(history, options);
   struct error why;
-  cr_assert_eq(result.verdict, is_valid ? VERDICT_VALID : VERDICT_INVALID, "%s: %s\n%s",
-               verdict_name(result.verdict), result.explanation, records);
+  cr_assert_eq(result.verdict, is_valid ? VERDICT_VALID : VERDICT_INVALID, "%s at %s: %s\n%s",
+               verdict_name(result.verdict), consistency_name(run->consistency).text, result.explanation,
+               records);
   if (is_valid && model_named(text_of(result.model)) < MODEL_COUNT)
     cr_assert(is_confirmed(history, NULL, &result, &why), "%s\n%s", why.message, records);
   if (!is_valid) {
@@ -112,15 +174,21 @@ static struct check_result expect(const struct simulated_run *run, bool is_valid
       order[i] = i;
     const struct check_result forged = {.linearization = order, .linearization_count = history->count};
     cr_assert_not(is_confirmed(history, NULL, &forged, NULL), "the verifier accepts\n%s", records);
+    if (run->count <= SMALL_MAX && !options.program)
+      expect_refusal_of_weaker_orders(history, records);
   }
   history_free(history);
   bytes_free(&text);
   return result;
 }
 
-void oracle_compare(const struct simulation *simulation) {
+uint64_t oracle_history_count(uint64_t usual) {
   const char *wanted = getenv("ASSAY_ORACLE_HISTORIES");
-  const uint64_t count = wanted ? strtoull(wanted, NULL, 10) : 5000;
+  return wanted ? strtoull(wanted, NULL, 10) : usual;
+}
+
+static void compare_at_level(const struct simulation *simulation, enum consistency_level level,
+                             uint64_t count) {
   uint64_t invalid = 0;
   for (uint64_t seed = 0; seed < count; seed++) {
     struct simulated_run run = {simulation, .unknown_share = 0.15 * (double)(seed % 3), .defect_share = 0.3};
@@ -128,6 +196,12 @@ void oracle_compare(const struct simulation *simulation) {
     run.variant = random_next(&run.random);
     run.count = (int)random_between(&run.random, 3, SMALL_MAX);
     run.spread = (int)random_between(&run.random, 1, 30);
+    run.consistency =
+        (struct consistency){level, level == CONSISTENCY_STALE ? (int64_t)(1 + seed % 20) * NS_PER_US : 0};
+    if (consistency_is_weak(run.consistency)) { /* These levels hide most defects. */
+      run.defect_share = 0.6;
+      run.spread = 1 + run.spread / 2;
+    }
     simulate(&run);
     const bool is_valid = has_order(&run, run.states, 0);
     struct check_result result = expect(&run, is_valid);
@@ -135,7 +209,15 @@ void oracle_compare(const struct simulation *simulation) {
     check_result_free(&result);
     run_free(&run);
   }
-  cr_assert(invalid > count / 10 && invalid < count * 9 / 10, "%" PRIu64 " invalid", invalid);
+  cr_assert(invalid > count / (level == CONSISTENCY_LINEARIZABLE ? 10 : 200) && invalid < count * 9 / 10,
+            "level %d: %" PRIu64 " invalid", level, invalid);
+}
+
+void oracle_compare(const struct simulation *simulation) {
+  const enum consistency_level last = simulation->has_sessions ? CONSISTENCY_SEQUENTIAL : CONSISTENCY_WRITES;
+  for (enum consistency_level level = CONSISTENCY_LINEARIZABLE; level <= last; level++)
+    compare_at_level(simulation, level,
+                     oracle_history_count(level == CONSISTENCY_LINEARIZABLE ? 5000 : 1000));
 }
 
 /* Gives a late read the result of a much earlier state. Returns its number. */

@@ -21,9 +21,14 @@ struct simulation {
   void (*execute)(struct cells *state, const struct cells *call, struct bytes *members);
   const char *unknown; /* The members for an unknown outcome */
   struct check_options options;
+  bool has_sessions; /* The model is a register, and the cell 1 of a call is its key */
 };
 
-/* Checks 5,000 histories of up to 9 operations, or as many as ASSAY_ORACLE_HISTORIES says. */
+/* Returns ASSAY_ORACLE_HISTORIES if it is set. */
+uint64_t oracle_history_count(uint64_t usual);
+
+/* Checks 5,000 histories of up to 9 operations for linearizability, and 1,000 for each weaker level of the
+ * model. */
 void oracle_compare(const struct simulation *simulation);
 
 /* Checks that long histories with unknown outcomes are valid, and that a very stale result in one is blamed.

@@ -46,8 +46,12 @@ static void execute(struct cells *state, const struct cells *call, struct bytes 
 }
 
 static const struct simulation store = {
-    "{\"history\":1,\"model\":\"s3\",\"returns\":{\"delete\":\"changed\"}}", draw, print, execute,
-    "\"type\":\"info\""};
+    "{\"history\":1,\"model\":\"s3\",\"returns\":{\"delete\":\"changed\"}}",
+    draw,
+    print,
+    execute,
+    "\"type\":\"info\"",
+    .has_sessions = true};
 
 Test(s3, agrees_with_brute_force) {
   oracle_compare(&store);
