@@ -317,7 +317,7 @@ static void decide_valid(const struct run_evidence *evidence, struct decision *d
   if (consistency.level == CONSISTENCY_WRITES)
     append_text(
         decision,
-        "one order explains every write and the final read lacks none, but other reads were not checked");
+        "one order explains every write and the final read found no loss, but other reads were not checked");
   else
     append_text(decision, "one order%s of all %s checked operations explains every answer",
                 consistency_has_sessions(consistency) ? " per key" : "",
