@@ -75,7 +75,7 @@ Test(decision, an_unknown_verdict_names_the_undecided_keys) {
   cr_assert_eq(result.verdict, VERDICT_UNKNOWN);
   cr_assert_str_eq(result.explanation,
                    "the budget ran out during the search of key 1 at index 2, of key 3 at "
-                   "index 6; undecided keys: 2, linearizable keys: 2");
+                   "index 6; undecided keys: 2, valid keys: 2");
   check_result_free(&result);
   history_free(history);
 }

@@ -66,7 +66,7 @@ static struct cells draw_versioned(struct random *random, uint64_t variant, cons
 
 static void print_versioned(const struct cells *call, struct bytes *out) {
   static const char *const names[] = {"get", "put", "cas", "delete", "delete"};
-  bytes_append_format(out, "\"key\":\"k\",\"f\":\"%s\"", names[call->at[KIND]]);
+  bytes_append_format(out, "\"f\":\"%s\",\"key\":\"k\"", names[call->at[KIND]]);
   if (call->at[KIND] == PUT)
     bytes_append_format(out, ",\"value\":\"v%d\"", call->at[VALUE]);
   if (call->at[KIND] == CAS)

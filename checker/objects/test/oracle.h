@@ -15,7 +15,7 @@ struct simulation {
   const char *header; /* The first line of a history */
   /* Chooses a call. `variant` is a random number that is constant within a history. */
   struct cells (*draw)(struct random *random, uint64_t variant, const struct cells *state);
-  /* Appends the members of a record for the call's arguments. */
+  /* Appends the members of a record for the call's arguments. The first string value must be the function. */
   void (*print)(const struct cells *call, struct bytes *members);
   /* Executes the call, and appends the members for its result. Equal results must give equal text. */
   void (*execute)(struct cells *state, const struct cells *call, struct bytes *members);
