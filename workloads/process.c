@@ -244,6 +244,7 @@ int client_run(const struct client_options *options) {
     generator_free(process.generator);
     return fail_startup(&error);
   }
+  process.late_reads = late_reads_new(options->reread_ns);
   process.plan = read_plan_new(process.generator);
   process.node_reads = xcalloc(options->address_count, sizeof *process.node_reads);
   uv_loop_init(&process.loop);
@@ -258,6 +259,7 @@ int client_run(const struct client_options *options) {
   sessions_free(&process);
   final_read_free(process.final_read);
   free(process.node_reads);
+  late_reads_free(process.late_reads);
   read_plan_free(process.plan);
   bytes_free(&process.input);
   generator_free(process.generator);

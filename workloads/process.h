@@ -20,6 +20,7 @@
 
 #include "master/client/client.h"
 #include "workloads/adapter.h"
+#include "workloads/final/late_reads.h"
 #include "workloads/final/node_reads.h"
 #include "workloads/workloads.h"
 
@@ -36,6 +37,7 @@ struct client_session {
   struct client_process *process;
   size_t index; /* Index of the logical client within this process. */
   bool busy;
+  bool repeats;                /* The last operation of the load was a late read. */
   bool connected;              /* The last operation ended in ok or fail, not in info. */
   struct client_session *next; /* Next session in the idle or the numberless queue. */
   struct adapter
@@ -67,6 +69,7 @@ struct client_process {
   uv_poll_t standard_input;
   struct bytes input; /* The incomplete last line of standard input. */
   struct generator *generator;
+  struct late_reads *late_reads;
   struct read_plan *plan;
   struct final_read *final_read; /* NULL until the final read begins. */
   struct node_reads *node_reads; /* Indexed by node. */

@@ -233,6 +233,22 @@ static uint64_t due_by_now(struct client_process *process) {
   return due;
 }
 
+/* No client makes two late reads in a row, so that they cannot displace the writes when a system slows down.
+ */
+static struct arguments next_operation(struct client_session *session, bool fixed) {
+  const struct client_process *process = session->process;
+  const struct arguments *late =
+      fixed || session->repeats ? NULL : late_reads_take(process->late_reads, process->last_event_ns);
+  session->repeats = late != NULL;
+  if (late)
+    return *late;
+  struct arguments drawn;
+  if (fixed || !generator_cold_is_due(process->generator, session->index, process->last_event_ns) ||
+      !generator_next_cold(process->generator, session->index, process->last_event_ns, &drawn))
+    generator_next(process->generator, session->index, &drawn);
+  return drawn;
+}
+
 void sessions_start_due(struct client_process *process) {
   if (process->stopping || process->load_ended || !process->idle.first)
     return;
@@ -241,10 +257,7 @@ void sessions_start_due(struct client_process *process) {
   const bool fixed = process->options->operations > 0;
   while (process->started < due && process->idle.first) {
     struct client_session *session = session_queue_pop(&process->idle);
-    struct arguments drawn;
-    if (fixed || !generator_cold_is_due(process->generator, session->index, process->last_event_ns) ||
-        !generator_next_cold(process->generator, session->index, process->last_event_ns, &drawn))
-      generator_next(process->generator, session->index, &drawn);
+    const struct arguments drawn = next_operation(session, fixed);
     if (!session_submit(session, &drawn))
       return;
   }
@@ -324,8 +337,12 @@ static void continue_load(struct client_session *session, const struct reply *re
   const struct arguments *args = &session->request.args;
   struct error error;
   read_plan_learn(process->plan, args, reply->outcome, &reply->answer);
-  generator_learn(process->generator, session->index, args, reply->outcome, &reply->answer);
-  generator_leave_stuck_set(process->generator, session->index, args, reply->outcome, now_ns);
+  if (!session->repeats) {
+    generator_learn(process->generator, session->index, args, reply->outcome, &reply->answer);
+    generator_leave_stuck_set(process->generator, session->index, args, reply->outcome, now_ns);
+    if (reading_is_answer(args, reply->outcome, &reply->answer))
+      late_reads_offer(process->late_reads, args, now_ns);
+  }
   if (reply->answer.code == ANSWER_UNSUPPORTED &&
       generator_leave_out(process->generator, args, &error) != 0) {
     process_fail(process, EXIT_HARNESS, &error);

@@ -133,6 +133,7 @@ struct client_options {
   int64_t operations;         /* Maximum number of operations; 0 for no limit. */
   int64_t operations_per_set;
   int64_t request_timeout_ns;
+  int64_t reread_ns; /* Delay of the late reads (final/late_reads.h); 0 for none. */
   /* Clients read from any node, starting with their preferred one, instead of only from the primary. */
   bool reads_any;
   struct tls_context *tls; /* See master_client_options.tls. */

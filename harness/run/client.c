@@ -83,6 +83,8 @@ int client_command(int argc, char **argv) {
        "stop after this many operations (default: unlimited)", 0, 1e15},
       {"operations-per-set", FLAG_INT, &options->operations_per_set, "N",
        "number of operations before a working set is replaced (0: the workload's default)", 0, 1e9},
+      {"reread-after", FLAG_DURATION, &options->reread_ns, "TIME",
+       "repeat some reads after this time (default: never)", 0, 86400e9},
       {"request-timeout", FLAG_DURATION, &options->request_timeout_ns, "TIME",
        "time after which an operation's outcome counts as unknown (default 2s)", 1e7, 600e9},
       TLS_FLAGS(&s.tls),

@@ -93,6 +93,8 @@ void command_of_client(struct words *words, const struct runner_plan *plan, cons
   words_add(words, "--rate=%.17g", settings->rate / (double)processes);
   words_add(words, "--operations-per-set=%" PRId64, settings->operations_per_set);
   words_add(words, "--request-timeout=%" PRId64 "ns", settings->request_timeout_ns);
+  if (settings->consistency.level == CONSISTENCY_STALE)
+    words_add(words, "--reread-after=%" PRId64 "ns", settings->consistency.bound_ns);
   words_add(words, "--reads=%s", settings->reads_name);
   if (settings->bug && bugs_find(settings->bug, NULL) == 0)
     words_add(words, "--bug=%s", settings->bug);

@@ -22,6 +22,9 @@ expect 1 'Not linearizable. Writes are; reads were up to [0-9]+ ms stale' "$assa
 expect 1 'invalid' "$assay" check --consistency stale:1ms --counterexample small.jsonl "$run"
 expect 1 'invalid.*consistency: stale:1ms' "$assay" check small.jsonl
 
+# Each key is in use for less than the bound, and the lag ends before the final read.
+expect 1 'Not consistent at stale:200ms' env HEALS=400 "$assay" run "${briefly[@]}" --operations-per-set 20 --consistency stale:200ms
+
 printf 'consistency ordered-sequential\nsettle 400ms\n' >>lagging/system
 expect 0 'Ordered-sequential .keys checked separately' env SESSIONS=yes "$assay" run "${briefly[@]}"
 expect 1 'Not ordered-sequential' "$assay" run "${briefly[@]}"

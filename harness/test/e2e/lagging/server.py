@@ -1,6 +1,7 @@
 """A store of registers whose reads return the state of $LAG seconds ago.
 
 With $SESSIONS, a connection never reads a state older than one that it has seen. With $LOSES, every fifth write is dropped.
+With $HEALS, the lag ends after that many reads.
 """
 
 import bisect
@@ -13,8 +14,9 @@ import threading
 import time
 
 LAG = float(os.environ.get("LAG", "0"))
+HEALS = float(os.environ.get("HEALS", "inf"))
 versions = collections.defaultdict(lambda: [(float("-inf"), None)])
-writes = itertools.count(1)
+reads, writes = itertools.count(1), itertools.count(1)
 order = threading.Lock()
 
 
@@ -22,7 +24,8 @@ def answer(request, seen):
     function, key, value = request["f"], request.get("key"), request.get("value")
     log = versions[key]
     if function == "read":
-        due = bisect.bisect(log, time.monotonic() - LAG, key=lambda version: version[0]) - 1
+        lag = LAG if next(reads) <= HEALS else 0
+        due = bisect.bisect(log, time.monotonic() - lag, key=lambda version: version[0]) - 1
         return {"type": "ok", "value": log[max(due, seen.get(key, 0)) if "SESSIONS" in os.environ else due][1]}
     if function not in ("write", "cas"):
         return {"type": "unsupported"}
