@@ -62,6 +62,11 @@ static int check_stale(const struct history *history, struct check_options optio
   options.time_budget_ns = used_ns < options.time_budget_ns ? options.time_budget_ns - used_ns : 1;
   const int status = holds ? 0 : check_at_level(history, &options, result, error);
   result->seconds = (holds ? 0 : result->seconds) + (double)used_ns / (double)NS_PER_S;
+  if (status == 0 && history->clock.unit_ns > 1)
+    warnings_add(
+        &result->warnings,
+        "the times have fractions, so their unit was taken to be %s; if that is wrong, write them as integer nanoseconds",
+        consistency_bound(history->clock.unit_ns).text);
   if (status == 0 && result->verdict == VERDICT_VALID && span_ns > 0 && span_ns <= consistency.bound_ns)
     warnings_add(
         &result->warnings,

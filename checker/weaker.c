@@ -81,12 +81,12 @@ static void append_staleness(struct bytes *text, const struct weaker *weaker, bo
                         consistency_bound(weaker->stale_ns).text,
                         is_lost ? ", or a write was lost for good" : "");
   else if (weaker->stale == GUARANTEE_FAILS)
-    bytes_append_format(text, ", taken alone; no staleness explains the reads");
+    bytes_append_format(text, ", but no staleness explains the reads");
   else if (weaker->exceeded_ns > 0)
-    bytes_append_format(text, ", taken alone; a staleness of %s does not explain the reads",
+    bytes_append_format(text, ", but a staleness of %s does not explain the reads",
                         consistency_bound(weaker->exceeded_ns).text);
   else
-    bytes_append_format(text, ", taken alone");
+    bytes_append_format(text, " if reads are ignored");
 }
 
 /* With `is_elliptical`, the text must follow "Not linearizable." */
@@ -119,7 +119,7 @@ void weaker_find(const struct history *history, history_checker *check, const st
   weaker->ordered_sequential = try_level(&weakening, CONSISTENCY_ORDERED_SEQUENTIAL, 0);
   if (weaker->writes == GUARANTEE_FAILS)
     weaker->stale = GUARANTEE_FAILS;
-  else if (history_is_timed(history))
+  else if (history_is_timed(history) && !history->clock.defect)
     find_staleness(&weakening, weaker);
   if (weaker->stale == GUARANTEE_HOLDS)
     weaker->writes = GUARANTEE_HOLDS;

@@ -93,6 +93,14 @@ struct key_candidate {
   const struct key_candidate *next;
 };
 
+/* What the reader found about the times in another tool's history. Only the level stale depends on it. */
+struct history_clock {
+  const char *defect; /* Why differences of times mean nothing, or NULL */
+  uint64_t defect_line;
+  int64_t unit_ns;  /* The unit that the times were read in, or 0 */
+  int64_t slack_ns; /* The most that the reader added to a time to order it after an equal one */
+};
+
 struct history {
   struct operation *operations; /* In invocation order */
   size_t count;
@@ -112,6 +120,7 @@ struct history {
   const char *objection; /* Why the history's model would misunderstand the operations, with a fix; or NULL */
   const struct key_candidate *key_candidates;
   uint32_t sessionless_line; /* The line of an operation whose process the reader made up, or 0 */
+  struct history_clock clock;
   struct history_arena *arena;
 };
 

@@ -1,5 +1,6 @@
 /* history.c: a history in memory: its arena, and the functions that build it event by event. */
 #include <assert.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -215,12 +216,20 @@ bool history_is_timed(const struct history *history) {
 }
 
 int history_check_timed(const struct history *history, struct error *error) {
-  if (history->conventions.consistency.level != CONSISTENCY_STALE || history->count <= 1 ||
-      history_is_timed(history))
+  if (history->conventions.consistency.level != CONSISTENCY_STALE || history->count <= 1)
+    return 0;
+  if (history->clock.defect)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "line %" PRIu64
+        ": the level %s needs clock times, but %s; give every line a \"time\" in integer nanoseconds, or choose a level without a bound",
+        history->clock.defect_line, consistency_name(history->conventions.consistency).text,
+        history->clock.defect);
+  if (history_is_timed(history))
     return 0;
   return error_set(
       error, ERR_BAD_INPUT,
-      "the level %s needs clock times, but this history has none or only counts its events; record \"time\" in nanoseconds, or choose a level without a bound",
+      "the level %s needs clock times, but this history only counts its events; record \"time\" in nanoseconds, or choose a level without a bound",
       consistency_name(history->conventions.consistency).text);
 }
 
@@ -369,6 +378,7 @@ struct history *history_subset(const struct history *history, const bool *keep, 
       history_copy_text(subset, history->conventions.empty.data, history->conventions.empty.size);
   subset->header = history_copy_text(subset, history->header.data, history->header.size);
   subset->arena->next_index = history->arena->next_index;
+  subset->clock = history->clock;
   subset->arena->last_time_ns = history->arena->last_time_ns;
   subset->arena->last_was_completion = history->arena->last_was_completion;
   return subset;

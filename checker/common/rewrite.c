@@ -31,6 +31,7 @@ static bool is_invoked_by(const struct operation *observer, int64_t time_ns, int
 static void add_events(struct rewriting *rewriting, const bool *observes) {
   const struct history *history = rewriting->original;
   const struct consistency consistency = history->conventions.consistency;
+  const int64_t bound_ns = consistency.bound_ns + history->clock.slack_ns;
   uint32_t *events = history_events(history);
   uint32_t next = consistency.level == CONSISTENCY_STALE ? 0 : (uint32_t)history->count;
   for (uint32_t event = 0; event < history->event_count; event++) {
@@ -39,7 +40,7 @@ static void add_events(struct rewriting *rewriting, const bool *observes) {
     const struct operation *operation = &history->operations[position];
     const int64_t time_ns = completes ? operation->complete_time_ns : operation->invoke_time_ns;
     for (; next < history->count &&
-           (next <= position || is_invoked_by(&history->operations[next], time_ns, consistency.bound_ns));
+           (next <= position || is_invoked_by(&history->operations[next], time_ns, bound_ns));
          next++)
       if (observes[next])
         add_invocation(rewriting, next);

@@ -79,6 +79,11 @@ static int read_declaration(struct program_model *own, struct error *error) {
         "the model's first line is '%s'; it must be a JSON object with \"initial\", and may also have only the lists "
         "\"reads\" and \"errors\" and the flag \"by_process\"; see docs/how-to/write-a-model.md",
         excerpt_of(line).text);
+  if (consistency_is_weak(own->history->conventions.consistency) && own->reads.count == 0)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "the level %s relaxes reads, and the model declares none; list them under \"reads\" in its first line",
+        consistency_name(own->history->conventions.consistency).text);
   own->model.by_process = text_equal(found[BY_PROCESS], text_of("true"));
   add_state(own, found[INITIAL]);
   return 0;

@@ -47,7 +47,7 @@ const struct operation *precedence_append(struct precedence *precedence, const s
   const struct operation *read = pass_group(precedence, 0, GROUP_STALE, operation, observes);
   assert(!read || read->invoke_time_ns >= operation->complete_time_ns);
   if (read && (uint64_t)read->invoke_time_ns - (uint64_t)operation->complete_time_ns >
-                  (uint64_t)precedence->consistency.bound_ns)
+                  (uint64_t)(precedence->consistency.bound_ns + precedence->slack_ns))
     return read;
   return pass_group(precedence, 0, GROUP_IN_REAL_TIME, operation, !observes);
 }

@@ -8,6 +8,7 @@
 /* Zero all members except `consistency`. */
 struct precedence {
   struct consistency consistency;
+  int64_t slack_ns; /* As in struct history_clock */
   struct hash_table scopes, processes;
 };
 

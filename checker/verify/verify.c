@@ -250,9 +250,10 @@ int verify_certificate(const struct history *history, const char *name, struct t
 int verify_certificate_from(const struct history *history, const char *initial, const char *name,
                             struct text text, struct verification *verification, struct error *error) {
   *verification = (struct verification){0};
-  struct certificate_check check = {.history = history,
-                                    .verification = verification,
-                                    .precedence.consistency = history->conventions.consistency};
+  struct certificate_check check = {
+      .history = history,
+      .verification = verification,
+      .precedence = {.consistency = history->conventions.consistency, .slack_ns = history->clock.slack_ns}};
   int result = make_specification(&check, initial, error) ?: check_level(&check, error);
   check.placed = xcalloc(history->count + 1, sizeof(bool));
   const char *at = text.data, *end = text.data + text.size;

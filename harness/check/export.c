@@ -19,6 +19,10 @@ static int export_file(const char *path, const struct read_options *reading, enu
   struct error error = {0};
   if (history_read_as(path, reading, &history, NULL, &error) != 0)
     return failed(&error, EXIT_HARNESS);
+  if (format != FORMAT_LINES && consistency_is_weak(history->conventions.consistency))
+    warnings_add(&history->warnings,
+                 "this format cannot hold the level; check the result with --consistency %s",
+                 consistency_name(history->conventions.consistency).text);
   warnings_print(&history->warnings, "assay export");
   const int result = history->objection ? error_set(&error, ERR_BAD_INPUT, "%s: %s", path, history->objection)
                                         : history_export(history, format, output, &error);

@@ -63,10 +63,10 @@ static int write_report(void *context, struct error *error) {
     return exit_code;
   }
   if (status == 0 && history_flags_any(&settings->history))
-    status =
-        error_set(error, ERR_BAD_INPUT,
-                  "flags such as --format, --model, --keys and --initial apply only to history files, not "
-                  "to runs");
+    status = error_set(
+        error, ERR_BAD_INPUT,
+        "flags such as --format, --model, --keys, --initial and --consistency apply only to history files, not "
+        "to runs");
   if (status == 0)
     status = store_run_check_files(run, error);
   if (status == 0)

@@ -130,7 +130,8 @@ static void append_reading(struct bytes *page, const struct history *history) {
     html_raw(page, "<p class=\"dim\">Fractional times were read as seconds (as milliseconds from 10¹¹, as "
                    "microseconds from 10¹⁴), and integers as nanoseconds.</p>\n");
   } else if (history_is_timed(history)) {
-    html_raw(page, "<p class=\"dim\">Times were read as nanoseconds.</p>\n");
+    html_raw(page, "<p class=\"dim\">Times were read as nanoseconds");
+    html_raw(page, history->format == FORMAT_RECORDS ? ", unless their names give a unit.</p>\n" : ".</p>\n");
     append_other_unit(page, history);
   }
   if (recorded_other_nodes(history))

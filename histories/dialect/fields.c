@@ -94,6 +94,22 @@ static enum field_role role_of_time(struct text word) {
   return FIELD_OTHER;
 }
 
+int64_t field_time_unit_ns(struct text path) {
+  static const struct {
+    const char *spellings;
+    int64_t ns;
+  } units[] = {{" ns nanos ", 1}, {" us micros ", NS_PER_US}, {" ms millis ", NS_PER_MS}};
+  for (size_t at = 1; at < path.size; at++) {
+    const bool begins_word =
+        !isalpha((unsigned char)path.data[at - 1]) ||
+        (islower((unsigned char)path.data[at - 1]) && isupper((unsigned char)path.data[at]));
+    for (size_t i = 0; begins_word && i < ARRAY_SIZE(units); i++)
+      if (has_word(units[i].spellings, text_make(path.data + at, path.size - at)))
+        return units[i].ns;
+  }
+  return 0;
+}
+
 enum field_role field_role_guessed(struct text path) {
   char letters[24];
   size_t size = 0;

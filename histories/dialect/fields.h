@@ -34,6 +34,8 @@ enum field_role field_role_named(struct text name);
 /* Returns the role that recorders commonly give a member with this path, or FIELD_OTHER. FIELD_IGNORED stands
  * for circumstances, such as a latency or a host. */
 enum field_role field_role_guessed(struct text path);
+/* Returns the unit that ends the name of a time, as in "start_ms" or "endMicros", or 0. */
+int64_t field_time_unit_ns(struct text path);
 /* Return true for the path of a member inside a request, such as "Input.Key", or inside a response. */
 bool field_is_of_input(struct text path);
 bool field_is_of_output(struct text path);

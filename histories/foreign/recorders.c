@@ -7,9 +7,11 @@
 #include "histories/arena.h"
 #include "histories/jscan.h"
 
+#define NUMBER_SIZE 64
+
 /* Parses a number. Returns false if the text is not a number or is too long. */
 static bool read_number(struct text json, double *value) {
-  char copy[64], *end;
+  char copy[NUMBER_SIZE], *end;
   if (json.size == 0 || json.size >= sizeof copy || strchr("-0123456789", *json.data) == NULL)
     return false;
   memcpy(copy, json.data, json.size);
@@ -22,22 +24,21 @@ bool recorded_number(struct text json, double *value) {
   return read_number(json, value) && fabs(*value) < 9.3e18;
 }
 
+int64_t recorded_unit_ns(double time) {
+  /* 1e11 seconds is in the year 5138, and 1e11 milliseconds is in 1973. */
+  int64_t unit_ns = NS_PER_S;
+  while (unit_ns > 1 && fabs(time) * (double)unit_ns >= 1e20)
+    unit_ns /= 1000;
+  return fabs(time) * (double)unit_ns < 9e18 ? unit_ns : 0;
+}
+
 int64_t recorded_time_ns(struct text json) {
   double value;
+  char copy[NUMBER_SIZE] = "";
   if (!read_number(json, &value))
     return 0;
-  const double size = fabs(value);
-  /* 1e11 seconds is in the year 5138, and 1e11 milliseconds is in 1973. */
-  int64_t unit_ns = 1;
-  if (size < 1e11)
-    unit_ns = 1000000000;
-  else if (size < 1e14)
-    unit_ns = 1000000;
-  else if (size < 1e17)
-    unit_ns = 1000;
-  if (size * (double)unit_ns >= 9e18)
-    return 0;
-  return (int64_t)floor(value) * unit_ns + (int64_t)((value - floor(value)) * (double)unit_ns);
+  /* A double resolves only a quarter of a microsecond in today's dates. */
+  return llroundl(strtold(memcpy(copy, json.data, json.size), NULL) * recorded_unit_ns(value));
 }
 
 int64_t recorded_process(struct history *history, struct text name) {

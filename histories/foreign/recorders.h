@@ -9,6 +9,8 @@
  * seconds (Python's time.time()) below 1e11, milliseconds below 1e14, microseconds below 1e17, and otherwise
  * nanoseconds. Returns 0 for a non-number or on overflow. */
 int64_t recorded_time_ns(struct text json);
+/* Returns the unit that recorded_time_ns() guesses, or 0 on overflow. */
+int64_t recorded_unit_ns(double time);
 
 /* Parses a time without converting its unit. Returns false if it is not a number or is too large for a
  * time. */

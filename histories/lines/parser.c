@@ -58,7 +58,7 @@ struct parsed_line {
   struct text key, client;  /* The JSON text of these members of a call */
   struct text name; /* The process's name, if the line identifies it by something other than an integer */
   double time;      /* The time in the file's own unit, if it is a number */
-  bool is_timed;
+  bool is_timed, has_fraction;
   bool is_uppercase; /* True if the line's type starts with a capital letter; its "f" is then lowercased */
   /* The scanner's error and its position for the first of "index", "time" and "op" that is not an integer in
    * range. `odd` is NULL if there is none. It counts as an error only in a strict history (is_strict()). */
@@ -134,6 +134,7 @@ static void read_time(struct parser *parser, struct parsed_line *line) {
   } else if (skip_odd(json, at, line, LINE_TIME, &span)) {
     line->time_ns = recorded_time_ns(span);
     line->is_timed = recorded_number(span, &line->time);
+    line->has_fraction = line->is_timed;
     parser->history->arena->has_fractions |= line->is_timed;
   }
 }
@@ -595,10 +596,15 @@ static bool finish_line(struct parser *parser, struct parsed_line *line) {
   if (!known || (!(line->present & LINE_TIME) && is_strict(parser, line)))
     return missing_member(parser, line);
   parser->is_timeless |= !(line->present & LINE_TIME);
+  const int64_t recorded_ns = line->time_ns;
   if (!check_order(parser, line))
     return false;
   if (line->nemesis)
     return finish_nemesis(parser, line);
+  if (!is_strict(parser, line) && (line->is_timed || line->type != TYPE_INFO))
+    times_note_clock(&parser->times, &parser->history->clock,
+                     (struct line_time){line->has_fraction ? recorded_unit_ns(line->time) : line->is_timed,
+                                        recorded_ns, line->time_ns, parser_file_line(parser)});
   if (parser->history->event_count >= NO_EVENT - 1)
     return parser_defect(parser, "a history can have at most %u events; split it", NO_EVENT - 1);
   return line->type == TYPE_INVOKE ? finish_invocation(parser, line) : finish_completion(parser, line);

@@ -36,6 +36,27 @@ void times_note(struct times *times, struct process_state *process, bool invocat
   process->latest_before = times->latest;
 }
 
+void times_note_clock(struct times *times, struct history_clock *clock, struct line_time time) {
+  if (clock->defect)
+    return;
+  if (!times->has_latest_ns || time.recorded_ns > times->latest_ns)
+    times->latest_ns = time.recorded_ns;
+  times->has_latest_ns = true;
+  assert(time.ordered_ns >= times->latest_ns);
+  const uint64_t added_ns = (uint64_t)time.ordered_ns - (uint64_t)times->latest_ns;
+  if (clock->unit_ns == 0 && time.recorded_ns != 0) /* Zero has every unit. */
+    clock->unit_ns = time.unit_ns;
+  if (time.unit_ns == 0)
+    clock->defect = "this time is missing, not a number or too large";
+  else if (time.recorded_ns != 0 && time.unit_ns != clock->unit_ns)
+    clock->defect =
+        "this time reads as another unit than the earlier ones (integers are nanoseconds, fractions usually seconds)";
+  else if (added_ns == (uint64_t)clock->slack_ns + 1)
+    clock->slack_ns++; /* Each tie adds 1 ns. A line that was written late is no tie. */
+  if (clock->defect)
+    clock->defect_line = time.line;
+}
+
 enum times_verdict times_check(const struct times *times, struct fall *fall) {
   const double long_fall = (times->latest - times->earliest) * LONG_PART;
   const struct fall *longest = &times->longest, *unexplained = &times->unexplained;

@@ -22,6 +22,8 @@ struct times {
   bool disturbed; /* True if some process has a line with an earlier time than its own previous line */
   bool mixed;     /* True if other lines come between an invocation and its completion */
   double earliest, latest;
+  int64_t latest_ns; /* For times_note_clock() */
+  bool has_latest_ns;
   int64_t last_process;
   uint64_t falls;
   struct fall longest;     /* The largest fall */
@@ -37,6 +39,15 @@ enum times_verdict {
 /* Records the next operation line of a process. `time` is NULL if the line has no numeric time. */
 void times_note(struct times *times, struct process_state *process, bool invocation, const double *time,
                 uint64_t line);
+
+struct line_time {
+  int64_t unit_ns; /* 0 if the line has no usable time */
+  int64_t recorded_ns, ordered_ns;
+  uint64_t line; /* In the user's file */
+};
+
+void times_note_clock(struct times *times, struct history_clock *clock, struct line_time time);
+
 /* Judges all recorded times, and sets `fall` to the clearest evidence. */
 enum times_verdict times_check(const struct times *times, struct fall *fall);
 

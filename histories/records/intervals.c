@@ -7,6 +7,10 @@
 #include "histories/arena.h"
 #include "histories/foreign/recorders.h"
 
+/* Whole times with a decimal point are seconds below this. Larger ones are integers that passed through a
+ * float. */
+#define WHOLE_SECONDS_MAX 1e6
+
 void intervals_add(struct intervals *intervals, struct timed_operation operation) {
   assert(operation.outcome == OUTCOME_INFO || operation.call_time <= operation.return_time);
   if (!intervals->texts)
@@ -37,6 +41,7 @@ struct interval_writer {
   size_t count;
   struct foreign *foreign;
   bool has_fractions;
+  int64_t unit_ns;      /* 0 leaves the unit to the parser. */
   bool *is_busy;        /* Indexed by the text number of a process */
   int64_t *spares;      /* For each operation without a process: its spare one */
   int64_t *idle_spares; /* A stack */
@@ -56,6 +61,8 @@ static struct bytes sorted_events(struct interval_writer *writer, bool are_half_
     for (size_t j = 0; j < (operation->outcome == OUTCOME_INFO ? 1 : 2); j++) {
       bytes_append(&events, &both[j], sizeof *both);
       writer->has_fractions |= both[j].time != floorl(both[j].time);
+      if (fabsl(both[j].time) * writer->unit_ns >= INT64_MAX)
+        writer->unit_ns = 0;
     }
     double process;
     if (recorded_number(without_quotes(operation->process), &process) &&
@@ -71,10 +78,10 @@ static void write_line(const struct interval_writer *writer, const struct timed_
                        const char *type, struct text members) {
   const struct timed_operation *operation = &writer->operations[event->operation];
   struct bytes *lines = &writer->foreign->lines;
-  if (writer->has_fractions)
+  if (writer->has_fractions && writer->unit_ns == 0)
     bytes_append_format(lines, "{\"time\":%.9Lf", event->time);
   else
-    bytes_append_format(lines, "{\"time\":%" PRId64, (int64_t)event->time);
+    bytes_append_format(lines, "{\"time\":%" PRId64, (int64_t)llroundl(event->time * (writer->unit_ns ?: 1)));
   if (operation->process.data)
     bytes_append_format(lines, ",\"process\":%s,\"type\":\"%s\"", operation->process.data, type);
   else
@@ -124,10 +131,13 @@ struct spare_uses intervals_write(struct intervals *intervals, struct foreign *f
   struct interval_writer writer = {.operations = (struct timed_operation *)(void *)intervals->operations.data,
                                    .count = count,
                                    .foreign = foreign,
+                                   .unit_ns = intervals->unit_ns,
                                    .is_busy = region_take(&memory, intervals->texts->text_count + (size_t)1),
                                    .spares = region_take(&memory, count * sizeof(int64_t)),
                                    .idle_spares = region_take(&memory, count * sizeof(int64_t))};
   struct bytes events = sorted_events(&writer, intervals->are_half_open);
+  const struct timed_event *last = (const struct timed_event *)(const void *)(events.data + events.size) - 1;
+  writer.has_fractions |= intervals->has_points && last->time < WHOLE_SECONDS_MAX;
   for (size_t i = 0; i < events.size / sizeof(struct timed_event); i++) {
     const struct timed_event *event = (const struct timed_event *)(const void *)events.data + i;
     if (event->rank == RANK_INVOCATION)

@@ -21,6 +21,8 @@ struct intervals {
   /* True if an operation that returns at some time precedes one that is called at that time. Otherwise they
    * are concurrent. */
   bool are_half_open;
+  int64_t unit_ns;         /* The unit of the times if the file names it, or 0 */
+  bool has_points;         /* A time was written with a decimal point, even if it is whole. */
   struct history *texts;   /* Owns the texts of the operations */
   struct bytes operations; /* Array of struct timed_operation */
 };

@@ -196,6 +196,10 @@ static int read_time(const struct record_reader *reader, enum field_role role, l
 static int read_times(struct record_reader *reader, struct timed_operation *operation) {
   if (spells_null(reader->roles[FIELD_CALL].json))
     return missing(reader, FIELD_CALL, "call time");
+  const struct field *call = &reader->roles[FIELD_CALL];
+  if (reader->intervals.operations.size == 0)
+    reader->intervals.unit_ns = field_time_unit_ns(call->path);
+  reader->intervals.has_points |= memchr(call->json.data, '.', call->json.size) != NULL;
   operation->return_time = INT64_MAX;
   reader->has_return |= reader->roles[FIELD_RETURN].json.data != NULL;
   if (read_time(reader, FIELD_CALL, &operation->call_time) != 0 ||

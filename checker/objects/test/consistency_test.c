@@ -208,6 +208,56 @@ Test(consistency, results_are_explained_and_unsupported_levels_refused) {
   }
 }
 
+#define LINE(process, type, f, value, time)                                                                  \
+  "{\"process\":" #process ",\"type\":\"" #type "\",\"f\":\"" #f "\",\"value\":" #value ",\"time\":" #time   \
+  "}\n"
+#define LINES(a, b, c, d)                                                                                    \
+  LINE(0, invoke, write, 1, a)                                                                               \
+  LINE(0, ok, write, 1, b) LINE(1, invoke, read, null, c) LINE(1, ok, read, null, d)
+#define RECORD(unit, members, a, b) "{\"start" unit "\":" #a ",\"end" unit "\":" #b "," members "}\n"
+#define RECORDS(unit, a, b, c, d)                                                                            \
+  RECORD(unit, "\"f\":\"write\",\"value\":1", a, b)                                                          \
+  RECORD(unit, "\"f\":\"read\",\"type\":\"info\"", c, d) RECORD(unit, "\"f\":\"read\",\"value\":null", c, d)
+
+/* In each history, a read is exactly 2 s stale. */
+Test(consistency, times_are_exact_in_their_unit_or_refused) {
+  static const struct {
+    const char *text, *refusal;
+  } cases[] = {
+      {LINES(0, 0.3, 2.3, 2.5), NULL},
+      {LINES(0.1, 2.3, 4.3, 4.5), NULL},
+      {LINES(1700000000000.5, 1700000000100.1, 1700000002100.1, 1700000003000.0), NULL},
+      {RECORDS("", 0, 1000000000, 3000000000, 4000000000), NULL},
+      {RECORDS("", 0.0, 1.0, 3.0, 4.0), NULL},
+      {RECORDS("", 0.0, 1.0e9, 3.0e9, 4.0e9), NULL},
+      {RECORDS("_ms", 0.5, 10.5, 2010.5, 2020), NULL},
+      {RECORDS("_ms", 1700000000000, 1700000001000, 1700000003000, 1700000004000), NULL},
+      {RECORDS("Micros", 0, 1000000, 3000000, 4000000), NULL},
+      {RECORDS("_ns", 0.0, 1.0e9, 3.0e9, 4.0e9), NULL},
+      {LINES(0, 1000000000, null, 4000000000), "line 3: "},
+      {LINES(0, "noon", 3000000000, 4000000000), "line 2: "},
+      {LINES(0, 1, 3, 4.5), "line 4: "},
+      {LINES(7.0e9, 8.0e9, 1.0e10, 1.1e10), "line 3: "},
+  };
+  for (size_t i = 0; i < 2 * ARRAY_SIZE(cases); i++) {
+    const char *refusal = cases[i / 2].refusal;
+    const bool is_enough = i % 2;
+    struct history *history = parsed(cases[i / 2].text);
+    struct check_result result;
+    struct error error = {0};
+    history->conventions.consistency = (struct consistency){CONSISTENCY_STALE, 2 * NS_PER_S - !is_enough};
+    if (check_history(history, &(struct check_options){0}, &result, &error) != 0 || refusal) {
+      cr_expect(refusal && strstr(error.message, refusal), "case %zu: %s", i / 2, error.message);
+    } else {
+      cr_expect_eq(result.verdict, is_enough ? VERDICT_VALID : VERDICT_INVALID, "case %zu", i / 2);
+      cr_expect(!is_enough || is_confirmed(history, NULL, &result, &error), "case %zu: %s", i / 2,
+                error.message);
+    }
+    check_result_free(&result);
+    history_free(history);
+  }
+}
+
 Test(consistency, names_round_trip_and_others_are_refused) {
   static const char *const wrong[] = {"",         "stale",    "stale:",     "stale:2", "stale:-1s",
                                       "stale=2s", "stale:2d", "stale:nans", "causal",  "writes "};

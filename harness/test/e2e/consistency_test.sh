@@ -21,6 +21,8 @@ expect 1 'refused' "$verify" --consistency stale:1ms "$run/history.jsonl" "$run/
 expect 1 'Not linearizable. Writes are; reads were up to [0-9]+ ms stale' "$assay" check --consistency linearizable --weaker-budget 1m "$run"
 expect 1 'invalid' "$assay" check --consistency stale:1ms --counterexample small.jsonl "$run"
 expect 1 'invalid.*consistency: stale:1ms' "$assay" check small.jsonl
+expect 0 'check the result with --consistency stale:1ms' "$assay" export small.jsonl --output small.edn
+expect 3 'the model declares none' "$assay" check small.jsonl --model-command "echo '{\"initial\":0}'; cat"
 
 # Each key is in use for less than the bound, and the lag ends before the final read.
 expect 1 'Not consistent at stale:200ms' env HEALS=400 "$assay" run "${briefly[@]}" --operations-per-set 20 --consistency stale:200ms
