@@ -340,7 +340,7 @@ static void continue_load(struct client_session *session, const struct reply *re
   if (!session->repeats) {
     generator_learn(process->generator, session->index, args, reply->outcome, &reply->answer);
     generator_leave_stuck_set(process->generator, session->index, args, reply->outcome, now_ns);
-    if (reading_is_answer(args, reply->outcome, &reply->answer))
+    if (process->options->reread_ns > 0 && reading_is_answer(args, reply->outcome, &reply->answer))
       late_reads_offer(process->late_reads, args, now_ns);
   }
   if (reply->answer.code == ANSWER_UNSUPPORTED &&

@@ -5,7 +5,7 @@
 
 #include "histories/histories.h"
 
-/* Zero all members except `consistency`. */
+/* Zero all members except `consistency` and `slack_ns`. */
 struct precedence {
   struct consistency consistency;
   int64_t slack_ns; /* As in struct history_clock */

@@ -58,7 +58,8 @@ struct parsed_line {
   struct text key, client;  /* The JSON text of these members of a call */
   struct text name; /* The process's name, if the line identifies it by something other than an integer */
   double time;      /* The time in the file's own unit, if it is a number */
-  bool is_timed, has_fraction;
+  int64_t unit_ns;  /* The unit of `time`; 0 if the line has no usable time */
+  bool is_timed;
   bool is_uppercase; /* True if the line's type starts with a capital letter; its "f" is then lowercased */
   /* The scanner's error and its position for the first of "index", "time" and "op" that is not an integer in
    * range. `odd` is NULL if there is none. It counts as an error only in a strict history (is_strict()). */
@@ -130,11 +131,12 @@ static void read_time(struct parser *parser, struct parsed_line *line) {
   struct text span;
   if (jscan_signed(json, &line->time_ns)) {
     line->time = (double)line->time_ns;
+    line->unit_ns = 1;
     line->is_timed = true;
   } else if (skip_odd(json, at, line, LINE_TIME, &span)) {
     line->time_ns = recorded_time_ns(span);
     line->is_timed = recorded_number(span, &line->time);
-    line->has_fraction = line->is_timed;
+    line->unit_ns = line->is_timed ? recorded_unit_ns(line->time) : 0;
     parser->history->arena->has_fractions |= line->is_timed;
   }
 }
@@ -603,8 +605,7 @@ static bool finish_line(struct parser *parser, struct parsed_line *line) {
     return finish_nemesis(parser, line);
   if (!is_strict(parser, line) && (line->is_timed || line->type != TYPE_INFO))
     times_note_clock(&parser->times, &parser->history->clock,
-                     (struct line_time){line->has_fraction ? recorded_unit_ns(line->time) : line->is_timed,
-                                        recorded_ns, line->time_ns, parser_file_line(parser)});
+                     (struct line_time){line->unit_ns, recorded_ns, line->time_ns, parser_file_line(parser)});
   if (parser->history->event_count >= NO_EVENT - 1)
     return parser_defect(parser, "a history can have at most %u events; split it", NO_EVENT - 1);
   return line->type == TYPE_INVOKE ? finish_invocation(parser, line) : finish_completion(parser, line);
@@ -618,6 +619,7 @@ static bool read_head(struct jscan *json, struct parsed_line *line, struct json_
   line->index = head.index;
   line->time_ns = head.time_ns;
   line->time = (double)head.time_ns;
+  line->unit_ns = 1;
   line->is_timed = true;
   line->process = head.process;
   line->op_id = head.op_id;

@@ -46,6 +46,7 @@ struct line_time {
   uint64_t line; /* In the user's file */
 };
 
+/* Updates `clock` with the next operation line, until it has a defect. */
 void times_note_clock(struct times *times, struct history_clock *clock, struct line_time time);
 
 /* Judges all recorded times, and sets `fall` to the clearest evidence. */
