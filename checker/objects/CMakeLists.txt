@@ -1,7 +1,7 @@
 target_sources(assay-check PRIVATE
   atoms.c check_calls.c decision.c initial.c initial_guess.c objects.c order.c recognise.c reduce.c state.c
   reading/caveats.c reading/choose.c reading/doubts.c reading/results.c
-  explain/clash.c explain/confirm.c explain/culprit.c explain/explain.c explain/lock.c explain/mutex.c explain/queue.c explain/set.c
+  explain/clash.c explain/confirm.c explain/culprit.c explain/explain.c explain/front.c explain/lock.c explain/mutex.c explain/queue.c explain/set.c
   explain/split.c explain/subset.c explain/text.c explain/value.c explain/values.c explain/version.c explain/window.c
   explain/words.c
   etcd/etcd.c etcd/facts.c naming/cells.c naming/items.c naming/lock.c naming/naming.c naming/text.c

@@ -508,7 +508,7 @@ enum order_end order_find(const struct object_model *model, struct object_calls 
     return model->find_order(part, budget, order);
   *order = (struct order){.stuck = NO_CALL};
   if (model->decide && model->decide(part, budget, order)) {
-    order->is_direct = true;
+    order->is_direct = !order->has_searched;
     return order->calls ? ORDER_FOUND : ORDER_NONE;
   }
   const uint32_t uncertain = model->accumulates ? calls_since_unknown(part) : 0;

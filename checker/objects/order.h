@@ -44,7 +44,8 @@ struct order {
   uint32_t count;
   /* If no order was found: the call whose completion no configuration got past. */
   uint32_t stuck;
-  bool is_direct; /* True if no search was needed */
+  bool is_direct;    /* True if no search was needed */
+  bool has_searched; /* Set by a model's `decide` that had to search */
 };
 
 enum order_end order_find(const struct object_model *model, struct object_calls *part,

@@ -6,7 +6,9 @@
  * OOPSLA 2025) show that such histories can be decided in polynomial time if all calls have results. This
  * code also handles unknown outcomes; docs/internals/checker-objects.md has the correctness arguments.
  *
- * Each function here is the `decide` of a model (model.h). */
+ * Repeated values need a search, which is polynomial for a FIFO queue with a bounded number of clients.
+ *
+ * Each decide_*() function here is the `decide` of a model (model.h). */
 #ifndef ASSAY_CHECKER_OBJECTS_COLLECTIONS_COLLECTIONS_H
 #define ASSAY_CHECKER_OBJECTS_COLLECTIONS_COLLECTIONS_H
 
@@ -21,5 +23,10 @@ bool decide_queue(struct object_calls *part, struct order_budget *budget, struct
 bool decide_unordered_queue(struct object_calls *part, struct order_budget *budget, struct order *order);
 bool decide_stack(struct object_calls *part, struct order_budget *budget, struct order *order);
 bool decide_set(struct object_calls *part, struct order_budget *budget, struct order *order);
+
+/* Returns true if a read has returned the whole set. Otherwise decide_set_by_element() applies, which accepts
+ * any values and fails to decide only if the budget runs out. */
+bool set_is_read_whole(const struct object_calls *part);
+bool decide_set_by_element(struct object_calls *part, struct order_budget *budget, struct order *order);
 
 #endif

@@ -1,9 +1,5 @@
 #include "checker/objects/collections/elements.h"
 
-static bool result_is(const struct object_calls *part, const struct call *call, const char *json) {
-  return text_equal(part->atoms->table.texts[call->output.atom], text_of(json));
-}
-
 static enum set_act act_of(const struct object_calls *part, const struct call *call) {
   if (call_report(call) == REPORT_UNCHANGED)
     return call->function == SET_ADD ? ACT_FIND : ACT_MISS;
@@ -13,7 +9,7 @@ static enum set_act act_of(const struct object_calls *part, const struct call *c
     return ACT_NOTHING;
   if (call->function == SET_READ)
     return ACT_READ;
-  return result_is(part, call, "true") ? ACT_FIND : ACT_MISS;
+  return set_result_is(part, call, "true") ? ACT_FIND : ACT_MISS;
 }
 
 static void mark_impossible(struct set_calls *set, uint32_t call) {
@@ -44,7 +40,7 @@ static void number_elements(struct region *memory, struct set_calls *set) {
     set->starts[i + 1] =
         set->starts[i] + (act == ACT_READ ? part->calls[i].output.count : act != ACT_NOTHING);
     if (act == ACT_MISS && part->calls[i].function == SET_CONTAINS &&
-        !result_is(part, &part->calls[i], "false"))
+        !set_result_is(part, &part->calls[i], "false"))
       mark_impossible(set, i);
   }
   set->named = region_take(memory, set->starts[part->count] * sizeof *set->named);

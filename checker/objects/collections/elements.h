@@ -53,6 +53,10 @@ struct set_calls {
   } doubled;
 };
 
+static inline bool set_result_is(const struct object_calls *part, const struct call *call, const char *json) {
+  return text_equal(part->atoms->table.texts[call->output.atom], text_of(json));
+}
+
 /* Groups the calls by element. The result is allocated in `memory`. */
 struct set_calls set_calls_make(struct region *memory, const struct object_calls *part);
 

@@ -20,8 +20,7 @@ struct paired_value {
 struct pairing {
   struct pairs pairs;
   struct paired_value *values;
-  uint32_t *value_of; /* For each put or take: the index of its value in `values` */
-  bool repeats;       /* True if some value was inserted more than once */
+  bool repeats; /* True if some value was inserted more than once */
 };
 
 static enum call_role initial_role(const struct call *call) {
@@ -36,7 +35,6 @@ static enum call_role initial_role(const struct call *call) {
 static void list_values(struct pairing *pairing) {
   const struct object_calls *part = pairing->pairs.part;
   struct key_table numbers = {0};
-  uint32_t count = 0;
   key_table_announce(&numbers, 0, part->atoms->table.count - 1, part->count);
   for (uint32_t i = 0; i < part->count; i++) {
     const struct call *call = &part->calls[i];
@@ -45,10 +43,10 @@ static void list_values(struct pairing *pairing) {
       continue;
     uint32_t *number = key_table_place(&numbers, role == PAIR_TAKE ? call->output.atom : call->input.atom);
     if (*number == NONE) {
-      *number = count++;
+      *number = pairing->pairs.value_count++;
       pairing->values[*number] = (struct paired_value){.needed.first = NO_CALL, .spare.first = NO_CALL};
     }
-    pairing->value_of[i] = *number;
+    pairing->pairs.value_of[i] = *number;
     struct paired_value *value = &pairing->values[*number];
     value->lacking += role == PAIR_TAKE ? 1 : -(call->complete != NO_EVENT);
     value->puts += role == PAIR_LEFTOVER;
@@ -59,7 +57,7 @@ static void list_values(struct pairing *pairing) {
 
 /* Adds a put to the unpaired puts of its value. A put of unknown outcome is ignored unless it gets paired. */
 static void wait_for_take(struct pairing *pairing, uint32_t put, bool latest_first) {
-  struct paired_value *value = &pairing->values[pairing->value_of[put]];
+  struct paired_value *value = &pairing->values[pairing->pairs.value_of[put]];
   struct waiting_puts *puts = &value->needed;
   uint32_t *next = pairing->pairs.partners;
   if (pairing->pairs.part->calls[put].complete == NO_EVENT) {
@@ -89,15 +87,13 @@ static uint32_t pair_up(struct pairing *pairing, bool latest_first) {
     const uint32_t take = pairs->moments.due[now];
     if (pairs->role[take] != PAIR_TAKE)
       continue;
-    struct paired_value *value = &pairing->values[pairing->value_of[take]];
+    struct paired_value *value = &pairing->values[pairing->pairs.value_of[take]];
     struct waiting_puts *puts = value->needed.first != NO_CALL ? &value->needed : &value->spare;
     const uint32_t put = puts->first;
     if (put == NO_CALL)
       return take;
     puts->first = pairs->partners[put];
-    pairs->role[put] = PAIR_PUT;
-    pairs->partners[put] = take;
-    pairs->partners[take] = put;
+    pairs_join(pairs, put, take);
   }
 }
 
@@ -105,7 +101,7 @@ static void leave_out_repeated(struct pairing *pairing) {
   enum call_role *role = pairing->pairs.role;
   for (uint32_t i = 0; i < pairing->pairs.part->count; i++)
     if ((role[i] == PAIR_PUT || role[i] == PAIR_LEFTOVER || role[i] == PAIR_TAKE) &&
-        pairing->values[pairing->value_of[i]].puts > 1)
+        pairing->values[pairing->pairs.value_of[i]].puts > 1)
       role[i] = PAIR_IGNORED;
 }
 
@@ -124,19 +120,34 @@ static enum order_end arrange_pairs(struct pairing *pairing, bool latest_first, 
   return end == ORDER_NONE ? ORDER_NONE : ORDER_BUDGET;
 }
 
-bool pairs_decide(const struct object_calls *part, bool latest_first, pairs_arrange *arrange,
-                  struct order_budget *budget, struct order *order) {
+static enum order_end search_pairs(struct pairs *pairs, struct pairs_method method,
+                                   struct order_budget *budget, struct order *order) {
+  for (uint32_t i = 0; i < pairs->part->count; i++)
+    pairs->role[i] = initial_role(&pairs->part->calls[i]);
+  const enum order_end end = method.search(pairs, budget, &order->stuck);
+  if (end == ORDER_FOUND) {
+    const enum order_end arranged = method.arrange(pairs, budget, order);
+    assert(arranged == ORDER_FOUND);
+  }
+  order->has_searched = true;
+  return end;
+}
+
+bool pairs_decide(const struct object_calls *part, struct pairs_method method, struct order_budget *budget,
+                  struct order *order) {
   struct region memory = {0};
   struct pairing pairing = {
       .pairs = {.part = part,
                 .moments = moments_make(&memory, part),
                 .role = region_take(&memory, part->count * sizeof(enum call_role)),
-                .partners = region_take(&memory, part->count * sizeof(uint32_t))},
+                .partners = region_take(&memory, part->count * sizeof(uint32_t)),
+                .value_of = region_take(&memory, part->count * sizeof(uint32_t))},
       .values = region_take(&memory, part->count * sizeof *pairing.values),
-      .value_of = region_take(&memory, part->count * sizeof *pairing.value_of),
   };
   list_values(&pairing);
-  const enum order_end end = arrange_pairs(&pairing, latest_first, arrange, budget, order);
+  enum order_end end = arrange_pairs(&pairing, method.latest_first, method.arrange, budget, order);
+  if (end == ORDER_BUDGET && method.search)
+    end = search_pairs(&pairing.pairs, method, budget, order);
   region_free(&memory);
   return end != ORDER_BUDGET;
 }

@@ -26,7 +26,15 @@ struct pairs {
   enum call_role *role; /* The role of each call */
   /* Indexed by call: the take that a PAIR_PUT is paired with, or the put that a PAIR_TAKE is paired with */
   uint32_t *partners;
+  uint32_t *value_of; /* For each put or take: the number of its value */
+  uint32_t value_count;
 };
+
+static inline void pairs_join(struct pairs *pairs, uint32_t put, uint32_t take) {
+  pairs->role[put] = PAIR_PUT;
+  pairs->partners[put] = take;
+  pairs->partners[take] = put;
+}
 
 /* Returns the first call at or after `call` that has the given role, or the number of calls if there is
  * none. */
@@ -41,11 +49,24 @@ static inline uint32_t pairs_next(const struct pairs *pairs, uint32_t call, enum
 typedef enum order_end pairs_arrange(const struct pairs *pairs, struct order_budget *budget,
                                      struct order *order);
 
+/* Searches for pairs that can be arranged. On entry, every put is a leftover. Sets `stuck` if there are no
+ * such pairs. Returns ORDER_BUDGET if it cannot decide. */
+typedef enum order_end pairs_search(struct pairs *pairs, struct order_budget *budget, uint32_t *stuck);
+
+/* The search for a FIFO queue. It does not decide calls with a drain that completed without a list. */
+pairs_search pairs_align;
+
+struct pairs_method {
+  bool latest_first;
+  pairs_arrange *arrange;
+  pairs_search *search; /* Optional */
+};
+
 /* Implements a model's `decide` with `arrange`. If a value was inserted more than once, the pairs are
  * guessed, with the latest or the earliest put first; any linearization found in that way is valid. If none
- * is found, the repeated values are dropped: if the rest has no linearization, neither has the whole. Returns
- * false if both attempts are inconclusive. */
-bool pairs_decide(const struct object_calls *part, bool latest_first, pairs_arrange *arrange,
-                  struct order_budget *budget, struct order *order);
+ * is found, the repeated values are dropped: if the rest has no linearization, neither has the whole. The
+ * search comes last. Returns false if all attempts are inconclusive. */
+bool pairs_decide(const struct object_calls *part, struct pairs_method method, struct order_budget *budget,
+                  struct order *order);
 
 #endif

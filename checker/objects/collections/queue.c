@@ -222,9 +222,9 @@ static enum order_end arrange_unordered(const struct pairs *pairs, struct order_
 }
 
 bool decide_queue(struct object_calls *part, struct order_budget *budget, struct order *order) {
-  return pairs_decide(part, false, arrange_fifo, budget, order);
+  return pairs_decide(part, (struct pairs_method){false, arrange_fifo, pairs_align}, budget, order);
 }
 
 bool decide_unordered_queue(struct object_calls *part, struct order_budget *budget, struct order *order) {
-  return pairs_decide(part, false, arrange_unordered, budget, order);
+  return pairs_decide(part, (struct pairs_method){false, arrange_unordered}, budget, order);
 }

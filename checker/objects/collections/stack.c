@@ -297,5 +297,5 @@ static enum order_end arrange(const struct pairs *pairs, struct order_budget *bu
 }
 
 bool decide_stack(struct object_calls *part, struct order_budget *budget, struct order *order) {
-  return pairs_decide(part, true, arrange, budget, order);
+  return pairs_decide(part, (struct pairs_method){true, arrange}, budget, order);
 }

@@ -72,13 +72,12 @@ static uint32_t bisect(const struct object_model *model, const struct object_cal
   return near;
 }
 
-/* If the state accumulates, no later step confirms the culprit, so one exact search does that here. */
 uint32_t find_first_unexplained(const struct object_model *model, const struct object_calls *part,
-                                uint32_t near, int64_t deadline_ns, struct order *before) {
+                                uint32_t near, bool is_exact, int64_t deadline_ns, struct order *before) {
   const uint32_t culprit = bisect(model, part, near, false, deadline_ns, before);
   struct order order = {0};
-  if (!model->accumulates || (before->calls && order_before(model, part, part->calls[culprit].complete + 1,
-                                                            true, deadline_ns, &order) == ORDER_NONE))
+  if (!is_exact || (before->calls && order_before(model, part, part->calls[culprit].complete + 1, true,
+                                                  deadline_ns, &order) == ORDER_NONE))
     return culprit;
   free(order.calls);
   free(before->calls);

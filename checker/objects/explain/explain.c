@@ -10,7 +10,7 @@
 
 /* Time limit for confirming a reason, in addition to the time for finding it. */
 #define CONFIRM_TIME_NS (3 * NS_PER_S)
-/* Extra time for the searches that locate the culprit if the state accumulates. */
+/* Extra time for the searches that locate the culprit of a window or a front. */
 #define WINDOW_TIME_NS (5 * NS_PER_S)
 /* Maximum number of calls that a list in the sentence spells out. */
 #define NAMED_MAX 12u
@@ -20,8 +20,7 @@ static struct reason begin(const struct reason *like, const struct object_calls 
   return (struct reason){.model = like->model, .history = like->history, .part = part, .stuck = NONE};
 }
 
-/* Empties the reason for another attempt. */
-static void reason_clear(struct reason *reason) {
+void reason_clear(struct reason *reason) {
   bytes_clear(&reason->text);
   reason->count = 0;
   reason->kind = REASON_BY_SEARCH;
@@ -449,7 +448,8 @@ static bool find_in_suffix(struct reason *reason, const struct order *before, in
  * approximate. */
 static bool find_at_culprit(struct reason *reason, uint32_t *stuck, int64_t deadline_ns) {
   struct order before;
-  reason->stuck = *stuck = find_first_unexplained(reason->model, reason->part, *stuck, deadline_ns, &before);
+  reason->stuck = *stuck =
+      find_first_unexplained(reason->model, reason->part, *stuck, false, deadline_ns, &before);
   const bool found =
       find_short(reason, deadline_ns) || (before.calls && find_in_suffix(reason, &before, deadline_ns));
   free(before.calls);
@@ -458,14 +458,14 @@ static bool find_at_culprit(struct reason *reason, uint32_t *stuck, int64_t dead
 
 /* ---- Entry points ---- */
 
-static void find_reason(struct reason *reason, uint32_t stuck, int64_t deadline_ns) {
+static void find_reason(struct reason *reason, uint32_t stuck, bool tries_front, int64_t deadline_ns) {
   if (find_short(reason, deadline_ns) ||
       (reason->model->find_order && find_at_culprit(reason, &stuck, deadline_ns)))
     return;
   if (explain_by_values(reason, deadline_ns)) {
     reason->kind = REASON_BY_VALUES;
     reason_sort(reason);
-  } else {
+  } else if (!tries_front || !explain_by_front(reason, stuck, deadline_ns + WINDOW_TIME_NS)) {
     find_by_search(reason, stuck, deadline_ns);
   }
 }
@@ -548,14 +548,17 @@ static void explain_by_subset(struct reason *reason, uint32_t stuck, int64_t dea
   const struct object_model *model = reason->model;
   const struct object_calls *all = reason->part;
   const bool confirms = time_monotonic_ns() < deadline_ns;
-  find_reason(reason, stuck, deadline_ns);
+  const bool tries_front = confirms && stuck > PROOF_MAX; /* A proof would name most calls before `stuck`. */
+  find_reason(reason, stuck, tries_front, deadline_ns);
+  if (reason->kind == REASON_BY_FRONT) /* The search of the whole prefix has confirmed its culprit. */
+    return;
   for (bool same = false; !same;) { /* Checked alone, the calls that were found may reduce further. */
     struct object_calls alone = part_of_reason(reason);
     struct reason again = begin(reason, &alone);
     uint32_t stuck_alone;
     same = !has_no_order(model, &alone, deadline_ns, &stuck_alone);
     if (!same) {
-      find_reason(&again, stuck_alone, deadline_ns);
+      find_reason(&again, stuck_alone, false, deadline_ns);
       again.part = all;
       same = is_same(reason, &again) || !may_replace(reason, &again);
       if (reason->kind == REASON_BY_SEARCH && again.kind == REASON_BY_VALUES)
@@ -570,7 +573,8 @@ static void explain_by_subset(struct reason *reason, uint32_t stuck, int64_t dea
     free(alone.calls);
   }
   if (confirms && !reason_confirm(reason, time_monotonic_ns() + CONFIRM_TIME_NS) &&
-      !replace_by_proof(reason, stuck, time_monotonic_ns() + NS_PER_S))
+      !replace_by_proof(reason, stuck, time_monotonic_ns() + NS_PER_S) &&
+      !explain_by_front(reason, stuck, time_monotonic_ns() + NS_PER_S))
     withdraw(reason);
 }
 

@@ -19,6 +19,7 @@ struct named_operation {
 enum reason_kind {
   REASON_BY_SEARCH, /* A search found that the named calls have no linearization */
   REASON_BY_VALUES, /* The calls on a few values have no linearization */
+  REASON_BY_FRONT,  /* The named calls remain of a queue after one order of the earlier calls */
   REASON_SHORT, /* A "short reason": the model's `explain` found a direct contradiction without a search */
 };
 
@@ -105,11 +106,18 @@ bool version_found(const struct object_calls *part, uint32_t call, uint32_t *ver
  * events of the other calls are shifted to follow them. The caller frees `calls`. */
 struct object_calls calls_with_events(const struct object_model *model, const struct object_calls *part);
 
+/* Empties the reason for another attempt. */
+void reason_clear(struct reason *reason);
+
 /* Puts the operations of the reason in history order. */
 void reason_sort(struct reason *reason);
 
 /* For a queue, stack or set: finds a few values whose calls have no linearization, and names those calls. */
 bool explain_by_values(struct reason *reason, int64_t deadline_ns);
+
+/* For a FIFO queue: replaces the reason by one that names the first impossible result and the items in its
+ * way. Returns false, and changes nothing, if that fails or takes too long. */
+bool explain_by_front(struct reason *reason, uint32_t stuck, int64_t deadline_ns);
 
 /* For a model that accumulates: names the first impossible result and the calls around it. Returns false, and
  * names nothing, if that result is not located in time. */

@@ -280,7 +280,8 @@ bool explain_by_window(struct reason *reason, int64_t deadline_ns) {
   const struct object_calls *part = reason->part;
   struct window window = {.reason = reason, .budget.memory_limit = UINT64_MAX};
   assert(reason->model->accumulates);
-  window.culprit = find_first_unexplained(reason->model, part, reason->stuck, deadline_ns, &window.order);
+  window.culprit =
+      find_first_unexplained(reason->model, part, reason->stuck, true, deadline_ns, &window.order);
   /* A search without lookahead explained all results before `stuck`. An earlier culprit means that a user's
    * model rejects a call of unknown outcome that it allows with a result. */
   if (!window.order.calls || (!reason->model->is_outdated &&

@@ -215,7 +215,7 @@ static enum order_end find_order(const struct object_calls *part, struct order_b
   struct region memory = {0};
   struct key_reading reading = {
       .part = part,
-      .accesses = accesses_make(part, VALUE_ABSENT, FIRST_TEXT_VALUE),
+      .accesses = accesses_make(part->count, VALUE_ABSENT, FIRST_TEXT_VALUE),
       .whole.all = region_take(&memory, part->count * sizeof(struct piece[2])),
       .pieces.all = region_take(&memory, part->count * sizeof(struct piece)),
       .numbers = region_take(&memory, part->count * sizeof(uint32_t[2])),

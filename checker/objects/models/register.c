@@ -51,7 +51,7 @@ static struct access access_of(struct accesses *accesses, struct key_table *valu
 
 static enum order_end find_order(const struct object_calls *part, struct order_budget *budget,
                                  struct order *order) {
-  struct accesses accesses = accesses_make(part, VALUE_NULL, VALUE_NULL + 1);
+  struct accesses accesses = accesses_make(part->count, VALUE_NULL, VALUE_NULL + 1);
   struct key_table values = {0}; /* Maps atoms to value numbers */
   key_table_announce(&values, 0, part->atoms->table.count, part->count);
   for (uint32_t i = 0; i < part->count; i++)

@@ -96,6 +96,8 @@ static bool fits_report(const struct call *call, bool present) {
 /* decide_set() does not require that an add or remove which reports a change makes one. Its refutations hold
  * anyway, and its order is used if it happens to fit. */
 static bool decide(struct object_calls *part, struct order_budget *budget, struct order *order) {
+  if (!set_is_read_whole(part))
+    return decide_set_by_element(part, budget, order);
   if (!decide_set(part, budget, order))
     return false;
   bool has_report = false, fits = true;

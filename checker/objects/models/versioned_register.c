@@ -123,7 +123,7 @@ static bool find_reported(const struct object_calls *part, const struct accesses
 
 static bool decide(struct object_calls *part, struct order_budget *budget, struct order *order) {
   (void)budget;
-  struct accesses accesses = accesses_make(part, ATOM_NULL, part->atoms->table.count);
+  struct accesses accesses = accesses_make(part->count, ATOM_NULL, part->atoms->table.count);
   uint32_t *reported = xmalloc((part->count + (size_t)1) * sizeof *reported);
   struct access_order found;
   prepare(part);

@@ -3,8 +3,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
-struct accesses accesses_make(const struct object_calls *part, uint32_t initial, uint32_t value_count) {
-  return (struct accesses){.all = xmalloc((part->count + (size_t)1) * sizeof(struct access)),
+struct accesses accesses_make(uint32_t call_count, uint32_t initial, uint32_t value_count) {
+  return (struct accesses){.all = xmalloc((call_count + (size_t)1) * sizeof(struct access)),
                            .value_count = value_count,
                            .initial = initial};
 }

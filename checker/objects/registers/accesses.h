@@ -72,8 +72,8 @@ static inline bool access_writes(const struct access *access) {
   return access->kind == ACCESS_WRITE || access->kind == ACCESS_CAS;
 }
 
-/* Allocates space for the calls of a part. The caller may raise `value_count` later. */
-struct accesses accesses_make(const struct object_calls *part, uint32_t initial, uint32_t value_count);
+/* Allocates space for the accesses of `call_count` calls. The caller may raise `value_count` later. */
+struct accesses accesses_make(uint32_t call_count, uint32_t initial, uint32_t value_count);
 /* Appends the access for a call; `access` supplies its kind and values. Calls must be added in order. A setup
  * call sets `initial` instead. */
 void accesses_add(struct accesses *accesses, const struct object_calls *part, uint32_t call,

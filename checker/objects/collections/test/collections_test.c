@@ -3,7 +3,7 @@
 #include <criterion/criterion.h>
 #include <stdlib.h>
 
-#include "checker/objects/collections/collections.h"
+#include "checker/objects/collections/pairs.h"
 #include "checker/objects/collections/test/plain.h"
 #include "checker/objects/collections/test/played.h"
 #include "checker/objects/explain/explain.h"
@@ -41,11 +41,11 @@ struct collections_tally {
 
 /* Checks the model's decision. Returns a description of the error, or NULL. */
 static const char *judge(const struct object_model *model, struct object_calls *part, bool is_valid,
-                         bool may_decline, struct collections_tally *tally) {
+                         bool may_be_open, struct collections_tally *tally) {
   struct order_budget budget = {.deadline_ns = INT64_MAX, .memory_limit = UINT64_MAX, .state_limit = 100000};
   struct order order = {0};
   if (!model->decide(part, &budget, &order))
-    return may_decline ? NULL : "it is not decided";
+    return may_be_open ? NULL : "it is not decided";
   tally->branches += budget.branches > 0;
   ++*(order.calls ? &tally->valid : &tally->invalid);
   if (order.calls) {
@@ -69,13 +69,18 @@ static void make_objects(const struct history *history, uint32_t given, struct o
     cr_assert_fail("%s", error.message);
 }
 
+static bool may_decline(const struct play *play) {
+  if (play->model == &set_model)
+    return play->repeats > 0 && play->lists > 0;
+  return play->silent > 0 || (play->repeats > 0 && play->model != &queue_model);
+}
+
 static void compare(const struct play *play, struct random *random, uint64_t seed,
                     struct collections_tally *tally) {
   struct history *history = played(play, random);
   struct objects objects;
   make_objects(history, play->given, &objects);
-  const char *wrong =
-      judge(play->model, &objects.parts[0], play->lies == 0, play->repeats > 0 || play->silent > 0, tally);
+  const char *wrong = judge(play->model, &objects.parts[0], play->lies == 0, may_decline(play), tally);
   if (wrong)
     cr_assert_fail("%s, seed %" PRIu64 ": %s", play->model->entry->name, seed, wrong);
   objects_free(&objects);
@@ -146,6 +151,131 @@ Test(stacks, are_linearized_with_many_clients) {
 
 Test(sets, are_linearized_with_many_clients) {
   find_orders(&set_model);
+}
+
+/* ---- Repeated values ---- */
+
+static struct play repeating_play(const struct object_model *model, struct random *random) {
+  struct play play = any_play(model, random);
+  play.repeats = ONE_OF(random, 0.4, 0.7, 0.9);
+  play.values = (uint32_t)ONE_OF(random, 0, 2, 3, 5);
+  play.silent = 0;
+  play.lists = model == &set_model ? 0 : play.lists;
+  return play;
+}
+
+static void compare_repeating(const struct object_model *model) {
+  const uint64_t seeds = 5 * count_seeds();
+  struct collections_tally tally = {0};
+  for (uint64_t seed = 0; seed < seeds; seed++) {
+    struct random random;
+    random_seed(&random, seed);
+    const struct play play = repeating_play(model, &random);
+    compare(&play, &random, seed, &tally);
+  }
+  cr_assert(tally.valid > seeds / 10 && tally.invalid > seeds / 20, "%" PRIu64 ", %" PRIu64, tally.valid,
+            tally.invalid);
+}
+
+Test(queues, with_repeated_values_agree_with_brute_force) {
+  compare_repeating(&queue_model);
+}
+
+Test(sets, with_returning_elements_agree_with_brute_force) {
+  compare_repeating(&set_model);
+}
+
+/* The guess decides most small histories, so this runs the search alone. */
+static enum order_end guess_nothing(const struct pairs *pairs, struct order_budget *budget,
+                                    struct order *order) {
+  (void)pairs;
+  (void)budget;
+  (void)order;
+  return ORDER_BUDGET;
+}
+
+static enum order_end searched;
+
+static enum order_end only_search(struct pairs *pairs, struct order_budget *budget, uint32_t *stuck) {
+  searched = pairs_align(pairs, budget, stuck);
+  return ORDER_BUDGET;
+}
+
+Test(queues, have_pairs_exactly_if_they_have_an_order) {
+  uint64_t counts[ORDER_BUDGET + 1] = {0};
+  for (uint64_t seed = 0; seed < 5 * count_seeds(); seed++) {
+    struct random random;
+    random_seed(&random, seed);
+    const struct play play = repeating_play(&queue_model, &random);
+    struct history *history = played(&play, &random);
+    struct objects objects;
+    make_objects(history, play.given, &objects);
+    struct order_budget budget = {.deadline_ns = INT64_MAX, .memory_limit = UINT64_MAX};
+    struct order order;
+    searched = ORDER_BUDGET;
+    pairs_decide(&objects.parts[0], (struct pairs_method){false, guess_nothing, only_search}, &budget,
+                 &order);
+    if (searched != ORDER_BUDGET &&
+        (searched == ORDER_FOUND) != plain_has_order(&queue_model, &objects.parts[0]))
+      cr_assert_fail("seed %" PRIu64, seed);
+    counts[searched]++;
+    objects_free(&objects);
+    history_free(history);
+  }
+  cr_assert(counts[ORDER_FOUND] > count_seeds() && counts[ORDER_NONE] > count_seeds() / 4);
+}
+
+/* The state limit of judge() makes this fail if the search is exponential. */
+Test(collections, with_few_values_are_linearized_within_linear_effort) {
+  struct collections_tally tally = {0};
+  for (uint64_t seed = 0; seed < count_seeds() / 100; seed++) {
+    struct random random;
+    random_seed(&random, seed);
+    const struct play play = {.model = seed % 2 ? &queue_model : &set_model,
+                              .operations = 2000,
+                              .clients = (uint32_t)ONE_OF(&random, 2, 5, 10),
+                              .values = (uint32_t)ONE_OF(&random, 2, 5, 200),
+                              .puts = 0.5,
+                              .contains = 0.5,
+                              .unknown_puts = ONE_OF(&random, 0, 0.01, 0.05),
+                              .unknown_others = ONE_OF(&random, 0, 0.01, 0.05),
+                              .lost = 0.5,
+                              .late = 0.25};
+    compare(&play, &random, seed, &tally);
+  }
+}
+
+Test(queues, with_repeated_values_get_a_short_counterexample) {
+  uint64_t fronts = 0, long_ones = 0;
+  for (uint64_t seed = 0; seed < count_seeds() / 40; seed++) {
+    struct random random;
+    random_seed(&random, seed);
+    const struct play play = {.model = &queue_model,
+                              .operations = 400,
+                              .clients = 4,
+                              .given = (uint32_t)ONE_OF(&random, 0, 0, 2),
+                              .lies = 1,
+                              .values = (uint32_t)ONE_OF(&random, 3, 5, 20),
+                              .puts = 0.52,
+                              .lists = ONE_OF(&random, 0, 0, 0.01),
+                              .unknown_puts = ONE_OF(&random, 0, 0.01),
+                              .unknown_others = ONE_OF(&random, 0, 0.01)};
+    struct history *history = played(&play, &random);
+    struct check_result result =
+        checked(history, (struct check_options){.minimise = true, .initial = initial_lists[play.given]});
+    cr_assert_neq(result.verdict, VERDICT_UNKNOWN);
+    if (result.verdict == VERDICT_INVALID) {
+      struct check_result alone = checked(result.counterexample, (struct check_options){0});
+      cr_assert_eq(alone.verdict, VERDICT_INVALID, "seed %" PRIu64, seed);
+      long_ones += result.counterexample->count > 50;
+      fronts += strstr(result.explanation, "which leaves the queue") != NULL;
+      check_result_free(&alone);
+    }
+    check_result_free(&result);
+    history_free(history);
+  }
+  cr_assert_gt(fronts, count_seeds() / 400, "%" PRIu64, fronts);
+  cr_assert_leq(long_ones, fronts / 20, "%" PRIu64 " of %" PRIu64, long_ones, fronts);
 }
 
 /* ---- Blocks of a stack that compete for pops of unknown outcome ---- */

@@ -103,6 +103,8 @@ static void plan(struct stage *stage) {
 
 /* Returns a value that is present, one of the most recent values, or the next new one. */
 static uint32_t some_value(const struct stage *stage) {
+  if (stage->play->values > 0)
+    return 1 + (uint32_t)random_below(stage->random, stage->play->values);
   if (stage->size > 0 && random_chance(stage->random, 0.5))
     return stage->held[random_below(stage->random, stage->size)];
   const uint32_t range = stage->newest < stage->play->clients + 2 ? stage->newest : stage->play->clients + 2;
@@ -125,7 +127,7 @@ static void invoke(struct stage *stage, struct played_operation *operation) {
   const struct object_model *model = stage->play->model;
   struct arguments arguments = {.kind = OPERATION_CALL,
                                 .function = text_of(model->entry->functions[operation->function].name)};
-  if (operation->function != model->filling)
+  if (operation->function != model->filling || stage->play->values > 0)
     operation->value = some_value(stage);
   else if (stage->newest > 0 && random_chance(stage->random, stage->play->repeats))
     operation->value = some_value(stage);

@@ -10,6 +10,7 @@ struct play {
   uint32_t operations, clients;
   uint32_t given;  /* The object initially holds the values 1 to `given` */
   uint32_t lies;   /* Number of falsified results, which may or may not be detectable */
+  uint32_t values; /* If not 0, every value is one of 1 to `values` */
   double puts;     /* Chance that an operation inserts a value */
   double lists;    /* Chance that any other operation is a drain, or a read of a set */
   double contains; /* Chance that any remaining operation on a set is `contains` */
