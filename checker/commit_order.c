@@ -34,7 +34,7 @@ struct reordering {
 };
 
 static bool has_index(const struct operation *operation) {
-  return operation->commit != 0 && operation->outcome != OUTCOME_INFO;
+  return operation_commit(operation) != 0 && operation->outcome != OUTCOME_INFO;
 }
 
 static struct index_span span_of(const struct history *history) {
@@ -48,10 +48,10 @@ static struct index_span span_of(const struct history *history) {
       continue;
     }
     span.answered++;
-    if (operation->commit != 0) {
+    if (operation_commit(operation) != 0) {
       span.indexed++;
-      span.first = operation->commit < span.first ? operation->commit : span.first;
-      span.last = operation->commit > span.last ? operation->commit : span.last;
+      span.first = operation_commit(operation) < span.first ? operation_commit(operation) : span.first;
+      span.last = operation_commit(operation) > span.last ? operation_commit(operation) : span.last;
     }
   }
   return span;
@@ -69,7 +69,7 @@ static void number_indices(struct reordering *reordering) {
   size_t count = 0;
   for (size_t i = 0; i < history->count; i++)
     if (has_index(&history->operations[i]) && operation_matters(&history->operations[i]))
-      reordering->indices[count++] = history->operations[i].commit;
+      reordering->indices[count++] = operation_commit(&history->operations[i]);
   qsort(reordering->indices, count, sizeof *reordering->indices, compare_uint64);
   reordering->index_count = 0;
   for (size_t i = 0; i < count; i++)
@@ -80,12 +80,11 @@ static void number_indices(struct reordering *reordering) {
 /* Returns the sort key of an operation that has a commit index. The mutations of a journal entry sort before
  * the reads that saw that entry. */
 static uint32_t moment_of(const struct reordering *reordering, const struct operation *operation) {
-  uint64_t number = operation->commit - reordering->span->first;
+  uint64_t number = operation_commit(operation) - reordering->span->first;
   if (reordering->indices)
-    number =
-        (size_t)((const uint64_t *)bsearch(&operation->commit, reordering->indices, reordering->index_count,
-                                           sizeof operation->commit, compare_uint64) -
-                 reordering->indices);
+    number = (size_t)((const uint64_t *)bsearch(&operation->hints->commit, reordering->indices,
+                                                reordering->index_count, sizeof(uint64_t), compare_uint64) -
+                      reordering->indices);
   return (uint32_t)(2 * number + !operation_is_mutation(operation->arguments->kind));
 }
 
@@ -166,7 +165,7 @@ static void set_objection(struct reordering *reordering, const struct operation 
   char line[300];
   arguments_print(operation->arguments, line, sizeof line);
   bytes_append_format(&text, "%s (index %" PRIu64 ") returned commit index %" PRIu64 ", %s", line,
-                      operation->invoke_index, operation->commit, why);
+                      operation->invoke_index, operation_commit(operation), why);
   bytes_append_u8(&text, 0);
   reordering->result->objection = (char *)text.data;
 }

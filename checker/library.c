@@ -227,8 +227,8 @@ static bool apply(struct object_state *state, const struct call *call) {
   const struct assay_call shown = {
       .function = operation->arguments->function.data,
       .process = call->process,
-      .input = operation->arguments->value.data,
-      .output = call->outcome == OUTCOME_OK ? operation->answer->value.data : NULL,
+      .input = operation_input(operation).data,
+      .output = call->outcome == OUTCOME_OK ? operation_output(operation).data : NULL,
       .known = call->outcome == OUTCOME_OK,
   };
   memcpy(foreign->scratch, state->memory, size);

@@ -22,7 +22,7 @@ struct history_arena {
   /* For strings, packed densely because they are looked up constantly during reading */
   struct arena_space words;
   struct numbered_texts texts;
-  struct hash_table shared; /* Deduplicated arguments and results (share.h) */
+  struct shares shared;
   size_t operation_capacity, nemesis_capacity;
   uint64_t next_index;                 /* The smallest index that the next event may have */
   int64_t last_time_ns;                /* Time of the last event */

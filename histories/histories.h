@@ -35,21 +35,64 @@ int answer_code_of(struct text name);
 /* The `complete_event` of an operation that has no completion in the history. */
 #define NO_EVENT UINT32_MAX
 
-/* One operation. Operations with equal arguments or results may share those structs. */
+/* What the system reported with a result. 0 means that it reported nothing. */
+struct hints {
+  uint64_t commit, term;
+};
+
+/* One operation. Operations with equal arguments or results may share those structs. The calls of a history
+ * also share them if only their values differ, so the `value` of a call must be read with operation_input()
+ * and operation_output(). */
 struct operation {
   const struct arguments *arguments;
   const struct answer *answer; /* Never NULL; for OUTCOME_INFO only its code is meaningful */
   enum outcome outcome;        /* Also OUTCOME_INFO if no completion was recorded */
   int32_t node;                /* Number of the node that responded, or -1 if it was not recorded */
   int64_t process;
-  uint64_t op_id; /* The id that the client gave the operation (member "op"); 0 if none */
+  union {
+    uint64_t op_id; /* Not for a call: the id that the client gave the operation (member "op"); 0 if none */
+    struct {
+      uint32_t input, output; /* For a call: the numbers of its values, or 0 if they are in the structs */
+    } numbers;
+  };
   int64_t invoke_time_ns, complete_time_ns;
   uint32_t invoke_event, complete_event; /* Positions in the order of all client events, dense from 0 */
   uint64_t invoke_index,
-      complete_index; /* The `index` members of the two lines, used in messages and certificates */
-  uint64_t commit;    /* The commit index that the system reported as a hint, or 0 */
-  uint64_t term;      /* The term that the system reported as a hint, or 0 */
+      complete_index;        /* The `index` members of the two lines, used in messages and certificates */
+  const struct hints *hints; /* May be NULL */
 };
+
+/* The `arguments` of a call in a history point to this. */
+struct call_arguments {
+  struct arguments arguments;
+  struct text *const *texts; /* The history's texts, by number */
+};
+
+static inline struct text operation_value(const struct operation *operation, uint32_t number,
+                                          const struct text *own) {
+  if (number == 0 || operation->arguments->kind != OPERATION_CALL)
+    return *own;
+  return (*((const struct call_arguments *)operation->arguments)->texts)[number];
+}
+
+/* These return the `value` of the arguments and of the result. */
+static inline struct text operation_input(const struct operation *operation) {
+  return operation_value(operation, operation->numbers.input, &operation->arguments->value);
+}
+static inline struct text operation_output(const struct operation *operation) {
+  return operation_value(operation, operation->numbers.output, &operation->answer->value);
+}
+
+/* These return a copy of the arguments and of the result that includes the value. */
+struct arguments operation_arguments(const struct operation *operation);
+struct answer operation_answer(const struct operation *operation);
+
+static inline uint64_t operation_commit(const struct operation *operation) {
+  return operation->hints ? operation->hints->commit : 0;
+}
+static inline uint64_t operation_term(const struct operation *operation) {
+  return operation->hints ? operation->hints->term : 0;
+}
 
 /* One line of the process "nemesis". */
 struct nemesis_event {
@@ -133,6 +176,8 @@ void history_free(struct history *history); /* Accepts NULL */
 void *history_allocate(struct history *history, size_t size);
 /* Interns these bytes and returns the history's copy with its number. Returns an absent text for NULL. */
 struct text history_text(struct history *history, const char *data, size_t size);
+/* Returns the interned texts, indexed by number from 1. The array is valid until a text is added. */
+const struct text *history_texts(const struct history *history);
 
 /* Appends an invocation at the end of the order of events. `arguments` is copied deeply. Returns the
  * operation's position in `operations`. */
@@ -142,6 +187,9 @@ size_t history_invoke(struct history *history, int64_t process, uint64_t op_id,
 /* Appends the completion of operation `position`, which must be open. `answer` is copied deeply. */
 void history_complete(struct history *history, size_t position, enum outcome outcome,
                       const struct answer *answer, int64_t time_ns);
+
+/* Sets the hints of one of the history's operations. */
+void history_set_hints(struct history *history, struct operation *operation, struct hints hints);
 
 /* Returns true if the history's times look like clock readings. Returns false if they look like sequence
  * numbers: no time exceeds 10 * (index + 1). */

@@ -102,22 +102,22 @@ struct operation *history_add_operation(struct history *history, const struct ar
     reserve_operations(history, history->count ? history->count * 2 : 64);
   struct operation *operation = &history->operations[history->count++];
   *operation = (struct operation){
-      .arguments = history_keep_arguments(history, arguments),
       .answer = &no_answer,
       .outcome = OUTCOME_INFO,
       .node = -1,
       .process = process,
-      .op_id = op_id,
+      .op_id = arguments->kind == OPERATION_CALL ? 0 : op_id,
       .invoke_event = history->event_count++,
       .complete_event = NO_EVENT,
   };
+  history_keep_arguments(history, operation, arguments);
   return operation;
 }
 
 void history_end_operation(struct history *history, struct operation *operation, enum outcome outcome,
                            const struct answer *answer) {
   assert(operation->complete_event == NO_EVENT && history->event_count < NO_EVENT - 1);
-  operation->answer = history_keep_answer(history, answer);
+  history_keep_answer(history, operation, answer);
   operation->outcome = outcome;
   operation->complete_event = history->event_count++;
 }
@@ -202,6 +202,12 @@ void history_complete(struct history *history, size_t position, enum outcome out
   operation->complete_index = history->arena->next_index++;
 }
 
+void history_set_hints(struct history *history, struct operation *operation, struct hints hints) {
+  operation->hints = NULL;
+  if (hints.commit != 0 || hints.term != 0)
+    operation->hints = memcpy(history_allocate(history, sizeof hints), &hints, sizeof hints);
+}
+
 /* If a file has no times, history_time_in_order() just counts events, and hand-written files use 1, 2, 3 or
  * 10, 20, 30. A real nanosecond clock advances by more than 10 per event. */
 bool history_is_timed(const struct history *history) {
@@ -243,8 +249,10 @@ int64_t history_span_ns(const struct history *history) {
 
 struct arguments *history_change_arguments(struct history *history, size_t position) {
   struct operation *operation = &history->operations[position];
-  struct arguments *own = history_allocate(history, sizeof *own);
-  *own = *operation->arguments;
+  const struct arguments arguments = operation_arguments(operation);
+  struct arguments *own = history_own_arguments(history, &arguments);
+  if (own->kind == OPERATION_CALL)
+    operation->numbers.input = 0;
   operation->arguments = own;
   return own;
 }
@@ -252,7 +260,9 @@ struct arguments *history_change_arguments(struct history *history, size_t posit
 struct answer *history_change_answer(struct history *history, size_t position) {
   struct operation *operation = &history->operations[position];
   struct answer *own = history_allocate(history, sizeof *own);
-  *own = *operation->answer;
+  *own = operation_answer(operation);
+  if (operation->arguments->kind == OPERATION_CALL)
+    operation->numbers.output = 0;
   operation->answer = own;
   return own;
 }
@@ -334,16 +344,17 @@ static int64_t largest_process(const struct history *history) {
 
 static void copy_completion(struct history *history, struct operation *to, const struct operation *from,
                             uint32_t event) {
+  const struct answer original = operation_answer(from);
   struct answer answer;
-  copy_answer(history, &answer, from->answer);
-  to->answer = history_keep_answer(history, &answer);
+  copy_answer(history, &answer, &original);
+  history_keep_answer(history, to, &answer);
   to->outcome = from->outcome;
   to->complete_event = event;
   to->complete_time_ns = from->complete_time_ns;
   to->complete_index = from->complete_index;
   to->node = from->node;
-  to->term = from->term;
-  to->commit = from->commit;
+  if (from->hints)
+    history_set_hints(history, to, *from->hints);
 }
 
 struct history *history_subset(const struct history *history, const bool *keep, const bool *weaken) {
@@ -356,8 +367,9 @@ struct history *history_subset(const struct history *history, const bool *keep, 
     const struct operation *from = &history->operations[i];
     /* A process cannot continue after an open operation, so a weakened operation gets a new process. */
     const bool weakened = weaken && weaken[i];
+    const struct arguments original = operation_arguments(from);
     struct arguments arguments;
-    copy_arguments(subset, &arguments, from->arguments);
+    copy_arguments(subset, &arguments, &original);
     struct operation *to =
         history_add_operation(subset, &arguments, weakened ? ++new_process : from->process, from->op_id);
     const struct text name = history_process_name(history, to->process);
@@ -400,5 +412,5 @@ bool operation_observes_state(const struct operation *operation) {
     return operation->outcome == OUTCOME_OK;
   if (operation->arguments->kind != OPERATION_CALL)
     return answer_is_observation(operation->answer->code);
-  return any_model_checks_error(operation->arguments->function, operation->answer->value);
+  return any_model_checks_error(operation->arguments->function, operation_output(operation));
 }

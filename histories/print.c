@@ -203,8 +203,9 @@ static void print_call_result(struct bytes *out, const struct operation *call) {
   static const char *const outcomes[] = {
       [OUTCOME_OK] = "ok", [OUTCOME_FAIL] = "fail", [OUTCOME_INFO] = "unknown"};
   bytes_append_format(out, "%s", outcomes[call->outcome]);
-  print_json(out, " ", call->answer->value);
-  if (call->outcome == OUTCOME_OK && !call->answer->value.data && function_answers(call->arguments->function))
+  print_json(out, " ", operation_output(call));
+  if (call->outcome == OUTCOME_OK && !operation_output(call).data &&
+      function_answers(call->arguments->function))
     bytes_append_format(out, " null");
 }
 
@@ -231,7 +232,8 @@ void result_print(const struct operation *operation, char *out, size_t size) {
 
 void operation_print(const struct operation *operation, char *out, size_t size) {
   struct bytes text = {0};
-  print_arguments(&text, operation->arguments);
+  const struct arguments arguments = operation_arguments(operation);
+  print_arguments(&text, &arguments);
   bytes_append_format(&text, " -> ");
   print_result(&text, operation);
   copy_out(&text, out, size);

@@ -88,6 +88,10 @@ struct text history_text(struct history *history, const char *data, size_t size)
   return texts->texts[slot.number];
 }
 
+const struct text *history_texts(const struct history *history) {
+  return history->arena->texts.texts;
+}
+
 void numbered_texts_trim(struct numbered_texts *texts) {
   free_slots(texts);
   texts->slot_count = 0;

@@ -136,7 +136,7 @@ static void encode_event(struct bytes *out, const struct history *history, uint3
   } else {
     head.time_ns = operation->complete_time_ns;
     encode_complete(out, &head, operation->outcome, operation->arguments->kind, operation->answer,
-                    operation->node, operation->term, operation->commit);
+                    operation->node, operation_term(operation), operation_commit(operation));
   }
 }
 

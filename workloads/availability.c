@@ -20,8 +20,8 @@ static bool is_refusal(const struct operation *operation) {
   if (operation->outcome != OUTCOME_FAIL)
     return false;
   return operation->arguments->kind == OPERATION_CALL
-             ? !operation_observes_state(operation) && !is_model_error(operation->answer->value) &&
-                   !text_equal(operation->answer->value, text_of("\"unsupported\""))
+             ? !operation_observes_state(operation) && !is_model_error(operation_output(operation)) &&
+                   !text_equal(operation_output(operation), text_of("\"unsupported\""))
              : code == ANSWER_NOT_PRIMARY || code == ANSWER_OVERLOADED || code == ANSWER_REFUSED;
 }
 

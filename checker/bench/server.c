@@ -62,10 +62,11 @@ static void drop_identities(struct answer *answer) {
 
 static void execute(const struct simulated_server *server, struct served_state state,
                     const struct operation *operation, struct answer *answer) {
+  const struct arguments arguments = operation_arguments(operation);
   if (state.tree)
-    specification_execute(state.tree, operation->arguments, operation->op_id, answer);
+    specification_execute(state.tree, &arguments, operation->op_id, answer);
   else
-    simulated_objects_execute(state.objects, operation->arguments, server->history, answer);
+    simulated_objects_execute(state.objects, &arguments, server->history, answer);
   if (server->simulation->anonymous)
     drop_identities(answer);
 }

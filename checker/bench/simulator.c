@@ -50,9 +50,9 @@ static void take_effect(struct simulated_world *world, struct simulated_client *
 
 static void learn(struct simulated_world *world, struct simulated_client *client, enum outcome outcome) {
   const struct workload_source *source = world->source;
+  const struct arguments arguments = operation_arguments(&world->history->operations[client->position]);
   if (source->learn)
-    source->learn(source->context, (size_t)(client - world->clients),
-                  world->history->operations[client->position].arguments, outcome, &client->answer);
+    source->learn(source->context, (size_t)(client - world->clients), &arguments, outcome, &client->answer);
 }
 
 static void complete(struct simulated_world *world, struct simulated_client *client) {
@@ -60,7 +60,8 @@ static void complete(struct simulated_world *world, struct simulated_client *cli
   const enum outcome outcome = code == ANSWER_OK ? OUTCOME_OK : OUTCOME_FAIL;
   history_complete(world->history, client->position, outcome, &client->answer, 0);
   if (world->simulation->hints)
-    world->history->operations[client->position].commit = client->entry;
+    history_set_hints(world->history, &world->history->operations[client->position],
+                      (struct hints){.commit = client->entry});
   learn(world, client, outcome);
   simulated_answer_free(&client->answer);
   client->stage = STAGE_IDLE;

@@ -218,12 +218,11 @@ static void complete(struct timed_world *world, size_t client, size_t position) 
   struct timed_client *caller = &world->clients[client];
   struct operation *operation = &world->history->operations[position];
   history_complete(world->history, position, caller->outcome, &caller->answer, world->now_ns);
-  if (world->simulation->hints && caller->entry > 0) {
-    operation->term = 1;
-    operation->commit = caller->entry;
-  }
+  if (world->simulation->hints && caller->entry > 0)
+    history_set_hints(world->history, operation, (struct hints){.commit = caller->entry, .term = 1});
+  const struct arguments arguments = operation_arguments(operation);
   if (source->learn)
-    source->learn(source->context, client, operation->arguments, caller->outcome, &caller->answer);
+    source->learn(source->context, client, &arguments, caller->outcome, &caller->answer);
   simulated_answer_free(&caller->answer);
   if (caller->outcome == OUTCOME_INFO)
     caller->process += (int64_t)world->simulation->clients;

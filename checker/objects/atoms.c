@@ -6,62 +6,110 @@
 #include "histories/canonical.h"
 #include "histories/jscan.h"
 
-static struct text canonical_text(struct atoms *atoms, struct text json) {
-  if (canonical_is(json))
-    return json;
-  bytes_clear(&atoms->canonical);
-  canonical_append(json, &atoms->canonical);
-  return history_text(atoms->texts, (const char *)atoms->canonical.data, atoms->canonical.size);
-}
+struct atom_place {
+  uint64_t hash; /* Hash of the text, incremented on collision */
+  uint32_t atom; /* ATOM_NULL in a new entry */
+};
 
 struct text atoms_text(const struct atoms *atoms, uint32_t atom) {
-  const struct text text = atoms->table.texts[atom];
+  const struct text text = atoms_json(atoms, atom);
   return *text.data == '"' ? text_make(text.data + 1, text.size - 2) : text;
 }
 
 bool atoms_integer(const struct atoms *atoms, uint32_t atom, int64_t *number) {
-  const struct text text = atoms->table.texts[atom];
+  const struct text text = atoms_json(atoms, atom);
   struct jscan json = jscan_make(text.data, text.size);
   return jscan_signed(&json, number);
 }
 
+static struct atom_place *find_place(struct atoms *atoms, struct text text) {
+  for (uint64_t hash = checksum(text.data, text.size);; hash++) {
+    struct atom_place *place = hash_table_add(&atoms->places, sizeof *place, hash);
+    if (place->atom == ATOM_NULL || text_equal(atoms_json(atoms, place->atom), text))
+      return place;
+  }
+}
+
+static uint32_t add_by_text(struct atoms *atoms, struct text json) {
+  if (atoms->places.count == 0)
+    for (uint32_t atom = 1; atom <= atoms->shared_count; atom++)
+      if (canonical_is(atoms->shared[atom]))
+        find_place(atoms, atoms->shared[atom])->atom = atom;
+  const bool is_canonical = canonical_is(json);
+  if (!is_canonical) {
+    bytes_clear(&atoms->canonical);
+    canonical_append(json, &atoms->canonical);
+    json = text_of_bytes(&atoms->canonical);
+  }
+  struct atom_place *place = find_place(atoms, json);
+  if (place->atom == ATOM_NULL) {
+    const uint32_t own_count = atoms->count - atoms->shared_count;
+    ARRAY_MAKE_ROOM(atoms->own, own_count, atoms->own_capacity);
+    atoms->own[own_count] = is_canonical ? json : history_text(atoms->texts, json.data, json.size);
+    atoms->own[own_count].number = 0; /* It must not be taken for a number of the history. */
+    place->atom = atoms->count++;
+  }
+  return place->atom;
+}
+
 static uint32_t add_atom(struct atoms *atoms, struct text json) {
-  struct text text = canonical_text(atoms, json);
-  text.number = 0; /* Clear the text number: it may come from the history or from atoms->texts. */
-  return text_table_add(&atoms->table, text);
+  if (text_equal(json, text_of("null")))
+    return ATOM_NULL;
+  if (json.number == 0 || json.number > atoms->shared_count || atoms->shared[json.number].data != json.data ||
+      atoms->shared[json.number].size != json.size)
+    return add_by_text(atoms, json);
+  if (canonical_is(json))
+    return json.number;
+  uint32_t *atom = key_table_place(&atoms->rewritten, json.number);
+  if (*atom == NONE)
+    *atom = add_by_text(atoms, json);
+  return *atom;
 }
 
-void atoms_make(struct atoms *atoms) {
-  *atoms = (struct atoms){.texts = history_new()};
-  add_atom(atoms, text_of("null"));
+void atoms_make(struct atoms *atoms, const struct history *history) {
+  *atoms = (struct atoms){.count = history->text_count + 1,
+                          .history = history,
+                          .shared = history_texts(history),
+                          .shared_count = history->text_count,
+                          .own = xmalloc(sizeof *atoms->own),
+                          .own_capacity = 1,
+                          .texts = history_new()};
+  atoms->own[0] = text_of("null");
 }
 
-static void add_item(struct atoms *atoms, struct text item) {
-  const uint32_t atom = add_atom(atoms, item);
-  ARRAY_MAKE_ROOM(atoms->items, atoms->item_count, atoms->item_capacity);
-  atoms->items[atoms->item_count++] = atom;
+static void add_items(struct atoms *atoms, uint32_t list, struct text json) {
+  const uint32_t first = atoms->item_count;
+  struct jscan scanner = jscan_make(json.data, json.size);
+  struct text item;
+  jscan_begin_array(&scanner);
+  while (jscan_next_element(&scanner) && jscan_skip(&scanner, &item)) {
+    const uint32_t atom = add_atom(atoms, item);
+    ARRAY_MAKE_ROOM(atoms->items, atoms->item_count, atoms->item_capacity);
+    atoms->items[atoms->item_count++] = atom;
+  }
+  if (atoms->item_count > first) {
+    ARRAY_REACH(atoms->lists, list, atoms->list_capacity);
+    atoms->lists[list] = (struct item_range){first, atoms->item_count - first};
+  }
 }
 
 struct value atoms_add(struct atoms *atoms, struct text json) {
   if (!json.data)
     return (struct value){0};
-  struct value value = {
-      .atom = add_atom(atoms, json), .first = atoms->item_count, .is_list = *json.data == '['};
-  if (value.is_list) {
-    struct jscan list = jscan_make(json.data, json.size);
-    struct text item;
-    jscan_begin_array(&list);
-    while (jscan_next_element(&list) && jscan_skip(&list, &item))
-      add_item(atoms, item);
-    value.count = atoms->item_count - value.first;
-  }
+  assert(atoms->history->text_count == atoms->shared_count);
+  const struct value value = {add_atom(atoms, json)};
+  if (*json.data == '[' && atoms_length(atoms, value) == 0)
+    add_items(atoms, value.atom, json);
   return value;
 }
 
 void atoms_free(struct atoms *atoms) {
-  text_table_free(&atoms->table);
+  free(atoms->own);
+  hash_table_free(&atoms->places, sizeof(struct atom_place));
+  key_table_free(&atoms->rewritten);
   history_free(atoms->texts);
   bytes_free(&atoms->canonical);
+  free(atoms->lists);
   free(atoms->items);
   *atoms = (struct atoms){0};
 }

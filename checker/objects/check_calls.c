@@ -79,10 +79,10 @@ static void fix_conventions(const struct calls_check *check, struct history *sub
       conventions->empty = text_of("null");
   for (size_t i = 0; i < subset->count; i++) {
     const struct arguments *arguments = subset->operations[i].arguments;
-    const struct text result = subset->operations[i].answer->value;
+    const struct text input = operation_input(&subset->operations[i]),
+                      result = operation_output(&subset->operations[i]);
     const bool takes_value = function_forms[function_named(arguments->function)].takes_value;
-    if (arguments->value.data ? *arguments->value.data == '[' || !takes_value
-                              : result.data && *result.data == '[')
+    if (input.data ? *input.data == '[' || !takes_value : result.data && *result.data == '[')
       subset->keys = objects->form.keys_in_values ? KEYS_IN_VALUES : KEYS_NONE;
   }
 }
@@ -297,7 +297,7 @@ static void explain_unknown(struct calls_check *check) {
     if (check->objects.part_count == 1)
       check->result->proved_events = has_place ? stuck->complete : 0;
     else
-      bytes_append_format(&text, " of key %s", excerpt_of(part->atoms->table.texts[part->key]).text);
+      bytes_append_format(&text, " of key %s", excerpt_of(atoms_json(part->atoms, part->key)).text);
     if (has_place && stuck->operation != NO_OPERATION)
       bytes_append_format(&text, " at index %" PRIu64,
                           check->history->operations[stuck->operation].invoke_index);

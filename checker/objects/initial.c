@@ -48,9 +48,11 @@ static int parse_contents(const struct initial *initial, struct text json, struc
   case CONTENTS_TEXT:
     break;
   case CONTENTS_LIST:
-    return filling->value.is_list ? 0 : wrong_format(model, "a list, such as [1,2]", error);
+    return atoms_is_list(initial->atoms, filling->value)
+               ? 0
+               : wrong_format(model, "a list, such as [1,2]", error);
   case CONTENTS_VERSIONED:
-    return filling->value.count == 2 && is_version(json)
+    return atoms_length(initial->atoms, filling->value) == 2 && is_version(json)
                ? 0
                : wrong_format(model, "[version, value], such as [3,0]", error);
   case CONTENTS_PROCESS:
@@ -137,7 +139,7 @@ struct object_calls initial_prepend_calls(const struct initial *initial, const s
   const struct initial_contents filling = contents_of(initial, part->key);
   const bool list = initial->model->contents == CONTENTS_LIST;
   struct object_calls filled = *part;
-  filled.given = list ? filling.value.count : filling.value.atom != ATOM_NULL;
+  filled.given = list ? atoms_length(initial->atoms, filling.value) : filling.value.atom != ATOM_NULL;
   filled.count = part->count + filled.given;
   filled.calls = xcalloc(filled.count + (size_t)1, sizeof *filled.calls);
   for (uint32_t i = 0; i < filled.given; i++)
@@ -145,8 +147,7 @@ struct object_calls initial_prepend_calls(const struct initial *initial, const s
         .operation = NO_OPERATION,
         .function = initial->model->filling,
         .process = filling.process,
-        .input =
-            list ? (struct value){.atom = initial->atoms->items[filling.value.first + i]} : filling.value,
+        .input = list ? (struct value){.atom = atoms_items(initial->atoms, filling.value)[i]} : filling.value,
     };
   if (filled.given > 0 && initial->model->decode)
     initial->model->decode(initial->atoms, filled.calls);

@@ -27,7 +27,7 @@ static struct text keep(const struct initial_guess *guess, struct bytes *json) {
 
 static struct text json_of(const struct initial_guess *guess, uint32_t atom) {
   struct bytes json = {0};
-  canonical_write(guess->objects->atoms.table.texts[atom], &json);
+  canonical_write(atoms_json(&guess->objects->atoms, atom), &json);
   return keep(guess, &json);
 }
 
@@ -164,9 +164,9 @@ static struct text guess_version(struct initial_guess *guess, const struct objec
     value = version < lowest ? ATOM_NULL : value;
     lowest = version;
     if (call->effect == EFFECT_NONE)
-      value = part->atoms->items[call->output.first + 1];
+      value = atoms_items(part->atoms, call->output)[1];
     else if (objects_function(guess->objects, call) == FUNCTION_CAS)
-      value = part->atoms->items[call->input.first];
+      value = atoms_items(part->atoms, call->input)[0];
   }
   struct text json = {0};
   for (uint32_t less = 0; less <= lowest && less < VALUES_MAX && !json.data; less++) {

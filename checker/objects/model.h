@@ -21,28 +21,35 @@ enum report {
 
 #define NO_OPERATION UINT32_MAX
 
+/* The `error` of a call whose function does not list that error. */
+#define ERROR_UNLISTED 7u
+static_assert(FUNCTION_ERRORS_MAX <= ERROR_UNLISTED, "the index of an error has three bits");
+
 /* One operation as its model sees it. A failed call is included only if the object's state caused the
  * failure. */
 struct call {
   /* Position in the history; NO_OPERATION for a setup call that creates the initial value */
   uint32_t operation;
   uint32_t invoke, complete; /* Event numbers; `complete` is NO_EVENT if the outcome is unknown */
-  enum outcome outcome;      /* OUTCOME_FAIL means that the state caused the failure */
-  uint32_t function;         /* Index in the model's `functions` */
-  enum effect effect; /* Effect of the function; EFFECT_NONE if the call failed, EFFECT_ANY with a report */
-  int64_t process;
   struct value input, output;
-  enum report report : 8;
-  int8_t error; /* For a checked failure: the index in its function's `errors` */
+  uint32_t client;          /* Equal for the calls of one process */
+  uint16_t function;        /* Index in the model's `functions` */
+  enum outcome outcome : 2; /* OUTCOME_FAIL means that the state caused the failure */
+  enum effect
+      effect : 2; /* Effect of the function; EFFECT_NONE if the call failed, EFFECT_ANY with a report */
+  enum report report : 3;
+  unsigned error : 3; /* For a checked failure: the index in its function's `errors` */
   /* The remaining fields are private to the model and set by its decode() or prepare(). */
-  bool watched, leads;
-  bool shows_presence; /* An S3 head or list that found an object, but does not say which */
-  uint32_t slot, rank;
+  bool watched : 1, leads : 1;
+  bool shows_presence : 1; /* An S3 head or list that found an object, but does not say which */
+  uint32_t slot;
   union {
+    int64_t process; /* Set for every call if model_needs_process() */
     struct hash hash;
     struct {
-      uint32_t invoke, complete;
-    } taker; /* Events of the call that removes this value (queue, stack) */
+      uint32_t invoke, complete; /* Events of the call that removes this value */
+      uint32_t rank;             /* The position of `complete` among those of all takers */
+    } taker;                     /* Queue and stack */
     struct {
       union {
         int64_t amount, expected;
@@ -56,6 +63,8 @@ struct call {
     } posix;
   };
 };
+
+static_assert(sizeof(struct call) == 48, "the calls are a quarter of the memory that a large history needs");
 
 /* Returns the call's report, unless its outcome was removed. */
 static inline enum report call_report(const struct call *call) {
@@ -146,15 +155,15 @@ struct object_model {
    * until the object is empty and returns the list of results. It is expanded into those calls. A drain that
    * does not report its items becomes two calls of `drain` instead: one of unknown outcome that starts
    * removing items and, if the drain completed, one that finds the object empty and stops. */
-  uint32_t drain, drained;
+  uint16_t drain, drained;
   bool drain_is_odd; /* True if model detection should pick another model for a history that has a drain */
   enum contents contents;
-  uint32_t filling; /* Index in `functions` of the function that setup calls use to insert a value */
+  uint16_t filling; /* Index in `functions` of the function that setup calls use to insert a value */
   /* Announces the history whose calls follow. Their atoms are new. Optional. */
   void (*begin)(const struct object_model *model, const struct history *history);
   /* Validates a call's arguments and result. Returns a message that describes the expected format, or NULL if
    * the call is well formed. Optional. */
-  const char *(*find_fault)(const struct call *call);
+  const char *(*find_fault)(const struct atoms *atoms, const struct call *call);
   /* Like find_fault(), but also sets private fields of the call, which its copies keep. Optional. */
   const char *(*decode)(struct atoms *atoms, struct call *call);
   /* Returns a call that the model cannot combine with the others and sets `fault`, or returns NULL. Optional.
@@ -208,6 +217,10 @@ struct object_model {
    */
   void (*trace)(struct reason *reason, uint32_t culprit, const struct order *order, uint32_t earliest);
 };
+
+static inline bool model_needs_process(const struct object_model *model) {
+  return model->by_process || model->contents == CONTENTS_FLAG;
+}
 
 /* Returns true for a read or a checked failure, which the weaker levels relax. */
 static inline bool call_observes(const struct object_model *model, const struct call *call) {

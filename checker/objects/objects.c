@@ -13,9 +13,9 @@
 
 bool model_checks_failure(const struct object_model *model, const struct operation *operation) {
   for (size_t i = 0; model->errors && i < model->errors->count; i++)
-    if (canonical_equal(operation->answer->value, text_of(model->errors->items[i])))
+    if (canonical_equal(operation_output(operation), text_of(model->errors->items[i])))
       return true;
-  return model_checks_error(model->entry, operation->arguments->function, operation->answer->value);
+  return model_checks_error(model->entry, operation->arguments->function, operation_output(operation));
 }
 
 static enum effect declared_effect(const struct object_model *model, struct text function) {
@@ -50,7 +50,7 @@ static void append_drain(struct call_list *list, const struct objects *objects, 
   const struct value items = keyed.call.output;
   const bool ended = keyed.call.outcome != OUTCOME_INFO, refused = keyed.call.outcome == OUTCOME_FAIL;
   keyed.call.output = (struct value){0};
-  if (!ended || (!items.is_list && !refused)) {
+  if (!ended || (!atoms_is_list(&objects->atoms, items) && !refused)) {
     keyed.call.outcome = OUTCOME_INFO;
     keyed.call.complete = ended ? keyed.call.complete : NO_EVENT;
     append_call(list, &keyed);
@@ -60,12 +60,19 @@ static void append_drain(struct call_list *list, const struct objects *objects, 
     return;
   }
   keyed.call.function = objects->model->drained;
-  for (uint32_t i = 0; i < items.count; i++) {
-    keyed.call.output.atom = objects->atoms.items[items.first + i];
+  for (uint32_t i = 0; i < atoms_length(&objects->atoms, items); i++) {
+    keyed.call.output.atom = atoms_items(&objects->atoms, items)[i];
     append_call(list, &keyed);
   }
   keyed.call.output.atom = ATOM_NULL;
   append_call(list, &keyed);
+}
+
+static uint32_t client_of(struct objects *objects, int64_t process) {
+  uint32_t *client = key_table_place(&objects->clients, (uint64_t)process);
+  if (*client == NONE)
+    *client = (uint32_t)objects->clients.far.count;
+  return *client;
 }
 
 static int convert_operation(struct objects *objects, uint32_t position, const struct operation *operation,
@@ -77,6 +84,12 @@ static int convert_operation(struct objects *objects, uint32_t position, const s
       known ? model_function(objects->model->entry, name) : (int)text_table_add(&objects->functions, name);
   if (function < 0)
     return reject_function(objects->model, operation, error);
+  if (function > UINT16_MAX)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "index %" PRIu64
+        ": the history has more than %u different functions; put arguments into \"value\", not into \"f\"",
+        operation->invoke_index, UINT16_MAX);
   struct call_content content;
   const int result = split_call(&objects->form, operation, objects->model, known ? &known[function] : NULL,
                                 &objects->atoms, &content, error);
@@ -89,14 +102,19 @@ static int convert_operation(struct objects *objects, uint32_t position, const s
       .invoke = operation->invoke_event,
       .complete = operation->outcome == OUTCOME_INFO ? NO_EVENT : operation->complete_event,
       .outcome = operation->outcome,
-      .function = (uint32_t)function,
-      .effect = operation->outcome == OUTCOME_FAIL ? EFFECT_NONE : effect,
-      .process = operation->process,
+      .function = (uint16_t)function,
+      .effect = effect,
+      .client = client_of(objects, operation->process),
       .input = atoms_add(&objects->atoms, content.input),
       .output = atoms_add(&objects->atoms, content.output),
   };
+  if (model_needs_process(objects->model))
+    keyed.call.process = operation->process;
+  if (operation->outcome == OUTCOME_FAIL)
+    keyed.call.effect = EFFECT_NONE;
   if (known && operation->outcome == OUTCOME_FAIL)
-    keyed.call.error = (int8_t)function_error(&known[function], operation->answer->value);
+    keyed.call.error =
+        (unsigned)function_error(&known[function], operation_output(operation)) & ERROR_UNLISTED;
   if (keyed.call.output.atom == objects->empty &&
       function_forms[objects_function(objects, &keyed.call)].result == RESULT_VALUE)
     keyed.call.output = (struct value){0};
@@ -111,7 +129,7 @@ static int convert_operation(struct objects *objects, uint32_t position, const s
 static const char *decode_call(struct objects *objects, struct call *call) {
   if (objects->model->decode)
     return objects->model->decode(&objects->atoms, call);
-  return objects->model->find_fault ? objects->model->find_fault(call) : NULL;
+  return objects->model->find_fault ? objects->model->find_fault(&objects->atoms, call) : NULL;
 }
 
 static int check_forms(const struct history *history, struct objects *objects, const struct call_list *list,
@@ -145,7 +163,7 @@ static void remove_observers(const struct objects *objects, struct call_list *li
 /* Partitions the calls by key with a counting sort. If there is only one object, its array is used as it
  * is. */
 static void partition_by_key(struct objects *objects, struct call_list *list) {
-  const uint32_t atom_count = objects->atoms.table.count;
+  const uint32_t atom_count = objects->atoms.count;
   uint32_t *next = xcalloc(atom_count, sizeof *next), part_count = 0; /* Indexed by key */
   for (size_t i = 0; i < list->count; i++)
     part_count += next[list->keys[i]]++ == 0;
@@ -187,7 +205,7 @@ int objects_make(const struct history *history, const struct object_model *model
     return result;
   if (history->objection && objects->model->entry->functions)
     return error_set(error, ERR_BAD_INPUT, "%s", history->objection);
-  atoms_make(&objects->atoms);
+  atoms_make(&objects->atoms, history);
   objects->empty = atoms_add(&objects->atoms, history->conventions.empty).atom;
   struct call_list list = {0};
   reserve_calls(&list, history->count + 1);
@@ -284,12 +302,12 @@ uint32_t call_written(const struct object_model *model, const struct object_call
   const struct call *call = &part->calls[at];
   const char *name = model->entry->functions[call->function].name;
   if (strcmp(name, "cas") == 0)
-    return part->atoms->items[call->input.first + 1];
+    return atoms_items(part->atoms, call->input)[1];
   return call->function == model->filling || strcmp(name, "append") == 0 ? call->input.atom : ATOM_NULL;
 }
 
 bool calls_repeat_values(const struct object_model *model, const struct object_calls *part) {
-  bool *is_written = xcalloc(part->atoms->table.count, sizeof *is_written), repeats = false;
+  bool *is_written = xcalloc(part->atoms->count, sizeof *is_written), repeats = false;
   for (uint32_t i = 0; i < part->count && !repeats; i++) {
     const uint32_t value = call_written(model, part, i);
     repeats = is_written[value];
@@ -306,6 +324,7 @@ void objects_free(struct objects *objects) {
     free(objects->parts[i].calls);
   atoms_free(&objects->atoms);
   text_table_free(&objects->functions);
+  key_table_free(&objects->clients);
   free(objects->calls);
   free(objects->parts);
   *objects = (struct objects){0};

@@ -25,6 +25,7 @@ struct objects {
   struct form form; /* Format of the calls' values */
   struct atoms atoms;
   struct text_table functions; /* Function names, for a model that accepts any function */
+  struct key_table clients;    /* The `client` of each process */
   struct call *calls;          /* All calls, grouped by object */
   size_t call_count;
   struct object_calls *parts;
@@ -44,7 +45,7 @@ static inline enum known_function objects_function(const struct objects *objects
 
 /* Returns the canonical text of an atom. */
 static inline struct text objects_json(const struct objects *objects, uint32_t atom) {
-  return objects->atoms.table.texts[atom];
+  return atoms_json(&objects->atoms, atom);
 }
 
 /* Returns the number of objects, or 0 if no call has a key. */

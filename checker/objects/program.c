@@ -100,11 +100,11 @@ static void write_request(struct program_model *own, const struct atoms *atoms, 
   bytes_append_format(out, "{\"f\":");
   canonical_write_string(operation->arguments->function, out);
   bytes_append_format(out, ",\"value\":");
-  canonical_write(atoms->table.texts[call->input.atom], out);
+  canonical_write(atoms_json(atoms, call->input.atom), out);
   bytes_append_format(out, ",\"type\":\"%s\",\"result\":", types[call->outcome]);
-  canonical_write(atoms->table.texts[call->output.atom], out);
+  canonical_write(atoms_json(atoms, call->output.atom), out);
   if (call->outcome == OUTCOME_FAIL)
-    bytes_append_format(out, ",\"error\":%s", operation->answer->value.data ?: "null");
+    bytes_append_format(out, ",\"error\":%s", operation_output(operation).data ?: "null");
   if (own->model.by_process)
     bytes_append_format(out, ",\"process\":%" PRId64, call->process);
   bytes_append_format(out, ",\"state\":%s}\n", own->states.texts[state].data);
@@ -158,7 +158,7 @@ static const struct cached_transition *find_transition(const struct object_state
                                                        const struct call *call) {
   struct program_model *own = model_of(state);
   uint32_t next = *(const uint32_t *)state->memory;
-  const struct text error = own->history->operations[call->operation].answer->value;
+  const struct text error = operation_output(&own->history->operations[call->operation]);
   struct hash key =
       hash_pair((uint64_t)next << 32 | call->function, (uint64_t)call->input.atom << 32 | call->output.atom);
   key = hash_with(key, call->outcome == OUTCOME_FAIL ? checksum(error.data, error.size) : call->outcome);
@@ -183,7 +183,7 @@ static bool apply(struct object_state *state, const struct call *call) {
   uint32_t *current = state->memory;
   if (call->operation == NO_OPERATION) {
     struct bytes json = {0};
-    canonical_write(state->atoms->table.texts[call->input.atom], &json);
+    canonical_write(atoms_json(state->atoms, call->input.atom), &json);
     *current = add_state(model_of(state), text_of_bytes(&json));
     bytes_free(&json);
     return true;
@@ -216,12 +216,12 @@ static void write_state(const struct object_state *state, struct bytes *json) {
 static int refuse_untyped_errors(const struct program_model *own, struct error *error) {
   for (size_t i = 0; i < own->history->count && own->history->format == FORMAT_RECORDS; i++) {
     const struct operation *at = &own->history->operations[i];
-    if (at->outcome == OUTCOME_INFO && !spells_null(at->answer->value) &&
+    if (at->outcome == OUTCOME_INFO && !spells_null(operation_output(at)) &&
         model_checks_failure(&own->model, at))
       return error_set(error, ERR_BAD_INPUT,
                        "index %" PRIu64
                        ": the model checks the error %s, so the record needs the \"type\" fail",
-                       at->invoke_index, excerpt_of(at->answer->value).text);
+                       at->invoke_index, excerpt_of(operation_output(at)).text);
   }
   return 0;
 }
@@ -230,7 +230,7 @@ static void warn_of_failures(const struct program_model *own, struct warnings *w
   struct text_table errors = {0};
   for (size_t i = 0; i < own->history->count && errors.count < WARNED_ERRORS_MAX; i++) {
     const struct operation *at = &own->history->operations[i];
-    const struct text error = at->answer->value.data ? at->answer->value : text_of("null");
+    const struct text error = operation_output(at).data ? operation_output(at) : text_of("null");
     const uint32_t known = errors.count;
     if (at->outcome == OUTCOME_FAIL && !model_checks_failure(&own->model, at) &&
         text_table_add(&errors, error) == known)

@@ -55,7 +55,7 @@ static bool has_versions(const struct history *history, bool keys_in_values, boo
   bool found = is_named;
   for (size_t i = 0; i < history->count; i++) {
     const struct operation *operation = &history->operations[i];
-    struct text value = operation->arguments->value, version;
+    struct text value = operation_input(operation), version;
     if ((keys_in_values && !split_pair(value, &version, &value)) || !split_pair(value, &version, &value) ||
         !spells_null(version) || (is_called(operation, "read") && !spells_null(value)) ||
         (is_called(operation, "cas") && !is_pair(value)))
@@ -90,7 +90,7 @@ static int decide_keys(const struct history *history, const struct form_hints *h
     const uint32_t expected = hints->first[i];
     if (!is_called(&history->operations[i], "cas") || !hints->is_value[expected])
       continue;
-    const struct text value = history->operations[i].arguments->value;
+    const struct text value = operation_input(&history->operations[i]);
     if (hints->is_key[expected])
       return error_set(
           error, ERR_BAD_INPUT,
@@ -109,13 +109,12 @@ static int guess_without_reads(const struct history *history, struct atoms *atom
   for (size_t i = 0; i < history->count; i++) {
     const struct operation *operation = &history->operations[i];
     struct text first = {0}, second = {0};
-    split_pair(operation->arguments->value, &first, &second);
+    split_pair(operation_input(operation), &first, &second);
     hints.first[i] = atoms_add(atoms, first).atom;
-    hints.whole[i] =
-        atoms_add(atoms, is_called(operation, "cas") ? second : operation->arguments->value).atom;
+    hints.whole[i] = atoms_add(atoms, is_called(operation, "cas") ? second : operation_input(operation)).atom;
   }
-  hints.is_key = xcalloc(atoms->table.count, sizeof(bool));
-  hints.is_value = xcalloc(atoms->table.count, sizeof(bool));
+  hints.is_key = xcalloc(atoms->count, sizeof(bool));
+  hints.is_value = xcalloc(atoms->count, sizeof(bool));
   const int result = decide_keys(history, &hints, keys, error);
   free(hints.first);
   free(hints.whole);
@@ -127,7 +126,7 @@ static int guess_without_reads(const struct history *history, struct atoms *atom
 /* Returns true for a cas whose value is [key, expected, new], as some tests write it. */
 static bool is_flat_cas(const struct operation *operation) {
   struct text items[3];
-  return is_called(operation, "cas") && split_list(operation->arguments->value, items, 3) == 3;
+  return is_called(operation, "cas") && split_list(operation_input(operation), items, 3) == 3;
 }
 
 /* Detects Jepsen's independent objects: every value is [key, value], and a call without an argument has [key,
@@ -143,7 +142,7 @@ static int guess_keys(const struct history *history, const struct object_model *
       has_flat_cas = true;
       continue;
     }
-    if (operation->arguments->key.data || !split_pair(operation->arguments->value, &key, &value))
+    if (operation->arguments->key.data || !split_pair(operation_input(operation), &key, &value))
       return 0;
     const bool cas = model->entry->functions && is_called(operation, "cas");
     if (cas && !is_pair(value))
@@ -169,14 +168,14 @@ static int refuse_unclear_items(const struct history *history, struct atoms *ato
     const bool takes = is_called(operation, "dequeue") || is_called(operation, "pop"),
                answered = takes && operation->outcome == OUTCOME_OK;
     struct text key, value;
-    if (operation->arguments->key.data || (takes && !spells_null(operation->arguments->value)) ||
-        (answered && !is_pair(operation->answer->value)))
+    if (operation->arguments->key.data || (takes && !spells_null(operation_input(operation))) ||
+        (answered && !is_pair(operation_output(operation))))
       return 0;
     taken |= answered;
     if (takes)
       continue;
     if ((!is_called(operation, "enqueue") && !is_called(operation, "push")) ||
-        !split_pair(operation->arguments->value, &key, &value))
+        !split_pair(operation_input(operation), &key, &value))
       return 0;
     const uint32_t atom = atoms_add(atoms, key).atom;
     first_key = first ? first_key : atom;
@@ -185,7 +184,7 @@ static int refuse_unclear_items(const struct history *history, struct atoms *ato
   }
   if (!taken || !several)
     return 0;
-  const struct text value = first->arguments->value;
+  const struct text value = operation_input(first);
   return error_set(error, ERR_BAD_INPUT,
                    "index %" PRIu64
                    ": %.*s may be [key, value] or a value that is a list; choose with --keys "
@@ -254,9 +253,9 @@ static void split_flat_cas(struct atoms *atoms, struct call_content *content) {
 int split_call(const struct form *form, const struct operation *operation, const struct object_model *model,
                const struct function *function, struct atoms *atoms, struct call_content *content,
                struct error *error) {
-  *content = (struct call_content){.key = operation->arguments->key, .input = operation->arguments->value};
+  *content = (struct call_content){.key = operation->arguments->key, .input = operation_input(operation)};
   if (operation->outcome == OUTCOME_OK)
-    content->output = operation->answer->value;
+    content->output = operation_output(operation);
   int result = 0;
   if (form->keys_in_values && is_flat_cas(operation)) {
     if (canonical_equal(content->input, content->output))
@@ -331,7 +330,7 @@ static struct traits find_traits(const struct history *history) {
   for (size_t i = 0; i < history->count; i++) {
     const struct operation *operation = &history->operations[i];
     const bool read = is_called(operation, "read");
-    const struct text answer = operation->answer->value;
+    const struct text answer = operation_output(operation);
     traits.only_reads &= read;
     traits.adds |= is_called(operation, "add");
     traits.appends |= is_called(operation, "append");
@@ -352,13 +351,14 @@ static bool has_keyed_counters(const struct history *history) {
   for (size_t i = 0; i < history->count && history->keys != KEYS_NONE; i++) {
     const struct operation *operation = &history->operations[i];
     struct text key, value, read_key;
-    if (!split_pair(operation->arguments->value, &key, &value))
+    if (!split_pair(operation_input(operation), &key, &value))
       return false;
     adds += is_called(operation, "add");
     adds_zero |= text_equal(key, text_of("0")) && text_equal(value, key);
-    if (!is_called(operation, "read") || operation->outcome != OUTCOME_OK || !operation->answer->value.data)
+    if (!is_called(operation, "read") || operation->outcome != OUTCOME_OK ||
+        !operation_output(operation).data)
       continue;
-    if (!split_pair(operation->answer->value, &read_key, &value) || !canonical_equal(key, read_key) ||
+    if (!split_pair(operation_output(operation), &read_key, &value) || !canonical_equal(key, read_key) ||
         *value.data == '[')
       return false;
     counts += !spells_null(value);
@@ -373,7 +373,7 @@ bool reads_totals(const struct history *history) {
 
 /* Returns the unsupported workload that an operation belongs to, or WORKLOAD_COUNT if there is none. */
 static enum workload workload_of(const struct operation *operation) {
-  const struct text argument = operation->arguments->value;
+  const struct text argument = operation_input(operation);
   if (is_transaction(argument))
     return TRANSACTIONS;
   if (is_called(operation, "read") && argument.data && *argument.data == '{')

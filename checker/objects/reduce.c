@@ -177,7 +177,7 @@ static uint32_t next_of_client(const struct example *example, uint32_t call) {
   const struct reduction *reduction = example->reduction;
   uint32_t next = call + 1;
   while (next < reduction->count &&
-         (example->left_out[next] || reduction->calls[next].process != reduction->calls[call].process))
+         (example->left_out[next] || reduction->calls[next].client != reduction->calls[call].client))
     next++;
   return next < reduction->count ? next : call;
 }

@@ -145,7 +145,7 @@ static void examine_narrow_frontier(struct examination *examination) {
 
 /* Gives the results correct, wrong or missing commit indices. They must not change the verdict. */
 static void examine_witness(struct examination *examination) {
-  const struct history *history = examination->history;
+  struct history *history = examination->history;
   struct random random;
   random_seed(&random, examination->seed);
   const uint64_t wrong = random_below(&random, 4);
@@ -153,7 +153,9 @@ static void examine_witness(struct examination *examination) {
   for (size_t i = 0; i < history->count; i++) {
     struct operation *operation = &history->operations[i];
     if (operation->outcome != OUTCOME_INFO && !random_chance(&random, without))
-      operation->commit = 1 + operation->complete_event / 3 + random_below(&random, 1 + wrong);
+      history_set_hints(
+          history, operation,
+          (struct hints){.commit = 1 + operation->complete_event / 3 + random_below(&random, 1 + wrong)});
   }
   const struct check_options options = {0};
   struct check_result result = {0};

@@ -136,15 +136,16 @@ static void invoke(struct drained_queue *queue, struct draining_client *client) 
 
 /* Executes one step of the client's operation. A drain takes one item per step. */
 static void step(struct drained_queue *queue, struct draining_client *client) {
-  const struct arguments *args = queue->history->operations[client->position].arguments;
+  const struct operation *operation = &queue->history->operations[client->position];
+  const struct text value = operation_input(operation);
   client->stage = DONE;
-  if (args->value.data) {
-    queue->items[queue->count++] = *args->value.data;
+  if (value.data) {
+    queue->items[queue->count++] = *value.data;
   } else if (queue->count > 0) {
     const size_t at = queue->ordered ? 0 : random_below(queue->random, queue->count);
     bytes_append_format(&client->taken, "%s%c", client->taken.size > 0 ? "," : "", queue->items[at]);
     memmove(&queue->items[at], &queue->items[at + 1], --queue->count - at);
-    client->stage = text_equal(args->function, text_of("drain")) ? ASKED : DONE;
+    client->stage = text_equal(operation->arguments->function, text_of("drain")) ? ASKED : DONE;
   }
 }
 

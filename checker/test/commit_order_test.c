@@ -62,7 +62,7 @@ Test(witness, a_wrong_index_is_reported_but_the_history_stays_valid) {
   struct history *history = simulate(1, 0, DEFECT_NONE);
   for (size_t i = history->count / 2;; i++)
     if (history->operations[i].outcome == OUTCOME_OK) {
-      history->operations[i].commit = 1;
+      history_set_hints(history, &history->operations[i], (struct hints){.commit = 1});
       break;
     }
   struct check_result result = check(history, false);

@@ -96,11 +96,11 @@ static void confuse_answers(struct history *history, struct random *random) {
     struct operation *a = &history->operations[random_below(random, history->count)];
     const struct operation *b = &history->operations[random_below(random, history->count)];
     const enum operation_kind kind = a->arguments->kind;
-    if (a->answer == b->answer || a->outcome == OUTCOME_INFO || b->outcome == OUTCOME_INFO ||
-        kind != b->arguments->kind || kind == OPERATION_BATCH ||
+    if (a == b || (kind != OPERATION_CALL && a->answer == b->answer) || a->outcome == OUTCOME_INFO ||
+        b->outcome == OUTCOME_INFO || kind != b->arguments->kind || kind == OPERATION_BATCH ||
         (kind == OPERATION_CALL && !text_equal(a->arguments->function, b->arguments->function)))
       continue;
-    a->answer = b->answer;
+    *history_change_answer(history, (size_t)(a - history->operations)) = operation_answer(b);
     a->outcome = b->outcome;
     return;
   }
@@ -168,9 +168,9 @@ Test(shapes, late_writes_take_effect_after_later_ones) {
   for (size_t write = 0; write < history->count; write++)
     for (size_t read = write + 50;
          history->operations[write].outcome == OUTCOME_INFO && read < history->count; read++)
-      late +=
-          history->operations[write].arguments->value.data &&
-          text_equal(history->operations[read].answer->value, history->operations[write].arguments->value);
+      late += operation_input(&history->operations[write]).data &&
+              text_equal(operation_output(&history->operations[read]),
+                         operation_input(&history->operations[write]));
   cr_assert_gt(late, 0);
   history_free(history);
 }

@@ -51,14 +51,14 @@ static bool is_counter(const struct history *history) {
   size_t adds = 0;
   for (const struct operation *at = history->operations; at < history->operations + history->count; at++) {
     struct text given[2], result[2];
-    has_keys = has_keys && verified_list_split(at->arguments->value, given, 2);
+    has_keys = has_keys && verified_list_split(operation_input(at), given, 2);
     adds += invokes(at, "add");
-    adds_zero |= canonical_equal(at->arguments->value, text_of("[0,0]"));
-    if (!invokes(at, "read") || at->outcome != OUTCOME_OK || !at->answer->value.data)
+    adds_zero |= canonical_equal(operation_input(at), text_of("[0,0]"));
+    if (!invokes(at, "read") || at->outcome != OUTCOME_OK || !operation_output(at).data)
       continue;
-    if (is_number(at->answer->value))
+    if (is_number(operation_output(at)))
       return true;
-    has_keys = has_keys && verified_list_split(at->answer->value, result, 2) &&
+    has_keys = has_keys && verified_list_split(operation_output(at), result, 2) &&
                canonical_equal(given[0], result[0]) && !verified_is_list(result[1]);
     has_total |= has_keys && result[1].data;
   }
@@ -91,7 +91,7 @@ static bool has_versions(const struct history *history, bool after_keys, bool na
   bool shown = named;
   for (size_t i = 0; i < history->count; i++) {
     const struct operation *operation = &history->operations[i];
-    struct text pair[2] = {{0}, operation->arguments->value};
+    struct text pair[2] = {{0}, operation_input(operation)};
     if ((after_keys && !verified_list_split(pair[1], pair, 2)) || !verified_list_split(pair[1], pair, 2) ||
         pair[0].data)
       return false;
@@ -112,7 +112,7 @@ static bool cas_expects_pairs(const struct history *history) {
   for (int pass = 0; pass < 2; pass++) /* Number the written values first, then the expected ones. */
     for (size_t i = 0, written = texts->text_count; i < history->count; i++) {
       const struct operation *operation = &history->operations[i];
-      struct text pair[2] = {{0}, operation->arguments->value};
+      struct text pair[2] = {{0}, operation_input(operation)};
       if (invokes(operation, "cas"))
         verified_list_split(pair[1], pair, 2);
       if (!pair[1 - pass].data)
@@ -135,11 +135,11 @@ static bool has_keys_in_values(const struct history *history, bool of_registers)
     struct text items[3];
     if (operation->arguments->key.data)
       return false;
-    if (cas && verified_list_split(operation->arguments->value, items, 3)) {
+    if (cas && verified_list_split(operation_input(operation), items, 3)) {
       shown = true;
       continue;
     }
-    if (!verified_list_split(operation->arguments->value, items, 2))
+    if (!verified_list_split(operation_input(operation), items, 2))
       return false;
     shown |= !items[1].data && (!of_registers || invokes(operation, "read") || invokes(operation, "delete"));
     has_cas |= cas;
@@ -244,21 +244,21 @@ static enum verified_end end_of(const struct operation *operation, bool refused)
 static const char *read_call(const struct verified_calls *read, const struct operation *operation,
                              struct verified_call *call) {
   const struct model_entry *model = &model_table[read->model];
-  const bool refused = model_checks_error(model, operation->arguments->function, operation->answer->value);
+  const bool refused = model_checks_error(model, operation->arguments->function, operation_output(operation));
   *call = (struct verified_call){.function = operation->arguments->function,
                                  .end = end_of(operation, refused),
-                                 .error = operation->answer->value,
+                                 .error = operation_output(operation),
                                  .process = operation->process,
                                  .invoke = operation->invoke_event,
                                  .complete = operation->complete_event,
                                  .key = verified_unless_null(operation->arguments->key),
-                                 .input = verified_unless_null(operation->arguments->value)};
+                                 .input = verified_unless_null(operation_input(operation))};
   if (call->end == END_NOTHING)
     return NULL;
   if (model_function(model, call->function) < 0)
     return "the model has no such operation; choose another with --model";
   if (call->end == END_DONE)
-    call->output = verified_unless_null(operation->answer->value);
+    call->output = verified_unless_null(operation_output(operation));
   return split_values(read, call);
 }
 

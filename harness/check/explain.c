@@ -53,15 +53,15 @@ static void print_circumstances(const struct history *history, const struct oper
   printf("      process %s", recorded_process_text(history, operation->process, process));
   if (operation->node >= 0)
     printf(" at n%d", operation->node);
-  if (operation->node >= 0 && operation->term != 0)
-    printf(" (term %" PRIu64 ")", operation->term);
+  if (operation->node >= 0 && operation_term(operation) != 0)
+    printf(" (term %" PRIu64 ")", operation_term(operation));
   if (timed && operation->complete_event != NO_EVENT)
     printf(", %s", explanation_span(operation->invoke_time_ns - zero_ns,
                                     operation->complete_time_ns - zero_ns, time));
   else if (timed)
     printf(", from %s on", explanation_time(operation->invoke_time_ns - zero_ns, time));
-  if (operation->commit != 0)
-    printf(", commit index %" PRIu64, operation->commit);
+  if (operation_commit(operation) != 0)
+    printf(", commit index %" PRIu64, operation_commit(operation));
   putchar('\n');
 }
 

@@ -130,11 +130,11 @@ static json_t *faults_json(const struct explanation_context *context, int32_t no
 static json_t *answer_json(const struct explanation_context *context, size_t number) {
   const struct operation *operation = operation_at(context, number);
   json_t *answer = json_pack("{s:I, s:i}", "operation", (json_int_t)number + 1, "node", (int)operation->node);
-  if (operation->term != 0)
-    json_object_set_new(answer, "term", json_integer((json_int_t)operation->term));
+  if (operation_term(operation) != 0)
+    json_object_set_new(answer, "term", json_integer((json_int_t)operation_term(operation)));
   set_time(answer, context, "at_ns", operation->complete_time_ns);
-  if (operation->commit != 0)
-    json_object_set_new(answer, "index", json_integer((json_int_t)operation->commit));
+  if (operation_commit(operation) != 0)
+    json_object_set_new(answer, "index", json_integer((json_int_t)operation_commit(operation)));
   return answer;
 }
 
@@ -165,7 +165,8 @@ static bool was_seen_leading(const struct explanation_context *context, const st
   const struct timeline *timeline = context->source->timeline;
   for (size_t i = 0; timeline && i < timeline->leadership_count; i++) {
     const struct timeline_leadership *leadership = &timeline->leaderships[i];
-    if (leadership->term == operation->term && leaderships_node(leadership->node) == operation->node &&
+    if (leadership->term == operation_term(operation) &&
+        leaderships_node(leadership->node) == operation->node &&
         leadership->from_ns <= operation->invoke_time_ns &&
         (leadership->last_ns == 0 || leadership->last_ns >= operation->complete_time_ns))
       return true;
@@ -203,8 +204,8 @@ static const struct leadership *competing_leader(const struct explanation_contex
                                                  const struct operation *operation) {
   if (!is_from_primary(context, operation))
     return NULL;
-  const struct leadership *competitor = leaderships_competing(&context->leaderships, operation->term,
-                                                              operation->node, operation->invoke_time_ns);
+  const struct leadership *competitor = leaderships_competing(
+      &context->leaderships, operation_term(operation), operation->node, operation->invoke_time_ns);
   return competitor && !went_down(context, operation->node, competitor->since_ns, operation->invoke_time_ns)
              ? competitor
              : NULL;
@@ -218,13 +219,14 @@ static bool describe_split_brain(json_t *explanation, struct bytes *text,
     const struct leadership *competitor = competing_leader(context, operation);
     if (!competitor)
       continue;
-    const bool older = competitor->term > operation->term;
+    const bool older = competitor->term > operation_term(operation);
     append(text, "split brain: ");
     append_node(text, context, operation->node, competitor->since_ns, operation->complete_time_ns);
     append(text, " %sanswered [%zu] %s term %" PRIu64, older ? "still " : "", i + 1,
-           leaderships_find(&context->leaderships, operation->term, operation->node) ? "as primary of"
-                                                                                     : "like a primary in",
-           operation->term);
+           leaderships_find(&context->leaderships, operation_term(operation), operation->node)
+               ? "as primary of"
+               : "like a primary in",
+           operation_term(operation));
     append_time(text, context, " at ", operation->complete_time_ns);
     append(text, "; n%" PRId32 " was primary of %s %" PRIu64, competitor->node,
            older ? "term" : "the same term", competitor->term);
@@ -240,17 +242,17 @@ static bool describe_split_brain(json_t *explanation, struct bytes *text,
 
 static void append_role(struct bytes *text, const struct explanation_context *context,
                         const struct operation *operation) {
-  if (operation->term == 0)
+  if (operation_term(operation) == 0)
     return;
-  const struct leadership *leader = leaderships_leader(&context->leaderships, operation->term);
+  const struct leadership *leader = leaderships_leader(&context->leaderships, operation_term(operation));
   if (is_from_primary(context, operation) &&
-      leaderships_find(&context->leaderships, operation->term, operation->node))
-    append(text, " as primary of term %" PRIu64, operation->term);
+      leaderships_find(&context->leaderships, operation_term(operation), operation->node))
+    append(text, " as primary of term %" PRIu64, operation_term(operation));
   else if (leader && leader->node != operation->node)
-    append(text, " as a standby in term %" PRIu64 ", whose primary was n%" PRId32, operation->term,
+    append(text, " as a standby in term %" PRIu64 ", whose primary was n%" PRId32, operation_term(operation),
            leader->node);
   else
-    append(text, " in term %" PRIu64, operation->term);
+    append(text, " in term %" PRIu64, operation_term(operation));
 }
 
 /* Describes an acknowledged write whose log index a later primary overwrote. */
@@ -258,11 +260,11 @@ static bool describe_lost_write(json_t *explanation, struct bytes *text,
                                 const struct explanation_context *context) {
   for (size_t i = 0; i < context->count; i++) {
     const struct operation *write = operation_at(context, i);
-    if (!leaderships_is_answer(write) || write->outcome != OUTCOME_OK || write->commit == 0 ||
+    if (!leaderships_is_answer(write) || write->outcome != OUTCOME_OK || operation_commit(write) == 0 ||
         !operation_is_mutation(write->arguments->kind))
       continue;
     const struct leadership *later =
-        leaderships_overwriting(&context->leaderships, write->term, write->commit);
+        leaderships_overwriting(&context->leaderships, operation_term(write), operation_commit(write));
     if (!later)
       continue;
     append(text, "lost write: ");
@@ -272,7 +274,7 @@ static bool describe_lost_write(json_t *explanation, struct bytes *text,
     append(text,
            " as primary of term %" PRIu64 " with log index %" PRIu64 "; n%" PRId32
            ", primary of term %" PRIu64,
-           write->term, write->commit, later->node, later->term);
+           operation_term(write), operation_commit(write), later->node, later->term);
     append_time(text, context, " since ", later->since_ns);
     append(text, ", wrote its own entries from index %" PRIu64 " on", later->first_index);
     set_answer(explanation, context, i, write->invoke_time_ns);
@@ -287,11 +289,12 @@ static bool describe_lost_write(json_t *explanation, struct bytes *text,
 /* Returns the position of an operation that completed before the read began but reported a higher log index,
  * or -1 if the counterexample has none. */
 static ptrdiff_t newer_before(const struct explanation_context *context, const struct operation *read) {
-  if (!leaderships_is_answer(read) || operation_is_mutation(read->arguments->kind) || read->commit == 0)
+  if (!leaderships_is_answer(read) || operation_is_mutation(read->arguments->kind) ||
+      operation_commit(read) == 0)
     return -1;
   for (size_t k = 0; k < context->count; k++) {
     const struct operation *before = operation_at(context, k);
-    if (leaderships_is_answer(before) && before->commit > read->commit &&
+    if (leaderships_is_answer(before) && operation_commit(before) > operation_commit(read) &&
         before->complete_time_ns < read->invoke_time_ns)
       return (ptrdiff_t)k;
   }
@@ -311,10 +314,10 @@ static bool describe_stale_read(json_t *explanation, struct bytes *text,
     append_node(text, context, read->node, before->complete_time_ns, read->complete_time_ns);
     append(text, " answered [%zu]", i + 1);
     append_time(text, context, " at ", read->complete_time_ns);
-    append(text, " from the state at log index %" PRIu64 ",", read->commit);
+    append(text, " from the state at log index %" PRIu64 ",", operation_commit(read));
     append_role(text, context, read);
     append(text, "; n%" PRId32 " had answered [%td] from index %" PRIu64, before->node, newer + 1,
-           before->commit);
+           operation_commit(before));
     append_time(text, context, " at ", before->complete_time_ns);
     set_answer(explanation, context, i, before->complete_time_ns);
     json_object_set_new(explanation, "newer", answer_json(context, (size_t)newer));
@@ -350,7 +353,7 @@ static void append_answers(struct bytes *text, const struct explanation_context 
     const struct operation *first = operation_at(context, answers[i]), *last = first;
     for (end = i + 1; end < count; end++) {
       const struct operation *next = operation_at(context, answers[end]);
-      if (next->node != first->node || next->term != first->term)
+      if (next->node != first->node || operation_term(next) != operation_term(first))
         break;
       last = next;
     }
@@ -419,7 +422,7 @@ static void append_answer(struct bytes *text, const struct explanation_context *
 /* Describes the contradicted response and an earlier one, for a system that reports no terms. */
 static bool append_contradicted(struct bytes *text, const struct explanation_context *context) {
   const struct operation *answer = operation_at(context, context->contradicted);
-  if (!context->source->roles || answer->term != 0 || !leaderships_is_answer_of_node(answer))
+  if (!context->source->roles || operation_term(answer) != 0 || !leaderships_is_answer_of_node(answer))
     return false;
   const ptrdiff_t at = answer_before(context, answer);
   const struct operation *before = at < 0 ? NULL : operation_at(context, (size_t)at);
@@ -556,9 +559,9 @@ static void add_operations(struct events *events, const struct explanation_conte
     char text[600];
     operation_print(operation, text, sizeof text);
     for (int answered = 0; answered <= (operation->complete_event != NO_EVENT); answered++) {
-      json_t *added =
-          add(events, context, answered ? operation->complete_time_ns : operation->invoke_time_ns,
-              answered ? "answer" : "invoke", operation->node, answered ? operation->term : 0, text);
+      json_t *added = add(events, context, answered ? operation->complete_time_ns : operation->invoke_time_ns,
+                          answered ? "answer" : "invoke", operation->node,
+                          answered ? operation_term(operation) : 0, text);
       json_object_set_new(added, "operation", json_integer((json_int_t)i + 1));
       json_object_set_new(added, "process", json_integer(operation->process));
     }

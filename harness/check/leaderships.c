@@ -18,7 +18,7 @@ bool leaderships_is_answer_of_node(const struct operation *operation) {
 }
 
 bool leaderships_is_answer(const struct operation *operation) {
-  return operation->term != 0 && leaderships_is_answer_of_node(operation);
+  return operation_term(operation) != 0 && leaderships_is_answer_of_node(operation);
 }
 
 /* Merges further evidence into a leadership. */
@@ -95,8 +95,9 @@ static void add_reads(struct leaderships *leaderships, const struct history *his
   for (size_t i = 0; i < history->count; i++) {
     const struct operation *operation = &history->operations[i];
     const int64_t at_ns = operation->complete_time_ns;
-    struct leadership *leadership =
-        leaderships_is_answer(operation) ? find(leaderships, operation->term, operation->node) : NULL;
+    struct leadership *leadership = leaderships_is_answer(operation)
+                                        ? find(leaderships, operation_term(operation), operation->node)
+                                        : NULL;
     if (leadership)
       join(leadership, &(struct leadership){.since_ns = at_ns, .last_ns = at_ns});
   }
@@ -112,8 +113,9 @@ void leaderships_make(struct leaderships *leaderships, const struct history *his
     const enum operation_kind kind = operation->arguments->kind;
     const int64_t at_ns = operation->complete_time_ns;
     if (kind != OPERATION_CALL && operation_is_mutation(kind) && leaderships_is_answer(operation))
-      note(leaderships, (struct leadership){operation->term, operation->node, at_ns, at_ns, false,
-                                            operation->outcome == OUTCOME_OK ? operation->commit : 0});
+      note(leaderships,
+           (struct leadership){operation_term(operation), operation->node, at_ns, at_ns, false,
+                               operation->outcome == OUTCOME_OK ? operation_commit(operation) : 0});
   }
   merge(leaderships);
   if (history && primary_reads)

@@ -146,7 +146,7 @@ static int64_t pack_columns(struct block_packer *packer, size_t block, int64_t t
     put(packer, COLUMN_PROCESS, (uint64_t)operation->process - (uint64_t)process);
     put(packer, COLUMN_KIND, kind_of(packer, operation));
     put(packer, COLUMN_NODE, operation->node < 0 ? 0 : (uint64_t)operation->node + 1);
-    put(packer, COLUMN_TERM, operation->term);
+    put(packer, COLUMN_TERM, operation_term(operation));
     before = invoked;
   }
   compress_chunks(&packer->packed, packer->halves, ARRAY_SIZE(packer->halves), Z_RLE);
@@ -200,11 +200,12 @@ static void pack_lines(struct block_packer *packer, size_t block, size_t words_s
     const uint32_t place = source->order->places ? source->order->places[position] : 0;
     char words[WORDS_SIZE];
     operation_print(operation, words, words_size);
-    bytes_append_format(
-        &lines, "%" PRId64 "\t%" PRIu64 "\t%" PRIu32 "\t%" PRId64 "\t%s\n",
-        (int64_t)(operation->invoke_index - (i > 0 ? operation[-1].invoke_index : 0)), operation->commit,
-        place, place ? source->order->points[position] - order_time(operation, false, source->timed) : 0,
-        shown(words));
+    bytes_append_format(&lines, "%" PRId64 "\t%" PRIu64 "\t%" PRIu32 "\t%" PRId64 "\t%s\n",
+                        (int64_t)(operation->invoke_index - (i > 0 ? operation[-1].invoke_index : 0)),
+                        operation_commit(operation), place,
+                        place ? source->order->points[position] - order_time(operation, false, source->timed)
+                              : 0,
+                        shown(words));
   }
   compress_chunks(&packer->packed, &lines, 1, Z_DEFAULT_STRATEGY);
   bytes_free(&lines);

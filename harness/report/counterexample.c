@@ -145,7 +145,7 @@ static void append_operation(struct bytes *page, const struct counterexample_vie
   if (alias != operation->process)
     html_format(page, " (p%" PRId64 ")", alias);
   if (operation->node >= 0)
-    explanation_place(operation->node, operation->term, node);
+    explanation_place(operation->node, operation_term(operation), node);
   html_format(page, "%s%s", node[0] ? " · " : "", node);
   if (view->times) {
     html_raw(page, " · ");

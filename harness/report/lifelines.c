@@ -164,8 +164,9 @@ static void append_words(struct bytes *page, const struct lifelines *lines, cons
   } else {
     const struct operation *operation = &lines->counterexample->operations[number - 1];
     const bool is_invocation = strcmp(kind, "invoke") == 0;
+    const struct arguments arguments = operation_arguments(operation);
     if (is_invocation)
-      arguments_print(operation->arguments, text, sizeof text);
+      arguments_print(&arguments, text, sizeof text);
     else
       result_print(operation, text, sizeof text);
     html_format(page, "<div class=\"words\"><b>[%" PRId64 "]</b> %s<code>", number,
@@ -173,7 +174,8 @@ static void append_words(struct bytes *page, const struct lifelines *lines, cons
     html_text(page, text);
     html_raw(page, "</code>");
     if (!is_invocation && operation->node >= 0)
-      html_format(page, " <small>%s</small>", explanation_place(operation->node, operation->term, text));
+      html_format(page, " <small>%s</small>",
+                  explanation_place(operation->node, operation_term(operation), text));
   }
   html_raw(page, "</div>");
 }

@@ -15,7 +15,7 @@ static struct text name_of(const struct operation *operation) {
 }
 
 static void count_cas(const struct operation *cas, struct statistics *statistics) {
-  if (text_begins(cas->arguments->value, text_of("[null,"))) {
+  if (text_begins(operation_input(cas), text_of("[null,"))) {
     statistics->creates++;
     statistics->creates_checked += operation_observes_state(cas);
   } else {
@@ -59,9 +59,10 @@ static void count_kind(const struct history *history, const uint8_t *kinds, size
     out->unknown_since_ok =
         operation->outcome == OUTCOME_OK ? 0 : out->unknown_since_ok + (operation->outcome == OUTCOME_INFO);
     const struct answer *answer = operation->answer;
-    out->values += operation->outcome == OUTCOME_OK && (answer->value.data || answer->seen != 0);
+    const struct text value = operation_output(operation);
+    out->values += operation->outcome == OUTCOME_OK && (value.data || answer->seen != 0);
     out->unsupported += operation->arguments->kind == OPERATION_CALL
-                            ? text_equal(answer->value, text_of("\"unsupported\""))
+                            ? text_equal(value, text_of("\"unsupported\""))
                             : answer->code == ANSWER_UNSUPPORTED;
     if (operation->outcome == OUTCOME_OK)
       latencies[count++] = operation->complete_time_ns - operation->invoke_time_ns;

@@ -118,7 +118,8 @@ static const struct operation *call_once(struct trial *trial, size_t node, const
 }
 
 static bool found_no_client(const struct operation *operation) {
-  return operation->outcome == OUTCOME_FAIL && text_equal(operation->answer->value, text_of("\"no-client\""));
+  return operation->outcome == OUTCOME_FAIL &&
+         text_equal(operation_output(operation), text_of("\"no-client\""));
 }
 
 const struct operation *trial_call(struct trial *trial, size_t node, const struct arguments *args) {
@@ -176,7 +177,7 @@ void trial_call_without_nodes(struct trial *trial, const struct arguments *args)
     return;
   const bool right = operation->outcome != OUTCOME_OK && !answer_is_observation(operation->answer->code);
   char words[100];
-  arguments_print(operation->arguments, words, sizeof words);
+  arguments_print(args, words, sizeof words);
   printf("%-6s --  with all nodes killed, %s -> %s\n", right ? "right" : "WRONG", words,
          outcomes[operation->outcome]);
   trial->wrong += !right;
@@ -193,7 +194,7 @@ static struct arguments call_of(const struct smoke_request *question) {
 
 /* Returns the value or the error of a call, as JSON. */
 static const char *answer_of(const struct operation *call) {
-  return call->answer->value.data ? call->answer->value.data : "null";
+  return operation_output(call).data ? operation_output(call).data : "null";
 }
 
 /* Compares two JSON values. Numbers are compared by value, so 1 equals 1.0. */

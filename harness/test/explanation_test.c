@@ -30,8 +30,7 @@ static struct history *history_of(const struct test_operation *operations, size_
     history_complete(history, at, OUTCOME_OK, &answer, MS(operations[i].to_ms));
     struct operation *operation = &history->operations[at];
     operation->node = operations[i].node;
-    operation->term = operations[i].term;
-    operation->commit = operations[i].commit;
+    history_set_hints(history, operation, (struct hints){operations[i].commit, operations[i].term});
     /* The operations were added sequentially; these times may make them overlap. */
     operation->invoke_time_ns = MS(operations[i].from_ms);
     operation->complete_time_ns = MS(operations[i].to_ms);

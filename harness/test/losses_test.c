@@ -223,14 +223,15 @@ static void apply_to_names(struct simulation *s, const struct arguments *call, s
 
 static enum outcome apply(struct simulation *s, size_t position, struct answer *answer) {
   const struct operation *operation = &s->history->operations[position];
+  const struct arguments arguments = operation_arguments(operation);
   if (s->files) {
     specification_answer_free(&s->answer);
     specification_execute(s->files, operation->arguments, operation->op_id, &s->answer);
     *answer = s->answer;
   } else if (strcmp(s->model, "posix") == 0) {
-    apply_to_names(s, operation->arguments, answer);
+    apply_to_names(s, &arguments, answer);
   } else {
-    apply_call(s, operation->arguments, answer);
+    apply_call(s, &arguments, answer);
   }
   return answer->code == ANSWER_OK ? OUTCOME_OK : OUTCOME_FAIL;
 }
@@ -269,8 +270,9 @@ static void load_step(struct simulation *s, struct generator *generator, size_t 
     else
       outcome = apply(s, position, &answer);
     history_complete(s->history, position, outcome, &answer, ++s->now_ns);
+    const struct arguments arguments = operation_arguments(&s->history->operations[position]);
     if (strcmp(s->model, "posix") != 0 || outcome != OUTCOME_INFO) /* The load must stay with one key. */
-      generator_learn(generator, clients[i], s->history->operations[position].arguments, outcome, &answer);
+      generator_learn(generator, clients[i], &arguments, outcome, &answer);
   }
   struct answer unseen;
   if (*late_count > 0 && random_chance(&s->random, 0.1))
@@ -292,7 +294,8 @@ static void read_everything(struct simulation *s, const char *function) {
     const struct arguments *args = s->history->operations[i].arguments;
     struct arguments call = {.kind = OPERATION_CALL, .function = text_of(function), .key = args->key};
     if (call_is(&call, "readfile"))
-      call.value = text_make(strchr(args->value.data, '"'), strlen("\"a/x\""));
+      call.value =
+          text_make(strchr(operation_input(&s->history->operations[i]).data, '"'), strlen("\"a/x\""));
     if (!s->files)
       while (perform(s, &call) && (call_is(&call, "dequeue") || call_is(&call, "pop")))
         ;

@@ -137,7 +137,7 @@ static struct history *read_history(const char *path, const int64_t (*times)[2],
     const size_t at = history_invoke(history, (int64_t)i, i + 1, &arguments, times[i][0]);
     history_complete(history, at, OUTCOME_OK, &answer, times[i][1]);
     history->operations[at].node = i + 1 < count ? 1 : 2;
-    history->operations[at].term = i + 1 < count ? 3 : 4;
+    history_set_hints(history, &history->operations[at], (struct hints){.term = i + 1 < count ? 3 : 4});
   }
   return history;
 }

@@ -105,7 +105,7 @@ struct strength strength_measure(const struct history *history, const struct tim
     strength.operations++;
     strength.checked += checked;
     strength.client_exits += operation->outcome == OUTCOME_INFO &&
-                             text_equal(operation->answer->value, text_of("\"client-ended\""));
+                             text_equal(operation_output(operation), text_of("\"client-ended\""));
     if (!is_successful_write(operation))
       continue;
     strength.writes_ok++;

@@ -61,7 +61,7 @@ void census_add_line(struct census *census, const struct history *history, const
       bytes_append(&census->bare_invocations, &bare, sizeof bare);
     return;
   }
-  const bool has_result = operation->answer->value.data != NULL;
+  const bool has_result = operation_output(operation).data != NULL;
   if (operation->outcome != OUTCOME_OK || (has_result && census->has_result) ||
       !is_read(function_of(operation)))
     return;
@@ -89,13 +89,14 @@ static struct unused_member *find_member(struct census *census, struct history *
 static void note_on_invocation(struct unused_member *member, struct history *history,
                                const struct census_line *line, struct text json) {
   const struct arguments *arguments = line->operation->arguments;
+  const struct text input = operation_input(line->operation);
   const enum known_function function = function_of(line->operation);
   member->invocations++;
   if (member->condition_line == 0 && member->role == FIELD_EXPECTED && !spells_zero(json) &&
       !has_word(" from ", member->name) && has_word(" write put delete ", arguments->function))
     member->condition_line = line->number;
   if (member->argument_line == 0 && function_forms[function].takes_value &&
-      (!arguments->value.data || (function == FUNCTION_CAS && *arguments->value.data != '[')))
+      (!input.data || (function == FUNCTION_CAS && *input.data != '[')))
     member->argument_line = line->number;
   const size_t offset = (size_t)(line->operation - history->operations) * sizeof json;
   if (member->keys.size > offset || (member->keys.size < offset && member->role != FIELD_KEY))
@@ -107,7 +108,7 @@ static void note_on_invocation(struct unused_member *member, struct history *his
 }
 
 static void note_on_read(struct unused_member *member, const struct census_line *line, struct text json) {
-  const struct text result = line->operation->answer->value;
+  const struct text result = operation_output(line->operation);
   const bool wants_flag = function_forms[function_of(line->operation)].result == RESULT_FLAG;
   if (wants_flag ? spells_flag(result) : result.data != NULL)
     member->is_beside_result = true;
@@ -121,8 +122,8 @@ static void note_on_write(struct unused_member *member, const struct census_line
   const enum known_function function = function_of(operation);
   const bool confirms = text_equal(json, text_of("true")) && !function_may_return(function, RETURNS_CHANGED);
   if (member->write_result_line == 0 && function_forms[function].returns != 0 && !confirms &&
-      !spells_acknowledgement(json) && !text_equal(json, operation->arguments->value) &&
-      !text_equal(json, operation->answer->value))
+      !spells_acknowledgement(json) && !text_equal(json, operation_input(operation)) &&
+      !text_equal(json, operation_output(operation)))
     member->write_result_line = line->number;
 }
 
@@ -215,7 +216,7 @@ static const struct bare_invocation *find_bare(const struct census *census, cons
   const size_t count = census->bare_invocations.size / sizeof *all;
   for (size_t i = 0; i < count; i++) {
     const struct operation *operation = &history->operations[all[i].position];
-    const struct text result = operation->answer->value;
+    const struct text result = operation_output(operation);
     const bool is_in_result = operation->outcome == OUTCOME_OK && result.data && !spells_flag(result) &&
                               !spells_acknowledgement(result) &&
                               function_may_return(function_of(operation), RETURNS_WRITTEN);
@@ -257,7 +258,7 @@ static bool stores_values(const struct history *history) {
 static bool has_elements_as_keys(const struct history *history) {
   for (size_t i = 0; i < history->count; i++) {
     const struct arguments *arguments = history->operations[i].arguments;
-    if (!arguments->key.data || arguments->value.data ||
+    if (!arguments->key.data || operation_input(&history->operations[i]).data ||
         !has_word(" add remove contains ", arguments->function))
       return false;
   }

@@ -288,7 +288,7 @@ static void put_json_member(struct bytes *out, const char *name, struct text val
 
 /* Returns the argument or the result. Null is explicit where a reader would miss the value. */
 static struct text value_of_call(const struct operation *call, bool completion) {
-  const struct text value = completion ? call->answer->value : call->arguments->value;
+  const struct text value = completion ? operation_output(call) : operation_input(call);
   if (value.data)
     return value;
   const struct function_form *form = &function_forms[function_named(call->arguments->function)];
@@ -312,7 +312,7 @@ void encode_call(struct bytes *out, const struct operation *call, bool completio
   encode_string(out, call->arguments->function);
   put_json_member(out, ",\"key\":", call->arguments->key);
   if (completion && call->outcome != OUTCOME_OK)
-    put_json_member(out, ",\"error\":", call->answer->value);
+    put_json_member(out, ",\"error\":", operation_output(call));
   else
     put_json_member(out, ",\"value\":", value_of_call(call, completion));
   if (completion && call->node >= 0)

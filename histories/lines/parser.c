@@ -485,6 +485,7 @@ static bool finish_invocation(struct parser *parser, struct parsed_line *line) {
   operation->invoke_index = line->index;
   line->state->phase = PROCESS_OPEN;
   line->state->kind = arguments->kind;
+  line->state->op_id = line->op_id;
   line->state->operation = history->count - 1;
   return true;
 }
@@ -531,10 +532,11 @@ static bool finish_completion(struct parser *parser, struct parsed_line *line) {
     defer_completion(parser, line);
     return true;
   }
-  if (line->op_id && operation->op_id && line->op_id != operation->op_id)
+  const uint64_t op_id = line->state->op_id;
+  if (line->op_id && op_id && line->op_id != op_id)
     return parser_defect(parser,
                          "the completion has op id %" PRIu64 ", but its invocation has op id %" PRIu64,
-                         line->op_id, operation->op_id);
+                         line->op_id, op_id);
   const struct text key = operation->arguments->key;
   if (line->state->kind == OPERATION_CALL && line->type == TYPE_OK && !spells_zero(line->key) &&
       !text_equal(line->key, key) && !canonical_equal(line->key, key))
@@ -552,8 +554,7 @@ static bool finish_completion(struct parser *parser, struct parsed_line *line) {
   }
   history_end_operation(parser->history, operation, outcomes[line->type], &parser->answer);
   operation->node = (int32_t)line->node;
-  operation->term = line->term;
-  operation->commit = line->commit;
+  history_set_hints(parser->history, operation, (struct hints){line->commit, line->term});
   operation->complete_time_ns = line->time_ns;
   operation->complete_index = line->index;
   line->state->phase = line->type == TYPE_INFO ? PROCESS_ENDED : PROCESS_IDLE;

@@ -111,6 +111,7 @@ static void take_over_processes(struct process_table *whole, const struct proces
     struct process_state *known = process_find(whole, state->process);
     known->phase = state->phase;
     known->kind = state->kind;
+    known->op_id = state->op_id;
     known->operation = state->operation + operations_before;
   }
 }

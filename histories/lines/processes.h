@@ -18,6 +18,7 @@ struct process_state {
   enum process_phase phase;
   bool was_idle; /* True if its first line in this part is an invocation, so it must have been idle */
   enum operation_kind kind; /* Kind of its last operation */
+  uint64_t op_id;           /* Op id of its last operation */
   size_t operation;         /* Position of its last operation */
   bool is_timed;            /* For times.c: true if `time` and `latest_before` are set */
   double time;              /* Time of the process's last line, in the file's own unit */

@@ -232,8 +232,8 @@ static void assert_same(const char *name, const struct history *expected, const 
     cr_assert(a->process == b->process && a->outcome == b->outcome && a->invoke_event == b->invoke_event &&
                   a->complete_event == b->complete_event &&
                   text_equal(a->arguments->function, b->arguments->function) &&
-                  text_equal(a->arguments->value, b->arguments->value) &&
-                  (!answered || text_equal(a->answer->value, b->answer->value)),
+                  text_equal(operation_input(a), operation_input(b)) &&
+                  (!answered || text_equal(operation_output(a), operation_output(b))),
               "%s: operation %zu", name, i);
   }
 }

@@ -107,7 +107,7 @@ static void meet_event(struct met_texts *met, const struct operation *operation,
     meet_arguments(met, operation->arguments);
   if (operation->complete_event != event)
     return;
-  meet_text(met, operation->answer->value);
+  meet_text(met, operation_output(operation));
   for (size_t i = 0; i < operation->answer->entry_count; i++)
     meet_text(met, operation->answer->entries[i].name);
 }

@@ -152,8 +152,8 @@ static void random_completion(struct random *random, struct history *history, si
   struct operation *operation = &history->operations[position];
   if (random_chance(random, 0.5)) {
     operation->node = (int32_t)random_below(random, 5);
-    operation->term = random_number(random);
-    operation->commit = random_number(random);
+    const uint64_t term = random_number(random);
+    history_set_hints(history, operation, (struct hints){random_number(random), term});
   }
 }
 
@@ -239,15 +239,19 @@ void assert_histories_equal(const struct history *a, const struct history *b) {
   cr_assert_eq(a->nemesis_count, b->nemesis_count);
   for (size_t i = 0; i < a->count; i++) {
     const struct operation *left = &a->operations[i], *right = &b->operations[i];
-    assert_arguments_equal(left->arguments, right->arguments, i);
-    assert_answers_equal(left->answer, right->answer, i);
+    const struct arguments arguments[] = {operation_arguments(left), operation_arguments(right)};
+    const struct answer answers[] = {operation_answer(left), operation_answer(right)};
+    assert_arguments_equal(&arguments[0], &arguments[1], i);
+    assert_answers_equal(&answers[0], &answers[1], i);
     cr_assert(
-        left->outcome == right->outcome && left->process == right->process && left->op_id == right->op_id &&
+        left->outcome == right->outcome && left->process == right->process &&
+            (left->arguments->kind == OPERATION_CALL || left->op_id == right->op_id) &&
             left->invoke_time_ns == right->invoke_time_ns &&
             left->complete_time_ns == right->complete_time_ns && left->invoke_event == right->invoke_event &&
             left->complete_event == right->complete_event && left->invoke_index == right->invoke_index &&
-            left->complete_index == right->complete_index && left->commit == right->commit &&
-            left->term == right->term && left->node == right->node,
+            left->complete_index == right->complete_index &&
+            operation_commit(left) == operation_commit(right) &&
+            operation_term(left) == operation_term(right) && left->node == right->node,
         "operation %zu", i);
   }
   for (size_t i = 0; i < a->nemesis_count; i++) {
@@ -278,7 +282,8 @@ void assert_numbers_equal(const struct history *a, const struct history *b) {
   for (size_t i = 0; i < a->count; i++) {
     const struct answer *x = a->operations[i].answer, *y = b->operations[i].answer;
     assert_numbers_of_arguments_equal(a->operations[i].arguments, b->operations[i].arguments);
-    cr_assert_eq(x->value.number, y->value.number);
+    cr_assert_eq(operation_input(&a->operations[i]).number, operation_input(&b->operations[i]).number);
+    cr_assert_eq(operation_output(&a->operations[i]).number, operation_output(&b->operations[i]).number);
     for (size_t entry = 0; entry < x->entry_count; entry++)
       cr_assert_eq(x->entries[entry].name.number, y->entries[entry].name.number);
   }

@@ -40,7 +40,7 @@ Test(read, members_in_any_order_with_escapes_and_unknown_keys) {
   /* "at" applies only to batches. */
   cr_assert_eq(operation->answer->seen, SEEN_VERSION);
   cr_assert(operation->answer->version == 8 && operation->answer->at == 0);
-  cr_assert(operation->node == 1 && operation->term == 3 && operation->commit == 0);
+  cr_assert(operation->node == 1 && operation_term(operation) == 3 && operation_commit(operation) == 0);
   history_free(history);
 }
 

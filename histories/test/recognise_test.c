@@ -82,7 +82,7 @@ Test(recognise, objects_by_their_members) {
   for (size_t i = 0; i < ARRAY_SIZE(objects); i++) {
     struct history *history = parsed(objects[i]);
     cr_assert_eq(history->count, 1);
-    cr_assert(text_equal(history->operations[0].arguments->value, text_of("\"v\"")));
+    cr_assert(text_equal(operation_input(&history->operations[0]), text_of("\"v\"")));
     history_free(history);
   }
 }

@@ -34,8 +34,8 @@ static void stream(const struct history *history, const char *path) {
       else if (operation->complete_event == event)
         cr_assert_eq(history_write_complete(writer, operation->process, operation->op_id, operation->outcome,
                                             operation->arguments->kind, operation->answer,
-                                            operation->complete_time_ns, operation->node, operation->term,
-                                            operation->commit, &error),
+                                            operation->complete_time_ns, operation->node,
+                                            operation_term(operation), operation_commit(operation), &error),
                      0);
     }
   cr_assert_eq(history_writer_close(writer, &error), 0);

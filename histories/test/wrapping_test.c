@@ -167,7 +167,7 @@ Test(wrapping, leaves_values_alone) {
     bytes_append_format(&text, "{\"process\":0,\"type\":\"invoke\",\"f\":\"write\",\"value\":%s}\n",
                         values[i]);
     struct history *history = parsed_bytes(text.data, text.size, NULL);
-    cr_assert(text_equal(history->operations[0].arguments->value, text_of(values[i])), "%s", values[i]);
+    cr_assert(text_equal(operation_input(&history->operations[0]), text_of(values[i])), "%s", values[i]);
     history_free(history);
     bytes_free(&text);
   }

@@ -365,8 +365,7 @@ static void answered(void *context, const struct reply *reply) {
   history_complete(all->history, session->position, outcome, &specified, sim_now_ns(world));
   struct operation *operation = &all->history->operations[session->position];
   operation->node = reply->node ? (int32_t)reply->node : -1;
-  operation->term = reply->term;
-  operation->commit = reply->commit;
+  history_set_hints(all->history, operation, (struct hints){reply->commit, reply->term});
   fold_answer(world, outcome, &reply->answer);
   trace_operation(session, kinds[outcome], operation);
   count(all, outcome);

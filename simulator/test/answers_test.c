@@ -136,7 +136,7 @@ static size_t count_unserved(const struct plan *plan) {
   simulate(plan, &(struct simulation_options){.journal = raft_journal_new, .keep_history = true}, &result);
   cr_assert_eq(result.evidence, EVIDENCE_NONE, "%s", result.text);
   for (size_t i = 0; i < result.history->count; i++)
-    count += result.history->operations[i].commit == 0;
+    count += operation_commit(&result.history->operations[i]) == 0;
   simulation_result_free(&result);
   return count;
 }

@@ -163,7 +163,7 @@ Test(client, everything_is_recorded_and_counted) {
     cr_assert_neq(operation->complete_event, NO_EVENT);
     if (operation->outcome == OUTCOME_OK && operation->arguments->kind == OPERATION_LIST) {
       answered |= operation->answer->entry_count > 0;
-      cr_assert(operation->node == 2 && operation->term == 3 && operation->commit == 4);
+      cr_assert(operation->node == 2 && operation_term(operation) == 3 && operation_commit(operation) == 4);
     }
   }
   cr_assert(answered, "no list returned any entry");

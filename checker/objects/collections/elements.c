@@ -28,7 +28,7 @@ static void contradict(struct set_calls *set, struct element *element, uint32_t 
 /* Returns the atom of the element named[at], which belongs to `call`. */
 static uint32_t atom_at(const struct set_calls *set, uint32_t call, uint32_t at) {
   const struct call *self = &set->part->calls[call];
-  return set->acts[call] == ACT_READ ? set->part->atoms->items[self->output.first + at - set->starts[call]]
+  return set->acts[call] == ACT_READ ? atoms_items(set->part->atoms, self->output)[at - set->starts[call]]
                                      : self->input.atom;
 }
 
@@ -37,14 +37,14 @@ static void number_elements(struct region *memory, struct set_calls *set) {
   struct key_table numbers = {0};
   for (uint32_t i = 0; i < part->count; i++) {
     const enum set_act act = set->acts[i] = act_of(part, &part->calls[i]);
-    set->starts[i + 1] =
-        set->starts[i] + (act == ACT_READ ? part->calls[i].output.count : act != ACT_NOTHING);
+    set->starts[i + 1] = set->starts[i] + (act == ACT_READ ? atoms_length(part->atoms, part->calls[i].output)
+                                                           : act != ACT_NOTHING);
     if (act == ACT_MISS && part->calls[i].function == SET_CONTAINS &&
         !set_result_is(part, &part->calls[i], "false"))
       mark_impossible(set, i);
   }
   set->named = region_take(memory, set->starts[part->count] * sizeof *set->named);
-  key_table_announce(&numbers, 0, part->atoms->table.count - 1, set->starts[part->count]);
+  key_table_announce(&numbers, 0, part->atoms->count - 1, set->starts[part->count]);
   for (uint32_t i = 0; i < part->count; i++)
     for (uint32_t at = set->starts[i]; at < set->starts[i + 1]; at++) {
       uint32_t *number = key_table_place(&numbers, atom_at(set, i, at));

@@ -54,7 +54,7 @@ struct set_calls {
 };
 
 static inline bool set_result_is(const struct object_calls *part, const struct call *call, const char *json) {
-  return text_equal(part->atoms->table.texts[call->output.atom], text_of(json));
+  return text_equal(atoms_json(part->atoms, call->output.atom), text_of(json));
 }
 
 /* Groups the calls by element. The result is allocated in `memory`. */

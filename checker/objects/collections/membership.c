@@ -42,7 +42,7 @@ static struct access access_of(const struct object_calls *part, const struct cal
 static void link_calls(struct membership *set) {
   const struct object_calls *part = set->part;
   struct key_table firsts = {0};
-  key_table_announce(&firsts, 0, part->atoms->table.count - 1, part->count);
+  key_table_announce(&firsts, 0, part->atoms->count - 1, part->count);
   for (uint32_t i = part->count; i-- > 0;) {
     if (part->calls[i].function >= SET_CONTAINS && part->calls[i].outcome != OUTCOME_OK)
       continue;

@@ -37,7 +37,7 @@ static bool is_read_only(const struct narrowing *narrowing, const struct call *c
 
 /* Returns the group of the call some->calls[at], or NONE if the call is always kept. */
 static uint32_t group_of(const struct narrowing *narrowing, const struct narrowed *some, uint32_t at) {
-  return is_read_only(narrowing, &some->calls[at]) ? narrowing->part->atoms->table.count + some->places[at]
+  return is_read_only(narrowing, &some->calls[at]) ? narrowing->part->atoms->count + some->places[at]
                                                    : value_of(narrowing, &some->calls[at]);
 }
 
@@ -55,12 +55,12 @@ static void make_trial(struct narrowing *narrowing, const struct narrowed *some)
     if (is_gone(narrowing, group_of(narrowing, some, i)) || is_gone(narrowing, value_of(narrowing, &call)))
       continue;
     if (narrowing->model == &set_model && call.function == SET_READ) {
-      const uint32_t first = items;
-      for (uint32_t at = call.output.first; at < call.output.first + call.output.count; at++)
-        if (!narrowing->is_gone[some->items[at]])
-          trial->items[items++] = some->items[at];
-      call.output.first = first;
-      call.output.count = items - first;
+      const uint32_t first = items, *old = atoms_items(&some->atoms, call.output);
+      for (uint32_t at = 0; at < atoms_length(&some->atoms, call.output); at++)
+        if (!narrowing->is_gone[old[at]])
+          trial->atoms.items[items++] = old[at];
+      if (call.output.atom < trial->atoms.list_capacity)
+        trial->atoms.lists[call.output.atom] = (struct item_range){first, items - first};
     }
     trial->calls[trial->count] = call;
     trial->places[trial->count++] = some->places[i];
@@ -71,12 +71,10 @@ static void make_trial(struct narrowing *narrowing, const struct narrowed *some)
  * true. */
 static bool accept_trial(struct narrowing *narrowing) {
   const struct narrowed trial = narrowing->trial;
-  struct atoms atoms = *narrowing->part->atoms;
-  atoms.items = trial.items;
   struct object_calls part = {.calls = trial.calls,
                               .count = trial.count,
                               .given = COUNT_WHILE(i, trial.count, trial.places[i] < narrowing->part->given),
-                              .atoms = &atoms};
+                              .atoms = &trial.atoms};
   struct order_budget budget = {.deadline_ns = INT64_MAX,
                                 .memory_limit = TRY_MEMORY,
                                 .state_limit = TRY_STATES + 4 * (uint64_t)trial.count};
@@ -121,18 +119,21 @@ static bool drop_groups(void *context, uint32_t first, uint32_t end) {
 static struct narrowed allocate_calls(struct region *memory, const struct object_calls *part) {
   size_t items = 0;
   for (uint32_t i = 0; i < part->count; i++)
-    items += part->calls[i].output.count;
+    items += atoms_length(part->atoms, part->calls[i].output);
+  struct atoms atoms = *part->atoms;
+  atoms.lists = region_take(memory, atoms.list_capacity * sizeof *atoms.lists);
+  atoms.items = region_take(memory, items * sizeof *atoms.items);
   return (struct narrowed){.calls = region_take(memory, part->count * sizeof(struct call)),
                            .places = region_take(memory, part->count * sizeof(uint32_t)),
-                           .items = region_take(memory, items * sizeof(uint32_t))};
+                           .atoms = atoms};
 }
 
 /* Starts with the values that were inserted exactly once. Returns false unless their calls provably have no
  * linearization. */
 static bool begin(struct narrowing *narrowing, struct region *memory) {
   const struct object_calls *part = narrowing->part;
-  const size_t groups = part->atoms->table.count + (size_t)part->count;
-  uint32_t *puts = region_take(memory, part->atoms->table.count * sizeof *puts);
+  const size_t groups = part->atoms->count + (size_t)part->count;
+  uint32_t *puts = region_take(memory, part->atoms->count * sizeof *puts);
   narrowing->left = allocate_calls(memory, part);
   narrowing->trial = allocate_calls(memory, part);
   narrowing->is_gone = region_take(memory, groups * sizeof(bool));
@@ -143,10 +144,9 @@ static bool begin(struct narrowing *narrowing, struct region *memory) {
     narrowing->left.places[i] = i;
     puts[call->input.atom] += call->function == narrowing->model->filling && call->outcome != OUTCOME_FAIL;
   }
-  for (uint32_t atom = 0; atom < part->atoms->table.count; atom++)
+  for (uint32_t atom = 0; atom < part->atoms->count; atom++)
     narrowing->is_gone[atom] = puts[atom] != 1;
-  make_trial(narrowing,
-             &(struct narrowed){part->calls, narrowing->left.places, part->count, part->atoms->items});
+  make_trial(narrowing, &(struct narrowed){part->calls, narrowing->left.places, part->count, *part->atoms});
   return accept_trial(narrowing);
 }
 

@@ -10,10 +10,10 @@
 #include "checker/objects/model.h"
 
 struct narrowed {
-  struct call *calls; /* Copies of the part's calls; the lists of reads refer to `items` */
+  struct call *calls; /* Copies of the part's calls */
   uint32_t *places;   /* Index of each call in the part */
   uint32_t count;
-  uint32_t *items; /* Atoms in the results of reads */
+  struct atoms atoms; /* A view of the part's atoms that has only the remaining items of a set's reads */
 };
 
 /* Returns true if the model's `decide` finds no linearization when only the values that were inserted exactly

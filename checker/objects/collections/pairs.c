@@ -35,7 +35,7 @@ static enum call_role initial_role(const struct call *call) {
 static void list_values(struct pairing *pairing) {
   const struct object_calls *part = pairing->pairs.part;
   struct key_table numbers = {0};
-  key_table_announce(&numbers, 0, part->atoms->table.count - 1, part->count);
+  key_table_announce(&numbers, 0, part->atoms->count - 1, part->count);
   for (uint32_t i = 0; i < part->count; i++) {
     const struct call *call = &part->calls[i];
     const enum call_role role = pairing->pairs.role[i] = initial_role(call);

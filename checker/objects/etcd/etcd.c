@@ -259,9 +259,9 @@ static bool execute(struct object_state *state, const struct call *call, struct 
 
 static const char *decode(struct atoms *atoms, struct call *call) {
   struct etcd_operation *operation = history_allocate(atoms->texts, sizeof *operation);
-  const struct text argument = atoms->table.texts[call->input.atom],
-                    result = call->outcome == OUTCOME_OK ? atoms->table.texts[call->output.atom]
-                                                         : (struct text){0};
+  const struct text argument = atoms_json(atoms, call->input.atom),
+                    result =
+                        call->outcome == OUTCOME_OK ? atoms_json(atoms, call->output.atom) : (struct text){0};
   if (*argument.data == '"' ||
       (result.data && *result.data == '"')) /* The text of such an atom is not JSON. */
     return "no argument or result of the model etcd is a string; see docs/reference/etcd-model.md";

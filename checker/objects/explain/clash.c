@@ -32,7 +32,7 @@ static void describe_observation(const struct clash_context *context, uint32_t o
   const struct observation *reader = observation_of(context, observation);
   const struct call *call = call_of(context, observation);
   struct reason *reason = context->reason;
-  if (is_set(context) && call->output.is_list) {
+  if (is_set(context) && atoms_is_list(reason->part->atoms, call->output)) {
     if (reader->seen)
       reason_append(reason, earlier ? " had shown " : " shows ");
     else

@@ -99,7 +99,7 @@ static void minimise(struct confirmation *confirmation, bool *set,
  * the calls that share an argument or result with a named call or a setup call. */
 static void restore_results(struct confirmation *confirmation, bool same_values) {
   const struct object_calls *part = confirmation->reason->part;
-  bool *is_named_value = xcalloc(part->atoms->table.count + (size_t)1, sizeof *is_named_value);
+  bool *is_named_value = xcalloc(part->atoms->count + (size_t)1, sizeof *is_named_value);
   for (uint32_t i = 0; i < part->count; i++)
     if (confirmation->named[i] || i < part->given)
       is_named_value[part->calls[i].input.atom] = is_named_value[part->calls[i].output.atom] = true;

@@ -233,11 +233,12 @@ static bool names_long_answer(const struct support *support) {
       continue;
     const struct value output = part->calls[i].output;
     uint32_t version;
-    if ((contents == CONTENTS_LIST && subset_operation_end(part, i) - i + output.count > NAMED_MAX) ||
+    if ((contents == CONTENTS_LIST &&
+         subset_operation_end(part, i) - i + atoms_length(part->atoms, output) > NAMED_MAX) ||
         (contents == CONTENTS_TEXT && part->calls[i].effect == EFFECT_NONE &&
          atoms_text(part->atoms, output.atom).size > PLAIN_BYTES) ||
-        (contents == CONTENTS_VERSIONED && output.count == 2 &&
-         read_version(part->atoms, part->atoms->items[output.first], &version) && version > NAMED_MAX))
+        (contents == CONTENTS_VERSIONED && atoms_length(part->atoms, output) == 2 &&
+         read_version(part->atoms, atoms_items(part->atoms, output)[0], &version) && version > NAMED_MAX))
       return true;
   }
   return false;
@@ -480,7 +481,9 @@ struct object_calls calls_with_events(const struct object_model *model, const st
     if (i < part->given) {
       call->invoke = 2 * i;
       call->complete = 2 * i + 1;
-      call->effect = model->entry->functions ? model->entry->functions[call->function].effect : EFFECT_ANY;
+      call->effect = EFFECT_ANY;
+      if (model->entry->functions)
+        call->effect = model->entry->functions[call->function].effect;
     } else {
       call->invoke += events;
       call->complete += call->complete == NO_EVENT ? 0 : events;

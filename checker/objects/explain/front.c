@@ -87,7 +87,7 @@ static void keep_remainder(struct front *front, uint32_t first) {
  * have been enqueued. Returns the first removal of a pinned put, or the number of removals. */
 static uint32_t pin_origins(struct front *front) {
   const struct object_calls *part = front->reason->part;
-  uint32_t *wanted = xcalloc(part->atoms->table.count, sizeof *wanted), first = front->removal_count;
+  uint32_t *wanted = xcalloc(part->atoms->count, sizeof *wanted), first = front->removal_count;
   for (uint32_t i = front->culprit, end = subset_operation_end(part, i); i < end; i++)
     wanted[part->calls[i].output.atom]++;
   keep_remainder(front, first);

@@ -86,7 +86,7 @@ static uint32_t *list_of(struct queue_context *context, uint32_t at, uint32_t **
 
 static void list_items(struct queue_context *context) {
   const struct object_calls *part = context->reason->part;
-  const uint32_t atoms = part->atoms->table.count;
+  const uint32_t atoms = part->atoms->count;
   uint32_t *next, *count;
   context->items = region_take(&context->memory, atoms * sizeof *context->items);
   next = region_take(&context->memory, part->count * sizeof *next);
@@ -136,7 +136,7 @@ static void list_waiting(struct queue_context *context) {
   context->lost = region_take(&context->memory, part->count * sizeof *context->lost);
   context->on_top = tournament_make(&context->memory, part->count);
   context->last_taken = region_take(&context->memory, part->count * sizeof *context->last_taken);
-  for (uint32_t atom = 0; atom < part->atoms->table.count; atom++) {
+  for (uint32_t atom = 0; atom < part->atoms->count; atom++) {
     const struct queue_item *item = &context->items[atom];
     struct waiting_item waiting = {NO_INDEX, NO_EVENT, first_taken(context, item)};
     for (uint32_t i = 0; i < item->put_count; i++)

@@ -8,7 +8,7 @@ struct text split_text_of(const struct object_calls *part, uint32_t atom) {
 
 struct vocabulary vocabulary_make(const struct reason *reason, uint32_t until, bool with_failed) {
   const struct object_calls *part = reason->part;
-  struct vocabulary vocabulary = {.writers = xcalloc(part->atoms->table.count, sizeof *vocabulary.writers),
+  struct vocabulary vocabulary = {.writers = xcalloc(part->atoms->count, sizeof *vocabulary.writers),
                                   .words = xmalloc((part->count + (size_t)1) * sizeof *vocabulary.words)};
   for (uint32_t i = 0; i < part->count && part->calls[i].invoke < until; i++) {
     const uint32_t atom = call_written(reason->model, part, i);

@@ -291,7 +291,7 @@ static bool examine_pieces(struct text_context *context) {
   const struct object_calls *part = context->reason->part;
   const bool is_get = is(context, context->get, "get");
   const uint32_t answer = context->calls[context->get].output.atom;
-  if (!is_get && text_equal(part->atoms->table.texts[answer], text_of("true")))
+  if (!is_get && text_equal(atoms_json(part->atoms, answer), text_of("true")))
     return find_too_early(context);
   context->answer = is_get ? text_at(context, answer) : text_of("");
   context->vocabulary = vocabulary_make(context->reason, context->calls[context->get].complete, false);

@@ -6,7 +6,7 @@
 
 /* Maps the empty string of a key-value store to null: a missing key and an empty string read the same. */
 static uint32_t value_of(const struct reason *reason, uint32_t atom) {
-  const struct text text = reason->part->atoms->table.texts[atom];
+  const struct text text = atoms_json(reason->part->atoms, atom);
   return reason->model == &key_value_model && text.size == 2 && *text.data == '"' ? ATOM_NULL : atom;
 }
 
@@ -15,14 +15,15 @@ static uint32_t value_of(const struct reason *reason, uint32_t atom) {
 static uint32_t seen_by(const struct reason *reason, const struct call *call) {
   if (reason->model != &versioned_register_model)
     return value_of(reason, call->output.atom);
-  const uint32_t value =
-      call->output.count == 2 ? reason->part->atoms->items[call->output.first + 1] : ATOM_NULL;
+  const uint32_t value = atoms_length(reason->part->atoms, call->output) == 2
+                             ? atoms_items(reason->part->atoms, call->output)[1]
+                             : ATOM_NULL;
   return value == ATOM_NULL ? NOT_ANY : value;
 }
 
 static uint32_t left_by(const struct reason *reason, const struct call *call) {
   const bool has_version = reason->model == &versioned_register_model && call->operation == NO_OPERATION;
-  return has_version ? reason->part->atoms->items[call->input.first + 1] : value_of(reason, call->input.atom);
+  return has_version ? atoms_items(reason->part->atoms, call->input)[1] : value_of(reason, call->input.atom);
 }
 
 /* Converts a call into an observation. Returns false if the call is not an operation on a plain value. */
@@ -42,12 +43,12 @@ static bool observe(const struct reason *reason, uint32_t at, struct observation
   } else if (reason_is(reason, at, "delete")) {
     observation->written = ATOM_NULL;
   } else if (reason_is(reason, at, "exists")) {
-    if (is_ok && text_equal(part->atoms->table.texts[call->output.atom], text_of("false")))
+    if (is_ok && text_equal(atoms_json(part->atoms, call->output.atom), text_of("false")))
       observation->seen = ATOM_NULL;
     else if (is_ok && call->output.atom != ATOM_NULL)
       observation->refused = ATOM_NULL;
   } else if (reason_is(reason, at, "cas")) {
-    const uint32_t *pair = part->atoms->items + call->input.first;
+    const uint32_t *pair = atoms_items(part->atoms, call->input);
     const uint32_t expected = value_of(reason, pair[0]), new = value_of(reason, pair[1]);
     observation->expected = expected;
     if (call->outcome == OUTCOME_FAIL && !call_is_void(call))
@@ -121,8 +122,9 @@ static bool has_inexact_swap(const struct reason *reason) {
     const struct value input = part->calls[i].input;
     swaps |= reason_is(reason, i, "cas") || call_report(&part->calls[i]) != REPORT_NONE;
     is_inexact |= reason_is(reason, i, "append") || value_of(reason, input.atom) != input.atom;
-    for (uint32_t item = input.first; item < input.first + input.count; item++)
-      is_inexact |= value_of(reason, part->atoms->items[item]) != part->atoms->items[item];
+    const uint32_t *items = atoms_items(part->atoms, input);
+    for (uint32_t item = 0; item < atoms_length(part->atoms, input); item++)
+      is_inexact |= value_of(reason, items[item]) != items[item];
   }
   return swaps && is_inexact;
 }
@@ -141,7 +143,7 @@ bool explain_value(struct reason *reason) {
   if (has_inexact_swap(reason))
     return false;
   struct observation *observations = xmalloc((part->count + (size_t)1) * sizeof *observations);
-  const struct cell cell = {observations, part->count, part->atoms->table.count, ATOM_NULL};
+  const struct cell cell = {observations, part->count, part->atoms->count, ATOM_NULL};
   const bool known = observe_values(reason, observations);
   if (known)
     forget_impossible(reason, observations, cell.value_count);

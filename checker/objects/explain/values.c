@@ -28,8 +28,8 @@ static void list_values(struct values_context *context) {
 }
 
 static bool shows(const struct values_context *context, const struct call *read, uint32_t value) {
-  for (uint32_t i = 0; i < read->output.count; i++)
-    if (context->few.items[read->output.first + i] == value)
+  for (uint32_t i = 0; i < atoms_length(&context->few.atoms, read->output); i++)
+    if (atoms_items(&context->few.atoms, read->output)[i] == value)
       return true;
   return false;
 }
@@ -37,7 +37,8 @@ static bool shows(const struct values_context *context, const struct call *read,
 /* Appends the result of a set's read, such as " shows 5 and 6 but lacks 7". */
 static void append_read(const struct values_context *context, const struct call *read) {
   const char *before = " shows ";
-  for (int shown = 1; shown >= 0; shown--, before = read->output.count > 0 ? " but lacks " : " lacks ")
+  for (int shown = 1; shown >= 0;
+       shown--, before = atoms_length(&context->few.atoms, read->output) > 0 ? " but lacks " : " lacks ")
     for (uint32_t i = 0; i < context->value_count; i++)
       if (shows(context, read, context->values[i]) == shown) {
         reason_append(context->reason, "%s", before);

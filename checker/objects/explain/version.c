@@ -15,18 +15,18 @@ struct version_report {
 
 static bool read_report(const struct reason *reason, uint32_t at, struct version_report *report) {
   const struct call *call = &reason->part->calls[at];
-  const uint32_t *items = reason->part->atoms->items;
+  const struct atoms *atoms = reason->part->atoms;
   const struct value *answer = call->operation == NO_OPERATION ? &call->input : &call->output;
-  if (call->outcome != OUTCOME_OK || answer->count != 2 ||
-      !read_version(reason->part->atoms, items[answer->first], &report->version))
+  if (call->outcome != OUTCOME_OK || atoms_length(atoms, *answer) != 2 ||
+      !read_version(atoms, atoms_items(atoms, *answer)[0], &report->version))
     return false;
   report->call = at;
   report->replaced = false;
   report->made = !reason_is(reason, at, "read");
   if (report->made && call->operation != NO_OPERATION)
-    report->value = reason_is(reason, at, "cas") ? items[call->input.first + 1] : call->input.atom;
+    report->value = reason_is(reason, at, "cas") ? atoms_items(atoms, call->input)[1] : call->input.atom;
   else
-    report->value = items[answer->first + 1];
+    report->value = atoms_items(atoms, *answer)[1];
   return true;
 }
 
@@ -34,8 +34,8 @@ bool version_found(const struct object_calls *part, uint32_t at, uint32_t *versi
   const struct call *call = &part->calls[at];
   const struct value *pair = at < part->given ? &call->input : &call->output;
   const bool writes = call->effect != EFFECT_NONE;
-  if (pair->count != 2 || !read_version(part->atoms, part->atoms->items[pair->first], version) ||
-      *version < writes)
+  if (atoms_length(part->atoms, *pair) != 2 ||
+      !read_version(part->atoms, atoms_items(part->atoms, *pair)[0], version) || *version < writes)
     return false;
   *version -= writes;
   return true;
@@ -50,7 +50,7 @@ static uint32_t add_replaced(const struct reason *reason, struct version_report 
       reports[all++] =
           (struct version_report){.version = made->version - 1,
                                   .call = made->call,
-                                  .value = part->atoms->items[part->calls[made->call].input.first],
+                                  .value = atoms_items(part->atoms, part->calls[made->call].input)[0],
                                   .replaced = true};
   return all;
 }

@@ -39,7 +39,7 @@ void reason_text(struct reason *reason, struct text text) {
 
 void reason_value(struct reason *reason, uint32_t atom) {
   struct bytes json = {0};
-  canonical_write(reason->part->atoms->table.texts[atom], &json);
+  canonical_write(atoms_json(reason->part->atoms, atom), &json);
   append_text(reason, "", text_make((const char *)json.data, json.size));
   bytes_free(&json);
 }
@@ -75,7 +75,7 @@ static void add(struct reason *reason, uint32_t operation, enum reason_role role
 static void append_operation(struct reason *reason, const struct operation *operation, bool with_key) {
   append_text(reason, "", operation->arguments->function);
   if (with_key || !reason->model->describe_conflict) /* Such a model has long arguments. */
-    append_text(reason, " ", operation->arguments->value);
+    append_text(reason, " ", operation_input(operation));
   if (with_key)
     append_text(reason, " on ", operation->arguments->key);
   reason_append(reason, " (index %" PRIu64 ")", operation->invoke_index);

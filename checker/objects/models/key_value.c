@@ -17,10 +17,10 @@ enum { GET, PUT, APPEND, DELETE, EXISTS, CAS };
 
 enum { VALUE_ABSENT = VALUE_OTHER + 1, VALUE_EMPTY, VALUE_NEVER, FIRST_TEXT_VALUE };
 
-static const char *find_fault(const struct call *call) {
+static const char *find_fault(const struct atoms *atoms, const struct call *call) {
   if ((call->function == PUT || call->function == APPEND) && call->input.atom == ATOM_NULL)
     return "\"value\" is missing: a put or append needs a value to write";
-  if (call->function == CAS && call->input.count != 2)
+  if (call->function == CAS && atoms_length(atoms, call->input) != 2)
     return "the \"value\" of a cas must be a list of two: [expected, new]";
   return NULL;
 }
@@ -51,14 +51,14 @@ struct key_reading {
 /* Returns the atom that a call observes or expects, or ATOM_NULL. */
 static uint32_t observed_by(const struct object_calls *part, const struct call *call) {
   if (call->function == CAS)
-    return part->atoms->items[call->input.first];
+    return atoms_items(part->atoms, call->input)[0];
   return call->function == GET || call_report(call) == REPORT_PREVIOUS ? call->output.atom : ATOM_NULL;
 }
 
 /* Returns the atom that a call puts or appends, or ATOM_NULL. */
 static uint32_t written_by(const struct object_calls *part, const struct call *call) {
   if (call->function == CAS)
-    return part->atoms->items[call->input.first + 1];
+    return atoms_items(part->atoms, call->input)[1];
   return call->function == PUT || call->function == APPEND ? call->input.atom : ATOM_NULL;
 }
 
@@ -164,7 +164,7 @@ static void extend_by_nothing(struct key_reading *reading) {
 
 static struct access answer_of(const struct key_reading *reading, uint32_t at) {
   const struct call *call = &reading->part->calls[at];
-  const struct text answer = reading->part->atoms->table.texts[call->output.atom];
+  const struct text answer = atoms_json(reading->part->atoms, call->output.atom);
   uint32_t value = reading->numbers[reading->part->count + at];
   /* An `exists` that reports neither true nor false constrains nothing. */
   if (call->function == EXISTS && call->output.atom == ATOM_NULL)

@@ -46,7 +46,7 @@ static size_t prepare(struct object_calls *part) {
       sorted[count++] = &part->calls[i];
   qsort(sorted, count, sizeof(struct call *), compare_takers);
   for (uint32_t i = 0; i < count; i++) {
-    sorted[i]->rank = i;
+    sorted[i]->taker.rank = i;
     dequeue_times->completions[i] = sorted[i]->taker.complete;
   }
   dequeue_times->completions[count] = NO_EVENT;
@@ -90,7 +90,7 @@ static bool enqueue(struct object_state *state, struct queue_content *queue, con
   if (call->taker.invoke > queue->latest)
     queue->latest = call->taker.invoke;
   if (call->taker.complete != NO_EVENT)
-    mark_enqueued(state, queue, call->rank);
+    mark_enqueued(state, queue, call->taker.rank);
   queue->sum = hash_sum(queue->sum, hash_pair(call->slot, queue->tail));
   queue->items[queue->tail++] =
       call->slot; /* Entries past the tail are ignored, so this write needs no undo. */

@@ -11,8 +11,8 @@ static bool is_read(const struct call *call) {
   return call->function == READ || call->function >= HEAD;
 }
 
-static const char *find_fault(const struct call *call) {
-  if (call->function == CAS && call->input.count != 2)
+static const char *find_fault(const struct atoms *atoms, const struct call *call) {
+  if (call->function == CAS && atoms_length(atoms, call->input) != 2)
     return "the \"value\" of a cas must be a list of two: [expected, new]";
   return NULL;
 }
@@ -29,7 +29,7 @@ static uint32_t value_of(struct accesses *accesses, struct key_table *values, ui
 static struct access access_of(struct accesses *accesses, struct key_table *values,
                                const struct object_calls *part, const struct call *call) {
   if (call->function == CAS) {
-    const uint32_t *pair = part->atoms->items + call->input.first;
+    const uint32_t *pair = atoms_items(part->atoms, call->input);
     const uint32_t expected = value_of(accesses, values, pair[0]);
     if (call->outcome == OUTCOME_FAIL)
       return (struct access){.kind = ACCESS_REFUSAL, .from = expected};
@@ -53,7 +53,7 @@ static enum order_end find_order(const struct object_calls *part, struct order_b
                                  struct order *order) {
   struct accesses accesses = accesses_make(part->count, VALUE_NULL, VALUE_NULL + 1);
   struct key_table values = {0}; /* Maps atoms to value numbers */
-  key_table_announce(&values, 0, part->atoms->table.count, part->count);
+  key_table_announce(&values, 0, part->atoms->count, part->count);
   for (uint32_t i = 0; i < part->count; i++)
     accesses_add(&accesses, part, i, access_of(&accesses, &values, part, &part->calls[i]));
   key_table_free(&values);
@@ -72,7 +72,7 @@ static void find_seen(const struct object_calls *part, const struct call *call, 
       call_report(call) == REPORT_PREVIOUS)
     bytes_append(atoms, &call->output.atom, sizeof call->output.atom);
   if (call->function == CAS && call->outcome == OUTCOME_OK)
-    bytes_append(atoms, part->atoms->items + call->input.first, sizeof(uint32_t));
+    bytes_append(atoms, atoms_items(part->atoms, call->input), sizeof(uint32_t));
 }
 
 const struct object_model register_model = {
@@ -104,22 +104,22 @@ const struct object_model cas_register_model = {
 /* ---- S3 ---- */
 
 static bool can_be_body(const struct atoms *atoms, uint32_t atom) {
-  return atom != ATOM_NULL && !spells_flag(atoms->table.texts[atom]);
+  return atom != ATOM_NULL && !spells_flag(atoms_json(atoms, atom));
 }
 
 static const char *decode_s3(struct atoms *atoms, struct call *call) {
-  const char *fault = find_fault(call);
+  const char *fault = find_fault(atoms, call);
   if (fault)
     return fault;
   if (call->function == WRITE && !can_be_body(atoms, call->input.atom))
     return "the \"value\" of a put must identify the body: it cannot be null, true or false";
-  if (call->function == CAS && spells_flag(atoms->table.texts[atoms->items[call->input.first + 1]]))
+  if (call->function == CAS && spells_flag(atoms_json(atoms, atoms_items(atoms, call->input)[1])))
     return "the new value of a cas must identify the body: it cannot be true or false";
   if (call->function < HEAD)
     return NULL;
-  if (call->output.is_list)
+  if (atoms_is_list(atoms, call->output))
     return "head and list must return the value of their \"key\", true or null: record a listing as one operation per key";
-  const struct text result = atoms->table.texts[call->output.atom];
+  const struct text result = atoms_json(atoms, call->output.atom);
   call->shows_presence = text_equal(result, text_of("true"));
   if (text_equal(result, text_of("false")))
     call->output = (struct value){0};

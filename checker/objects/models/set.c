@@ -15,9 +15,9 @@ struct set_content {
   uint8_t present[]; /* Indexed by slot; each value that a call names has a slot */
 };
 
-static const char *find_fault(const struct call *call) {
+static const char *find_fault(const struct atoms *atoms, const struct call *call) {
   if (call->function == READ && call->outcome == OUTCOME_OK && call->output.atom != ATOM_NULL &&
-      !call->output.is_list)
+      !atoms_is_list(atoms, call->output))
     return "the \"value\" that a read of a set returns must be a list";
   return NULL;
 }
@@ -32,7 +32,7 @@ static int compare_inputs(const void *a, const void *b) {
 }
 
 static bool is_true(const struct atoms *atoms, uint32_t atom) {
-  return text_equal(atoms->table.texts[atom], text_of("true"));
+  return text_equal(atoms_json(atoms, atom), text_of("true"));
 }
 
 /* Marks the adds of elements that some call observed or removed. Other adds never need to take effect
@@ -41,8 +41,8 @@ static void find_watched(struct object_calls *part) {
   struct key_table seen = {0};
   for (uint32_t i = 0; i < part->count; i++) {
     const struct call *call = &part->calls[i];
-    for (uint32_t j = 0; call->function == READ && j < call->output.count; j++)
-      *key_table_place(&seen, part->atoms->items[call->output.first + j]) = 0;
+    for (uint32_t j = 0; call->function == READ && j < atoms_length(part->atoms, call->output); j++)
+      *key_table_place(&seen, atoms_items(part->atoms, call->output)[j]) = 0;
     if (call->function == REMOVE || call_report(call) != REPORT_NONE ||
         (call->function == CONTAINS && is_true(part->atoms, call->output.atom)))
       *key_table_place(&seen, call->input.atom) = 0;
@@ -64,9 +64,9 @@ static size_t prepare(struct object_calls *part) {
   for (uint32_t i = 0; i < part->count; i++) {
     struct call *call = sorted[i] = &part->calls[i];
     call->hash = (struct hash){0};
-    const uint32_t *items = part->atoms->items + call->output.first;
+    const uint32_t *items = atoms_items(part->atoms, call->output);
     if (call->function == READ)
-      for (uint32_t j = 0; j < call->output.count; j++)
+      for (uint32_t j = 0; j < atoms_length(part->atoms, call->output); j++)
         call->hash = hash_sum(call->hash, hash_of(items[j]));
   }
   qsort(sorted, part->count, sizeof(struct call *), compare_inputs);
@@ -130,7 +130,7 @@ static bool apply(struct object_state *state, const struct call *call) {
     return call->outcome != OUTCOME_OK || hash_equal(members->sum, call->hash);
   case CONTAINS:
     return call->outcome != OUTCOME_OK ||
-           text_equal(state->atoms->table.texts[call->output.atom], text_of(present ? "true" : "false"));
+           text_equal(atoms_json(state->atoms, call->output.atom), text_of(present ? "true" : "false"));
   default:
     if (!fits_report(call, present))
       return false;
@@ -143,8 +143,9 @@ static bool apply(struct object_state *state, const struct call *call) {
 static void find_seen(const struct object_calls *part, const struct call *call, struct bytes *atoms) {
   if (call->function == CONTAINS && is_true(part->atoms, call->output.atom))
     bytes_append(atoms, &call->input.atom, sizeof call->input.atom);
-  if (call->function == READ && call->output.count > 0)
-    bytes_append(atoms, part->atoms->items + call->output.first, call->output.count * sizeof(uint32_t));
+  if (call->function == READ && atoms_length(part->atoms, call->output) > 0)
+    bytes_append(atoms, atoms_items(part->atoms, call->output),
+                 atoms_length(part->atoms, call->output) * sizeof(uint32_t));
 }
 
 const struct object_model set_model = {

@@ -5,7 +5,7 @@ static struct stored_value appended(const struct object_state *state, struct sto
   if (atom == ATOM_NULL)
     return value;
   const struct text text = state->model->contents == CONTENTS_TEXT ? atoms_text(state->atoms, atom)
-                                                                   : state->atoms->table.texts[atom];
+                                                                   : atoms_json(state->atoms, atom);
   for (uint32_t i = 0; i < text.size; i++)
     value.text = hash_with(value.text, (unsigned char)text.data[i] + UINT64_C(1));
   value.is_present = true;
@@ -32,8 +32,8 @@ static bool store(struct object_state *state, struct stored_value before, uint32
 
 static bool compare_and_set(struct object_state *state, const struct call *call) {
   const struct stored_value *value = state->memory;
-  const uint32_t *pair = state->atoms->items + call->input.first;
-  assert(call->input.count == 2);
+  const uint32_t *pair = atoms_items(state->atoms, call->input);
+  assert(atoms_length(state->atoms, call->input) == 2);
   if (!reads_as(state, pair[0]))
     return call->outcome != OUTCOME_OK;
   if (call->outcome == OUTCOME_FAIL) /* A store may distinguish a missing key from "". */
@@ -52,7 +52,7 @@ bool stored_value_apply(struct object_state *state, const struct call *call) {
   case FUNCTION_GET:
     return call->outcome != OUTCOME_OK || reads_as(state, call->output.atom);
   case FUNCTION_EXISTS:
-    return call->output.atom == ATOM_NULL || text_equal(state->atoms->table.texts[call->output.atom],
+    return call->output.atom == ATOM_NULL || text_equal(atoms_json(state->atoms, call->output.atom),
                                                         text_of(value->is_present ? "true" : "false"));
   case FUNCTION_CAS:
     return compare_and_set(state, call);

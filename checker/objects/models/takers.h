@@ -26,7 +26,7 @@ static inline bool delivers(const struct call *call) {
 struct call **sort_by_item(const struct object_calls *part);
 
 /* The `find_fault` and `find_seen` of the queue and stack models. */
-const char *find_missing_item(const struct call *call);
+const char *find_missing_item(const struct atoms *atoms, const struct call *call);
 void find_taken(const struct object_calls *part, const struct call *call, struct bytes *atoms);
 
 #endif

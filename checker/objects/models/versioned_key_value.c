@@ -31,10 +31,10 @@ static bool take_version(const struct atoms *atoms, uint32_t atom, int64_t *vers
 }
 
 static bool take_pair(const struct atoms *atoms, struct value pair, int64_t *version, uint32_t *value) {
-  if (pair.count != 2)
+  if (atoms_length(atoms, pair) != 2)
     return false;
-  *value = atoms->items[pair.first + 1];
-  return take_version(atoms, atoms->items[pair.first], version);
+  *value = atoms_items(atoms, pair)[1];
+  return take_version(atoms, atoms_items(atoms, pair)[0], version);
 }
 
 /* An absent key is null, or has version 0 and the zero value of a Go program. */
@@ -43,7 +43,7 @@ static bool take_contents(const struct atoms *atoms, struct value contents, stru
   call->slot = ATOM_NULL;
   if (contents.atom != ATOM_NULL && !take_pair(atoms, contents, &call->numbers.observed, &call->slot))
     return false;
-  if (call->numbers.observed == 0 && spells_zero(atoms->table.texts[call->slot]))
+  if (call->numbers.observed == 0 && spells_zero(atoms_json(atoms, call->slot)))
     call->slot = ATOM_NULL;
   return true;
 }
@@ -150,7 +150,7 @@ static bool apply(struct object_state *state, const struct call *call) {
 static void write_state(const struct object_state *state, struct bytes *json) {
   const struct versioned_key *key = state->memory;
   bytes_append_format(json, "[%" PRId64 ",", key->version);
-  canonical_write(state->atoms->table.texts[key->value], json);
+  canonical_write(atoms_json(state->atoms, key->value), json);
   bytes_append_u8(json, ']');
 }
 

@@ -12,10 +12,10 @@ struct versioned_register_content {
   uint32_t version, value;
 };
 
-static const char *find_fault(const struct call *call) {
-  if (call->function == CAS && call->input.count != 2)
+static const char *find_fault(const struct atoms *atoms, const struct call *call) {
+  if (call->function == CAS && atoms_length(atoms, call->input) != 2)
     return "a cas must have two values: [expected, new]";
-  if (call->outcome == OUTCOME_OK && call->output.atom != ATOM_NULL && call->output.count != 2)
+  if (call->outcome == OUTCOME_OK && call->output.atom != ATOM_NULL && atoms_length(atoms, call->output) != 2)
     return "a result must be a list of two: [version, value]";
   return NULL;
 }
@@ -36,8 +36,8 @@ static size_t prepare(struct object_calls *part) {
   for (uint32_t i = 0; i < part->count; i++) {
     struct call *call = &part->calls[i];
     uint32_t version;
-    const bool has_version = call->outcome == OUTCOME_OK && call->output.count == 2 &&
-                             read_version(part->atoms, part->atoms->items[call->output.first], &version);
+    const bool has_version = call->outcome == OUTCOME_OK && atoms_length(part->atoms, call->output) == 2 &&
+                             read_version(part->atoms, atoms_items(part->atoms, call->output)[0], &version);
     call->slot = has_version ? version + 1 : 0;
   }
   return sizeof(struct versioned_register_content);
@@ -54,16 +54,16 @@ static bool change(struct object_state *state, const struct call *call, uint32_t
 
 static bool read(const struct object_state *state, const struct call *call) {
   const struct versioned_register_content *content = state->memory;
-  if (call->outcome != OUTCOME_OK || call->output.count != 2)
+  if (call->outcome != OUTCOME_OK || atoms_length(state->atoms, call->output) != 2)
     return true;
-  const uint32_t value = state->atoms->items[call->output.first + 1];
+  const uint32_t value = atoms_items(state->atoms, call->output)[1];
   return (call->slot == 0 || call->slot - 1 == content->version) &&
          (value == ATOM_NULL || value == content->value);
 }
 
 /* Applies a setup call, which sets the initial value and version. */
 static bool begin(struct object_state *state, const struct call *call) {
-  const uint32_t *pair = state->atoms->items + call->input.first;
+  const uint32_t *pair = atoms_items(state->atoms, call->input);
   struct versioned_register_content *content = state->memory;
   content->value = pair[1];
   return read_version(state->atoms, pair[0], &content->version);
@@ -77,7 +77,7 @@ static bool apply(struct object_state *state, const struct call *call) {
     return read(state, call);
   if (call->function == WRITE)
     return call->outcome == OUTCOME_FAIL || change(state, call, call->input.atom);
-  const uint32_t *pair = state->atoms->items + call->input.first;
+  const uint32_t *pair = atoms_items(state->atoms, call->input);
   const bool matches = content->value == pair[0];
   if (matches && call->outcome != OUTCOME_FAIL)
     return change(state, call, pair[1]);
@@ -88,16 +88,16 @@ static bool apply(struct object_state *state, const struct call *call) {
 
 /* Converts a call into an access whose values are atoms. */
 static struct access access_of(const struct object_calls *part, const struct call *call) {
-  const uint32_t *items = part->atoms->items;
+  const uint32_t *pair = atoms_items(part->atoms, call->input);
   if (call->operation == NO_OPERATION)
-    return (struct access){.kind = ACCESS_WRITE, .to = items[call->input.first + 1]};
+    return (struct access){.kind = ACCESS_WRITE, .to = pair[1]};
   if (call->function == CAS)
-    return (struct access){.kind = call->outcome == OUTCOME_FAIL ? ACCESS_REFUSAL : ACCESS_CAS,
-                           .from = items[call->input.first],
-                           .to = items[call->input.first + 1]};
+    return (struct access){
+        .kind = call->outcome == OUTCOME_FAIL ? ACCESS_REFUSAL : ACCESS_CAS, .from = pair[0], .to = pair[1]};
   if (call->function == WRITE && call->outcome != OUTCOME_FAIL)
     return (struct access){.kind = ACCESS_WRITE, .to = call->input.atom};
-  const uint32_t seen = call->output.count == 2 ? items[call->output.first + 1] : ATOM_NULL;
+  const uint32_t seen =
+      atoms_length(part->atoms, call->output) == 2 ? atoms_items(part->atoms, call->output)[1] : ATOM_NULL;
   return (struct access){.kind = ACCESS_READ, .from = seen == ATOM_NULL ? NONE : seen};
 }
 
@@ -107,7 +107,7 @@ static bool find_reported(const struct object_calls *part, const struct accesses
                           uint32_t *reported) {
   uint32_t initial = 0;
   if (part->given > 0)
-    read_version(part->atoms, part->atoms->items[part->calls[0].input.first], &initial);
+    read_version(part->atoms, atoms_items(part->atoms, part->calls[0].input)[0], &initial);
   for (uint32_t i = 0; i < accesses->count; i++) {
     const struct access *access = &accesses->all[i];
     const uint32_t slot = part->calls[access->call].slot;
@@ -123,7 +123,7 @@ static bool find_reported(const struct object_calls *part, const struct accesses
 
 static bool decide(struct object_calls *part, struct order_budget *budget, struct order *order) {
   (void)budget;
-  struct accesses accesses = accesses_make(part->count, ATOM_NULL, part->atoms->table.count);
+  struct accesses accesses = accesses_make(part->count, ATOM_NULL, part->atoms->count);
   uint32_t *reported = xmalloc((part->count + (size_t)1) * sizeof *reported);
   struct access_order found;
   prepare(part);
@@ -140,7 +140,7 @@ static bool decide(struct object_calls *part, struct order_budget *budget, struc
 
 static void find_seen(const struct object_calls *part, const struct call *call, struct bytes *atoms) {
   (void)part;
-  if (call->function == READ && call->outcome == OUTCOME_OK && call->output.count == 2)
+  if (call->function == READ && call->outcome == OUTCOME_OK && atoms_length(part->atoms, call->output) == 2)
     bytes_append(atoms, &call->output.atom, sizeof call->output.atom);
 }
 

@@ -56,7 +56,7 @@ static struct diagnosis diagnose_version(const struct naming *naming, struct obs
 struct diagnosis diagnose_value(const struct naming *naming) {
   struct observation *observations = xmalloc(naming->part->count * sizeof *observations);
   struct diagnosis best = observe_values(naming->reason, observations)
-                              ? naming_diagnose(naming, observations, naming->part->atoms->table.count, NULL)
+                              ? naming_diagnose(naming, observations, naming->part->atoms->count, NULL)
                               : diagnose_text(naming);
   if (naming->reason->model == &versioned_register_model)
     diagnosis_prefer(&best, diagnose_version(naming, observations));
@@ -68,8 +68,8 @@ struct diagnosis diagnose_value(const struct naming *naming) {
 
 static uint32_t times_listed(const struct object_calls *part, const struct call *read, uint32_t element) {
   uint32_t times = 0;
-  for (uint32_t i = 0; i < read->output.count; i++)
-    times += part->atoms->items[read->output.first + i] == element;
+  for (uint32_t i = 0; i < atoms_length(part->atoms, read->output); i++)
+    times += atoms_items(part->atoms, read->output)[i] == element;
   return times;
 }
 
@@ -81,7 +81,7 @@ static struct observation observe_element(const struct object_calls *part, uint3
     observation.seen = times_listed(part, call, element) > 0;
   if (call->function == SET_READ || call->input.atom != element)
     return observation;
-  const struct text result = part->atoms->table.texts[call->output.atom];
+  const struct text result = atoms_json(part->atoms, call->output.atom);
   if (call->function == SET_CONTAINS) {
     observation.seen = is_ok && spells_flag(result) ? *result.data == 't' : NOT_ANY;
   } else if (call_report(call) == REPORT_UNCHANGED) {

@@ -64,7 +64,7 @@ static struct diagnosis diagnose_surplus(const struct naming *naming, uint32_t i
 /* Returns true if more items were acknowledged before the event, and never delivered, than the calls of
  * unknown outcome can have taken. */
 static bool lacks_items(const struct object_calls *part, uint32_t event) {
-  uint32_t *deliveries = xcalloc(part->atoms->table.count, sizeof *deliveries);
+  uint32_t *deliveries = xcalloc(part->atoms->count, sizeof *deliveries);
   uint64_t unknown = 0, missing = 0;
   for (const struct call *call = part->calls; call < part->calls + part->count; call++)
     if (delivers(call))
@@ -82,8 +82,7 @@ static bool lacks_items(const struct object_calls *part, uint32_t event) {
 
 /* Returns true if a call from `first` on found nothing although an earlier item was delivered after it. */
 static bool has_false_empty(const struct object_calls *part, uint32_t first) {
-  uint32_t *inserted =
-      xcalloc(part->atoms->table.count, sizeof *inserted); /* The last completion of its puts */
+  uint32_t *inserted = xcalloc(part->atoms->count, sizeof *inserted); /* The last completion of its puts */
   uint32_t *oldest =
       xmalloc((part->count + (size_t)1) * sizeof *oldest); /* Of the deliveries from each call on */
   for (const struct call *call = part->calls; call < part->calls + part->count; call++)

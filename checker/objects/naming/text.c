@@ -28,7 +28,7 @@ static struct text found_by(const struct naming *naming, uint32_t at) {
   if (reason_is(naming->reason, at, "get") || call_report(call) == REPORT_PREVIOUS)
     return split_text_of(part, call->output.atom);
   if (reason_is(naming->reason, at, "cas"))
-    return split_text_of(part, part->atoms->items[call->input.first]);
+    return split_text_of(part, atoms_items(part->atoms, call->input)[0]);
   const bool is_absent = reason_is(naming->reason, at, "exists") &&
                          text_equal(split_text_of(part, call->output.atom), text_of("false"));
   return is_absent ? text_of("") : (struct text){0};

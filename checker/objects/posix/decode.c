@@ -3,11 +3,11 @@
 #include "histories/canonical.h"
 
 static bool is_json(const struct atoms *atoms, uint32_t atom, const char *json) {
-  return text_equal(atoms->table.texts[atom], text_of(json));
+  return text_equal(atoms_json(atoms, atom), text_of(json));
 }
 
 static bool is_string(const struct atoms *atoms, uint32_t atom) {
-  return *atoms->table.texts[atom].data == '"';
+  return *atoms_json(atoms, atom).data == '"';
 }
 
 static bool is_integer(const struct atoms *atoms, uint32_t atom) {
@@ -30,22 +30,31 @@ static bool is_name(const struct atoms *atoms, uint32_t atom) {
   return true;
 }
 
-/* Makes `output` the list of names and entries, in turns. */
+/* Returns the [name, entry] among the first `count` items of a setup call that has the name, or NULL. */
+static const uint32_t *find_pair(const struct atoms *atoms, const struct call *setup, uint32_t count,
+                                 uint32_t name) {
+  for (uint32_t i = 0; i < count; i++) {
+    const uint32_t *pair = atoms_items(atoms, (struct value){atoms_items(atoms, setup->input)[i]});
+    if (pair[0] == name)
+      return pair;
+  }
+  return NULL;
+}
+
+/* Validates a list of [name, entry], and gives atoms to the items of those pairs. */
 static bool decode_state(struct atoms *atoms, struct call *setup) {
   struct bytes json = {0};
-  bool is_right = setup->input.is_list;
-  setup->output = (struct value){.first = atoms->item_count};
-  for (uint32_t i = 0; i < setup->input.count && is_right; i++) {
+  bool is_right = atoms_is_list(atoms, setup->input);
+  for (uint32_t i = 0; i < atoms_length(atoms, setup->input) && is_right; i++) {
     bytes_clear(&json);
-    canonical_write(atoms->table.texts[atoms->items[setup->input.first + i]], &json);
+    canonical_write(atoms_json(atoms, atoms_items(atoms, setup->input)[i]), &json);
     const struct value pair =
         atoms_add(atoms, history_text(atoms->texts, (const char *)json.data, json.size));
-    const uint32_t *items = atoms->items + pair.first;
+    const uint32_t *items = atoms_items(atoms, pair);
     is_right =
-        pair.count == 2 && is_name(atoms, items[0]) &&
-        posix_initial_entry(atoms, setup, items[0]) == ABSENT &&
+        pair.atom == atoms_items(atoms, setup->input)[i] && atoms_length(atoms, pair) == 2 &&
+        is_name(atoms, items[0]) && !find_pair(atoms, setup, i, items[0]) &&
         (is_integer(atoms, items[1]) || is_json(atoms, items[1], "\"\"") || is_json(atoms, items[1], "{}"));
-    setup->output.count += 2;
   }
   bytes_free(&json);
   return is_right;
@@ -53,14 +62,14 @@ static bool decode_state(struct atoms *atoms, struct call *setup) {
 
 uint32_t posix_initial_entry(const struct atoms *atoms, const struct call *setup, uint32_t name) {
   assert(setup->operation == NO_OPERATION);
-  for (uint32_t i = setup->output.first; i < setup->output.first + setup->output.count; i += 2)
-    if (atoms->items[i] == name)
-      return is_json(atoms, atoms->items[i + 1], "{}") ? DIRECTORY : atoms->items[i + 1];
-  return ABSENT;
+  const uint32_t *pair = find_pair(atoms, setup, atoms_length(atoms, setup->input), name);
+  if (!pair)
+    return ABSENT;
+  return is_json(atoms, pair[1], "{}") ? DIRECTORY : pair[1];
 }
 
 static const char *decode_arguments(struct atoms *atoms, struct call *call) {
-  const uint32_t *pair = call->input.count == 2 ? atoms->items + call->input.first : NULL;
+  const uint32_t *pair = atoms_length(atoms, call->input) == 2 ? atoms_items(atoms, call->input) : NULL;
   call->posix = (struct posix_call){call->input.atom, call->input.atom, ABSENT};
   if (call->function == POSIX_RENAME) {
     if (!pair)
@@ -96,7 +105,7 @@ static const char *decode_result(const struct atoms *atoms, struct call *call) {
     return "an lstat must return \"file\", \"directory\" or \"other\"; record a missing name as fail with the error \"ENOENT\"";
   case POSIX_READDIR:
     call->posix.entry = is_json(atoms, result, "true") ? SOME_ENTRY : ABSENT;
-    if (spells_flag(atoms->table.texts[result]))
+    if (spells_flag(atoms_json(atoms, result)))
       return NULL;
     return "a readdir must return true or false: record a listing as one operation per name";
   default:

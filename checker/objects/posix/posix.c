@@ -144,7 +144,6 @@ static bool overlap(const struct call *one, const struct call *other) {
 
 static void write_state(const struct object_state *state, struct bytes *json) {
   const struct posix_names *names = state->knowledge;
-  const struct text *texts = state->atoms->table.texts;
   const char *separator = "";
   bytes_append_u8(json, '[');
   for (uint32_t i = 0; i < names->count; i++) {
@@ -152,9 +151,9 @@ static void write_state(const struct object_state *state, struct bytes *json) {
     if (entry == ABSENT)
       continue;
     bytes_append_format(json, "%s[", separator);
-    canonical_write(texts[names->atoms[i]], json);
+    canonical_write(atoms_json(state->atoms, names->atoms[i]), json);
     bytes_append_u8(json, ',');
-    canonical_write(entry == DIRECTORY ? text_of("{}") : texts[entry], json);
+    canonical_write(entry == DIRECTORY ? text_of("{}") : atoms_json(state->atoms, entry), json);
     bytes_append_u8(json, ']');
     separator = ",";
   }

@@ -14,9 +14,9 @@ static void add_failures(const struct history *history, const struct object_mode
         at->outcome == OUTCOME_FAIL ? model_function(model->entry, at->arguments->function) : -1;
     if (function < 0 || !model->entry->functions[function].errors[0])
       continue;
-    if (model_checks_error(model->entry, at->arguments->function, at->answer->value))
+    if (model_checks_error(model->entry, at->arguments->function, operation_output(at)))
       return;
-    if (history->conventions.is_of_run && at->answer->value.data)
+    if (history->conventions.is_of_run && operation_output(at).data)
       continue;
     first = first ? first : at;
     count++;
@@ -32,11 +32,11 @@ static void add_failures(const struct history *history, const struct object_mode
 
 static void add_failed_reads(const struct history *history, struct warnings *warnings) {
   for (const struct operation *at = history->operations; at < history->operations + history->count; at++)
-    if (at->outcome == OUTCOME_FAIL && spells_absence(at->answer->value) &&
+    if (at->outcome == OUTCOME_FAIL && spells_absence(operation_output(at)) &&
         has_word(" read get ", at->arguments->function)) {
       warnings_add(warnings,
                    "index %" PRIu64 ": a %s that fails with %s is not checked; record it as ok with null",
-                   at->invoke_index, at->arguments->function.data, at->answer->value.data);
+                   at->invoke_index, at->arguments->function.data, operation_output(at).data);
       return;
     }
 }
@@ -51,7 +51,7 @@ static void add_results(const struct history *history, const struct objects *obj
                    "index %" PRIu64
                    ": %s returned %s, which was taken for %s and not checked; --returns %s=%s confirms that",
                    history->operations[results->example].invoke_index, name,
-                   excerpt_of(history->operations[results->example].answer->value).text,
+                   excerpt_of(operation_output(&history->operations[results->example])).text,
                    results->ineffective > 0 ? "a failure" : "a status code", name,
                    returns_names[results->meaning]);
   }
@@ -135,7 +135,7 @@ static bool has_session(const struct objects *objects) {
   bool found = false;
   for (const struct object_calls *part = objects->parts; part < objects->parts + objects->part_count; part++)
     for (uint32_t i = part->given; i < part->count && !found; i++) {
-      uint32_t *last_key = key_table_place(&last_keys, (uint64_t)part->calls[i].process);
+      uint32_t *last_key = key_table_place(&last_keys, part->calls[i].client);
       found = *last_key == part->key;
       *last_key = part->key;
     }

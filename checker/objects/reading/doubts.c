@@ -65,7 +65,8 @@ static bool doubt_keys_in_values(const struct doubted *doubted, struct doubt *do
   for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
     const enum known_function function = objects_function(objects, call);
     if (function_forms[function].takes_value) {
-      if (call->input.count != 2 && (function != FUNCTION_CAS || call->input.count != 3))
+      if (atoms_length(&objects->atoms, call->input) != 2 &&
+          (function != FUNCTION_CAS || atoms_length(&objects->atoms, call->input) != 3))
         return false;
     } else if (call->input.atom != ATOM_NULL) {
       if (!doubt->is_better && !(is_lock && is_own_process(objects, call))) {
@@ -73,7 +74,7 @@ static bool doubt_keys_in_values(const struct doubted *doubted, struct doubt *do
         doubt->is_better = true;
       }
     } else if (call->outcome != OUTCOME_INFO) {
-      if (call->output.count != 2)
+      if (atoms_length(&objects->atoms, call->output) != 2)
         return false;
       example = example ? example : call;
     }
@@ -102,7 +103,7 @@ bool doubts_may_mean_empty(const struct objects *objects, const struct call *cal
 static uint32_t written_by(const struct objects *objects, const struct call *call) {
   const enum known_function function = objects_function(objects, call);
   if (function == FUNCTION_CAS)
-    return objects->atoms.items[call->input.first + 1];
+    return atoms_items(&objects->atoms, call->input)[1];
   return function_forms[function].takes_value && function != FUNCTION_CONTAINS ? call->input.atom : ATOM_NULL;
 }
 
@@ -113,8 +114,7 @@ static bool doubt_empty(const struct doubted *doubted, struct doubt *doubt) {
   const struct call *end = objects->calls + objects->call_count, *example = NULL;
   if (doubted->history->conventions.empty.data || doubted->history->conventions.is_of_library)
     return false;
-  bool *is_written = xcalloc(objects->atoms.table.count, sizeof *is_written), removes = false,
-       has_null = false;
+  bool *is_written = xcalloc(objects->atoms.count, sizeof *is_written), removes = false, has_null = false;
   for (const struct call *call = objects->calls; call < end; call++) {
     is_written[written_by(objects, call)] = true;
     has_null |= function_forms[objects_function(objects, call)].result == RESULT_VALUE &&
@@ -238,12 +238,13 @@ static bool doubt_conditional_puts(const struct doubted *doubted, struct doubt *
   bool reads_plain = false;
   for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
     const enum known_function function = objects_function(objects, call);
-    if (function == FUNCTION_CAS || (function == FUNCTION_PUT && call->input.count != 2))
+    if (function == FUNCTION_CAS ||
+        (function == FUNCTION_PUT && atoms_length(&objects->atoms, call->input) != 2))
       return false;
     if (function == FUNCTION_PUT && !put)
       put = call;
-    if (function == FUNCTION_GET && call->output.count == 2) {
-      const struct text value = objects_json(objects, objects->atoms.items[call->output.first + 1]);
+    if (function == FUNCTION_GET && atoms_length(&objects->atoms, call->output) == 2) {
+      const struct text value = objects_json(objects, atoms_items(&objects->atoms, call->output)[1]);
       reads_plain |= !spells_zero(value) && *value.data != '[';
     }
   }
@@ -263,16 +264,16 @@ static bool doubt_versions(const struct doubted *doubted, struct doubt *doubt) {
   const struct call *read = NULL;
   if (doubted->history->model.data || objects->model != &key_value_model)
     return false;
-  bool *is_written = xcalloc(objects->atoms.table.count, sizeof *is_written);
+  bool *is_written = xcalloc(objects->atoms.count, sizeof *is_written);
   for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
     is_written[written_by(objects, call)] = true;
-    if (call->input.count == 2)
-      is_written[objects->atoms.items[call->input.first + 1]] = true;
+    if (atoms_length(&objects->atoms, call->input) == 2)
+      is_written[atoms_items(&objects->atoms, call->input)[1]] = true;
   }
   for (const struct call *call = objects->calls; !read && call < objects->calls + objects->call_count; call++)
-    if (objects_function(objects, call) == FUNCTION_GET && call->output.count == 2 &&
-        !is_written[call->output.atom] && is_written[objects->atoms.items[call->output.first + 1]] &&
-        atoms_integer(&objects->atoms, objects->atoms.items[call->output.first], &(int64_t){0}))
+    if (objects_function(objects, call) == FUNCTION_GET && atoms_length(&objects->atoms, call->output) == 2 &&
+        !is_written[call->output.atom] && is_written[atoms_items(&objects->atoms, call->output)[1]] &&
+        atoms_integer(&objects->atoms, atoms_items(&objects->atoms, call->output)[0], &(int64_t){0}))
       read = call;
   free(is_written);
   if (read)
@@ -329,7 +330,8 @@ static bool doubt_shapes(const struct doubted *doubted, struct doubt *doubt) {
     written_shapes |= shape_of(objects, written_by(objects, call));
     uint32_t seen = call->output.atom;
     if (objects->model == &set_model)
-      seen = call->output.count > 0 ? objects->atoms.items[call->output.first] : ATOM_NULL;
+      seen = atoms_length(&objects->atoms, call->output) > 0 ? atoms_items(&objects->atoms, call->output)[0]
+                                                             : ATOM_NULL;
     if (function_forms[objects_function(objects, call)].result != RESULT_VALUE || seen == ATOM_NULL)
       continue;
     read = read ? read : call;

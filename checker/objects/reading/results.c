@@ -21,8 +21,8 @@ static bool is_plain(const struct objects *objects, const struct call *call, uin
   if (result == ATOM_NULL || result == call->input.atom)
     return true;
   const enum known_function function = objects_function(objects, call);
-  if (function == FUNCTION_CAS && call->input.count == 2 &&
-      result == objects->atoms.items[call->input.first + 1])
+  if (function == FUNCTION_CAS && atoms_length(&objects->atoms, call->input) == 2 &&
+      result == atoms_items(&objects->atoms, call->input)[1])
     return !spells_flag(objects_json(objects, result));
   return (result == key && !function_forms[function].takes_value) ||
          spells_acknowledgement(objects_json(objects, result));
@@ -74,12 +74,12 @@ static enum returns guess_meaning(enum known_function function, const struct res
 /* Returns true if the function returned something that is neither a flag nor a value of the history. */
 static bool returns_receipt(const struct objects *objects, const struct call_list *list,
                             enum known_function function) {
-  bool *is_value = xcalloc(objects->atoms.table.count, sizeof *is_value), found = false;
+  bool *is_value = xcalloc(objects->atoms.count, sizeof *is_value), found = false;
   for (size_t i = 0; i < list->count && function_may_return(function, RETURNS_PREVIOUS); i++) {
     const struct value input = list->calls[i].input;
     is_value[input.atom] = true;
-    for (uint32_t item = 0; item < input.count; item++)
-      is_value[objects->atoms.items[input.first + item]] = true;
+    for (uint32_t item = 0; item < atoms_length(&objects->atoms, input); item++)
+      is_value[atoms_items(&objects->atoms, input)[item]] = true;
   }
   for (size_t i = 0; i < list->count; i++) {
     const struct call *call = &list->calls[i];
@@ -98,12 +98,12 @@ int results_refuse(const struct history *history, const struct objects *objects,
   if (history->conventions.is_of_library)
     return error_set(error, ERR_BAD_INPUT,
                      "index %" PRIu64 ": %s returned %s%s; record NULL if the result is not to be checked",
-                     example->invoke_index, name, excerpt_of(example->answer->value).text, why);
+                     example->invoke_index, name, excerpt_of(operation_output(example)).text, why);
   returns_append_choices(&choices, function);
   error_set(error, ERR_BAD_INPUT,
             "index %" PRIu64
             ": %s returned %s%s; say what it returns, as with --returns %s=%s (the choices are %s)",
-            example->invoke_index, name, excerpt_of(example->answer->value).text, why, name,
+            example->invoke_index, name, excerpt_of(operation_output(example)).text, why, name,
             returns_names[likely] ?: "MEANING", (const char *)choices.data);
   bytes_free(&choices);
   return ERR_BAD_INPUT;
@@ -152,10 +152,10 @@ static void take_previous(const struct objects *objects, struct call *call) {
     call->output = (struct value){0};
   call->report = REPORT_PREVIOUS;
   call->effect = EFFECT_ANY;
-  if (objects_function(objects, call) != FUNCTION_CAS || call->input.count != 2)
+  if (objects_function(objects, call) != FUNCTION_CAS || atoms_length(&objects->atoms, call->input) != 2)
     return;
   call->report = REPORT_NONE;
-  if (call->output.atom != objects->atoms.items[call->input.first]) { /* It failed, and so only read. */
+  if (call->output.atom != atoms_items(&objects->atoms, call->input)[0]) { /* It failed, and so only read. */
     call->function = 0;
     call->effect = EFFECT_NONE;
     assert(function_forms[objects_function(objects, call)].result == RESULT_VALUE);

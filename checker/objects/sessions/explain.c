@@ -42,14 +42,15 @@ static bool sees_older_than(const struct session_steps *whole, const struct sess
 
 static void append_process(struct reason *reason, const struct session_step *step) {
   char process[PROCESS_TEXT_SIZE];
-  reason_append(reason, "process %s",
-                recorded_process_text(reason->history, reason->part->calls[step->call].process, process));
+  reason_append(
+      reason, "process %s",
+      recorded_process_text(reason->history, reason_operation(reason, step->call)->process, process));
 }
 
 static uint32_t seen_atom(const struct session_example *example, const struct session_step *step) {
   const struct call *call = &example->reason->part->calls[step->call];
   return objects_function(example->objects, call) == FUNCTION_CAS
-             ? example->objects->atoms.items[call->input.first]
+             ? atoms_items(&example->objects->atoms, call->input)[0]
              : call->output.atom;
 }
 

@@ -16,7 +16,7 @@ static uint32_t value_of(struct step_reader *reader, uint32_t atom) {
   if (atom == ATOM_NULL)
     return VALUE_MISSING;
   const struct text text = reader->model->contents == CONTENTS_TEXT ? atoms_text(reader->atoms, atom)
-                                                                    : reader->atoms->table.texts[atom];
+                                                                    : atoms_json(reader->atoms, atom);
   return text.size == 0 ? VALUE_MISSING
                         : 1 + text_table_add(&reader->values, text_make(text.data, text.size));
 }
@@ -32,7 +32,7 @@ static struct session_step expecting_output(struct step_reader *reader, const st
 }
 
 static struct session_step step_of_cas(struct step_reader *reader, const struct call *call) {
-  const uint32_t *pair = reader->atoms->items + call->input.first;
+  const uint32_t *pair = atoms_items(reader->atoms, call->input);
   const uint32_t from = value_of(reader, pair[0]);
   if (call->outcome != OUTCOME_FAIL)
     return (struct session_step){.expects = EXPECTS_EQUAL, .from = from, .to = value_of(reader, pair[1])};
@@ -61,7 +61,7 @@ static struct session_step step_of(struct step_reader *reader, const struct call
     return step;
   if (function != FUNCTION_EXISTS && !call->shows_presence)
     return expecting_output(reader, call);
-  const struct text flag = reader->atoms->table.texts[call->output.atom];
+  const struct text flag = atoms_json(reader->atoms, call->output.atom);
   if (spells_flag(flag))
     return expecting_presence(*flag.data == 't');
   /* No state gives this result, and no written value has the empty text. */
@@ -91,7 +91,7 @@ struct session_steps steps_make(const struct object_model *model, const struct o
     if (step.to == NONE && call->complete == NO_EVENT)
       continue;
     step.call = i;
-    step.session = dense_number(&sessions, &steps.session_count, (uint64_t)call->process);
+    step.session = dense_number(&sessions, &steps.session_count, call->client);
     step.invoke = call->invoke;
     step.complete = call->complete;
     steps.all[steps.count++] = step;

@@ -46,14 +46,14 @@ static void append_event(struct bytes *out, const struct layout *layout, const s
                                 completes ? types[operation->outcome] : "\"invoke\"",
                                 f,
                                 operation->arguments->key.data,
-                                operation->arguments->value.data,
+                                operation_input(operation).data,
                                 [CALL] = call,
                                 [RETURN] = end};
   if (completes && operation->outcome == OUTCOME_FAIL)
-    cells[ERROR] = operation->answer->value.data;
+    cells[ERROR] = operation_output(operation).data;
   else if (completes)
     cells[layout->has_records ? RESULT : VALUE] =
-        operation->answer->value.data ?: (layout->syntax == EDN ? "nil" : "null");
+        operation_output(operation).data ?: (layout->syntax == EDN ? "nil" : "null");
   append_row(out, layout, cells);
 }
 

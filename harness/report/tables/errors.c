@@ -28,7 +28,7 @@ static struct error_key key_of(const struct operation *operation) {
   const bool is_call = arguments->kind == OPERATION_CALL;
   struct error_key key = {
       .function = is_call ? arguments->function : text_of(operation_name(arguments->kind)),
-      .text = is_call ? operation->answer->value : text_of(answer_name(operation->answer->code)),
+      .text = is_call ? operation_output(operation) : text_of(answer_name(operation->answer->code)),
       .operation = operation};
   if (operation->complete_event == NO_EVENT)
     key.text = text_of("(no response)");

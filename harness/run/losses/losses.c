@@ -26,7 +26,7 @@ static bool acknowledged_before(const struct item *item, const struct operation 
 /* ---- Sets ---- */
 
 static void take_set_read(struct losses *losses, struct object *object, const struct operation *read) {
-  json_t *list = is_null(read->answer->value) ? json_array() : ledger_parse(read->answer->value);
+  json_t *list = is_null(operation_output(read)) ? json_array() : ledger_parse(operation_output(read));
   const bool is_list = json_is_array(list);
   for (size_t i = 0; i < json_array_size(list); i++) {
     struct item *item = ledger_item(losses, object, ledger_element(losses, list, i));
@@ -45,15 +45,15 @@ static void take_set_read(struct losses *losses, struct object *object, const st
 static void take_set_call(struct losses *losses, const struct operation *operation) {
   struct object *object = ledger_object(losses, operation->arguments->key);
   if (calls(operation, "add"))
-    ledger_write(ledger_item(losses, object, operation->arguments->value), operation);
+    ledger_write(ledger_item(losses, object, operation_input(operation)), operation);
   if (operation->outcome != OUTCOME_OK || !is_final(losses, operation))
     return;
   if (calls(operation, "read"))
     take_set_read(losses, object, operation);
   if (calls(operation, "contains")) {
-    struct item *item = ledger_item(losses, object, operation->arguments->value);
-    item->seen += is(operation->answer->value, "true");
-    item->lost |= is(operation->answer->value, "false") && acknowledged_before(item, operation);
+    struct item *item = ledger_item(losses, object, operation_input(operation));
+    item->seen += is(operation_output(operation), "true");
+    item->lost |= is(operation_output(operation), "false") && acknowledged_before(item, operation);
   }
 }
 
@@ -85,9 +85,9 @@ static bool removes(const struct operation *operation) {
  * empty. */
 static void take_queue_call(struct losses *losses, const struct operation *operation) {
   struct object *object = ledger_object(losses, operation->arguments->key);
-  const struct text value = operation->answer->value;
+  const struct text value = operation_output(operation);
   if (!removes(operation)) {
-    ledger_write(ledger_item(losses, object, operation->arguments->value), operation);
+    ledger_write(ledger_item(losses, object, operation_input(operation)), operation);
     return;
   }
   const bool ok = operation->outcome == OUTCOME_OK;
@@ -169,7 +169,7 @@ static void take_register_write(struct losses *losses, const struct operation *o
   if (!cas && !deletes && !calls(operation, "write") && !calls(operation, "put"))
     return;
   struct object *object = ledger_object(losses, operation->arguments->key);
-  const struct text value = operation->arguments->value;
+  const struct text value = operation_input(operation);
   write_register(losses, object, cas ? second_of(losses, value) : value, operation);
   if ((losses->key_value || is(losses->history->model, "s3")) && !deletes)
     ledger_write(any_value(losses, object), operation);
@@ -191,7 +191,7 @@ static void follow_session(struct losses *losses, struct hash_table *sessions,
   struct object *object = ledger_object(losses, operation->arguments->key);
   struct slot *last = hash_table_add(
       sessions, sizeof *last, checksum_fold(object->hash, &operation->process, sizeof operation->process));
-  const struct text value = reads ? operation->answer->value : operation->arguments->value;
+  const struct text value = reads ? operation_output(operation) : operation_input(operation);
   if (!reads && last->index != 0)
     ledger_item_at(losses, last->index)->is_replaced = true;
   const struct item *item =
@@ -222,11 +222,11 @@ static void read_register(struct losses *losses, struct object *object, const st
 
 static void take_register_read(struct losses *losses, const struct operation *operation) {
   const bool exists =
-      calls(operation, "exists") || (calls(operation, "head") && spells_flag(operation->answer->value));
+      calls(operation, "exists") || (calls(operation, "head") && spells_flag(operation_output(operation)));
   if (!exists && !calls(operation, "head") && !calls(operation, "read") && !calls(operation, "get"))
     return;
   struct object *object = ledger_object(losses, operation->arguments->key);
-  struct text value = operation->answer->value;
+  struct text value = operation_output(operation);
   if (is(losses->history->model, "versioned-key-value") && !is_null(value))
     value = second_of(losses, value);
   if (is(losses->history->model, "versioned-key-value") && spells_zero(value))
@@ -257,7 +257,7 @@ static void count_registers(struct losses *losses) {
 /* ---- The model posix: each name is a register, in which a rename may have left any file of its key. ---- */
 
 static struct object *name_of(struct losses *losses, const struct operation *operation, size_t index) {
-  struct text name = operation->arguments->value;
+  struct text name = operation_input(operation);
   struct jscan pair = jscan_make(name.data, name.size);
   if (jscan_begin_array(&pair))
     for (size_t i = 0; i <= index && jscan_next_element(&pair); i++)
@@ -271,7 +271,7 @@ static struct object *name_of(struct losses *losses, const struct operation *ope
 static void take_name_change(struct losses *losses, const struct operation *change) {
   struct text left = text_of("null");
   if (calls(change, "link") || calls(change, "replace"))
-    left = second_of(losses, change->arguments->value);
+    left = second_of(losses, operation_input(change));
   else if (calls(change, "create") || calls(change, "mkdir"))
     left = text_of(calls(change, "create") ? "\"\"" : "{}");
   ledger_write(ledger_item(losses, ledger_object(losses, change->arguments->key), left), change);
@@ -284,7 +284,7 @@ static void take_name_change(struct losses *losses, const struct operation *chan
 }
 
 static void take_name_read(struct losses *losses, const struct operation *read) {
-  struct text found = read->answer->value;
+  struct text found = operation_output(read);
   if (read->outcome == OUTCOME_FAIL)
     found = text_of(is(found, "\"EISDIR\"") ? "{}" : "null");
   const bool has_source = ledger_item(losses, ledger_object(losses, read->arguments->key), found)->writes > 0;
@@ -320,8 +320,8 @@ static double number_of(struct text json) {
 
 static void take_total(struct losses *losses, const struct operation *read) {
   struct object *object = ledger_object(losses, read->arguments->key);
-  const struct item *item = ledger_item(losses, object, read->answer->value);
-  const double total = number_of(read->answer->value);
+  const struct item *item = ledger_item(losses, object, operation_output(read));
+  const double total = number_of(operation_output(read));
   if (total < object->settled_sum)
     count_key_once(losses, LOST, object, item);
   else if (total > object->possible_sum)
@@ -336,7 +336,7 @@ static void count_counters(struct losses *losses) {
     if (!calls(at, "add") || at->outcome == OUTCOME_FAIL)
       continue;
     struct object *object = ledger_object(losses, at->arguments->key);
-    const double amount = number_of(at->arguments->value);
+    const double amount = number_of(operation_input(at));
     object->possible_sum += amount;
     if (at->outcome != OUTCOME_OK)
       continue;

@@ -306,7 +306,7 @@ static void write_steps(struct random *random, struct call calls[STEPS]) {
 }
 
 Test(stacks, distribute_pops_of_unknown_outcome) {
-  const struct atoms atoms = {.table.count = STEPS + 1};
+  const struct atoms atoms = {.count = STEPS + 1};
   struct collections_tally tally = {0};
   for (uint64_t seed = 0; seed < count_seeds(); seed++) {
     struct random random;

@@ -83,11 +83,11 @@ static bool can_act_on_list(struct plain *plain, const struct call *call) {
 }
 
 static bool shows_all(const struct plain *plain, const struct value *answer) {
-  bool shows = answer->count == plain->size;
+  bool shows = atoms_length(plain->part->atoms, *answer) == plain->size;
   for (uint32_t at = 0; shows && at < plain->size; at++) {
     shows = false;
-    for (uint32_t i = 0; i < answer->count && !shows; i++)
-      shows = plain->part->atoms->items[answer->first + i] == plain->held[at];
+    for (uint32_t i = 0; i < atoms_length(plain->part->atoms, *answer) && !shows; i++)
+      shows = atoms_items(plain->part->atoms, *answer)[i] == plain->held[at];
   }
   return shows;
 }
@@ -99,7 +99,7 @@ static bool can_act_on_set(struct plain *plain, const struct call *call) {
     return is_there ? can_go_on(plain) : can_go_on_with(plain, call->input.atom);
   if (call->function == SET_REMOVE)
     return is_there ? can_go_on_without(plain, at) : can_go_on(plain);
-  const struct text answer = plain->part->atoms->table.texts[call->output.atom];
+  const struct text answer = atoms_json(plain->part->atoms, call->output.atom);
   const struct text expected = text_of(is_there ? "true" : "false");
   return call->outcome == OUTCOME_OK &&
          (call->function == SET_READ ? shows_all(plain, &call->output) : text_equal(answer, expected)) &&
