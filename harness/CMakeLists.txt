@@ -46,7 +46,7 @@ add_library(assay-harness STATIC
   fs/fs.c fs/batch.c fs/data.c fs/explain.c fs/ls.c fs/put.c fs/get.c fs/persist.c
   data/client.c data/files.c
   admin/admin.c admin/journal.c admin/report.c admin/backup.c admin/mount.c
-  serve/serve.c serve/site.c serve/place.c serve/download.c serve/catalogue.c serve/rows.c serve/query.c serve/layout.c
+  serve/serve.c serve/http_library.c serve/site.c serve/place.c serve/download.c serve/catalogue.c serve/rows.c serve/query.c serve/layout.c
   serve/list_page.c serve/run_page.c serve/progress.c serve/other_pages.c serve/lines_page.c
   bugs/master.c bugs/command.c
   bench/bench.c bench/master.c bench/scale.c bench/checker.c bench/report.c bench/cases.c bench/load.c bench/schedule.c
@@ -67,7 +67,8 @@ target_link_libraries(assay-harness PUBLIC
   assay-base
   PkgConfig::libuv PkgConfig::jansson PkgConfig::openssl PkgConfig::zlib m)
 
-target_link_libraries(assay-harness PRIVATE PkgConfig::libmicrohttpd Threads::Threads)
+target_include_directories(assay-harness PRIVATE ${libmicrohttpd_INCLUDE_DIRS}) # serve/http_library.c loads it.
+target_link_libraries(assay-harness PRIVATE Threads::Threads ${CMAKE_DL_LIBS})
 if(ASSAY_HAS_MASTER)
   add_subdirectory(sim)
   target_sources(assay-harness PRIVATE sim/raft.c)

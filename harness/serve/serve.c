@@ -1,7 +1,6 @@
 /* serve.c: `assay serve`, which serves the site with libmicrohttpd. Each connection has its own thread, so
  * one that waits for the disk, for tar or for a slow client does not delay the others. */
 #include <fcntl.h>
-#include <microhttpd.h>
 #include <netdb.h>
 #include <pthread.h>
 #include <signal.h>
@@ -11,6 +10,7 @@
 
 #include "harness/commands.h"
 #include "harness/document.h"
+#include "harness/serve/http_library.h"
 #include "harness/serve/site.h"
 #include "harness/stops.h"
 #include "master/rpc/tcp_stream.h"
@@ -44,15 +44,15 @@ static void free_download(void *context) {
 static struct MHD_Response *response_with_body(struct site_answer *answer) {
   struct MHD_Response *response;
   if (answer->download) {
-    response = MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, CHUNK_BYTES, read_download,
+    response = mhd.create_response_from_callback(MHD_SIZE_UNKNOWN, CHUNK_BYTES, read_download,
                                                  answer->download, free_download);
     answer->download = response ? NULL : answer->download;
   } else if (answer->fd >= 0) {
     fcntl(answer->fd, F_SETFL, 0); /* libmicrohttpd needs a blocking descriptor */
-    response = MHD_create_response_from_fd64(answer->fd_size, answer->fd);
+    response = mhd.create_response_from_fd64(answer->fd_size, answer->fd);
     answer->fd = response ? -1 : answer->fd;
   } else {
-    response = MHD_create_response_from_buffer(answer->body.size, answer->body.data, MHD_RESPMEM_MUST_COPY);
+    response = mhd.create_response_from_buffer(answer->body.size, answer->body.data, MHD_RESPMEM_MUST_COPY);
   }
   return response;
 }
@@ -75,9 +75,9 @@ static enum MHD_Result send_answer(struct MHD_Connection *connection, struct sit
       {"Allow", answer->status == MHD_HTTP_METHOD_NOT_ALLOWED ? "GET, HEAD" : NULL}};
   for (size_t i = 0; i < ARRAY_SIZE(headers); i++)
     if (headers[i][1])
-      MHD_add_response_header(response, headers[i][0], headers[i][1]);
-  const enum MHD_Result result = MHD_queue_response(connection, answer->status, response);
-  MHD_destroy_response(response);
+      mhd.add_response_header(response, headers[i][0], headers[i][1]);
+  const enum MHD_Result result = mhd.queue_response(connection, answer->status, response);
+  mhd.destroy_response(response);
   return result;
 }
 
@@ -105,12 +105,12 @@ static enum MHD_Result on_request(void *site, struct MHD_Connection *connection,
   }
   struct site_answer answer;
   json_t *arguments = json_object();
-  MHD_get_connection_values(connection, MHD_GET_ARGUMENT_KIND, add_argument, arguments);
+  mhd.get_connection_values(connection, MHD_GET_ARGUMENT_KIND, add_argument, arguments);
   site_answer(site,
               &(struct site_request){
                   .method = method,
                   .path = path,
-                  .host = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_HOST),
+                  .host = mhd.lookup_connection_value(connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_HOST),
                   .arguments = arguments},
               &answer);
   const enum MHD_Result result = send_answer(connection, &answer);
@@ -235,7 +235,7 @@ static int serve_site(const struct serve_settings *settings, struct site *site,
   pthread_t reader;
   int stop;
   block_stops(&stops);
-  struct MHD_Daemon *daemon = MHD_start_daemon(
+  struct MHD_Daemon *daemon = mhd.start_daemon(
       MHD_USE_THREAD_PER_CONNECTION | MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC, 0, NULL, NULL, on_request,
       site, MHD_OPTION_LISTEN_SOCKET, listener->fd, MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_LIMIT,
       MHD_OPTION_CONNECTION_TIMEOUT, CONNECTION_TIMEOUT_S, MHD_OPTION_END);
@@ -246,7 +246,7 @@ static int serve_site(const struct serve_settings *settings, struct site *site,
   sigwait(&stops, &stop);
   site->stopping = true;
   pthread_sigmask(SIG_UNBLOCK, &stops, NULL); /* a second signal terminates the process immediately */
-  MHD_stop_daemon(daemon);
+  mhd.stop_daemon(daemon);
   if (reads_ahead)
     pthread_join(reader, NULL);
   return 0;
@@ -257,7 +257,7 @@ static int serve(void *context, struct error *error) {
   char store[PATH_MAX], nightly_path[PATH_MAX];
   struct site site = {0};
   struct listener listener = {.fd = -1};
-  int status = listen_on(settings->listen, &listener, error);
+  int status = http_library_load(error) ?: listen_on(settings->listen, &listener, error);
   if (status != 0)
     return status;
   status = add_root(&site, "store", settings->store, store,

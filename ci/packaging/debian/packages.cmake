@@ -19,6 +19,7 @@ file(WRITE ${CPACK_PROJECT_CONFIG_FILE} "set(SHLIBDEPS_EXECUTABLE dpkg-shlibdeps
 set(CPACK_DEBIAN_HARNESS_PACKAGE_NAME assay)
 set(CPACK_DEBIAN_HARNESS_PACKAGE_SECTION devel)
 # assay runs these programs: eu-stack for stack traces, zstd for assay pack, and python3 for some clients and examples.
+# It loads libmicrohttpd on demand, and assay-master brings that in.
 set(CPACK_DEBIAN_HARNESS_PACKAGE_DEPENDS "assay-master (= ${PROJECT_VERSION}), ${libraft}, elfutils, python3, zstd")
 set(CPACK_DEBIAN_HARNESS_PACKAGE_RECOMMENDS "openssh-client")
 set(CPACK_DEBIAN_HARNESS_PACKAGE_SUGGESTS "bash-completion, etcd-server, libassay-check-dev, zookeeper")
