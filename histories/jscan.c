@@ -215,9 +215,9 @@ bool jscan_signed(struct jscan *json, int64_t *value) {
   return true;
 }
 
-static bool literal(struct jscan *json, const char *word) {
+static inline bool literal(struct jscan *json, const char *word) {
   const size_t size = strlen(word);
-  if (strncmp(json->at, word, size) != 0)
+  if ((size_t)(json->end - json->at) < size || memcmp(json->at, word, size) != 0)
     return false;
   json->at += size;
   return true;

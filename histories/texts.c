@@ -6,8 +6,10 @@
 #include "histories/arena.h"
 #include "histories/hash.h"
 
+/* Texts that differ only in their last byte get adjacent slots. Recorders usually count their values up, so
+ * this avoids most cache misses. */
 static uint32_t hash_text(const char *data, size_t size) {
-  return (uint32_t)hash_bytes(data, size);
+  return size == 0 ? 0 : (uint32_t)hash_bytes(data, size - 1) + (unsigned char)data[size - 1];
 }
 
 static void set_capacity(struct numbered_texts *texts, size_t capacity) {
@@ -22,23 +24,31 @@ static void free_slots(struct numbered_texts *texts) {
   texts->slots = texts->recent = NULL;
 }
 
+static void insert(struct text_slot *slots, size_t slot_count, struct text_slot slot) {
+  size_t at = slot.hash & (slot_count - 1);
+  while (slots[at].number != 0)
+    at = (at + 1) & (slot_count - 1);
+  slots[at] = slot;
+}
+
 static void build_slots(struct numbered_texts *texts) {
   size_t slot_count = texts->slot_count ? texts->slot_count : 64;
   while (slot_count / 2 <= texts->count)
     slot_count *= 2;
+  struct text_slot *slots = pages_take(slot_count * sizeof *slots);
+  /* In the order of the old slots, the new ones are written almost sequentially. */
+  for (size_t i = 0; i < texts->slot_count; i++)
+    if (texts->slots[i].number != 0)
+      insert(slots, slot_count, texts->slots[i]);
+  for (uint32_t number = 1; texts->slot_count == 0 && number <= texts->count; number++)
+    insert(slots, slot_count,
+           (struct text_slot){hash_text(texts->texts[number].data, texts->texts[number].size), number});
   free_slots(texts);
-  texts->slots = pages_take(slot_count * sizeof *texts->slots);
+  texts->slots = slots;
   texts->slot_count = slot_count;
   if (slot_count > 2 * RECENT_TEXTS)
     texts->recent = xcalloc(RECENT_TEXTS, sizeof *texts->recent);
   set_capacity(texts, slot_count / 2 + 1);
-  for (uint32_t number = 1; number <= texts->count; number++) {
-    const uint32_t hash = hash_text(texts->texts[number].data, texts->texts[number].size);
-    size_t at = hash & (slot_count - 1);
-    while (texts->slots[at].number != 0)
-      at = (at + 1) & (slot_count - 1);
-    texts->slots[at] = (struct text_slot){hash, number};
-  }
 }
 
 static inline bool holds(const struct numbered_texts *texts, struct text_slot slot, uint32_t hash,

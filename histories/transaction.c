@@ -29,9 +29,11 @@ static bool take_transaction(struct jscan *json) {
 }
 
 bool is_transaction(struct text value) {
+  if (!value.data)
+    return false;
   struct jscan json = jscan_make(value.data, value.size), after_key = json;
-  if (!value.data || take_transaction(&json))
-    return value.data;
+  if (take_transaction(&json))
+    return true;
   return jscan_peek(&after_key) == '[' && jscan_begin_array(&after_key) && jscan_next_element(&after_key) &&
          jscan_skip(&after_key, NULL) && jscan_next_element(&after_key) && take_transaction(&after_key);
 }

@@ -224,6 +224,7 @@ int objects_make(const struct history *history, const struct object_model *model
   }
   for (size_t i = 0; i < history->count && result == 0; i++) {
     const struct operation *operation = &history->operations[i];
+    objects->has_failures |= operation->outcome == OUTCOME_FAIL;
     if (operation->outcome == OUTCOME_FAIL && !model_checks_failure(objects->model, operation))
       continue;
     result = convert_operation(objects, (uint32_t)i, operation, &list, error);

@@ -30,7 +30,8 @@ struct objects {
   size_t call_count;
   struct object_calls *parts;
   uint32_t part_count;
-  bool filled; /* True if objects_fill() gave each part its own array of calls */
+  bool has_failures; /* True if an operation of the history has failed */
+  bool filled;       /* True if objects_fill() gave each part its own array of calls */
   enum known_function known[MODEL_FUNCTIONS_MAX]; /* For each of the model's functions */
   struct write_results results[KNOWN_FUNCTIONS];
   uint32_t empty; /* The atom of a result that stands for null */

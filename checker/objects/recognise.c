@@ -39,7 +39,7 @@ static bool is_pair(struct text value) {
   return split_pair(value, &first, &second);
 }
 
-static bool is_called(const struct operation *operation, const char *function) {
+static inline bool is_called(const struct operation *operation, const char *function) {
   return text_equal(operation->arguments->function, text_of(function));
 }
 
@@ -320,27 +320,67 @@ static const struct {
                   " comments sequential ", " "},
 };
 
-/* Features of a history's functions and values that identify some workloads. */
-struct traits {
-  bool only_reads, reads, reads_objects, reads_numbers, adds, appends;
-};
+/* Returns the unsupported workload that an operation belongs to, or WORKLOAD_COUNT if there is none. Its
+ * function alone need be considered only once. */
+static enum workload workload_of(const struct operation *operation, bool is_new_function) {
+  const struct text argument = operation_input(operation);
+  if (argument.data && *argument.data == '[' && is_transaction(argument))
+    return TRANSACTIONS;
+  if (argument.data && *argument.data == '{' && is_called(operation, "read"))
+    return MULTI_REGISTER;
+  enum workload workload = is_new_function ? 0 : WORKLOAD_COUNT;
+  while (workload < WORKLOAD_COUNT &&
+         !has_word(unsupported[workload].functions, operation->arguments->function))
+    workload++;
+  return workload;
+}
 
-static struct traits find_traits(const struct history *history) {
-  struct traits traits = {.only_reads = true};
-  for (size_t i = 0; i < history->count; i++) {
-    const struct operation *operation = &history->operations[i];
-    const bool read = is_called(operation, "read");
-    const struct text answer = operation_output(operation);
-    traits.only_reads &= read;
-    traits.adds |= is_called(operation, "add");
-    traits.appends |= is_called(operation, "append");
-    traits.reads |= read;
-    if (!read || operation->outcome != OUTCOME_OK || !answer.data)
-      continue;
-    traits.reads_objects |= *answer.data == '{';
-    traits.reads_numbers |= strchr("-0123456789", *answer.data) != NULL;
+static int refuse(enum workload workload, const char *place, struct error *error) {
+  return error_set(error, ERR_BAD_INPUT, "%sthese operations are %s, which no model supports; %s", place,
+                   unsupported[workload].what, unsupported[workload].instead);
+}
+
+/* Adds an operation to the traits. Returns true if it is the first with its function. */
+static bool add_traits(struct traits *traits, struct text_table *functions,
+                       const struct operation *operation) {
+  const uint32_t known = functions->count;
+  const bool is_new = text_table_add(functions, operation->arguments->function) == known;
+  const bool read = is_called(operation, "read");
+  if (is_new) {
+    traits->only_reads &= read;
+    traits->adds |= is_called(operation, "add");
+    traits->appends |= is_called(operation, "append");
+    traits->reads |= read;
   }
-  return traits;
+  const char *answer = read && operation->outcome == OUTCOME_OK ? operation_output(operation).data : NULL;
+  if (answer) {
+    traits->reads_objects |= *answer == '{';
+    traits->reads_numbers |= *answer == '-' || (*answer >= '0' && *answer <= '9');
+  }
+  return is_new;
+}
+
+int traits_find(const struct history *history, struct traits *traits, struct error *error) {
+  struct text_table functions = {0};
+  enum workload workload = WORKLOAD_COUNT;
+  char place[40];
+  *traits = (struct traits){.only_reads = true};
+  for (size_t i = 0; i < history->count && workload == WORKLOAD_COUNT; i++) {
+    const bool is_new = add_traits(traits, &functions, &history->operations[i]);
+    if (is_new) {
+      ARRAY_MAKE_ROOM(traits->first_uses, traits->function_count, traits->capacity);
+      traits->first_uses[traits->function_count++] = i;
+    }
+    workload = workload_of(&history->operations[i], is_new);
+    if (workload != WORKLOAD_COUNT)
+      snprintf(place, sizeof place, "index %" PRIu64 ": ", history->operations[i].invoke_index);
+  }
+  text_table_free(&functions);
+  if (workload != WORKLOAD_COUNT)
+    return refuse(workload, place, error);
+  if (traits->only_reads && traits->reads_objects)
+    return refuse(BANK, "", error);
+  return traits->appends && traits->reads ? refuse(LISTS, "", error) : 0;
 }
 
 /* Returns true if every read returns [its key, a number]. That is a counter and not a set of two elements,
@@ -366,43 +406,8 @@ static bool has_keyed_counters(const struct history *history) {
   return counts > 0 && !(adds == 2 && adds_zero);
 }
 
-bool reads_totals(const struct history *history) {
-  const struct traits traits = find_traits(history);
-  return traits.adds && (traits.reads_numbers || has_keyed_counters(history));
-}
-
-/* Returns the unsupported workload that an operation belongs to, or WORKLOAD_COUNT if there is none. */
-static enum workload workload_of(const struct operation *operation) {
-  const struct text argument = operation_input(operation);
-  if (is_transaction(argument))
-    return TRANSACTIONS;
-  if (is_called(operation, "read") && argument.data && *argument.data == '{')
-    return MULTI_REGISTER;
-  enum workload workload = 0;
-  while (workload < WORKLOAD_COUNT &&
-         !has_word(unsupported[workload].functions, operation->arguments->function))
-    workload++;
-  return workload;
-}
-
-static int refuse(enum workload workload, const char *place, struct error *error) {
-  return error_set(error, ERR_BAD_INPUT, "%sthese operations are %s, which no model supports; %s", place,
-                   unsupported[workload].what, unsupported[workload].instead);
-}
-
-int reject_unsupported_workload(const struct history *history, struct error *error) {
-  char place[40];
-  for (size_t i = 0; i < history->count; i++) {
-    const enum workload workload = workload_of(&history->operations[i]);
-    if (workload == WORKLOAD_COUNT)
-      continue;
-    snprintf(place, sizeof place, "index %" PRIu64 ": ", history->operations[i].invoke_index);
-    return refuse(workload, place, error);
-  }
-  const struct traits traits = find_traits(history);
-  if (traits.only_reads && traits.reads_objects)
-    return refuse(BANK, "", error);
-  return traits.appends && traits.reads ? refuse(LISTS, "", error) : 0;
+bool reads_totals(const struct history *history, const struct traits *traits) {
+  return traits->adds && (traits->reads_numbers || has_keyed_counters(history));
 }
 
 int reject_unsupported_model(struct text name, struct error *error) {

@@ -27,12 +27,21 @@ int split_call(const struct form *form, const struct operation *operation, const
                const struct function *function, struct atoms *atoms, struct call_content *content,
                struct error *error);
 
-/* Returns true if `add` and `read` are those of a counter, and not of a set. */
-bool reads_totals(const struct history *history);
+/* Features of a history's functions and values that identify its workload. */
+struct traits {
+  bool only_reads, reads, reads_objects, reads_numbers, adds, appends;
+  size_t *first_uses; /* The position of the first operation of each function */
+  size_t function_count, capacity;
+};
 
 /* Returns ERR_BAD_INPUT, and names a tool to use instead, if the operations belong to a workload that no
- * model supports, even if a model looks similar: transactions, bank transfers, and so on. */
-int reject_unsupported_workload(const struct history *history, struct error *error);
+ * model supports, even if a model looks similar: transactions, bank transfers, and so on. The caller frees
+ * `first_uses` in either case. */
+int traits_find(const struct history *history, struct traits *traits, struct error *error);
+
+/* Returns true if `add` and `read` are those of a counter, and not of a set. */
+bool reads_totals(const struct history *history, const struct traits *traits);
+
 /* Returns ERR_BAD_INPUT, and names a tool to use instead, if `name` is another tool's model for an
  * unsupported workload. Returns 0 otherwise. */
 int reject_unsupported_model(struct text name, struct error *error);

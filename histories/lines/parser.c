@@ -184,7 +184,9 @@ static void read_call(struct parser *parser, struct parsed_line *line, unsigned 
   struct text span = {0};
   if (!jscan_skip(&parser->decoder.json, &span))
     return;
-  span = history_text(parser->history, span.data, span.size);
+  /* A write often returns its argument, which saves a lookup. */
+  const struct text input = line->operation ? operation_input(line->operation) : (struct text){0};
+  span = text_equal(span, input) ? input : history_text(parser->history, span.data, span.size);
   if (line->type == TYPE_INVOKE && member == LINE_VALUE)
     parser->arguments.value = span;
   else if (line->type != TYPE_INVOKE && member == (line->type == TYPE_OK ? LINE_VALUE : LINE_ERROR))
@@ -354,7 +356,9 @@ static bool find_operation(struct parser *parser, struct parsed_line *line, char
     line->present |= LINE_F; /* The invocation supplies "f". */
     return found;
   }
-  int kind = operation_kind_of(jscan_resolve(&line->f, room, sizeof room));
+  int kind = OPERATION_CALL;
+  if (parser->subject != SUBJECT_CALLS)
+    kind = operation_kind_of(jscan_resolve(&line->f, room, sizeof room));
   if (parser->subject == SUBJECT_UNDECIDED) {
     /* The arguments of a file-system operation are always an object. Translated calls may have its name, and
      * so may exported ones, which have indexes but no header. */
@@ -614,17 +618,19 @@ static bool finish_line(struct parser *parser, struct parsed_line *line) {
 
 /* Fast path for the members before the value. It has the same effect as reading them one by one. */
 static bool read_head(struct jscan *json, struct parsed_line *line, struct json_members *members) {
-  struct line_head head;
-  if (!quick_head(&json->at, &head, &line->type, &line->f.raw))
+  struct quick_head head;
+  if (!quick_head(&json->at, &head))
     return false;
-  line->index = head.index;
-  line->time_ns = head.time_ns;
-  line->time = (double)head.time_ns;
-  line->unit_ns = 1;
-  line->is_timed = true;
-  line->process = head.process;
-  line->op_id = head.op_id;
-  line->present = LINE_INDEX | LINE_TIME | LINE_PROCESS | LINE_TYPE | LINE_F | (head.op_id ? LINE_OP : 0);
+  line->type = head.type;
+  line->f.raw = head.f;
+  line->index = head.numbers.index;
+  line->time_ns = head.numbers.time_ns;
+  line->time = (double)head.numbers.time_ns;
+  line->unit_ns = line->is_timed = head.has_time;
+  line->process = head.numbers.process;
+  line->op_id = head.numbers.op_id;
+  line->present = LINE_PROCESS | LINE_TYPE | LINE_F | (head.has_index ? LINE_INDEX : 0) |
+                  (head.has_time ? LINE_TIME : 0) | (line->op_id ? LINE_OP : 0);
   members->present = line->present;
   members->expected = FIRST_AFTER_HEAD;
   return true;
@@ -699,7 +705,7 @@ bool parser_take(struct parser *parser, const struct line_text *text) {
   for (unsigned member; (member = members_next(json, &members)) != 0;) {
     line.present |= member;
     read_member(parser, &line, member);
-    if (json->padded)
+    if (json->padded && *json->at == ',')
       read_tail(json, &line);
   }
   if (json->problem && json->padded && !parser->error->code) {

@@ -64,13 +64,21 @@ static inline bool take_type(const char **at, enum line_type *type) {
   return *type != TYPE_INFO || TAKE(at, "info\"");
 }
 
-bool quick_head(const char **at, struct line_head *head, enum line_type *type, struct text *f) {
+bool quick_head(const char **at, struct quick_head *quick) {
   const char *to = *at;
-  if (!TAKE(&to, "{\"index\":") || !take_number(&to, &head->index) || !TAKE(&to, ",\"time\":") ||
-      !take_signed(&to, &head->time_ns) || !TAKE(&to, ",\"process\":") || !take_signed(&to, &head->process) ||
-      !TAKE(&to, ",\"type\":\"") || !take_type(&to, type) || !TAKE(&to, ",\"f\":\"") || !take_string(&to, f))
+  struct line_head *head = &quick->numbers;
+  *head = (struct line_head){0};
+  if (*to++ != '{')
     return false;
-  head->op_id = 0;
+  quick->has_index = TAKE(&to, "\"index\":");
+  if (quick->has_index && (!take_number(&to, &head->index) || *to++ != ','))
+    return false;
+  quick->has_time = TAKE(&to, "\"time\":");
+  if (quick->has_time && (!take_signed(&to, &head->time_ns) || *to++ != ','))
+    return false;
+  if (!TAKE(&to, "\"process\":") || !take_signed(&to, &head->process) || !TAKE(&to, ",\"type\":\"") ||
+      !take_type(&to, &quick->type) || !TAKE(&to, ",\"f\":\"") || !take_string(&to, &quick->f))
+    return false;
   if (TAKE(&to, ",\"op\":") && (!take_number(&to, &head->op_id) || head->op_id == 0))
     return false;
   *at = *to == ',' ? to : *at;

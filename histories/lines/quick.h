@@ -18,8 +18,16 @@ struct line_tail {
   uint64_t term, commit;
 };
 
-/* Reads {"index":7,"time":1200,"process":3,"type":"ok","f":"stat","op":9, where "op" is optional. */
-bool quick_head(const char **at, struct line_head *head, enum line_type *type, struct text *f);
+struct quick_head {
+  struct line_head numbers; /* A missing number is 0 */
+  bool has_index, has_time;
+  enum line_type type;
+  struct text f;
+};
+
+/* Reads {"index":7,"time":1200,"process":3,"type":"ok","f":"stat","op":9, where "index", "time" and "op" are
+ * optional. */
+bool quick_head(const char **at, struct quick_head *quick);
 /* Reads arguments such as {"path":"/a","value":"x"}. `arguments` must be zero except for its kind. */
 bool quick_arguments(const char **at, struct decoder *decoder, struct arguments *arguments);
 /* Reads a result such as {"version":3}. `answer` must be zero. */

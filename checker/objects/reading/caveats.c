@@ -62,7 +62,8 @@ static void add_arguments(const struct history *history, const struct objects *o
                           struct warnings *warnings) {
   for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
     const struct function_form *form = &function_forms[objects_function(objects, call)];
-    if (form->takes_value || (objects->model->accumulates && form->result == RESULT_OF_WRITE) ||
+    if (form->takes_value || call->input.atom == ATOM_NULL ||
+        (objects->model->accumulates && form->result == RESULT_OF_WRITE) ||
         spells_zero(objects_json(objects, call->input.atom)) ||
         (form->result != RESULT_OF_WRITE && call->input.atom == call->output.atom))
       continue;
@@ -157,9 +158,11 @@ static void add_for_level(struct consistency consistency, const struct objects *
 void caveats_add(const struct history *history, const struct objects *objects, struct warnings *warnings) {
   if (!objects->model->entry->functions || history->count == 0)
     return;
-  add_failures(history, objects->model, warnings);
+  if (objects->has_failures)
+    add_failures(history, objects->model, warnings);
   add_for_level(history->conventions.consistency, objects, warnings);
-  add_failed_reads(history, warnings);
+  if (objects->has_failures)
+    add_failed_reads(history, warnings);
   add_results(history, objects, warnings);
   if (history->format == FORMAT_LOG || history->format == FORMAT_RECORDS)
     add_null_results(objects, warnings);

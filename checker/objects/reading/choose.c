@@ -1,6 +1,7 @@
 #include "checker/objects/reading/choose.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "checker/checker.h"
 #include "checker/objects/recognise.h"
@@ -163,6 +164,27 @@ static int no_model(const struct history *history, size_t count, struct error *e
   return result;
 }
 
+static int guess_model(const struct history *history, const struct traits *traits,
+                       const struct object_model **model, struct error *error) {
+  if (reads_totals(history, traits)) {
+    *model = &counter_model;
+    return 0;
+  }
+  size_t furthest = 0;
+  for (const struct object_model *const *known = object_models; known < object_models + MODEL_COUNT;
+       known++) {
+    size_t i = 0;
+    while (i < traits->function_count &&
+           suggests_model(*known, history->operations[traits->first_uses[i]].arguments->function))
+      i++;
+    *model = *known;
+    if (i == traits->function_count)
+      return 0;
+    furthest = i > furthest ? i : furthest;
+  }
+  return no_model(history, traits->first_uses[furthest], error);
+}
+
 int choose_model(const struct history *history, const struct object_model **model, struct error *error) {
   if (text_equal(history->model, text_of(PROGRAM_MODEL_NAME)))
     return error_set(error, ERR_BAD_INPUT,
@@ -176,23 +198,8 @@ int choose_model(const struct history *history, const struct object_model **mode
                : error_set(error, ERR_BAD_INPUT, "unknown model \"%.40s\"; the models are %s",
                            history->model.data, model_names(false).text);
   }
-  const int result = reject_unsupported_workload(history, error);
-  if (result != 0)
-    return result;
-  if (reads_totals(history)) {
-    *model = &counter_model;
-    return 0;
-  }
-  size_t furthest = 0;
-  for (const struct object_model *const *known = object_models; known < object_models + MODEL_COUNT;
-       known++) {
-    size_t i = 0;
-    while (i < history->count && suggests_model(*known, history->operations[i].arguments->function))
-      i++;
-    *model = *known;
-    if (i == history->count)
-      return 0;
-    furthest = i > furthest ? i : furthest;
-  }
-  return no_model(history, furthest, error);
+  struct traits traits;
+  const int result = traits_find(history, &traits, error) ?: guess_model(history, &traits, model, error);
+  free(traits.first_uses);
+  return result;
 }
