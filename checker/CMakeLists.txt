@@ -1,6 +1,6 @@
 add_library(assay-check STATIC
   check.c certificate.c consistency.c pool.c commit_order.c stream.c weaker.c
-  common/components.c common/intern.c common/names.c common/placement.c common/records.c common/rewrite.c
+  common/batches.c common/components.c common/intern.c common/names.c common/placement.c common/records.c common/rewrite.c
   fs/model/facts.c fs/model/footprint.c fs/model/model.c fs/model/presence.c fs/model/step.c fs/model/tree.c fs/model/watch.c
   fs/replay/fs.c fs/replay/guesses.c fs/replay/lookahead.c fs/replay/reach.c fs/replay/replay.c fs/replay/conflicts.c
   fs/local/blocks.c fs/local/cells.c fs/local/compile.c fs/local/fail.c fs/local/guess.c fs/local/local.c fs/local/lookup.c fs/local/moves.c fs/local/route.c

@@ -45,7 +45,7 @@ struct check_options {
   const char *initial; /* initial value of the objects as JSON; NULL to use the history's, if any */
   bool in_program;     /* called as a library: explanations must not suggest command-line flags */
   bool ignore_hints;   /* do not use the commit indices in the results to find an order */
-  unsigned threads;    /* number of threads for checking independent components; 0 means 1 */
+  unsigned threads;    /* number of threads for checking independent components or keys; 0 means 1 */
   /* Time limit for each minimisation method. 0 selects the default, which is 0.3 to 4 s depending on the
    * history's length. */
   int64_t minimise_time_ns;

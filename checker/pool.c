@@ -1,11 +1,10 @@
 #include "checker/pool.h"
 
-#include <pthread.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/base.h"
+#include "checker/common/batches.h"
 #include "checker/common/intern.h"
 #include "checker/common/placement.h"
 #include "checker/fs/frontier/frontier.h"
@@ -20,9 +19,6 @@
 /* Maximum number of possible states (worlds) for the frontier engine. An offline check can afford more than a
  * check during a run. */
 #define FRONTIER_WORLDS_MAX (UINT32_C(1) << 16)
-
-/* Approximate number of operations in one batch. */
-#define BATCH_OPERATIONS 4096u
 
 enum component_state { COMPONENT_NOT_BEGUN, COMPONENT_LEFT, COMPONENT_HOLDS, COMPONENT_FAILED };
 
@@ -58,7 +54,6 @@ struct component_pool {
   decide_component *decide;
   struct component_batch *batches;
   uint32_t batch_count;
-  _Atomic uint32_t next, first_failed;
 };
 
 static uint32_t operations_of(const struct component_pool *pool, uint32_t component) {
@@ -160,29 +155,17 @@ static enum component_state decide_again(struct component_pool *pool, struct com
 
 /* -- Running batches in parallel ------------------------------------------------------------------------- */
 
-static void decide_batch(struct component_pool *pool, uint32_t index) {
+static bool decide_batch(void *context, uint32_t index) {
+  struct component_pool *pool = context;
   struct component_batch *batch = &pool->batches[index];
   for (uint32_t i = batch->first; i < batch->end && time_monotonic_ns() < pool->options->deadline_ns; i++) {
     pool->states[i].state = pool->decide(pool, batch, i);
-    if (pool->states[i].state != COMPONENT_FAILED)
-      continue;
-    batch->failed = i;
-    uint32_t first = atomic_load(&pool->first_failed);
-    while (index < first && !atomic_compare_exchange_weak(&pool->first_failed, &first, index))
-      continue;
-    return;
+    if (pool->states[i].state == COMPONENT_FAILED) {
+      batch->failed = i;
+      return false;
+    }
   }
-}
-
-/* Thread function: processes batches until none is left or an earlier batch has failed. */
-static void *work(void *context) {
-  struct component_pool *pool = context;
-  while (true) {
-    const uint32_t index = atomic_fetch_add(&pool->next, 1);
-    if (index >= pool->batch_count || index > atomic_load(&pool->first_failed))
-      return NULL;
-    decide_batch(pool, index);
-  }
+  return true;
 }
 
 static int compare_bytes(const void *x, const void *y) {
@@ -237,25 +220,17 @@ static void run_pass(struct component_pool *pool, enum component_state state, ui
                      decide_component *decide, struct check_counters *counters,
                      struct pool_verdict *verdict) {
   list_batches(pool, state, operations);
+  struct batches workers = {.count = pool->batch_count, .run = decide_batch, .context = pool};
   const uint32_t wanted = pool->options->threads;
   const uint32_t threads = pool->batch_count < wanted ? pool->batch_count : wanted;
   for (uint32_t i = 0; i < pool->batch_count; i++)
     pool->batches[i].budget = (struct budget){.deadline_ns = pool->options->deadline_ns,
                                               .memory_limit = pool->options->memory_limit / threads,
-                                              .first_failed = &pool->first_failed,
+                                              .first_failed = &workers.first_failed,
                                               .number = i,
                                               .refutes = refute_single_inode};
   pool->decide = decide;
-  atomic_store(&pool->next, 0);
-  atomic_store(&pool->first_failed, NONE);
-  pthread_t *others = xmalloc((threads + (size_t)1) * sizeof *others);
-  uint32_t running = 0;
-  while (running + 1 < threads && pthread_create(&others[running], NULL, work, pool) == 0)
-    running++;
-  work(pool);
-  while (running > 0)
-    pthread_join(others[--running], NULL);
-  free(others);
+  batches_run(&workers, threads);
   for (uint32_t i = 0; i < pool->batch_count && verdict->failed == NONE; i++) {
     const struct component_batch *batch = &pool->batches[i];
     add_counters(counters, &batch->counters);

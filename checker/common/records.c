@@ -43,3 +43,42 @@ struct sort_record *records_sort(struct sort_record *records, uint32_t count, ui
   insert_each(sorted, count);
   return sorted;
 }
+
+struct sort_keys {
+  const char *first;
+  size_t stride;
+};
+
+static uint64_t rank_of(const struct sort_keys *keys, uint32_t number) {
+  const uint32_t key = *(const uint32_t *)(const void *)(keys->first + number * keys->stride);
+  return (uint64_t)key << 32 | number;
+}
+
+static int compare_numbers(const void *a, const void *b, void *keys) {
+  return COMPARE(rank_of(keys, *(const uint32_t *)a), rank_of(keys, *(const uint32_t *)b));
+}
+
+void numbers_sort(uint32_t *numbers, uint32_t count, const uint32_t *keys, size_t stride) {
+  struct sort_keys all = {(const char *)keys, stride};
+  uint64_t moves = 0;
+  for (uint32_t i = 1; i < count; i++) {
+    const uint64_t moving = rank_of(&all, numbers[i]);
+    uint32_t j = i;
+    for (; j > 0 && rank_of(&all, numbers[j - 1]) > moving; j--)
+      numbers[j] = numbers[j - 1];
+    numbers[j] = (uint32_t)moving;
+    moves += i - j;
+    if (moves > MOVES_OF_RECORD * (uint64_t)count) {
+      qsort_r(numbers, count, sizeof *numbers, compare_numbers, &all);
+      return;
+    }
+  }
+}
+
+uint32_t *numbers_by_key(const uint32_t *keys, uint32_t count) {
+  uint32_t *numbers = xmalloc((count + (size_t)1) * sizeof *numbers);
+  for (uint32_t i = 0; i < count; i++)
+    numbers[i] = i;
+  numbers_sort(numbers, count, keys, sizeof *keys);
+  return numbers;
+}

@@ -327,13 +327,18 @@ static struct calls_check *check_new(const struct calls_check *like, const struc
   return check;
 }
 
+/* A user's model is one program, or has callbacks that need not be thread-safe. */
+static uint32_t count_threads(const struct calls_check *check) {
+  return check->options->threads > 0 && check->objects.model->entry->functions ? check->options->threads : 1;
+}
+
 static int decide(struct calls_check *check, struct error *error) {
   int status = objects_make(check->history, check->options->object_model, &check->objects, error)
                    ?: apply_initial_value(check, error);
   if (status == 0 && consistency_has_sessions(check->history->conventions.consistency))
     status = sessions_validate(check->history, &check->objects, error);
   if (status == 0)
-    check->decision = decision_make(check->history, &check->objects, &check->budget);
+    check->decision = decision_make(check->history, &check->objects, count_threads(check), &check->budget);
   return status;
 }
 
@@ -365,7 +370,7 @@ static void decide_part(void *context, uint32_t part, int64_t deadline_ns, struc
   struct objects one = {.model = check->objects.model, .parts = &check->objects.parts[part], .part_count = 1};
   check->budget.deadline_ns = deadline_ns;
   decision_free(&check->decision);
-  check->decision = decision_make(check->history, &one, &check->budget);
+  check->decision = decision_make(check->history, &one, 1, &check->budget);
   result->verdict = check->decision.verdict;
   check->result = result;
   if (result->verdict == VERDICT_INVALID)

@@ -2,7 +2,10 @@
  *
  * A violation in any object decides the history, so no object may use up the time of the others. Every object
  * first gets a short search. The undecided ones then share a quarter of the remaining time, and finally all
- * of it. Time that an object does not need goes to those after it. */
+ * of it. Time that an object does not need goes to those after it.
+ *
+ * Several threads share the objects and the memory. Unless a search exceeds its first time limit, the result
+ * is the same with any number of them. */
 #ifndef ASSAY_CHECKER_OBJECTS_DECISION_H
 #define ASSAY_CHECKER_OBJECTS_DECISION_H
 
@@ -13,8 +16,7 @@
 
 struct undecided_object {
   struct object_calls *part;
-  uint32_t stuck;   /* The call whose completion its last search did not get past */
-  int64_t tried_ns; /* Time limit of its last search; INT64_MAX if more time would not help */
+  uint32_t stuck; /* The call whose completion its last search did not get past */
 };
 
 struct decision {
@@ -28,8 +30,9 @@ struct decision {
   uint32_t undecided_count;
 };
 
-/* Decides `objects`, which were made from `history`. Free the result with decision_free(). */
-struct decision decision_make(const struct history *history, struct objects *objects,
+/* Decides `objects`, which were made from `history`, on at least one thread. Free the result with
+ * decision_free(). */
+struct decision decision_make(const struct history *history, struct objects *objects, uint32_t threads,
                               struct order_budget *budget);
 void decision_free(struct decision *decision);
 

@@ -27,6 +27,8 @@ struct order_budget {
   int64_t deadline_ns;
   uint64_t memory_limit; /* In bytes */
   uint64_t state_limit;  /* Maximum number of states; 0 means no limit */
+  /* If not NULL, the search ends once this is no longer UINT32_MAX: another thread has found a violation. */
+  const _Atomic uint32_t *first_failed;
   uint64_t peak_bytes;
   /* Statistics: states visited, alternatives tried, read-only calls placed without branching, and
    * configurations skipped because they had been visited before */

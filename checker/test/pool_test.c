@@ -1,4 +1,4 @@
-/* Tests checking the components of a history in parallel. */
+/* Tests checking the components or the keys of a history in parallel. */
 #include <criterion/criterion.h>
 
 #include <string.h>
@@ -48,6 +48,18 @@ static void same_results(const char *text, uint64_t seed, enum verdict verdict) 
 Test(parts, threads_find_the_same_order) {
   same_results("tenant:16x20k", 1, VERDICT_VALID);
   same_results("tenant:16x20k:1%", 2, VERDICT_VALID);
+}
+
+Test(keys, threads_find_the_same_order) {
+  same_results("cas-register:8x30k:1%:values=5:keys=40", 1, VERDICT_VALID);
+  same_results("key-value:8x30k:1%:keys=40", 2, VERDICT_VALID);
+  same_results("queue:8x30k:1%:values=5:keys=40", 3, VERDICT_VALID);
+  same_results("set:8x30k:1%:values=5:keys=40", 4, VERDICT_VALID);
+}
+
+Test(keys, threads_find_the_same_violation) {
+  same_results("register:8x30k:keys=40:lagging", 1, VERDICT_INVALID);
+  same_results("queue:8x30k:keys=40:lost", 2, VERDICT_INVALID);
 }
 
 Test(parts, threads_find_the_same_violation) {

@@ -2,42 +2,32 @@
 
 #include <stdlib.h>
 
-#include "checker/common/records.h"
+#include "base/containers/heap.h"
 
-/* Returns the completed calls in completion order; the caller frees the array. This is a bucket sort with as
- * many buckets as calls, so each bucket needs little sorting. */
-static struct sort_record *list_completions(const struct object_calls *part, uint32_t *count) {
-  struct sort_record *records = xmalloc((part->count + (size_t)1) * sizeof *records);
-  uint64_t events = 1;
-  *count = 0;
-  for (uint32_t i = part->given; i < part->count; i++) {
-    const uint32_t complete = part->calls[i].complete;
-    if (complete == NO_EVENT)
-      continue;
-    records[(*count)++] = (struct sort_record){.number = i, .key = complete};
-    events = complete < events ? events : complete + UINT64_C(1);
-  }
-  for (uint32_t i = 0; i < *count; i++)
-    records[i].group = (uint32_t)(records[i].key * *count / events);
-  return records_sort(records, *count, *count);
+/* Gives the next moment to the completion of a call. */
+static void complete(struct moments *moments, uint32_t call) {
+  moments->due[moments->end] = call;
+  moments->windows[call].last = moments->end++;
 }
 
 struct moments moments_make(struct region *memory, const struct object_calls *part) {
-  uint32_t count, passed = 0;
-  struct sort_record *completions = list_completions(part, &count);
   struct moments moments = {.windows = region_take(memory, part->count * sizeof *moments.windows),
                             .due = region_take(memory, (part->count + (size_t)1) * sizeof *moments.due),
-                            .end = part->given + count + 1};
+                            .end = 1};
+  struct heap pending = {0};
   for (uint32_t i = 0; i < part->count; i++) {
-    while (i >= part->given && passed < count && completions[passed].key < part->calls[i].invoke)
-      passed++;
-    moments.windows[i] = (struct window){earlier_of(i, part->given) + passed + 1, NO_MOMENT};
+    const struct call *call = &part->calls[i];
+    while (heap_first_key(&pending) < call->invoke)
+      complete(&moments, heap_take(&pending));
+    moments.windows[i] = (struct window){moments.end, NO_MOMENT};
+    if (i < part->given)
+      complete(&moments, i);
+    else if (call->complete != NO_EVENT)
+      heap_add(&pending, call->complete, i);
   }
-  for (uint32_t moment = 1; moment < moments.end; moment++) {
-    moments.due[moment] = moment <= part->given ? moment - 1 : completions[moment - 1 - part->given].number;
-    moments.windows[moments.due[moment]].last = moment;
-  }
-  free(completions);
+  while (pending.count > 0)
+    complete(&moments, heap_take(&pending));
+  free(pending.entries);
   return moments;
 }
 

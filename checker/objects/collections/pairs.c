@@ -20,7 +20,8 @@ struct paired_value {
 struct pairing {
   struct pairs pairs;
   struct paired_value *values;
-  bool repeats; /* True if some value was inserted more than once */
+  struct region value_memory; /* `values` and `value_of` */
+  bool repeats;               /* True if some value was inserted more than once */
 };
 
 static enum call_role initial_role(const struct call *call) {
@@ -110,6 +111,8 @@ static enum order_end arrange_pairs(struct pairing *pairing, bool latest_first, 
   *order = (struct order){.stuck = pair_up(pairing, latest_first)};
   if (order->stuck != NO_CALL)
     return ORDER_NONE;
+  if (!pairing->repeats) /* This lowers the peak memory. */
+    region_free(&pairing->value_memory);
   enum order_end end = arrange(&pairing->pairs, budget, order);
   if (end == ORDER_FOUND || !pairing->repeats)
     return end;
@@ -140,14 +143,15 @@ bool pairs_decide(const struct object_calls *part, struct pairs_method method, s
       .pairs = {.part = part,
                 .moments = moments_make(&memory, part),
                 .role = region_take(&memory, part->count * sizeof(enum call_role)),
-                .partners = region_take(&memory, part->count * sizeof(uint32_t)),
-                .value_of = region_take(&memory, part->count * sizeof(uint32_t))},
-      .values = region_take(&memory, part->count * sizeof *pairing.values),
+                .partners = region_take(&memory, part->count * sizeof(uint32_t))},
   };
+  pairing.pairs.value_of = region_take(&pairing.value_memory, part->count * sizeof(uint32_t));
+  pairing.values = region_take(&pairing.value_memory, part->count * sizeof *pairing.values);
   list_values(&pairing);
   enum order_end end = arrange_pairs(&pairing, method.latest_first, method.arrange, budget, order);
-  if (end == ORDER_BUDGET && method.search)
+  if (end == ORDER_BUDGET && pairing.repeats && method.search)
     end = search_pairs(&pairing.pairs, method, budget, order);
+  region_free(&pairing.value_memory);
   region_free(&memory);
   return end != ORDER_BUDGET;
 }

@@ -10,7 +10,7 @@
 #include "checker/objects/collections/collections.h"
 #include "checker/objects/collections/moments.h"
 
-enum call_role {
+enum __attribute__((packed)) call_role {
   PAIR_IGNORED,
   PAIR_PUT,      /* A put whose value is removed by its partner, a PAIR_TAKE */
   PAIR_LEFTOVER, /* A put without a partner */
@@ -26,7 +26,7 @@ struct pairs {
   enum call_role *role; /* The role of each call */
   /* Indexed by call: the take that a PAIR_PUT is paired with, or the put that a PAIR_TAKE is paired with */
   uint32_t *partners;
-  uint32_t *value_of; /* For each put or take: the number of its value */
+  uint32_t *value_of; /* For each put or take: the number of its value. Only a search may use it. */
   uint32_t value_count;
 };
 

@@ -11,8 +11,8 @@
  *      leftover that sets the horizon, paired with the blind take that began first. */
 #include <stdlib.h>
 
+#include "base/containers/heap.h"
 #include "checker/objects/collections/pairs.h"
-#include "checker/objects/collections/trees.h"
 
 struct queue_walk {
   const struct pairs *pairs;
@@ -21,7 +21,7 @@ struct queue_walk {
   uint32_t *limits;   /* For each enqueue: the last moment at which it can take effect */
   uint32_t *enqueues; /* The enqueues, sorted by `limits`; must be freed */
   uint32_t enqueue_count;
-  struct tournament takes, empties; /* Candidates for the next call, keyed by earliest moment */
+  struct heap takes, empties; /* Candidates for the next call, keyed by earliest moment */
   bool *is_placed;
   struct placement *placements;
   uint32_t placement_count;
@@ -88,9 +88,9 @@ static void offer(struct queue_walk *walk, uint32_t call) {
   if (follows(walk, call) && pairs->role[call - 1] == PAIR_TAKE && !walk->is_placed[call - 1])
     return;
   if (pairs->role[call] == PAIR_EMPTY)
-    tournament_enter(&walk->empties, call, walk->windows[call].first);
+    heap_add(&walk->empties, walk->windows[call].first, call);
   else if (pairs->role[call] == PAIR_TAKE && pairs->partners[call] < walk->begun)
-    tournament_enter(&walk->takes, call, first_exit(walk, call));
+    heap_add(&walk->takes, first_exit(walk, call), call);
 }
 
 /* Advances the cursors past the placed calls, and returns the horizon. */
@@ -117,18 +117,18 @@ static void enqueue(struct queue_walk *walk, uint32_t put) {
   walk->entered = walk->is_fifo ? moment : walk->entered;
 }
 
-static void place_empty(struct queue_walk *walk, uint32_t call) {
+static void place_empty(struct queue_walk *walk) {
   const struct pairs *pairs = walk->pairs;
+  const uint32_t call = heap_take(&walk->empties);
   walk->entered = walk->now = later_of(walk->now, walk->windows[call].first);
-  tournament_leave(&walk->empties, call);
   place(walk, call, walk->now);
   walk->is_unsure |= pairs->part->calls[call].function == DRAIN && walk->leftovers > 0;
   while (follows(walk, walk->drain + 1) && walk->is_placed[walk->drain + 1])
     walk->drain = pairs_next(pairs, walk->drain + 1, PAIR_DRAIN);
 }
 
-static void take_known(struct queue_walk *walk, uint32_t take) {
-  tournament_leave(&walk->takes, take);
+static void take_known(struct queue_walk *walk) {
+  const uint32_t take = heap_take(&walk->takes);
   enqueue(walk, walk->pairs->partners[take]);
   place(walk, take, walk->now);
   if (follows(walk, take + 1))
@@ -145,14 +145,14 @@ static uint32_t first_chance(const struct queue_walk *walk, uint32_t call, uint3
 
 /* Dequeues the next value. Returns false if that happens too late for the call that completes next. */
 static bool take_next(struct queue_walk *walk) {
-  const uint32_t take = tournament_winner(&walk->takes), put = walk->enqueues[walk->urgent];
+  const uint32_t take = heap_first(&walk->takes), put = walk->enqueues[walk->urgent];
   const uint32_t known = take == NONE ? NO_MOMENT : later_of(walk->now, first_exit(walk, take)),
                  drained = first_chance(walk, walk->drain, put), blind = first_chance(walk, walk->blind, put);
   walk->now = earlier_of(known, earlier_of(drained, blind));
   if (walk->now > walk->due)
     return false;
   if (walk->now == known) {
-    take_known(walk, take);
+    take_known(walk);
     return true;
   }
   enqueue(walk, put);
@@ -172,9 +172,9 @@ static bool walk_through(struct queue_walk *walk) {
     else if (pairs->role[call] == PAIR_EMPTY)
       offer(walk, call);
   for (uint32_t horizon = look_ahead(walk); walk->due < pairs->moments.end; horizon = look_ahead(walk)) {
-    const uint32_t empty = tournament_winner(&walk->empties);
+    const uint32_t empty = heap_first(&walk->empties);
     if (empty != NONE && later_of(walk->now, walk->windows[empty].first) <= horizon)
-      place_empty(walk, empty);
+      place_empty(walk);
     else if (!take_next(walk))
       return false;
   }
@@ -191,19 +191,20 @@ static enum order_end arrange(const struct pairs *pairs, bool is_fifo, struct or
                             .windows = pairs->moments.windows,
                             .is_fifo = is_fifo,
                             .limits = region_take(&memory, count * sizeof *walk.limits),
-                            .takes = tournament_make(&memory, count),
-                            .empties = tournament_make(&memory, count),
                             .is_placed = region_take(&memory, count * sizeof *walk.is_placed),
-                            .placements = region_take(&memory, count * sizeof *walk.placements),
+                            .placements = xmalloc((count + (size_t)1) * sizeof *walk.placements),
                             .due = 1,
                             .blind = pairs_next(pairs, 0, PAIR_BLIND),
                             .drain = pairs_next(pairs, 0, PAIR_DRAIN)};
   list_enqueues(&walk);
   const bool found = walk_through(&walk);
+  free(walk.enqueues);
+  free(walk.takes.entries);
+  free(walk.empties.entries);
+  region_free(&memory);
   *order = found ? order_of_placements(pairs->part, walk.placements, walk.placement_count, pairs->moments.end)
                  : (struct order){.stuck = pairs->moments.due[walk.due]};
-  free(walk.enqueues);
-  region_free(&memory);
+  free(walk.placements);
   if (found)
     return ORDER_FOUND;
   return walk.is_unsure ? ORDER_BUDGET : ORDER_NONE;

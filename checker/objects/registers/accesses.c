@@ -17,7 +17,8 @@ void accesses_add(struct accesses *accesses, const struct object_calls *part, ui
   }
   access.invoke = part->calls[call].invoke;
   access.complete = part->calls[call].complete;
-  access.call = call;
+  assert(call <= ACCESS_CALLS_MAX);
+  access.call = call & ACCESS_CALLS_MAX;
   if (access_is_definite(&access) || (access.kind != ACCESS_READ && access.kind != ACCESS_REFUSAL))
     accesses->all[accesses->count++] = access;
 }
@@ -28,22 +29,14 @@ void accesses_free(struct accesses *accesses) {
   *accesses = (struct accesses){0};
 }
 
-uint32_t *numbers_by_key(struct sort_record *records, uint32_t count) {
-  struct sort_record *sorted = records_sort(records, count, 1);
-  uint32_t *numbers = xmalloc((count + (size_t)1) * sizeof *numbers);
-  for (uint32_t i = 0; i < count; i++)
-    numbers[i] = sorted[i].number;
-  free(sorted);
-  return numbers;
-}
-
 uint32_t *accesses_by_completion(const struct accesses *accesses, uint32_t *count) {
-  struct sort_record *records = xmalloc((accesses->count + (size_t)1) * sizeof *records);
+  uint32_t *numbers = xmalloc((accesses->count + (size_t)1) * sizeof *numbers);
   *count = 0;
   for (uint32_t i = 0; i < accesses->count; i++)
     if (access_is_definite(&accesses->all[i]))
-      records[(*count)++] = (struct sort_record){.key = accesses->all[i].complete, .number = i};
-  return numbers_by_key(records, *count);
+      numbers[(*count)++] = i;
+  numbers_sort(numbers, *count, &accesses->all->complete, sizeof *accesses->all);
+  return numbers;
 }
 
 uint32_t accesses_find_late(const struct accesses *accesses, const uint32_t *order, uint32_t count) {
@@ -133,7 +126,9 @@ static bool bind_writers(struct simplification *self, uint32_t value, uint32_t e
     struct access *writer = &all[facts->first];
     if (writer->kind == ACCESS_APPEND) {
       self->pieces[writer->from].count = 0;
-      *writer = (struct access){ACCESS_CAS, from, value, writer->invoke, writer->complete, writer->call};
+      writer->kind = ACCESS_CAS;
+      writer->from = from;
+      writer->to = value;
     }
     if (writer->to != value) /* One append would have to take effect in two places. */
       return false;

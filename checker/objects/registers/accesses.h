@@ -29,13 +29,16 @@ enum access_kind {
   ACCESS_APPEND,
 };
 
+/* An access holds the index of its call in 29 bits. */
+#define ACCESS_CALLS_MAX ((UINT32_C(1) << 29) - 1)
+
 struct access {
-  enum access_kind kind;
+  enum access_kind kind : 3;
+  uint32_t call : 29; /* Index of the call in the part */
   uint32_t from, to;
   /* The events between which the access took effect. `complete` is NO_EVENT if it may take effect at any
    * later time, or never. */
   uint32_t invoke, complete;
-  uint32_t call; /* Index of the call in the part */
 };
 
 /* States that appending `piece` to the value `from` gives the value `to`. */
@@ -93,9 +96,6 @@ struct access_order {
   uint32_t stuck;
 };
 
-/* Returns the numbers of the records, sorted by key and then by number. All records must be in one group.
- * Frees `records`; the caller frees the result. */
-uint32_t *numbers_by_key(struct sort_record *records, uint32_t count);
 /* Returns the indices of the definite (completed) accesses in completion order. The caller frees them. */
 uint32_t *accesses_by_completion(const struct accesses *accesses, uint32_t *count);
 /* Checks an order against real time. Returns the completion event of the first access found that is ordered

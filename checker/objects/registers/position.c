@@ -273,11 +273,12 @@ void position_free(struct position *position) {
 
 struct access_order position_order(struct position *position) {
   const uint32_t count = position->now.placed;
-  struct sort_record *records = xmalloc((count + (size_t)1) * sizeof *records);
+  uint32_t *keys = xmalloc((count + (size_t)1) * sizeof *keys);
   for (uint32_t i = 0; i < count; i++)
-    records[i] = (struct sort_record){
-        .key = 2 * (uint64_t)position->placed[i].gap + !position->placed[i].is_inserted, .number = i};
-  uint32_t *order = numbers_by_key(records, count);
+    keys[i] = 2 * (position->placed[i].gap < INT32_MAX ? position->placed[i].gap : INT32_MAX) +
+              !position->placed[i].is_inserted;
+  uint32_t *order = numbers_by_key(keys, count);
+  free(keys);
   for (uint32_t i = count; i-- > 0;) {
     const struct placed_access *placed = &position->placed[order[i]];
     order[i] = placed->access;

@@ -141,11 +141,11 @@ static bool serve_all(struct supply *supply, struct access_order *order) {
 }
 
 static void sort_by_invocation(struct accesses *accesses) {
-  struct sort_record *records = xmalloc((accesses->count + (size_t)1) * sizeof *records);
+  uint32_t *places = xmalloc((accesses->count + (size_t)1) * sizeof *places);
   struct access *sorted = xmalloc((accesses->count + (size_t)1) * sizeof *sorted);
   for (uint32_t at = 0; at < accesses->count; at++)
-    records[at] = (struct sort_record){.key = accesses->all[at].invoke, .number = at};
-  uint32_t *places = numbers_by_key(records, accesses->count);
+    places[at] = at;
+  numbers_sort(places, accesses->count, &accesses->all->invoke, sizeof *accesses->all);
   for (uint32_t at = 0; at < accesses->count; at++)
     sorted[at] = accesses->all[places[at]];
   free(places);

@@ -203,13 +203,16 @@ static bool place_unversioned(struct versions *versions) {
 /* Builds the linearization. Returns false if it violates real-time order. */
 static bool make_order(const struct versions *versions, struct access_order *order) {
   const struct accesses *accesses = versions->accesses;
-  struct sort_record *records = xmalloc((accesses->count + (size_t)1) * sizeof *records);
-  uint32_t count = 0;
+  uint32_t *keys = xmalloc((accesses->count + (size_t)1) * sizeof *keys);
+  uint32_t *sorted = xmalloc((accesses->count + (size_t)1) * sizeof *sorted), count = 0;
   for (uint32_t at = 0; at < accesses->count; at++)
-    if (versions->places[at] != NONE)
-      records[count++] = (struct sort_record){
-          .key = 2 * (uint64_t)versions->places[at] + !access_writes(&accesses->all[at]), .number = at};
-  uint32_t *sorted = numbers_by_key(records, count);
+    if (versions->places[at] != NONE) {
+      assert(versions->places[at] <= INT32_MAX);
+      keys[at] = 2 * versions->places[at] + !access_writes(&accesses->all[at]);
+      sorted[count++] = at;
+    }
+  numbers_sort(sorted, count, keys, sizeof *keys);
+  free(keys);
   if (accesses_find_late(accesses, sorted, count) != NO_EVENT) {
     free(sorted);
     return false;

@@ -36,7 +36,7 @@ struct zones {
   uint32_t member_count;
   /* For each block: its start in `members`. One extra entry marks the end of the last block. */
   uint32_t *starts;
-  struct sort_record *blocks; /* The blocks, keyed by the start of their zones */
+  uint32_t *begins; /* For each block: the start of its zone */
   uint32_t block_count;
   uint32_t expected; /* Number of accesses that belong in blocks */
   /* True if ordering the blocks checks every result, so that a valid order of the blocks is a
@@ -102,8 +102,7 @@ static void end_block(struct zones *zones) {
     last_invoke = access->invoke > last_invoke ? access->invoke : last_invoke;
   }
   const uint32_t begin = first_complete < last_invoke ? first_complete : last_invoke;
-  zones->blocks[zones->block_count] =
-      (struct sort_record){.key = zones->block_count == 0 ? 0 : begin, .number = zones->block_count};
+  zones->begins[zones->block_count] = zones->block_count == 0 ? 0 : begin;
   zones->starts[++zones->block_count] = zones->member_count;
 }
 
@@ -139,9 +138,9 @@ static uint32_t find_stray(const struct zones *zones) {
   return first;
 }
 
-/* Returns the accesses in block order, and frees `blocks`. The caller frees the result. */
+/* Returns the accesses in block order. The caller frees the result. */
 static uint32_t *sort_blocks(struct zones *zones) {
-  uint32_t *blocks = numbers_by_key(zones->blocks, zones->block_count);
+  uint32_t *blocks = numbers_by_key(zones->begins, zones->block_count);
   uint32_t *order = xmalloc((zones->member_count + (size_t)1) * sizeof *order), count = 0;
   for (uint32_t i = 0; i < zones->block_count; i++)
     for (uint32_t at = zones->starts[blocks[i]]; at < zones->starts[blocks[i] + 1]; at++)
@@ -151,20 +150,21 @@ static uint32_t *sort_blocks(struct zones *zones) {
 }
 
 bool zones_decide(const struct accesses *accesses, struct access_order *order) {
-  struct region memory = {0};
+  struct region memory = {0}, links = {0};
   const size_t room = accesses->count + (size_t)2;
   struct zones zones = {
       .accesses = accesses,
-      .values = region_take(&memory, accesses->value_count * sizeof *zones.values),
-      .next_read = region_take(&memory, room * sizeof *zones.next_read),
+      .values = region_take(&links, accesses->value_count * sizeof *zones.values),
+      .next_read = region_take(&links, room * sizeof *zones.next_read),
       .members = region_take(&memory, room * sizeof *zones.members),
       .starts = region_take(&memory, room * sizeof *zones.starts),
-      .blocks = xmalloc(room * sizeof *zones.blocks),
+      .begins = region_take(&memory, room * sizeof *zones.begins),
       .is_exact = true,
   };
   count_writers(&zones);
   link_followers(&zones);
   make_blocks(&zones);
+  region_free(&links);
   uint32_t *sorted = sort_blocks(&zones);
   const uint32_t stray = find_stray(&zones), late = accesses_find_late(accesses, sorted, zones.member_count);
   *order = (struct access_order){.stuck = stray < late ? stray : late};

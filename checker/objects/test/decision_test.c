@@ -5,19 +5,21 @@
 #include "checker/objects/decision.h"
 #include "checker/test/checked.h"
 
-enum { VALID, INVALID, ENDLESS, HUGE, LATE_VALID, LATE_INVALID };
+enum { VALID, INVALID, ENDLESS, HUGE, LATE_VALID, LATE_INVALID, LARGE };
 
-static const struct function functions[] = {{"v"}, {"i"}, {"e"}, {"h"}, {"V"}, {"I"}, {0}};
+#define MEMORY 1000u
+
+static const struct function functions[] = {{"v"}, {"i"}, {"e"}, {"h"}, {"V"}, {"I"}, {"l"}, {0}};
 
 /* A late object is decided by its second search. */
 static enum order_end scripted(const struct object_calls *part, struct order_budget *budget,
                                struct order *order) {
   const uint32_t kind = part->calls[0].function;
-  const bool waits = kind == ENDLESS || (kind >= LATE_VALID && part->calls[0].slot++ == 0);
+  const bool waits = kind == ENDLESS || (kind >= LATE_VALID && kind != LARGE && part->calls[0].slot++ == 0);
   *order = (struct order){0};
-  while (waits && time_monotonic_ns() < budget->deadline_ns)
+  while (waits && !order_budget_is_spent(budget, 0) && time_monotonic_ns() < budget->deadline_ns)
     usleep(200);
-  if (waits || kind == HUGE)
+  if (waits || kind == HUGE || (kind == LARGE && budget->memory_limit < MEMORY))
     return ORDER_BUDGET;
   if (kind == INVALID || kind == LATE_INVALID)
     return ORDER_NONE;
@@ -42,18 +44,24 @@ static struct history *history_of(const char *letters) {
   return history;
 }
 
-static enum verdict decide(const char *letters, int64_t time_ns) {
+static enum verdict decide_on(uint32_t threads, const char *letters, int64_t time_ns) {
   struct history *history = history_of(letters);
   struct objects objects;
-  struct order_budget budget = {.deadline_ns = time_monotonic_ns() + time_ns};
+  struct order_budget budget = {.deadline_ns = time_monotonic_ns() + time_ns, .memory_limit = MEMORY};
   cr_assert_eq(objects_make(history, &model, &objects, NULL), 0);
-  struct decision decision = decision_make(history, &objects, &budget);
+  struct decision decision = decision_make(history, &objects, threads, &budget);
   const enum verdict verdict = decision.verdict;
   if (verdict == VERDICT_VALID)
     cr_assert_eq(decision.placement_count, strlen(letters));
   decision_free(&decision);
   objects_free(&objects);
   history_free(history);
+  return verdict;
+}
+
+static enum verdict decide(const char *letters, int64_t time_ns) {
+  const enum verdict verdict = decide_on(1, letters, time_ns);
+  cr_assert_eq(decide_on(3, letters, time_ns), verdict, "%s", letters);
   return verdict;
 }
 
@@ -66,6 +74,10 @@ Test(decision, undecided_keys_hide_no_violation) {
 
 Test(decision, keys_that_need_longer_are_searched_again) {
   cr_assert_eq(decide("VvV", 60 * NS_PER_S), VERDICT_VALID);
+}
+
+Test(decision, a_key_gets_all_memory_if_its_share_is_too_small) {
+  cr_assert_eq(decide("llll", 60 * NS_PER_S), VERDICT_VALID);
 }
 
 Test(decision, an_unknown_verdict_names_the_undecided_keys) {
