@@ -13,7 +13,7 @@ option(ASSAY_BUGS "Build the planted bugs of the bug catalogue into the master (
 option(ASSAY_BRANCHES "Instrument the master with branch coverage, for assay sim --corpus" OFF)
 option(ASSAY_COVERAGE "Instrument the master with line coverage, for ci/tools/coverage (clang only)" OFF)
 option(ASSAY_PACKAGE "Build for the Debian packages: hardened, without debug information or build paths" OFF)
-option(ASSAY_LTO "Use link-time optimisation for the simulator in assay (gcc release builds only)" ON)
+option(ASSAY_LTO "Use link-time optimisation for the simulator and the parser in assay (gcc release builds only)" ON)
 set(ASSAY_MASTER AUTO CACHE STRING "Build the reference master and the simulator: ON, OFF, or AUTO (if their libraries are installed)")
 set(ASSAY_SANITIZE "" CACHE STRING "Sanitizers for -fsanitize=, comma-separated")
 
@@ -154,11 +154,11 @@ foreach(folder workloads nemesis harness)
   add_subdirectory(${folder})
 endforeach()
 
-# A simulation spends its time in thousands of small functions of these libraries and has no hot spot, so LTO helps. For clearing
-# or copying a few hundred bytes, libc is faster than the `rep` instructions that gcc would emit.
+# Simulating and parsing spend their time in many small functions of these libraries and have no hot spot, so LTO helps. For
+# clearing or copying a few hundred bytes, libc is faster than the `rep` instructions that gcc would emit.
 if(ASSAY_LTO AND ASSAY_HAS_MASTER)
   foreach(library base master-limits master-core master-entries master-raft master-raft-formats master-client master-messages master-rpc
-                  master-rpc-generated simulator simulator-world)
+                  master-rpc-generated simulator simulator-world histories operations)
     target_compile_options(assay-${library} PRIVATE -O3 -fomit-frame-pointer -flto -ffat-lto-objects -fno-plt
                            $<$<STREQUAL:${CMAKE_SYSTEM_PROCESSOR},x86_64>:-mstringop-strategy=libcall>)
   endforeach()

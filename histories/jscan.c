@@ -11,10 +11,6 @@ enum jscan_byte_class { PLAIN, QUOTE, ESCAPE, CONTROL, WIDE };
 static const uint8_t classes[256] = {
     [0 ... 0x1F] = CONTROL, ['"'] = QUOTE, ['\\'] = ESCAPE, [0x80 ... 0xFF] = WIDE};
 
-struct jscan jscan_make(const char *data, size_t size) {
-  return (struct jscan){.begin = data, .at = data, .end = data + size};
-}
-
 bool jscan_fail(struct jscan *json, const char *problem) {
   if (!json->problem)
     json->problem = problem;

@@ -37,7 +37,10 @@ struct jscan_string {
   bool escaped; /* True if it contains an escape */
 };
 
-struct jscan jscan_make(const char *data, size_t size);
+static inline struct jscan jscan_make(const char *data, size_t size) {
+  return (struct jscan){.begin = data, .at = data, .end = data + size};
+}
+
 /* Records an error. Returns false, so that callers can write `return jscan_fail(…)`. */
 bool jscan_fail(struct jscan *json, const char *problem);
 

@@ -69,10 +69,23 @@ static void append_drain(struct call_list *list, const struct objects *objects, 
 }
 
 static uint32_t client_of(struct objects *objects, int64_t process) {
+  if (process >= 0 && process <= INT32_MAX)
+    return (uint32_t)process;
   uint32_t *client = key_table_place(&objects->clients, (uint64_t)process);
   if (*client == NONE)
-    *client = (uint32_t)objects->clients.far.count;
+    *client = INT32_MAX + (uint32_t)objects->clients.far.count;
   return *client;
+}
+
+/* Returns the index of a function of the history, or -1 if the model lacks it. */
+static int function_of(struct objects *objects, struct text name) {
+  const struct model_entry *entry = objects->model->entry;
+  struct recent_function *recent = &objects->recent[name.number % ARRAY_SIZE(objects->recent)];
+  if (name.number == 0 || recent->number != name.number)
+    *recent = (struct recent_function){name.number, entry->functions
+                                                        ? model_function(entry, name)
+                                                        : (int)text_table_add(&objects->functions, name)};
+  return recent->index;
 }
 
 static int convert_operation(struct objects *objects, uint32_t position, const struct operation *operation,
@@ -80,8 +93,7 @@ static int convert_operation(struct objects *objects, uint32_t position, const s
   struct keyed_call keyed;
   const struct text name = operation->arguments->function;
   const struct function *known = objects->model->entry->functions;
-  const int function =
-      known ? model_function(objects->model->entry, name) : (int)text_table_add(&objects->functions, name);
+  const int function = function_of(objects, name);
   if (function < 0)
     return reject_function(objects->model, operation, error);
   if (function > UINT16_MAX)
@@ -106,8 +118,9 @@ static int convert_operation(struct objects *objects, uint32_t position, const s
       .effect = effect,
       .client = client_of(objects, operation->process),
       .input = atoms_add(&objects->atoms, content.input),
-      .output = atoms_add(&objects->atoms, content.output),
   };
+  const bool echoes = content.output.data == content.input.data && content.output.size == content.input.size;
+  keyed.call.output = echoes ? keyed.call.input : atoms_add(&objects->atoms, content.output);
   if (model_needs_process(objects->model))
     keyed.call.process = operation->process;
   if (operation->outcome == OUTCOME_FAIL)

@@ -25,8 +25,12 @@ struct objects {
   struct form form; /* Format of the calls' values */
   struct atoms atoms;
   struct text_table functions; /* Function names, for a model that accepts any function */
-  struct key_table clients;    /* The `client` of each process */
-  struct call *calls;          /* All calls, grouped by object */
+  struct key_table clients;    /* The `client` of each process whose number is negative or too large */
+  struct recent_function {
+    uint32_t number; /* Of its name in the history */
+    int index;
+  } recent[32];       /* A cache of the model's functions */
+  struct call *calls; /* All calls, grouped by object */
   size_t call_count;
   struct object_calls *parts;
   uint32_t part_count;

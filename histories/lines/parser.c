@@ -293,7 +293,10 @@ static bool find_invocation(struct parser *parser, struct parsed_line *line, enu
                          process_text(line, name, sizeof name), last_index);
   if (line->state->phase == PROCESS_FOREIGN)
     line->state->was_idle = true;
-  clear(&parser->arguments, sizeof parser->arguments);
+  if (kind == OPERATION_CALL && parser->arguments.kind == OPERATION_CALL)
+    parser->arguments.value = (struct text){0}; /* finish_invocation() sets the other members of a call. */
+  else
+    clear(&parser->arguments, sizeof parser->arguments);
   parser->arguments.kind = kind;
   return true;
 }
@@ -608,7 +611,8 @@ static bool finish_line(struct parser *parser, struct parsed_line *line) {
     return false;
   if (line->nemesis)
     return finish_nemesis(parser, line);
-  if (!is_strict(parser, line) && (line->is_timed || line->type != TYPE_INFO))
+  if (!parser->history->clock.defect && !is_strict(parser, line) &&
+      (line->is_timed || line->type != TYPE_INFO))
     times_note_clock(&parser->times, &parser->history->clock,
                      (struct line_time){line->unit_ns, recorded_ns, line->time_ns, parser_file_line(parser)});
   if (parser->history->event_count >= NO_EVENT - 1)

@@ -37,8 +37,7 @@ void times_note(struct times *times, struct process_state *process, bool invocat
 }
 
 void times_note_clock(struct times *times, struct history_clock *clock, struct line_time time) {
-  if (clock->defect)
-    return;
+  assert(!clock->defect);
   if (!times->has_latest_ns || time.recorded_ns > times->latest_ns)
     times->latest_ns = time.recorded_ns;
   times->has_latest_ns = true;

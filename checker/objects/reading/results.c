@@ -199,6 +199,11 @@ int results_interpret(const struct history *history, struct objects *objects, st
     return 0; /* These models interpret results themselves. */
   if (choose_meanings(history, objects, list, error) != 0)
     return ERR_BAD_INPUT;
+  bool has_meanings = false;
+  for (enum known_function function = 0; function < KNOWN_FUNCTIONS; function++)
+    has_meanings |= objects->results[function].meaning != RETURNS_GUESSED;
+  if (!has_meanings && !objects->has_failures)
+    return 0;
   size_t kept = 0;
   for (size_t i = 0; i < list->count; i++) {
     struct call *call = &list->calls[i];

@@ -62,8 +62,8 @@ struct source {
 
 struct value_facts {
   uint32_t sources; /* Head of the list of sources */
-  uint32_t writers; /* Number of accesses that can produce the value */
-  uint32_t first;   /* The earliest-invoked of those accesses */
+  uint32_t first;   /* The earliest-invoked access that can produce the value */
+  uint8_t writers;  /* Number of such accesses, or 2 for more */
   bool is_seen, is_refused;
   bool matters; /* True if a result may depend on the value */
 };
@@ -85,7 +85,7 @@ static void add_source(struct simplification *self, uint32_t value, struct sourc
   struct value_facts *facts = &self->values[value];
   if (facts->writers == 0 || source.access < facts->first)
     facts->first = source.access;
-  facts->writers += writers;
+  facts->writers = (uint8_t)(writers > 1 || facts->writers + writers > 1 ? 2 : facts->writers + writers);
   source.next = facts->sources;
   facts->sources = ++self->source_count;
   self->sources[facts->sources] = source;
