@@ -34,6 +34,7 @@ if(NOT ASSAY_SANITIZE) # The test links the installed library without a sanitize
 endif()
 if(NOT ASSAY_SANITIZE) # A sanitizer needs more address space than the test allows.
   assay_e2e_test(budgets)
+  assay_e2e_test(check_memory)
 endif()
 
 if(NOT ASSAY_SANITIZE) # The calibration measures verdicts, which are the same in every build.

@@ -159,6 +159,7 @@ static struct play repeating_play(const struct object_model *model, struct rando
   struct play play = any_play(model, random);
   play.repeats = ONE_OF(random, 0.4, 0.7, 0.9);
   play.values = (uint32_t)ONE_OF(random, 0, 2, 3, 5);
+  play.reports = ONE_OF(random, 0, 0, 0.5, 1);
   play.silent = 0;
   play.lists = model == &set_model ? 0 : play.lists;
   return play;

@@ -95,6 +95,9 @@ static bool shows_all(const struct plain *plain, const struct value *answer) {
 static bool can_act_on_set(struct plain *plain, const struct call *call) {
   const uint32_t at = place_of(plain, call->input.atom);
   const bool is_there = at < plain->size;
+  const bool changes = is_there == (call->function == SET_REMOVE);
+  if (call_report(call) != REPORT_NONE && changes != (call_report(call) == REPORT_CHANGED))
+    return false;
   if (call->function == SET_ADD)
     return is_there ? can_go_on(plain) : can_go_on_with(plain, call->input.atom);
   if (call->function == SET_REMOVE)

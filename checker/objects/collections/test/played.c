@@ -10,9 +10,10 @@
 
 struct played_operation {
   uint32_t function, value;
-  bool is_unknown, lies, is_over;
-  size_t position;       /* Position in the history */
-  struct bytes answered; /* The returned values, as uint32_t; for `contains`, the value if it is present */
+  bool is_unknown, lies, is_over, reports;
+  size_t position; /* Position in the history */
+  struct bytes
+      answered; /* The returned values, as uint32_t; for `contains` and reports, the value if it is present */
 };
 
 enum played_step { INVOKES, ACTS, COMPLETES };
@@ -65,6 +66,8 @@ static double plan_operation(struct stage *stage, uint32_t number, double begin)
   struct random *random = stage->random;
   struct played_operation *operation = &stage->operations[number];
   operation->function = choose_function(stage);
+  operation->reports = play->reports > 0 && is_set(stage) && operation->function <= SET_REMOVE &&
+                       random_chance(random, play->reports);
   operation->is_unknown = random_chance(
       random, operation->function == play->model->filling ? play->unknown_puts : play->unknown_others);
   double length = 0.01 + random_exponential(random, 1);
@@ -147,6 +150,8 @@ static void act_on_set(struct stage *stage, struct played_operation *operation) 
   uint32_t at = 0;
   while (at < stage->size && stage->held[at] != operation->value)
     at++;
+  if (operation->reports && at < stage->size)
+    bytes_append(&operation->answered, &operation->value, sizeof operation->value);
   if (operation->function == SET_READ)
     bytes_append(&operation->answered, stage->held, stage->size * sizeof *stage->held);
   else if (operation->function == SET_ADD && at == stage->size)
@@ -199,7 +204,9 @@ static void complete(struct stage *stage, struct played_operation *operation) {
   if (operation->lies)
     make_up(stage, &operation->answered, is_list);
   const size_t count = operation->answered.size / sizeof(uint32_t);
-  if (is_set(stage) && operation->function == SET_CONTAINS)
+  if (operation->reports)
+    answer.value = text_of((count > 0) == (operation->function == SET_REMOVE) ? "true" : "false");
+  else if (is_set(stage) && operation->function == SET_CONTAINS)
     answer.value = text_of(count > 0 ? "true" : "false");
   else if (is_drain(stage, operation) && random_chance(stage->random, stage->play->silent))
     answer.value = text_of("\"exhausted\"");
@@ -216,6 +223,9 @@ struct history *played(const struct play *play, struct random *random) {
                         .events = xcalloc(play->operations, (DRAIN_ACTS + 2) * sizeof *stage.events),
                         .held = xcalloc(play->given + (size_t)play->operations, sizeof *stage.held)};
   stage.history->model = text_of(play->model->entry->name);
+  if (play->reports > 0)
+    stage.history->conventions.returns[FUNCTION_ADD] = stage.history->conventions.returns[FUNCTION_REMOVE] =
+        RETURNS_CHANGED;
   while (stage.size < play->given)
     stage.held[stage.size++] = ++stage.newest;
   plan(&stage);

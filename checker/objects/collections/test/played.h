@@ -14,6 +14,7 @@ struct play {
   double puts;     /* Chance that an operation inserts a value */
   double lists;    /* Chance that any other operation is a drain, or a read of a set */
   double contains; /* Chance that any remaining operation on a set is `contains` */
+  double reports;  /* Chance that an add or a remove returns whether it changed the set */
   double silent;   /* Chance that a drain does not report its items */
   double repeats;  /* Chance that an inserted value is a duplicate */
   double slow;     /* Chance that an operation takes ten times as long; can apply up to four times in a row */
