@@ -100,8 +100,8 @@ static int convert_operation(struct objects *objects, uint32_t position, const s
     return error_set(
         error, ERR_BAD_INPUT,
         "index %" PRIu64
-        ": the history has more than %u different functions; put arguments into \"value\", not into \"f\"",
-        operation->invoke_index, UINT16_MAX);
+        ": the history has more than %d different functions; put arguments into \"value\", not into \"f\"",
+        operation->invoke_index, UINT16_MAX + 1);
   struct call_content content;
   const int result = split_call(&objects->form, operation, objects->model, known ? &known[function] : NULL,
                                 &objects->atoms, &content, error);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "checker/objects/collections/collections.h"
 #include "checker/objects/explain/culprit.h"
 #include "checker/objects/explain/subset.h"
 #include "checker/objects/reduce.h"
@@ -581,13 +582,33 @@ static void explain_by_subset(struct reason *reason, uint32_t stuck, int64_t dea
     withdraw(reason);
 }
 
+/* Reduces a set to the element of `reason->stuck`, if the elements are independent and none has a short
+ * reason. The searches for a counterexample then need not rule out the other elements. */
+static void isolate_element(struct reason *reason, struct object_calls *part) {
+  if (reason->model != &set_model || set_is_read_whole(part))
+    return;
+  struct reason probe = *reason;
+  const bool has_short_reason = reason->model->explain(&probe);
+  reason_free(&probe);
+  if (has_short_reason)
+    return;
+  const struct call stuck = part->calls[reason->stuck];
+  uint32_t count = part->given;
+  for (uint32_t i = part->given; i < part->count; i++)
+    if (part->calls[i].input.atom == stuck.input.atom)
+      part->calls[count++] = part->calls[i];
+  part->count = count;
+  reason->stuck = subset_find_call(part, stuck.operation);
+}
+
 void explain_calls(const struct object_model *model, const struct history *history,
                    const struct object_calls *part, uint32_t stuck, int64_t deadline_ns,
                    struct reason *reason) {
   struct object_calls all = calls_with_events(model, part);
   *reason = (struct reason){.model = model, .history = history, .part = &all, .stuck = stuck};
+  isolate_element(reason, &all);
   if (!model->accumulates) {
-    explain_by_subset(reason, stuck, deadline_ns);
+    explain_by_subset(reason, reason->stuck, deadline_ns);
   } else if (time_monotonic_ns() >= deadline_ns || !explain_by_window(reason, deadline_ns + WINDOW_TIME_NS)) {
     reason_name_contradicted(reason, stuck);
     withdraw(reason);

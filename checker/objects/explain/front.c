@@ -38,18 +38,33 @@ static bool is_culprit(const struct front *front, uint32_t call) {
   return calls[call].operation == calls[front->culprit].operation;
 }
 
-/* Executes the order, in which the culprit may remove any item. Returns false for a drain without a list. */
+/* Returns true if a drain of unknown outcome must remove the put's item before the take can have its result.
+ */
+static bool is_in_way(const struct front *front, uint32_t put, uint32_t take) {
+  const struct call *calls = front->reason->part->calls;
+  return calls[take].complete < calls[front->culprit].complete &&
+         calls[take].output.atom != calls[put].input.atom;
+}
+
+/* Executes the order, in which the culprit may remove any item. Returns false for a drain that completed
+ * without a list. */
 static bool replay(struct front *front) {
   const struct object_calls *part = front->reason->part;
-  uint32_t removed = 0;
+  uint32_t removed = 0, drain = NO_CALL;
   for (uint32_t i = 0; i < front->count; i++)
     front->partners[i] = i;
   front->head = NONE;
   for (uint32_t i = 0; i < part->given + front->order.count; i++) {
     const uint32_t call = i < part->given ? i : front->order.calls[i - part->given];
-    if (part->calls[call].function == DRAIN)
+    const uint32_t function = part->calls[call].function;
+    if (function == DRAIN && part->calls[call].complete != NO_EVENT)
       return false;
-    if (part->calls[call].function == PUT_IN) {
+    while (function == TAKE_OUT && drain != NO_CALL && removed < front->put_count &&
+           is_in_way(front, front->puts[removed], call))
+      front->removals[front->removal_count++] = (struct removal){drain, front->puts[removed++]};
+    if (function == DRAIN) {
+      drain = earlier_of(drain, call);
+    } else if (function == PUT_IN) {
       front->puts[front->put_count++] = call;
     } else if (removed == front->put_count) {
       front->removals[front->removal_count++] = (struct removal){call, NO_CALL};

@@ -226,6 +226,23 @@ Test(queues, have_pairs_exactly_if_they_have_an_order) {
   cr_assert(counts[ORDER_FOUND] > count_seeds() && counts[ORDER_NONE] > count_seeds() / 4);
 }
 
+/* Every unknown outcome takes effect, so a search that wastes one finds no order. */
+Test(queues, that_need_all_their_unknown_outcomes_are_linearized) {
+  struct collections_tally tally = {0};
+  for (uint64_t seed = 0; seed < count_seeds(); seed++) {
+    struct random random;
+    random_seed(&random, seed);
+    const struct play play = {.model = &queue_model,
+                              .operations = (uint32_t)random_between(&random, 15, 150),
+                              .clients = (uint32_t)random_between(&random, 1, 3),
+                              .values = (uint32_t)random_between(&random, 2, 4),
+                              .puts = ONE_OF(&random, 0.4, 0.6),
+                              .unknown_puts = ONE_OF(&random, 0.05, 0.1, 0.3),
+                              .unknown_others = ONE_OF(&random, 0.05, 0.1, 0.3)};
+    compare(&play, &random, seed, &tally);
+  }
+}
+
 /* The state limit of judge() makes this fail if the search is exponential. */
 Test(collections, with_few_values_are_linearized_within_linear_effort) {
   struct collections_tally tally = {0};
@@ -363,6 +380,32 @@ Test(collections, have_reasons_only_when_they_have_no_order) {
     history_free(history);
   }
   cr_assert_leq(shorter_alone, count_seeds() / 2000, "%" PRIu64, shorter_alone);
+}
+
+Test(sets, with_independent_elements_get_a_counterexample_on_one) {
+  uint64_t searched_for = 0;
+  for (uint64_t seed = 0; seed < count_seeds() / 100; seed++) {
+    struct random random;
+    random_seed(&random, seed);
+    const struct play play = {.model = &set_model,
+                              .operations = 200,
+                              .clients = 8,
+                              .lies = 2,
+                              .values = 3,
+                              .puts = 0.4,
+                              .contains = 0.3,
+                              .reports = 1};
+    struct history *history = played(&play, &random);
+    struct check_result result = checked(history, (struct check_options){.minimise = true});
+    const struct history *example = result.counterexample;
+    for (size_t i = 0; example && i < example->count; i++)
+      cr_assert(text_equal(operation_input(&example->operations[i]), operation_input(example->operations)),
+                "seed %" PRIu64 ": %s", seed, result.explanation);
+    searched_for += example && strstr(result.explanation, "cannot be linearized");
+    check_result_free(&result);
+    history_free(history);
+  }
+  cr_assert_gt(searched_for, 0);
 }
 
 #define ASK(process, f, value)                                                                               \
