@@ -11,9 +11,15 @@
 
 #define HTTP_FUNCTIONS(X)                                                                                    \
   X(add_response_header)                                                                                     \
-  X(create_response_from_buffer) X(create_response_from_callback) X(create_response_from_fd64)               \
-      X(destroy_response) X(get_connection_values) X(lookup_connection_value) X(queue_response)              \
-          X(start_daemon) X(stop_daemon)
+  X(create_response_from_buffer)                                                                             \
+  X(create_response_from_callback)                                                                           \
+  X(create_response_from_fd64)                                                                               \
+  X(destroy_response)                                                                                        \
+  X(get_connection_values)                                                                                   \
+  X(lookup_connection_value)                                                                                 \
+  X(queue_response)                                                                                          \
+  X(start_daemon)                                                                                            \
+  X(stop_daemon)
 
 /* The functions of the library, without their prefix MHD_. They are set by http_library_load(). */
 extern struct http_library {
