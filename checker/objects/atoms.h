@@ -41,11 +41,11 @@ void atoms_make(struct atoms *atoms, const struct history *history);
  * the value is JSON null. */
 struct value atoms_add(struct atoms *atoms, struct text json);
 
-/* Returns the canonical text of an atom. */
+/* Returns the canonical text of an atom, without a number. */
 static inline struct text atoms_json(const struct atoms *atoms, uint32_t atom) {
   if (atom > atoms->shared_count)
     return atoms->own[atom - atoms->shared_count];
-  return atom == ATOM_NULL ? atoms->own[0] : atoms->shared[atom];
+  return atom == ATOM_NULL ? atoms->own[0] : text_make(atoms->shared[atom].data, atoms->shared[atom].size);
 }
 
 /* Returns the JSON text of an atom. A string is returned without its quotes. */

@@ -35,8 +35,7 @@ struct call {
   uint32_t client;          /* Equal for the calls of one process */
   uint16_t function;        /* Index in the model's `functions` */
   enum outcome outcome : 2; /* OUTCOME_FAIL means that the state caused the failure */
-  enum effect
-      effect : 2; /* Effect of the function; EFFECT_NONE if the call failed, EFFECT_ANY with a report */
+  enum effect effect : 2;   /* Of the function; EFFECT_NONE if the call failed, EFFECT_ANY with a report */
   enum report report : 3;
   unsigned error : 3; /* For a checked failure: the index in its function's `errors` */
   /* The remaining fields are private to the model and set by its decode() or prepare(). */

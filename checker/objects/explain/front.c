@@ -170,9 +170,8 @@ static bool leave_out(void *context, uint32_t first, uint32_t end) {
 static void describe(const struct front *front) {
   struct reason *reason = front->reason;
   reason_describe(reason, front->culprit, front->keep);
-  reason_append(reason,
-                "\nThis is the first result that no order of the whole history explains. Values repeat, "
-                "so the operations shown come from one order of the earlier ones, which leaves the queue [");
+  reason_append(reason, "\nThis is the first result that no order of the whole history explains. The "
+                        "operations shown come from one order of the earlier ones, which leaves the queue [");
   for (uint32_t i = front->head; i < front->put_count && i < front->head + ITEMS_SHOWN; i++) {
     reason_append(reason, "%s", i > front->head ? "," : "");
     reason_value(reason, reason->part->calls[front->puts[i]].input.atom);
