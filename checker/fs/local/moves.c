@@ -135,8 +135,10 @@ static bool displace(struct mover *mover, uint32_t touch, struct step_moves *mov
     move_add(move, step, NEVER);
     return true;
   }
-  if (mover->problem->steps[step].role == ROLE_UNKNOWN || chance(mover, NEARBY))
-    return shift(mover, touch, chance(mover, 0.5), 1 + (uint32_t)random_below(&mover->random, 3), move);
+  if (mover->problem->steps[step].role == ROLE_UNKNOWN || chance(mover, NEARBY)) {
+    const uint32_t distance = 1 + (uint32_t)random_below(&mover->random, 3);
+    return shift(mover, touch, chance(mover, 0.5), distance, move);
+  }
   return put_between(mover, touch, NEVER, INFINITY, move);
 }
 
