@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "checker/common/records.h"
+
 /* ---- Visited configurations ---- */
 
 /* At this size the table overwrites entries instead of growing. That costs time but never changes the
@@ -380,14 +382,8 @@ static enum order_end run(struct order_search *search, struct order_budget *budg
 
 /* ---- Setup and result ---- */
 
-static int compare_completions(const void *a, const void *b, void *calls) {
-  const uint32_t i = *(const uint32_t *)a, j = *(const uint32_t *)b;
-  const struct call *of = calls;
-  return COMPARE(of[i].complete, of[j].complete) ?: COMPARE(i, j);
-}
-
 void sort_by_completion(const struct object_calls *part, uint32_t *calls, uint32_t count) {
-  qsort_r(calls, count, sizeof *calls, compare_completions, part->calls);
+  numbers_sort(calls, count, &part->calls->complete, sizeof *part->calls);
 }
 
 uint32_t *calls_by_completion(const struct object_calls *part, uint32_t *count) {

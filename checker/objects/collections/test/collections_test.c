@@ -92,15 +92,22 @@ static uint64_t count_seeds(void) {
   return more ? strtoull(more, NULL, 10) : 20000;
 }
 
-static void compare_small(const struct object_model *model) {
-  const uint64_t seeds = count_seeds();
+static struct collections_tally compare_all(const struct object_model *model, uint64_t seeds,
+                                            struct play (*make_play)(const struct object_model *model,
+                                                                     struct random *random)) {
   struct collections_tally tally = {0};
   for (uint64_t seed = 0; seed < seeds; seed++) {
     struct random random;
     random_seed(&random, seed);
-    const struct play play = any_play(model, &random);
+    const struct play play = make_play(model, &random);
     compare(&play, &random, seed, &tally);
   }
+  return tally;
+}
+
+static void compare_small(const struct object_model *model) {
+  const uint64_t seeds = count_seeds();
+  const struct collections_tally tally = compare_all(model, seeds, any_play);
   /* The test is meaningful only if both verdicts occur. */
   cr_assert(tally.valid > seeds / 10 && tally.invalid > seeds / 10, "%" PRIu64 ", %" PRIu64, tally.valid,
             tally.invalid);
@@ -167,13 +174,7 @@ static struct play repeating_play(const struct object_model *model, struct rando
 
 static void compare_repeating(const struct object_model *model) {
   const uint64_t seeds = 5 * count_seeds();
-  struct collections_tally tally = {0};
-  for (uint64_t seed = 0; seed < seeds; seed++) {
-    struct random random;
-    random_seed(&random, seed);
-    const struct play play = repeating_play(model, &random);
-    compare(&play, &random, seed, &tally);
-  }
+  const struct collections_tally tally = compare_all(model, seeds, repeating_play);
   cr_assert(tally.valid > seeds / 10 && tally.invalid > seeds / 20, "%" PRIu64 ", %" PRIu64, tally.valid,
             tally.invalid);
 }
