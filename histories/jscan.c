@@ -258,6 +258,17 @@ static bool skip_number(struct jscan *json) {
   return true;
 }
 
+/* Fast path for long lists: skips each positive integer that is directly followed by a comma. */
+static inline void skip_integers(struct jscan *json) {
+  for (const char *at = json->at; *at >= '1' && *at <= '9';) {
+    while (is_digit(*++at))
+      ;
+    if (*at != ',')
+      return;
+    json->at = ++at;
+  }
+}
+
 static bool skip_value(struct jscan *json, int depth) {
   struct jscan_string string;
   const char first = jscan_peek(json);
@@ -273,8 +284,10 @@ static bool skip_value(struct jscan *json, int depth) {
     return !json->problem;
   case '[':
     jscan_begin_array(json);
-    while (jscan_next_element(json))
+    while (jscan_next_element(json)) {
+      skip_integers(json);
       skip_value(json, depth + 1);
+    }
     return !json->problem;
   case 't':
     return literal(json, "true") || jscan_fail(json, "expected a JSON value");

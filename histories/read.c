@@ -23,7 +23,7 @@ static void warn_of_torn_end(const char *name, uint64_t line, const char *what, 
  * parallel. */
 static size_t choose_threads(const struct parser *parser, const struct line_source *source, size_t threads) {
   const uint64_t size = packed_file_size(source->file);
-  if (parser->subject != SUBJECT_FILE_SYSTEM || parser->places || size == 0 ||
+  if (parser->subject != SUBJECT_FILE_SYSTEM || size == 0 ||
       parser->dialect.members.count + parser->dialect.functions.count > 0)
     return 1;
   if (threads > 0)
@@ -34,8 +34,8 @@ static size_t choose_threads(const struct parser *parser, const struct line_sour
   return most < processors ? most : processors;
 }
 
-static int parse_source(struct line_source *source, const struct text_place *places,
-                        const struct read_options *options, struct history **history, struct error *error);
+static int parse_source(struct line_source *source, const struct read_options *options,
+                        struct history **history, struct error *error);
 
 /* Parses the file again from the start, with one thread. */
 static int parse_again(struct line_source *source, const struct read_options *options,
@@ -47,41 +47,48 @@ static int parse_again(struct line_source *source, const struct read_options *op
   int result = lines_open(source, path, options->budget, error);
   if (result == 0)
     result = lines_look(source, error);
-  return result != 0 ? result : parse_source(source, NULL, &one_thread, history, error);
+  return result != 0 ? result : parse_source(source, &one_thread, history, error);
 }
 
-static int parse_source(struct line_source *source, const struct text_place *places,
-                        const struct read_options *options, struct history **history, struct error *error) {
+static void begin_parsing(struct parser *parser, const char *name, const struct read_options *options,
+                          struct error *error) {
+  parser_open(parser, name, options->model, error);
+  parser->history->keys = options->keys;
+  parser->dialect = options->dialect;
+  struct conventions *conventions = &parser->history->conventions;
+  *conventions = options->dialect.conventions;
+  conventions->empty = history_copy_text(parser->history, conventions->empty.data, conventions->empty.size);
+}
+
+/* `result` is that of the last line. */
+static int end_parsing(struct parser *parser, int result, struct history **history, struct error *error) {
+  if (result == 0)
+    result = parser_check_times(parser) ?: parser_conclude(parser);
+  if (parser->torn)
+    warn_of_torn_end(parser->name, parser->line_number, "line", parser->history);
+  struct history *parsed = parser_close(parser);
+  if (result == 0)
+    *history = parsed;
+  else
+    history_free(parsed);
+  if (result != 0 && result != PARTS_UNSURE && error)
+    *error = *parser->error;
+  return result;
+}
+
+static int parse_source(struct line_source *source, const struct read_options *options,
+                        struct history **history, struct error *error) {
   struct error own = {0};
   struct parser parser;
-  parser_open(&parser, source->name, options->model, &own);
-  parser.history->keys = options->keys;
-  parser.places = places;
-  parser.dialect = options->dialect;
-  struct conventions *conventions = &parser.history->conventions;
-  *conventions = options->dialect.conventions;
-  conventions->empty = history_copy_text(parser.history, conventions->empty.data, conventions->empty.size);
+  begin_parsing(&parser, source->name, options, &own);
   int result = parser_next(&parser, source);
   const size_t threads = result > 0 ? choose_threads(&parser, source, options->threads) : 1;
   if (threads > 1)
     result = parts_read(&parser, source, threads);
   while (result == 1)
     result = parser_next(&parser, source);
-  if (result == 0)
-    result = parser_check_times(&parser) ?: parser_conclude(&parser);
-  if (parser.torn)
-    warn_of_torn_end(parser.name, parser.line_number, "line", parser.history);
-  struct history *parsed = parser_close(&parser);
-  if (result == 0) {
-    *history = parsed;
-    return 0;
-  }
-  history_free(parsed);
-  if (result == PARTS_UNSURE)
-    return parse_again(source, options, history, error);
-  if (error)
-    *error = own;
-  return result;
+  result = end_parsing(&parser, result, history, error);
+  return result == PARTS_UNSURE ? parse_again(source, options, history, error) : result;
 }
 
 /* Rejects a line that is not an operation in a history that Assay wrote. Other tools' histories may contain
@@ -97,32 +104,68 @@ static int check_text(const char *name, const struct foreign *foreign, const str
       name, foreign->text_line);
 }
 
+/* Parses the lines that were translated last. */
+static int parse_translation(struct parser *parser, const struct foreign *foreign,
+                             struct read_budget *budget) {
+  struct line_source lines;
+  lines_from_memory(&lines, parser->name, (const char *)foreign->lines.data, foreign->lines.size);
+  lines.budget = budget;
+  lines.number = parser->line_number;
+  parser->places = (const struct text_place *)(const void *)foreign->places.data;
+  int result = 1;
+  while (result == 1)
+    result = parser_next(parser, &lines);
+  lines_close(&lines);
+  return result;
+}
+
+/* Parses as much as possible piece by piece, so that neither the file nor its translation is in memory as a
+ * whole. */
+static int parse_pieces(struct parser *parser, struct line_source *source, enum history_format format,
+                        const struct read_options *options, struct foreign *foreign) {
+  if ((format != FORMAT_EDN && format != FORMAT_ELLE) || options->format == FORMAT_RECORDS)
+    return 0;
+  int result = lines_advance(source, 0, parser->error);
+  while (result == 1) {
+    const size_t size = foreign_translate_piece(lines_beginning(source), format, foreign);
+    if (parser->line_number == 0 &&
+        !records_are_ruled_out(text_of_bytes(&foreign->lines), &options->dialect.members)) {
+      foreign_free(foreign);
+      *foreign = (struct foreign){0};
+      return 0;
+    }
+    if (size == 0)
+      return 0;
+    source->number = foreign->rest.line - 1;
+    result =
+        parse_translation(parser, foreign, options->budget) ?: lines_advance(source, size, parser->error);
+  }
+  return result;
+}
+
 static int read_foreign(struct line_source *source, enum history_format format,
                         const struct read_options *options, struct history **history, struct error *error) {
   struct foreign foreign = {0};
-  int result = lines_look_at_all(source, error);
+  struct error own = {0};
+  struct parser parser;
+  begin_parsing(&parser, source->name, options, &own);
+  int result = parse_pieces(&parser, source, format, options, &foreign) ?: lines_look_at_all(source, &own);
   if (result == 0)
-    result = foreign_translate(source->name, text_make(source->at, source->left), format, options, &foreign,
-                               error);
-  if (result == 0) {
-    struct line_source lines;
-    lines_from_memory(&lines, source->name, (const char *)foreign.lines.data, foreign.lines.size);
-    lines.budget = options->budget;
-    struct read_options remaining = *options;
-    remaining.model = options->model ?: foreign.model;
-    if (foreign.format == FORMAT_RECORDS) /* Its lines have our names already. */
-      remaining.dialect.members = remaining.dialect.functions = (struct name_map){0};
-    result = parse_source(&lines, (const struct text_place *)(const void *)foreign.places.data, &remaining,
-                          history, error);
-    lines_close(&lines);
-    if (result == 0 && (result = check_text(source->name, &foreign, *history, error)) != 0) {
-      history_free(*history);
-      *history = NULL;
-    }
+    result =
+        foreign_translate(source->name, text_make(source->at, source->left), format, options, &foreign, &own);
+  if (result == 0 && !options->model)
+    parser_choose_model(&parser, text_of(foreign.model));
+  if (foreign.format == FORMAT_RECORDS) /* Its lines have our names already. */
+    parser.dialect.members = parser.dialect.functions = (struct name_map){0};
+  result =
+      end_parsing(&parser, result ?: parse_translation(&parser, &foreign, options->budget), history, error);
+  if (result == 0 && (result = check_text(source->name, &foreign, *history, error)) != 0) {
+    history_free(*history);
+    *history = NULL;
   }
   if (result == 0) {
     (*history)->format = foreign.format;
-    (*history)->sessionless_line = foreign.sessionless_line;
+    (*history)->sessionless_line = foreign.sessionless_line ?: (*history)->sessionless_line;
   }
   for (size_t i = 0; result == 0 && i < foreign.warnings.count; i++)
     warnings_add(&(*history)->warnings, "%s", foreign.warnings.all[i]);
@@ -146,7 +189,7 @@ static int read_text(struct line_source *source, const struct read_options *opti
   }
   if (format != FORMAT_LINES)
     return read_foreign(source, format, options, history, error);
-  const int result = parse_source(source, NULL, options, history, error);
+  const int result = parse_source(source, options, history, error);
   if (result == 0)
     (*history)->format = format;
   return result;

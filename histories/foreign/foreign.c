@@ -49,11 +49,18 @@ static bool take_vector(struct edn *edn, struct bytes *lines) {
   return next == ']';
 }
 
+static void end_operation(struct translation *translation, const char *start, const char *end,
+                          bool is_in_vector) {
+  translation_end_line(translation, start);
+  translation->taken = end;
+  translation->foreign->is_in_vector = is_in_vector;
+}
+
 static int translate_edn(struct translation *translation, struct error *error) {
   struct edn edn = edn_make(text_make(translation->begin, (size_t)(translation->end - translation->begin)));
   struct bytes *lines = &translation->foreign->lines;
   const char *start = edn.at;
-  bool inside = false;
+  bool inside = translation->foreign->is_in_vector;
   for (char next; !read_budget_spent(translation->budget) && (next = edn_peek(&edn)) != '\0';) {
     const size_t size = lines->size;
     start = edn.at;
@@ -62,7 +69,7 @@ static int translate_edn(struct translation *translation, struct error *error) {
         lines->size = size;
         break;
       }
-      translation_end_line(translation, start);
+      end_operation(translation, start, edn.at, inside);
     } else if (next == (inside ? ']' : '[') || next == (inside ? ')' : '(')) {
       inside = !inside;
       edn.at++;
@@ -70,7 +77,7 @@ static int translate_edn(struct translation *translation, struct error *error) {
       return translation_defect(translation, start,
                                 "an operation must be a map, {:process 0, :type :invoke, …}", error);
     } else if (edn_take(&edn, lines)) {
-      translation_end_line(translation, start);
+      end_operation(translation, start, edn.at, inside);
     } else {
       lines->size = size;
       break;
@@ -110,7 +117,7 @@ static int translate_objects(struct translation *translation, const char *word, 
     const char *end = translation_take_object(at, translation->end, &translation->foreign->lines);
     if (!end)
       return translation_end_torn(translation, at, word, at, "unterminated object", error);
-    translation_end_line(translation, at);
+    end_operation(translation, at, end, false);
     at = end;
   }
   return 0;
@@ -144,25 +151,53 @@ static int translate_records(const char *name, const struct read_options *option
   return 0;
 }
 
+static struct translation begin_translation(const char *name, struct text content, struct foreign *foreign) {
+  bytes_clear(&foreign->lines);
+  return (struct translation){.name = name,
+                              .begin = content.data,
+                              .end = content.data + content.size,
+                              .counted = content.data,
+                              .line_start = content.data,
+                              .line = foreign->rest.line ?: 1,
+                              .foreign = foreign,
+                              .first_column = foreign->rest.line ? foreign->rest.column - 1 : 0,
+                              .taken = content.data};
+}
+
+size_t foreign_translate_piece(struct text content, enum history_format format, struct foreign *foreign) {
+  assert(format == FORMAT_EDN || format == FORMAT_ELLE);
+  /* The last operation always goes to the rest, which decides whether the file has a torn end. */
+  const char *end = memrchr(content.data, '{', content.size);
+  struct bytes sanitised = {0};
+  content.size = end ? (uint32_t)(end - content.data) : 0;
+  struct translation translation = begin_translation("", content, foreign);
+  const bool is_utf8 = !encoding_sanitise(content, NULL, &sanitised);
+  struct error ignored;
+  bytes_free(&sanitised);
+  if (is_utf8 && format == FORMAT_EDN)
+    translate_edn(&translation, &ignored);
+  else if (is_utf8)
+    translate_objects(&translation, "\"type\"", &ignored);
+  foreign->torn_line = 0;
+  /* An error may have counted lines beyond the last operation. */
+  translation.counted = translation.line_start = content.data;
+  translation.line = foreign->rest.line ?: 1;
+  if (translation.taken > content.data)
+    foreign->rest = translation_place(&translation, translation.taken);
+  return (size_t)(translation.taken - content.data);
+}
+
 int foreign_translate(const char *name, struct text content, enum history_format format,
                       const struct read_options *options, struct foreign *foreign, struct error *error) {
   struct read_budget *budget = options->budget;
-  *foreign = (struct foreign){.format = format};
+  foreign->format = format;
   struct bytes sanitised = {0};
   content = cut_padding(content);
   if (encoding_sanitise(content, budget, &sanitised))
     content = text_make((const char *)sanitised.data, sanitised.size);
-  struct translation translation = {
-      .name = name,
-      .begin = content.data,
-      .end = content.data + content.size,
-      .counted = content.data,
-      .line_start = content.data,
-      .line = 1,
-      .foreign = foreign,
-      .budget = budget,
-      .dialect = &options->dialect,
-  };
+  struct translation translation = begin_translation(name, content, foreign);
+  translation.budget = budget;
+  translation.dialect = &options->dialect;
   int result = 0;
   if (content.size == 0 || read_budget_spent(budget))
     result = 0;
@@ -172,7 +207,7 @@ int foreign_translate(const char *name, struct text content, enum history_format
     result = translate_log(&translation, error);
   else
     result = translate_objects(&translation, format == FORMAT_ETCD ? "\"Input\"" : "\"type\"", error);
-  if (result == 0 && foreign->format != FORMAT_RECORDS)
+  if (result == 0 && foreign->format != FORMAT_RECORDS && foreign->rest.line == 0)
     result = translate_records(name, options, foreign, error);
   bytes_free(&sanitised);
   return result;

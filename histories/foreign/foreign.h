@@ -20,13 +20,22 @@ struct foreign {
   uint32_t text_line;
   uint32_t sessionless_line; /* As in struct history */
   uint32_t torn_line;        /* The line at which a dropped, incomplete last operation begins, or 0 */
+  /* After foreign_translate_piece(): the position of the rest, and whether it is inside a vector of
+   * operations */
+  struct text_place rest;
+  bool is_in_vector;
 };
 
 /* Translates a file. `format` must not be FORMAT_ANY, FORMAT_LINES or FORMAT_RECORDS: records can occur in
  * any of the others. Returns ERR_BAD_INPUT, with a line and column, if the file is malformed. In FORMAT_LOG,
- * text that has no operation at all is an error too. Free `foreign` in every case. */
+ * text that has no operation at all is an error too. `foreign` must be zeroed, unless it has translated the
+ * pieces before `content`. Free it in every case. */
 int foreign_translate(const char *name, struct text content, enum history_format format,
                       const struct read_options *options, struct foreign *foreign, struct error *error);
+/* Translates the complete operations that `content` begins with, and replaces `lines` with them. Returns the
+ * number of bytes that they take. `foreign` must begin zeroed, and foreign_translate() must get the rest of
+ * the file, which includes anything irregular. The format is FORMAT_EDN or FORMAT_ELLE, without records. */
+size_t foreign_translate_piece(struct text content, enum history_format format, struct foreign *foreign);
 void foreign_add_line(struct foreign *foreign, struct text line, struct text_place place);
 /* Returns ERR_BAD_INPUT with a problem at a place of the file `name`. */
 int foreign_defect(const char *name, struct text_place place, struct error *error, const char *format, ...)

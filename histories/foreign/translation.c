@@ -12,7 +12,8 @@ struct text_place translation_place(struct translation *translation, const char 
     translation->counted = translation->line_start = newline + 1;
   }
   translation->counted = at;
-  return (struct text_place){translation->line, (uint32_t)(at - translation->line_start + 1)};
+  const uint32_t before = translation->line_start == translation->begin ? translation->first_column : 0;
+  return (struct text_place){translation->line, before + (uint32_t)(at - translation->line_start + 1)};
 }
 
 void translation_end_line(struct translation *translation, const char *at) {
@@ -62,15 +63,19 @@ struct text translation_first_name(const struct translation *translation, const 
   return text_make(begin, (size_t)(end - begin));
 }
 
+static bool is_repeated(const struct translation *translation, const char *at, struct text word) {
+  const char *own = memmem(at, (size_t)(translation->end - at), word.data, word.size);
+  return own && memmem(own + word.size, (size_t)(translation->end - own) - word.size, word.data, word.size);
+}
+
 /* Returns true if no other operation begins after the one at `at`. If the earlier operations lack the word,
- * the name of the first member serves instead. */
+ * or are in earlier pieces, the name of the first member serves too. */
 static bool is_last(const struct translation *translation, const char *at, struct text word) {
   const struct text name = translation_first_name(translation, at);
-  if (*at == '{' && name.size > 1 &&
-      !memmem(translation->begin, (size_t)(at - translation->begin), word.data, word.size))
-    word = name;
-  const char *own = memmem(at, (size_t)(translation->end - at), word.data, word.size);
-  return !own || !memmem(own + word.size, (size_t)(translation->end - own) - word.size, word.data, word.size);
+  return !is_repeated(translation, at, word) &&
+         (*at != '{' || name.size <= 1 ||
+          memmem(translation->begin, (size_t)(at - translation->begin), word.data, word.size) ||
+          !is_repeated(translation, at, name));
 }
 
 int translation_end_torn(struct translation *translation, const char *at, const char *word,
@@ -85,10 +90,17 @@ int translation_end_torn(struct translation *translation, const char *at, const 
 /* Newlines are allowed only between tokens. One inside a string is replaced with another control character,
  * so that the parser still rejects it. */
 const char *translation_take_object(const char *at, const char *end, struct bytes *lines) {
+  static const bool is_special[256] = {
+      ['\n'] = true, ['"'] = true, ['\\'] = true, ['{'] = true, ['}'] = true, ['['] = true, [']'] = true};
   char *copy = (char *)bytes_reserve(lines, (size_t)(end - at) + 1);
   size_t size = 0, depth = 0;
   bool string = false, escaped = false;
   for (; at < end; at++) {
+    if (!is_special[(unsigned char)*at]) {
+      copy[size++] = *at;
+      escaped = false;
+      continue;
+    }
     if (*at == '\n')
       copy[size++] = string ? '\r' : ' ';
     else

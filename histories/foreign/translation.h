@@ -13,6 +13,8 @@ struct translation {
   struct foreign *foreign;
   struct read_budget *budget; /* May be NULL */
   const struct dialect *dialect;
+  uint32_t first_column; /* The number of bytes in the first line before `begin` */
+  const char *taken;     /* The end of the last complete operation */
 };
 
 struct text_place translation_place(struct translation *translation, const char *at);

@@ -78,6 +78,16 @@ int lines_look(struct line_source *source, struct error *error) {
   return result;
 }
 
+int lines_advance(struct line_source *source, size_t size, struct error *error) {
+  assert(size <= source->left);
+  source->at += size;
+  source->left -= size;
+  int result = 0;
+  while (result == 0 && !source->ended && source->left < READ_SIZE)
+    result = refill(source, error);
+  return result ?: source->left >= READ_SIZE;
+}
+
 static int line_too_long(const struct line_source *source, struct error *error) {
   return error_set(error, ERR_BAD_INPUT, "%s:%llu: the line is longer than %zu bytes: this is not a history",
                    source->name, (unsigned long long)source->number + 1, LINE_MAX_SIZE);

@@ -35,6 +35,9 @@ int lines_open(struct line_source *source, const char *path, struct read_budget 
  * mark. lines_look_at_all() reads the whole rest of the file. */
 int lines_look(struct line_source *source, struct error *error);
 int lines_look_at_all(struct line_source *source, struct error *error);
+/* Drops `size` bytes of the data that was read ahead, and reads more. Returns 1 if lines_beginning() then has
+ * its full size, 0 if it has the whole rest, or a negative error code. */
+int lines_advance(struct line_source *source, size_t size, struct error *error);
 /* Returns the data that was read ahead, up to 256 KiB. */
 struct text lines_beginning(const struct line_source *source);
 void lines_from_memory(struct line_source *source, const char *name, const char *data, size_t size);

@@ -38,7 +38,8 @@ bool fields_are_record(const struct fields *fields) {
          !is_of_nemesis(fields);
 }
 
-enum history_format records_recognise(struct text lines, const struct name_map *members) {
+/* Returns FORMAT_LINES if an invocation comes first. */
+static enum history_format recognise(struct text lines, const struct name_map *members) {
   enum history_format format = FORMAT_ANY;
   struct fields fields = {0};
   struct bytes line = {0};
@@ -49,8 +50,8 @@ enum history_format records_recognise(struct text lines, const struct name_map *
     *bytes_reserve(&line, 1) = '\0';
     fields_read(&fields, text_of_bytes(&line), members, NAMES_OF_RECORDS);
     if (is_invocation(&fields) && !is_of_nemesis(&fields))
-      break;
-    if (etcd_is_operation(text_of_bytes(&line)))
+      format = FORMAT_LINES;
+    else if (etcd_is_operation(text_of_bytes(&line)))
       format = FORMAT_ETCD;
     else if (fields_are_record(&fields))
       format = FORMAT_RECORDS;
@@ -58,6 +59,15 @@ enum history_format records_recognise(struct text lines, const struct name_map *
   bytes_free(&line);
   fields_free(&fields);
   return format;
+}
+
+enum history_format records_recognise(struct text lines, const struct name_map *members) {
+  const enum history_format format = recognise(lines, members);
+  return format == FORMAT_LINES ? FORMAT_ANY : format;
+}
+
+bool records_are_ruled_out(struct text lines, const struct name_map *members) {
+  return recognise(lines, members) == FORMAT_LINES;
 }
 
 /* ---- The roles of a record's members ---- */

@@ -15,6 +15,9 @@ bool fields_are_record(const struct fields *fields);
 /* Examines JSON lines up to the first operation. Returns FORMAT_ETCD or FORMAT_RECORDS if it is a record, and
  * otherwise FORMAT_ANY. */
 enum history_format records_recognise(struct text lines, const struct name_map *members);
+/* Returns true if the first lines of a file show that records_recognise() returns FORMAT_ANY for all of it.
+ */
+bool records_are_ruled_out(struct text lines, const struct name_map *members);
 
 /* Replaces the records in `foreign` with invocations and completions that have our names. */
 int records_translate(const char *name, const struct read_options *options, struct foreign *foreign,

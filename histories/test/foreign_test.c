@@ -270,3 +270,56 @@ Test(foreign, files_of_zstd) {
   bytes_free(&text);
   bytes_free(&packed);
 }
+
+/* These files are translated in several pieces, whose ends fall at many different places. */
+Test(foreign, large_files) {
+  static const struct {
+    const char *head, *pair, *tail;
+    unsigned lines; /* Of a pair */
+  } forms[] = {
+      {"", "; {\n{:process 0 :type :invoke :f :write :value {:a \"}{%u\"}}\n#_{} #op{:process 0 :type :ok}\n",
+       "", 3},
+      {"[", "{:process 0 :type :invoke :f :write :value {:a \"é{%u\"}} {:process 0 :type :ok}", "]", 0},
+      {"[",
+       "{\"process\":0,\n\"type\":\"invoke\",\"f\":\"write\",\"value\":{\"a\":\"\\\"{%u\"}},{\"process\":0,\"type\":\"ok\"},",
+       "]", 1},
+  };
+  const unsigned count = 40000;
+  for (size_t form = 0; form < ARRAY_SIZE(forms); form++) {
+    struct bytes text = {0}, place = {0};
+    size_t middle = 0;
+    bytes_append_format(&text, "%s", forms[form].head);
+    for (unsigned i = 0; i < count; i++) {
+      const char *number = strstr(forms[form].pair, "%u");
+      middle = i == count / 2 ? text.size : middle;
+      bytes_append_format(&text, "%.*s%u%s", (int)(number - forms[form].pair), forms[form].pair, i,
+                          number + 2);
+    }
+    struct error warning;
+    struct history *history = parsed_bytes(text.data, text.size - 10, &warning);
+    cr_assert(history->count == count && strstr(warning.message, "incomplete"), "form %zu", form);
+    history_free(history);
+    bytes_append_format(&text, "%s", forms[form].tail);
+    history = parsed_bytes(text.data, text.size, &warning);
+    cr_assert(history->count == count && history->event_count == 2 * count && warning.code == 0);
+    for (unsigned i = 0; i < count; i++)
+      if (strtoul(strrchr(operation_input(&history->operations[i]).data, '{') + 1, NULL, 10) != i)
+        cr_assert_fail("form %zu, operation %u", form, i);
+    history_free(history);
+
+    /* An operation that is damaged in the middle of the file is an error at its own place. */
+    char *all = (char *)text.data, *open = strchr(all + middle + (form == 0 ? 3 : 0), '{');
+    const char *newline = memrchr(all, '\n', (size_t)(open - all));
+    bytes_append_format(&place, "h:%u:%td:", 1 + count / 2 * forms[form].lines + (form == 0),
+                        open - (newline ?: all - 1));
+    strstr(open, "invoke")[1] = 'x';
+    struct error error;
+    cr_assert_eq(history_parse("h", all, text.size, &history, NULL, &error), ERR_BAD_INPUT);
+    cr_assert(strstr(error.message, (const char *)place.data), "form %zu: %s", form, error.message);
+    strstr(open, "ixvoke")[1] = 'n';
+    strstr(open, "\"}}")[2] = ' ';
+    cr_assert_eq(history_parse("h", all, text.size, &history, NULL, &error), ERR_BAD_INPUT, "form %zu", form);
+    bytes_free(&text);
+    bytes_free(&place);
+  }
+}
