@@ -25,6 +25,7 @@ set_target_properties(checker-brute PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_
 assay_script_test(checker-brute COMMAND checker-brute --count 20000)
 add_subdirectory(anomaly)
 add_subdirectory(objects)
+add_subdirectory(transactions)
 add_subdirectory(include)
 add_subdirectory(verify)
 

@@ -14,7 +14,9 @@ void certificate_print(const struct history *history, const struct check_result 
       out, "# index of each invocation, in linearization order; operations left out took no effect\n");
   if (consistency_is_weak(result->consistency))
     bytes_append_format(out, "# verify with --consistency %s\n", consistency_name(result->consistency).text);
-  if (result->steps)
+  if (result->steps && consistency_is_of_transactions(result->consistency))
+    bytes_append_format(out, "# + marks the snapshot of a transaction that commits later\n");
+  else if (result->steps)
     bytes_append_format(out, "# + marks a step of a drain that is not its last\n");
   for (size_t i = 0; i < count; i++) {
     char line[24], *end = decimal_put(line, history->operations[steps[i]].invoke_index, 1);

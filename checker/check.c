@@ -322,6 +322,9 @@ void check_result_free(struct check_result *result) {
   free(result->steps);
   free(result->explanation);
   free(result->roles);
+  for (size_t i = 0; i < result->cycle_length; i++)
+    free(result->cycle[i].reason);
+  free(result->cycle);
   free(result->weaker.sentence);
   free(result->weaker.findings);
   free(result->hints);

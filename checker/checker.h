@@ -80,13 +80,14 @@ enum reason_role {
 
 /* The violations that have one name, and the first of them. The members are as in struct check_result. */
 struct anomaly_kind {
-  const char *anomaly;
+  const char *anomaly, *phenomenon;
   uint32_t count;
   struct history *counterexample;
   char *explanation;
 };
 
 /* One violation from each independent part of a history that has any: a key, or a component of a file system.
+ * Transactions have no parts, and get one example of each kind.
  */
 struct survey {
   struct anomaly_kind *kinds; /* the first is that of the result itself */
@@ -105,6 +106,13 @@ struct weaker {
   char *sentence, *findings;
 };
 
+/* An edge of a cycle of transactions: `from` must precede `to`. Both are positions in the counterexample. */
+struct dependency {
+  uint32_t from, to;
+  const char *kind; /* "ww", "wr", "rw", "process" or "realtime"; static */
+  char *reason;     /* owned */
+};
+
 struct check_result {
   struct consistency consistency; /* the level that was checked */
   enum verdict verdict;           /* never VERDICT_VACUOUS, which only the harness assigns */
@@ -119,14 +127,16 @@ struct check_result {
   /* If valid: indexes into history->operations, in linearization order. */
   uint32_t *linearization;
   size_t linearization_count;
-  /* Like `linearization`, but a multi-step operation (a drain) appears once for each step; `linearization`
-   * lists it only at its first step. NULL if no operation has more than one step. */
+  /* Like `linearization`, but a multi-step operation (a drain, or a transaction with an early snapshot)
+   * appears once for each step; `linearization` lists it only at its first step. NULL if no operation has
+   * more than one step. */
   uint32_t *steps;
   size_t step_count;
   /* If invalid: a subset of the operations that is also not linearizable; otherwise NULL. With
    * options.minimise it is the smallest subset found (docs/how-to/inspect-and-reproduce.md), and without it
    * the whole failing component. Results are copied unchanged, except that versions (and the if_version of
-   * sets) are removed if the contradiction does not need them. An omitted member imposes no constraint. */
+   * sets) are removed if the contradiction does not need them. An omitted member imposes no constraint.
+   * Transactions lose the steps that it does not need, and their lists the elements of those steps. */
   struct history *counterexample;
   /* Role of each operation of the counterexample. NULL if there is no counterexample or the model does not
    * assign roles. Owned. */
@@ -137,7 +147,16 @@ struct check_result {
   /* If invalid and options.minimise is set: the usual name of the violation, in lower case, such as "stale
    * read" or "lost write". NULL if the history does not prove a specific anomaly. Static. */
   const char *anomaly;
-  struct weaker weaker; /* if invalid and options.weaker_budget_ns is set */
+  const char
+      *phenomenon; /* for transactions: Adya's or Elle's name of it, such as "G2-item", or NULL; static */
+  struct dependency *cycle; /* for transactions, if the violation is a cycle */
+  size_t cycle_length;
+  /* For transactions: each level, counted from CONSISTENCY_OF_TRANSACTIONS, and as a bit set those that hold
+   * and that no other one implies. They are complete if options.weaker_budget_ns is set. */
+  enum guarantee levels[TRANSACTION_LEVELS];
+  unsigned strongest_levels;
+  struct weaker
+      weaker; /* if options.weaker_budget_ns is set, and the history is invalid or of transactions */
   struct survey survey; /* if invalid and options.surveys is set */
   /* Message that is set if the history is valid but contradicts its own commit indices, which indicates a bug
    * in the system under test. Otherwise NULL. Owned. */
@@ -150,6 +169,12 @@ struct check_result {
 
 /* Returns a static human-readable phrase for a result's method, such as "by replay" or "without a search". */
 const char *method_words(const char *method);
+
+struct anomaly_title {
+  char text[96];
+};
+/* Returns both names of a violation, as in "write skew (G2-item)". `phenomenon` may be NULL. */
+struct anomaly_title anomaly_title(const char *anomaly, const char *phenomenon);
 
 /* Checks a history. The history is not modified and may be freed before the result. Returns 0 for every
  * verdict, and an error only if the history cannot be checked at all, for example because its model is

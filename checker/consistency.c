@@ -2,7 +2,9 @@
 #include <stdlib.h>
 
 #include "checker/fs/counterexample/counterexample.h"
+#include "checker/transactions/transactions.h"
 #include "checker/weaker.h"
+#include "histories/transaction.h"
 
 static int check_unchanged(const struct history *history, const struct check_options *options,
                            struct check_result *result, struct error *error) {
@@ -79,6 +81,8 @@ int check_history(const struct history *history, const struct check_options *opt
                   struct check_result *result, struct error *error) {
   const struct check_options given = check_options_with_defaults(options);
   const int64_t deadline_ns = time_monotonic_ns() + given.time_budget_ns;
+  if (!given.program && !given.object_model && history_has_lists(history))
+    return check_transactions(history, &given, result, error);
   *result = (struct check_result){0};
   const int status = history->conventions.consistency.level == CONSISTENCY_STALE
                          ? check_stale(history, given, result, error)

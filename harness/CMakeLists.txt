@@ -53,7 +53,7 @@ add_library(assay-harness STATIC
   bench/histogram.c bench/machine.c bench/work.c bench/peers/assay.c bench/peers/etcd.c bench/peers/peer.c bench/peers/wire.c
   bench/peers/zookeeper.c
   report/command.c report/report.c report/page.c report/counterexample.c report/lifelines.c report/html.c report/history_page.c
-  report/aliases.c report/tables/errors.c report/tables/findings.c
+  report/aliases.c report/cycle.c report/tables/errors.c report/tables/findings.c
   report/explorer.c report/blocks.c report/order.c report/circumstances.c ${assets})
 add_subdirectory(attach)
 add_subdirectory(run)

@@ -50,14 +50,14 @@ static const char *activity_of(const struct live_status *facts) {
 }
 
 char *live_text(const struct live_status *facts, size_t columns) {
-  static const char violation[] = "NOT LINEARIZABLE";
+  const char *violation = facts->is_weak ? "INVALID" : "NOT LINEARIZABLE";
   struct bytes line = {0};
   char elapsed[32], primary[64], rate[COUNT_TEXT_SIZE], count[COUNT_TEXT_SIZE], text[COUNT_TEXT_SIZE + 16];
   const char *activity = activity_of(facts);
   snprintf(elapsed, sizeof elapsed, "%6.1f s", (double)facts->elapsed_ns / 1e9);
   describe_primary(facts, false, primary, sizeof primary);
   const size_t needed = text_columns(elapsed) + 2 + text_columns(activity) + 2 + text_columns(primary) +
-                        (facts->violation ? 2 + sizeof violation - 1 : 0);
+                        (facts->violation ? 2 + strlen(violation) : 0);
   const bool narrow = needed > columns;
   if (narrow)
     describe_primary(facts, true, primary, sizeof primary);

@@ -18,6 +18,7 @@ struct live {
 struct live_status {
   int64_t elapsed_ns;
   bool violation;    /* the online checker has found a violation */
+  bool is_weak;      /* the level is not linearizable */
   const char *phase; /* name of the phase; NULL during the main load phase */
   int64_t rate;      /* operations per second */
   int64_t ok, fail, info;

@@ -391,6 +391,7 @@ struct history *history_subset(const struct history *history, const bool *keep, 
   subset->header = history_copy_text(subset, history->header.data, history->header.size);
   subset->arena->next_index = history->arena->next_index;
   subset->clock = history->clock;
+  subset->lacks_invocations = history->lacks_invocations;
   subset->arena->last_time_ns = history->arena->last_time_ns;
   subset->arena->last_was_completion = history->arena->last_was_completion;
   return subset;

@@ -1,8 +1,10 @@
 /* print.c: formats operations and results as human-readable text. */
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "histories/lines/encode.h"
+#include "histories/transaction.h"
 
 void text_print(struct bytes *out, struct text text) {
   struct bytes string = {0};
@@ -230,12 +232,38 @@ void result_print(const struct operation *operation, char *out, size_t size) {
   copy_out(&text, out, size);
 }
 
+/* Appends a transaction, such as: read 7 = [1,2]; append 3 to 7 -> ok. Returns false for any other operation.
+ */
+static bool print_transaction(struct bytes *out, const struct operation *operation) {
+  struct transaction transaction = {0};
+  const bool is_one = operation->arguments->kind == OPERATION_CALL &&
+                      is_transaction(operation_input(operation)) &&
+                      transaction_read(operation, &transaction, NULL) == 0;
+  for (size_t i = 0; is_one && i < transaction.count; i++) {
+    const struct transaction_step *step = &transaction.steps[i];
+    bytes_append_format(out, "%s", i > 0 ? "; " : "");
+    if (step->is_append)
+      print_json(out, "append ", step->value);
+    print_json(out, step->is_append ? " to " : "read ", step->key);
+    if (!step->is_append && operation->outcome == OUTCOME_OK)
+      print_json(out, " = ", step->value.data ? step->value : text_of("[]"));
+  }
+  if (is_one)
+    bytes_append_format(out, " -> %s", operation->outcome == OUTCOME_OK ? "ok" : "");
+  if (is_one && operation->outcome != OUTCOME_OK)
+    print_call_result(out, operation);
+  free(transaction.steps);
+  return is_one;
+}
+
 void operation_print(const struct operation *operation, char *out, size_t size) {
   struct bytes text = {0};
   const struct arguments arguments = operation_arguments(operation);
-  print_arguments(&text, &arguments);
-  bytes_append_format(&text, " -> ");
-  print_result(&text, operation);
+  if (!print_transaction(&text, operation)) {
+    print_arguments(&text, &arguments);
+    bytes_append_format(&text, " -> ");
+    print_result(&text, operation);
+  }
   copy_out(&text, out, size);
 }
 

@@ -1,6 +1,18 @@
 #include "histories/transaction.h"
 
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "histories/canonical.h"
 #include "histories/jscan.h"
+
+#define STEP_FORMS "[\"r\", key, list] or [\"append\", key, element]"
+#define OF_REGISTERS                                                                                         \
+  "these operations are transactions of several reads and writes on registers, which no model supports; "    \
+  "Elle and elle-cli check them (--model rw-register, long-fork)"
+
+/* ---- Recognising transactions ---- */
 
 /* Reads one micro-operation, such as ["r", 1, null]. */
 static bool take_micro_operation(struct jscan *json) {
@@ -36,4 +48,206 @@ bool is_transaction(struct text value) {
     return true;
   return jscan_peek(&after_key) == '[' && jscan_begin_array(&after_key) && jscan_next_element(&after_key) &&
          jscan_skip(&after_key, NULL) && jscan_next_element(&after_key) && take_transaction(&after_key);
+}
+
+enum transaction_subject { SUBJECT_UNCLEAR, SUBJECT_LISTS, SUBJECT_REGISTERS };
+
+static enum transaction_subject subject_of(const struct operation *operation,
+                                           struct transaction *transaction) {
+  const bool has_results = operation->outcome == OUTCOME_OK && operation_output(operation).data;
+  const struct text value = has_results ? operation_output(operation) : operation_input(operation);
+  if (transaction_parse(value, has_results, transaction))
+    return strstr(value.data, "[\"append\"") ? SUBJECT_LISTS : SUBJECT_REGISTERS;
+  for (size_t i = 0; i < transaction->count; i++)
+    if (transaction->steps[i].is_append || transaction->steps[i].value.data)
+      return SUBJECT_LISTS;
+  return SUBJECT_UNCLEAR;
+}
+
+bool history_has_lists(const struct history *history) {
+  if (history->model.data)
+    return model_named(history->model) == MODEL_LIST_APPEND;
+  struct transaction transaction = {0};
+  enum transaction_subject subject = SUBJECT_UNCLEAR;
+  bool has_any = false;
+  for (size_t i = 0; i < history->count && subject == SUBJECT_UNCLEAR; i++) {
+    const struct text input = operation_input(&history->operations[i]);
+    if (!input.data || *input.data != '[' || !is_transaction(input))
+      continue;
+    has_any = true;
+    subject = subject_of(&history->operations[i], &transaction);
+  }
+  free(transaction.steps);
+  return has_any && subject != SUBJECT_REGISTERS;
+}
+
+/* ---- Levels ---- */
+
+bool history_records_order(const struct history *history, enum transaction_order order) {
+  if (order == ORDER_OF_SESSIONS)
+    return history->sessionless_line == 0;
+  return order == ORDER_FREE || !history->lacks_invocations;
+}
+
+int history_isolation(const struct history *history, struct consistency *level, struct error *error) {
+  *level = history->conventions.consistency;
+  if (!consistency_is_weak(*level)) {
+    enum transaction_order order = ORDER_OF_TIME;
+    while (level->level == CONSISTENCY_UNSPECIFIED && !history_records_order(history, order))
+      order--;
+    *level = consistency_of_transactions(ISOLATION_SERIALIZABLE, order);
+  }
+  if (consistency_check_model(*level, model_table[MODEL_LIST_APPEND].name, error) != 0)
+    return ERR_BAD_INPUT;
+  if (history_records_order(history, consistency_order(*level)))
+    return 0;
+  return error_set(
+      error, ERR_BAD_INPUT,
+      "the level %s needs %s, and this history has none; record them, or pass --consistency %s",
+      consistency_name(*level).text, consistency_order(*level) == ORDER_OF_TIME ? "invocations" : "processes",
+      consistency_name(consistency_of_transactions(consistency_isolation(*level), ORDER_FREE)).text);
+}
+
+/* ---- Steps ---- */
+
+/* A scanner for JSON that is known to be valid. It is several times faster than struct jscan. */
+static inline const char *skip_separators(const char *at) {
+  while (*at == ',' || *at == ' ' || *at == '\t' || *at == '\r')
+    at++;
+  return at;
+}
+
+static inline const char *skip_string(const char *at) {
+  for (at++; *at != '"'; at++)
+    at += *at == '\\';
+  return at + 1;
+}
+
+static const char *skip_container(const char *at) {
+  for (size_t depth = 0;;) {
+    at += strcspn(at, "[]{}\"");
+    assert(*at != '\0');
+    if (*at == '"') {
+      at = skip_string(at);
+      continue;
+    }
+    depth = *at == '[' || *at == '{' ? depth + 1 : depth - 1;
+    at++;
+    if (depth == 0)
+      return at;
+  }
+}
+
+/* Returns the next item of a list, or an absent text before the closing bracket. */
+static inline struct text next_item(const char **position) {
+  const char *begin = skip_separators(*position), *at = begin;
+  if (*at == '"')
+    at = skip_string(at);
+  else if (*at == '[' || *at == '{')
+    at = skip_container(at);
+  else
+    while (*at != ',' && *at != ']' && *at > ' ')
+      at++;
+  *position = at;
+  return at > begin ? text_make(begin, (size_t)(at - begin)) : (struct text){0};
+}
+
+static inline bool is_null(struct text json) {
+  return !json.data || *json.data == 'n';
+}
+
+/* Parses the step whose opening bracket is at `*at`. */
+static const char *take_step(const char **at, bool has_result, struct transaction_step *step) {
+  if (*(*at)++ != '[')
+    return "each step of a transaction must be " STEP_FORMS;
+  const struct text name = next_item(at);
+  step->is_append = text_equal(name, text_of("\"append\""));
+  step->key = next_item(at);
+  step->value = next_item(at);
+  *at = skip_separators(*at);
+  if (!step->is_append && !text_equal(name, text_of("\"r\"")) && !text_equal(name, text_of("\"read\"")))
+    return has_word(" \"w\" \"write\" ", name) ? OF_REGISTERS
+                                               : "each step of a transaction must be " STEP_FORMS;
+  if (*(*at)++ != ']' || !step->key.data || (!step->value.data && (step->is_append || has_result)))
+    return "each step of a transaction must be " STEP_FORMS;
+  if (step->is_append)
+    return is_null(step->value) ? "an append needs an element other than null" : NULL;
+  if (!has_result || is_null(step->value))
+    step->value = (struct text){0};
+  return step->value.data && *step->value.data != '[' ? "a read must return a list or null; " OF_REGISTERS
+                                                      : NULL;
+}
+
+const char *transaction_parse(struct text json, bool has_results, struct transaction *transaction) {
+  transaction->count = 0;
+  if (!json.data || *json.data != '[')
+    return "the value of a transaction must be a list of steps, each " STEP_FORMS;
+  for (const char *at = skip_separators(json.data + 1); *at != ']'; at = skip_separators(at)) {
+    ARRAY_MAKE_ROOM(transaction->steps, transaction->count, transaction->capacity);
+    const char *problem = take_step(&at, has_results, &transaction->steps[transaction->count++]);
+    if (problem)
+      return problem;
+  }
+  return NULL;
+}
+
+static inline bool is_same(struct text one, struct text other) {
+  return text_equal(one, other) || canonical_equal(one, other);
+}
+
+const char *transaction_parse_result(struct text input, struct text output, struct transaction *transaction) {
+  static const char differs[] =
+      "the steps of the ok differ from those of its invocation; an ok must repeat them "
+      "in the same order, with the list that each read returned";
+  const char *problem = transaction_parse(output, true, transaction);
+  if (problem || !input.data || input.data == output.data)
+    return problem;
+  if (*input.data != '[')
+    return differs;
+  const char *at = skip_separators(input.data + 1);
+  for (const struct transaction_step *done = transaction->steps;
+       done < transaction->steps + transaction->count; done++) {
+    struct transaction_step invoked;
+    if (*at == ']' || take_step(&at, false, &invoked) || invoked.is_append != done->is_append ||
+        !is_same(invoked.key, done->key) || (done->is_append && !is_same(invoked.value, done->value)))
+      return differs;
+    at = skip_separators(at);
+  }
+  return *at == ']' ? NULL : differs;
+}
+
+int transaction_read(const struct operation *operation, struct transaction *transaction,
+                     struct error *error) {
+  const struct text input = operation_input(operation), output = operation_output(operation);
+  const bool is_ok = operation->outcome == OUTCOME_OK;
+  const char *problem = is_ok && output.data ? transaction_parse_result(input, output, transaction)
+                                             : transaction_parse(input, false, transaction);
+  for (size_t i = 0; !problem && is_ok && !output.data && i < transaction->count; i++)
+    if (!transaction->steps[i].is_append)
+      problem = "the ok has no \"value\"; it must repeat the steps, with the list that each read returned";
+  if (operation->arguments->key.data)
+    problem = "a transaction has its keys in its steps; check each \"key\" as a history of its own, or pass "
+              "--member key=" NAME_IGNORED;
+  if (!problem)
+    return 0;
+  const struct text function = operation->arguments->function;
+  if (!is_transaction(input) && !text_equal(function, text_of(TRANSACTION_FUNCTION)))
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "index %" PRIu64
+        ": %s; to leave out the operations that are not transactions, pass --function %s=" NAME_IGNORED,
+        operation->invoke_index, problem, shell_word(excerpt_of(function).text));
+  return error_set(error, ERR_BAD_INPUT, "index %" PRIu64 ": %s", operation->invoke_index, problem);
+}
+
+void transaction_encode(const struct transaction *transaction, bool has_results, struct bytes *out) {
+  bytes_append_u8(out, '[');
+  for (size_t i = 0; i < transaction->count; i++) {
+    const struct transaction_step *step = &transaction->steps[i];
+    const struct text value =
+        step->value.data && (step->is_append || has_results) ? step->value : text_of("null");
+    bytes_append_format(out, "%s[\"%s\",%.*s,%.*s]", i > 0 ? "," : "", step->is_append ? "append" : "r",
+                        (int)step->key.size, step->key.data, (int)value.size, value.data);
+  }
+  bytes_append_format(out, "]");
 }

@@ -1,11 +1,54 @@
-/* transaction.h: recognises transactions, which no model supports, so that they get a specific error. */
+/* transaction.h: reads transactions in Elle's format (Kingsbury and Alvaro, "Elle: inferring isolation
+ * anomalies from experimental observations", VLDB 2020).
+ *
+ *   invocation   [["r", 7, null],   ["append", 7, 3]]
+ *   completion   [["r", 7, [1, 2]], ["append", 7, 3]]
+ *
+ * It holds no semantics: the checker and the verifier each implement those on their own. */
 #ifndef ASSAY_HISTORIES_TRANSACTION_H
 #define ASSAY_HISTORIES_TRANSACTION_H
 
 #include "histories/histories.h"
 
-/* Returns true if an operation's value is an Elle transaction, such as [["r", 1, null], ["append", 2, 5]], or
- * a pair of a key and a transaction. */
+#define TRANSACTION_FUNCTION "txn"
+
+/* The texts are JSON, and point into the operation's value. */
+struct transaction_step {
+  bool is_append;
+  struct text key;
+  struct text
+      value; /* The element, or the list that was read. Absent for null, and for a read without result */
+};
+
+/* A zeroed struct is empty. It can be filled repeatedly, and the caller frees `steps`. */
+struct transaction {
+  struct transaction_step *steps;
+  size_t count, capacity;
+};
+
+/* Returns true if a value is a transaction on lists or registers, or a pair of a key and a transaction. */
 bool is_transaction(struct text json);
+
+/* Returns true if the history names the model list-append, or names none and has transactions on lists. */
+bool history_has_lists(const struct history *history);
+
+/* Returns ERR_BAD_INPUT if the history's level is not one of transactions, or needs processes or invocations
+ * that the file lacks. The default is the strongest level that the file allows. */
+int history_isolation(const struct history *history, struct consistency *level, struct error *error);
+/* Returns true if the file has the information that this order needs. */
+bool history_records_order(const struct history *history, enum transaction_order order);
+
+/* Parses the value of an invocation, or with `has_results` that of an ok. `json` must be valid JSON. Returns
+ * NULL, or a static description of the problem. */
+const char *transaction_parse(struct text json, bool has_results, struct transaction *transaction);
+/* Like transaction_parse() for an ok, whose steps must be those of the invocation's value `input`. */
+const char *transaction_parse_result(struct text input, struct text output, struct transaction *transaction);
+
+/* Reads the steps of an operation. Only the reads of an ok have results. Returns ERR_BAD_INPUT with the index
+ * of the operation. */
+int transaction_read(const struct operation *operation, struct transaction *transaction, struct error *error);
+
+/* Appends the steps as JSON. Without `has_results`, each read has null. */
+void transaction_encode(const struct transaction *transaction, bool has_results, struct bytes *out);
 
 #endif

@@ -158,6 +158,8 @@ static void encode_next(struct history_saving *saving, const uint32_t *owners, u
   struct bytes *buffer = &saving->output.buffer, *line = edn ? &saving->line : buffer;
   if (saving->format == FORMAT_ELLE)
     bytes_append(buffer, *event + *nemesis == 0 ? "[" : ",", 1);
+  if (history->lacks_invocations && *event < history->event_count && owners[*event] % 2 == 0)
+    ++*event; /* Its completion is the next event. */
   const struct nemesis_event *other = history->nemesis + *nemesis;
   if (*event == history->event_count ||
       (*nemesis < history->nemesis_count && other->index < event_index(history, owners[*event]))) {

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/operations/models.h"
 #include "systems/description.h"
 
 #define PREFIX "ASSAY_"
@@ -249,6 +250,11 @@ static void add_inherited(struct words *variables, const char *name) {
     words_add(variables, "%s=%s", name, value);
 }
 
+static const char *system_level(const struct system_description *system) {
+  const bool is_default = !system->consistency || strcmp(system->consistency, "linearizable") == 0;
+  return is_default ? "strict-serializable" : system->consistency;
+}
+
 struct words system_client_command(const struct system_description *system, const char *command,
                                    const char *const *addresses, size_t address_count, size_t node) {
   const char *address = addresses[node], *port = strrchr(address, ':');
@@ -259,6 +265,8 @@ struct words system_client_command(const struct system_description *system, cons
   words_add(&variables, "PORT=%s", port + 1);
   add_list(&variables, "NODES", addresses, address_count);
   add_inherited(&variables, "RUN");
+  if (model_named(text_of(system->model)) == MODEL_LIST_APPEND)
+    words_add(&variables, "LEVEL=%s", getenv(SYSTEM_LEVEL) ?: system_level(system));
   for (size_t i = 0; i < system->role_count && system->roles[i].name; i++) {
     char *name = role_variable("NODES", &system->roles[i]);
     add_inherited(&variables, name);

@@ -151,6 +151,9 @@ struct system_start {
  * description. The variable SYSTEM_PRELOAD becomes LD_PRELOAD only for the description's command, so that the
  * wrapper shell is not mistaken for the node. */
 #define SYSTEM_PRELOAD "ASSAY_PRELOAD"
+/* In the environment of a process that starts clients: the level of transactions, if it overrides the
+ * description. */
+#define SYSTEM_LEVEL "ASSAY_LEVEL"
 struct words system_node_command(const struct system_start *start);
 
 /* Returns the names of the variables in a role's `peer` that are not properties of a node. */

@@ -17,6 +17,7 @@
 #include <string.h>
 
 #include "histories/jscan.h"
+#include "histories/transaction.h"
 #include "workloads/child.h"
 
 #define TICK_MS 20
@@ -40,6 +41,7 @@ struct adapter_call {
   enum { IDLE, WAITING, SENT } state;
   struct bytes line;
   const struct arguments *args; /* Arguments of a file system operation; NULL for a call. */
+  struct text steps;            /* The value of a transaction; otherwise absent. */
   bool reads_mount;             /* Its success does not show that the node serves. */
   int64_t deadline_ns;
   int64_t prompt_until_ns; /* See PROMPT_FAIL_DIVISOR. */
@@ -219,6 +221,14 @@ static uint64_t find_node(struct adapter *adapter, struct text json) {
   return 0;
 }
 
+/* Returns NULL if the value of an ok repeats the steps of the call, and otherwise a description. */
+static const char *check_steps(const struct adapter_call *call, struct text value) {
+  struct transaction transaction = {0};
+  const char *problem = transaction_parse_result(call->steps, value, &transaction);
+  free(transaction.steps);
+  return problem;
+}
+
 /* Completes the call that a response belongs to. Returns NULL, or a description of what is wrong with the
  * response, which may point into `error`. */
 static const char *take_answer(struct adapter_program *program, const struct parsed_response *response,
@@ -244,6 +254,10 @@ static const char *take_answer(struct adapter_program *program, const struct par
   if (!call || call->state != SENT)
     return program->count > 1 ? "\"client\" must name a client with a pending operation"
                               : "each operation must get exactly one response";
+  const char *problem =
+      call->steps.data && types[i].outcome == OUTCOME_OK ? check_steps(call, response->value) : NULL;
+  if (problem)
+    return problem;
   if (!program->answered)
     note_first_answer(program);
   call->named_node = find_node(program->adapter, response->node);
@@ -525,6 +539,9 @@ void adapter_submit(struct adapter *adapter, size_t client, const struct request
   assert(call->state == IDLE && request->args.kind <= OPERATION_CALL);
   call->args = request->args.kind == OPERATION_CALL ? NULL : &request->args;
   write_line(&call->line, request, client / programs, adapter->options.system->clients > 1);
+  const bool is_transaction =
+      !call->args && text_equal(request->args.function, text_of(TRANSACTION_FUNCTION));
+  call->steps = is_transaction ? request->args.value : (struct text){0};
   call->reads_mount = adapter->options.system->has_mounts && function_answers(request->args.function);
   call->state = WAITING;
   call->named_node = 0;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "histories/transaction.h"
 #include "workloads/final/cold.h"
 
 #define OPERATIONS_PER_SET_DEFAULT 2000
@@ -98,8 +99,6 @@ int generator_new(const struct generator_options *options, struct generator **ge
   made->options = *options;
   made->options.workload = made->options.model = NULL;
   made->options.leave_out = NULL;
-  if (made->options.operations_per_set == 0)
-    made->options.operations_per_set = workload->operations_per_set ?: OPERATIONS_PER_SET_DEFAULT;
   /* Mix in the shard, because all shards of a run have the same seed. */
   random_seed(&made->random, options->seed ^ (options->shard + 1) * UINT64_C(0x9E3779B97F4A7C15));
   made->cold_random = made->random;
@@ -434,8 +433,8 @@ void generator_next_against(struct generator *generator, size_t client, const st
   struct working_set *set = set_of(generator, client, &note);
   const bool reader = generator_only_reads(generator->workload, client);
   const unsigned unknowns_max = generator->workload->unknowns_per_set;
-  if (!reader && (set->drawn++ == generator->options.operations_per_set ||
-                  (unknowns_max > 0 && set->unknowns >= unknowns_max))) {
+  const uint64_t length = generator->options.operations_per_set ?: set->usual_length ?: generator->workload->operations_per_set ?: OPERATIONS_PER_SET_DEFAULT;
+  if (!reader && (set->drawn++ == length || (unknowns_max > 0 && set->unknowns >= unknowns_max))) {
     begin_set(generator, client / GROUP_SIZE, set->number + 1);
     set->drawn = 1;
   }
@@ -485,6 +484,10 @@ void generator_leave_frozen_keys(struct generator *generator) {
 }
 
 bool workload_is_write(const struct arguments *operation) {
+  static const char append[] = "\"append\"";
+  if (operation->kind == OPERATION_CALL && text_equal(operation->function, text_of(TRANSACTION_FUNCTION)))
+    return operation->value.data &&
+           memmem(operation->value.data, operation->value.size, append, strlen(append));
   return operation->kind == OPERATION_CALL ? !function_answers(operation->function)
                                            : operation_is_mutation(operation->kind);
 }

@@ -45,8 +45,9 @@ struct working_set {
   /* `number` is the set's sequence number within its group, from 0. `drawn` counts the operations towards the
    * group's switch to a new set. */
   uint64_t number, drawn;
-  uint64_t operations; /* Number of all operations, including those of readers and refused ones. */
-  uint64_t failures;   /* Number of mutations that have failed or timed out since the last successful one. */
+  unsigned usual_length; /* If not 0, it replaces the workload's `operations_per_set`. */
+  uint64_t operations;   /* Number of all operations, including those of readers and refused ones. */
+  uint64_t failures; /* Number of mutations that have failed or timed out since the last successful one. */
   int64_t failing_since_ns;
   char top[64];
   size_t top_size;
@@ -80,7 +81,7 @@ struct note {
 
 /* Storage for the strings of one operation. */
 struct drawn_text {
-  char path[PATH_CAPACITY], destination[PATH_CAPACITY], value[48];
+  char path[PATH_CAPACITY], destination[PATH_CAPACITY], value[512];
 };
 
 /* The context for generating one operation. */

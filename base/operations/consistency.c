@@ -16,7 +16,35 @@ static const struct {
     [CONSISTENCY_WRITES] = {"writes", "consistent in writes alone"},
     [CONSISTENCY_ORDERED_SEQUENTIAL] = {"ordered-sequential", "ordered-sequential (keys checked separately)"},
     [CONSISTENCY_SEQUENTIAL] = {"sequential", "sequential (keys checked separately)"},
+    [CONSISTENCY_OF_TRANSACTIONS] = {"read-committed", "read committed"},
+    {"strong-session-read-committed", "read committed in session order"},
+    {"strong-read-committed", "read committed in real time"},
+    {"snapshot-isolation", "snapshot isolated"},
+    {"strong-session-snapshot-isolation", "snapshot isolated in session order"},
+    {"strong-snapshot-isolation", "snapshot isolated in real time"},
+    {"serializable", "serializable"},
+    {"strong-session-serializable", "serializable in session order"},
+    {"strict-serializable", "strictly serializable"},
 };
+static_assert(ARRAY_SIZE(levels) == CONSISTENCY_OF_TRANSACTIONS + TRANSACTION_LEVELS,
+              "each level has a name");
+
+enum isolation consistency_isolation(struct consistency consistency) {
+  assert(consistency_is_of_transactions(consistency));
+  return (consistency.level - CONSISTENCY_OF_TRANSACTIONS) / TRANSACTION_ORDERS;
+}
+
+enum transaction_order consistency_order(struct consistency consistency) {
+  assert(consistency_is_of_transactions(consistency));
+  return (consistency.level - CONSISTENCY_OF_TRANSACTIONS) % TRANSACTION_ORDERS;
+}
+
+bool consistency_allows_stale_reads(struct consistency consistency) {
+  if (!consistency_is_of_transactions(consistency))
+    return consistency_is_weak(consistency);
+  return consistency_order(consistency) != ORDER_OF_TIME ||
+         consistency_isolation(consistency) == ISOLATION_READ_COMMITTED;
+}
 
 /* Requires a unit, because a bound in the wrong one would pass almost any history. */
 static int parse_bound(const char *source, const char *name, struct consistency *consistency,
@@ -40,6 +68,14 @@ int consistency_parse(const char *source, struct text name, struct consistency *
   snprintf(word, sizeof word, "%.*s", (int)name.size, name.data);
   if (strlen(word) == name.size && strncmp(word, "stale", strlen("stale")) == 0)
     return parse_bound(source, word, consistency, error);
+  if (text_equal(name, text_of("repeatable-read")))
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "%s: repeatable-read has several meanings; use serializable for Elle's, snapshot-isolation "
+        "for PostgreSQL's, or read-committed for that of MySQL and MariaDB",
+        source);
+  if (text_equal(name, text_of("strong-serializable")))
+    name = text_of("strict-serializable");
   for (size_t level = CONSISTENCY_LINEARIZABLE; level < ARRAY_SIZE(levels); level++)
     if (text_equal(name, text_of(levels[level].name))) {
       *consistency = (struct consistency){.level = (enum consistency_level)level};
@@ -57,6 +93,18 @@ static bool has_reads(const struct model_entry *model) {
 
 int consistency_check_model(struct consistency consistency, const char *model, struct error *error) {
   const enum model_id id = model_named(text_of(model));
+  if (id == MODEL_LIST_APPEND &&
+      (!consistency_is_weak(consistency) || consistency_is_of_transactions(consistency)))
+    return 0;
+  if (id == MODEL_LIST_APPEND)
+    return error_set(error, ERR_BAD_INPUT,
+                     "the level %s is not defined for transactions; use " ISOLATION_NAMES,
+                     consistency_name(consistency).text);
+  if (consistency_is_of_transactions(consistency))
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "the level %s needs transactions (the model list-append), not %s; use the level linearizable",
+        consistency_name(consistency).text, model);
   if (consistency_is_weak(consistency) && id < MODEL_COUNT && !has_reads(&model_table[id]))
     return error_set(error, ERR_BAD_INPUT,
                      "the level %s relaxes reads, and the model %s has none; use the level linearizable",

@@ -14,14 +14,25 @@ enum consistency_level {
   CONSISTENCY_WRITES,
   CONSISTENCY_ORDERED_SEQUENTIAL,
   CONSISTENCY_SEQUENTIAL,
+  CONSISTENCY_OF_TRANSACTIONS, /* The first of the TRANSACTION_LEVELS; see consistency_of_transactions() */
 };
+
+/* A level of transactions is an isolation with an order (docs/how-to/check-transactions.md). In both lists,
+ * an entry implies those before it. */
+enum isolation { ISOLATION_READ_COMMITTED, ISOLATION_SNAPSHOT, ISOLATION_SERIALIZABLE, ISOLATIONS };
+enum transaction_order { ORDER_FREE, ORDER_OF_SESSIONS, ORDER_OF_TIME, TRANSACTION_ORDERS };
+#define TRANSACTION_LEVELS (ISOLATIONS * TRANSACTION_ORDERS)
 
 struct consistency {
   enum consistency_level level;
   int64_t bound_ns; /* Positive for CONSISTENCY_STALE, and otherwise 0 */
 };
 
-#define CONSISTENCY_NAMES "linearizable, stale:TIME, writes, ordered-sequential or sequential"
+#define ISOLATION_NAMES                                                                                      \
+  "read-committed, snapshot-isolation or serializable, each also after strong-session- or strong-, or "      \
+  "strict-serializable"
+#define CONSISTENCY_NAMES                                                                                    \
+  "linearizable, stale:TIME, writes, ordered-sequential or sequential; for transactions " ISOLATION_NAMES
 #define STALE_BOUND_MAX_NS (86400 * NS_PER_S)
 
 static inline bool consistency_is_weak(struct consistency consistency) {
@@ -32,6 +43,22 @@ static inline bool consistency_is_weak(struct consistency consistency) {
 static inline bool consistency_has_sessions(struct consistency consistency) {
   return consistency.level == CONSISTENCY_ORDERED_SEQUENTIAL || consistency.level == CONSISTENCY_SEQUENTIAL;
 }
+
+static inline bool consistency_is_of_transactions(struct consistency consistency) {
+  return consistency.level >= CONSISTENCY_OF_TRANSACTIONS;
+}
+
+static inline struct consistency consistency_of_transactions(enum isolation isolation,
+                                                             enum transaction_order order) {
+  return (struct consistency){.level = CONSISTENCY_OF_TRANSACTIONS + isolation * TRANSACTION_ORDERS + order};
+}
+
+/* These take a level of transactions apart. */
+enum isolation consistency_isolation(struct consistency consistency);
+enum transaction_order consistency_order(struct consistency consistency);
+
+/* Returns true if a read may miss a write that completed before it began. */
+bool consistency_allows_stale_reads(struct consistency consistency);
 
 /* Parses a name such as "stale:2s". An error starts with `source`, which is the flag, key or member. */
 int consistency_parse(const char *source, struct text name, struct consistency *consistency,

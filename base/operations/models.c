@@ -84,6 +84,8 @@ const struct model_entry model_table[MODEL_COUNT] = {
                             {"cas", EFFECT_ANY, {MISMATCH}}, {"head", EFFECT_NONE}, {"list", EFFECT_NONE}),
                   .runs = true, .is_register = true, .final_reads = {"get", "head"}},
     [MODEL_POSIX] = {"posix", of_posix, .runs = true, .final_reads = {"readfile", "lstat"}},
+    [MODEL_LIST_APPEND] = {"list-append", FUNCTIONS({"txn", EFFECT_ANY}), .alias = "txn-list-append",
+                           .runs = true, .final_reads = {"txn"}},
 };
 
 /* The first byte decides most comparisons, of which every operation causes hundreds. */

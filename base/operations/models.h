@@ -46,6 +46,8 @@ enum model_id {
   MODEL_ETCD,
   MODEL_S3,
   MODEL_POSIX,
+  OBJECT_MODEL_COUNT, /* The models before this have independent objects */
+  MODEL_LIST_APPEND = OBJECT_MODEL_COUNT,
   MODEL_COUNT
 };
 

@@ -33,6 +33,16 @@ const char *anomaly_name(enum anomaly anomaly) {
   return names[anomaly];
 }
 
+struct anomaly_title anomaly_title(const char *anomaly, const char *phenomenon) {
+  struct anomaly_title title;
+  assert(anomaly);
+  if (phenomenon)
+    snprintf(title.text, sizeof title.text, "%s (%s)", anomaly, phenomenon);
+  else
+    snprintf(title.text, sizeof title.text, "%s", anomaly);
+  return title;
+}
+
 const char *remark_words(const struct remark *remark) {
   static const char *const words[] = {
       [REMARK_SOURCE] = "wrote a value that was read",

@@ -10,10 +10,10 @@ struct anomaly_kind *survey_find(const struct survey *survey, const char *anomal
   return NULL;
 }
 
-static void add_violation(struct survey *survey, const struct check_result *found) {
+void survey_add(struct survey *survey, const struct check_result *found, uint32_t count) {
   struct anomaly_kind *kind = survey_find(survey, found->anomaly);
-  if (kind) {
-    kind->count++;
+  if (kind && strcmp(kind->phenomenon ?: "", found->phenomenon ?: "") == 0) {
+    kind->count += count;
     return;
   }
   assert(found->counterexample && found->explanation);
@@ -21,7 +21,8 @@ static void add_violation(struct survey *survey, const struct check_result *foun
   survey->kinds = xrealloc(survey->kinds, (survey->count + (size_t)1) * sizeof *survey->kinds);
   survey->kinds[survey->count++] =
       (struct anomaly_kind){.anomaly = found->anomaly,
-                            .count = 1,
+                            .phenomenon = found->phenomenon,
+                            .count = count,
                             .counterexample = history_subset(found->counterexample, all, NULL),
                             .explanation = xstrdup(found->explanation)};
   free(all);
@@ -38,7 +39,7 @@ static void decide_pending(const struct survey_parts *parts, uint32_t *pending, 
     if (now_ns < deadline_ns)
       parts->decide(parts->context, pending[i], now_ns + (deadline_ns - now_ns) / (count - i), &found);
     if (found.verdict == VERDICT_INVALID)
-      add_violation(survey, &found);
+      survey_add(survey, &found, 1);
     else if (found.verdict == VERDICT_UNKNOWN)
       pending[survey->undecided++] = pending[i];
     check_result_free(&found);
@@ -50,7 +51,7 @@ void survey_make(const struct survey_parts *parts, int64_t deadline_ns, struct c
   assert(result->verdict == VERDICT_INVALID && parts->failed < parts->count && survey->count == 0);
   uint32_t *pending = xmalloc(parts->count * sizeof *pending);
   survey->parts = parts->count;
-  add_violation(survey, result);
+  survey_add(survey, result, 1);
   for (uint32_t i = 0; i < parts->count; i++)
     if (i != parts->failed)
       pending[survey->undecided++] = i;

@@ -17,6 +17,9 @@ struct survey_parts {
 /* Fills in the survey of an invalid result. The parts share the time until the deadline. */
 void survey_make(const struct survey_parts *parts, int64_t deadline_ns, struct check_result *result);
 
+/* Counts the violation of an invalid result `count` times, and copies its example if it is the first. */
+void survey_add(struct survey *survey, const struct check_result *found, uint32_t count);
+
 /* Returns the entry for a result's `anomaly`, or NULL. */
 struct anomaly_kind *survey_find(const struct survey *survey, const char *anomaly);
 

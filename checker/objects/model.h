@@ -241,6 +241,6 @@ extern const struct object_model register_model, cas_register_model, versioned_r
     key_value_model, set_model, queue_model, unordered_queue_model, at_least_once_queue_model, stack_model,
     lock_model, mutex_model, counter_model, versioned_key_value_model, etcd_model, s3_model, posix_model;
 
-extern const struct object_model *const object_models[MODEL_COUNT];
+extern const struct object_model *const object_models[OBJECT_MODEL_COUNT];
 
 #endif

@@ -297,9 +297,11 @@ static const struct {
   const char *models;    /* Model names in other tools, each between spaces */
   const char *functions; /* Functions that only this workload has */
 } unsupported[WORKLOAD_COUNT] = {
-    [TRANSACTIONS] = {"transactions of several reads and writes",
-                      "Elle and elle-cli check them (--model list-append, rw-register, long-fork)",
-                      " txn list-append rw-register long-fork txn-list-append txn-rw-register ", " txn "},
+    [TRANSACTIONS] =
+        {"transactions of several reads and writes",
+         "Elle and elle-cli check them (--model rw-register, long-fork); Assay checks those that "
+         "append to lists (--model list-append)",
+         " txn rw-register long-fork txn-rw-register ", " txn "},
     [BANK] = {"bank transfers",
               "elle-cli checks them (--model bank), and so can a model of your own (--model-command)",
               " bank ", " transfer "},
@@ -310,7 +312,8 @@ static const struct {
         {"accesses to several registers at once",
          "Knossos checks them (its model multi-register); for one key per operation, pass flags such as --member value.k=key",
          " multi-register ", " "},
-    [LISTS] = {"appends to lists", "Elle and elle-cli check them as transactions (--model list-append)",
+    [LISTS] = {"appends to lists",
+               "record them as transactions such as [[\"append\", key, element]] (--model list-append)",
                " append ", " "},
     [LOG] = {"operations on a Kafka-style log", "Jepsen's own workload checks them", " kafka ", " send "},
     [UNIQUE_IDS] = {"requests for unique ids", "Jepsen's own checker unique-ids checks them", " unique-ids ",

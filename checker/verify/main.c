@@ -19,7 +19,7 @@ static void print_json(const struct history *history, const struct verification 
   json_t *object =
       json_pack("{s:b, s:I, s:I, s:s, s:s}", "accepted", verification->accepted, "operations",
                 (json_int_t)history->count, "executed", (json_int_t)verification->executed, "model",
-                verification->model, "consistency", consistency_name(history->conventions.consistency).text);
+                verification->model, "consistency", consistency_name(verification->consistency).text);
   if (!verification->accepted) {
     json_object_set_new(object, "reason", json_string(verification->message));
     json_object_set_new(object, "index", json_integer((json_int_t)verification->index));
@@ -33,14 +33,14 @@ static void print_json(const struct history *history, const struct verification 
 
 static void print_text(const char *history_path, const char *certificate_path, const struct history *history,
                        const struct verification *verification) {
-  const bool is_weak = consistency_is_weak(history->conventions.consistency);
+  const bool is_weak = consistency_is_weak(verification->consistency);
   const bool of_objects = strcmp(verification->model, "fs") != 0;
   if (verification->accepted)
     printf("accepted: in this order, %" PRIu64 " operations explain all %zu of %s%s%s%s%s%s\n",
            verification->executed, history->count, shown(history_path),
            of_objects ? ", using the model " : "", of_objects ? verification->model : "",
            verification->keys_in_values ? " with keys in values" : "", is_weak ? ", which is " : "",
-           is_weak ? consistency_phrase(history->conventions.consistency).text : "");
+           is_weak ? consistency_phrase(verification->consistency).text : "");
   else if (verification->line)
     printf("refused: %s:%" PRIu64 ": %s\n", shown(certificate_path), verification->line,
            verification->message);

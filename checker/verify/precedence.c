@@ -38,6 +38,12 @@ static uint32_t group_of_process(struct precedence *precedence, int64_t process)
 const struct operation *precedence_append(struct precedence *precedence, const struct operation *operation,
                                           uint32_t key, bool observes) {
   const enum consistency_level level = precedence->consistency.level;
+  if (consistency_is_of_transactions(precedence->consistency)) {
+    const enum transaction_order order = consistency_order(precedence->consistency);
+    const uint32_t group =
+        order == ORDER_OF_SESSIONS ? group_of_process(precedence, operation->process) : GROUP_IN_REAL_TIME;
+    return pass_group(precedence, 0, group, operation, order != ORDER_FREE);
+  }
   if (consistency_has_sessions(precedence->consistency))
     return pass_group(precedence, key, group_of_process(precedence, operation->process), operation, true)
                ?: pass_group(precedence, key, GROUP_IN_REAL_TIME, operation,

@@ -9,7 +9,9 @@
 #include "checker/verify/objects.h"
 #include "checker/verify/precedence.h"
 #include "checker/verify/specification.h"
+#include "checker/verify/transactions.h"
 #include "histories/jscan.h"
+#include "histories/transaction.h"
 
 /* The state of one verification. */
 struct certificate_check {
@@ -20,7 +22,8 @@ struct certificate_check {
   struct specification *specification;
   struct verified_calls calls;
   struct verified_objects *objects;
-  bool *placed; /* For each operation: true once its last step is placed */
+  struct verified_lists *lists; /* Set instead of all these for transactions */
+  bool *placed;                 /* For each operation: true once its last step is placed */
   struct precedence precedence;
 };
 
@@ -60,6 +63,8 @@ static bool answer_fits(const struct answer *recorded, const struct answer *righ
 
 /* Returns true for a read or a failure. */
 static bool only_observes(const struct certificate_check *check, const struct operation *operation) {
+  if (check->lists)
+    return false; /* No level of transactions relaxes them. */
   if (!check->objects)
     return operation->outcome == OUTCOME_FAIL || !operation_is_mutation(operation->arguments->kind);
   const struct verified_call *call = &check->calls.calls[operation - check->history->operations];
@@ -73,6 +78,8 @@ static bool only_observes(const struct certificate_check *check, const struct op
 static bool is_void(const struct certificate_check *check, const struct operation *operation) {
   if (check->precedence.consistency.level == CONSISTENCY_WRITES && only_observes(check, operation))
     return true;
+  if (check->lists)
+    return operation->outcome == OUTCOME_FAIL;
   if (check->objects)
     return check->calls.calls[operation - check->history->operations].end == END_NOTHING;
   return operation->outcome == OUTCOME_FAIL && !answer_is_observation(operation->answer->code);
@@ -119,7 +126,8 @@ static bool check_fs_result(struct certificate_check *check, const struct operat
 static bool check_object_result(struct certificate_check *check, size_t position, bool ends) {
   const struct operation *operation = &check->history->operations[position];
   struct bytes found = {0};
-  const bool fits = verified_objects_execute(check->objects, position, ends, &found);
+  const bool fits = check->lists ? verified_lists_execute(check->lists, position, ends, &found)
+                                 : verified_objects_execute(check->objects, position, ends, &found);
   if (!fits) {
     char recorded[400];
     operation_print(operation, recorded, sizeof recorded);
@@ -139,7 +147,7 @@ static bool place(struct certificate_check *check, uint64_t index, bool ends) {
     return refuse(check, index, "no invocation of the history has index %" PRIu64, index);
   if (check->placed[position])
     return refuse(check, index, "the operation of index %" PRIu64 " is listed twice", index);
-  if (!ends && !(check->objects && verified_call_is(&check->calls.calls[position], "drain")))
+  if (!ends && !check->lists && !(check->objects && verified_call_is(&check->calls.calls[position], "drain")))
     return refuse(check, index,
                   "the operation of index %" PRIu64 " has a +, but only a drain takes several steps", index);
   check->placed[position] = ends;
@@ -149,7 +157,8 @@ static bool place(struct certificate_check *check, uint64_t index, bool ends) {
   if (!keeps_precedence(check, position))
     return false;
   check->verification->executed += ends;
-  return check->objects ? check_object_result(check, position, ends) : check_fs_result(check, operation);
+  return check->specification ? check_fs_result(check, operation)
+                              : check_object_result(check, position, ends);
 }
 
 /* Processes one line: an index with an optional "+", a comment, or nothing. Returns 0 or ERR_BAD_INPUT, and
@@ -209,6 +218,18 @@ static struct text initial_of(const struct history *history) {
   return initial;
 }
 
+static int make_lists(struct certificate_check *check, bool has_initial, struct error *error) {
+  struct consistency *level = &check->precedence.consistency;
+  struct error why;
+  if (has_initial)
+    return error_set(error, ERR_UNSUPPORTED, "the lists of transactions start empty: omit the initial value");
+  if (history_isolation(check->history, level, &why) != 0 ||
+      verified_lists_new(check->history, consistency_isolation(*level), &check->lists, &why) != 0)
+    return error_set(error, ERR_UNSUPPORTED, "%s", why.message);
+  check->verification->model = model_table[MODEL_LIST_APPEND].name;
+  return 0;
+}
+
 static int make_specification(struct certificate_check *check, const char *given, struct error *error) {
   const struct history *history = check->history;
   if (text_equal(history->model, text_of("fs"))) {
@@ -220,6 +241,8 @@ static int make_specification(struct certificate_check *check, const char *given
   }
   struct text initial = initial_of(history);
   struct error why = {0};
+  if (history_has_lists(history))
+    return make_lists(check, given || !spells_null(initial), error);
   if (given) {
     struct jscan json = jscan_make(given, strlen(given));
     jscan_skip(&json, &initial);
@@ -255,6 +278,7 @@ int verify_certificate_from(const struct history *history, const char *initial, 
       .verification = verification,
       .precedence = {.consistency = history->conventions.consistency, .slack_ns = history->clock.slack_ns}};
   int result = make_specification(&check, initial, error) ?: check_level(&check, error);
+  verification->consistency = check.precedence.consistency;
   check.placed = xcalloc(history->count + 1, sizeof(bool));
   const char *at = text.data, *end = text.data + text.size;
   bool accepted = true;
@@ -269,6 +293,7 @@ int verify_certificate_from(const struct history *history, const char *initial, 
   if (check.specification)
     specification_free(check.specification);
   verified_objects_free(check.objects);
+  verified_lists_free(check.lists);
   free(check.calls.calls);
   free(check.placed);
   precedence_free(&check.precedence);

@@ -19,7 +19,10 @@
  * A drain of a queue takes several steps, because other calls may use the queue meanwhile. "17+" is a
  * non-final step of the drain with index 17: it removes the next item or, if the drain does not report its
  * items, starts removing arbitrary ones. "17" removes the rest and finds the queue empty. Every step must
- * respect real time. */
+ * respect real time.
+ *
+ * Under snapshot isolation, "17+" begins the transaction with index 17 and "17" commits it (transactions.h).
+ */
 #ifndef ASSAY_CHECKER_VERIFY_VERIFY_H
 #define ASSAY_CHECKER_VERIFY_VERIFY_H
 
@@ -34,6 +37,7 @@ struct verification {
   char message[1200]; /* If refused: the human-readable reason */
   const char *model;  /* Name of the model that was used; static storage */
   bool keys_in_values;
+  struct consistency consistency; /* The level that was verified */
 };
 
 /* Verifies a certificate. `text` is its content, and `name` its name for messages. Returns 0 whether it is

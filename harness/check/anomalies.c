@@ -17,6 +17,10 @@ static void append_example(struct bytes *text, const struct history *counterexam
 
 static void append_share(struct bytes *text, const struct check_result *result, uint32_t count) {
   char some[COUNT_TEXT_SIZE], all[COUNT_TEXT_SIZE];
+  if (result->survey.parts == 0) {
+    bytes_append_format(text, "at least %s place%s", count_text(count, some), count == 1 ? "" : "s");
+    return;
+  }
   bytes_append_format(text, "%s of %s %s%s", count_text(count, some), count_text(result->survey.parts, all),
                       result->key_count > 0 ? "key" : "part", result->survey.parts == 1 ? "" : "s");
 }
@@ -28,7 +32,8 @@ void anomalies_append(struct bytes *text, const struct check_result *result) {
     append_example(text, result->counterexample, result->explanation);
   for (uint32_t i = 0; i < survey->count; i++) {
     const struct anomaly_kind *kind = &survey->kinds[i];
-    bytes_append_format(text, "\n%s: ", kind->anomaly ?: "violation without a name");
+    bytes_append_format(
+        text, "\n%s: ", anomaly_title(kind->anomaly ?: "violation without a name", kind->phenomenon).text);
     append_share(text, result, kind->count);
     bytes_append_u8(text, '\n');
     append_example(text, kind->counterexample, kind->explanation);
@@ -45,8 +50,8 @@ void anomalies_add(json_t *object, const struct check_result *result) {
   for (uint32_t i = 0; i < result->survey.count; i++) {
     const struct anomaly_kind *kind = &result->survey.kinds[i];
     json_array_append_new(list,
-                          json_pack("{s:s?, s:I, s:o, s:s}", "anomaly", kind->anomaly, "count",
-                                    (json_int_t)kind->count, "counterexample",
+                          json_pack("{s:s?, s:s*, s:I, s:o, s:s}", "anomaly", kind->anomaly, "phenomenon",
+                                    kind->phenomenon, "count", (json_int_t)kind->count, "counterexample",
                                     checked_indexes(kind->counterexample), "explanation", kind->explanation));
   }
   json_object_set_new(object, "anomalies", list);

@@ -74,7 +74,7 @@ static void append_verdict(struct bytes *text, const struct history *history,
   char count[COUNT_TEXT_SIZE];
   bytes_append_format(text, "%s: ", verdict_name(result->verdict));
   if (result->anomaly)
-    bytes_append_format(text, "%s; ", result->anomaly);
+    bytes_append_format(text, "%s; ", anomaly_title(result->anomaly, result->phenomenon).text);
   bytes_append_format(text, "%s operation%s, ", count_text((int64_t)history->count, count),
                       history->count == 1 ? "" : "s");
   if (result->verdict == VERDICT_UNKNOWN)

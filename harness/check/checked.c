@@ -82,13 +82,38 @@ static json_t *guarantee_json(enum guarantee guarantee) {
 
 json_t *checked_weaker(const struct check_result *result) {
   const struct weaker *weaker = &result->weaker;
-  if (!weaker->sentence)
+  if (!weaker->sentence || consistency_is_of_transactions(result->consistency))
     return json_null();
   return json_pack("{s:o, s:o, s:o, s:o, s:o, s:s}", "writes", guarantee_json(weaker->writes), "stale",
                    guarantee_json(weaker->stale), "stale_ns",
                    weaker->stale_ns > 0 ? json_integer(weaker->stale_ns) : json_null(), "ordered_sequential",
                    guarantee_json(weaker->ordered_sequential), "sequential",
                    guarantee_json(weaker->sequential), "sentence", weaker->sentence);
+}
+
+void checked_add_isolation(json_t *object, const struct check_result *result) {
+  static const char *const verdicts[] = {
+      [GUARANTEE_UNDECIDED] = "unknown", [GUARANTEE_HOLDS] = "valid", [GUARANTEE_FAILS] = "invalid"};
+  if (!consistency_is_of_transactions(result->consistency))
+    return;
+  json_t *levels = json_object(), *strongest = json_array(), *cycle = json_array();
+  for (int rank = 0; rank < TRANSACTION_LEVELS; rank++) {
+    const struct consistency_text name =
+        consistency_name(consistency_of_transactions(rank / TRANSACTION_ORDERS, rank % TRANSACTION_ORDERS));
+    json_object_set_new(levels, name.text, json_string(verdicts[result->levels[rank]]));
+    if (result->strongest_levels >> rank & 1)
+      json_array_insert_new(strongest, 0, json_string(name.text));
+  }
+  for (size_t i = 0; i < result->cycle_length; i++) {
+    const struct dependency *edge = &result->cycle[i];
+    const struct operation *operations = result->counterexample->operations;
+    json_array_append_new(cycle, json_pack("{s:I, s:I, s:s, s:s}", "from",
+                                           (json_int_t)operations[edge->from].invoke_index, "to",
+                                           (json_int_t)operations[edge->to].invoke_index, "kind", edge->kind,
+                                           "reason", edge->reason));
+  }
+  json_object_update_new(object, json_pack("{s:s?, s:o, s:o, s:o}", "phenomenon", result->phenomenon, "cycle",
+                                           cycle, "levels", levels, "strongest", strongest));
 }
 
 json_t *checked_add_basis(json_t *object, const struct history *history, const struct check_result *result) {
@@ -103,6 +128,7 @@ json_t *checked_add_basis(json_t *object, const struct history *history, const s
     json_array_append_new(unchecked, json_string("reads"));
   json_object_set_new(object, "consistency", json_string(consistency_name(result->consistency).text));
   json_object_set_new(object, "weaker", checked_weaker(result));
+  checked_add_isolation(object, result);
   json_object_update_new(object,
                          json_pack("{s:s?, s:b, s:I, s:o, s:o}", "model", result->model, "model_guessed",
                                    is_model_guessed(history, result), "keys", (json_int_t)result->key_count,

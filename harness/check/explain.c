@@ -107,7 +107,7 @@ static void print_counterexample(const struct checked *checked, const struct sur
   char count[COUNT_TEXT_SIZE];
   printf("%s is not %s: ", shown(checked->path), consistency_phrase(checked->result.consistency).text);
   if (checked->result.anomaly)
-    printf("%s; ", checked->result.anomaly);
+    printf("%s; ", anomaly_title(checked->result.anomaly, checked->result.phenomenon).text);
   if (checked->history->count == 1)
     printf("its only operation is a violation.\n\n");
   else if (counterexample->count == checked->history->count)

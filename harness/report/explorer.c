@@ -8,9 +8,11 @@
 #include "harness/report/blocks.h"
 #include "harness/report/circumstances.h"
 #include "harness/report/counterexample.h"
+#include "harness/report/cycle.h"
 #include "harness/report/html.h"
 #include "harness/report/lifelines.h"
 #include "histories/recorded.h"
+#include "histories/transaction.h"
 
 /* Maximum number of counterexample operations that are highlighted. */
 #define MARKED_MAX 200u
@@ -103,7 +105,7 @@ static uint32_t last_event_of(const struct explorer_source *source) {
 
 static void find_order(struct longest_order *order, const struct explorer_source *source) {
   const struct history *history = source->input.history;
-  if (consistency_is_weak(history->conventions.consistency))
+  if (consistency_is_weak(history->conventions.consistency) || history_has_lists(history))
     return; /* Its order has no points within the intervals of the operations. */
   if (source->valid && source->result)
     longest_order_take(order, history, source->result->linearization, source->result->linearization_count);
@@ -245,6 +247,7 @@ static void append_reason(struct bytes *page, const struct explorer_source *sour
   }
   if (source->explanation)
     append_explanation(page, source);
+  cycle_append(page, source->cycle, source->input.counterexample);
 }
 
 static void append_steps(struct bytes *page, const struct explorer_source *source, const json_t *aliases) {

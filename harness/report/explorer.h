@@ -10,6 +10,7 @@ struct explorer_source {
   struct explanation_source input;   /* its history may be NULL */
   const json_t *diagnosis;           /* the diagnosis of the violation (harness/check), or NULL */
   const char *explanation;           /* the checker's explanation, or NULL */
+  const json_t *cycle;               /* for transactions, the "cycle" member of a result, or NULL */
   const json_t *availability;        /* the "calm" member of result.json, or NULL */
   bool valid;                        /* the history is linearizable */
   const struct check_result *result; /* result of the check; NULL if it is no longer available */

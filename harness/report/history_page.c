@@ -35,7 +35,9 @@ static void append_sentence(struct bytes *page, const struct checked *checked) {
     return;
   case VERDICT_INVALID:
     html_format(page, "Not %s", consistency_phrase(checked->result.consistency).text);
-    if (checked->result.anomaly)
+    if (checked->result.phenomenon)
+      html_format(page, " (%s, %s)", checked->result.anomaly, checked->result.phenomenon);
+    else if (checked->result.anomaly)
       html_format(page, " (%s)", checked->result.anomaly);
     if (one)
       html_raw(page, ": the history's only operation is a violation");
@@ -165,13 +167,17 @@ static void append_history(struct bytes *page, const struct checked *checked, co
                                            .anomaly = result->anomaly};
   json_t *diagnosis =
       result->counterexample && history_is_timed(checked->history) ? explanation_make(&input) : NULL;
+  json_t *isolation = json_object();
+  checked_add_isolation(isolation, result);
   explorer_append(page, &(struct explorer_source){.input = input,
                                                   .diagnosis = diagnosis,
                                                   .explanation = result->explanation,
+                                                  .cycle = json_object_get(isolation, "cycle"),
                                                   .valid = result->verdict == VERDICT_VALID,
                                                   .result = result,
                                                   .initial = initial});
   errors_append(page, checked->history, explanation_zero_ns(checked->history, input.timeline));
+  json_decref(isolation);
   json_decref(diagnosis);
   timeline_free(&timeline);
 }

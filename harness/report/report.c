@@ -78,6 +78,7 @@ static void append_history(struct bytes *page, const struct material *material) 
                       .input = input_of(material),
                       .diagnosis = material->diagnosis,
                       .explanation = valid ? NULL : document_string(material->result, "explanation", NULL),
+                      .cycle = json_object_get(material->result, "cycle"),
                       .availability = json_object_get(material->result, "calm"),
                       .valid = valid});
 }

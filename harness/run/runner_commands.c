@@ -69,6 +69,8 @@ void command_of_client(struct words *words, const struct runner_plan *plan, cons
     snprintf(run, sizeof run, "%" PRId64, settings->cluster_id);
     words_add(words, "/usr/bin/env");
     system_add_cluster_variables(words, system, run, all, nodes);
+    if (consistency_is_of_transactions(settings->consistency))
+      words_add(words, SYSTEM_LEVEL "=%s", consistency_name(settings->consistency).text);
     /* Start the client through sh, because env would mistake a program path that contains '=' for a variable
      * assignment. */
     words_add_all(words, (const char *const[]){"/bin/sh", "-c", "exec \"$0\" \"$@\"", NULL});

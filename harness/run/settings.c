@@ -398,7 +398,7 @@ int64_t settings_settle_ns(const struct settings *settings) {
   const struct system_description *system = settings->cluster.system;
   const int64_t given_ns = settings->settle_ns ?: system->settle_ns,
                 bound_ns = settings->consistency.bound_ns;
-  if (given_ns == 0 && bound_ns == 0 && consistency_is_weak(settings->consistency))
+  if (given_ns == 0 && bound_ns == 0 && consistency_allows_stale_reads(settings->consistency))
     return scaled(SETTLE_DEFAULT_NS, system);
   return given_ns > bound_ns ? given_ns : bound_ns;
 }
@@ -410,6 +410,8 @@ static int choose_consistency(struct settings *s, struct error *error) {
   if (name && (consistency_parse("--consistency", text_of(name), &s->consistency, error) != 0 ||
                consistency_check_model(s->consistency, model, error) != 0))
     return ERR_BAD_INPUT;
+  if (model_named(text_of(model)) == MODEL_LIST_APPEND && !consistency_is_weak(s->consistency))
+    s->consistency = consistency_of_transactions(ISOLATION_SERIALIZABLE, ORDER_OF_TIME);
   if (s->settle_ns > 0 && s->settle_ns < s->consistency.bound_ns)
     return error_set(
         error, ERR_BAD_INPUT,

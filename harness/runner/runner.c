@@ -460,6 +460,7 @@ static void on_tick(uv_timer_t *timer) {
   struct live_status status = {
       .elapsed_ns = time_monotonic_ns() - (runner->load_began_ns ? runner->load_began_ns : runner->began_ns),
       .violation = runner->violated,
+      .is_weak = consistency_is_weak(runner->plan->settings->consistency),
       .phase = runner->phase == RUNNING ? NULL : phase_names[runner->phase],
       .primary = runner->primary[0] ? runner->primary : NULL,
       .term = runner->term,

@@ -84,6 +84,12 @@ static const struct smoke_request requests[] = {
     {"posix", "mkdir", "\"k1\"", "\"b/y\"", NULL, false},
     {"posix", "lstat", "\"k1\"", "\"b/y\"", "\"directory\"", true},
     {"posix", "rmdir", "\"k1\"", "\"b/y\"", NULL, false},
+    {"list-append", "txn", NULL, "[[\"append\",\"k3\",1]]", NULL, false},
+    {"list-append", "txn", NULL, "[[\"r\",\"k1\",null],[\"append\",\"k1\",1]]", NULL, false},
+    {"list-append", "txn", NULL, "[[\"append\",\"k1\",2],[\"r\",\"k1\",null],[\"append\",\"k2\",3]]",
+     "[[\"append\",\"k1\",2],[\"r\",\"k1\",[1,2]],[\"append\",\"k2\",3]]", false},
+    {"list-append", "txn", NULL, "[[\"r\",\"k1\",null],[\"r\",\"k2\",null]]",
+     "[[\"r\",\"k1\",[1,2]],[\"r\",\"k2\",[3]]]", true},
     {"stack", "push", "\"k1\"", "1", NULL, false},
     {"stack", "push", "\"k1\"", "2", NULL, false},
     {"stack", "pop", "\"k1\"", NULL, "2", false},
@@ -232,8 +238,9 @@ static bool try_request(struct trial *trial, size_t node, const struct smoke_req
              right = is_right(call, node, question) || !supported;
   const bool shows_value = question->expected || call->outcome != OUTCOME_OK;
   printf("%-6s n%d  %s %s%s%s -> %s %.300s", right ? "right" : "WRONG", call->node, question->function,
-         question->key, question->value ? " " : "", question->value ? question->value : "",
-         outcomes[call->outcome], shows_value ? shown(answer_of(call)) : "");
+         question->key ?: "", question->key && question->value ? " " : "",
+         question->value ? question->value : "", outcomes[call->outcome],
+         shows_value ? shown(answer_of(call)) : "");
   if (!right)
     printf("   expected: ok %s", question->expected ? question->expected : "");
   else if (!supported)
@@ -270,7 +277,7 @@ static void try_functions(struct trial *trial) {
     struct smoke_request asked = requests[i], *question = &asked;
     if (strcmp(question->model, system->model) != 0)
       continue;
-    if (!changed && strcmp(question->key, "\"k1\"") == 0)
+    if (!changed && question->key && strcmp(question->key, "\"k1\"") == 0)
       question->expected = NULL;
     const size_t nodes = question->everywhere ? trial->nodes : 1;
     for (size_t node = 0; node < nodes && !trial->failure[0]; node++)

@@ -53,7 +53,7 @@ endforeach()
 
 foreach(name input escaping report sim guided run availability online tls reads interrupt diagnostics pack store damage host cluster admin files
     restore http manual_faults membership mount hung_mount nemesis_membership schedule stopping killed full_disk memory disk_space disk ssh ssh_membership
-    snapshot doctor doctor_ssh junit_sim bench bench_peers shared_journal data data_faults small_limits consistency
+    snapshot doctor doctor_ssh junit_sim bench bench_peers shared_journal data data_faults small_limits consistency transactions
     released released_sim released_master released_cluster released_shared_journal released_bench released_replay released_violations)
   assay_e2e_test(${name})
 endforeach()

@@ -36,6 +36,8 @@ Test(live, a_violation_is_shown_first) {
   violated.violation = true;
   expect_line(&violated, 79, "  12.3 s  NOT LINEARIZABLE  partition-stalled n1  primary n3 term 4  4 500/s");
   expect_line(&violated, 39, "12.3 s  NOT LINEARIZABLE  partition-st…");
+  violated.is_weak = true;
+  expect_line(&violated, 39, "12.3 s  INVALID  partition-…  n3 term 4");
 }
 
 Test(live, a_long_list_of_faults_leaves_room_for_the_primary) {

@@ -222,7 +222,7 @@ bool decide_findings(const struct run_evidence *evidence, struct decision *decis
     conclude(decision, VERDICT_INVALID, VIOLATION_FINAL_READ);
     append_text(decision, "Lost or unexpected data: the final read differs from what was acknowledged.");
     append_losses(evidence, decision);
-    if (consistency_is_weak(evidence->settings->consistency))
+    if (consistency_allows_stale_reads(evidence->settings->consistency))
       append_text(decision,
                   " For the level %s, it began %s after the load; raise --settle if reads may lag longer.",
                   consistency_name(evidence->settings->consistency).text,

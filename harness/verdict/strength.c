@@ -10,8 +10,8 @@
 #define LEADER_WRITES 20 /* consecutive writes at one node that identify it as the leader */
 
 static bool is_successful_write(const struct operation *operation) {
-  return operation->outcome == OUTCOME_OK && operation->process >= 0 &&
-         workload_is_write(operation->arguments);
+  const struct arguments arguments = operation_arguments(operation);
+  return operation->outcome == OUTCOME_OK && operation->process >= 0 && workload_is_write(&arguments);
 }
 
 /* Returns the number of the node that was the leader when the fault was injected, or 0 if it is unknown. */

@@ -58,7 +58,7 @@ static void decide_invalid(const struct run_evidence *evidence, struct decision 
   conclude(decision, VERDICT_INVALID, VIOLATION_HISTORY);
   append_text(decision, "Not %s: ", consistency_phrase(evidence->settings->consistency).text);
   if (check->anomaly)
-    append_text(decision, "%s. No", check->anomaly);
+    append_text(decision, "%s. No", anomaly_title(check->anomaly, check->phenomenon).text);
   append_text(decision, "%s order of the %s checked operations explains every answer (%s)",
               check->anomaly ? "" : "no", count_text(checked_operations(evidence), count), faults);
   if (check->counterexample)
@@ -327,6 +327,8 @@ static void decide_valid(const struct run_evidence *evidence, struct decision *d
   append_text(decision, ", with %s", faults);
   append_missing_faults(evidence, decision);
   append_idle_faults(evidence->timeline, decision);
+  if (evidence->check && evidence->check->weaker.findings)
+    append_text(decision, " %s", evidence->check->weaker.findings);
   append_data_counts(evidence, decision);
   const struct flag_list *left_out = &evidence->settings->leave_out;
   for (size_t i = 0; i < left_out->count; i++)

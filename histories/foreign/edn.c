@@ -8,6 +8,7 @@
 #include "histories/lines/encode.h"
 #include "histories/lines/lines.h"
 #include "histories/lines/put.h"
+#include "histories/transaction.h"
 
 struct edn edn_make(struct text text) {
   return (struct edn){.at = text.data, .end = text.data + text.size};
@@ -322,6 +323,26 @@ static void write_string(struct text raw, bool keyword, struct bytes *out) {
 
 static void write_value(struct jscan *json, bool keyword, struct bytes *out);
 
+/* Elle needs the name of each step as a keyword. Returns false, and reads nothing, for any other value. */
+static bool write_transaction(struct jscan *json, struct bytes *out) {
+  struct jscan after = *json;
+  struct transaction transaction = {0};
+  struct text value;
+  const bool is_one =
+      jscan_skip(&after, &value) && is_transaction(value) && !transaction_parse(value, true, &transaction);
+  for (size_t i = 0; is_one && i < transaction.count; i++) {
+    const struct transaction_step *step = &transaction.steps[i];
+    bytes_append_format(out, "%c[:%s ", i > 0 ? ' ' : '[', step->is_append ? "append" : "r");
+    edn_write(step->key, out);
+    bytes_append_u8(out, ' ');
+    edn_write(step->value.data ? step->value : text_of("null"), out);
+    bytes_append(out, "]]", i + 1 < transaction.count ? 1 : 2);
+  }
+  *json = is_one ? after : *json;
+  free(transaction.steps);
+  return is_one;
+}
+
 static void write_object(struct jscan *json, struct bytes *out) {
   struct jscan_string key;
   bytes_append_u8(out, '{');
@@ -331,6 +352,8 @@ static void write_object(struct jscan *json, struct bytes *out) {
       bytes_append(out, ", ", 2);
     write_string(key.raw, true, out);
     bytes_append_u8(out, ' ');
+    if (jscan_string_is(&key, "value") && write_transaction(json, out))
+      continue;
     write_value(
         json, jscan_string_is(&key, "type") || jscan_string_is(&key, "f") || jscan_string_is(&key, "process"),
         out);

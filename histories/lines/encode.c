@@ -4,6 +4,7 @@
 #include "histories/jscan.h"
 #include "histories/lines/decode.h"
 #include "histories/lines/put.h"
+#include "histories/transaction.h"
 
 static void put_word(struct bytes *out, const char *word) {
   bytes_append(out, word, strlen(word));
@@ -311,7 +312,10 @@ void encode_call(struct bytes *out, const struct operation *call, bool completio
   PUT(out, ",\"f\":");
   encode_string(out, call->arguments->function);
   put_json_member(out, ",\"key\":", call->arguments->key);
-  if (completion && call->outcome != OUTCOME_OK)
+  const bool is_error = completion && call->outcome != OUTCOME_OK;
+  if (is_error && is_transaction(operation_input(call))) /* Elle takes the steps from the completion. */
+    put_json_member(out, ",\"value\":", operation_input(call));
+  if (is_error)
     put_json_member(out, ",\"error\":", operation_output(call));
   else
     put_json_member(out, ",\"value\":", value_of_call(call, completion));

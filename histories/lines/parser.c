@@ -16,25 +16,7 @@
 #include "histories/arena.h"
 #include "histories/canonical.h"
 #include "histories/foreign/recorders.h"
-#include "histories/lines/parser.h"
-#include "histories/lines/quick.h"
-#include "histories/transaction.h"
-
-enum line_member {
-  LINE_INDEX = 1 << 0,
-  LINE_TIME = 1 << 1,
-  LINE_PROCESS = 1 << 2,
-  LINE_TYPE = 1 << 3,
-  LINE_F = 1 << 4,
-  LINE_OP = 1 << 5,
-  LINE_VALUE = 1 << 6,
-  LINE_ERROR = 1 << 7,
-  LINE_NODE = 1 << 8,
-  LINE_TERM = 1 << 9,
-  LINE_COMMIT = 1 << 10,
-  LINE_KEY = 1 << 11,
-  LINE_CLIENT = 1 << 12, /* Other tools' name for the process */
-};
+#include "histories/lines/parsed_line.h"
 
 static const struct json_member line_members[] = {
     MEMBER("index", LINE_INDEX),   MEMBER("time", LINE_TIME),     MEMBER("process", LINE_PROCESS),
@@ -45,38 +27,6 @@ static const struct json_member line_members[] = {
 };
 
 #define FIRST_AFTER_HEAD 6 /* Index of "value" in line_members */
-
-/* The line being parsed. */
-struct parsed_line {
-  unsigned present; /* Bit set of enum line_member */
-  uint64_t index, op_id, term, commit;
-  int64_t time_ns, process, node;
-  enum line_type type;
-  bool nemesis;
-  struct jscan_string f;
-  struct text value, error; /* Their JSON text, if they could not be decoded at once */
-  struct text key, client;  /* The JSON text of these members of a call */
-  struct text name; /* The process's name, if the line identifies it by something other than an integer */
-  double time;      /* The time in the file's own unit, if it is a number */
-  int64_t unit_ns;  /* The unit of `time`; 0 if the line has no usable time */
-  bool is_timed;
-  bool is_uppercase; /* True if the line's type starts with a capital letter; its "f" is then lowercased */
-  /* The scanner's error and its position for the first of "index", "time" and "op" that is not an integer in
-   * range. `odd` is NULL if there is none. It counts as an error only in a strict history (is_strict()). */
-  const char *odd, *odd_at;
-  struct text odd_member;
-  /* The state of the line's process; NULL until find_operation() has looked it up. */
-  struct process_state *state;
-  /* The operation that the line completes; NULL for an invocation, or if the operation is in an earlier
-   * part */
-  struct operation *operation;
-};
-
-/* Zeroes memory. Not inlined, because the compiler's inline version has a higher start-up cost than this
- * call. */
-static void __attribute__((noinline)) clear(void *memory, size_t size) {
-  memset(memory, 0, size);
-}
 
 /* ---- The members of a line ---- */
 
@@ -177,8 +127,6 @@ static void read_hint(struct jscan *json, uint64_t *value) {
   jscan_skip(json, NULL);
 }
 
-static bool find_operation(struct parser *parser, struct parsed_line *line, char value);
-
 /* Reads a call's argument, result or error as uninterpreted JSON text. */
 static void read_call(struct parser *parser, struct parsed_line *line, unsigned member) {
   struct text span = {0};
@@ -202,7 +150,7 @@ static void read_content(struct parser *parser, struct parsed_line *line, unsign
     jscan_skip(json, member == LINE_VALUE ? &line->value : &line->error);
     return;
   }
-  if (!line->state && !find_operation(parser, line, member == LINE_VALUE ? jscan_peek(json) : 0))
+  if (!line->state && !line_find_operation(parser, line, member == LINE_VALUE ? jscan_peek(json) : 0))
     return;
   assert(line->state);
   if (line->type != TYPE_INVOKE && !line->operation)
@@ -261,131 +209,6 @@ static void read_member(struct parser *parser, struct parsed_line *line, unsigne
   }
 }
 
-/* ---- Matching a line to its process and operation ---- */
-
-/* Formats the line's process for a message. */
-static const char *process_text(const struct parsed_line *line, char *room, size_t size) {
-  if (line->name.data)
-    snprintf(room, size, "%.*s", (int)line->name.size, line->name.data);
-  else
-    snprintf(room, size, "%" PRId64, line->process);
-  return room;
-}
-
-static bool find_invocation(struct parser *parser, struct parsed_line *line, enum operation_kind kind) {
-  const struct history *history = parser->history;
-  char name[40];
-  const size_t last = line->state->operation;
-  /* An invocation in an earlier part is unknown here. The file is then read again by one thread, which
-   * reports the error correctly. */
-  const uint64_t last_index = last < history->count ? history->operations[last].invoke_index : 0;
-  if (line->state->phase == PROCESS_OPEN)
-    return parser_defect(parser,
-                         "process %s invokes while its operation of index %" PRIu64
-                         " is open; a process can have only one operation at a time",
-                         process_text(line, name, sizeof name), last_index);
-  /* Other tools reuse the number of a client whose operation timed out, so only file systems are strict
-   * here. */
-  if (line->state->phase == PROCESS_ENDED && parser->subject == SUBJECT_FILE_SYSTEM)
-    return parser_defect(parser,
-                         "process %s invokes after its operation of index %" PRIu64
-                         " ended in info; continue with a new process number",
-                         process_text(line, name, sizeof name), last_index);
-  if (line->state->phase == PROCESS_FOREIGN)
-    line->state->was_idle = true;
-  if (kind == OPERATION_CALL && parser->arguments.kind == OPERATION_CALL)
-    parser->arguments.value = (struct text){0}; /* finish_invocation() sets the other members of a call. */
-  else
-    clear(&parser->arguments, sizeof parser->arguments);
-  parser->arguments.kind = kind;
-  return true;
-}
-
-static bool find_completion(struct parser *parser, struct parsed_line *line, enum operation_kind kind) {
-  char name[40];
-  if (line->state->phase == PROCESS_FOREIGN)
-    return true;
-  if (line->state->phase != PROCESS_OPEN)
-    return parser_defect(parser,
-                         "process %s completes an operation that it has not invoked; the "
-                         "invocation must come first",
-                         process_text(line, name, sizeof name));
-  line->operation = &parser->history->operations[line->state->operation];
-  clear(&parser->answer, sizeof parser->answer);
-  if (!(line->present & LINE_F) || (line->state->kind == kind && kind != OPERATION_CALL))
-    return true;
-  const struct arguments *arguments = line->operation->arguments;
-  if (arguments->kind == OPERATION_CALL &&
-      text_equal(arguments->function,
-                 line->f.escaped ? decode_string(&parser->decoder, &line->f) : line->f.raw))
-    return true;
-  if (arguments->kind == OPERATION_CALL)
-    return parser_defect(parser,
-                         "process %s completes %.*s, but its invocation (index %" PRIu64
-                         ") is %.40s; both lines of an operation must have the same \"f\"",
-                         process_text(line, name, sizeof name),
-                         (int)(line->f.raw.size > 40 ? 40 : line->f.raw.size), line->f.raw.data,
-                         line->operation->invoke_index, arguments->function.data);
-  return parser_defect(parser,
-                       "process %s completes %s, but its invocation (index %" PRIu64
-                       ") is %s; both lines of an operation must have the same \"f\"",
-                       process_text(line, name, sizeof name), operation_name(kind),
-                       line->operation->invoke_index, operation_name(arguments->kind));
-}
-
-/* Lowercases "f": a tool that writes INVOKE also writes READ. */
-static void lower_name(struct parser *parser, struct parsed_line *line) {
-  struct text name = decode_string(&parser->decoder, &line->f);
-  char *lower = xmalloc(name.size + (size_t)1);
-  for (size_t i = 0; i < name.size; i++)
-    lower[i] = (char)tolower((unsigned char)name.data[i]);
-  line->f = (struct jscan_string){.raw = history_text(parser->history, lower, name.size)};
-  line->is_uppercase = false;
-  free(lower);
-}
-
-/* Finds the line's process and operation. `value` is the first byte of the line's value, or 0 if it has
- * none. */
-static bool find_operation(struct parser *parser, struct parsed_line *line, char value) {
-  char room[32];
-  if ((line->present & LINE_F) &&
-      (line->is_uppercase ||
-       (parser->dialect.folds_case && parser->subject != SUBJECT_FILE_SYSTEM && line->f.raw.data &&
-        isupper((unsigned char)*line->f.raw.data) && function_named(line->f.raw) != FUNCTION_OTHER)))
-    lower_name(parser, line);
-  if (!(line->present & LINE_F)) {
-    line->state = process_find(&parser->processes, line->process);
-    const bool found = find_completion(parser, line, OPERATION_KINDS);
-    line->present |= LINE_F; /* The invocation supplies "f". */
-    return found;
-  }
-  int kind = OPERATION_CALL;
-  if (parser->subject != SUBJECT_CALLS)
-    kind = operation_kind_of(jscan_resolve(&line->f, room, sizeof room));
-  if (parser->subject == SUBJECT_UNDECIDED) {
-    /* The arguments of a file-system operation are always an object. Translated calls may have its name, and
-     * so may exported ones, which have indexes but no header. */
-    const bool may_be_call =
-        has_word(" delete exists set ", line->f.raw) ||
-        (value != 0 && (parser->places || (!parser->history->header.data && (line->present & LINE_INDEX))));
-    const bool call = (line->present & LINE_KEY) || kind < 0 || (may_be_call && value != '{');
-    parser->subject = call ? SUBJECT_CALLS : SUBJECT_FILE_SYSTEM;
-    if (parser->subject == SUBJECT_CALLS)
-      parser->history->model = (struct text){0};
-  }
-  if (parser->subject == SUBJECT_CALLS)
-    kind = OPERATION_CALL;
-  if (kind < 0)
-    return parser_defect(
-        parser,
-        "unknown operation \"%.*s\"; the operations are mkdir, create, complete, delete, rename, "
-        "set, add-block, commit-block, stat, list, exists, blocks, batch",
-        (int)(line->f.raw.size > 40 ? 40 : line->f.raw.size), line->f.raw.data);
-  line->state = process_find(&parser->processes, line->process);
-  return line->type == TYPE_INVOKE ? find_invocation(parser, line, (enum operation_kind)kind)
-                                   : find_completion(parser, line, (enum operation_kind)kind);
-}
-
 /* ---- Finishing a line ---- */
 
 /* Returns true if the line must follow histories/README.md exactly, as in a file-system history. For other
@@ -404,11 +227,6 @@ static bool missing_member(struct parser *parser, const struct parsed_line *line
     name = "type";
   else if (!(present & LINE_F))
     name = "f";
-  if (is_transaction(line->value))
-    return parser_defect(parser,
-                         "\"%s\" is missing; also, this is a transaction of several reads and "
-                         "writes, which no model supports: Elle and elle-cli check them",
-                         name);
   struct bytes flags = {0};
   parser_suggest_members(parser, &flags);
   if (flags.size == 0)
@@ -564,6 +382,10 @@ static bool finish_completion(struct parser *parser, struct parsed_line *line) {
   history_set_hints(parser->history, operation, (struct hints){line->commit, line->term});
   operation->complete_time_ns = line->time_ns;
   operation->complete_index = line->index;
+  if (parser->history->lacks_invocations) {
+    operation->invoke_time_ns = line->time_ns;
+    operation->invoke_index = line->index;
+  }
   line->state->phase = line->type == TYPE_INFO ? PROCESS_ENDED : PROCESS_IDLE;
   return true;
 }
@@ -571,7 +393,7 @@ static bool finish_completion(struct parser *parser, struct parsed_line *line) {
 /* Decodes the members that came before `process`, `type` and `f` were known. */
 static bool read_deferred(struct parser *parser, struct parsed_line *line) {
   struct jscan *json = &parser->decoder.json;
-  if (!line->state && !find_operation(parser, line, line->value.data ? *line->value.data : 0))
+  if (!line->state && !line_find_operation(parser, line, line->value.data ? *line->value.data : 0))
     return false;
   if (line->value.data) {
     json->at = line->value.data;
@@ -590,6 +412,7 @@ static bool finish_line(struct parser *parser, struct parsed_line *line) {
     json->at = line->client.data;
     line->present |= read_process(parser, line) ? LINE_PROCESS : 0;
   }
+  line_supply_members(parser, line);
   const bool names_operation = line->type == TYPE_INVOKE || line->nemesis || !(line->present & LINE_TYPE);
   const unsigned required = LINE_PROCESS | LINE_TYPE | (names_operation ? LINE_F : 0);
   const bool known = (line->present & required) == required;

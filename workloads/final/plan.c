@@ -90,6 +90,10 @@ static bool reads_elements(const struct read_plan *plan) {
   return text_equal(reader_name(plan), text_of("contains"));
 }
 
+static size_t items_per_set(const struct read_plan *plan) {
+  return plan->model == &model_table[MODEL_LIST_APPEND] ? 1 : KEYS_PER_SET;
+}
+
 size_t read_plan_finish(struct read_plan *plan) {
   const size_t sets = generator_set_count(plan->generator);
   if (!plan->model)
@@ -97,7 +101,7 @@ size_t read_plan_finish(struct read_plan *plan) {
   plan->reader = choose_reader(plan);
   if (plan->reader == FINAL_READS_MAX)
     return 0;
-  return reads_elements(plan) ? plan->element_count : sets * KEYS_PER_SET;
+  return reads_elements(plan) ? plan->element_count : sets * items_per_set(plan);
 }
 
 bool read_plan_is_supported(const struct read_plan *plan) {
@@ -183,7 +187,7 @@ void reading_free(struct reading *reading) {
 
 static struct arguments call_on(struct reading *reading, int object) {
   char top[PATH_CAPACITY];
-  generator_set_top(reading->plan->generator, reading->item / KEYS_PER_SET, top);
+  generator_set_top(reading->plan->generator, reading->item / items_per_set(reading->plan), top);
   return workload_read(reading->plan->workload, top, object, reader_name(reading->plan), &reading->text);
 }
 
@@ -194,7 +198,7 @@ struct arguments reading_next(struct reading *reading) {
     return (struct arguments){.kind = step->kind, .path = text_of(step->path)};
   }
   if (!reads_elements(plan))
-    return call_on(reading, (int)(reading->item % KEYS_PER_SET));
+    return call_on(reading, (int)(reading->item % items_per_set(plan)));
   const size_t offset = plan->elements[reading->item];
   struct reader stored = reader_make(plan->added.data + offset, plan->added.size - offset);
   struct arguments arguments = {.kind = OPERATION_CALL, .function = reader_name(plan)};

@@ -52,7 +52,7 @@ const struct call_function *draw_function(const struct draw *draw, const struct 
   return &all[count > 0 ? (int)draw_kind(draw->random, weights, count) : 0];
 }
 
-static struct text object_key(const char *top, int object, struct drawn_text *text) {
+struct text objects_key(const char *top, int object, struct drawn_text *text) {
   const int size = snprintf(text->path, sizeof text->path, "\"k%s-%d\"", top + strlen("/w"), object);
   return text_make(text->path, (size_t)size);
 }
@@ -61,15 +61,17 @@ struct arguments workload_read(const struct workload *workload, const char *top,
                                struct text function, struct drawn_text *text) {
   if (workload == &workload_posix.workload)
     return posix_read(top, object, function, text);
+  if (workload == &workload_lists.workload)
+    return lists_read_set(top, object == KEYS_PER_SET, text);
   return (struct arguments){
-      .kind = OPERATION_CALL, .function = function, .key = object_key(top, object, text)};
+      .kind = OPERATION_CALL, .function = function, .key = objects_key(top, object, text)};
 }
 
-static void begin_keys(struct working_set *set) {
+void objects_begin_keys(struct working_set *set) {
   set->last_written = -1;
   for (int object = 0; object < KEYS_PER_SET; object++) {
     struct drawn_text text;
-    const struct text key = object_key(set->top, object, &text);
+    const struct text key = objects_key(set->top, object, &text);
     assert(key.size < KEY_CAPACITY);
     memcpy(set->keys[object], key.data, key.size + 1);
   }
@@ -120,6 +122,8 @@ static void draw_call_of(struct draw *draw, const struct call_function *function
 void draw_plain_write(struct draw *draw, int object) {
   if (draw->workload == &workload_posix.workload)
     posix_draw_write(draw, object);
+  else if (draw->workload == &workload_lists.workload)
+    lists_draw_append(draw, object);
   else
     draw_call_of(draw, &CONTAINER_OF(draw->workload, struct object_workload, workload)->functions[0], object);
 }
@@ -197,7 +201,8 @@ void learn_locks(struct note *note, const struct arguments *call, enum outcome o
 /* -- The models ------------------------------------------------------------------------------------------ */
 
 #define OBJECTS(model, summary)                                                                              \
-  .workload = {.description = {model, summary}, .begin = begin_keys, .draw = draw_call, .learn = learn_call}
+  .workload = {                                                                                              \
+      .description = {model, summary}, .begin = objects_begin_keys, .draw = draw_call, .learn = learn_call}
 
 static const struct object_workload objects[] = {
     {OBJECTS("register", "write and read"), .overwrites = true,
@@ -225,12 +230,14 @@ static const struct object_workload objects[] = {
     {OBJECTS("stack", "push and pop"), .functions = {{"push", 50, NEW_VALUE}, {"pop", 50, NOTHING}}},
     {OBJECTS("counter", "add and read"), .functions = {{"add", 50, AMOUNT}, {"read", 50, NOTHING}}},
     {.workload = {.description = {"versioned-key-value", "put, cas and get"},
-                  .begin = begin_keys,
+                  .begin = objects_begin_keys,
                   .draw = draw_call,
                   .learn = learn_version},
      .overwrites = true,
      .functions = {{"put", 10, NEW_VALUE}, {"cas", 45, VERSION_AND_NEW}, {"get", 45, NOTHING}}},
-    {.workload = {.description = {"lock", "acquire and release"}, .begin = begin_keys, .draw = draw_lock},
+    {.workload = {.description = {"lock", "acquire and release"},
+                  .begin = objects_begin_keys,
+                  .draw = draw_lock},
      .functions = {{"acquire", 50, NOTHING}, {"release", 50, NOTHING}}},
 };
 
@@ -238,6 +245,8 @@ const struct workload *workload_of_model(const char *model) {
   for (size_t i = 0; i < ARRAY_SIZE(objects); i++)
     if (strcmp(objects[i].workload.description.name, model) == 0)
       return &objects[i].workload;
+  if (model_named(text_of(model)) == MODEL_LIST_APPEND)
+    return &workload_lists.workload;
   return model_named(text_of(model)) == MODEL_POSIX ? &workload_posix.workload : NULL;
 }
 

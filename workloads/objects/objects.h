@@ -34,6 +34,19 @@ struct object_workload {
 const struct call_function *draw_function(const struct draw *draw, const struct call_function *all,
                                           int object);
 
+/* Returns the key of an object of the set with this top directory, as JSON. It points into `text->path`. */
+struct text objects_key(const char *top, int object, struct drawn_text *text);
+/* Gives a new set its keys. */
+void objects_begin_keys(struct working_set *set);
+
+/* ---- lists.c ---- */
+
+extern const struct object_workload workload_lists;
+
+/* These implement workload_read() and draw_plain_write(). One transaction reads a whole set. */
+struct arguments lists_read_set(const char *top, bool is_probe, struct drawn_text *text);
+void lists_draw_append(struct draw *draw, int object);
+
 /* ---- posix.c ---- */
 
 extern const struct object_workload workload_posix;

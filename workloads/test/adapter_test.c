@@ -151,6 +151,28 @@ Test(adapter, a_file_system_response_uses_the_history_format_with_optional_membe
   }
 }
 
+Test(adapter, an_ok_must_repeat_the_steps_of_a_transaction) {
+  static const char *const cases[][2] = {{"[[\"r\", 1, [7]], [\"append\", 1, 2]]", ""},
+                                         {"[[\"r\",1,[7]]]", "differ"},
+                                         {"[[\"r\",1,[7]],[\"append\",1,3]]", "differ"},
+                                         {"[[\"r\",1,\"7\"],[\"append\",1,2]]", "must return a list"},
+                                         {"null", "a list of steps"}};
+  const struct request request = {.args = {.kind = OPERATION_CALL,
+                                           .function = text_of("txn"),
+                                           .value = text_of("[[\"r\",1,null],[\"append\",1,2]]")}};
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    struct asked asked;
+    char client[200];
+    snprintf(client, sizeof client, "while read -r l; do echo '{\"type\":\"ok\",\"value\":%s}'; done",
+             cases[i][0]);
+    begin(&asked, client, 1, 1);
+    submit(&asked, 0, &request);
+    cr_expect_eq(asked.outcome, *cases[i][1] ? OUTCOME_INFO : OUTCOME_OK, "%s", client);
+    cr_expect(strstr(asked.broken, cases[i][1]), "%s", asked.broken);
+    end(&asked);
+  }
+}
+
 /* Submits requests until one is ok. Returns the number of unknown outcomes before that. */
 static int ask_until_ok(struct asked *asked) {
   int unknown = 0;

@@ -142,7 +142,7 @@ Test(objects, every_runnable_model_has_a_workload_that_uses_its_functions_and_fi
       const int function = model_function(model, call.function);
       cr_assert_geq(function, 0, "%s has no %s", model->name, call.function.data);
       is_used[function] = true;
-      reads |= function_answers(call.function);
+      reads |= !workload_is_write(&call);
       generator_learn(generator, n % CLIENTS, &call, OUTCOME_OK, &(struct answer){0});
     }
     cr_assert_eq(reads, model->final_reads[0] != NULL, "%s", model->name);

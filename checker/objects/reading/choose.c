@@ -6,7 +6,7 @@
 #include "checker/checker.h"
 #include "checker/objects/recognise.h"
 
-const struct object_model *const object_models[MODEL_COUNT] = {
+const struct object_model *const object_models[OBJECT_MODEL_COUNT] = {
     [MODEL_REGISTER] = &register_model,
     [MODEL_CAS_REGISTER] = &cas_register_model,
     [MODEL_VERSIONED_REGISTER] = &versioned_register_model,
@@ -52,7 +52,8 @@ int reject_function(const struct object_model *model, const struct operation *op
 }
 
 static bool is_known(struct text function) {
-  for (const struct object_model *const *model = object_models; model < object_models + MODEL_COUNT; model++)
+  for (const struct object_model *const *model = object_models; model < object_models + OBJECT_MODEL_COUNT;
+       model++)
     if ((*model)->entry->is_guessable && model_function((*model)->entry, function) >= 0)
       return true;
   return false;
@@ -100,7 +101,7 @@ static struct bytes renames_for(const struct object_model *model, const struct h
 static void append_remedy(struct bytes *out, const struct history *history) {
   struct bytes best = {0};
   const char *name = NULL;
-  for (const struct object_model *const *model = object_models; model < object_models + MODEL_COUNT;
+  for (const struct object_model *const *model = object_models; model < object_models + OBJECT_MODEL_COUNT;
        model++) {
     struct bytes flags = renames_for(*model, history);
     if (flags.size > 0 && (!name || flags.size < best.size)) {
@@ -117,7 +118,7 @@ static void append_remedy(struct bytes *out, const struct history *history) {
     return;
   }
   bytes_append_format(out, "; the models are ");
-  for (const struct object_model *const *model = object_models; model < object_models + MODEL_COUNT;
+  for (const struct object_model *const *model = object_models; model < object_models + OBJECT_MODEL_COUNT;
        model++) {
     if (!(*model)->entry->is_guessable || *model == &unordered_queue_model)
       continue;
@@ -139,7 +140,7 @@ static bool has_all_functions(const struct model_entry *model, const struct hist
 /* Reports that no model has all functions of the operations 0 to `count`, inclusive. */
 static int no_model(const struct history *history, size_t count, struct error *error) {
   const struct operation *operation = &history->operations[count];
-  for (const struct model_entry *model = model_table; model < model_table + MODEL_COUNT; model++)
+  for (const struct model_entry *model = model_table; model < model_table + OBJECT_MODEL_COUNT; model++)
     if (model->runs && has_all_functions(model, history))
       return error_set(
           error, ERR_BAD_INPUT,
@@ -171,7 +172,7 @@ static int guess_model(const struct history *history, const struct traits *trait
     return 0;
   }
   size_t furthest = 0;
-  for (const struct object_model *const *known = object_models; known < object_models + MODEL_COUNT;
+  for (const struct object_model *const *known = object_models; known < object_models + OBJECT_MODEL_COUNT;
        known++) {
     size_t i = 0;
     while (i < traits->function_count &&
@@ -191,7 +192,7 @@ int choose_model(const struct history *history, const struct object_model **mode
                      "this history needs a model of your own; pass its program with --model-command");
   if (history->model.data) {
     const enum model_id named = model_named(history->model);
-    *model = named < MODEL_COUNT ? object_models[named] : NULL;
+    *model = named < OBJECT_MODEL_COUNT ? object_models[named] : NULL;
     const int result = *model ? 0 : reject_unsupported_model(history->model, error);
     return *model || result != 0
                ? result

@@ -9,6 +9,7 @@
 
 #include "harness/run/losses/ledger.h"
 #include "histories/jscan.h"
+#include "histories/transaction.h"
 
 /* Counts the findings that apply to both sets and queues: unexpected and recovered elements. */
 static void count_element(struct losses *losses, const struct object *object, const struct item *item) {
@@ -25,8 +26,9 @@ static bool acknowledged_before(const struct item *item, const struct operation 
 
 /* ---- Sets ---- */
 
-static void take_set_read(struct losses *losses, struct object *object, const struct operation *read) {
-  json_t *list = is_null(operation_output(read)) ? json_array() : ledger_parse(operation_output(read));
+static void take_set_read(struct losses *losses, struct object *object, const struct operation *read,
+                          struct text elements) {
+  json_t *list = is_null(elements) ? json_array() : ledger_parse(elements);
   const bool is_list = json_is_array(list);
   for (size_t i = 0; i < json_array_size(list); i++) {
     struct item *item = ledger_item(losses, object, ledger_element(losses, list, i));
@@ -49,7 +51,7 @@ static void take_set_call(struct losses *losses, const struct operation *operati
   if (operation->outcome != OUTCOME_OK || !is_final(losses, operation))
     return;
   if (calls(operation, "read"))
-    take_set_read(losses, object, operation);
+    take_set_read(losses, object, operation, operation_output(operation));
   if (calls(operation, "contains")) {
     struct item *item = ledger_item(losses, object, operation_input(operation));
     item->seen += is(operation_output(operation), "true");
@@ -57,9 +59,24 @@ static void take_set_call(struct losses *losses, const struct operation *operati
   }
 }
 
-static void count_sets(struct losses *losses) {
+/* A list counts as the set of its elements. */
+static void take_transaction(struct losses *losses, const struct operation *operation) {
+  struct transaction transaction = {0};
+  const bool is_readable = transaction_read(operation, &transaction, NULL) == 0;
+  for (size_t i = 0; is_readable && i < transaction.count; i++) {
+    const struct transaction_step *step = &transaction.steps[i];
+    if (step->is_append)
+      ledger_write(ledger_item(losses, ledger_object(losses, step->key), step->value), operation);
+    else if (operation->outcome == OUTCOME_OK && is_final(losses, operation))
+      take_set_read(losses, ledger_object(losses, step->key), operation, step->value);
+  }
+  free(transaction.steps);
+}
+
+static void count_sets(struct losses *losses,
+                       void (*take)(struct losses *losses, const struct operation *operation)) {
   for (size_t i = 0; i < losses->history->count; i++)
-    take_set_call(losses, &losses->history->operations[i]);
+    take(losses, &losses->history->operations[i]);
   for (size_t i = 0; i < losses->object_count; i++) {
     const struct object *object = &losses->objects[i];
     for (struct item *item = ledger_item_at(losses, object->first_item); item;
@@ -369,7 +386,10 @@ static bool count_model(struct losses *losses) {
     count_counters(losses);
     break;
   case MODEL_SET:
-    count_sets(losses);
+    count_sets(losses, take_set_call);
+    break;
+  case MODEL_LIST_APPEND:
+    count_sets(losses, take_transaction);
     break;
   case MODEL_QUEUE:
   case MODEL_UNORDERED_QUEUE:

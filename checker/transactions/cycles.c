@@ -1,0 +1,227 @@
+/* cycles.c: sorts a view of the graph topologically, or finds a short cycle in it. */
+#include <string.h>
+
+#include "checker/transactions/graph.h"
+
+/* ---- Tarjan's algorithm (1972), along the predecessors and without recursion ---- */
+
+struct frame {
+  uint32_t vertex, slot, number;
+};
+
+/* Until a vertex has its component, `component` holds its lowlink. Components are numbered down from NONE, so
+ * they are greater than any lowlink. */
+struct tarjan {
+  const struct view *view;
+  struct sorting sorting;
+  struct frame *frames;
+  uint32_t *stack;
+  uint32_t depth, frame_capacity, height, stack_capacity, visited;
+};
+
+static void enter(struct tarjan *tarjan, uint32_t vertex) {
+  ARRAY_MAKE_ROOM(tarjan->frames, tarjan->depth, tarjan->frame_capacity);
+  ARRAY_MAKE_ROOM(tarjan->stack, tarjan->height, tarjan->stack_capacity);
+  tarjan->sorting.component[vertex] = ++tarjan->visited;
+  tarjan->frames[tarjan->depth++] =
+      (struct frame){vertex, view_first_slot(tarjan->view, vertex), tarjan->visited};
+  tarjan->stack[tarjan->height++] = vertex;
+}
+
+static void close_component(struct tarjan *tarjan, uint32_t root) {
+  struct sorting *sorting = &tarjan->sorting;
+  const bool is_cyclic = tarjan->stack[tarjan->height - 1] != root;
+  const uint32_t number = is_cyclic ? NONE - ++sorting->cyclic_count : NONE;
+  for (uint32_t vertex = NONE; vertex != root;) {
+    vertex = tarjan->stack[--tarjan->height];
+    sorting->component[vertex] = number;
+    sorting->order[sorting->count++] = vertex;
+  }
+}
+
+static void sort_from(struct tarjan *tarjan, uint32_t root) {
+  uint32_t *low = tarjan->sorting.component;
+  for (enter(tarjan, root); tarjan->depth > 0;) {
+    struct frame *frame = &tarjan->frames[tarjan->depth - 1];
+    const uint32_t vertex = frame->vertex, last = view_last_slot(tarjan->view, vertex);
+    uint32_t before = NONE;
+    for (; frame->slot <= last; frame->slot++) { /* A slot that leads to a new vertex is visited again. */
+      before = view_predecessor(tarjan->view, vertex, frame->slot);
+      if (before != NONE && low[before] == 0)
+        break;
+      if (before != NONE && low[before] < low[vertex])
+        low[vertex] = low[before];
+    }
+    if (frame->slot <= last) {
+      enter(tarjan, before);
+      continue;
+    }
+    if (low[vertex] == frame->number)
+      close_component(tarjan, vertex);
+    tarjan->depth--;
+  }
+}
+
+struct sorting view_sort(const struct view *view) {
+  const struct lists *lists = &view->graph->lists;
+  struct tarjan tarjan = {
+      .view = view,
+      .sorting = {.order = xmalloc((view->vertex_count + (size_t)1) * sizeof(uint32_t)),
+                  .component = xcalloc(view->vertex_count + (size_t)1, sizeof(uint32_t))}};
+  for (uint32_t transaction = 0; transaction < lists->history->count; transaction++) {
+    const uint32_t commit = (transaction << view->split) + view->split;
+    if (tarjan.sorting.component[commit] == 0 && lists_has_committed(lists, transaction))
+      sort_from(&tarjan, commit);
+  }
+  assert(tarjan.height == 0);
+  free(tarjan.frames);
+  free(tarjan.stack);
+  return tarjan.sorting;
+}
+
+void sorting_free(struct sorting *sorting) {
+  free(sorting->order);
+  free(sorting->component);
+  *sorting = (struct sorting){0};
+}
+
+enum guarantee dependencies_decide(const struct dependencies *graph, struct consistency level,
+                                   int64_t deadline_ns, struct sorting *sorting) {
+  const struct view view = view_of(graph, level);
+  *sorting = view_sort(&view);
+  if (sorting->cyclic_count > 0)
+    return GUARANTEE_FAILS;
+  return view.split ? snapshots_separate(&view, sorting, deadline_ns, NULL) : GUARANTEE_HOLDS;
+}
+
+/* ---- A short cycle: breadth first from many vertices. The verdict does not depend on it. ---- */
+
+/* The search may examine this many slots, and two more for each edge. */
+#define BASE_BUDGET 10000000
+/* A cycle with this many more vertices than the best one may still have fewer transactions. */
+#define DEPTH_SLACK 8u
+
+struct reached {
+  uint32_t vertex, slot; /* The slot of `successor` that leads to the vertex */
+  uint32_t successor;    /* Index in the queue */
+  uint32_t depth;
+};
+
+struct cycle_search {
+  const struct view *view;
+  const uint32_t *component;
+  bool wants_single; /* Accept only cycles that begin with their only EDGE_RW */
+  uint32_t *root_of; /* For each vertex: 1 + the root that last reached it */
+  struct reached *queue;
+  uint32_t count, capacity, most_depth;
+  int64_t budget;
+  struct cycle best, current;
+  uint32_t best_weight;
+};
+
+static bool may_follow(const struct cycle_search *search, const struct reached *from, uint32_t slot) {
+  const bool is_rw =
+      slot < view_last_slot(search->view, from->vertex) && view_edge(search->view, slot)->kind == EDGE_RW;
+  return !search->wants_single || is_rw == (from->depth == 0);
+}
+
+/* Returns true if it reaches the root again, which is then the last entry of the queue. */
+static bool search_from(struct cycle_search *search, uint32_t root) {
+  const struct view *view = search->view;
+  search->count = 0;
+  ARRAY_MAKE_ROOM(search->queue, search->count, search->capacity);
+  search->queue[search->count++] = (struct reached){.vertex = root};
+  for (uint32_t head = 0; head < search->count && search->queue[head].depth < search->most_depth; head++) {
+    const struct reached from = search->queue[head];
+    for (uint32_t slot = view_first_slot(view, from.vertex); slot <= view_last_slot(view, from.vertex);
+         slot++) {
+      const uint32_t vertex = view_predecessor(view, from.vertex, slot);
+      search->budget--;
+      if (vertex == NONE || search->component[vertex] != search->component[root] ||
+          search->root_of[vertex] == root + 1 || !may_follow(search, &from, slot))
+        continue;
+      search->root_of[vertex] = root + 1;
+      ARRAY_MAKE_ROOM(search->queue, search->count, search->capacity);
+      search->queue[search->count++] = (struct reached){vertex, slot, head, from.depth + 1};
+      if (vertex == root)
+        return true;
+    }
+  }
+  return false;
+}
+
+/* Follows the queue back from its last entry, and leaves out the nodes that are not transactions. */
+static void trace(const struct cycle_search *search, struct cycle *cycle) {
+  const size_t transactions = search->view->graph->lists.history->count;
+  uint32_t first_target = NONE;
+  cycle->count = 0;
+  for (const struct reached *at = &search->queue[search->count - 1]; at->depth > 0;
+       at = &search->queue[at->successor]) {
+    if (at->slot == view_last_slot(search->view, search->queue[at->successor].vertex))
+      continue;
+    const struct edge *edge = view_edge(search->view, at->slot);
+    if (edge->from < transactions) {
+      ARRAY_MAKE_ROOM(cycle->edges, cycle->count, cycle->capacity);
+      cycle->edges[cycle->count++] = *edge;
+    } else if (cycle->count > 0) {
+      cycle->edges[cycle->count - 1].to = edge->to;
+    } else {
+      first_target = edge->to;
+    }
+  }
+  assert(cycle->count >= 2);
+  if (first_target != NONE)
+    cycle->edges[cycle->count - 1].to = first_target;
+}
+
+/* Returns true if one edge can stand for two: lists, sessions and time are transitive. */
+static bool is_joinable(const struct list_step *steps, const struct edge *first, const struct edge *second) {
+  if (first->kind > EDGE_RW || second->kind > EDGE_RW)
+    return first->kind == second->kind;
+  return steps[first->step].key == steps[second->step].key && first->kind != EDGE_WR &&
+         (second->kind == EDGE_WW || (first->kind == EDGE_WW && second->kind == EDGE_WR));
+}
+
+/* Returns the number of transactions that the cycle needs. */
+static uint32_t weigh(const struct dependencies *graph, const struct cycle *cycle) {
+  uint32_t weight = 0;
+  for (uint32_t i = 0; i < cycle->count; i++)
+    weight += !is_joinable(graph->lists.steps, &cycle->edges[i], &cycle->edges[(i + 1) % cycle->count]);
+  return weight;
+}
+
+static void search_all(struct cycle_search *search) {
+  const struct view *view = search->view;
+  search->root_of = xcalloc(view->vertex_count, sizeof *search->root_of);
+  search->budget = BASE_BUDGET + 2 * (int64_t)view->graph->edge_count;
+  for (uint32_t root = view->split;
+       root < view->vertex_count && search->best_weight > 2 && search->budget > 0; root += 1 + view->split) {
+    if (search->component[root] == NONE || search->component[root] == 0 || !search_from(search, root))
+      continue;
+    trace(search, &search->current);
+    const uint32_t weight = weigh(view->graph, &search->current);
+    if (weight >= search->best_weight)
+      continue;
+    const struct cycle spare = search->best;
+    search->best = search->current;
+    search->current = spare;
+    search->best_weight = weight;
+    search->most_depth = search->queue[search->count - 1].depth + DEPTH_SLACK;
+  }
+  free(search->root_of);
+}
+
+struct cycle view_find_cycle(const struct view *view, const struct sorting *sorting) {
+  assert(sorting->cyclic_count > 0);
+  struct cycle_search search = {
+      .view = view, .component = sorting->component, .most_depth = NONE, .best_weight = NONE};
+  search.wants_single = view->split;
+  search_all(&search);
+  search.wants_single = false;
+  if (search.best.count == 0)
+    search_all(&search);
+  assert(search.best.count > 0);
+  free(search.queue);
+  free(search.current.edges);
+  return search.best;
+}

@@ -1,0 +1,316 @@
+#include "checker/transactions/graph.h"
+
+#include <string.h>
+
+static void add_edge(struct dependencies *graph, uint32_t from, uint32_t to, enum edge_kind kind,
+                     uint32_t step) {
+  if (from == to || from == NONE || to == NONE)
+    return;
+  ARRAY_MAKE_ROOM(graph->edges, graph->edge_count, graph->edge_capacity);
+  graph->edges[graph->edge_count++] = (struct edge){from, to, step & ((1u << STEP_BITS) - 1), kind & 7};
+}
+
+/* ---- The dependencies within one key ---- */
+
+/* The steps of one committed transaction on the key, in their order. */
+struct visit {
+  uint32_t transaction;
+  const uint32_t *begin, *end;
+};
+
+struct key_order {
+  struct dependencies *graph;
+  struct lists *lists;
+  const struct list_key *key;
+  const uint32_t *begin, *end; /* The steps on the key */
+  uint32_t *appends;           /* By position */
+  bool *is_final;              /* By position: true for the last append of its transaction to the key */
+  uint32_t length, capacity;
+  uint32_t first_unseen; /* Index in the graph's `unseen` */
+  uint32_t updater;      /* A transaction that read the whole list and then appended unseen, or NONE */
+  uint32_t end_node;     /* The node before the other unseen appends, or NONE */
+  bool has_flaw;
+};
+
+/* Advances a zeroed visit to the first transaction, and any other to the next. */
+static bool next_visit(const struct key_order *order, struct visit *visit) {
+  const struct list_step *steps = order->lists->steps;
+  for (visit->end = visit->end ?: order->begin; visit->end < order->end;) {
+    visit->begin = visit->end;
+    visit->transaction = steps[*visit->begin].transaction;
+    while (visit->end < order->end && steps[*visit->end].transaction == visit->transaction)
+      visit->end++;
+    if (lists_has_committed(order->lists, visit->transaction))
+      return true;
+  }
+  return false;
+}
+
+/* Returns the visit's first append at or after `from`, or NONE. */
+static uint32_t next_append(const struct key_order *order, const struct visit *visit, const uint32_t *from) {
+  while (from < visit->end && !order->lists->steps[*from].is_append)
+    from++;
+  return from < visit->end ? *from : NONE;
+}
+
+/* Returns NONE for a position outside the list. */
+static uint32_t writer_at(const struct key_order *order, uint32_t position) {
+  return position < order->length ? order->lists->steps[order->appends[position]].transaction : NONE;
+}
+
+static void add_flaw(struct key_order *order, enum flaw_kind kind, uint32_t read, uint32_t append,
+                     uint32_t other_append) {
+  order->has_flaw = true;
+  lists_add_flaw(order->lists, kind, (struct flaw){0, read, append, NONE, other_append, {0}});
+}
+
+static void place_seen_appends(struct key_order *order) {
+  const uint32_t most = (uint32_t)(order->end - order->begin);
+  if (most > order->capacity) {
+    order->capacity = most;
+    order->appends = xrealloc(order->appends, most * sizeof *order->appends);
+    order->is_final = xrealloc(order->is_final, most * sizeof *order->is_final);
+  }
+  order->length = 0;
+  for (const uint32_t *step = order->begin; step < order->end; step++) {
+    const struct list_step *append = &order->lists->steps[*step];
+    if (!append->is_append || append->position == NONE)
+      continue;
+    assert(append->position < most);
+    order->appends[append->position] = *step;
+    order->is_final[append->position] = true;
+    order->length++;
+  }
+}
+
+/* Checks that two consecutive appends of a transaction are adjacent. If the list ends with the first, the
+ * second follows it even though no read shows it. */
+static void join_appends(struct key_order *order, uint32_t first, uint32_t second) {
+  struct list_step *steps = order->lists->steps;
+  const uint32_t position = steps[first].position;
+  if (position != NONE)
+    order->is_final[position] = false;
+  if (steps[second].position < position) {
+    add_flaw(order, FLAW_REORDERED, order->key->longest, first, second);
+  } else if (position != NONE && position + 1 == order->length) {
+    steps[second].position = order->length++;
+    order->appends[position + 1] = second;
+    order->is_final[position + 1] = true;
+  } else if (position != NONE && writer_at(order, position + 1) != steps[first].transaction) {
+    add_flaw(order, FLAW_INTERLEAVED, order->key->longest, first, order->appends[position + 1]);
+  }
+}
+
+static void check_appends(struct key_order *order, const struct visit *visit) {
+  struct dependencies *graph = order->graph;
+  uint32_t previous = NONE;
+  for (const uint32_t *step = visit->begin; step < visit->end; step++) {
+    if (!order->lists->steps[*step].is_append)
+      continue;
+    if (previous != NONE) {
+      join_appends(order, previous, *step);
+    } else if (order->lists->steps[*step].position == NONE) {
+      ARRAY_MAKE_ROOM(graph->unseen, graph->unseen_count, graph->unseen_capacity);
+      graph->unseen[graph->unseen_count++] = *step;
+    }
+    previous = *step;
+  }
+}
+
+/* Checks that a read shows its transaction's earlier appends and no later one, and that the rest of it ends
+ * where a transaction ended. Returns the writer of that rest, or NONE. */
+static uint32_t check_read(struct key_order *order, uint32_t read, uint32_t earlier, uint32_t later) {
+  const struct list_step *steps = order->lists->steps;
+  uint32_t length = steps[read].position;
+  if (earlier != NONE && steps[earlier].position >= length)
+    add_flaw(order, FLAW_OWN_APPEND_UNSEEN, read, earlier, NONE);
+  if (later != NONE && steps[later].position < length)
+    add_flaw(order, FLAW_FUTURE_READ, read, later, NONE);
+  while (writer_at(order, length - 1) == steps[read].transaction)
+    length--;
+  if (length > 0 && !order->is_final[length - 1])
+    add_flaw(order, FLAW_INTERMEDIATE_READ, read, order->appends[length - 1], NONE);
+  return writer_at(order, length - 1);
+}
+
+/* Adds the edges from a read of the whole list to the appends that no read shows. A reader that has such an
+ * append itself would reach itself through the end node, so the first of them is the `updater` and stays out
+ * of it. A second one forms a cycle with the first, which is enough. */
+static void precede_unseen(struct key_order *order, uint32_t read, bool appends) {
+  struct dependencies *graph = order->graph;
+  const struct list_step *steps = order->lists->steps;
+  const uint32_t reader = steps[read].transaction;
+  add_edge(graph, reader, order->updater, EDGE_RW, read);
+  if (order->first_unseen == graph->unseen_count || (appends && reader != order->updater))
+    return;
+  if (order->end_node == NONE) {
+    order->end_node = graph->node_count++;
+    for (uint32_t i = order->first_unseen; i < graph->unseen_count; i++)
+      if (steps[graph->unseen[i]].transaction != order->updater)
+        add_edge(graph, order->end_node, steps[graph->unseen[i]].transaction, EDGE_UNSEEN, graph->unseen[i]);
+  }
+  add_edge(graph, reader, order->end_node, EDGE_RW, read);
+}
+
+static bool appends_unseen(const struct key_order *order, const struct visit *visit) {
+  const uint32_t append = next_append(order, visit, visit->begin);
+  return append != NONE && order->lists->steps[append].position == NONE;
+}
+
+static uint32_t find_updater(const struct key_order *order) {
+  for (struct visit visit = {0};
+       order->first_unseen < order->graph->unseen_count && next_visit(order, &visit);) {
+    const bool appends = appends_unseen(order, &visit);
+    for (const uint32_t *step = visit.begin; appends && step < visit.end; step++)
+      if (!order->lists->steps[*step].is_append && order->lists->steps[*step].position == order->length)
+        return visit.transaction;
+  }
+  return NONE;
+}
+
+static void link_reads(struct key_order *order, const struct visit *visit) {
+  const bool appends = appends_unseen(order, visit);
+  uint32_t earlier = NONE, later = next_append(order, visit, visit->begin);
+  for (const uint32_t *step = visit->begin; step < visit->end; step++) {
+    const struct list_step *read = &order->lists->steps[*step];
+    if (read->is_append) {
+      earlier = *step;
+      later = next_append(order, visit, step + 1);
+      continue;
+    }
+    add_edge(order->graph, check_read(order, *step, earlier, later), visit->transaction, EDGE_WR, *step);
+    if (read->position < order->length)
+      add_edge(order->graph, visit->transaction, writer_at(order, read->position), EDGE_RW, *step);
+    else
+      precede_unseen(order, *step, appends);
+  }
+}
+
+/* Finds the acknowledged appends that no read shows, although one shows an append that began later. */
+static void find_losses(struct key_order *order, uint32_t seen_length) {
+  const struct history *history = order->lists->history;
+  uint32_t latest = 0;
+  for (uint32_t position = 0; position < seen_length; position++)
+    if (order->appends[position] > latest)
+      latest = order->appends[position];
+  for (uint32_t i = order->first_unseen; i < order->graph->unseen_count && seen_length > 0; i++) {
+    const uint32_t append = order->graph->unseen[i];
+    const struct operation *lost = &history->operations[order->lists->steps[append].transaction];
+    if (lost->outcome == OUTCOME_OK && !history->lacks_invocations &&
+        lost->complete_event < history->operations[order->lists->steps[latest].transaction].invoke_event)
+      lists_add_flaw(order->lists, FLAW_LOST_APPEND,
+                     (struct flaw){0, order->key->longest, append, NONE, latest, {0}});
+  }
+}
+
+static void link_key(struct key_order *order) {
+  struct dependencies *graph = order->graph;
+  const uint32_t first_edge = graph->edge_count;
+  order->first_unseen = graph->unseen_count;
+  order->end_node = NONE;
+  order->has_flaw = false;
+  place_seen_appends(order);
+  const uint32_t seen_length = order->length;
+  for (struct visit visit = {0}; next_visit(order, &visit);)
+    check_appends(order, &visit);
+  for (uint32_t position = 1; position < order->length; position++)
+    add_edge(graph, writer_at(order, position - 1), writer_at(order, position), EDGE_WW,
+             order->appends[position]);
+  for (uint32_t i = order->first_unseen; i < graph->unseen_count; i++)
+    add_edge(graph, writer_at(order, order->length - 1), order->lists->steps[graph->unseen[i]].transaction,
+             EDGE_WW, graph->unseen[i]);
+  order->updater = find_updater(order);
+  for (struct visit visit = {0}; next_visit(order, &visit);)
+    link_reads(order, &visit);
+  if (order->has_flaw) {
+    graph->edge_count = first_edge;
+    graph->unseen_count = order->first_unseen;
+  }
+  find_losses(order, seen_length);
+}
+
+static void link_keys(struct dependencies *graph) {
+  const struct groups *groups = &graph->lists.steps_of_key;
+  struct key_order order = {.graph = graph, .lists = &graph->lists};
+  for (uint32_t key = 0; key < graph->lists.key_count; key++) {
+    order.key = &graph->lists.keys[key];
+    order.begin = groups->items + groups->first[key];
+    order.end = groups->items + groups->first[key + 1];
+    if (!order.key->is_broken)
+      link_key(&order);
+  }
+  free(order.appends);
+  free(order.is_final);
+}
+
+/* ---- Sessions and real time. A transaction of unknown outcome never completes, so none follows it. ---- */
+
+static void link_sessions(struct dependencies *graph) {
+  const struct history *history = graph->lists.history;
+  struct key_table latest = {0};
+  for (uint32_t transaction = 0; transaction < history->count; transaction++) {
+    if (!lists_has_committed(&graph->lists, transaction))
+      continue;
+    uint32_t *previous = key_table_place(&latest, (uint64_t)history->operations[transaction].process);
+    add_edge(graph, *previous, transaction, EDGE_SESSION, 0);
+    if (history->operations[transaction].outcome == OUTCOME_OK)
+      *previous = transaction;
+  }
+  key_table_free(&latest);
+}
+
+/* Adds a chain of moments. Each follows a run of completions, and precedes the invocations after that run. */
+static void link_times(struct dependencies *graph) {
+  const struct history *history = graph->lists.history;
+  uint32_t *events = history_events(history), moment = NONE;
+  bool is_in_use = true;
+  for (uint32_t i = 0; i < history->event_count; i++) {
+    const uint32_t transaction = events[i] / 2;
+    if (events[i] % 2 == 0 && lists_has_committed(&graph->lists, transaction)) {
+      add_edge(graph, moment, transaction, EDGE_TIME, 0);
+      is_in_use = true;
+    } else if (history->operations[transaction].outcome == OUTCOME_OK) {
+      if (is_in_use) {
+        add_edge(graph, moment, graph->node_count, EDGE_TIME, 0);
+        moment = graph->node_count++;
+      }
+      add_edge(graph, transaction, moment, EDGE_TIME, 0);
+      is_in_use = false;
+    }
+  }
+  free(events);
+}
+
+int dependencies_make(const struct history *history, struct dependencies *graph, struct error *error) {
+  *graph = (struct dependencies){.node_count = (uint32_t)history->count};
+  const int status = lists_read(history, &graph->lists, error);
+  if (status != 0)
+    return status;
+  link_keys(graph);
+  link_sessions(graph);
+  if (!history->lacks_invocations)
+    link_times(graph);
+  for (groups_begin(&graph->incoming, graph->node_count); groups_next_pass(&graph->incoming);)
+    for (uint32_t i = 0; i < graph->edge_count; i++)
+      groups_add(&graph->incoming, graph->edges[i].to, i);
+  return 0;
+}
+
+void dependencies_free(struct dependencies *graph) {
+  lists_free(&graph->lists);
+  free(graph->edges);
+  free(graph->unseen);
+  groups_free(&graph->incoming);
+}
+
+struct view view_of(const struct dependencies *graph, struct consistency level) {
+  static const unsigned of_order[] = {
+      [ORDER_OF_SESSIONS] = 1u << EDGE_SESSION, [ORDER_OF_TIME] = 1u << EDGE_TIME};
+  struct view view = {.graph = graph,
+                      .kinds = 1u << EDGE_WW | 1u << EDGE_WR | of_order[consistency_order(level)],
+                      .split = consistency_isolation(level) == ISOLATION_SNAPSHOT};
+  if (consistency_isolation(level) != ISOLATION_READ_COMMITTED)
+    view.kinds |= 1u << EDGE_RW | 1u << EDGE_UNSEEN;
+  view.vertex_count = graph->node_count << view.split;
+  return view;
+}

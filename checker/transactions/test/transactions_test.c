@@ -1,0 +1,202 @@
+/* Tests the names of the anomalies of transactions, the files that are read, and the errors. */
+#include <criterion/criterion.h>
+
+#include "checker/test/checked.h"
+#include "checker/verify/verify.h"
+#include "histories/test/parsed.h"
+
+#define EVENT(process, type, steps) "{:process " #process " :type :" type " :f :txn :value [" steps "]}\n"
+#define BEGIN(process, steps) EVENT(process, "invoke", steps)
+#define END(process, steps) EVENT(process, "ok", steps)
+#define OK(process, steps) BEGIN(process, steps) END(process, steps)
+#define FAIL(process, steps) BEGIN(process, steps) EVENT(process, "fail", steps)
+#define INFO(process, steps) BEGIN(process, steps) EVENT(process, "info", steps)
+#define A(key, element) "[:append " #key " " #element "]"
+#define R(key, elements) "[:r " #key " [" #elements "]]"
+
+static struct history *at_level(const char *text, const char *level) {
+  struct history *history = parsed(text);
+  if (level)
+    cr_assert_eq(consistency_parse("", text_of(level), &history->conventions.consistency, NULL), 0);
+  return history;
+}
+
+static const struct check_options thorough = {.minimise = true, .weaker_budget_ns = 60 * NS_PER_S};
+
+Test(transactions, anomalies_have_their_names) {
+  static const struct {
+    const char *title, *levels, *lines, *words;
+    size_t count;
+  } cases[] = {
+      {"dirty read (G1a)", "nnnnnnnnn", FAIL(1, A(x, 1)) OK(2, R(x, 1)), "but [1], which appended it, failed",
+       2},
+      {"intermediate read (G1b)", "nnnnnnnnn", OK(1, A(1, 1) A(1, 2)) OK(2, R(1, 1)), "up to 1, which is not",
+       2},
+      {"read of a value that was never written (garbage-read)", "nnnnnnnnn", OK(1, A(2, 7)) OK(2, R(1, 7)),
+       "key 1 with 7", 1},
+      {"duplicate write (duplicate-elements)", "nnnnnnnnn", OK(1, A(1, 1)) OK(2, R(1, 1 1)), "1 twice", 2},
+      {"own append unseen (internal)", "nnnnnnnnn", OK(1, A(1, 1) R(1, )), "without 1", 1},
+      {"read of a future write (future-read)", "nnnnnnnnn", OK(1, R(1, 1) A(1, 1)), "only afterwards", 1},
+      {"appends out of order", "nnnnnnnnn", OK(1, A(1, 1) A(1, 2)) OK(2, R(1, 2 1)), "no 1 before 2", 2},
+      {"dirty write (G0)", "nnnnnnnnn", OK(1, A(1, 1) A(1, 2)) OK(2, A(1, 3)) OK(3, R(1, 1 3 2)),
+       "3 of [2] directly after 1", 3},
+      {"dirty write (G0)", "nnnnnnnnn",
+       OK(1, A(1, 1) A(2, 1)) OK(2, A(1, 2) A(2, 2)) OK(3, R(1, 1 2) R(2, 2 1)),
+       "[2] precedes [1] because [3] read key 2 with 2 of [2] b", 3},
+      {"diverging lists (incompatible-order)", "nnnnnnnnn", OK(1, A(1, 1) R(1, 1)) OK(2, A(1, 2) R(1, 2)),
+       "2 where [1] read 1", 2},
+      {"circular information flow (G1c)", "nnnnnnnnn", OK(1, A(1, 1) R(2, 1)) OK(2, A(2, 1) R(1, 1)),
+       "with 1 of [2]", 2},
+      {"lost update (G-single)", "yyynnnnnn", OK(1, R(1, ) A(1, 1)) OK(2, R(1, ) A(1, 2)),
+       "both appended to key 1", 2},
+      {"write conflict (G-single)", "yyynnnnnn", OK(1, R(1, ) A(2, 1) A(3, 1)) OK(2, R(2, ) A(1, 1) A(3, 2)),
+       "both appended to key 3", 2},
+      {"fractured read (G-single)", "yyynnnnnn", OK(1, A(1, 1) A(2, 1)) OK(2, R(1, 1) R(2, )),
+       "key 2 without 1 of [1]", 2},
+      {"non-repeatable read (G-single)", "yyynnnnnn", OK(1, A(1, 1)) OK(2, R(1, ) R(1, 1)),
+       "key 1 with 1 of [1]", 2},
+      {"long fork (G-nonadjacent)", "yyynnnnnn",
+       OK(1, A(1, 1)) OK(2, A(2, 1)) OK(3, R(1, 1) R(2, )) OK(4, R(1, ) R(2, 1)), "[4] precedes [1]", 4},
+      {"write skew (G2-item)", "yyyyynnnn",
+       OK(1, R(1, ) A(2, 1)) OK(3, A(5, 1)) OK(2, R(5, 1) R(2, ) A(1, 1)), "[1] read key 1 without 1 of [2]",
+       2},
+      {"stale read (G-single-realtime)", "yyyyynyyn", OK(1, A(1, 1)) OK(2, R(1, )),
+       "[1] completed before [2] began", 2},
+      {"read-your-writes violation (G-single-process)", "yyyynnynn",
+       OK(1, A(1, 1)) FAIL(1, A(2, 1)) OK(1, R(1, )), "one process ran", 2},
+      {"non-monotonic read (G-single-realtime)", "yyyyynyyn", INFO(1, A(1, 1)) OK(2, R(1, 1)) OK(3, R(1, )),
+       "[3] precedes [1]", 3},
+      {"lost append (G0-realtime)", "yynyynyyn", OK(1, A(1, 1)) OK(2, A(1, 2)) OK(3, R(1, 2)), "without 1",
+       3},
+      {NULL, "yyyyyyyyy", INFO(1, A(1, 1)) OK(1, R(1, )) OK(2, R(1, 1))},
+      {NULL, "yyyyyyyyy",
+       OK(1, A("k", "a]") A(1e1, 1.0)) OK(2, R("\u006b", "a]") R(10, 1) R("10", )) OK(2, "")},
+  };
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    struct history *history = parsed(cases[i].lines);
+    struct check_result result = checked(history, thorough);
+    char levels[TRANSACTION_LEVELS + 1] = "";
+    for (int rank = 0; rank < TRANSACTION_LEVELS; rank++)
+      levels[rank] = "?yn"[result.levels[rank]];
+    cr_expect_str_eq(levels, cases[i].levels, "case %zu: %s", i, levels);
+    if (cases[i].title) {
+      const struct anomaly_title title = anomaly_title(result.anomaly, result.phenomenon);
+      cr_expect_str_eq(title.text, cases[i].title, "case %zu: %s", i, title.text);
+      cr_expect(strstr(result.explanation, cases[i].words), "case %zu: %s", i, result.explanation);
+      cr_expect_eq(result.counterexample->count, cases[i].count, "case %zu", i);
+    }
+    check_result_free(&result);
+    history_free(history);
+  }
+}
+
+Test(transactions, the_strongest_levels_are_reported) {
+  struct history *history = at_level(OK(1, A(1, 1)) OK(2, R(1, )), "snapshot-isolation");
+  struct check_result result = checked(history, thorough);
+  cr_assert_eq(result.verdict, VERDICT_VALID);
+  cr_assert_str_eq(result.weaker.findings,
+                   "The strongest levels that hold are strong-session-serializable, strong-read-committed.");
+  check_result_free(&result);
+  history_free(history);
+}
+
+Test(transactions, a_search_without_time_is_unknown) {
+  struct history *history = at_level(OK(1, R(1, ) A(1, 1)) OK(2, R(1, ) A(1, 2)), "snapshot-isolation");
+  struct check_result result = checked(history, (struct check_options){.time_budget_ns = 1});
+  cr_assert(result.verdict == VERDICT_UNKNOWN && strstr(result.explanation, "--time-budget"));
+  check_result_free(&result);
+  history_free(history);
+}
+
+Test(transactions, files_without_members_get_the_levels_that_they_allow) {
+  static const struct {
+    const char *lines, *level;
+    enum verdict verdict;
+  } cases[] = {
+      {"{:type :invoke :value [[:append 1 1]]} {:type :ok :value [[:append 1 1]]}"
+       "{:type :invoke :value [[:r 1 nil]]} {:type :ok :value [[:r 1 nil]]}",
+       "strict-serializable", VERDICT_INVALID},
+      {END(1, A(1, 1)) END(2, R(1, )) EVENT(3, "info", A(1, 2)), "strong-session-serializable",
+       VERDICT_VALID},
+      {END(1, A(1, 1)) END(1, R(1, )), "strong-session-serializable", VERDICT_INVALID},
+      {"{\"type\":\"ok\",\"value\":[[\"append\",1,1]]}\n{\"type\":\"ok\",\"value\":[[\"r\",1,[]]]}\n",
+       "serializable", VERDICT_VALID},
+      {"[{\"type\":\"fail\",\"value\":[[\"append\",1,1]]},{\"type\":\"ok\",\"value\":[[\"r\",1,[1]]]}]",
+       "serializable", VERDICT_INVALID},
+  };
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    struct history *history = parsed(cases[i].lines);
+    struct check_result result = checked(history, thorough);
+    cr_expect_eq(result.verdict, cases[i].verdict, "case %zu", i);
+    cr_expect(strcmp(consistency_name(result.consistency).text, cases[i].level) == 0, "case %zu", i);
+    check_result_free(&result);
+    history_free(history);
+  }
+  static const char *const refused[][2] = {
+      {END(1, A(1, 1)) OK(2, R(1, )), "before this invocation have none"},
+      {OK(2, R(1, )) END(1, A(1, 1)), "has not invoked"},
+      {"{:type :invoke :value [[:append 1 1]]} {:type :invoke :value [[:append 1 2]]}",
+       "\"process\" is missing"},
+  };
+  for (size_t i = 0; i < ARRAY_SIZE(refused); i++)
+    assert_refused_as(refused[i][0], strlen(refused[i][0]), refused[i][1]);
+}
+
+Test(transactions, what_cannot_be_checked_is_refused) {
+  static const struct {
+    const char *lines, *level, *message;
+  } cases[] = {
+      {OK(1, A(x, 1)) FAIL(2, A(x, 1.0)), NULL,
+       "index 2: the element 1.0 is appended to key \"x\" again, as in index 0"},
+      {OK(1, A(1, 1) A(1, 1)), NULL, "must be unique"},
+      {OK(1, A(1, nil)), NULL, "other than null"},
+      {OK(1, "[:w 1 1]") OK(1, A(1, 1)), NULL, "no model supports"},
+      {OK(1, A(1, 1)) OK(1, "[:w 1 1]"), NULL, "index 2: these operations are transactions"},
+      {OK(1, A(1, 1)) OK(1, "[:r 1 1]"), NULL, "must return a list"},
+      {OK(1, A(1, 1)) OK(1, "[:r 1 [] 1]"), NULL, "each step"},
+      {OK(1, A(1, 1)) OK(1, "7"), NULL, "each step"},
+      {BEGIN(1, A(1, 1)) END(1, A(1, 2)), NULL, "differ"},
+      {BEGIN(1, A(1, 1) R(1, )) END(1, A(1, 1)), NULL, "differ"},
+      {BEGIN(1, A(1, 1) R(1, )) "{:process 1 :type :ok}", NULL, "has no \"value\""},
+      {OK(1, A(1, 1)) "{:process 1 :type :invoke :f :init}", NULL, "--function init="},
+      {OK(1, A(1, 1)), "sequential", "not defined for transactions"},
+      {END(1, A(1, 1)), "strong-snapshot-isolation", "needs invocations"},
+      {"{:type :ok :value [[:append 1 1]]}", "strong-session-serializable", "needs processes"},
+      {"{:process 1 :type :invoke :f :write :value 1}", "serializable", "needs transactions"},
+  };
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    struct history *history = at_level(cases[i].lines, cases[i].level);
+    struct check_result result;
+    struct error error = {0};
+    cr_expect_eq(check_history(history, &thorough, &result, &error), ERR_BAD_INPUT, "case %zu", i);
+    cr_expect(strstr(error.message, cases[i].message), "case %zu: %s", i, error.message);
+    history_free(history);
+  }
+}
+
+Test(transactions, the_verifier_refuses_wrong_certificates) {
+  static const char skew[] = OK(1, R(1, ) A(2, 1)) OK(2, R(2, ) A(1, 1)),
+                    blind[] = OK(1, A(1, 1)) OK(1, A(1, 2));
+  static const struct {
+    const char *lines, *level, *certificate, *message;
+  } cases[] = {
+      {skew, "snapshot-isolation", "2+\n0\n2\n", NULL},
+      {skew, "strong-snapshot-isolation", "2+\n0\n2\n", "completed before"},
+      {skew, "serializable", "2+\n0\n2\n", "only snapshot isolation"},
+      {skew, "serializable", "0\n2\n", "cannot read that from key 2"},
+      {skew, "read-committed", "0\n2\n", NULL},
+      {skew, "snapshot-isolation", "2+\n0\n", "is missing"},
+      {skew, "snapshot-isolation", "2+\n0\n2+\n2\n", "only once"},
+      {blind, "snapshot-isolation", "2+\n0\n2\n", "after its snapshot"},
+      {blind, "strong-session-serializable", "2\n0\n", "completed before"},
+      {FAIL(1, A(1, 1)) OK(2, R(1, 1)), "read-committed", "0\n2\n", "cannot read"},
+  };
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    struct history *history = at_level(cases[i].lines, cases[i].level);
+    struct verification found;
+    cr_assert_eq(verify_certificate(history, "c", text_of(cases[i].certificate), &found, NULL), 0);
+    cr_expect(cases[i].message ? !found.accepted && strstr(found.message, cases[i].message) : found.accepted,
+              "case %zu: %s", i, found.message);
+    history_free(history);
+  }
+}

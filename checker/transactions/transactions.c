@@ -1,0 +1,265 @@
+#include "checker/transactions/transactions.h"
+
+#include <string.h>
+
+#include "checker/anomaly/survey.h"
+#include "checker/transactions/example.h"
+#include "histories/jscan.h"
+
+#define REDUCTION_TIME_NS (2 * NS_PER_S)
+/* The memory that a typical transaction needs, measured with 1 to 4 steps each. */
+#define BYTES_PER_TRANSACTION 250u
+
+struct transactions_check {
+  struct dependencies graph;
+  const struct check_options *options;
+  struct check_result *result;
+  enum guarantee of_graph[TRANSACTION_LEVELS]; /* Disregards the flaws */
+  bool is_tried[TRANSACTION_LEVELS];
+  int64_t deadline_ns;
+};
+
+static struct consistency level_at(int rank) {
+  return (struct consistency){.level = (enum consistency_level)(CONSISTENCY_OF_TRANSACTIONS + rank)};
+}
+
+static int rank_of(struct consistency level) {
+  return (int)level.level - CONSISTENCY_OF_TRANSACTIONS;
+}
+
+static bool implies(struct consistency strong, struct consistency weak) {
+  return consistency_isolation(strong) >= consistency_isolation(weak) &&
+         consistency_order(strong) >= consistency_order(weak);
+}
+
+/* Returns the first kind of flaw that refutes the result's level, from `kind` on, or FLAW_KINDS. */
+static enum flaw_kind next_flaw(const struct transactions_check *check, enum flaw_kind kind) {
+  while (kind < FLAW_KINDS &&
+         (check->graph.lists.flaws[kind].count == 0 ||
+          (kind == FLAW_LOST_APPEND && consistency_order(check->result->consistency) != ORDER_OF_TIME)))
+    kind++;
+  return kind;
+}
+
+/* ---- Deciding ---- */
+
+/* A transaction is one step of the certificate, unless another one commits between its snapshot and its
+ * commit. */
+static void store_order(const struct transactions_check *check, const struct sorting *sorting,
+                        unsigned split) {
+  struct check_result *result = check->result;
+  const size_t count = check->graph.lists.history->count;
+  result->linearization = xmalloc((count + 1) * sizeof *result->linearization);
+  if (split)
+    result->steps = xmalloc((2 * count + 1) * sizeof *result->steps);
+  for (uint32_t i = 0; i < sorting->count; i++) {
+    const uint32_t vertex = sorting->order[i], transaction = vertex >> split;
+    if (transaction >= count)
+      continue;
+    if ((vertex & split) == split)
+      result->linearization[result->linearization_count++] = transaction;
+    if (split && (vertex % 2 == 1 || sorting->order[i + 1] != vertex + 1))
+      result->steps[result->step_count++] = transaction;
+  }
+}
+
+static void decide_level(struct transactions_check *check, struct consistency level, int64_t deadline_ns) {
+  if (check->of_graph[rank_of(level)] != GUARANTEE_UNDECIDED || check->is_tried[rank_of(level)] ||
+      !history_records_order(check->graph.lists.history, consistency_order(level)))
+    return;
+  check->is_tried[rank_of(level)] = true;
+  struct sorting sorting;
+  const enum guarantee found = dependencies_decide(&check->graph, level, deadline_ns, &sorting);
+  if (found == GUARANTEE_HOLDS && implies(level, check->result->consistency) &&
+      !check->result->linearization && next_flaw(check, 0) == FLAW_KINDS)
+    store_order(check, &sorting, consistency_isolation(level) == ISOLATION_SNAPSHOT);
+  sorting_free(&sorting);
+  for (int rank = 0; rank < TRANSACTION_LEVELS; rank++)
+    if ((found == GUARANTEE_HOLDS && implies(level, level_at(rank))) ||
+        (found == GUARANTEE_FAILS && implies(level_at(rank), level))) {
+      assert(check->of_graph[rank] == GUARANTEE_UNDECIDED || check->of_graph[rank] == found);
+      check->of_graph[rank] = found;
+    }
+}
+
+/* Serializability never needs a search, and usually settles the levels that might. */
+static void decide_levels(struct transactions_check *check) {
+  static const enum transaction_order orders[] = {ORDER_OF_TIME, ORDER_FREE, ORDER_OF_SESSIONS};
+  const struct consistency wanted = check->result->consistency;
+  decide_level(check, consistency_of_transactions(ISOLATION_SERIALIZABLE, ORDER_OF_TIME), 0);
+  decide_level(check, consistency_of_transactions(ISOLATION_SERIALIZABLE, consistency_order(wanted)), 0);
+  decide_level(check, wanted, check->deadline_ns);
+  if (!check->options->minimise && check->options->weaker_budget_ns == 0)
+    return;
+  const int64_t share_ns = (check->options->weaker_budget_ns ?: WEAKER_BUDGET_NS) / TRANSACTION_ORDERS;
+  for (int i = 0; i < TRANSACTION_LEVELS; i++) {
+    static const enum isolation isolations[] = {ISOLATION_SERIALIZABLE, ISOLATION_SNAPSHOT,
+                                                ISOLATION_READ_COMMITTED};
+    decide_level(
+        check,
+        consistency_of_transactions(isolations[i / TRANSACTION_ORDERS], orders[i % TRANSACTION_ORDERS]),
+        time_monotonic_ns() + share_ns);
+  }
+}
+
+/* ---- The strongest levels ---- */
+
+static void append_levels(struct bytes *text, const char *singular, const char *plural, unsigned ranks) {
+  if (ranks != 0)
+    bytes_append_format(text, "%s%s", text->size > 0 ? " " : "",
+                        __builtin_popcount(ranks) == 1 ? singular : plural);
+  for (int rank = TRANSACTION_LEVELS - 1; rank >= 0; rank--)
+    if (ranks >> rank & 1)
+      bytes_append_format(text, " %s%s", consistency_name(level_at(rank)).text,
+                          (ranks & ((1u << rank) - 1)) ? "," : ".");
+}
+
+static void describe_levels(const struct history *history, struct check_result *result) {
+  unsigned undecided = 0;
+  for (int rank = 0; rank < TRANSACTION_LEVELS; rank++) {
+    bool is_strongest = result->levels[rank] == GUARANTEE_HOLDS;
+    for (int other = rank + 1; other < TRANSACTION_LEVELS; other++)
+      is_strongest &= result->levels[other] != GUARANTEE_HOLDS || !implies(level_at(other), level_at(rank));
+    result->strongest_levels |= (unsigned)is_strongest << rank;
+    if (result->levels[rank] == GUARANTEE_UNDECIDED &&
+        history_records_order(history, consistency_order(level_at(rank))))
+      undecided |= 1u << rank;
+  }
+  if (result->verdict == VERDICT_VALID && rank_of(result->consistency) == TRANSACTION_LEVELS - 1)
+    return;
+  struct bytes findings = {0}, sentence = {0};
+  if (result->strongest_levels == 0)
+    bytes_append_format(&findings, "No level holds, not even read-committed.");
+  append_levels(&findings, "The strongest level that holds is", "The strongest levels that hold are",
+                result->strongest_levels);
+  append_levels(&findings, "Undecided:", "Undecided:", undecided);
+  if (result->verdict == VERDICT_INVALID)
+    bytes_append_format(&sentence, "Not %s. ", consistency_phrase(result->consistency).text);
+  bytes_append_format(&sentence, "%s", (const char *)findings.data);
+  result->weaker.findings = (char *)findings.data;
+  result->weaker.sentence = (char *)sentence.data;
+}
+
+/* ---- Examples ---- */
+
+static void add_example(struct transactions_check *check, struct violation violation) {
+  const struct check_options *options = check->options;
+  struct check_result *result = check->result, other = {.consistency = result->consistency};
+  struct check_result *example = result->counterexample ? &other : result;
+  if (example != result && !options->surveys)
+    return;
+  const int64_t deadline_ns =
+      options->minimise ? time_monotonic_ns() + (options->minimise_time_ns ?: REDUCTION_TIME_NS) : 0;
+  const uint32_t count = example_make(&check->graph, violation, deadline_ns, example);
+  if (example == result && violation.flaw == FLAW_KINDS &&
+      check->graph.lists.flaws[FLAW_LOST_APPEND].count > 0)
+    example_mention_losses(&check->graph.lists, result);
+  if (options->surveys)
+    survey_add(&result->survey, example, count);
+  check_result_free(&other);
+}
+
+static bool is_weakest_failure(const struct transactions_check *check, struct consistency level) {
+  for (int rank = 0; rank < rank_of(level); rank++)
+    if (check->of_graph[rank] == GUARANTEE_FAILS && implies(level, level_at(rank)))
+      return false;
+  return check->of_graph[rank_of(level)] == GUARANTEE_FAILS;
+}
+
+/* A violation of a weaker level says more, and one that needs no clock is easier to trust. */
+static void add_examples(struct transactions_check *check) {
+  for (enum flaw_kind kind = next_flaw(check, 0); kind < FLAW_KINDS; kind = next_flaw(check, kind + 1))
+    add_example(check, (struct violation){.flaw = kind});
+  for (int i = 0; i < TRANSACTION_LEVELS; i++) {
+    const struct consistency level = consistency_of_transactions(i % ISOLATIONS, i / ISOLATIONS);
+    if (implies(check->result->consistency, level) && is_weakest_failure(check, level))
+      add_example(check, (struct violation){FLAW_KINDS, level});
+  }
+  assert(check->result->counterexample);
+}
+
+/* ---- The check ---- */
+
+static bool has_initial_value(const struct history *history, const struct check_options *options) {
+  struct jscan header = jscan_make(history->header.data, history->header.size);
+  struct jscan_string name;
+  struct text value;
+  if (history->header.data && jscan_begin_object(&header))
+    while (jscan_next_member(&header, &name) && jscan_skip(&header, &value))
+      if (jscan_string_is(&name, "initial") && !spells_null(value))
+        return true;
+  return options->initial != NULL;
+}
+
+static void add_warnings(const struct lists *lists, struct check_result *result) {
+  const struct history *history = lists->history;
+  if (history->lacks_invocations && history->conventions.consistency.level == CONSISTENCY_UNSPECIFIED)
+    warnings_add(&result->warnings,
+                 "the history has no invocations, so real time cannot be checked; the level is %s",
+                 consistency_name(result->consistency).text);
+  bool has_read = false, has_append = false;
+  for (uint32_t key = 0; key < lists->key_count; key++)
+    has_read |= lists->keys[key].longest != NONE;
+  for (uint32_t i = 0; i < lists->step_count && !has_append; i++)
+    has_append = lists->steps[i].is_append && lists_has_committed(lists, lists->steps[i].transaction);
+  if (result->verdict == VERDICT_VALID && has_append && !has_read)
+    warnings_add(&result->warnings,
+                 "no read shows any append, so the verdict says little; read each key after its appends");
+}
+
+static void conclude(struct transactions_check *check) {
+  static const enum verdict verdicts[] = {[GUARANTEE_UNDECIDED] = VERDICT_UNKNOWN,
+                                          [GUARANTEE_HOLDS] = VERDICT_VALID,
+                                          [GUARANTEE_FAILS] = VERDICT_INVALID};
+  struct check_result *result = check->result;
+  const bool fails_all = next_flaw(check, 0) < FLAW_LOST_APPEND;
+  if (!fails_all || check->options->surveys)
+    decide_levels(check);
+  for (int rank = 0; rank < TRANSACTION_LEVELS; rank++)
+    result->levels[rank] = fails_all ? GUARANTEE_FAILS : check->of_graph[rank];
+  result->verdict = verdicts[result->levels[rank_of(result->consistency)]];
+  result->key_count = check->graph.lists.key_count;
+  assert((result->verdict == VERDICT_VALID) == (result->linearization != NULL));
+  if (result->verdict == VERDICT_UNKNOWN)
+    result->explanation =
+        xstrdup("the budget ran out while ordering the appends that no read shows; read each key "
+                "after its last append, or raise --time-budget");
+  if (check->options->weaker_budget_ns > 0)
+    describe_levels(check->graph.lists.history, result);
+  add_warnings(&check->graph.lists, result);
+}
+
+static double seconds_since(int64_t start_ns) {
+  return (double)(time_monotonic_ns() - start_ns) / (double)NS_PER_S;
+}
+
+int check_transactions(const struct history *history, const struct check_options *options,
+                       struct check_result *result, struct error *error) {
+  const int64_t start_ns = time_monotonic_ns();
+  *result = (struct check_result){.method = "direct",
+                                  .model = model_table[MODEL_LIST_APPEND].name,
+                                  .peak_bytes = (uint64_t)history->count * BYTES_PER_TRANSACTION};
+  if (has_initial_value(history, options))
+    return error_set(error, ERR_BAD_INPUT,
+                     "the lists of transactions start empty; instead of an initial value, begin the "
+                     "history with a transaction that appends it");
+  if (history_isolation(history, &result->consistency, error) != 0)
+    return ERR_BAD_INPUT;
+  if (result->peak_bytes > options->memory_budget) {
+    result->verdict = VERDICT_UNKNOWN;
+    result->explanation = xstrdup("the dependencies do not fit in the memory budget; raise --memory-budget");
+    return 0;
+  }
+  struct transactions_check check = {
+      .options = options, .result = result, .deadline_ns = start_ns + options->time_budget_ns};
+  const int status = dependencies_make(history, &check.graph, error);
+  if (status == 0)
+    conclude(&check);
+  result->seconds = seconds_since(start_ns);
+  if (status == 0 && result->verdict == VERDICT_INVALID) {
+    add_examples(&check);
+    result->minimise_seconds = seconds_since(start_ns) - result->seconds;
+  }
+  dependencies_free(&check.graph);
+  return status;
+}

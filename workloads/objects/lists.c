@@ -1,0 +1,62 @@
+/* lists.c: the workload of the model list-append: transactions of a few reads and appends on the keys of a
+ * working set.
+ *
+ * The sets are short-lived. That keeps the reads short, and some faults need rows that are still being
+ * inserted. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "histories/transaction.h"
+#include "workloads/objects/objects.h"
+
+#define STEPS_MAX 4
+
+/* The number of transactions in a set, for lists of about 4, 16 and 32 elements. Each takes about a third of
+ * the load. */
+static const unsigned set_lengths[] = {13, 13, 13, 13, 13, 13, 13, 13, 50, 50, 100};
+
+static void begin(struct working_set *set) {
+  objects_begin_keys(set);
+  set->usual_length = set_lengths[set->number % ARRAY_SIZE(set_lengths)];
+}
+
+/* Appends a read, or an append if `element` is not 0, to the transaction in `text`. */
+static struct arguments add_step(struct drawn_text *text, const char *key, uint64_t element) {
+  const size_t used = strlen(text->value) - (text->value[0] != '\0'), left = sizeof text->value - used;
+  char *end = text->value + used;
+  const char before = used == 0 ? '[' : ',';
+  const int size = element == 0 ? snprintf(end, left, "%c[\"r\",%s,null]]", before, key)
+                                : snprintf(end, left, "%c[\"append\",%s,%" PRIu64 "]]", before, key, element);
+  assert(size > 0 && (size_t)size < left);
+  return (struct arguments){
+      .kind = OPERATION_CALL, .function = text_of(TRANSACTION_FUNCTION), .value = text_of(text->value)};
+}
+
+struct arguments lists_read_set(const char *top, bool is_probe, struct drawn_text *text) {
+  struct arguments read = {0};
+  text->value[0] = '\0';
+  for (int object = is_probe ? KEYS_PER_SET : 0; object < KEYS_PER_SET + is_probe; object++)
+    read = add_step(text, objects_key(top, object, text).data, 0);
+  return read;
+}
+
+void lists_draw_append(struct draw *draw, int object) {
+  draw->text->value[0] = '\0';
+  *draw->arguments = add_step(draw->text, draw->set->keys[object], draw_number(draw));
+}
+
+static void draw_transaction(struct draw *draw) {
+  const bool only_reads = generator_only_reads(draw->workload, draw->client);
+  draw->text->value[0] = '\0';
+  for (int64_t left = random_between(draw->random, 1, STEPS_MAX); left > 0; left--) {
+    const char *key = draw->set->keys[random_below(draw->random, KEYS_PER_SET)];
+    *draw->arguments =
+        add_step(draw->text, key, only_reads || random_chance(draw->random, 0.5) ? 0 : draw_number(draw));
+  }
+}
+
+const struct object_workload workload_lists = {
+    .workload = {.description = {"list-append", "txn"}, .begin = begin, .draw = draw_transaction},
+    .functions = {{TRANSACTION_FUNCTION, 1}},
+};
