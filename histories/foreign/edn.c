@@ -228,13 +228,48 @@ static bool take_key(struct edn *edn, struct bytes *out, int depth) {
   return true;
 }
 
+#define PLAIN_SIZE_MAX 32
+
+/* Fast path for the keywords and natural numbers that most of a history consists of. Returns false, and
+ * changes nothing, for any other value. */
+static inline bool take_plain(struct edn *edn, struct bytes *out, bool allows_number) {
+  const char *at = edn->at;
+  if (edn->end - at <= PLAIN_SIZE_MAX)
+    return false;
+  const char *const limit = at + PLAIN_SIZE_MAX;
+  char *const start = put_room(out, PLAIN_SIZE_MAX + 1), *to = start;
+  if (*at == ':') {
+    *to++ = '"';
+    for (at++; at < limit && class_of(*at) == 0;)
+      *to++ = *at++;
+    *to++ = '"';
+  } else if (allows_number && (*at != '0' || !is_digit(at[1]))) {
+    while (at < limit && is_digit(*at))
+      *to++ = *at++;
+  }
+  if (to == start || !(class_of(*at) & ENDS_WORD))
+    return false;
+  edn->at = at;
+  out->size += (size_t)(to - start);
+  return true;
+}
+
+/* Like peek(), with a fast path for white space. */
+static inline char peek_item(struct edn *edn, int depth) {
+  const char *at = edn->at;
+  while (at < edn->end && (class_of(*at) & SPACE))
+    at++;
+  edn->at = at;
+  return at < edn->end && !(class_of(*at) & PREFIX) && !edn->problem ? *at : peek(edn, depth);
+}
+
 static bool take_items(struct edn *edn, struct bytes *out, char close, int depth) {
   const bool map = close == '}' && *edn->at == '{', set = *edn->at == '#';
   const size_t start = out->size;
   edn->at += *edn->at == '#' ? 2 : 1;
   put(out, map ? "{" : "[", 1);
   for (bool first = true;; first = false) {
-    const char next = peek(edn, depth);
+    const char next = peek_item(edn, depth);
     if (next == close)
       break;
     if (next == '\0')
@@ -244,11 +279,12 @@ static bool take_items(struct edn *edn, struct bytes *out, char close, int depth
     if (!first)
       PUT(out, ",");
     if (map) {
-      if (!take_key(edn, out, depth + 1))
+      if (!take_plain(edn, out, false) && !take_key(edn, out, depth + 1))
         return false;
       PUT(out, ":");
+      peek_item(edn, depth + 1);
     }
-    if (!take(edn, out, depth + 1))
+    if (!take_plain(edn, out, true) && !take(edn, out, depth + 1))
       return false;
   }
   edn->at++;
@@ -261,7 +297,7 @@ static bool take_items(struct edn *edn, struct bytes *out, char close, int depth
 static bool take(struct edn *edn, struct bytes *out, int depth) {
   if (depth > JSCAN_MAX_DEPTH + 1) /* Allow one more level for the operation's map around the value. */
     return fail(edn, JSCAN_TOO_DEEP);
-  switch (peek(edn, depth)) {
+  switch (peek_item(edn, depth)) {
   case '#': /* A set, or ##NaN */
     return byte_at(edn, 1) == '{' ? take_items(edn, out, '}', depth) : take_atom(edn, out);
   case '{':
