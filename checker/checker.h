@@ -152,7 +152,8 @@ struct check_result {
   struct dependency *cycle; /* for transactions, if the violation is a cycle */
   size_t cycle_length;
   /* For transactions: each level, counted from CONSISTENCY_OF_TRANSACTIONS, and as a bit set those that hold
-   * and that no other one implies. They are complete if options.weaker_budget_ns is set. */
+   * and that no other one implies. They are complete if options.minimise or options.weaker_budget_ns is set.
+   */
   enum guarantee levels[TRANSACTION_LEVELS];
   unsigned strongest_levels;
   struct weaker

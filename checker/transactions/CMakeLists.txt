@@ -2,3 +2,4 @@ target_sources(assay-check PRIVATE cycles.c example.c graph.c lists.c snapshots.
 
 assay_test(checker-isolation test/isolation_test.c test/database.c test/orders.c LINK assay-check assay-verify-core)
 assay_test(checker-transactions test/transactions_test.c LINK assay-check assay-verify-core)
+assay_test(checker-snapshots test/snapshots_test.c LINK assay-check assay-verify-core)

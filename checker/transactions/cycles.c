@@ -86,12 +86,13 @@ void sorting_free(struct sorting *sorting) {
 }
 
 enum guarantee dependencies_decide(const struct dependencies *graph, struct consistency level,
-                                   int64_t deadline_ns, struct sorting *sorting) {
+                                   int64_t budget_ns, struct sorting *sorting) {
   const struct view view = view_of(graph, level);
   *sorting = view_sort(&view);
   if (sorting->cyclic_count > 0)
     return GUARANTEE_FAILS;
-  return view.split ? snapshots_separate(&view, sorting, deadline_ns, NULL) : GUARANTEE_HOLDS;
+  return view.split ? snapshots_separate(&view, sorting, time_monotonic_ns() + budget_ns, NULL)
+                    : GUARANTEE_HOLDS;
 }
 
 /* ---- A short cycle: breadth first from many vertices. The verdict does not depend on it. ---- */

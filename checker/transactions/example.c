@@ -68,20 +68,28 @@ static struct history *make_cut(struct lists *lists, const bool *keep) {
 
 /* ---- The first cut ---- */
 
-static void involve_step(const struct lists *lists, uint32_t step, bool *involved) {
-  if (step != NONE)
-    involved[lists->steps[step].transaction] = true;
+/* One instance of a violation lies in the steps that have both flags. */
+struct instance {
+  bool *transactions, *keys;
+};
+
+static void involve_step(const struct lists *lists, uint32_t step, struct instance *instance) {
+  if (step == NONE)
+    return;
+  instance->transactions[lists->steps[step].transaction] = true;
+  instance->keys[lists->steps[step].key] = true;
 }
 
-/* Sets `involved` for the transactions of one instance of the violation. Returns the number of instances. */
-static uint32_t find_instance(const struct dependencies *graph, struct violation violation, bool *involved) {
+/* Returns the number of instances. */
+static uint32_t find_instance(const struct dependencies *graph, struct violation violation,
+                              struct instance *instance) {
   if (violation.flaw < FLAW_KINDS) {
     const struct flaw *flaw = &graph->lists.flaws[violation.flaw];
     assert(flaw->count > 0);
-    involve_step(&graph->lists, flaw->read, involved);
-    involve_step(&graph->lists, flaw->append, involved);
-    involve_step(&graph->lists, flaw->other_read, involved);
-    involve_step(&graph->lists, flaw->other_append, involved);
+    involve_step(&graph->lists, flaw->read, instance);
+    involve_step(&graph->lists, flaw->append, instance);
+    involve_step(&graph->lists, flaw->other_read, instance);
+    involve_step(&graph->lists, flaw->other_append, instance);
     return flaw->count;
   }
   const struct view view = view_of(graph, violation.level);
@@ -89,29 +97,35 @@ static uint32_t find_instance(const struct dependencies *graph, struct violation
   const uint32_t count = sorting.cyclic_count;
   if (count > 0) {
     const struct cycle cycle = view_find_cycle(&view, &sorting);
-    for (uint32_t i = 0; i < cycle.count; i++)
-      involved[cycle.edges[i].from] = true;
+    for (const struct edge *edge = cycle.edges; edge < cycle.edges + cycle.count; edge++) {
+      instance->transactions[edge->from] = true;
+      involve_step(&graph->lists, edge->kind <= EDGE_RW ? edge->step : NONE, instance);
+    }
     free(cycle.edges);
   } else { /* This search has ended before, so it needs no deadline. */
-    snapshots_separate(&view, &sorting, INT64_MAX, involved);
+    snapshots_separate(&view, &sorting, INT64_MAX, instance->transactions);
+    memset(instance->keys, true, graph->lists.key_count);
   }
   sorting_free(&sorting);
   return count > 0 ? count : 1;
 }
 
-/* Keeps the transactions, and the reads that show that they committed and where their appends are. */
-static bool *keep_with_witnesses(const struct lists *lists, const bool *involved) {
+/* Keeps the instance, and the reads that show that its transactions committed and where its appends are. */
+static bool *keep_with_witnesses(const struct lists *lists, struct instance *instance) {
   bool *keep = xcalloc(lists->step_count + (size_t)1, sizeof *keep);
+  for (uint32_t number = 0; number < lists->history->count; number++) {
+    const uint32_t witness = lists->seen_by[number];
+    if (instance->transactions[number] && lists->history->operations[number].outcome == OUTCOME_INFO &&
+        witness != NONE)
+      keep[witness] = instance->keys[lists->steps[witness].key] = true;
+  }
   for (uint32_t i = 0; i < lists->step_count; i++) {
     const struct list_step *step = &lists->steps[i];
-    if (!involved[step->transaction])
+    if (!instance->transactions[step->transaction] || !instance->keys[step->key])
       continue;
     keep[i] = true;
     if (step->is_append && step->position != NONE)
       keep[lists->keys[step->key].longest] = true;
-    if (lists->seen_by[step->transaction] != NONE &&
-        lists->history->operations[step->transaction].outcome == OUTCOME_INFO)
-      keep[lists->seen_by[step->transaction]] = true;
   }
   return keep;
 }
@@ -134,7 +148,8 @@ static bool has_violation(const struct history *history, struct violation violat
     has_it = graph.lists.flaws[violation.flaw].count > 0;
   } else if (has_it) {
     struct sorting sorting;
-    has_it = dependencies_decide(&graph, violation.level, deadline_ns, &sorting) == GUARANTEE_FAILS;
+    has_it = dependencies_decide(&graph, violation.level, deadline_ns - time_monotonic_ns(), &sorting) ==
+             GUARANTEE_FAILS;
     sorting_free(&sorting);
   }
   dependencies_free(&graph);
@@ -190,11 +205,13 @@ static struct history *reduce(struct history *cut, struct violation violation, b
 
 uint32_t example_make(struct dependencies *graph, struct violation violation, int64_t deadline_ns,
                       struct check_result *result) {
-  bool *involved = xcalloc(graph->lists.history->count, sizeof *involved);
-  const uint32_t count = find_instance(graph, violation, involved);
-  bool *keep = keep_with_witnesses(&graph->lists, involved);
+  struct instance instance = {xcalloc(graph->lists.history->count, sizeof(bool)),
+                              xcalloc(graph->lists.key_count, sizeof(bool))};
+  const uint32_t count = find_instance(graph, violation, &instance);
+  bool *keep = keep_with_witnesses(&graph->lists, &instance);
   struct history *cut = make_cut(&graph->lists, keep);
-  free(involved);
+  free(instance.transactions);
+  free(instance.keys);
   free(keep);
   cut = reduce(reduce(cut, violation, true, deadline_ns), violation, false, deadline_ns);
   cut->model = text_of(model_table[MODEL_LIST_APPEND].name);

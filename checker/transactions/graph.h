@@ -100,10 +100,10 @@ struct cycle {
  */
 struct cycle view_find_cycle(const struct view *view, const struct sorting *sorting);
 
-/* Decides a level, without regard to the flaws. If it holds, `sorting` is an order for it. The deadline
- * matters only for snapshot isolation. Free `sorting` in any case. */
+/* Decides a level, without regard to the flaws. If it holds, `sorting` is an order for it. The budget is only
+ * for the search of snapshot isolation. Free `sorting` in any case. */
 enum guarantee dependencies_decide(const struct dependencies *graph, struct consistency level,
-                                   int64_t deadline_ns, struct sorting *sorting);
+                                   int64_t budget_ns, struct sorting *sorting);
 
 /* ---- Snapshot isolation (snapshots.c) ---- */
 

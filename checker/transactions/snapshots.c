@@ -181,7 +181,7 @@ static enum guarantee separate_writers(struct separation *search, uint32_t *writ
     *has_changed = true;
     if (search->position[2 * other + 1] < search->position[2 * (size_t)one])
       continue; /* They changed places after the sorting. */
-    if (time_monotonic_ns() > search->deadline_ns)
+    if (time_monotonic_ns() >= search->deadline_ns)
       return GUARANTEE_UNDECIDED;
     const bool is_in_order = likely_commit(search, one) < likely_commit(search, other);
     if (!separate(search, is_in_order ? one : other, is_in_order ? other : one))

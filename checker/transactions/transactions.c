@@ -63,13 +63,13 @@ static void store_order(const struct transactions_check *check, const struct sor
   }
 }
 
-static void decide_level(struct transactions_check *check, struct consistency level, int64_t deadline_ns) {
+static void decide_level(struct transactions_check *check, struct consistency level, int64_t budget_ns) {
   if (check->of_graph[rank_of(level)] != GUARANTEE_UNDECIDED || check->is_tried[rank_of(level)] ||
       !history_records_order(check->graph.lists.history, consistency_order(level)))
     return;
   check->is_tried[rank_of(level)] = true;
   struct sorting sorting;
-  const enum guarantee found = dependencies_decide(&check->graph, level, deadline_ns, &sorting);
+  const enum guarantee found = dependencies_decide(&check->graph, level, budget_ns, &sorting);
   if (found == GUARANTEE_HOLDS && implies(level, check->result->consistency) &&
       !check->result->linearization && next_flaw(check, 0) == FLAW_KINDS)
     store_order(check, &sorting, consistency_isolation(level) == ISOLATION_SNAPSHOT);
@@ -88,7 +88,7 @@ static void decide_levels(struct transactions_check *check) {
   const struct consistency wanted = check->result->consistency;
   decide_level(check, consistency_of_transactions(ISOLATION_SERIALIZABLE, ORDER_OF_TIME), 0);
   decide_level(check, consistency_of_transactions(ISOLATION_SERIALIZABLE, consistency_order(wanted)), 0);
-  decide_level(check, wanted, check->deadline_ns);
+  decide_level(check, wanted, check->deadline_ns - time_monotonic_ns());
   if (!check->options->minimise && check->options->weaker_budget_ns == 0)
     return;
   const int64_t share_ns = (check->options->weaker_budget_ns ?: WEAKER_BUDGET_NS) / TRANSACTION_ORDERS;
@@ -98,7 +98,7 @@ static void decide_levels(struct transactions_check *check) {
     decide_level(
         check,
         consistency_of_transactions(isolations[i / TRANSACTION_ORDERS], orders[i % TRANSACTION_ORDERS]),
-        time_monotonic_ns() + share_ns);
+        share_ns);
   }
 }
 
@@ -114,17 +114,21 @@ static void append_levels(struct bytes *text, const char *singular, const char *
                           (ranks & ((1u << rank) - 1)) ? "," : ".");
 }
 
-static void describe_levels(const struct history *history, struct check_result *result) {
-  unsigned undecided = 0;
+static void find_strongest(struct check_result *result) {
   for (int rank = 0; rank < TRANSACTION_LEVELS; rank++) {
     bool is_strongest = result->levels[rank] == GUARANTEE_HOLDS;
     for (int other = rank + 1; other < TRANSACTION_LEVELS; other++)
       is_strongest &= result->levels[other] != GUARANTEE_HOLDS || !implies(level_at(other), level_at(rank));
     result->strongest_levels |= (unsigned)is_strongest << rank;
+  }
+}
+
+static void describe_levels(const struct history *history, struct check_result *result) {
+  unsigned undecided = 0;
+  for (int rank = 0; rank < TRANSACTION_LEVELS; rank++)
     if (result->levels[rank] == GUARANTEE_UNDECIDED &&
         history_records_order(history, consistency_order(level_at(rank))))
       undecided |= 1u << rank;
-  }
   if (result->verdict == VERDICT_VALID && rank_of(result->consistency) == TRANSACTION_LEVELS - 1)
     return;
   struct bytes findings = {0}, sentence = {0};
@@ -224,6 +228,7 @@ static void conclude(struct transactions_check *check) {
     result->explanation =
         xstrdup("the budget ran out while ordering the appends that no read shows; read each key "
                 "after its last append, or raise --time-budget");
+  find_strongest(result);
   if (check->options->weaker_budget_ns > 0)
     describe_levels(check->graph.lists.history, result);
   add_warnings(&check->graph.lists, result);
