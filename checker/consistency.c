@@ -84,6 +84,9 @@ int check_history(const struct history *history, const struct check_options *opt
   if (!given.program && !given.object_model && history_has_lists(history))
     return check_transactions(history, &given, result, error);
   *result = (struct check_result){0};
+  if (history->lacks_invocations && (given.program || given.object_model || history->model.data))
+    return error_set(error, ERR_BAD_INPUT,
+                     "the history has no invocations, which only the model list-append allows; record them");
   const int status = history->conventions.consistency.level == CONSISTENCY_STALE
                          ? check_stale(history, given, result, error)
                          : check_at_level(history, &given, result, error);

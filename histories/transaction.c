@@ -50,14 +50,23 @@ bool is_transaction(struct text value) {
          jscan_skip(&after_key, NULL) && jscan_next_element(&after_key) && take_transaction(&after_key);
 }
 
+bool operation_is_transaction(const struct operation *operation) {
+  const struct text input = operation_input(operation);
+  if (operation->arguments->kind != OPERATION_CALL || (input.data && *input.data != '['))
+    return false;
+  return text_equal(operation->arguments->function, text_of(TRANSACTION_FUNCTION)) || is_transaction(input);
+}
+
 enum transaction_subject { SUBJECT_UNCLEAR, SUBJECT_LISTS, SUBJECT_REGISTERS };
 
 static enum transaction_subject subject_of(const struct operation *operation,
                                            struct transaction *transaction) {
   const bool has_results = operation->outcome == OUTCOME_OK && operation_output(operation).data;
   const struct text value = has_results ? operation_output(operation) : operation_input(operation);
+  if (!value.data)
+    return SUBJECT_UNCLEAR;
   if (transaction_parse(value, has_results, transaction))
-    return strstr(value.data, "[\"append\"") ? SUBJECT_LISTS : SUBJECT_REGISTERS;
+    return strstr(value.data, "append\"") ? SUBJECT_LISTS : SUBJECT_REGISTERS;
   for (size_t i = 0; i < transaction->count; i++)
     if (transaction->steps[i].is_append || transaction->steps[i].value.data)
       return SUBJECT_LISTS;
@@ -71,8 +80,7 @@ bool history_has_lists(const struct history *history) {
   enum transaction_subject subject = SUBJECT_UNCLEAR;
   bool has_any = false;
   for (size_t i = 0; i < history->count && subject == SUBJECT_UNCLEAR; i++) {
-    const struct text input = operation_input(&history->operations[i]);
-    if (!input.data || *input.data != '[' || !is_transaction(input))
+    if (!operation_is_transaction(&history->operations[i]))
       continue;
     has_any = true;
     subject = subject_of(&history->operations[i], &transaction);
@@ -174,8 +182,7 @@ static const char *take_step(const char **at, bool has_result, struct transactio
     return is_null(step->value) ? "an append needs an element other than null" : NULL;
   if (!has_result || is_null(step->value))
     step->value = (struct text){0};
-  return step->value.data && *step->value.data != '[' ? "a read must return a list or null; " OF_REGISTERS
-                                                      : NULL;
+  return step->value.data && *step->value.data != '[' ? "a read must return a list or null" : NULL;
 }
 
 const char *transaction_parse(struct text json, bool has_results, struct transaction *transaction) {

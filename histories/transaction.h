@@ -29,6 +29,10 @@ struct transaction {
 /* Returns true if a value is a transaction on lists or registers, or a pair of a key and a transaction. */
 bool is_transaction(struct text json);
 
+/* Returns true for a call whose value is a transaction, or that is called like one and has a list or no
+ * value. */
+bool operation_is_transaction(const struct operation *operation);
+
 /* Returns true if the history names the model list-append, or names none and has transactions on lists. */
 bool history_has_lists(const struct history *history);
 

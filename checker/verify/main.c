@@ -39,7 +39,7 @@ static void print_text(const char *history_path, const char *certificate_path, c
     printf("accepted: in this order, %" PRIu64 " operations explain all %zu of %s%s%s%s%s%s\n",
            verification->executed, history->count, shown(history_path),
            of_objects ? ", using the model " : "", of_objects ? verification->model : "",
-           verification->keys_in_values ? " with keys in values" : "", is_weak ? ", which is " : "",
+           verification->keys_in_values ? " with keys in values" : "", is_weak ? ", so the history is " : "",
            is_weak ? consistency_phrase(verification->consistency).text : "");
   else if (verification->line)
     printf("refused: %s:%" PRIu64 ": %s\n", shown(certificate_path), verification->line,

@@ -98,7 +98,7 @@ static bool execute_step(struct verified_lists *lists, size_t position, const st
     if (lists->history->operations[position].outcome != OUTCOME_OK ||
         can_read(lists, list, snapshot, step->value))
       return true;
-    bytes_append_format(found, "it cannot read that from key %s, which has %zu elements",
+    bytes_append_format(found, "it cannot read that from key %s, whose list has the length %zu",
                         excerpt_of(step->key).text, list->count);
     return false;
   }
@@ -115,7 +115,9 @@ static bool execute_step(struct verified_lists *lists, size_t position, const st
 bool verified_lists_execute(struct verified_lists *lists, size_t position, bool commits,
                             struct bytes *found) {
   if (!commits && (lists->isolation != ISOLATION_SNAPSHOT || lists->snapshots[position] != 0)) {
-    bytes_append_format(found, "it has a +, which only snapshot isolation allows, and only once");
+    bytes_append_format(
+        found,
+        "it has a +, which only snapshot isolation allows, and only once; pass the same --consistency as to assay check");
     return false;
   }
   if (lists->snapshots[position] == 0)

@@ -18,7 +18,7 @@ static void append_example(struct bytes *text, const struct history *counterexam
 static void append_share(struct bytes *text, const struct check_result *result, uint32_t count) {
   char some[COUNT_TEXT_SIZE], all[COUNT_TEXT_SIZE];
   if (result->survey.parts == 0) {
-    bytes_append_format(text, "at least %s place%s", count_text(count, some), count == 1 ? "" : "s");
+    bytes_append_format(text, "%s or more", count_text(count, some));
     return;
   }
   bytes_append_format(text, "%s of %s %s%s", count_text(count, some), count_text(result->survey.parts, all),

@@ -313,7 +313,7 @@ void encode_call(struct bytes *out, const struct operation *call, bool completio
   encode_string(out, call->arguments->function);
   put_json_member(out, ",\"key\":", call->arguments->key);
   const bool is_error = completion && call->outcome != OUTCOME_OK;
-  if (is_error && is_transaction(operation_input(call))) /* Elle takes the steps from the completion. */
+  if (is_error && operation_is_transaction(call)) /* Elle takes the steps from the completion. */
     put_json_member(out, ",\"value\":", operation_input(call));
   if (is_error)
     put_json_member(out, ",\"error\":", operation_output(call));

@@ -45,6 +45,8 @@ static bool is_remark(const struct parser *parser) {
   }
   if (is_nemesis(without_quotes(process)))
     return true;
+  if (parser_sees_transaction(parser, f, fields_get(fields, FIELD_VALUE)))
+    return false;
   if (has_word(" info ", type)) /* A write without an invocation may still have taken effect. */
     return !is_function(parser, f) || function_answers(f);
   if (is_function(parser, f))

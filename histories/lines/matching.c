@@ -49,13 +49,25 @@ static bool find_invocation(struct parser *parser, struct parsed_line *line, enu
   return true;
 }
 
+bool parser_sees_transaction(const struct parser *parser, struct text function, struct text value) {
+  const struct history *history = parser->history;
+  if (!value.data || *value.data != '[' || parser->subject == SUBJECT_FILE_SYSTEM)
+    return false;
+  if (is_transaction(value) || model_named(history->model) == MODEL_LIST_APPEND)
+    return true;
+  if (history->count > 0)
+    return operation_is_transaction(&history->operations[0]);
+  return function.data ? text_equal(function, text_of(TRANSACTION_FUNCTION))
+                       : text_equal(value, text_of("[]"));
+}
+
 /* Makes up the invocation of a transaction in a file that has only completions, as Elle's examples do. */
 static void supply_invocation(struct parser *parser, struct parsed_line *line) {
   struct history *history = parser->history;
   struct jscan json = parser->decoder.json;
   struct text value = line->value;
   if (parser->subject != SUBJECT_CALLS || (history->count > 0 && !history->lacks_invocations) ||
-      (!value.data && !jscan_skip(&json, &value)) || !is_transaction(value))
+      (!value.data && !jscan_skip(&json, &value)) || !parser_sees_transaction(parser, line->f.raw, value))
     return;
   const struct arguments arguments = {.kind = OPERATION_CALL,
                                       .function = decode_string(&parser->decoder, &line->f),
@@ -152,25 +164,28 @@ bool line_find_operation(struct parser *parser, struct parsed_line *line, char v
                                    : find_completion(parser, line, (enum operation_kind)kind);
 }
 
-void line_supply_members(struct parser *parser, struct parsed_line *line) {
+bool line_supply_members(struct parser *parser, struct parsed_line *line) {
   struct history *history = parser->history;
   const unsigned members = LINE_PROCESS | LINE_F;
-  if ((line->present & members) == members || !(line->present & LINE_TYPE) || line->nemesis ||
-      parser->subject == SUBJECT_FILE_SYSTEM || !is_transaction(line->value))
-    return;
-  const bool is_new = line->type == TYPE_INVOKE || history->count == 0 || history->lacks_invocations;
+  if ((line->present & members) == members || !(line->present & LINE_TYPE) || line->nemesis)
+    return true;
+  const bool is_new = line->type == TYPE_INVOKE || history->count == 0 || history->lacks_invocations,
+             is_open =
+                 history->count > 0 && history->operations[history->count - 1].complete_event == NO_EVENT;
+  if (is_new && !parser_sees_transaction(parser, line->f.raw, line->value))
+    return true;
   if (is_new && !(line->present & LINE_F)) {
     line->f = (struct jscan_string){.raw = text_of(TRANSACTION_FUNCTION)};
     line->present |= LINE_F;
   }
-  /* Without processes, only an invocation that is followed by its completion is unambiguous. */
-  const bool is_open =
-      history->count > 0 && history->operations[history->count - 1].complete_event == NO_EVENT;
-  if ((line->present & LINE_PROCESS) || is_new == is_open ||
-      (history->count > 0 && history->sessionless_line == 0))
-    return;
-  line->process =
-      INT32_MAX + (int64_t)history->count + is_new; /* Other lines are unlikely to use this one. */
+  if ((line->present & LINE_PROCESS) || (history->count > 0 && history->sessionless_line == 0))
+    return true;
+  if (is_new == is_open)
+    return parser_defect(
+        parser,
+        "without \"process\", each invocation must be followed by its completion; record the processes");
+  line->process = (int64_t)history->count - !is_new; /* Each transaction gets one of its own. */
   line->present |= LINE_PROCESS;
   history->sessionless_line = history->sessionless_line ?: (uint32_t)parser_file_line(parser);
+  return true;
 }

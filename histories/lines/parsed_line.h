@@ -59,7 +59,8 @@ static void __attribute__((noinline, unused)) clear(void *memory, size_t size) {
  * none. */
 bool line_find_operation(struct parser *parser, struct parsed_line *line, char value);
 
-/* Supplies "f" and "process" for a transaction, because Elle's files may omit them. */
-void line_supply_members(struct parser *parser, struct parsed_line *line);
+/* Supplies "f" and "process" for a transaction, because Elle's files may omit them. Returns false if that is
+ * ambiguous. */
+bool line_supply_members(struct parser *parser, struct parsed_line *line);
 
 #endif

@@ -412,7 +412,8 @@ static bool finish_line(struct parser *parser, struct parsed_line *line) {
     json->at = line->client.data;
     line->present |= read_process(parser, line) ? LINE_PROCESS : 0;
   }
-  line_supply_members(parser, line);
+  if (!line_supply_members(parser, line))
+    return false;
   const bool names_operation = line->type == TYPE_INVOKE || line->nemesis || !(line->present & LINE_TYPE);
   const unsigned required = LINE_PROCESS | LINE_TYPE | (names_operation ? LINE_F : 0);
   const bool known = (line->present & required) == required;

@@ -68,6 +68,8 @@ void parser_choose_model(struct parser *parser, struct text model);
 bool parser_defect(struct parser *parser, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Like parser_defect(), for the error that the JSON scanner found. */
 bool parser_defect_of_json(struct parser *parser);
+/* Returns true if a line with this "f" and "value", which may be absent, is meant as a transaction. */
+bool parser_sees_transaction(const struct parser *parser, struct text function, struct text value);
 /* Returns true for a member that the parser reads. */
 bool is_line_member(const struct jscan_string *key);
 /* Adds the unused members of a parsed line to the census. `has_stray_error` means an "error" on an ok. */

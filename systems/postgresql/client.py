@@ -16,10 +16,7 @@ ROLLED_BACK = ("40001", "40P01")
 
 
 def choose_isolation() -> str:
-    chosen = os.environ.get("ISOLATION", "").lower().replace("-", " ")
-    if chosen and chosen not in ISOLATIONS.values():
-        sys.exit(f"ISOLATION must be one of: {', '.join(ISOLATIONS.values())}; not '{chosen}'")
-    return chosen or next(name for level, name in ISOLATIONS.items() if os.environ["LEVEL"].endswith(level))
+    return os.environ.get("ISOLATION") or next(name for level, name in ISOLATIONS.items() if os.environ["LEVEL"].endswith(level))
 
 
 def connect() -> Any:

@@ -4,6 +4,10 @@ if [ -n "$OTHERS" ]; then
   echo "the system postgresql has no replication: omit --nodes, or use the system patroni" >&2
   exit 1
 fi
+case ${ISOLATION:-serializable} in
+'read committed' | 'repeatable read' | serializable) ;;
+*) echo "ISOLATION must be 'read committed', 'repeatable read' or serializable, not '$ISOLATION'" >&2; exit 1 ;;
+esac
 newest=$(printf '%s\n' /usr/lib/postgresql/*/bin/postgres | sort -V | tail -n 1)
 bin=${POSTGRES:-${newest%/*}}
 if [ ! -d "$DATA/postgres" ]; then # A kill must not leave half of a database.

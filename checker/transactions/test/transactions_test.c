@@ -118,6 +118,12 @@ Test(transactions, files_without_members_get_the_levels_that_they_allow) {
        "strict-serializable", VERDICT_INVALID},
       {END(1, A(1, 1)) END(2, R(1, )) EVENT(3, "info", A(1, 2)), "strong-session-serializable",
        VERDICT_VALID},
+      {"{:type :invoke :value []} {:type :ok :value []} {:type :invoke :value [[:append 1 1]]} {:type :info :error :timeout}"
+       "{:type :invoke :value [[:r 1 nil]]} {:type :ok :value [[:r 1 [1]]]}",
+       "strict-serializable", VERDICT_VALID},
+      {END(1, "") END(1, A(1, 1)) "{:process 1 :type :fail :value []}", "strong-session-serializable",
+       VERDICT_VALID},
+      {"{:process 1 :type :invoke :f :txn}" END(1, R(1, 1)), "strict-serializable", VERDICT_INVALID},
       {END(1, A(1, 1)) END(1, R(1, )), "strong-session-serializable", VERDICT_INVALID},
       {"{\"type\":\"ok\",\"value\":[[\"append\",1,1]]}\n{\"type\":\"ok\",\"value\":[[\"r\",1,[]]]}\n",
        "serializable", VERDICT_VALID},
@@ -136,7 +142,12 @@ Test(transactions, files_without_members_get_the_levels_that_they_allow) {
       {END(1, A(1, 1)) OK(2, R(1, )), "before this invocation have none"},
       {OK(2, R(1, )) END(1, A(1, 1)), "has not invoked"},
       {"{:type :invoke :value [[:append 1 1]]} {:type :invoke :value [[:append 1 2]]}",
-       "\"process\" is missing"},
+       "followed by its completion"},
+      {"{:type :ok :value [[:append 1 1]]} {:type :okay :f :txn :value [[:r 1 [9]]]}", "unknown type"},
+      {"{:type :ok :value [[:append 1 1]]} {:value [[:append 1 2]]}", "is missing"},
+      {"{\"type\":\"ok\",\"value\":[[\"r\",1,[]]]}\n{\"type\":\"committed\",\"value\":[[\"append\",1,1]]}\n",
+       "unknown type"},
+      {OK(1, A(1, 1)) "{:process 2 :type :info :value [[:append 1 2]]}", "has not invoked"},
   };
   for (size_t i = 0; i < ARRAY_SIZE(refused); i++)
     assert_refused_as(refused[i][0], strlen(refused[i][0]), refused[i][1]);
@@ -159,6 +170,9 @@ Test(transactions, what_cannot_be_checked_is_refused) {
       {BEGIN(1, A(1, 1) R(1, )) END(1, A(1, 1)), NULL, "differ"},
       {BEGIN(1, A(1, 1) R(1, )) "{:process 1 :type :ok}", NULL, "has no \"value\""},
       {OK(1, A(1, 1)) "{:process 1 :type :invoke :f :init}", NULL, "--function init="},
+      {END(1, ":append 1 1"), NULL, "each step"},
+      {"{\"history\":1,\"model\":\"register\"}\n{\"process\":1,\"type\":\"ok\",\"f\":\"write\",\"value\":[[\"r\",1]]}\n",
+       NULL, "no invocations"},
       {OK(1, A(1, 1)), "sequential", "not defined for transactions"},
       {END(1, A(1, 1)), "strong-snapshot-isolation", "needs invocations"},
       {"{:type :ok :value [[:append 1 1]]}", "strong-session-serializable", "needs processes"},

@@ -17,7 +17,7 @@ expect 0 'accepted' "$verify" "$run/history.jsonl" "$run/certificate"
 expect 1 'only snapshot isolation' "$verify" --consistency serializable "$run/history.jsonl" "$run/certificate"
 expect 1 'invalid: write skew \(G2-item\)' "$assay" check --consistency serializable --counterexample small.jsonl "$run"
 expect 1 'invalid: write skew.*; [234] operations.*consistency: serializable' "$assay" check small.jsonl
-expect 1 'write skew \(G2-item\): at least [0-9 ]+ place' "$assay" check --all --consistency strict-serializable "$run"
+expect 1 'write skew \(G2-item\): [0-9 ]+ or more' "$assay" check --all --consistency strict-serializable "$run"
 "$assay" check --json small.jsonl >small.json
 expect 0 '^true$' jq '.phenomenon == "G2-item" and .levels["snapshot-isolation"] == "valid" and .levels.serializable == "invalid"
   and ([.cycle[].from] | sort) == ([.cycle[].to] | sort) and (.cycle | length) >= 2' small.json
