@@ -69,7 +69,7 @@ struct sorting view_sort(const struct view *view) {
       .sorting = {.order = xmalloc((view->vertex_count + (size_t)1) * sizeof(uint32_t)),
                   .component = xcalloc(view->vertex_count + (size_t)1, sizeof(uint32_t))}};
   for (uint32_t transaction = 0; transaction < lists->history->count; transaction++) {
-    const uint32_t commit = (transaction << view->split) + view->split;
+    const uint32_t commit = view->split ? 2 * transaction + 1 : transaction;
     if (tarjan.sorting.component[commit] == 0 && lists_has_committed(lists, transaction))
       sort_from(&tarjan, commit);
   }

@@ -25,7 +25,7 @@ struct key_order {
   const uint32_t *begin, *end; /* The steps on the key */
   uint32_t *appends;           /* By position */
   bool *is_final;              /* By position: true for the last append of its transaction to the key */
-  uint32_t length, capacity;
+  uint32_t length;
   uint32_t first_unseen; /* Index in the graph's `unseen` */
   uint32_t updater;      /* A transaction that read the whole list and then appended unseen, or NONE */
   uint32_t end_node;     /* The node before the other unseen appends, or NONE */
@@ -65,18 +65,12 @@ static void add_flaw(struct key_order *order, enum flaw_kind kind, uint32_t read
 }
 
 static void place_seen_appends(struct key_order *order) {
-  const uint32_t most = (uint32_t)(order->end - order->begin);
-  if (most > order->capacity) {
-    order->capacity = most;
-    order->appends = xrealloc(order->appends, most * sizeof *order->appends);
-    order->is_final = xrealloc(order->is_final, most * sizeof *order->is_final);
-  }
   order->length = 0;
   for (const uint32_t *step = order->begin; step < order->end; step++) {
     const struct list_step *append = &order->lists->steps[*step];
     if (!append->is_append || append->position == NONE)
       continue;
-    assert(append->position < most);
+    assert(append->position < order->end - order->begin);
     order->appends[append->position] = *step;
     order->is_final[append->position] = true;
     order->length++;
@@ -231,7 +225,14 @@ static void link_key(struct key_order *order) {
 
 static void link_keys(struct dependencies *graph) {
   const struct groups *groups = &graph->lists.steps_of_key;
-  struct key_order order = {.graph = graph, .lists = &graph->lists};
+  size_t most = 1;
+  for (uint32_t key = 0; key < graph->lists.key_count; key++)
+    if (groups_count(groups, key) > most)
+      most = groups_count(groups, key);
+  struct key_order order = {.graph = graph,
+                            .lists = &graph->lists,
+                            .appends = xcalloc(most, sizeof(uint32_t)),
+                            .is_final = xcalloc(most, sizeof(bool))};
   for (uint32_t key = 0; key < graph->lists.key_count; key++) {
     order.key = &graph->lists.keys[key];
     order.begin = groups->items + groups->first[key];

@@ -1,5 +1,5 @@
 /* Compares the checker of transactions with trying all orders, and with databases whose level is known.
- * SEEDS=N in the environment makes a longer run. */
+ * ASSAY_MODELS_SEEDS=N in the environment makes a longer run. */
 #include <criterion/criterion.h>
 
 #include "checker/checker.h"
@@ -66,7 +66,8 @@ static unsigned compare_with_all_orders(const struct database *database, uint64_
 }
 
 static uint64_t seed_count(uint64_t usual) {
-  return getenv("SEEDS") ? strtoull(getenv("SEEDS"), NULL, 10) : usual;
+  const char *more = getenv("ASSAY_MODELS_SEEDS");
+  return more ? strtoull(more, NULL, 10) : usual;
 }
 
 Test(isolation, small_histories_agree_with_all_orders_at_all_levels) {

@@ -45,7 +45,8 @@ def serve_requests(address):
         except OSError as error:
             print(json.dumps({"type": "fail", "error": str(error)}), flush=True)
             continue
-        print(json.dumps([os.environ.get("PROVIDES") or os.environ["LEVEL"], json.loads(line)["value"]]), file=connection, flush=True)
+        level = os.environ.get("PROVIDES") or os.environ["LEVEL"]
+        print(json.dumps([level, json.loads(line)["value"]]), file=connection, flush=True)
         print(connection.readline().strip() or '{"type":"info"}', flush=True)
 
 
