@@ -44,7 +44,7 @@ expect 0 '' grep -q '<failure.*time budget ran out while reading padded.zst' jun
 # These files fit into the memory budget, but their operations do not.
 for pair in "$json" "$edn" "$log" "$csv"; do
   lines=300000
-  [ "$pair" != "$json" ] || lines=600000 # JSON lines are not loaded whole, so only the operations count.
+  [[ $pair != "$json" && $pair != "$edn" ]] || lines=600000 # These are not loaded whole, so only the operations count.
   yes "${pair%$'\n'}" | head -n $lines >many
   expect 2 'memory budget ran out while reading many' check --memory-budget 1M many
 done
