@@ -12,6 +12,11 @@
 /* Returns CLOCK_MONOTONIC, which is shared by all processes of a machine and never goes backwards. */
 int64_t time_monotonic_ns(void);
 
+/* `start_ns` is an earlier result of time_monotonic_ns(). */
+static inline double time_seconds_since(int64_t start_ns) {
+  return (double)(time_monotonic_ns() - start_ns) / (double)NS_PER_S;
+}
+
 /* Returns CLOCK_REALTIME in nanoseconds since the epoch. This clock may jump. */
 int64_t time_wall_ns(void);
 

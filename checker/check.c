@@ -124,10 +124,6 @@ struct check {
 
 /* ---- The result ---- */
 
-static double seconds_since(int64_t start_ns) {
-  return (double)(time_monotonic_ns() - start_ns) / (double)NS_PER_S;
-}
-
 static void explain_unknown(struct check *check, const struct pool_verdict *found, uint32_t components) {
   struct bytes text = {0};
   bytes_append_format(&text,
@@ -164,7 +160,7 @@ static void conclude(struct check *check, const struct components *components,
   result->pass = strcmp(found->method, "search") == 0 ? passes[found->pass] : NULL;
   result->counters.components = components->count;
   result->peak_bytes = found->peak_bytes;
-  result->seconds = seconds_since(check->start_ns);
+  result->seconds = time_seconds_since(check->start_ns);
   if (found->failed != NONE) {
     result->verdict = VERDICT_INVALID;
     const uint32_t first = components->first[found->failed];
@@ -175,7 +171,7 @@ static void conclude(struct check *check, const struct components *components,
     if (check->options->minimise)
       improve_counterexample(check, &failure);
     result->roles = roles_of(result->counterexample, check->claim.contradicted);
-    result->minimise_seconds = seconds_since(check->start_ns) - result->seconds;
+    result->minimise_seconds = time_seconds_since(check->start_ns) - result->seconds;
   } else if (found->undecided > 0) {
     result->verdict = VERDICT_UNKNOWN;
     result->proved_events = found->proved_events;
@@ -203,7 +199,7 @@ static bool accept_order(struct check *check, const char *method, uint32_t *orde
   result->linearization = order;
   result->linearization_count = order_count;
   result->peak_bytes = peak_bytes;
-  result->seconds = seconds_since(check->start_ns);
+  result->seconds = time_seconds_since(check->start_ns);
   return true;
 }
 

@@ -151,7 +151,7 @@ struct check_result {
       *phenomenon; /* for transactions: Adya's or Elle's name of it, such as "G2-item", or NULL; static */
   struct dependency *cycle; /* for transactions, if the violation is a cycle */
   size_t cycle_length;
-  /* For transactions: each level, counted from CONSISTENCY_OF_TRANSACTIONS, and as a bit set those that hold
+  /* For transactions: each level by consistency_rank(), and as a bit set those that hold
    * and that no other one implies. They are complete if options.minimise or options.weaker_budget_ns is set.
    */
   enum guarantee levels[TRANSACTION_LEVELS];

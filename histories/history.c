@@ -6,6 +6,7 @@
 
 #include "base/pages.h"
 #include "histories/arena.h"
+#include "histories/jscan.h"
 
 /* The chunk size doubles from the minimum to the maximum as the history grows. */
 #define CHUNK_MIN_SIZE ((size_t)1 << 12)
@@ -237,6 +238,18 @@ int history_check_timed(const struct history *history, struct error *error) {
       error, ERR_BAD_INPUT,
       "the level %s needs clock times, but this history only counts its events; record \"time\" in nanoseconds, or choose a level without a bound",
       consistency_name(history->conventions.consistency).text);
+}
+
+struct text history_initial(const struct history *history) {
+  struct text initial = {0};
+  struct jscan_string name;
+  if (!history->header.data)
+    return initial;
+  struct jscan header = jscan_make(history->header.data, history->header.size);
+  jscan_begin_object(&header);
+  while (jscan_next_member(&header, &name))
+    jscan_skip(&header, jscan_string_is(&name, "initial") ? &initial : NULL);
+  return initial;
 }
 
 int64_t history_span_ns(const struct history *history) {

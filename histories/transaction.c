@@ -160,10 +160,6 @@ static inline struct text next_item(const char **position) {
   return at > begin ? text_make(begin, (size_t)(at - begin)) : (struct text){0};
 }
 
-static inline bool is_null(struct text json) {
-  return !json.data || *json.data == 'n';
-}
-
 /* Parses the step whose opening bracket is at `*at`. */
 static const char *take_step(const char **at, bool has_result, struct transaction_step *step) {
   if (*(*at)++ != '[')
@@ -179,8 +175,8 @@ static const char *take_step(const char **at, bool has_result, struct transactio
   if (*(*at)++ != ']' || !step->key.data || (!step->value.data && (step->is_append || has_result)))
     return "each step of a transaction must be " STEP_FORMS;
   if (step->is_append)
-    return is_null(step->value) ? "an append needs an element other than null" : NULL;
-  if (!has_result || is_null(step->value))
+    return spells_null(step->value) ? "an append needs an element other than null" : NULL;
+  if (!has_result || spells_null(step->value))
     step->value = (struct text){0};
   return step->value.data && *step->value.data != '[' ? "a read must return a list or null" : NULL;
 }
@@ -198,10 +194,6 @@ const char *transaction_parse(struct text json, bool has_results, struct transac
   return NULL;
 }
 
-static inline bool is_same(struct text one, struct text other) {
-  return text_equal(one, other) || canonical_equal(one, other);
-}
-
 const char *transaction_parse_result(struct text input, struct text output, struct transaction *transaction) {
   static const char differs[] =
       "the steps of the ok differ from those of its invocation; an ok must repeat them "
@@ -216,7 +208,8 @@ const char *transaction_parse_result(struct text input, struct text output, stru
        done < transaction->steps + transaction->count; done++) {
     struct transaction_step invoked;
     if (*at == ']' || take_step(&at, false, &invoked) || invoked.is_append != done->is_append ||
-        !is_same(invoked.key, done->key) || (done->is_append && !is_same(invoked.value, done->value)))
+        !canonical_equal(invoked.key, done->key) ||
+        (done->is_append && !canonical_equal(invoked.value, done->value)))
       return differs;
     at = skip_separators(at);
   }

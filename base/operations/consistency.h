@@ -53,6 +53,15 @@ static inline struct consistency consistency_of_transactions(enum isolation isol
   return (struct consistency){.level = CONSISTENCY_OF_TRANSACTIONS + isolation * TRANSACTION_ORDERS + order};
 }
 
+/* The levels of transactions have the ranks 0 to TRANSACTION_LEVELS - 1, each above those that it implies. */
+static inline struct consistency consistency_at_rank(int rank) {
+  return (struct consistency){.level = (enum consistency_level)(CONSISTENCY_OF_TRANSACTIONS + rank)};
+}
+
+static inline int consistency_rank(struct consistency consistency) {
+  return (int)consistency.level - CONSISTENCY_OF_TRANSACTIONS;
+}
+
 /* These take a level of transactions apart. */
 enum isolation consistency_isolation(struct consistency consistency);
 enum transaction_order consistency_order(struct consistency consistency);

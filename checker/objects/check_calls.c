@@ -154,14 +154,11 @@ static void store_reason(struct calls_check *check, const struct reason *reason)
 /* Gives the objects their initial value, from the options or else from the history's header. */
 static int apply_initial_value(struct calls_check *check, struct error *error) {
   const char *given = check->options->initial;
-  const struct text header = check->history->header;
-  struct jscan json = given ? jscan_make(given, strlen(given)) : jscan_make(header.data, header.size);
-  struct jscan_string name;
-  if (given && (!jscan_skip(&json, &check->initial) || !jscan_end(&json)))
+  struct jscan json = jscan_make(given ?: "", strlen(given ?: ""));
+  if (!given)
+    check->initial = history_initial(check->history);
+  else if (!jscan_skip(&json, &check->initial) || !jscan_end(&json))
     return error_set(error, ERR_BAD_INPUT, "the initial value is not valid JSON: %.40s", given);
-  if (!given && header.data && jscan_begin_object(&json))
-    while (jscan_next_member(&json, &name))
-      jscan_skip(&json, jscan_string_is(&name, "initial") ? &check->initial : NULL);
   return check->initial.data ? objects_fill(&check->objects, check->initial, error) : 0;
 }
 
@@ -279,7 +276,7 @@ static void explain_failure(struct calls_check *check, const struct survey *surv
     explain_sessions(check);
   else
     explain_real_time(check, survey);
-  check->result->minimise_seconds = (double)(time_monotonic_ns() - start_ns) / (double)NS_PER_S;
+  check->result->minimise_seconds = time_seconds_since(start_ns);
 }
 
 /* Maximum number of undecided objects that an explanation names. */
@@ -388,7 +385,7 @@ static void store_result(struct calls_check *check, int64_t start_ns) {
     merge_orders(check);
     caveats_add(check->history, &check->objects, &result->warnings);
   }
-  result->seconds = (double)(time_monotonic_ns() - start_ns) / (double)NS_PER_S;
+  result->seconds = time_seconds_since(start_ns);
   if (result->verdict == VERDICT_INVALID)
     explain_failure(check, &result->survey);
   else if (result->verdict == VERDICT_UNKNOWN)

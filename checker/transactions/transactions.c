@@ -4,10 +4,9 @@
 
 #include "checker/anomaly/survey.h"
 #include "checker/transactions/example.h"
-#include "histories/jscan.h"
 
 #define REDUCTION_TIME_NS (2 * NS_PER_S)
-/* The memory that a typical transaction needs, measured with 1 to 4 steps each. */
+/* An estimate of the memory that a transaction of 1 to 4 steps needs. */
 #define BYTES_PER_TRANSACTION 250u
 
 struct transactions_check {
@@ -18,14 +17,6 @@ struct transactions_check {
   bool is_tried[TRANSACTION_LEVELS];
   int64_t deadline_ns;
 };
-
-static struct consistency level_at(int rank) {
-  return (struct consistency){.level = (enum consistency_level)(CONSISTENCY_OF_TRANSACTIONS + rank)};
-}
-
-static int rank_of(struct consistency level) {
-  return (int)level.level - CONSISTENCY_OF_TRANSACTIONS;
-}
 
 static bool implies(struct consistency strong, struct consistency weak) {
   return consistency_isolation(strong) >= consistency_isolation(weak) &&
@@ -64,10 +55,11 @@ static void store_order(const struct transactions_check *check, const struct sor
 }
 
 static void decide_level(struct transactions_check *check, struct consistency level, int64_t budget_ns) {
-  if (check->of_graph[rank_of(level)] != GUARANTEE_UNDECIDED || check->is_tried[rank_of(level)] ||
+  if (check->of_graph[consistency_rank(level)] != GUARANTEE_UNDECIDED ||
+      check->is_tried[consistency_rank(level)] ||
       !history_records_order(check->graph.lists.history, consistency_order(level)))
     return;
-  check->is_tried[rank_of(level)] = true;
+  check->is_tried[consistency_rank(level)] = true;
   struct sorting sorting;
   const enum guarantee found = dependencies_decide(&check->graph, level, budget_ns, &sorting);
   if (found == GUARANTEE_HOLDS && implies(level, check->result->consistency) &&
@@ -75,8 +67,8 @@ static void decide_level(struct transactions_check *check, struct consistency le
     store_order(check, &sorting, consistency_isolation(level) == ISOLATION_SNAPSHOT);
   sorting_free(&sorting);
   for (int rank = 0; rank < TRANSACTION_LEVELS; rank++)
-    if ((found == GUARANTEE_HOLDS && implies(level, level_at(rank))) ||
-        (found == GUARANTEE_FAILS && implies(level_at(rank), level))) {
+    if ((found == GUARANTEE_HOLDS && implies(level, consistency_at_rank(rank))) ||
+        (found == GUARANTEE_FAILS && implies(consistency_at_rank(rank), level))) {
       assert(check->of_graph[rank] == GUARANTEE_UNDECIDED || check->of_graph[rank] == found);
       check->of_graph[rank] = found;
     }
@@ -110,7 +102,7 @@ static void append_levels(struct bytes *text, const char *singular, const char *
                         __builtin_popcount(ranks) == 1 ? singular : plural);
   for (int rank = TRANSACTION_LEVELS - 1; rank >= 0; rank--)
     if (ranks >> rank & 1)
-      bytes_append_format(text, " %s%s", consistency_name(level_at(rank)).text,
+      bytes_append_format(text, " %s%s", consistency_name(consistency_at_rank(rank)).text,
                           (ranks & ((1u << rank) - 1)) ? "," : ".");
 }
 
@@ -118,7 +110,8 @@ static void find_strongest(struct check_result *result) {
   for (int rank = 0; rank < TRANSACTION_LEVELS; rank++) {
     bool is_strongest = result->levels[rank] == GUARANTEE_HOLDS;
     for (int other = rank + 1; other < TRANSACTION_LEVELS; other++)
-      is_strongest &= result->levels[other] != GUARANTEE_HOLDS || !implies(level_at(other), level_at(rank));
+      is_strongest &= result->levels[other] != GUARANTEE_HOLDS ||
+                      !implies(consistency_at_rank(other), consistency_at_rank(rank));
     result->strongest_levels |= (unsigned)is_strongest << rank;
   }
 }
@@ -127,9 +120,9 @@ static void describe_levels(const struct history *history, struct check_result *
   unsigned undecided = 0;
   for (int rank = 0; rank < TRANSACTION_LEVELS; rank++)
     if (result->levels[rank] == GUARANTEE_UNDECIDED &&
-        history_records_order(history, consistency_order(level_at(rank))))
+        history_records_order(history, consistency_order(consistency_at_rank(rank))))
       undecided |= 1u << rank;
-  if (result->verdict == VERDICT_VALID && rank_of(result->consistency) == TRANSACTION_LEVELS - 1)
+  if (result->verdict == VERDICT_VALID && consistency_rank(result->consistency) == TRANSACTION_LEVELS - 1)
     return;
   struct bytes findings = {0}, sentence = {0};
   if (result->strongest_levels == 0)
@@ -164,10 +157,10 @@ static void add_example(struct transactions_check *check, struct violation viola
 }
 
 static bool is_weakest_failure(const struct transactions_check *check, struct consistency level) {
-  for (int rank = 0; rank < rank_of(level); rank++)
-    if (check->of_graph[rank] == GUARANTEE_FAILS && implies(level, level_at(rank)))
+  for (int rank = 0; rank < consistency_rank(level); rank++)
+    if (check->of_graph[rank] == GUARANTEE_FAILS && implies(level, consistency_at_rank(rank)))
       return false;
-  return check->of_graph[rank_of(level)] == GUARANTEE_FAILS;
+  return check->of_graph[consistency_rank(level)] == GUARANTEE_FAILS;
 }
 
 /* A violation of a weaker level says more, and one that needs no clock is easier to trust. */
@@ -183,17 +176,6 @@ static void add_examples(struct transactions_check *check) {
 }
 
 /* ---- The check ---- */
-
-static bool has_initial_value(const struct history *history, const struct check_options *options) {
-  struct jscan header = jscan_make(history->header.data, history->header.size);
-  struct jscan_string name;
-  struct text value;
-  if (history->header.data && jscan_begin_object(&header))
-    while (jscan_next_member(&header, &name) && jscan_skip(&header, &value))
-      if (jscan_string_is(&name, "initial") && !spells_null(value))
-        return true;
-  return options->initial != NULL;
-}
 
 static void add_warnings(const struct lists *lists, struct check_result *result) {
   const struct history *history = lists->history;
@@ -221,7 +203,7 @@ static void conclude(struct transactions_check *check) {
     decide_levels(check);
   for (int rank = 0; rank < TRANSACTION_LEVELS; rank++)
     result->levels[rank] = fails_all ? GUARANTEE_FAILS : check->of_graph[rank];
-  result->verdict = verdicts[result->levels[rank_of(result->consistency)]];
+  result->verdict = verdicts[result->levels[consistency_rank(result->consistency)]];
   result->key_count = check->graph.lists.key_count;
   assert((result->verdict == VERDICT_VALID) == (result->linearization != NULL));
   if (result->verdict == VERDICT_UNKNOWN)
@@ -234,17 +216,13 @@ static void conclude(struct transactions_check *check) {
   add_warnings(&check->graph.lists, result);
 }
 
-static double seconds_since(int64_t start_ns) {
-  return (double)(time_monotonic_ns() - start_ns) / (double)NS_PER_S;
-}
-
 int check_transactions(const struct history *history, const struct check_options *options,
                        struct check_result *result, struct error *error) {
   const int64_t start_ns = time_monotonic_ns();
   *result = (struct check_result){.method = "direct",
                                   .model = model_table[MODEL_LIST_APPEND].name,
                                   .peak_bytes = (uint64_t)history->count * BYTES_PER_TRANSACTION};
-  if (has_initial_value(history, options))
+  if (options->initial || !spells_null(history_initial(history)))
     return error_set(error, ERR_BAD_INPUT,
                      "the lists of transactions start empty; instead of an initial value, begin the "
                      "history with a transaction that appends it");
@@ -260,10 +238,10 @@ int check_transactions(const struct history *history, const struct check_options
   const int status = dependencies_make(history, &check.graph, error);
   if (status == 0)
     conclude(&check);
-  result->seconds = seconds_since(start_ns);
+  result->seconds = time_seconds_since(start_ns);
   if (status == 0 && result->verdict == VERDICT_INVALID) {
     add_examples(&check);
-    result->minimise_seconds = seconds_since(start_ns) - result->seconds;
+    result->minimise_seconds = time_seconds_since(start_ns) - result->seconds;
   }
   dependencies_free(&check.graph);
   return status;

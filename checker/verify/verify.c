@@ -205,19 +205,6 @@ static bool everything_is_placed(struct certificate_check *check) {
   return true;
 }
 
-/* Returns the header's member "initial", or an absent text. */
-static struct text initial_of(const struct history *history) {
-  struct text initial = {0};
-  struct jscan_string name;
-  if (!history->header.data)
-    return initial;
-  struct jscan header = jscan_make(history->header.data, history->header.size);
-  jscan_begin_object(&header);
-  while (jscan_next_member(&header, &name))
-    jscan_skip(&header, jscan_string_is(&name, "initial") ? &initial : NULL);
-  return initial;
-}
-
 static int make_lists(struct certificate_check *check, bool has_initial, struct error *error) {
   struct consistency *level = &check->precedence.consistency;
   struct error why;
@@ -239,7 +226,7 @@ static int make_specification(struct certificate_check *check, const char *given
     check->specification = specification_new();
     return 0;
   }
-  struct text initial = initial_of(history);
+  struct text initial = history_initial(history);
   struct error why = {0};
   if (history_has_lists(history))
     return make_lists(check, given || !spells_null(initial), error);

@@ -98,8 +98,7 @@ void checked_add_isolation(json_t *object, const struct check_result *result) {
     return;
   json_t *levels = json_object(), *strongest = json_array(), *cycle = json_array();
   for (int rank = 0; rank < TRANSACTION_LEVELS; rank++) {
-    const struct consistency_text name =
-        consistency_name(consistency_of_transactions(rank / TRANSACTION_ORDERS, rank % TRANSACTION_ORDERS));
+    const struct consistency_text name = consistency_name(consistency_at_rank(rank));
     json_object_set_new(levels, name.text, json_string(verdicts[result->levels[rank]]));
     if (result->strongest_levels >> rank & 1)
       json_array_insert_new(strongest, 0, json_string(name.text));
