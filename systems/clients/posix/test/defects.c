@@ -32,7 +32,7 @@ static int real_stat(int directory, const char *name, struct stat *status, int f
 }
 
 int renameat(int from, const char *old, int to, const char *new) {
-  if (has_defect("two-step-rename") && strchr(old, '.')) /* A private file, whose rename will succeed */
+  if (has_defect("two-step-rename") && strchr(old, '.')) /* The private file of a replace */
     unlinkat(to, new, 0);
   if (is_read_only())
     return fail(EROFS);

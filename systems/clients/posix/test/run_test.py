@@ -14,6 +14,7 @@ BIN = os.environ["ASSAY_BIN"]
 MOUNT = "it's a $mount\n"
 TWICE = "--dir", MOUNT, "--dir", "other"
 SHORT = "--time=1s", "--final=0s", "--floor=10"
+UNTIL_FOUND = "--time=100s", "--final=0s", "--stop-at-first"
 FAULTS = "--fault-interval=100ms", "--fault-duration=200ms"
 
 
@@ -109,9 +110,20 @@ class Quick(Fixture):
 
 class Runs(Fixture):
     def test_planted_defects_are_found(self):
-        for defect, words in ("two-step-rename", "replace"), ("ignored-excl", "create"), ("stale-lookup", "lstat"):
-            output = self.expect(1, *TWICE, "--time=100s", "--final=0s", "--stop-at-first", DEFECT=defect)
-            self.assertRegex(output, rf"(?s)\[\d+\] index \d+ +{words} .*In one order of the earlier operations")
+        """Which operation meets a defect first is a race, so the defective one need not be in the counterexample."""
+        for defect in "two-step-rename", "ignored-excl", "stale-lookup":
+            self.assertIn("In one order of the earlier operations", self.expect(1, *TWICE, *UNTIL_FOUND, DEFECT=defect))
+
+    def test_the_counterexample_shows_the_defective_function(self):
+        """No name is ever removed in these loads, so every violation needs the defective function."""
+        others = "link,unlink,rename,mkdir,rmdir,readdir,readfile"
+        for defect, function, left_out in [
+            ("two-step-rename", "replace", others + ",create"),
+            ("ignored-excl", "create", others),
+            ("stale-lookup", "lstat", others + ",create"),
+        ]:
+            output = self.expect(1, *TWICE, *UNTIL_FOUND, "--leave-out", left_out, DEFECT=defect)
+            self.assertRegex(output, rf"\[\d+\] index \d+ +{function} ")
 
     def test_a_file_system_without_links_is_valid(self):
         self.assertIn("link is unsupported", self.expect(0, *TWICE, *SHORT, DEFECT="no-links"))
