@@ -59,7 +59,7 @@ static bool describe(struct bytes *page, const json_t *event) {
   } kinds[] = {{"fault", "", {"fault", "phase", "targets", "reason"}},
                {"primary", "primary: ", {"node"}},
                {"phase", "", {"phase"}},
-               {"violation", "not linearizable: ", {"operation"}},
+               {"violation", "violation: ", {"operation"}},
                {"failed", "failed: ", {"message"}},
                {"interrupted", "interrupted", {NULL}}};
   if (strcmp(document_string(event, "phase", ""), "act") == 0) /* an intermediate step of a fault */
@@ -109,7 +109,7 @@ void progress_section(struct bytes *page, const struct place *run, const json_t 
   const char *phase = document_string(now, "phase", NULL);
   const bool recorded = json_object_get(now, "ok") != NULL;
   if (document_boolean(now, "violation", false))
-    html_raw(page, "<p class=\"alarm\">Not linearizable: the online checker has found a violation.</p>\n");
+    html_raw(page, "<p class=\"alarm\">The online checker has found a violation.</p>\n");
   if (recorded) {
     html_format(page, "<p class=\"phase\">%s", running ? "" : "Last known state: ");
     if (phase)
