@@ -1,6 +1,9 @@
 /* consistency.c: check_history(), which checks a history at the level that it specifies. */
+#include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "checker/anomaly/anomaly.h"
 #include "checker/fs/counterexample/counterexample.h"
 #include "checker/transactions/transactions.h"
 #include "checker/weaker.h"
@@ -77,6 +80,20 @@ static int check_stale(const struct history *history, struct check_options optio
   return status;
 }
 
+/* Returns true if the violation may be due to the order that the reader gave to a drain's set. */
+static bool blames_made_up_order(const struct history *history, const struct check_result *result) {
+  if (history->unordered_line == 0 || result->verdict != VERDICT_INVALID || !result->model ||
+      model_named(text_of(result->model)) != MODEL_QUEUE ||
+      (result->anomaly && strcmp(result->anomaly, anomaly_name(ANOMALY_OUT_OF_ORDER)) != 0))
+    return false;
+  const struct history *blamed = result->counterexample ?: history;
+  for (size_t i = 0; i < blamed->count; i++)
+    if (text_equal(blamed->operations[i].arguments->function, text_of("drain")) &&
+        blamed->operations[i].outcome == OUTCOME_OK)
+      return true;
+  return false;
+}
+
 int check_history(const struct history *history, const struct check_options *options,
                   struct check_result *result, struct error *error) {
   const struct check_options given = check_options_with_defaults(options);
@@ -90,6 +107,14 @@ int check_history(const struct history *history, const struct check_options *opt
   const int status = history->conventions.consistency.level == CONSISTENCY_STALE
                          ? check_stale(history, given, result, error)
                          : check_at_level(history, &given, result, error);
+  if (status == 0 && blames_made_up_order(history, result)) {
+    check_result_free(result);
+    *result = (struct check_result){0};
+    return error_set(error, ERR_BAD_INPUT,
+                     "line %" PRIu32 ": a drain returned a set, but the verdict depends on the order of its "
+                     "items; record them as a vector, [1 2], or pass --model unordered-queue",
+                     history->unordered_line);
+  }
   result->consistency = history->conventions.consistency;
   if (status == 0 && result->verdict == VERDICT_INVALID && given.weaker_budget_ns > 0 && !given.program) {
     const int64_t end_ns = time_monotonic_ns() + given.weaker_budget_ns;

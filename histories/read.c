@@ -165,6 +165,7 @@ static int read_foreign(struct line_source *source, enum history_format format,
   }
   if (result == 0) {
     (*history)->format = foreign.format;
+    (*history)->unordered_line = foreign.unordered_line;
     (*history)->sessionless_line = foreign.sessionless_line ?: (*history)->sessionless_line;
   }
   for (size_t i = 0; result == 0 && i < foreign.warnings.count; i++)

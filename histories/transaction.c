@@ -99,6 +99,11 @@ bool history_records_order(const struct history *history, enum transaction_order
 
 int history_isolation(const struct history *history, struct consistency *level, struct error *error) {
   *level = history->conventions.consistency;
+  if (history->unordered_line != 0)
+    return error_set(error, ERR_BAD_INPUT,
+                     "line %" PRIu32 ": a read returned a set, which does not show the order of the appends; "
+                     "record the list as a vector, [1 2]",
+                     history->unordered_line);
   if (!consistency_is_weak(*level)) {
     enum transaction_order order = ORDER_OF_TIME;
     while (level->level == CONSISTENCY_UNSPECIFIED && !history_records_order(history, order))

@@ -6,8 +6,9 @@
 #include "checker/transactions/example.h"
 
 #define REDUCTION_TIME_NS (2 * NS_PER_S)
-/* An estimate of the memory that a transaction of 1 to 4 steps needs. */
-#define BYTES_PER_TRANSACTION 250u
+/* Fitted to the resident memory of checks with 1 to 500 steps per transaction. */
+#define BYTES_PER_TRANSACTION 64u
+#define BYTES_PER_BRACKET 48u
 
 struct transactions_check {
   struct dependencies graph;
@@ -177,6 +178,17 @@ static void add_examples(struct transactions_check *check) {
 
 /* ---- The check ---- */
 
+/* A transaction and each of its steps begin with a bracket, which is much faster to count than to parse. */
+static uint64_t estimate_bytes(const struct history *history) {
+  uint64_t brackets = 0;
+  for (size_t i = 0; i < history->count; i++) {
+    const struct text input = operation_input(&history->operations[i]);
+    for (size_t at = 0; at < input.size; at++)
+      brackets += input.data[at] == '[';
+  }
+  return history->count * BYTES_PER_TRANSACTION + brackets * BYTES_PER_BRACKET;
+}
+
 static void add_warnings(const struct lists *lists, struct check_result *result) {
   const struct history *history = lists->history;
   if (history->lacks_invocations && history->conventions.consistency.level == CONSISTENCY_UNSPECIFIED)
@@ -221,7 +233,7 @@ int check_transactions(const struct history *history, const struct check_options
   const int64_t start_ns = time_monotonic_ns();
   *result = (struct check_result){.method = "direct",
                                   .model = model_table[MODEL_LIST_APPEND].name,
-                                  .peak_bytes = (uint64_t)history->count * BYTES_PER_TRANSACTION};
+                                  .peak_bytes = estimate_bytes(history)};
   if (options->initial || !spells_null(history_initial(history)))
     return error_set(error, ERR_BAD_INPUT,
                      "the lists of transactions start empty; instead of an initial value, begin the "

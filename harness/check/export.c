@@ -23,6 +23,16 @@ static int export_file(const char *path, const struct read_options *reading, enu
     warnings_add(&history->warnings,
                  "this format cannot hold the level; check the result with --consistency %s",
                  consistency_name(history->conventions.consistency).text);
+  if (history->unordered_line != 0)
+    warnings_add(
+        &history->warnings,
+        "the set in line %u becomes a sorted list; a model for which its order matters can then report a false violation",
+        history->unordered_line);
+  if (history->sessionless_line != 0)
+    warnings_add(
+        &history->warnings,
+        "line %u has no process, so one is made up; do not check the result at a level that needs sessions",
+        history->sessionless_line);
   warnings_print(&history->warnings, "assay export");
   const int result = history->objection ? error_set(&error, ERR_BAD_INPUT, "%s: %s", path, history->objection)
                                         : history_export(history, format, output, &error);

@@ -263,12 +263,20 @@ static inline char peek_item(struct edn *edn, int depth) {
   return at < edn->end && !(class_of(*at) & PREFIX) && !edn->problem ? *at : peek(edn, depth);
 }
 
+/* Returns true if the unfinished list at `start` is a transaction's read, and has its key but no result yet.
+ */
+static bool awaits_read_result(const struct bytes *out, size_t start, size_t count) {
+  const char *list = (const char *)out->data + start;
+  return count == 2 &&
+         (strncmp(list, "[\"r\",", 5) == 0 || (out->size - start > 8 && strncmp(list, "[\"read\",", 8) == 0));
+}
+
 static bool take_items(struct edn *edn, struct bytes *out, char close, int depth) {
   const bool map = close == '}' && *edn->at == '{', set = *edn->at == '#';
   const size_t start = out->size;
   edn->at += *edn->at == '#' ? 2 : 1;
   put(out, map ? "{" : "[", 1);
-  for (bool first = true;; first = false) {
+  for (size_t count = 0;; count++) {
     const char next = peek_item(edn, depth);
     if (next == close)
       break;
@@ -276,8 +284,10 @@ static bool take_items(struct edn *edn, struct bytes *out, char close, int depth
       return fail(edn, "unterminated list or map");
     if (out->size - start > LINE_MAX_SIZE)
       return fail(edn, "a list or map is longer than 64 MiB");
-    if (!first)
+    if (count > 0)
       PUT(out, ",");
+    if (next == '#' && byte_at(edn, 1) == '{' && awaits_read_result(out, start, count))
+      edn->sets |= SET_IN_READ_STEP;
     if (map) {
       if (!take_plain(edn, out, false) && !take_key(edn, out, depth + 1))
         return false;
@@ -289,8 +299,10 @@ static bool take_items(struct edn *edn, struct bytes *out, char close, int depth
   }
   edn->at++;
   put(out, map ? "}" : "]", 1);
-  if (set)
+  if (set) {
     canonical_sort_list(out, start);
+    edn->sets |= SET_ANYWHERE;
+  }
   return true;
 }
 
@@ -320,6 +332,7 @@ char edn_peek(struct edn *edn) {
 }
 
 bool edn_take(struct edn *edn, struct bytes *out) {
+  edn->sets = 0;
   return take(edn, out, 0);
 }
 

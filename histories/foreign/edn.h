@@ -9,11 +9,15 @@
 
 #include "histories/histories.h"
 
+/* Where the sets of a value are. Their order in JSON is made up. */
+enum edn_sets { SET_ANYWHERE = 1 << 0, SET_IN_READ_STEP = 1 << 1 };
+
 struct edn {
   const char *at, *end;
   /* The first error, as a static string, or NULL. After an error, `at` points to where it occurred. */
   const char *problem;
-  bool ended; /* True if the error is that the text ends inside a value */
+  bool ended;    /* True if the error is that the text ends inside a value */
+  unsigned sets; /* Bit set of enum edn_sets, for the last edn_take() */
 };
 
 struct edn edn_make(struct text text);

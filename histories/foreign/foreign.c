@@ -28,12 +28,13 @@ int format_parse(const char *name, enum history_format *format, struct error *er
 /* ---- Jepsen's EDN: maps, or vectors of them ---- */
 
 /* Reads an operation in Knossos's old vector form, such as [0 :invoke :write 4]. */
-static bool take_vector(struct edn *edn, struct bytes *lines) {
+static bool take_vector(struct edn *edn, struct foreign *foreign) {
+  struct bytes *lines = &foreign->lines;
   static const char *const members[] = {"{\"process\":", ",\"type\":", ",\"f\":", ",\"value\":"};
   edn->at++;
   for (size_t i = 0; i < ARRAY_SIZE(members) && edn_peek(edn) != ']'; i++) {
     bytes_append(lines, members[i], strlen(members[i]));
-    if (!edn_take(edn, lines))
+    if (!foreign_take_edn(foreign, edn))
       return false;
   }
   const char next = edn_peek(edn);
@@ -65,7 +66,7 @@ static int translate_edn(struct translation *translation, struct error *error) {
     const size_t size = lines->size;
     start = edn.at;
     if (next == '[' && edn_is_operation(edn)) {
-      if (!take_vector(&edn, lines)) {
+      if (!take_vector(&edn, translation->foreign)) {
         lines->size = size;
         break;
       }
@@ -76,7 +77,7 @@ static int translate_edn(struct translation *translation, struct error *error) {
     } else if (next != '{') {
       return translation_defect(translation, start,
                                 "an operation must be a map, {:process 0, :type :invoke, …}", error);
-    } else if (edn_take(&edn, lines)) {
+    } else if (foreign_take_edn(translation->foreign, &edn)) {
       end_operation(translation, start, edn.at, inside);
     } else {
       lines->size = size;
@@ -213,8 +214,26 @@ int foreign_translate(const char *name, struct text content, enum history_format
   return result;
 }
 
+bool foreign_take_edn(struct foreign *foreign, struct edn *edn) {
+  const bool is_taken = edn_take(edn, &foreign->lines);
+  foreign->sets |= is_taken ? edn->sets : 0;
+  return is_taken;
+}
+
+/* Returns true if the unfinished line has a set where the order of a list matters. */
+static bool lacks_order(const struct foreign *foreign) {
+  if (foreign->sets != SET_ANYWHERE)
+    return foreign->sets != 0;
+  const uint8_t *all = foreign->lines.data, *newline = memrchr(all, '\n', foreign->lines.size),
+                *line = newline ?: all;
+  return memmem(line, foreign->lines.size - (size_t)(line - all), "\"drain\"", strlen("\"drain\"")) != NULL;
+}
+
 void foreign_add_line(struct foreign *foreign, struct text line, struct text_place place) {
   bytes_append(&foreign->lines, line.data, line.size);
+  if (foreign->unordered_line == 0 && lacks_order(foreign))
+    foreign->unordered_line = place.line;
+  foreign->sets = 0;
   bytes_append_u8(&foreign->lines, '\n');
   bytes_append(&foreign->places, &place, sizeof place);
 }

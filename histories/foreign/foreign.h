@@ -3,7 +3,7 @@
 #ifndef ASSAY_HISTORIES_FOREIGN_FOREIGN_H
 #define ASSAY_HISTORIES_FOREIGN_FOREIGN_H
 
-#include "histories/histories.h"
+#include "histories/foreign/edn.h"
 
 /* A position in the original file. Both numbers start at 1. */
 struct text_place {
@@ -18,8 +18,9 @@ struct foreign {
   struct bytes places; /* Array of struct text_place: the origin of each line in the file */
   /* In a file of JSON objects: the number of the first line that has text but no operation, or 0 */
   uint32_t text_line;
-  uint32_t sessionless_line; /* As in struct history */
-  uint32_t torn_line;        /* The line at which a dropped, incomplete last operation begins, or 0 */
+  uint32_t sessionless_line, unordered_line; /* As in struct history */
+  unsigned sets;                             /* Bit set of enum edn_sets, for the unfinished line */
+  uint32_t torn_line; /* The line at which a dropped, incomplete last operation begins, or 0 */
   /* After foreign_translate_piece(): the position of the rest, and whether it is inside a vector of
    * operations */
   struct text_place rest;
@@ -36,6 +37,8 @@ int foreign_translate(const char *name, struct text content, enum history_format
  * number of bytes that they take. `foreign` must begin zeroed, and foreign_translate() must get the rest of
  * the file, which includes anything irregular. The format is FORMAT_EDN or FORMAT_ELLE, without records. */
 size_t foreign_translate_piece(struct text content, enum history_format format, struct foreign *foreign);
+/* Like edn_take(), for a value of the unfinished line. */
+bool foreign_take_edn(struct foreign *foreign, struct edn *edn);
 void foreign_add_line(struct foreign *foreign, struct text line, struct text_place place);
 /* Returns ERR_BAD_INPUT with a problem at a place of the file `name`. */
 int foreign_defect(const char *name, struct text_place place, struct error *error, const char *format, ...)

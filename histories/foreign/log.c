@@ -96,7 +96,9 @@ static bool is_operation(struct log_context *context, const struct place_in_log 
              invocation = type_size == strlen(":invoke");
   if (tabs)
     return true;
-  if (f.size == 0 || *f.data != ':')
+  /* A map without commas has the same words: {:type :ok :f :read} */
+  const struct text process = text_make(place->process, (size_t)(process_end - place->process));
+  if (f.size == 0 || *f.data != ':' || has_word(" :type {:type ", process))
     return false;
   if (invocation && !is_function(context, f))
     bytes_append(&context->functions, &f, sizeof f);
@@ -149,7 +151,7 @@ static void split_rest(struct text rest, bool tabs, struct text_row *row) {
 }
 
 /* Appends the operation. Returns an error message, or NULL on success. */
-static const char *append_columns(const struct place_in_log *place, struct bytes *lines, char *room,
+static const char *append_columns(const struct place_in_log *place, struct foreign *foreign, char *room,
                                   size_t size) {
   struct text_row row = {0};
   const char *process_end = skip_word(place->process, place->end),
@@ -160,7 +162,7 @@ static const char *append_columns(const struct place_in_log *place, struct bytes
   row.cells[COLUMN_TYPE] = text_make(place->type, (size_t)(type_end - place->type));
   row.cells[COLUMN_F] = text_make(place->f, (size_t)(f_end - place->f));
   split_rest(text_make(rest, (size_t)(place->end - rest)), tabs, &row);
-  const char *problem = row_append(&row, lines);
+  const char *problem = row_append(&row, foreign);
   const bool answers = place->type[1] == 'o' || type_end - place->type == strlen(":invoke");
   const struct text after = row.cells[COLUMN_ERROR];
   if (problem || !answers || tabs || after.size == 0)
@@ -228,7 +230,7 @@ static int translate_places(struct translation *translation, const struct place_
       continue;
     const size_t size = lines->size;
     char room[200];
-    const char *problem = append_columns(place, lines, room, sizeof room);
+    const char *problem = append_columns(place, translation->foreign, room, sizeof room);
     const bool torn =
         i > 0 && place->end == translation->end && (problem || has_value(place) < has_value(place - 1));
     if (problem || torn)
@@ -270,8 +272,10 @@ static bool belongs_to_history(const struct translation *translation, struct fie
 
 /* Appends the map or object at `at`, and returns its end. Returns NULL if it is neither, or is not closed
  * before `end`. */
-static const char *take_map(const char *at, const char *end, struct bytes *lines) {
+static const char *take_map(const char *at, const char *end, struct foreign *foreign) {
+  struct bytes *lines = &foreign->lines;
   const size_t size = lines->size;
+  foreign->sets = 0; /* The previous map may have been no operation. */
   struct edn edn = edn_make(text_make(at + 1, (size_t)(end - at) - 1));
   const char first = edn_peek(&edn);
   const char *after = NULL;
@@ -279,7 +283,7 @@ static const char *take_map(const char *at, const char *end, struct bytes *lines
     after = translation_take_object(at, end, lines);
   } else if (first == ':') {
     edn = edn_make(text_make(at, (size_t)(end - at)));
-    after = edn_take(&edn, lines) ? edn.at : NULL;
+    after = foreign_take_edn(foreign, &edn) ? edn.at : NULL;
   }
   if (!after)
     lines->size = size;
@@ -302,7 +306,7 @@ static int translate_maps(struct translation *translation, struct fields *fields
     const size_t size = lines->size;
     const char *newline = memchr(at, '\n', (size_t)(translation->end - at)),
                *line_end = newline ? newline : translation->end;
-    const char *after = take_map(at, over_lines ? translation->end : line_end, lines);
+    const char *after = take_map(at, over_lines ? translation->end : line_end, translation->foreign);
     const bool begins_like_previous =
         !after && previous &&
         text_equal(translation_first_name(translation, at), translation_first_name(translation, previous));

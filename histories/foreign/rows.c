@@ -39,14 +39,15 @@ static bool opens(struct text cell) {
 }
 
 /* Appends a cell as an EDN value. If it does not parse, appends it as a string and returns the error. */
-static const char *append_cell(struct text cell, struct bytes *lines) {
+static const char *append_cell(struct text cell, struct foreign *foreign) {
+  struct bytes *lines = &foreign->lines;
   const size_t before = lines->size;
   if (has_word(" true false ", cell)) /* Python and spreadsheets use capitals. */
     cell = text_of(has_word(" true ", cell) ? "true" : "false");
   struct edn edn = edn_make(cell);
   /* A semicolon would begin an EDN comment. */
   const bool value = opens(cell) || !memchr(cell.data, ';', cell.size);
-  if (value && edn_take(&edn, lines) && edn_peek(&edn) == '\0' && !edn.problem)
+  if (value && foreign_take_edn(foreign, &edn) && edn_peek(&edn) == '\0' && !edn.problem)
     return NULL;
   lines->size = before;
   encode_string(lines, cell);
@@ -61,22 +62,24 @@ static bool is_word(struct text cell, const char *word) {
 
 /* Appends the value column. Only an argument or a result must parse; for a failed operation, the column may
  * hold the error instead. */
-static const char *append_value(const struct text_row *row, struct bytes *lines) {
+static const char *append_value(const struct text_row *row, struct foreign *foreign) {
+  struct bytes *lines = &foreign->lines;
   const struct text value = row->cells[COLUMN_VALUE], type = row->cells[COLUMN_TYPE];
   const bool nemesis = is_word(row->cells[COLUMN_PROCESS], "nemesis"),
              failed = !nemesis && (is_word(type, "fail") || is_word(type, "info"));
   const size_t before = lines->size;
   PUT(lines, ",\"value\":");
-  const char *problem = append_cell(value, lines);
+  const char *problem = append_cell(value, foreign);
   if (failed && row->cells[COLUMN_ERROR].size == 0 && (problem || *value.data == ':')) {
     lines->size = before;
     PUT(lines, ",\"error\":");
-    append_cell(value, lines);
+    append_cell(value, foreign);
   }
   return opens(value) && !failed && !nemesis ? problem : NULL;
 }
 
-const char *row_append(const struct text_row *row, struct bytes *lines) {
+const char *row_append(const struct text_row *row, struct foreign *foreign) {
+  struct bytes *lines = &foreign->lines;
   static const struct text names[COLUMNS] = {TEXT(",\"process\":"), TEXT(",\"type\":"),  TEXT(",\"f\":"),
                                              TEXT(",\"value\":"),   TEXT(",\"error\":"), TEXT(",\"key\":"),
                                              TEXT(",\"time\":")};
@@ -85,17 +88,17 @@ const char *row_append(const struct text_row *row, struct bytes *lines) {
   for (size_t column = 0; column < COLUMNS; column++) {
     const struct text cell = row->cells[column];
     if (cell.size > 0 && column == COLUMN_VALUE) {
-      problem = append_value(row, lines);
+      problem = append_value(row, foreign);
     } else if (cell.size > 0) {
       put(lines, names[column].data, names[column].size);
-      append_cell(cell, lines);
+      append_cell(cell, foreign);
     }
   }
   for (size_t i = 0; i < row->other_count; i++) {
     PUT(lines, ",");
     encode_string(lines, row->other_names[i]);
     PUT(lines, ":");
-    append_cell(row->other_cells[i], lines);
+    append_cell(row->other_cells[i], foreign);
   }
   if (lines->size == start)
     PUT(lines, ",");

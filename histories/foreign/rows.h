@@ -2,7 +2,7 @@
 #ifndef ASSAY_HISTORIES_FOREIGN_ROWS_H
 #define ASSAY_HISTORIES_FOREIGN_ROWS_H
 
-#include "histories/histories.h"
+#include "histories/foreign/foreign.h"
 
 enum column {
   COLUMN_PROCESS,
@@ -25,7 +25,7 @@ struct text_row {
 /* Appends the row as a JSON object. Returns an error message if the argument or result of a client's
  * operation is a malformed list, map or string, and NULL otherwise. Any other cell that does not parse
  * becomes a string. */
-const char *row_append(const struct text_row *row, struct bytes *lines);
+const char *row_append(const struct text_row *row, struct foreign *foreign);
 
 /* Returns true if an unquoted cell is a marker for a missing value, as databases, Python and R write it. */
 bool is_missing(struct text cell);

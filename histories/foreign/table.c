@@ -115,7 +115,7 @@ static bool is_head(const struct cells *cells, const struct name_map *renames, s
 /* Appends a row as a JSON object. A table cannot omit a cell, so an empty result is null. Returns an error
  * message or NULL. */
 static const char *append_row(const struct table_layout *table, const struct cells *cells,
-                              struct bytes *lines) {
+                              struct foreign *foreign) {
   struct text names[MOST_CELLS], others[MOST_CELLS];
   struct text_row row = {.other_names = names, .other_cells = others};
   for (int column = 0; column < COLUMNS; column++)
@@ -131,7 +131,7 @@ static const char *append_row(const struct table_layout *table, const struct cel
     names[row.other_count] = cell_at(&table->head, i);
     others[row.other_count++] = cell.size > 0 ? cell : text_of("nil");
   }
-  return row_append(&row, lines);
+  return row_append(&row, foreign);
 }
 
 /* Returns the first operation row, or NULL if the text is not a table. Tab-separated rows without a header
@@ -162,7 +162,6 @@ static const char *find_table(const struct translation *translation, struct cell
 int translate_table(struct translation *translation, bool *is_table, struct error *error) {
   struct cells cells = {0};
   struct table_layout table = {0};
-  struct bytes *lines = &translation->foreign->lines;
   const char *at = find_table(translation, &cells, &table);
   size_t fewest = cells.count; /* The smallest number of cells in a row so far */
   int result = 0;
@@ -180,7 +179,8 @@ int translate_table(struct translation *translation, bool *is_table, struct erro
     if (trim(text_make((const char *)cells.bytes.data, cells.bytes.size)).size == 0)
       continue;
     fewest = cells.count < fewest ? cells.count : fewest;
-    const char *problem = cells.open ? "unterminated quoted cell" : append_row(&table, &cells, lines);
+    const char *problem =
+        cells.open ? "unterminated quoted cell" : append_row(&table, &cells, translation->foreign);
     if (problem)
       result = translation_defect(translation, at, problem, error);
     else

@@ -444,7 +444,8 @@ int records_translate(const char *name, const struct read_options *options, stru
                                  .error = error,
                                  .is_for_program =
                                      text_equal(text_of(options->model), text_of(PROGRAM_MODEL_NAME))};
-  struct foreign out = {.format = FORMAT_RECORDS, .torn_line = foreign->torn_line};
+  struct foreign out = {
+      .format = FORMAT_RECORDS, .torn_line = foreign->torn_line, .unordered_line = foreign->unordered_line};
   const struct text_place *places = (const struct text_place *)(const void *)foreign->places.data;
   int result = 0;
   for (size_t i = 0, at = 0; at < foreign->lines.size && result == 0; i++) {

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "checker/test/checked.h"
+#include "histories/test/parsed.h"
 
 #define CLIENTS 3
 #define STEPS_MAX 6
@@ -205,4 +206,36 @@ Test(drain, of_a_queue_agrees_with_brute_force) {
 
 Test(drain, of_an_unordered_queue_agrees_with_brute_force) {
   compare_many("unordered-queue");
+}
+
+#define CALL(f, value) "[0 :invoke :" f " " value "] [0 :ok :" f " " value "]\n"
+#define PUT_3_1 CALL("enqueue", "3") CALL("enqueue", "1")
+
+Test(drain, the_order_of_a_set_is_never_blamed) {
+  static const struct {
+    const char *lines, *model, *outcome;
+  } cases[] = {
+      {PUT_3_1 CALL("drain", "#{3 1}"), "queue", "line 3: a drain returned a set"},
+      {CALL("enqueue", "1") CALL("enqueue", "3") CALL("drain", "#{3 1}"), "queue", "valid"},
+      {PUT_3_1 CALL("drain", "#{3 1}"), "unordered-queue", "valid"},
+      {"{:f :enqueue :value 3 :start 1 :end 2}\n{:f :enqueue :value 1 :start 3 :end 4}\n"
+       "{:f :drain :result #{3 1} :start 5 :end 6}\n",
+       "queue", "line 3: a drain returned a set"},
+      {PUT_3_1 CALL("drain", "#{3}"), "queue", "lost item"},
+      {PUT_3_1 CALL("dequeue", "1") CALL("dequeue", "3") CALL("drain", "#{}"), "queue", "out-of-order"},
+      {PUT_3_1 "[:nemesis :info :kill #{1 2}]\n" CALL("drain", "[1 3]"), "queue", "out-of-order"},
+  };
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    struct history *history = parsed(cases[i].lines);
+    history->model = text_of(cases[i].model);
+    struct check_result result;
+    struct error error = {0};
+    const int status = check_history(history, &(struct check_options){.minimise = true}, &result, &error);
+    const char *outcome = status != 0                       ? error.message
+                          : result.verdict == VERDICT_VALID ? "valid"
+                                                            : result.anomaly;
+    cr_expect(outcome && strstr(outcome, cases[i].outcome), "case %zu: %s", i, outcome);
+    check_result_free(&result);
+    history_free(history);
+  }
 }

@@ -68,6 +68,7 @@ Test(transactions, anomalies_have_their_names) {
        "[3] precedes [1]", 3},
       {"lost append (G0-realtime)", "yynyynyyn", OK(1, A(1, 1)) OK(2, A(1, 2)) OK(3, R(1, 2)), "without 1",
        3},
+      {NULL, "yyyyyyyyy", OK(1, "[:append #{2 1} #{3}] [:r #{1 2} [#{3}]]")},
       {NULL, "yyyyyyyyy", INFO(1, A(1, 1)) OK(1, R(1, )) OK(2, R(1, 1))},
       {NULL, "yyyyyyyyy",
        OK(1, A("k", "a]") A(1e1, 1.0)) OK(2, R("\u006b", "a]") R(10, 1) R("10", )) OK(2, "")},
@@ -106,6 +107,17 @@ Test(transactions, a_search_without_time_is_unknown) {
   cr_assert(result.verdict == VERDICT_UNKNOWN && strstr(result.explanation, "--time-budget"));
   check_result_free(&result);
   history_free(history);
+}
+
+Test(transactions, the_memory_budget_counts_steps) {
+  struct history *few = parsed(OK(1, A(1, 1))), *many = parsed(OK(1, A(1, 1) A(1, 2) A(1, 3)));
+  struct check_result small = checked(few, thorough);
+  struct check_result large = checked(many, (struct check_options){.memory_budget = small.peak_bytes});
+  cr_expect(small.verdict == VERDICT_VALID && large.verdict == VERDICT_UNKNOWN);
+  check_result_free(&small);
+  check_result_free(&large);
+  history_free(few);
+  history_free(many);
 }
 
 Test(transactions, files_without_members_get_the_levels_that_they_allow) {
@@ -165,6 +177,13 @@ Test(transactions, what_cannot_be_checked_is_refused) {
       {OK(1, A(1, 1)) OK(1, "[:w 1 1]"), NULL, "index 2: these operations are transactions"},
       {OK(1, A(1, 1)) OK(1, "[:r 1 1]"), NULL, "must return a list"},
       {OK(1, A(1, 1)) OK(1, "[:r 1 [] 1]"), NULL, "each step"},
+      {OK(1, A(1, 2) A(1, 1)) BEGIN(1, R(1, )) END(1, "[:r 1 #{2 1}]"), NULL,
+       "line 4: a read returned a set"},
+      {"[0 :ok :txn [[:append 1 1] (:read [1] #{1})]]", NULL, "line 1: a read returned a set"},
+      {"INFO {:a [:r 1 #{}]}\nINFO " END(1, A(1, 1)) "INFO " END(1, "[:r 1 #{1}]"), NULL,
+       "line 3: a read returned a set"},
+      {"0\t:ok\t:txn\t[[:append 1 1]]\n0\t:ok\t:txn\t[[:r 1 #{1}]]\n", NULL, "line 2: a read returned a set"},
+      {"process,type,f,value\n0,ok,txn,[[:append 1 1] [:r 1 #{1}]]\n", NULL, "line 2: a read returned a set"},
       {OK(1, A(1, 1)) OK(1, "7"), NULL, "each step"},
       {BEGIN(1, A(1, 1)) END(1, A(1, 2)), NULL, "differ"},
       {BEGIN(1, A(1, 1) R(1, )) END(1, A(1, 1)), NULL, "differ"},

@@ -43,5 +43,11 @@ expect 0 'read key &quot;&lt;b&gt;&quot; without' cat bare.html
 echo '{:process 2 :type :fail :value [[:append :z 1]]} {:process 2 :type :ok :value [[:r :z [1]]]}' >>bare.edn
 expect 1 'dirty read \(G1a\)' "$assay" check bare.edn --counterexample small.jsonl
 expect 1 'dirty read \(G1a\)' "$assay" check small.jsonl
+
+# An export says what it makes up.
+echo '{:type :ok :value [[:append :x 1]]}' >alone.edn
+expect 0 'line 1 has no process' "$assay" export alone.edn
+echo '{:type :ok :value [[:r :x #{1}]]}' >>alone.edn
+expect 0 'set in line 2 becomes a sorted list' "$assay" export alone.edn
 expect_nothing_left "after the runs"
 finish
