@@ -88,7 +88,7 @@ static bool blames_made_up_order(const struct history *history, const struct che
     return false;
   const struct history *blamed = result->counterexample ?: history;
   for (size_t i = 0; i < blamed->count; i++)
-    if (text_equal(blamed->operations[i].arguments->function, text_of("drain")) &&
+    if (function_named(blamed->operations[i].arguments->function) == FUNCTION_DRAIN &&
         blamed->operations[i].outcome == OUTCOME_OK)
       return true;
   return false;
@@ -111,8 +111,8 @@ int check_history(const struct history *history, const struct check_options *opt
     check_result_free(result);
     *result = (struct check_result){0};
     return error_set(error, ERR_BAD_INPUT,
-                     "line %" PRIu32 ": a drain returned a set, but the verdict depends on the order of its "
-                     "items; record them as a vector, [1 2], or pass --model unordered-queue",
+                     "line %" PRIu32 ": a drain returned a set, so a violation of the order of its "
+                     "items proves nothing; record them as a vector, [1 2], or pass --model unordered-queue",
                      history->unordered_line);
   }
   result->consistency = history->conventions.consistency;

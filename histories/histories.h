@@ -163,7 +163,7 @@ struct history {
   const char *objection; /* Why the history's model would misunderstand the operations, with a fix; or NULL */
   const struct key_candidate *key_candidates;
   uint32_t sessionless_line; /* The line of an operation whose process the reader made up, or 0 */
-  uint32_t unordered_line;   /* The line of a drain or a transaction's read that returned an EDN set, or 0 */
+  uint32_t unordered_line;   /* The line of a drain or a transaction with an EDN set for a list, or 0 */
   bool lacks_invocations; /* The file has only completions of transactions; the reader made up the invocations
                            */
   struct history_clock clock;

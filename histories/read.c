@@ -127,7 +127,7 @@ static int parse_pieces(struct parser *parser, struct line_source *source, enum 
     return 0;
   int result = lines_advance(source, 0, parser->error);
   while (result == 1) {
-    const size_t size = foreign_translate_piece(lines_beginning(source), format, foreign);
+    const size_t size = foreign_translate_piece(lines_beginning(source), format, &options->dialect, foreign);
     if (parser->line_number == 0 &&
         !records_are_ruled_out(text_of_bytes(&foreign->lines), &options->dialect.members)) {
       foreign_free(foreign);

@@ -101,8 +101,9 @@ int history_isolation(const struct history *history, struct consistency *level, 
   *level = history->conventions.consistency;
   if (history->unordered_line != 0)
     return error_set(error, ERR_BAD_INPUT,
-                     "line %" PRIu32 ": a read returned a set, which does not show the order of the appends; "
-                     "record the list as a vector, [1 2]",
+                     "line %" PRIu32
+                     ": a set has no order; record the steps of a transaction, and the list that a read "
+                     "returned, as vectors: [1 2]",
                      history->unordered_line);
   if (!consistency_is_weak(*level)) {
     enum transaction_order order = ORDER_OF_TIME;

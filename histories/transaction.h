@@ -37,7 +37,8 @@ bool operation_is_transaction(const struct operation *operation);
 bool history_has_lists(const struct history *history);
 
 /* Returns ERR_BAD_INPUT if the history's level is not one of transactions, or needs processes or invocations
- * that the file lacks, or if a read returned a set. The default is the strongest level that the file allows.
+ * that the file lacks, or if a set stands for a list. The default is the strongest level that the file
+ * allows.
  */
 int history_isolation(const struct history *history, struct consistency *level, struct error *error);
 /* Returns true if the file has the information that this order needs. */

@@ -195,6 +195,11 @@ static void add_warnings(const struct lists *lists, struct check_result *result)
     warnings_add(&result->warnings,
                  "the history has no invocations, so real time cannot be checked; the level is %s",
                  consistency_name(result->consistency).text);
+  if (history->lacks_invocations && history->sessionless_line != 0 &&
+      history->conventions.consistency.level == CONSISTENCY_UNSPECIFIED)
+    warnings_add(&result->warnings,
+                 "the history has no processes, so sessions cannot be checked; if another member names them, "
+                 "pass --member NAME=process");
   bool has_read = false, has_append = false;
   for (uint32_t key = 0; key < lists->key_count; key++)
     has_read |= lists->keys[key].longest != NONE;

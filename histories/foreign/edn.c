@@ -301,7 +301,9 @@ static bool take_items(struct edn *edn, struct bytes *out, char close, int depth
   put(out, map ? "}" : "]", 1);
   if (set) {
     canonical_sort_list(out, start);
-    edn->sets |= SET_ANYWHERE;
+    *put_room(out, 1) = '\n'; /* The sentinel of jscan.h */
+    edn->sets |=
+        is_transaction(text_make(out->data + start, out->size - start)) ? SET_OF_STEPS : SET_ANYWHERE;
   }
   return true;
 }

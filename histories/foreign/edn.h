@@ -10,7 +10,7 @@
 #include "histories/histories.h"
 
 /* Where the sets of a value are. Their order in JSON is made up. */
-enum edn_sets { SET_ANYWHERE = 1 << 0, SET_IN_READ_STEP = 1 << 1 };
+enum edn_sets { SET_ANYWHERE = 1 << 0, SET_IN_READ_STEP = 1 << 1, SET_OF_STEPS = 1 << 2 };
 
 struct edn {
   const char *at, *end;

@@ -165,13 +165,15 @@ static struct translation begin_translation(const char *name, struct text conten
                               .taken = content.data};
 }
 
-size_t foreign_translate_piece(struct text content, enum history_format format, struct foreign *foreign) {
+size_t foreign_translate_piece(struct text content, enum history_format format, const struct dialect *dialect,
+                               struct foreign *foreign) {
   assert(format == FORMAT_EDN || format == FORMAT_ELLE);
   /* The last operation always goes to the rest, which decides whether the file has a torn end. */
   const char *end = memrchr(content.data, '{', content.size);
   struct bytes sanitised = {0};
   content.size = end ? (uint32_t)(end - content.data) : 0;
   struct translation translation = begin_translation("", content, foreign);
+  translation.dialect = dialect;
   const bool is_utf8 = !encoding_sanitise(content, NULL, &sanitised);
   struct error ignored;
   bytes_free(&sanitised);
@@ -220,20 +222,8 @@ bool foreign_take_edn(struct foreign *foreign, struct edn *edn) {
   return is_taken;
 }
 
-/* Returns true if the unfinished line has a set where the order of a list matters. */
-static bool lacks_order(const struct foreign *foreign) {
-  if (foreign->sets != SET_ANYWHERE)
-    return foreign->sets != 0;
-  const uint8_t *all = foreign->lines.data, *newline = memrchr(all, '\n', foreign->lines.size),
-                *line = newline ?: all;
-  return memmem(line, foreign->lines.size - (size_t)(line - all), "\"drain\"", strlen("\"drain\"")) != NULL;
-}
-
 void foreign_add_line(struct foreign *foreign, struct text line, struct text_place place) {
   bytes_append(&foreign->lines, line.data, line.size);
-  if (foreign->unordered_line == 0 && lacks_order(foreign))
-    foreign->unordered_line = place.line;
-  foreign->sets = 0;
   bytes_append_u8(&foreign->lines, '\n');
   bytes_append(&foreign->places, &place, sizeof place);
 }
@@ -251,6 +241,7 @@ int foreign_defect(const char *name, struct text_place place, struct error *erro
 
 void foreign_free(struct foreign *foreign) {
   warnings_free(&foreign->warnings);
+  fields_free(&foreign->fields);
   bytes_free(&foreign->lines);
   bytes_free(&foreign->places);
 }

@@ -3,6 +3,7 @@
 #ifndef ASSAY_HISTORIES_FOREIGN_FOREIGN_H
 #define ASSAY_HISTORIES_FOREIGN_FOREIGN_H
 
+#include "histories/dialect/fields.h"
 #include "histories/foreign/edn.h"
 
 /* A position in the original file. Both numbers start at 1. */
@@ -20,6 +21,7 @@ struct foreign {
   uint32_t text_line;
   uint32_t sessionless_line, unordered_line; /* As in struct history */
   unsigned sets;                             /* Bit set of enum edn_sets, for the unfinished line */
+  struct fields fields;                      /* Scratch space for a line with sets */
   uint32_t torn_line; /* The line at which a dropped, incomplete last operation begins, or 0 */
   /* After foreign_translate_piece(): the position of the rest, and whether it is inside a vector of
    * operations */
@@ -36,7 +38,8 @@ int foreign_translate(const char *name, struct text content, enum history_format
 /* Translates the complete operations that `content` begins with, and replaces `lines` with them. Returns the
  * number of bytes that they take. `foreign` must begin zeroed, and foreign_translate() must get the rest of
  * the file, which includes anything irregular. The format is FORMAT_EDN or FORMAT_ELLE, without records. */
-size_t foreign_translate_piece(struct text content, enum history_format format, struct foreign *foreign);
+size_t foreign_translate_piece(struct text content, enum history_format format, const struct dialect *dialect,
+                               struct foreign *foreign);
 /* Like edn_take(), for a value of the unfinished line. */
 bool foreign_take_edn(struct foreign *foreign, struct edn *edn);
 void foreign_add_line(struct foreign *foreign, struct text line, struct text_place place);

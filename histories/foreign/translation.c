@@ -16,8 +16,30 @@ struct text_place translation_place(struct translation *translation, const char 
   return (struct text_place){translation->line, before + (uint32_t)(at - translation->line_start + 1)};
 }
 
+/* Returns true if the last line has a set where the order of a list matters. */
+static bool lacks_order(const struct translation *translation) {
+  struct foreign *foreign = translation->foreign;
+  const uint8_t *all = foreign->lines.data, *end = all + foreign->lines.size - 1,
+                *newline = memrchr(all, '\n', (size_t)(end - all)), *line = newline ? newline + 1 : all;
+  assert(foreign->sets != 0 && *end == '\n');
+  if (foreign->sets & SET_OF_STEPS)
+    return true;
+  if (!fields_read(&foreign->fields, text_make(line, (size_t)(end - line)), &translation->dialect->members,
+                   NAMES_OF_RECORDS) ||
+      has_word(" invoke fail info ", without_quotes(fields_get(&foreign->fields, FIELD_TYPE))))
+    return false;
+  return (foreign->sets & SET_IN_READ_STEP) ||
+         function_named(function_renamed(translation->dialect, fields_get(&foreign->fields, FIELD_F))) ==
+             FUNCTION_DRAIN;
+}
+
 void translation_end_line(struct translation *translation, const char *at) {
-  foreign_add_line(translation->foreign, text_of(""), translation_place(translation, at));
+  struct foreign *foreign = translation->foreign;
+  const struct text_place place = translation_place(translation, at);
+  foreign_add_line(foreign, text_of(""), place);
+  if (foreign->sets != 0 && foreign->unordered_line == 0 && lacks_order(translation))
+    foreign->unordered_line = place.line;
+  foreign->sets = 0;
 }
 
 bool is_fence(const char *line, const char *end) {

@@ -1,5 +1,6 @@
 #include "checker/objects/reading/caveats.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 
 #include "histories/values/etcd_operation.h"
@@ -93,6 +94,23 @@ static void add_null_results(const struct objects *objects, struct warnings *war
     warnings_add(warnings, "every read returned null, so no value was compared");
 }
 
+/* A word such as :exhausted says that the items were not recorded. Anything else probably holds them. */
+static void add_drains(const struct history *history, struct warnings *warnings) {
+  for (const struct operation *at = history->operations; at < history->operations + history->count; at++) {
+    if (at->outcome != OUTCOME_OK || function_named(at->arguments->function) != FUNCTION_DRAIN)
+      continue;
+    const struct text result = operation_output(at);
+    if (result.data &&
+        (*result.data == '[' || (*result.data == '"' && isalpha((unsigned char)result.data[1]))))
+      continue;
+    warnings_add(warnings,
+                 "index %" PRIu64 ": the drain returned no list, so it may have taken any items and no loss "
+                 "before it can be found; record its items as a list",
+                 at->invoke_index);
+    return;
+  }
+}
+
 static void add_for_store(const struct history *history, const struct objects *objects,
                           struct warnings *warnings) {
   bool was_put[2] = {false}, was_read[2] = {false}; /* Indexed by whether the value is a string */
@@ -168,6 +186,8 @@ void caveats_add(const struct history *history, const struct objects *objects, s
     add_null_results(objects, warnings);
   if (history->keys != KEYS_NONE)
     add_arguments(history, objects, warnings);
+  if (objects->model->drain != 0)
+    add_drains(history, warnings);
   if (objects->model == &etcd_model)
     add_old_reads(history, objects, warnings);
   if (objects->model == &key_value_model)

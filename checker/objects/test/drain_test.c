@@ -209,21 +209,24 @@ Test(drain, of_an_unordered_queue_agrees_with_brute_force) {
 }
 
 #define CALL(f, value) "[0 :invoke :" f " " value "] [0 :ok :" f " " value "]\n"
+#define DRAINED(value) "[0 :invoke :drain nil] [0 :ok :drain " value "]\n"
 #define PUT_3_1 CALL("enqueue", "3") CALL("enqueue", "1")
 
 Test(drain, the_order_of_a_set_is_never_blamed) {
   static const struct {
     const char *lines, *model, *outcome;
   } cases[] = {
-      {PUT_3_1 CALL("drain", "#{3 1}"), "queue", "line 3: a drain returned a set"},
-      {CALL("enqueue", "1") CALL("enqueue", "3") CALL("drain", "#{3 1}"), "queue", "valid"},
-      {PUT_3_1 CALL("drain", "#{3 1}"), "unordered-queue", "valid"},
+      {PUT_3_1 DRAINED("#{3 1}"), "queue", "line 3: a drain returned a set"},
+      {CALL("enqueue", "1") CALL("enqueue", "3") DRAINED("#{3 1}"), "queue", "valid"},
+      {PUT_3_1 DRAINED("#{3 1}"), "unordered-queue", "valid"},
       {"{:f :enqueue :value 3 :start 1 :end 2}\n{:f :enqueue :value 1 :start 3 :end 4}\n"
        "{:f :drain :result #{3 1} :start 5 :end 6}\n",
        "queue", "line 3: a drain returned a set"},
-      {PUT_3_1 CALL("drain", "#{3}"), "queue", "lost item"},
-      {PUT_3_1 CALL("dequeue", "1") CALL("dequeue", "3") CALL("drain", "#{}"), "queue", "out-of-order"},
-      {PUT_3_1 "[:nemesis :info :kill #{1 2}]\n" CALL("drain", "[1 3]"), "queue", "out-of-order"},
+      {"process,type,f,value\n0,invoke,enqueue,a.b\n0,ok,enqueue,\n0,invoke,drain,\n0,ok,drain,['a.b']\n",
+       "queue", "valid"},
+      {PUT_3_1 DRAINED("#{3}"), "queue", "lost item"},
+      {PUT_3_1 CALL("dequeue", "1") CALL("dequeue", "3") DRAINED("#{}"), "queue", "out-of-order"},
+      {PUT_3_1 "[:nemesis :info :kill #{1 2}]\n" DRAINED("[1 3]"), "queue", "out-of-order"},
   };
   for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
     struct history *history = parsed(cases[i].lines);
@@ -235,6 +238,19 @@ Test(drain, the_order_of_a_set_is_never_blamed) {
                           : result.verdict == VERDICT_VALID ? "valid"
                                                             : result.anomaly;
     cr_expect(outcome && strstr(outcome, cases[i].outcome), "case %zu: %s", i, outcome);
+    check_result_free(&result);
+    history_free(history);
+  }
+}
+
+Test(drain, a_result_that_is_no_list_gets_a_warning) {
+  static const char *const cases[] = {
+      PUT_3_1 DRAINED(":exhausted"), PUT_3_1 DRAINED("[3 1]"), PUT_3_1 DRAINED("{:items [9]}"),
+      PUT_3_1 DRAINED("\"[9]\""),    PUT_3_1 DRAINED("9"),     PUT_3_1 DRAINED("nil")};
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    struct history *history = parsed(cases[i]);
+    struct check_result result = checked(history, (struct check_options){0});
+    cr_expect(result.verdict == VERDICT_VALID && result.warnings.count == (i >= 2), "case %zu", i);
     check_result_free(&result);
     history_free(history);
   }

@@ -47,7 +47,10 @@ expect 1 'dirty read \(G1a\)' "$assay" check small.jsonl
 # An export says what it makes up.
 echo '{:type :ok :value [[:append :x 1]]}' >alone.edn
 expect 0 'line 1 has no process' "$assay" export alone.edn
+expect 0 'no processes.*--member NAME=process' "$assay" check alone.edn
 echo '{:type :ok :value [[:r :x #{1}]]}' >>alone.edn
 expect 0 'set in line 2 becomes a sorted list' "$assay" export alone.edn
+printf '[0 :%s :%s %s]\n' invoke enqueue 2 ok enqueue 2 invoke enqueue 1 ok enqueue 1 invoke flush nil ok flush '#{2 1}' >queue.edn
+expect 3 'line 6: a drain returned a set' "$assay" check queue.edn --model queue --function flush=drain
 expect_nothing_left "after the runs"
 finish
