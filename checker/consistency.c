@@ -109,7 +109,6 @@ int check_history(const struct history *history, const struct check_options *opt
                          : check_at_level(history, &given, result, error);
   if (status == 0 && blames_made_up_order(history, result)) {
     check_result_free(result);
-    *result = (struct check_result){0};
     return error_set(error, ERR_BAD_INPUT,
                      "line %" PRIu32 ": a drain returned a set, so a violation of the order of its "
                      "items proves nothing; record them as a vector, [1 2], or pass --model unordered-queue",

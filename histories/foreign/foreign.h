@@ -21,7 +21,7 @@ struct foreign {
   uint32_t text_line;
   uint32_t sessionless_line, unordered_line; /* As in struct history */
   unsigned sets;                             /* Bit set of enum edn_sets, for the unfinished line */
-  struct fields fields;                      /* Scratch space for a line with sets */
+  struct fields fields;                      /* Scratch space for the members of one line */
   uint32_t torn_line; /* The line at which a dropped, incomplete last operation begins, or 0 */
   /* After foreign_translate_piece(): the position of the rest, and whether it is inside a vector of
    * operations */

@@ -248,7 +248,8 @@ static int translate_places(struct translation *translation, const struct place_
 
 /* Returns true if the object from `offset` to the end of the lines is a header or may be an operation. The
  * parser reports what such an operation lacks. */
-static bool belongs_to_history(const struct translation *translation, struct fields *fields, size_t offset) {
+static bool belongs_to_history(const struct translation *translation, size_t offset) {
+  struct fields *fields = &translation->foreign->fields;
   struct bytes *lines = &translation->foreign->lines;
   *bytes_reserve(lines, 1) = '\n';
   fields_read(fields, text_make(lines->data + offset, lines->size - offset), &translation->dialect->members,
@@ -296,7 +297,7 @@ static bool holds(const char *at, const char *end, const char *word) {
 
 /* Extracts the maps that are operations, and skips other maps entirely. After the first unterminated map,
  * every map must end on its own line, so that the text is not scanned repeatedly. */
-static int translate_maps(struct translation *translation, struct fields *fields, struct error *error) {
+static int translate_maps(struct translation *translation, struct error *error) {
   struct bytes *lines = &translation->foreign->lines;
   const char *last_end = translation->begin, *previous = NULL;
   bool over_lines = true, are_objects = true;
@@ -313,7 +314,7 @@ static int translate_maps(struct translation *translation, struct fields *fields
     if (!after &&
         (begins_like_previous || holds(at, line_end, ":process") || holds(at, line_end, "\"process\"")))
       return translation_end_torn(translation, at, "process", at, "unterminated operation", error);
-    if (after && belongs_to_history(translation, fields, size)) {
+    if (after && belongs_to_history(translation, size)) {
       translation_note_text(translation, last_end, at);
       translation_end_line(translation, at);
       previous = at;
@@ -359,15 +360,13 @@ int translate_log(struct translation *translation, struct error *error) {
   if (is_done)
     return result;
   struct bytes places = {0};
-  struct fields fields = {0};
   find_places(translation, &places);
   const size_t count = places.size / sizeof(struct place_in_log);
   if (count > 0)
     result =
         translate_places(translation, (const struct place_in_log *)(const void *)places.data, count, error);
   else
-    result = translate_maps(translation, &fields, error);
-  fields_free(&fields);
+    result = translate_maps(translation, error);
   bytes_free(&places);
   if (result == 0 && translation->foreign->places.size == 0 && !read_budget_spent(translation->budget))
     result = report_no_operations(translation, error);

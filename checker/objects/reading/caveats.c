@@ -95,18 +95,20 @@ static void add_null_results(const struct objects *objects, struct warnings *war
 }
 
 /* A word such as :exhausted says that the items were not recorded. Anything else probably holds them. */
-static void add_drains(const struct history *history, struct warnings *warnings) {
-  for (const struct operation *at = history->operations; at < history->operations + history->count; at++) {
-    if (at->outcome != OUTCOME_OK || function_named(at->arguments->function) != FUNCTION_DRAIN)
+static void add_drains(const struct history *history, const struct objects *objects,
+                       struct warnings *warnings) {
+  for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
+    /* A drain with a list has been expanded into calls of another function. */
+    if (call->function != objects->model->drain || call->outcome != OUTCOME_OK)
       continue;
-    const struct text result = operation_output(at);
-    if (result.data &&
-        (*result.data == '[' || (*result.data == '"' && isalpha((unsigned char)result.data[1]))))
+    const struct operation *drain = &history->operations[call->operation];
+    const struct text result = operation_output(drain);
+    if (result.data && *result.data == '"' && isalpha((unsigned char)result.data[1]))
       continue;
     warnings_add(warnings,
                  "index %" PRIu64 ": the drain returned no list, so it may have taken any items and no loss "
                  "before it can be found; record its items as a list",
-                 at->invoke_index);
+                 drain->invoke_index);
     return;
   }
 }
@@ -187,7 +189,7 @@ void caveats_add(const struct history *history, const struct objects *objects, s
   if (history->keys != KEYS_NONE)
     add_arguments(history, objects, warnings);
   if (objects->model->drain != 0)
-    add_drains(history, warnings);
+    add_drains(history, objects, warnings);
   if (objects->model == &etcd_model)
     add_old_reads(history, objects, warnings);
   if (objects->model == &key_value_model)
