@@ -1,22 +1,64 @@
 #include "harness/cluster/state.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/pidfd.h>
 #include <unistd.h>
 
 #include "base/error.h"
 #include "harness/cluster/settings.h"
 #include "harness/document.h"
 
+/* How long the other processes of a cluster may outlive its supervisor. After that they count as running. */
+#define ORPHANS_TIMEOUT_NS (10 * NS_PER_S)
+#define ORPHANS_POLL_MS 10
+
 static char *file_of(const char *store, const char *name) {
   struct bytes path = {0};
   bytes_append_format(&path, "%s/cluster/%s", store, name);
   bytes_append_u8(&path, 0);
   return (char *)path.data;
+}
+
+/* Returns the pid in the lock file, or 0 if it is empty. */
+static pid_t owner(int lock) {
+  char text[16] = "";
+  return pread(lock, text, sizeof text - 1, 0) > 0 ? (pid_t)strtol(text, NULL, 10) : 0;
+}
+
+static bool owner_has_exited(int lock) {
+  const pid_t pid = owner(lock);
+  if (pid <= 0)
+    return false;
+  struct pollfd exited = {.fd = pidfd_open(pid, 0), .events = POLLIN};
+  if (exited.fd < 0)
+    return errno == ESRCH;
+  const bool zombie = poll(&exited, 1, 0) == 1;
+  close(exited.fd);
+  return zombie;
+}
+
+/* Takes the lock, or returns false and sets errno. A running cluster gives EWOULDBLOCK at once. A cluster
+ * whose supervisor has died is about to end, so this waits for its other processes. */
+static bool take(int lock, int kind) {
+  assert(kind == LOCK_SH || kind == LOCK_EX);
+  const int64_t deadline_ns = time_monotonic_ns() + ORPHANS_TIMEOUT_NS;
+  while (flock(lock, kind | LOCK_NB) != 0) {
+    if (errno != EWOULDBLOCK)
+      return false;
+    if (!owner_has_exited(lock) || time_monotonic_ns() >= deadline_ns) {
+      errno = EWOULDBLOCK;
+      return false;
+    }
+    poll(NULL, 0, ORPHANS_POLL_MS);
+  }
+  return true;
 }
 
 int cluster_state_lock(const char *store, struct error *error) {
@@ -26,7 +68,7 @@ int cluster_state_lock(const char *store, struct error *error) {
     status = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
     if (status < 0)
       status = error_set_errno(error, error_code_of(errno), "cannot open %s", path);
-    else if (flock(status, LOCK_EX | LOCK_NB) != 0) {
+    else if (!take(status, LOCK_EX)) {
       const int kept = errno;
       close(status);
       errno = kept;
@@ -50,12 +92,6 @@ int cluster_state_lock(const char *store, struct error *error) {
 void cluster_state_own(int lock) {
   if (dprintf(lock, "%d\n", (int)getpid()) < 0)
     log_warn("cannot write the supervisor's pid to the lock file");
-}
-
-/* Returns the pid in the lock file, or 0 if it is empty. */
-static pid_t owner(int lock) {
-  char text[16] = "";
-  return pread(lock, text, sizeof text - 1, 0) > 0 ? (pid_t)strtol(text, NULL, 10) : 0;
 }
 
 void cluster_state_remove(const char *store) {
@@ -132,10 +168,10 @@ static enum provider provider_named(const char *name) {
 int cluster_state_load(const char *store, struct cluster_state *state, struct error *error) {
   *state = (struct cluster_state){0};
   char *path = file_of(store, "state.json"), *lock = file_of(store, "lock");
-  json_t *document = document_read(path, NULL);
   int status = 0;
   const int fd = open(lock, O_RDWR | O_CLOEXEC);
-  const bool dead = fd < 0 || flock(fd, LOCK_SH | LOCK_NB) == 0;
+  const bool dead = fd < 0 || take(fd, LOCK_SH);
+  json_t *document = document_read(path, NULL);
   if (dead && document)
     unlink(path);
   if (!dead && !document)

@@ -3,7 +3,8 @@
  *
  * The supervisor holds a lock on STORE/cluster/lock, which contains its pid, as long as any part of the
  * cluster runs. STORE/cluster/state.json is written once the cluster is up, and is valid only while that lock
- * is held. */
+ * is held. If the supervisor has died, loading and locking wait briefly for the rest of the cluster to end.
+ */
 #ifndef ASSAY_HARNESS_CLUSTER_STATE_H
 #define ASSAY_HARNESS_CLUSTER_STATE_H
 

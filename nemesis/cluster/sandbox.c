@@ -354,6 +354,15 @@ static bool other_user_namespace(pid_t pid) {
   return stat(path, &theirs) == 0 && stat("/proc/self/ns/user", &ours) == 0 && theirs.st_ino != ours.st_ino;
 }
 
+/* Explains `errno`. A process that has begun to exit still has its pid, but no root and no namespaces. */
+static int cannot_join(pid_t pid, struct error *error) {
+  if (errno == ESRCH || errno == ENOENT)
+    return error_set(error, ERR_NOT_FOUND, "the sandbox of process %d no longer exists; start it again",
+                     (int)pid);
+  return error_set_errno(error, ERR_UNSUPPORTED,
+                         "cannot join the sandbox of process %d; run as the user who started it", (int)pid);
+}
+
 int sandbox_join(pid_t pid, struct error *error) {
   /* Remember the joined pid. Inside the sandbox, /proc shows other processes, so that pid cannot be looked up
    * again. */
@@ -366,15 +375,11 @@ int sandbox_join(pid_t pid, struct error *error) {
   const int flags = CLONE_NEWNET | CLONE_NEWNS | (other_user_namespace(pid) ? CLONE_NEWUSER : 0);
   const int pidfd = (int)syscall(SYS_pidfd_open, pid, 0);
   if (pidfd < 0)
-    return error_set_errno(error, ERR_NOT_FOUND, "the sandbox of process %d no longer exists; start it again",
-                           (int)pid);
+    return cannot_join(pid, error);
   int status = 0;
   const int root = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
   if (root < 0 || setns(pidfd, flags) != 0 || fchdir(root) != 0 || chroot(".") != 0)
-    status = error_set_errno(error, ERR_UNSUPPORTED,
-                             "cannot join the sandbox of process %d; run as the user who started "
-                             "it",
-                             (int)pid);
+    status = cannot_join(pid, error);
   else if (!know_here || chdir(here) != 0)
     status = chdir("/") == 0 ? 0 : error_set_errno(error, ERR_IO, "cannot enter the sandbox's /");
   if (root >= 0)

@@ -326,6 +326,12 @@ static int joins_missing_sandbox(void *context) {
   (void)context;
   struct error error = {0};
   CHECK(sandbox_join(999999999, &error) == ERR_NOT_FOUND, "%s", error.message);
+  const pid_t zombie = fork();
+  if (zombie == 0)
+    _exit(0);
+  siginfo_t info;
+  CHECK(waitid(P_PID, (id_t)zombie, &info, WEXITED | WNOWAIT) == 0, "%s", strerror(errno));
+  CHECK(sandbox_join(zombie, &error) == ERR_NOT_FOUND, "%s", error.message);
   return 0;
 }
 

@@ -124,11 +124,22 @@ else
   expect 0 '' "$assay" cluster up --fresh "${on[@]}"
 fi
 supervisor=$(jq .supervisor "$store/cluster/state.json")
+cp "$store/cluster/state.json" "$scratch/state.json"
 kill -KILL "$supervisor"
 expect_nothing_left "after kill -9 of the supervisor"
 expect 3 'no cluster is running' "$assay" cluster status "${on[@]}"
 [ -e "$store/cluster/state.json" ] && fail "the state file of a dead cluster was not removed"
-expect 64 'holds the data of 3 nodes' "$assay" cluster up --nodes 1 "${on[@]}"
+# The other processes of a cluster hold its lock for a moment after the supervisor has died. `sleep` stands for them.
+after_supervisor() { # COMMAND…
+  cp "$scratch/state.json" "$store/cluster/state.json"
+  echo "$supervisor" >"$store/cluster/lock"
+  { flock 9 && { sleep 0.3 >/dev/null 2>&1 & }; } 9<"$store/cluster/lock"
+  "$assay" "$@" "${on[@]}"
+}
+for command in "cluster status" "cluster down" "fs ls /" "nemesis heal"; do
+  expect 3 'no cluster is running' after_supervisor $command
+done
+expect 64 'holds the data of 3 nodes' after_supervisor cluster up --nodes 1
 expect 0 'worker-2$' "$assay" cluster up --nodes 1 --workers 2 --fresh --provider host "${on[@]}"
 expect 0 'false' fs exists /a
 expect 0 'worker-2$' "$assay" cluster status "${on[@]}"
