@@ -38,12 +38,29 @@ reserve_ports() { base=$(/usr/bin/python3 "$ports_tool" $$) || { fail "cannot re
 # Prints the pids of processes whose command line contains the scratch directory. That includes every process of a run.
 left_over() { pgrep -f -- "$scratch" | grep -vw -e $$ -e "$BASHPID" || true; }
 
+# Prints the stat files among the arguments whose thread has begun to exit (flag 4 in field 9) and is not yet a zombie.
+exiting() {
+  grep -asH '' "$@" |
+    awk -F: '{ file = $1; sub(/.*\) /, ""); split($0, f, " ") } f[1] !~ /[ZX]/ && int(f[7] / 4) % 2 { print file }'
+}
+
+# An exiting process loses its command line before it releases its locks and ports. It can no longer be told from those of other
+# tests, so this waits for all that are exiting now, for 5 s at most.
+await_exits() {
+  local threads=(/proc/[0-9]*/task/*/stat)
+  for _ in $(seq 250); do
+    mapfile -t threads < <(exiting "${threads[@]}")
+    [ ${#threads[@]} -gt 0 ] || break
+    sleep 0.02
+  done
+}
+
 # Waits up to 15 s for all processes of the test to exit, and fails the test if any remain.
 expect_nothing_left() {
   local left
   for _ in $(seq 150); do
     left=$(left_over)
-    [ -n "$left" ] || return 0
+    [ -n "$left" ] || { await_exits; return 0; }
     sleep 0.1
   done
   fail "$1: still running: $(ps -o pid=,args= -p "$(echo $left | tr ' ' ,)" | cut -c1-200)"
