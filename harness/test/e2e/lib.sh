@@ -44,8 +44,8 @@ exiting() {
     awk -F: '{ file = $1; sub(/.*\) /, ""); split($0, f, " ") } f[1] !~ /[ZX]/ && int(f[7] / 4) % 2 { print file }'
 }
 
-# An exiting process loses its command line before it releases its locks and ports. It can no longer be told from those of other
-# tests, so this waits for all that are exiting now, for 5 s at most.
+# An exiting process loses its command line before it releases its locks and ports. Its test is then unknown, so this waits
+# for all processes that are exiting now, for 5 s at most.
 await_exits() {
   local threads=(/proc/[0-9]*/task/*/stat)
   for _ in $(seq 250); do
