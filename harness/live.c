@@ -1,5 +1,6 @@
 #include "harness/live.h"
 
+#include <poll.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -107,9 +108,15 @@ void live_record_end(FILE *out) {
     fclose(out);
 }
 
+/* Returns true if a write would block, as on a full pipe or on a terminal after Ctrl-S. */
+static bool is_stalled(FILE *out) {
+  struct pollfd output = {.fd = fileno(out), .events = POLLOUT};
+  return output.fd >= 0 && poll(&output, 1, 0) == 0;
+}
+
 void live_line(struct live *live, const char *line) {
   const int64_t now_ns = time_monotonic_ns();
-  if (!live->terminal && now_ns - live->printed_ns < QUIET_INTERVAL_NS)
+  if ((!live->terminal && now_ns - live->printed_ns < QUIET_INTERVAL_NS) || is_stalled(live->out))
     return;
   live->printed_ns = now_ns;
   if (live->terminal)

@@ -97,8 +97,8 @@ int64_t system_scale_ns(const struct system_description *system, int64_t timeout
 
 /* Returns the path of the program or file that a word of `needs` names, or NULL if it is missing. The caller
  * frees it. For a word "INTERPRETER:MODULE", also runs that Python interpreter to check that it can import
- * the module. */
-char *system_find_need(const struct system_description *system, const char *word);
+ * the module. If that takes too long, the module counts as missing and `error` is set. */
+char *system_find_need(const struct system_description *system, const char *word, struct error *error);
 
 /* Returns the path of the script that `assay system fetch` runs, or NULL if the system has none. The caller
  * frees it. */

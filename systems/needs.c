@@ -4,11 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 #include <wordexp.h>
 
+#include "base/process/reap.h"
 #include "systems/description.h"
+
+#define IMPORT_TIMEOUT_NS (20 * NS_PER_S)
 
 /* Returns the first word that `word` expands to, as in a shell but without command substitution. The caller
  * frees it. */
@@ -68,7 +70,10 @@ static char *find_file(const struct system_description *system, const char *name
   return NULL;
 }
 
-static bool can_import(const char *interpreter, const char *module) {
+/* Sets `error` only if the interpreter does not exit in time. */
+static bool can_import(const struct system_description *system, const char *interpreter, const char *module,
+                       struct error *error) {
+  const int64_t timeout_ns = system_scale_ns(system, IMPORT_TIMEOUT_NS);
   struct words command = {0};
   posix_spawn_file_actions_t actions;
   pid_t pid;
@@ -78,21 +83,27 @@ static bool can_import(const char *interpreter, const char *module) {
   posix_spawn_file_actions_init(&actions);
   for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
     posix_spawn_file_actions_addopen(&actions, fd, "/dev/null", O_RDWR, 0);
-  if (posix_spawn(&pid, interpreter, &actions, NULL, command.items, environ) == 0)
-    waitpid(pid, &wait_status, 0);
+  if (posix_spawn(&pid, interpreter, &actions, NULL, command.items, environ) == 0 &&
+      !reap_by(pid, time_monotonic_ns() + timeout_ns, &wait_status)) {
+    kill_and_reap(pid, NULL);
+    error_set(
+        error, ERR_TIMEOUT,
+        "%s/system:%d: %s did not finish importing %s within %d s; try that import by hand, or raise 'time-scale'",
+        system->directory, system->needs_line, interpreter, module, (int)(timeout_ns / NS_PER_S));
+  }
   posix_spawn_file_actions_destroy(&actions);
   words_free(&command);
   return wait_status == 0;
 }
 
-char *system_find_need(const struct system_description *system, const char *word) {
+char *system_find_need(const struct system_description *system, const char *word, struct error *error) {
   char *name = expand(word), *module = strrchr(name, ':');
   if (module && strchr(module, '/'))
     module = NULL;
   if (module)
     *module++ = '\0';
   char *path = find_file(system, name);
-  if (path && module && !can_import(path, module)) {
+  if (path && module && !can_import(system, path, module, error)) {
     free(path);
     path = NULL;
   }
@@ -143,7 +154,10 @@ static int report_missing(const struct system_description *system, const char *w
 
 int system_check_needs(const struct system_description *system, struct error *error) {
   for (size_t i = 0; i < system->needs.count; i++) {
-    char *path = system_find_need(system, system->needs.items[i]);
+    struct error timeout = {0};
+    char *path = system_find_need(system, system->needs.items[i], &timeout);
+    if (!path && timeout.code != 0)
+      return error_set(error, ERR_NOT_FOUND, "%s", timeout.message);
     if (!path)
       return report_missing(system, system->needs.items[i], error);
     free(path);

@@ -35,16 +35,16 @@ static void on_synced(uv_work_t *work, int status) {
     watch->stalled(watch->context, "disk", watch->sync_began_ns, watch->sync_ended_ns);
 }
 
-static void wake(struct watch *watch) {
+static void wake(struct watch *watch, const char *cause) {
   const int64_t before_ns = watch->woken_ns;
   watch->woken_ns = time_monotonic_ns();
   if (watch->woken_ns - before_ns > watch->pace_ns + watch->stall_ns)
-    watch->stalled(watch->context, "processors", before_ns, watch->woken_ns);
+    watch->stalled(watch->context, cause, before_ns, watch->woken_ns);
 }
 
 static void on_timer(uv_timer_t *timer) {
   struct watch *watch = timer->data;
-  wake(watch);
+  wake(watch, "processors");
   if (watch->file < 0 || watch->syncing || watch->woken_ns - watch->sync_began_ns < SYNC_PACE_NS)
     return;
   watch->sync_began_ns = watch->woken_ns;
@@ -76,6 +76,11 @@ void watch_start(struct watch *watch, uv_loop_t *loop, const char *directory, in
   uv_timer_start(&watch->timer, on_timer, pace_ms, pace_ms);
 }
 
+void watch_note_delay(struct watch *watch, const char *cause) {
+  if (watch->watching)
+    wake(watch, cause);
+}
+
 void watch_stop(struct watch *watch) {
   if (!watch->watching)
     return;
@@ -83,5 +88,5 @@ void watch_stop(struct watch *watch) {
   uv_close((uv_handle_t *)&watch->timer, NULL);
   if (!watch->syncing)
     close_file(watch);
-  wake(watch); /* catch a stall that ended just before this call */
+  wake(watch, "processors"); /* catch a stall that ended just before this call */
 }

@@ -7,7 +7,8 @@
 #include <stdint.h>
 #include <uv.h>
 
-/* Reports a stall. `of` is "processors" or "disk", and the times are monotonic. */
+/* Reports a stall. `of` is "processors", "disk" or a cause given to watch_note_delay(). The times are
+ * monotonic. */
 typedef void watch_stalled(void *context, const char *of, int64_t from_ns, int64_t to_ns);
 
 /* A stall detector. A zeroed struct is inactive. */
@@ -25,6 +26,9 @@ struct watch {
  * `directory` is watched too, unless no file can be created there. */
 void watch_start(struct watch *watch, uv_loop_t *loop, const char *directory, int64_t stall_ns,
                  watch_stalled *stalled, void *context);
+
+/* Attributes the time for which the caller has just blocked the loop to `cause` instead of the machine. */
+void watch_note_delay(struct watch *watch, const char *cause);
 
 /* Stops watching. An fsync in progress may still be reported, so `watch` must stay valid until the loop has
  * ended. */

@@ -44,8 +44,9 @@ struct timeline_leadership {
 /* An interval in which the test harness, not the system under test, was delayed, for example by an overloaded
  * machine (harness/availability/watch.h). */
 struct timeline_stall {
-  /* The source of the delay: "processors" (a timer of the harness fired late), "disk" (an fsync was slow), or
-   * the name of a client process that reported late, such as "client-0" */
+  /* The source of the delay: "processors" (a timer of the harness fired late), "disk" (an fsync was slow),
+   * "stack traces" (the runner saved them), or the name of a client process that reported late, such as
+   * "client-0" */
   char of[16];
   int64_t from_ns, to_ns;
 };

@@ -12,8 +12,10 @@
 #include <unistd.h>
 
 #include "harness/program.h"
+#include "harness/stops.h"
 
-#define TOTAL_TIMEOUT_NS (20 * NS_PER_S)
+#define TOTAL_TIMEOUT_NS (10 * NS_PER_S)
+#define PROC_ONLY_NS (500 * NS_PER_MS) /* How long nodes are still dumped from /proc after the deadline */
 #define PROCESS_TIMEOUT_NS (5 * NS_PER_S)
 #define THREADS_MAX 200
 
@@ -114,9 +116,9 @@ static void print_threads(FILE *out, pid_t pid) {
 
 static void print_call_stacks(FILE *out, const struct stacks *stacks, pid_t pid) {
   const int64_t left_ns = stacks->deadline_ns - time_monotonic_ns();
-  if (left_ns <= 0) {
-    fprintf(out, "no call stacks: the other processes used up the time limit of %d s\n",
-            (int)(TOTAL_TIMEOUT_NS / NS_PER_S));
+  if (left_ns <= 0 || stops_count() > 0) {
+    fprintf(out, "no call stacks: %s\n",
+            left_ns <= 0 ? "the other processes used up the time limit" : "interrupted");
     return;
   }
   char number[16], program[] = "eu-stack", flags[] = "-s", of[] = "-p";
@@ -197,7 +199,8 @@ void stacks_write_masters(const struct stacks *stacks, const char *wanted) {
   const int count = scandir("/proc", &processes, is_number, versionsort);
   for (int i = 0; i < count; i++) {
     char where[PATH_MAX];
-    const char *name = master_name(stacks, processes[i]->d_name, where, sizeof where);
+    const bool has_time = stops_count() == 0 && time_monotonic_ns() < stacks->deadline_ns + PROC_ONLY_NS;
+    const char *name = has_time ? master_name(stacks, processes[i]->d_name, where, sizeof where) : NULL;
     if (name && (!wanted || strcmp(name, wanted) == 0))
       stacks_write(stacks, name, (pid_t)atoi(processes[i]->d_name));
     free(processes[i]);

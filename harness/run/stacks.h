@@ -26,7 +26,8 @@ struct stacks stacks_begin(const char *run, const char *why);
 void stacks_write(const struct stacks *stacks, const char *name, pid_t pid);
 
 /* Dumps the master called `name`, or all masters if `name` is NULL. It finds only those on this machine, by
- * their working directory RUN/nodes/<name>. */
+ * their working directory RUN/nodes/<name>. It omits the remaining processes shortly after the deadline, or
+ * after a stop signal (stops.h). */
 void stacks_write_masters(const struct stacks *stacks, const char *name);
 
 #endif

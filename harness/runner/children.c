@@ -9,7 +9,6 @@
 #include "harness/document.h"
 #include "harness/run/runner_commands.h"
 #include "harness/runner/internal.h"
-#include "harness/runner/listening.h"
 #include "harness/store/store.h"
 #include "workloads/workloads.h"
 
@@ -40,8 +39,10 @@ static void handle_fault(struct runner *runner, const json_t *event) {
   char text[sizeof runner->faults[0]];
   fault_text(event, text, sizeof text);
   const char *phase = document_string(event, "phase", "");
-  if (strcmp(phase, "skipped") != 0)
+  if (strcmp(phase, "skipped") != 0) {
     runner_send_clients(runner, "fault\n");
+    listening_forget(&runner->listening);
+  }
   runner->had_fault |= strcmp(phase, "installed") == 0;
   if (strcmp(phase, "installed") == 0 && runner->fault_count < FAULTS_SHOWN_MAX)
     memcpy(runner->faults[runner->fault_count++], text, sizeof text);
@@ -83,6 +84,7 @@ static void handle_crash(struct runner *runner, const json_t *event, char *descr
 
 static void handle_node(struct runner *runner, const json_t *event) {
   char *description = owner_loss(runner->plan->run, event, runner->plan->settings->cluster.system->ours);
+  listening_forget(&runner->listening);
   if (description && strcmp(document_string(event, "state", ""), "lost") == 0)
     runner_fail(runner, "%s", description);
   else if (description && (runner->phase < ENDING || runner->plan->settings->cluster.system->ours))
@@ -213,12 +215,8 @@ static void handle_written(struct runner_client *client, int64_t written_ns) {
 
 /* A client that cannot connect also gets prompt errors, so an error counts as a response only if the node is
  * listening on its port. */
-static int64_t last_response_ns(const struct runner *runner, const json_t *address, int64_t ok_ns,
-                                int64_t error_ns) {
-  return error_ns > ok_ns && node_is_listening(runner->plan->run, document_string(address, "node", "?"),
-                                               document_string(address, "address", ""))
-             ? error_ns
-             : ok_ns;
+static int64_t last_response_ns(struct runner *runner, size_t node, int64_t ok_ns, int64_t error_ns) {
+  return error_ns > ok_ns && listening_at(&runner->listening, node) ? error_ns : ok_ns;
 }
 
 /* Feeds a client's per-node results to the recovery check. `nodes` holds the last success and the last error
@@ -230,14 +228,13 @@ static void handle_answers(struct runner *runner, const json_t *nodes) {
     const char *name = document_string(address, "node", "?");
     const int64_t ok_ns = document_integer(node, "ok_ns", 0);
     recovery_note_answer(&runner->recovery, name, ok_ns,
-                         last_response_ns(runner, address, ok_ns, document_integer(node, "response_ns", 0)),
+                         last_response_ns(runner, i, ok_ns, document_integer(node, "response_ns", 0)),
                          document_string(node, "error", ""));
     const json_t *reads = json_object_get(node, "reads");
     const int64_t answer_ns = document_integer(reads, "answer_ns", 0);
     if (reads)
-      recovery_note_read(
-          &runner->recovery, name, answer_ns,
-          last_response_ns(runner, address, answer_ns, document_integer(reads, "refusal_ns", 0)));
+      recovery_note_read(&runner->recovery, name, answer_ns,
+                         last_response_ns(runner, i, answer_ns, document_integer(reads, "refusal_ns", 0)));
   }
   /* What is required of the nodes follows from the load alone. */
   if (runner->phase < PAUSING)
@@ -408,6 +405,11 @@ static void start_follower(struct runner *runner) {
 
 static void start_clients(struct runner *runner) {
   runner->clients_began_ns = time_monotonic_ns();
+  for (size_t i = 0; i < json_array_size(runner->addresses); i++) {
+    const json_t *node = json_array_get(runner->addresses, i);
+    listening_add_node(&runner->listening, document_string(node, "node", "?"),
+                       document_string(node, "address", ""));
+  }
   if (runner->plan->settings->online)
     start_follower(runner);
   runner->client_count = (size_t)runner->plan->settings->client_processes;

@@ -6,6 +6,7 @@
 
 #include "harness/availability/watch.h"
 #include "harness/live.h"
+#include "harness/runner/listening.h"
 #include "harness/runner/recovery.h"
 #include "harness/runner/runner.h"
 #include "workloads/child.h"
@@ -63,6 +64,7 @@ struct runner {
   bool had_fault, awaited_clocks;
   size_t crashes;
   struct recovery recovery;
+  struct listening listening;
   int64_t totals[RATE_WINDOW];
   size_t ticks;
   json_t *addresses;

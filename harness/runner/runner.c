@@ -30,6 +30,9 @@
 /* After an interrupt, the clients and then the nemesis each get this long before they are killed. */
 #define INTERRUPTED_TIMEOUT_NS (1500 * NS_PER_MS)
 #define HOSTS_INTERRUPTED_TIMEOUT_NS (10 * NS_PER_S) /* allows for restoring each host */
+/* With a system other than the reference master: the time for the stacks of its nodes, and that for Assay's.
+ */
+#define STACKS_TIMEOUT_NS (1500 * NS_PER_MS)
 #define TICK_MS 250
 static const char *const phase_names[] = {"starting",
                                           "running",
@@ -302,6 +305,7 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
     set_deadline(runner, read_silence_ns(runner));
     break;
   case RECHECKING:
+    listening_forget(&runner->listening);
     recovery_note_final_read(&runner->recovery, now_ns);
     if (!recovery_is_complete(&runner->recovery, now_ns))
       runner_send_clients(runner, "probe\n");
@@ -335,20 +339,29 @@ void runner_await_clocks(struct runner *runner) {
   set_deadline(runner, scaled_ns(runner, HEAL_TIMEOUT_NS));
 }
 
+static struct stacks begin_stacks(const struct runner *runner, const char *why) {
+  struct stacks stacks = stacks_begin(runner->plan->run, why);
+  if (!runner->plan->settings->cluster.system->ours) /* Its nodes may have any number of processes. */
+    stacks.deadline_ns = time_monotonic_ns() + STACKS_TIMEOUT_NS;
+  return stacks;
+}
+
 /* Saves the stack traces of all processes when a phase times out, before any of them is killed. They may show
  * the cause. */
 static void write_stacks(struct runner *runner) {
   char why[100];
   snprintf(why, sizeof why, "\"%s\" took too long", phase_names[runner->phase]);
   stops_catch(); /* The loop does not run meanwhile, so it cannot handle a signal. */
-  const struct stacks stacks = stacks_begin(runner->plan->run, why);
+  struct stacks stacks = begin_stacks(runner, why);
   stacks_write_masters(&stacks, NULL);
+  stacks = begin_stacks(runner, why);
   if (runner->nemesis.running)
     stacks_write(&stacks, runner->nemesis.name, runner->nemesis.process.pid);
   for (size_t i = 0; i < runner->client_count; i++)
     if (runner->clients[i].child.running)
       stacks_write(&stacks, runner->clients[i].child.name, runner->clients[i].child.process.pid);
   stops_release();
+  watch_note_delay(&runner->watch, "stack traces");
   if (stops_count() > 0)
     raise(SIGTERM);
 }
@@ -544,6 +557,7 @@ int runner_main(void *context) {
     recovery_require_all(&runner.recovery);
   live_open(&runner.live, runner.plan->settings->json ? stderr : stdout);
   uv_loop_init(&runner.loop);
+  runner.listening = (struct listening){.loop = &runner.loop, .run = runner.plan->run};
   uv_timer_init(&runner.loop, &runner.tick);
   uv_timer_init(&runner.loop, &runner.deadline);
   uv_signal_init(&runner.loop, &runner.interrupt);

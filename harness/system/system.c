@@ -42,7 +42,10 @@ static void describe_needs(const struct system_description *system, json_t *row)
     words_add(&guessed, "%s", first);
   const struct words *needs = system->needs.count > 0 ? &system->needs : &guessed;
   for (size_t i = 0; i < needs->count; i++) {
-    char *path = system_find_need(system, needs->items[i]);
+    struct error timeout = {0};
+    char *path = system_find_need(system, needs->items[i], &timeout);
+    if (timeout.code != 0)
+      fprintf(stderr, "assay system list: %s\n", timeout.message);
     if (!path)
       json_array_append_new(missing, document_text(needs->items[i]));
     if (i == 0)

@@ -111,3 +111,11 @@ Test(stacks, call_stacks_are_skipped_after_the_deadline) {
   cr_expect(strstr(text, "T (stopped)") && strstr(text, "no call stacks"), "%s", text);
   free(text);
 }
+
+Test(stacks, nodes_are_omitted_long_after_the_deadline) {
+  start_child("nodes/n1");
+  struct stacks stacks = stacks_begin(scratch, "late");
+  stacks.deadline_ns = time_monotonic_ns() - NS_PER_S;
+  stacks_write_masters(&stacks, NULL);
+  cr_expect_not(scratch_has("logs"));
+}

@@ -28,6 +28,14 @@ interrupt() { # NAME EVENT FLAG...: sends SIGTERM when events.jsonl matches EVEN
   expect_nothing_left "$name"
 }
 
+# An interpreter that hangs in the check of `needs`. Its 20 s pass beside the other cases.
+hanging=$(mktemp -d)
+printf '%s\n' '#!/bin/sh' 'exec sleep 100' >"$hanging/python"
+chmod +x "$hanging/python"
+printf '%s\n' 'start true' 'client true' 'needs ./python:json' >"$hanging/system"
+timeout -s KILL 90 "$assay" run --system "$hanging" --store "$hanging/store" >needs.log 2>&1 </dev/null &
+needs_pid=$!
+
 describe "$server" 'setup sleep 3600'
 interrupt starting '"event":"cluster"' --nemesis none
 describe "$server"
@@ -57,5 +65,29 @@ interrupt recovering 'waiting for the cluster' --schedule kill.json
 
 expect 1 '^Not live' "${run[@]}" --schedule kill.json --live-within 2s --request-timeout 1s
 expect 0 '^not compared$' jq -r .replicas "$store/latest/result.json"
+
+# After their restart, the nodes have many processes and never listen. Many client processes report the refused connections.
+cat >relay/client.py <<'END'
+import json, os, socket, sys
+
+for line in sys.stdin:
+    request = json.loads(line)
+    try:
+        with socket.create_connection((os.environ["HOST"], int(os.environ["PORT"]))) as server:
+            server.sendall(b"get none\n")
+            server.recv(100)
+        print('{"type":"ok"}' if request["f"] == "read" else '{"type":"fail"}', flush=True)
+    except OSError:
+        print('{"type":"fail","error":"refused"}', flush=True)
+END
+describe "mkdir \$DATA/started || { for i in \$(seq 200); do sleep 3600 & done; wait; }; $server"
+crowded=(--schedule kill.json --clients 8 --client-processes 4)
+expect 1 '^Not live' "${run[@]}" "${crowded[@]}" --live-within 3s
+interrupt crowded 'waiting for the cluster' "${crowded[@]}"
+
+wait "$needs_pid"
+[ $? -eq 3 ] || fail "a hanging import did not end the run with exit code 3"
+expect 0 'system:3: .*did not finish importing json within 20 s' cat needs.log
+rm -r "$hanging"
 expect_nothing_left "at the end"
 finish
