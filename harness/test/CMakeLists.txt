@@ -28,6 +28,8 @@ assay_e2e_test(failover)
 assay_e2e_test(fetch)
 assay_e2e_test(sync_warning)
 assay_e2e_test(released_series)
+assay_e2e_test(released_models)
+assay_e2e_test(released_targets)
 assay_e2e_test(untrusted_run)
 if(NOT ASSAY_SANITIZE) # The test links the installed library without a sanitizer's runtime.
   assay_e2e_test(released_header)

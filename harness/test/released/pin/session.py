@@ -128,9 +128,9 @@ class Session:
                 os.close(writer)
         return Result(done.returncode, done.stdout, done.stderr)
 
-    def must(self, command: str, arguments: str = "", stdin: str = "") -> Result:
+    def must(self, command: str, arguments: str = "", stdin: str = "", **environment: str) -> Result:
         """Runs a command that prepares a scenario and has to succeed."""
-        result = self.call(command, arguments, stdin)
+        result = self.call(command, arguments, stdin, **environment)
         if result.code != 0:
             raise Failure(f"`{command} {arguments}` exited with {result.code}: {result.text[-2000:]}")
         return result

@@ -44,6 +44,8 @@ VALUE_PROBES = [
     ("assay run", f"{RUN} {SHARED} --fence {{}}"),
     ("assay run", f"{RUN} {SHARED} --session-policy {{}}"),
     ("assay run", f"{RUN} --system {{}}"),
+    ("assay run", f"{RUN} --consistency {{}}"),
+    ("assay run", f"{RUN} --leave-out {{}}"),
     ("assay cluster up", "--store /dev/null/store --faults {,}"),
     ("assay sim", f"{SIM} --faults {{,}}"),
     ("assay sim", f"{SIM} {SHARED} --faults {{,}}"),
@@ -57,10 +59,14 @@ VALUE_PROBES = [
     ("assay check", "absent --format {}"),
     ("assay check", "absent --engine {}"),
     ("assay check", "absent --keys {}"),
+    ("assay check", "absent --consistency {}"),
+    ("assay check", "absent --member name={}"),
+    ("assay check", "absent --returns put={}"),
     ("assay export", "absent --format {}"),
     ("assay export", "absent --from {}"),
     ("assay-verify", "empty.jsonl empty.proof --model {}"),
     ("assay-verify", "absent absent --format {}"),
+    ("assay-verify", "absent absent --consistency {}"),
     ("assay system new", "new-{} --model {}"),
     ("assay system client", "{}"),
     ("assay prune", "--store absent --dry-run --verdict {,}"),
@@ -151,9 +157,11 @@ def _candidates(session: Session, command: str, arguments: str, refusal: str) ->
         text = "".join(re.findall(rf"^  {flag} .*", text, re.MULTILINE))
     if flag in ("--nemesis", "--faults"):
         text += " ".join(re.findall(r"^ *(\S+)", session.call("assay nemesis list").text, re.MULTILINE))
+    if flag == "--consistency":  # The help lists the prefixes and the isolation levels separately.
+        text += "".join(f" strong-{word} strong-session-{word}" for word in re.findall(r"[a-z-]+", text))
     if flag == "--system":
         text += session.call("assay system list").text
-    return sorted(set(re.findall(r"\b[a-z][a-z0-9-]*", f"{text} {refusal}")))
+    return sorted(set(re.findall(r"\b[a-z][a-z0-9_-]*", f"{text} {refusal}")))
 
 
 def _pin_values(session: Session, scenario: str, command: str, arguments: str) -> None:

@@ -6,8 +6,8 @@ import shutil
 from ..facts import Filter, parse
 from ..session import ROOT, Session, wait_until
 
-# The checker is free to choose how it reaches a verdict.
-CHECKED = Filter(untyped=r"\.(pass|hints)")
+# The checker is free to choose how it reaches a verdict. `weaker` depends on a time budget; the group `verdicts` pins it.
+CHECKED = Filter(untyped=r"\.(pass|hints|weaker)")
 
 
 def _history(model: str, *operations: tuple[str, object, object]) -> str:

@@ -10,7 +10,8 @@ from ..session import Session, wait_until
 from .systems import CLIENT, describe
 
 # Elections and the mix of operations depend on timing. So does the availability report (`calm`) of a run shorter than 2 s.
-RESULT = Filter(ignore=r'\.story\.events\[\]\.(term|event = "primary")', untyped=r"\.(pass|hints|faults_on_leader)",
+# The search for `weaker` has a time budget.
+RESULT = Filter(ignore=r'\.story\.events\[\]\.(term|event = "primary")', untyped=r"\.(pass|hints|weaker|faults_on_leader)",
                 maps=r"\.per_operation")
 BRIEF_RESULT = replace(RESULT, ignore=RESULT.ignore + r"|\.calm\.")
 SPLIT_BRAIN = Filter(only=r"^\.(verdict|violation|counterexample|"

@@ -19,6 +19,14 @@ LATER_DESCRIPTION_LINES = (
     "bootstrap true", "setup-time 2m", "user root", "user unprivileged", "environment all", "environment prefixed",
     "tmp private", "tmp shared", "needs sh /bin/sh", "external no", "faults partition,pause", "time-scale 2",
     "log-errors panic|fatal", "corrupt wal/*.log snapshots", "client-roles a\nrole a\nnodes 2\nrole b")
+# The keys, values and syntax that were released together with `assay system fetch`. The last line is a control.
+MODEL_DESCRIPTION_LINES = (
+    "shared-directory yes", "shared-directory no", "settle 2s", "consistency linearizable", "consistency stale:2s",
+    "consistency writes", "consistency ordered-sequential", "consistency sequential",
+    "model list-append\nconsistency read-committed", "client builtin s3\nmodel s3",
+    "client builtin s3 http://$HOST:$PORT/bucket\nmodel key-value", "client builtin posix mounts/$NAME\nmodel posix",
+    "client builtin etcd\nmodel versioned-key-value", "nodes = 5", "nodes 5 # a comment", 'model "counter"',
+    "setup true \\\n  continued", "consistency no-such-level")
 
 
 def describe(session: Session, folder: str, *lines: str) -> str:
@@ -27,6 +35,24 @@ def describe(session: Session, folder: str, *lines: str) -> str:
     keys.update((key, value) for key, _, value in (line.partition(" ") for line in lines))
     session.write(f"{folder}/system", "".join(f"{key} {value}\n" for key, value in keys.items()))
     return str(session.scratch / folder)
+
+
+def _pin_description(session: Session, line: str, *others: str) -> None:
+    # The store cannot be created: exit code 3 means that the description was accepted, and 64 that it was refused.
+    folder = describe(session, "keys", line, *others)
+    session.pin(f"description with {line!r}", "assay run", f"--system {folder} --nemesis none --store /dev/null/store")
+
+
+def _pin_client(session: Session, name: str, lines: list[str], operations: int) -> None:
+    folder = describe(session, name, *lines)
+    session.pin(f"model {name}", "assay client",
+                f"--system {folder} --address 127.0.0.1:1 --clients 1 --operations {operations} "
+                f"--request-timeout 60s --history {name}/history.jsonl", Filter(ignore="^<(stats|ready)"), STAYS_OPEN,
+                ANSWERS="cycle", MODEL=name, LOG=folder)
+    session.pin_file(f"requests to a client of model {name}", f"{name}/requests.jsonl")
+    # Only one transaction gets `info`, and its steps are random.
+    session.pin_file(f"history of model {name}", f"{name}/history.jsonl",
+                     Filter(ignore=r"^<info txn>\.value\[\]\[\]", enumerated=r"\.error"))
 
 
 def protocol(session: Session) -> None:
@@ -41,23 +67,37 @@ def protocol(session: Session) -> None:
     for name in ("etcd", "zookeeper"):
         session.pin(f"{name} without requests", "assay system client", name, HOST="127.0.0.1", PORT="1")
 
-    # The store cannot be created: exit code 3 means that the description was accepted, and 64 that it was refused.
     later = session.has("assay doctor")
     later_lines = LATER_DESCRIPTION_LINES if later else ()
     for line in (*DESCRIPTION_LINES, *later_lines, "client builtin etcd", "client builtin zookeeper"):
         model = ["model cas-register"] if "builtin" in line else []
-        folder = describe(session, "keys", line, *model)
-        session.pin(f"description with {line!r}", "assay run", f"--system {folder} --nemesis none --store /dev/null/store")
+        _pin_description(session, line, *model)
 
     models = (*MODELS, "at-least-once-queue") if later else MODELS
     for name, lines in (*((model, [f"model {model}"]) for model in models), ("multiplexed", ["clients 8"])):
-        folder = describe(session, name, *lines)
-        session.pin(f"model {name}", "assay client",
-                    f"--system {folder} --address 127.0.0.1:1 --clients 1 --operations {600 if name == 'fs' else 120} "
-                    f"--request-timeout 60s --history {name}/history.jsonl", Filter(ignore="^<(stats|ready)"), STAYS_OPEN,
-                    ANSWERS="cycle", MODEL=name, LOG=folder)
-        session.pin_file(f"requests to a client of model {name}", f"{name}/requests.jsonl")
-        session.pin_file(f"history of model {name}", f"{name}/history.jsonl", Filter(enumerated=r"\.error"))
+        _pin_client(session, name, lines, 600 if name == "fs" else 120)
+
+
+def model_protocol(session: Session) -> None:
+    """Pins the models, keys and syntax that were released together with `assay system fetch`, and that command."""
+    if not session.has("assay system fetch"):
+        return
+    for model in ("counter", "versioned-key-value", "s3", "posix", "list-append"):
+        _pin_client(session, model, [f"model {model}"], 600)
+    folder = describe(session, "failover")
+    session.must("assay client", f"--system {folder} --address 127.0.0.1:1 --address 127.0.0.1:2 --clients 1 --operations 20 "
+                 "--request-timeout 60s --history failover.jsonl", STAYS_OPEN, ANSWERS="correct", ANSWERING_NODE="n2", LOG=folder)
+    session.pin_file("history of a client that fails over", "failover.jsonl",
+                     Filter(only=r"^<ok \w+>\.node ", enumerated=r"\.node"))
+    for line in MODEL_DESCRIPTION_LINES:
+        _pin_description(session, line)
+    session.pin("etcd with versions", "assay system client", "etcd --versions", HOST="127.0.0.1", PORT="1")
+
+    folder = describe(session, "fetched", "needs ${LOG}/server")
+    session.pin("no script", "assay system fetch", folder, LOG=folder)
+    for case, script in (("script fails", "exit 5"), ("need is missing", "true"), ("ready", "touch server")):
+        session.write("fetched/fetch.sh", f"{script}\n")
+        session.pin(case, "assay system fetch", folder, LOG=folder)
 
 
 def folders(session: Session) -> None:
