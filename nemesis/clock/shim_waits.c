@@ -90,9 +90,21 @@ EXPORT int pthread_cond_clockwait(pthread_cond_t *condition, pthread_mutex_t *mu
   return status == ETIMEDOUT && wait_left_ns(&wait) > 0 ? 0 : status;
 }
 
-/* No function returns the clock of a condition variable; glibc keeps it in this bit. */
+/* No function returns the clock of a condition variable. glibc keeps it in one bit, whose place differs even
+ * between updates of one version. It is the only bit that is set in a new variable on the monotonic clock. */
 static clockid_t clock_of(const pthread_cond_t *condition) {
-  return condition->__data.__wrefs & 2 ? CLOCK_MONOTONIC : CLOCK_REALTIME;
+  pthread_condattr_t attributes;
+  pthread_cond_t monotonic = PTHREAD_COND_INITIALIZER;
+  pthread_condattr_init(&attributes);
+  pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
+  pthread_cond_init(&monotonic, &attributes);
+  const unsigned char *mask = (const unsigned char *)&monotonic, *bits = (const unsigned char *)condition;
+  bool is_monotonic = false;
+  for (size_t i = 0; i < sizeof monotonic; i++)
+    is_monotonic |= mask[i] != 0 && (bits[i] & mask[i]) != 0;
+  pthread_cond_destroy(&monotonic);
+  pthread_condattr_destroy(&attributes);
+  return is_monotonic ? CLOCK_MONOTONIC : CLOCK_REALTIME;
 }
 
 EXPORT int pthread_cond_timedwait(pthread_cond_t *condition, pthread_mutex_t *mutex,
