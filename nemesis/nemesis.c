@@ -162,6 +162,8 @@ static int install(struct nemesis *nemesis, size_t which, bool may_retry, struct
     if (fault_ops_of(plan.fault)->heal(nemesis->cluster, &aim, &undone) < 0)
       log_error("%s was partly installed and cannot be undone now: %s", plan.fault->description.name,
                 undone.message);
+    if (which == WHICH_DRAWN && status == ERR_UNSUPPORTED && (plan.fault->touches & TOUCHES_CLOCKS))
+      schedule_note_lack(schedule, CAN_CLOCK, &facts);
     return skip(nemesis, which, &aim, false, error);
   }
   const int64_t now_ns = time_monotonic_ns();
@@ -643,6 +645,11 @@ void nemesis_start(struct nemesis *nemesis) {
   nemesis->started = true;
   if (nemesis->stopping)
     return;
+  if (catalogue_is_swarm(nemesis->schedule.list) && cluster_ignores_clocks(nemesis->cluster)) {
+    const struct facts facts = fixed_facts(nemesis->cluster);
+    schedule_note_lack(&nemesis->schedule, CAN_CLOCK, &facts);
+    nemesis_emit_omitted(nemesis, "clock", "the nodes do not get the time from the C library");
+  }
   schedule_begin(&nemesis->schedule, time_monotonic_ns());
   observe(nemesis);
 }

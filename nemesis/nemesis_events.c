@@ -127,3 +127,16 @@ void nemesis_emit_node(struct nemesis *nemesis, size_t node, const char *state, 
   json_decref(value);
   emit(nemesis, event, now_ns);
 }
+
+void nemesis_emit_omitted(struct nemesis *nemesis, const char *family, const char *reason) {
+  const struct fault_description *faults[FAULTS_MAX];
+  const size_t count = fault_list_select(family, 0, faults);
+  const int64_t now_ns = time_monotonic_ns();
+  json_t *reasons = json_object();
+  for (size_t i = 0; i < count; i++)
+    json_object_set_new(reasons, faults[i]->name, json_string(reason));
+  emit(nemesis, json_pack("{s:s, s:o}", "event", "unavailable", "faults", reasons), now_ns);
+  emit(nemesis,
+       json_pack("{s:s, s:s+++}", "event", "notice", "message", "continuing without ", family, ": ", reason),
+       now_ns);
+}

@@ -80,5 +80,7 @@ void nemesis_emit_awaiting_clocks(struct nemesis *nemesis);
 
 /* Writes a node's state change to the history and emits it as an event. */
 void nemesis_emit_node(struct nemesis *nemesis, size_t node, const char *state, const char *reason);
+/* Reports that a family of faults has turned out to be unavailable. */
+void nemesis_emit_omitted(struct nemesis *nemesis, const char *family, const char *reason);
 
 #endif

@@ -404,6 +404,7 @@ static int start_nemesis(struct owner *owner, struct error *error) {
 }
 
 static int start_supervisor(struct owner *owner, struct error *error) {
+  availability_expect_members(owner->cluster, owner->options.cluster->system);
   const int status = start_nemesis(owner, error);
   const struct supervisor_options options = {.system = owner->options.cluster->system,
                                              .cluster = owner->cluster,

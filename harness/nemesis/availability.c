@@ -7,13 +7,14 @@
 #include "harness/document.h"
 #include "histories/histories.h"
 
-json_t *availability_survey(struct cluster *cluster, const struct system_description *system) {
-  json_t *unavailable = json_object();
-  /* The reference master and systems with leadership transfer install a members interface only when their
-   * nodes start. Install an empty one, so that faults that need it count as available. The survey never calls
-   * it. */
+void availability_expect_members(struct cluster *cluster, const struct system_description *system) {
   if (system->ours || system->can_transfer)
     cluster_set_members_interface(cluster, &(struct members_interface){0});
+}
+
+json_t *availability_survey(struct cluster *cluster, const struct system_description *system) {
+  json_t *unavailable = json_object();
+  availability_expect_members(cluster, system);
   for (const struct fault_description *fault = fault_list(); fault->name; fault++) {
     struct error why = {0};
     if (nemesis_cannot_inject(cluster, fault->name, &why))
@@ -135,14 +136,30 @@ static void check_word(struct check *check, const char *word, const struct fault
     json_object_set_new(refuse(check, skipped), "requested", json_string(word));
 }
 
+/* A swarm draws from the available faults of its list, so it is refused only if there are none. */
+static void check_swarm(struct check *check, const struct words *words) {
+  struct fault_set listed = {0};
+  for (size_t i = 0; i < words->count; i++) {
+    if (words->count > 1 && catalogue_is_swarm(words->items[i]))
+      continue;
+    const struct fault_set named = set_of(without_swarm(words->items[i]), 0);
+    for (size_t k = 0; k < named.count; k++)
+      set_add(&listed, named.faults[k]);
+  }
+  check_word(check, "swarm", &listed);
+}
+
 static void check_words(struct check *check, const struct nemesis_options *options, const char *required) {
   const struct fault_set planned = set_of(options->families, options->seed);
   struct words words = {0}, paced = {0};
   for (size_t i = 0; i < planned.count; i++)
     set_add(&check->requested, planned.faults[i]);
   availability_split(required, &words);
-  for (size_t i = 0; i < words.count; i++)
-    check_word(check, words.items[i], &planned);
+  if (catalogue_is_swarm(required))
+    check_swarm(check, &words);
+  else
+    for (size_t i = 0; i < words.count; i++)
+      check_word(check, words.items[i], &planned);
   split_paces(options, &paced);
   for (size_t i = 0; i < paced.count; i++) {
     const struct fault_set own = set_of(without_swarm(paced.items[i]), 0);

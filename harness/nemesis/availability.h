@@ -8,6 +8,11 @@
 #include "nemesis/nemesis.h"
 #include "systems/description.h"
 
+/* The reference master and systems with leadership transfer install a members interface only when their nodes
+ * run. This installs an empty one, so that faults that need it count as available. No fault may be injected
+ * until it is replaced. */
+void availability_expect_members(struct cluster *cluster, const struct system_description *system);
+
 /* Returns {"FAULT": "cause and fix"} for every fault of the catalogue that cannot be injected. No node may be
  * running. The caller json_decref()s the object. */
 json_t *availability_survey(struct cluster *cluster, const struct system_description *system);

@@ -223,9 +223,11 @@ json_t *requested_unmet(const struct settings *settings, const struct timeline *
                             json_pack("{s:s, s:I, s:s}", "fault", fault->name, "entry",
                                       (json_int_t)fault->schedule_entry, "reason", full_reason(fault)));
   }
-  /* Default faults are not required. If one is unavailable, the run only prints a notice at its start. */
+  /* Default faults are not required. If one is unavailable, the run only prints a notice at its start. A
+   * swarm requires none of its faults in particular. */
   if (settings->nemesis_given)
-    each_word(settings->nemesis, true, note_lacking, &search);
+    each_word(catalogue_is_swarm(settings->nemesis) ? "swarm" : settings->nemesis, true, note_lacking,
+              &search);
   each_paced(settings, true, note_lacking, &search);
   return search.found;
 }

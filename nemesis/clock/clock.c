@@ -202,7 +202,11 @@ bool clock_page_seen(const struct clock_page *page) {
   const struct clock_line line = clock_page_read(page).now;
   const bool heals = line.wall_ns == line.monotonic_ns && approaches_true_time(line.rate, line.monotonic_ns);
   return heals || atomic_load_explicit(&page->seen, memory_order_relaxed) ==
-                      atomic_load_explicit(&page->sequence, memory_order_relaxed);
+                      atomic_load_explicit(&page->sequence, memory_order_relaxed) + 1;
+}
+
+bool clock_page_ever_seen(const struct clock_page *page) {
+  return atomic_load_explicit(&page->seen, memory_order_relaxed) != 0;
 }
 
 pid_t clock_page_reader(const struct clock_page *page) {

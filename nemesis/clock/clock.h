@@ -75,5 +75,7 @@ pid_t clock_page_reader(const struct clock_page *page);
  * program that makes system calls directly, as Go programs do. Always returns true if the last setting was
  * CLOCK_RIGHT, because the node may be blocked until its clock is correct again. */
 bool clock_page_seen(const struct clock_page *page);
+/* Returns true if a process has read a clock through the shim since the page was created. */
+bool clock_page_ever_seen(const struct clock_page *page);
 
 #endif

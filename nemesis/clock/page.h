@@ -49,7 +49,7 @@ struct clock_page {
   /* Number of settings so far. Its lowest bit selects the current entry of `lines`. */
   _Atomic uint64_t sequence;
   _Atomic int32_t reader; /* Pid of the last process that mapped the page. */
-  _Atomic uint64_t seen;  /* The latest `sequence` that a process used to read a clock. */
+  _Atomic uint64_t seen;  /* 1 + the latest `sequence` that a process used to read a clock, or 0. */
   struct clock_lines lines[2];
 };
 

@@ -61,6 +61,7 @@ struct provider_functions {
   int (*set_clock)(struct cluster *cluster, size_t node, const struct clock_setting *setting,
                    struct error *error);
   int (*get_clock)(struct cluster *cluster, size_t node, struct clock_setting *setting, struct error *error);
+  bool (*ignores_clocks)(const struct cluster *cluster); /* NULL if every program sees the clocks. */
 
   /* Disks (see disk/disk.h). Called only if the cluster has CAN_DISK. */
   int (*set_disk)(struct cluster *cluster, size_t node, const struct disk_fault *fault, struct error *error);
@@ -214,6 +215,8 @@ int cluster_set_clock(struct cluster *cluster, size_t node, const struct clock_s
                       struct error *error);
 int cluster_get_clock(struct cluster *cluster, size_t node, struct clock_setting *setting,
                       struct error *error);
+/* Returns true if the cluster has CAN_CLOCK, but no node has read its injected clock so far. */
+bool cluster_ignores_clocks(const struct cluster *cluster);
 
 /* Limits the node's process to its current usage plus `more`, in descriptors or bytes (see limit.h). If
  * `more` is LIMIT_LIFTED, restores the previous limit. The limit does not survive a restart. Returns

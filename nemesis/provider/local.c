@@ -194,6 +194,13 @@ int local_get_clock(struct cluster *cluster, size_t node, struct clock_setting *
   return 0;
 }
 
+bool local_ignores_clocks(const struct cluster *cluster) {
+  for (size_t i = 0; i < cluster->size; i++)
+    if (clock_page_ever_seen(cluster->local->clocks[i]))
+      return false;
+  return true;
+}
+
 /* ---- Limits ---- */
 
 int local_set_limit(struct cluster *cluster, size_t node, enum limit limit, double more,

@@ -117,12 +117,20 @@ int fault_list_check(const char *families, struct error *error) {
   return catalogue_select(families, faults, &count, error);
 }
 
+static bool suits_every_cluster(const struct fault *fault) {
+  return fault->needs == 0 && !fault_unsuitable(fault, &(struct facts){.nodes = 1, .leaderless = true}, NULL);
+}
+
+/* Returns the faults that a cluster must be prepared for. If it supports none of those that a swarm draws,
+ * the swarm draws again, so at least one other fault must then be possible. */
 static size_t select_for_seed(const char *list, uint64_t seed, const struct fault **faults) {
   size_t count;
-  struct tempo tempo = {0};
+  bool has_fallback = false;
   catalogue_select(list, faults, &count, NULL);
-  if (catalogue_is_swarm(list))
-    swarm_draw(seed, faults, &count, &tempo);
+  for (size_t i = 0; i < count; i++)
+    has_fallback |= suits_every_cluster(faults[i]);
+  if (catalogue_is_swarm(list) && has_fallback)
+    swarm_draw(seed, faults, &count, &(struct tempo){0});
   return count;
 }
 

@@ -68,10 +68,13 @@ const struct fault_mix *fault_mixes(void); /* Returns all mixes; the last entry 
  * the unknown word and the valid ones. */
 int fault_list_check(const char *list, struct error *error);
 
+/* Returns true if the list contains "swarm". */
+bool catalogue_is_swarm(const char *list);
+
 #define FAULTS_MAX 128
 
 /* Stores the faults of a valid list in `selected`, in catalogue order, and returns their number. If the list
- * contains "swarm", these are the faults that `seed` picks. */
+ * contains "swarm" and a fault that suits every cluster, these are the faults that `seed` picks. */
 size_t fault_list_select(const char *list, uint64_t seed,
                          const struct fault_description *selected[FAULTS_MAX]);
 

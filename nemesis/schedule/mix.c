@@ -82,3 +82,29 @@ void swarm_draw(uint64_t seed, const struct fault **faults, size_t *count, struc
     faults[kept++] = spare;
   *count = kept;
 }
+
+static bool is_drawn(const struct swarm *swarm, const struct fault *fault) {
+  for (size_t i = 0; i < swarm->drawn_count; i++)
+    if (swarm->drawn[i] == fault)
+      return true;
+  return false;
+}
+
+void swarm_restrict(struct swarm *swarm, const struct facts *facts, unsigned lacking) {
+  struct swarm kept = {.seed = swarm->seed};
+  for (size_t i = 0; i < swarm->possible_count; i++) {
+    const struct fault *fault = swarm->possible[i];
+    if ((fault->needs & lacking) || fault_unsuitable(fault, facts, NULL))
+      continue;
+    kept.possible[kept.possible_count++] = fault;
+    if (is_drawn(swarm, fault))
+      kept.drawn[kept.drawn_count++] = fault;
+  }
+  if (kept.drawn_count == 0) {
+    memcpy(kept.drawn, kept.possible, sizeof kept.drawn);
+    kept.drawn_count = kept.possible_count;
+    swarm_draw(~kept.seed, kept.drawn, &kept.drawn_count, &(struct tempo){0});
+  }
+  assert(kept.drawn_count > 0 || kept.possible_count == 0);
+  *swarm = kept;
+}

@@ -84,12 +84,23 @@ void mix_tempo(const char *list, struct tempo *tempo);
 /* The fault list word that lets the seed pick the tempo and a subset of the listed faults (of all faults, if
  * nothing else is listed). */
 #define SWARM "swarm"
-bool catalogue_is_swarm(const char *list);
 
 /* Removes some of the faults and changes the tempo, depending only on the seed. At least one fault remains.
  * Omitting faults exposes bugs that they would otherwise mask; see Groce et al., Swarm Testing, ISSTA
  * 2012. */
 void swarm_draw(uint64_t seed, const struct fault **faults, size_t *count, struct tempo *tempo);
+
+/* The faults of a swarm on one cluster. */
+struct swarm {
+  uint64_t seed;
+  const struct fault *possible[FAULTS_MAX]; /* The listed faults that the cluster supports */
+  const struct fault *drawn[FAULTS_MAX];    /* Those of them that the seed picks */
+  size_t possible_count, drawn_count;
+};
+
+/* Removes from both lists the faults that the cluster does not support, or that need one of the
+ * CAPABILITY_BITs `lacking`. If no drawn fault remains, draws again from the possible ones. */
+void swarm_restrict(struct swarm *swarm, const struct facts *facts, unsigned lacking);
 
 /* Removes the faults that `paces` names from `faults`, and adds timed entries for them to `script` until it
  * has SCRIPT_ENTRIES_MAX. The paces share those entries equally. `paces` is a validated, NULL-terminated

@@ -22,9 +22,17 @@ static void plan_next(struct schedule *schedule, int64_t last_ns) {
     schedule->next.number = ++schedule->numbered;
 }
 
+static void plan_swarm(struct schedule *schedule, const struct facts *facts, unsigned lacking,
+                       struct tempo tempo) {
+  struct swarm *swarm = &schedule->swarm;
+  swarm_restrict(swarm, facts, lacking);
+  planner_init(&schedule->planner, swarm->seed, swarm->drawn, swarm->drawn_count, facts, tempo.interval_ns,
+               tempo.duration_ns);
+}
+
 int schedule_draw(struct schedule *schedule, const struct schedule_options *options,
                   const struct facts *facts, struct error *error) {
-  const struct fault *faults[FAULTS_MAX];
+  const struct fault *faults[FAULTS_MAX] = {NULL};
   size_t count;
   struct tempo tempo = {options->interval_ns, options->duration_ns};
   const int status = catalogue_select(options->list, faults, &count, error);
@@ -33,12 +41,30 @@ int schedule_draw(struct schedule *schedule, const struct schedule_options *opti
   schedule->list = options->list;
   catalogue_drop_unsuited(options->list, facts, faults, &count);
   mix_tempo(options->list, &tempo);
-  if (catalogue_is_swarm(options->list))
-    swarm_draw(options->seed, faults, &count, &tempo);
+  struct swarm *swarm = &schedule->swarm;
+  const bool is_swarm = catalogue_is_swarm(options->list);
+  if (is_swarm) {
+    *swarm = (struct swarm){.seed = options->seed, .drawn_count = count};
+    memcpy(swarm->drawn, faults, sizeof faults);
+    swarm_draw(options->seed, swarm->drawn, &swarm->drawn_count, &tempo);
+  }
   pace_plan(options->paces, options->seed, tempo.duration_ns, facts, faults, &count, &schedule->script);
-  planner_init(&schedule->planner, options->seed, faults, count, facts, tempo.interval_ns, tempo.duration_ns);
+  if (is_swarm) {
+    memcpy(swarm->possible, faults, sizeof faults);
+    swarm->possible_count = count;
+    plan_swarm(schedule, facts, 0, tempo);
+  } else {
+    planner_init(&schedule->planner, options->seed, faults, count, facts, tempo.interval_ns,
+                 tempo.duration_ns);
+  }
   schedule->next_ns = NEVER;
   return 0;
+}
+
+void schedule_note_lack(struct schedule *schedule, enum capability capability, const struct facts *facts) {
+  const struct tempo tempo = {schedule->planner.interval_ns, schedule->planner.duration_ns};
+  if (schedule->swarm.possible_count > 0)
+    plan_swarm(schedule, facts, CAPABILITY_BIT(capability), tempo);
 }
 
 void schedule_begin(struct schedule *schedule, int64_t now_ns) {

@@ -58,7 +58,8 @@ const char *present_idle_reason(const struct present *present);
 
 struct schedule {
   struct planner planner;
-  const char *list; /* Fault list of the random faults, used to look up their roles. May be NULL. */
+  struct swarm swarm; /* Empty unless the list has "swarm". */
+  const char *list;   /* Fault list of the random faults, used to look up their roles. May be NULL. */
   struct script script;
   struct present present[PRESENT_MAX]; /* Active faults, in injection order. */
   size_t present_count;
@@ -91,6 +92,10 @@ struct schedule_options {
  * already have entries. */
 int schedule_draw(struct schedule *schedule, const struct schedule_options *options,
                   const struct facts *facts, struct error *error);
+
+/* Records that the running nodes lack a capability. A swarm then plans no further fault that needs it. Other
+ * lists keep such faults, which the user has asked for, so that they are reported as skipped. */
+void schedule_note_lack(struct schedule *schedule, enum capability capability, const struct facts *facts);
 
 void schedule_begin(struct schedule *schedule, int64_t now_ns);
 

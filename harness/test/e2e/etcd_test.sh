@@ -16,6 +16,10 @@ valid partition,pause,kill 3 partition
 if have fuse; then
   valid disk-power-loss-all,disk-slow-all 1 disk-power-loss-all
 fi
+# etcd supports neither clock nor snapshot faults, and only one membership fault.
+swarm=("$assay" run --system etcd --seed 61 --time 3s --final 200ms --store "$store")
+expect 0 'with [0-9]+ membership fault' "${swarm[@]}" --nemesis clock,snapshot,membership,swarm
+expect 2 'the cluster was not started' "${swarm[@]}" --nemesis snapshot,swarm
 system=$scratch/versioned
 mkdir "$system"
 sed 's/cas-register/versioned-key-value/' "$(dirname "$0")/../../../systems/etcd/system" >"$system/system"
