@@ -356,6 +356,7 @@ struct nemesis;
  * {"event": "node", "node": "n2", "state": …, "reason": "signal 6 (Aborted)"} reports a node's state: "died",
  * "ended" (an exit that an active fault allows), "lost" (its host is unreachable, which ends the run) or
  * "restarted". A node that dies unexpectedly is reported at once and restarted when the next fault is healed.
+ * "started_ns" is the time of the node's last start.
  *
  * {"event": "unavailable", "faults": {FAULT: reason}} lists selected faults that cannot be injected.
  *

@@ -124,6 +124,7 @@ void nemesis_emit_node(struct nemesis *nemesis, size_t node, const char *state, 
   nemesis_write_history(nemesis, false, "node", value, now_ns);
   json_t *event = json_pack("{s:s}", "event", "node");
   json_object_update(event, value);
+  json_object_set_new(event, "started_ns", json_integer(nemesis->cluster->nodes[node].started_ns));
   json_decref(value);
   emit(nemesis, event, now_ns);
 }

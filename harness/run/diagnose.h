@@ -14,7 +14,7 @@
 #include "base/base.h"
 
 struct diagnosis {
-  const char *program; /* path of the master executable, for the gdb command line */
+  const char *program; /* the nodes' executable or a placeholder, for the gdb command line */
   time_t began;
 };
 

@@ -227,8 +227,8 @@ static int run(const struct settings *settings, json_t *line, char **directory, 
     return error_set_errno(error, ERR_NO_MEMORY, "cannot map memory to share with the run");
   begin(settings, *directory);
   struct diagnosis diagnosis;
-  diagnose_begin(&diagnosis,
-                 settings->cluster.master_path[0] ? settings->cluster.master_path : "assay-master");
+  const char *master = settings->cluster.master_path[0] ? settings->cluster.master_path : "assay-master";
+  diagnose_begin(&diagnosis, settings->cluster.system->ours ? master : "PROGRAM");
   struct runner_plan plan = {.settings = settings, .run = *directory, .outcome = outcome};
   struct error cause = {0};
   char *certificates = path_join(*directory, "tls");

@@ -74,9 +74,12 @@ static void handle_crash(struct runner *runner, const json_t *event, char *descr
     live_print(&runner->live, "%s", description);
   if (description[strlen(description) - 1] == '\n')
     description[strlen(description) - 1] = '\0';
-  runner_note(runner, json_pack("{s:s, s:b, s:s, s:s, s:o, s:I}", "event", "notice", "crash", true, "node",
-                                node, "reason", document_string(event, "reason", "unknown cause"), "message",
-                                document_text(description), "time_ns", (json_int_t)time_ns));
+  json_t *notice = json_pack("{s:s, s:b, s:s, s:s, s:o, s:I}", "event", "notice", "crash", true, "node", node,
+                             "reason", document_string(event, "reason", "unknown cause"), "message",
+                             document_text(description), "time_ns", (json_int_t)time_ns);
+  document_set(notice, "started_ns", document_integer(event, "started_ns", time_ns));
+  document_set(notice, "responded_ns", recovery_last_response_ns(&runner->recovery, node));
+  runner_note(runner, notice);
   recovery_note_crash(&runner->recovery, node, time_ns);
   if (ours && settings->crashes != CRASHES_IGNORE && runner->phase < DRAINING)
     runner_enter(runner, DRAINING);

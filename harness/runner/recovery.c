@@ -110,6 +110,10 @@ void recovery_note_last_heal(struct recovery *recovery, int64_t now_ns) {
   recovery->healed_ns = now_ns;
 }
 
+int64_t recovery_last_response_ns(struct recovery *recovery, const char *name) {
+  return find(recovery, name)->response_ns;
+}
+
 bool recovery_requires_responses(const struct recovery *recovery) {
   return recovery->responding.quick == QUICK_ROUNDS;
 }

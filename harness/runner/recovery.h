@@ -67,6 +67,9 @@ void recovery_note_crash(struct recovery *recovery, const char *node, int64_t no
 void recovery_note_reachable(struct recovery *recovery, const char *node, bool reachable);
 void recovery_note_last_heal(struct recovery *recovery, int64_t now_ns);
 
+/* Returns the time of the node's last ok or prompt refusal, or 0. */
+int64_t recovery_last_response_ns(struct recovery *recovery, const char *node);
+
 /* Returns true if all nodes were seen to respond at the same time, so that a silent node fails the run. */
 bool recovery_requires_responses(const struct recovery *recovery);
 

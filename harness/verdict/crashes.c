@@ -7,8 +7,10 @@
 #include <string.h>
 
 #include "harness/document.h"
+#include "nemesis/schedule/fault.h"
 
 #define INSTALL_NS (250 * NS_PER_MS)
+#define ABORT_MAX_NS (60 * NS_PER_S) /* How long a node may take for its backtrace and core dump */
 #define CRASHES_LISTED_MAX 100
 #define LINE_SHOWN_MAX 500
 #define ANY_NODE (-1)
@@ -73,6 +75,48 @@ static const char *cause_of(const struct settings *settings, const struct timeli
   return recovering && time_ns - healed_ns <= settings->live_within_ns ? last : NULL;
 }
 
+/* Returns true if a request to the node was pending at some time in the interval. */
+static bool node_had_request(const struct history *history, int32_t node, int64_t from_ns, int64_t to_ns) {
+  for (size_t i = 0; history && i < history->count && history->operations[i].invoke_time_ns < to_ns; i++)
+    if (history->operations[i].node == node && history->operations[i].complete_time_ns > from_ns)
+      return true;
+  return false;
+}
+
+/* Returns true if the fault made system calls fail, to which many servers react with an abort. */
+static bool failed_calls(const struct timeline_fault *fault) {
+  const struct fault *known = catalogue_find(fault->name);
+  return known && (known->may_exit || known->kind == FAULT_DISK_FULL || known->kind == FAULT_DISK_QUOTA);
+}
+
+/* A backtrace and a core dump can outlast the fault that caused them. Returns the name of the fault during
+ * which the node of the event `crash` evidently began to abort, or NULL. */
+static const char *cause_of_slow_abort(const struct settings *settings, const struct timeline *timeline,
+                                       const struct history *history, int32_t node, const json_t *crash) {
+  const struct system_description *system = settings->cluster.system;
+  const int64_t time_ns = document_integer(crash, "time_ns", 0);
+  const int64_t started_ns = document_integer(crash, "started_ns", time_ns);
+  const int64_t responded_ns = document_integer(crash, "responded_ns", 0);
+  const int64_t grace_ns = system_scale_ns(system, CRASH_AFTER_HEAL_NS);
+  for (size_t i = 0; i < timeline->fault_count; i++) {
+    const struct timeline_fault *fault = &timeline->faults[i];
+    const bool is_target = timeline_fault_hits(timeline, fault, node);
+    const int64_t over_ns = fault->healed_ns + grace_ns;
+    if (!timeline_fault_counts(fault) || started_ns > fault->installed_ns ||
+        !timeline_fault_was_on(fault, time_ns - system_scale_ns(system, ABORT_MAX_NS), time_ns) ||
+        !(is_target || json_object_get(fault->event, "links")) ||
+        node_served_between(history, node, over_ns, time_ns))
+      continue;
+    /* While one thread prints a backtrace, the others may still refuse requests. */
+    if (failed_calls(fault) && time_ns - fault->healed_ns <= settings->live_within_ns)
+      return fault->name;
+    if (responded_ns > started_ns && responded_ns >= fault->installed_ns - grace_ns &&
+        responded_ns <= over_ns && node_had_request(history, node, over_ns, time_ns - grace_ns))
+      return fault->name;
+  }
+  return NULL;
+}
+
 json_t *crashes_find(const struct settings *settings, const struct timeline *timeline,
                      const struct history *history) {
   json_t *listed = json_array();
@@ -87,6 +131,8 @@ json_t *crashes_find(const struct settings *settings, const struct timeline *tim
     const int32_t number = node_number_of(node);
     struct last_crash *previous = &last_crashes[number > 0 && number <= CLUSTER_NODES_MAX ? number : 0];
     const char *cause = cause_of(settings, timeline, history, number, time_ns, previous);
+    if (!cause)
+      cause = cause_of_slow_abort(settings, timeline, history, number, notice);
     *previous = (struct last_crash){cause, time_ns};
     /* Many servers exit when they start before their peers, and rely on being restarted. */
     const bool retried_start = (timeline->load_began_ns == 0 || time_ns < timeline->load_began_ns) &&

@@ -95,7 +95,8 @@ struct cluster_node {
   char *directory;      /* Absolute path, such as …/nodes/n1. */
   char *home;           /* The node's directory on its remote host; NULL if the node uses `directory`. */
   enum node_state state;
-  pid_t pid;    /* Process id on the node's host; -1 if there is no process. */
+  pid_t pid;          /* Process id on the node's host; -1 if there is no process. */
+  int64_t started_ns; /* Monotonic time of its last start, or 0. */
   bool has_run; /* The node has been started before, possibly by an earlier cluster in the same directory. */
   bool old_build; /* The next start uses the old build. */
   bool off;       /* The node should not run, and cluster_start() ignores it. */

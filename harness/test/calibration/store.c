@@ -5,6 +5,7 @@
  * They forward calls to n1, refuse them (FOLLOWERS=refuse), or also cache reads under a lease
  * (FOLLOWERS=lease). */
 #include <pthread.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -15,6 +16,7 @@
 /* BUG=forget-old-keys keeps the keys of this many last records, which include all keys that are in use. */
 #define RECENT_RECORDS 40
 #define OLD_KEY_MS 2000
+#define ABORT_MS 3500
 #define FAULTY_CALL 20 /* Number of the call that triggers BUG=crash and BUG=log-error. */
 
 enum effect { EFFECT_SET = 1, EFFECT_CLEAR, EFFECT_APPEND, EFFECT_REMOVE };
@@ -255,7 +257,24 @@ static bool fails_on_old_key(uint64_t key) {
   return true;
 }
 
+static _Atomic int64_t resumed_ns;
+
+static void on_resume(int number) {
+  (void)number;
+  resumed_ns = time_monotonic_ns();
+}
+
+/* ON_RESUME=abort: after a pause, the node serves for a moment and then begins an abort that takes ABORT_MS.
+ */
+static void abort_if_resumed(void) {
+  if (resumed_ns == 0 || time_monotonic_ns() - resumed_ns < 200 * NS_PER_MS)
+    return;
+  sleep_ms(ABORT_MS);
+  abort();
+}
+
 static enum status follow(const struct call *call, struct bytes *values) {
+  abort_if_resumed();
   hang_if_restarted("follower-hangs");
   if (fails_on_old_key(call->key))
     return STATUS_REFUSED;
@@ -282,6 +301,8 @@ void store_main(void) {
   if (!setting_is("NAME", "n1")) {
     restarted = (has_bug("follower-hangs") || has_bug("follower-never-listens")) && storage_open(apply);
     hang_if_restarted("follower-never-listens");
+    if (setting_is("ON_RESUME", "abort"))
+      signal(SIGCONT, on_resume);
     serve(follow, leave_leader);
   }
   restarted = storage_open(has_bug("forget-last-write") ? apply_late : apply);

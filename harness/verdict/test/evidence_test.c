@@ -82,6 +82,50 @@ Test(evidence, a_crash_fails_the_run_unless_a_fault_explains_it) {
   history_free(history);
 }
 
+Test(evidence, a_fault_explains_an_abort_that_began_during_it) {
+  static const struct {
+    const char *fault, *target;
+    int started_ms, responded_ms, crash_ms;
+    int request_ms; /* n2 gets requests at this time. */
+    enum outcome outcome;
+    bool is_explained;
+  } cases[] = {
+      {"pause-one", "n2", 100, 4990, 22000, 15000, OUTCOME_INFO, true},
+      {"pause-one", "n2", 100, 7500, 22000, 15000, OUTCOME_FAIL, true},
+      {"disk-full-primary", "n2", 100, 18000, 22000, 15000, OUTCOME_FAIL, true},
+      {"disk-error-sync", "n2", 100, 0, 22000, 0, OUTCOME_FAIL, true},
+      {"disk-full-primary", "n2", 100, 15000, 22000, 15000, OUTCOME_OK, false}, /* It served again. */
+      {"disk-full-primary", "n1", 100, 6000, 22000, 15000, OUTCOME_INFO, false},
+      {"disk-full-primary", "n2", 100, 39000, 40000, 15000, OUTCOME_FAIL, false},
+      {"pause-one", "n2", 100, 18000, 22000, 15000, OUTCOME_FAIL, false}, /* It responded again. */
+      {"pause-one", "n2", 100, 2000, 22000, 15000, OUTCOME_INFO, false},  /* It hung before. */
+      {"pause-one", "n2", 100, 0, 22000, 15000, OUTCOME_INFO, false},     /* It never responds. */
+      {"pause-one", "n2", 100, 7500, 22000, 21990, OUTCOME_INFO, false},  /* It was only idle. */
+      {"pause-one", "n2", 100, 4990, 70000, 15000, OUTCOME_INFO, false},
+      {"kill-one", "n2", 6990, 4990, 22000, 15000, OUTCOME_INFO, false}, /* It is a new process. */
+  };
+  const struct settings settings = {.live_within_ns = MS(30000), .cluster = {.system = system_own()}};
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    struct timeline timeline = one_kill();
+    struct timeline_fault fault = timeline.faults[0];
+    struct history *history = history_new();
+    snprintf(fault.name, sizeof fault.name, "%s", cases[i].fault);
+    snprintf(fault.targets, sizeof fault.targets, "%s", cases[i].target);
+    add(history, 3, cases[i].request_ms, 2, "write", cases[i].outcome, NULL);
+    timeline.faults = &fault;
+    timeline.recovered_ns = MS(9000);
+    timeline.notices =
+        json_pack("[{s:b, s:s, s:I, s:I, s:I}]", "crash", true, "node", "n2", "time_ns",
+                  (json_int_t)MS(cases[i].crash_ms), "started_ns", (json_int_t)MS(cases[i].started_ms),
+                  "responded_ns", (json_int_t)MS(cases[i].responded_ms));
+    json_t *crashes = crashes_find(&settings, &timeline, history);
+    cr_expect_eq(document_integer(crashes, "without_fault", -1), !cases[i].is_explained, "case %zu", i);
+    json_decref(crashes);
+    json_decref(timeline.notices);
+    history_free(history);
+  }
+}
+
 Test(evidence, log_lines_that_match_are_counted_per_node) {
   scratch_write("nodes/n1/log", "fine\n");
   scratch_write("nodes/n3/log", "no panic\npanic: \xff\r\nfine\nFATAL");
