@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -53,6 +54,13 @@ static void add_role_addresses(struct words *words, const char *stem, const stru
     add_list(words, name, addresses + range.first, range.count);
     free(name);
   }
+}
+
+void system_export_secret(void) {
+  char secret[33];
+  snprintf(secret, sizeof secret, "%016" PRIx64 "%016" PRIx64, random_seed_from_system(),
+           random_seed_from_system());
+  setenv(SYSTEM_SECRET, secret, 1);
 }
 
 /* ---- Nodes ---- */

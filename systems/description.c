@@ -25,7 +25,7 @@ struct reading {
   int last_line;      /* where a missing key is reported */
   int line[KEYS_MAX]; /* line of each key; 0 if not seen yet */
   char *disk, *questions, *processes, *variables, *tmp, *user, *environment, *needs, *external, *role,
-      *client_roles, *shared_directory;
+      *client_roles, *shared_directory, *access;
   struct system_description *system;
   int role_line[SYSTEM_NODES_MAX];     /* the line of each `role` */
   int peer_line[SYSTEM_NODES_MAX + 1]; /* the line of `peer` before the first role, and in each role */
@@ -72,6 +72,9 @@ static void name_keys(struct reading *reading, struct system_description *system
       {{"tmp", FLAG_STRING, &reading->tmp, NULL, NULL, 0, 0},
        .syntax = VALUE_WORD,
        .choices = {"private", "shared"}},
+      {{"access", FLAG_STRING, &reading->access, NULL, NULL, 0, 0},
+       .syntax = VALUE_WORD,
+       .choices = {"protected", "open"}},
       {{"shared-directory", FLAG_STRING, &reading->shared_directory, NULL, NULL, 0, 0},
        .syntax = VALUE_WORD,
        .choices = {"no", "yes"}},
@@ -467,6 +470,7 @@ static void apply_choices(const struct reading *reading, struct system_descripti
   system->unprivileged = is_word(reading->user, "unprivileged");
   system->prefixed_only = is_word(reading->environment, "prefixed");
   system->shares_directory = is_word(reading->shared_directory, "yes");
+  system->has_open_access = is_word(reading->access, "open");
   if (reading->tmp)
     system->tmp = is_word(reading->tmp, "shared") ? SYSTEM_TMP_SHARED : SYSTEM_TMP_PRIVATE;
 }
@@ -547,9 +551,9 @@ static int read_text(const char *path, const char *text, struct system_descripti
   set_default(&system->between, " ");
   if (status == 0)
     status = check(&reading, system);
-  char *const texts[] = {reading.disk,     reading.questions,    reading.processes,       reading.variables,
-                         reading.tmp,      reading.user,         reading.environment,     reading.needs,
-                         reading.external, reading.client_roles, reading.shared_directory};
+  char *const texts[] = {reading.disk,     reading.questions,    reading.processes,        reading.variables,
+                         reading.tmp,      reading.user,         reading.environment,      reading.needs,
+                         reading.external, reading.client_roles, reading.shared_directory, reading.access};
   for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
     free(texts[i]);
   return status;

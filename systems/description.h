@@ -57,6 +57,7 @@ struct system_description {
   int faults_line, needs_line; /* for errors that are found after loading; 0 if the key is absent */
   enum system_tmp tmp;
   bool shares_directory; /* all nodes see one directory, SHARED */
+  bool has_open_access;  /* the nodes' ports need no password, or a published one */
   bool unprivileged;     /* nodes do not run as uid 0 */
   bool prefixed_only;    /* a node's environment has only the variables with the prefix ASSAY_ */
   /* The queries that `client` supports in addition to operations. */
@@ -155,6 +156,11 @@ struct system_start {
  * description. */
 #define SYSTEM_LEVEL "ASSAY_LEVEL"
 struct words system_node_command(const struct system_start *start);
+
+/* A random password for one cluster. Its commands inherit it from the environment of this process, because
+ * other users can read command lines. system_export_secret() generates a new one. */
+#define SYSTEM_SECRET "ASSAY_SECRET"
+void system_export_secret(void);
 
 /* Returns the names of the variables in a role's `peer` that are not properties of a node. */
 struct words system_unknown_peer_variables(const struct system_role *role);

@@ -250,3 +250,15 @@ int cluster_settings_check(struct cluster_settings *settings, struct error *erro
                : system_check_needs(settings->system, error);
   return find_master(settings->master, "master", settings->provider, settings->master_path, error);
 }
+
+void cluster_settings_warn_of_access(const struct cluster_settings *settings, const char *program) {
+  const struct system_description *system = settings->system;
+  if (!system->has_open_access || system->external || settings->provider == PROVIDER_NETNS)
+    return;
+  fprintf(
+      stderr,
+      "%s: warning: the ports of %s are open without a secret password, so anyone who can reach %s can act as its administrator%s; the provider netns isolates them\n",
+      program, system->ours ? "the reference master" : shown(system->name),
+      settings->provider == PROVIDER_SSH ? "the hosts" : "them on this machine",
+      system->ours ? "" : " and may be able to run programs there");
+}

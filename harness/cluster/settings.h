@@ -95,6 +95,9 @@ struct cluster_settings {
  * conflicting flags, and other errors if this machine lacks something. */
 int cluster_settings_check(struct cluster_settings *settings, struct error *error);
 
+/* Warns on standard error if the system has `access open` and its nodes run outside a sandbox. */
+void cluster_settings_warn_of_access(const struct cluster_settings *settings, const char *program);
+
 /* Like cluster_settings_check(), but does not look for the master's program. */
 int cluster_settings_resolve(struct cluster_settings *settings, struct error *error);
 

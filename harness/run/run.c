@@ -226,6 +226,10 @@ static int run(const struct settings *settings, json_t *line, char **directory, 
   if (outcome == MAP_FAILED)
     return error_set_errno(error, ERR_NO_MEMORY, "cannot map memory to share with the run");
   begin(settings, *directory);
+  if (!settings->tls)
+    cluster_settings_warn_of_access(&settings->cluster, "assay run");
+  if (!settings->cluster.system->ours)
+    system_export_secret();
   struct diagnosis diagnosis;
   const char *master = settings->cluster.master_path[0] ? settings->cluster.master_path : "assay-master";
   diagnose_begin(&diagnosis, settings->cluster.system->ours ? master : "PROGRAM");

@@ -368,6 +368,7 @@ static int start(struct trial *trial, struct error *error) {
                                           .system = settings->system,
                                           .directory = trial->directory,
                                           .cluster_id = random_seed_from_system() >> 12};
+  cluster_settings_warn_of_access(settings, "assay system try");
   int status = cluster_new(&trial->loop, &options, &trial->cluster, error);
   if (status != 0)
     return status;

@@ -74,6 +74,8 @@ def serve() -> None:
         print(json.dumps(outcome), flush=True)
 
 
+for name in [name for name in os.environ if name.startswith("PG")]:
+    del os.environ[name]  # libpq would take the server's address and settings from it.
 if sys.argv[1:] == ["setup"]:
     hosts, ports = zip(*(node.split(":") for node in os.environ["NODES"].split()))
     primary = connect(",".join(hosts), ",".join(ports), target_session_attrs="read-write")

@@ -1,4 +1,5 @@
 # Writes Patroni's configuration and starts it. The timeouts are the shortest that loop_wait + 2 retry_timeout <= ttl allows.
+unset $(env | sed -n 's/^\(PG[A-Z0-9_]*\)=.*/\1/p') # The caller's settings must not change the test.
 synchronous=true
 [ "${SYNC:-yes}" = yes ] || synchronous=false
 partners=

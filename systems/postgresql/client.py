@@ -20,7 +20,8 @@ def choose_isolation() -> str:
 
 
 def connect() -> Any:
-    connection = psycopg2.connect(user="postgres", dbname="postgres", host=os.environ["HOST"], port=os.environ["PORT"])
+    connection = psycopg2.connect(user="postgres", password=os.environ["ASSAY_SECRET"], dbname="postgres",
+                                  host=os.environ["HOST"], port=os.environ["PORT"])
     connection.autocommit = True
     return connection
 
@@ -72,6 +73,8 @@ class Client:
 
 
 def main() -> None:
+    for name in [name for name in os.environ if name.startswith("PG")]:
+        del os.environ[name]  # libpq would take the server's address and settings from it.
     client = Client(choose_isolation())
     if sys.argv[1:] == ["setup"]:
         connect().cursor().execute("CREATE TABLE IF NOT EXISTS lists (key text PRIMARY KEY, elements bigint[])")

@@ -15,3 +15,22 @@ for level in serializable strong-snapshot-isolation strong-read-committed; do
 done
 result=$(ISOLATION='repeatable read' run --nemesis none --time 5s) || true
 jq -e '.verdict == "invalid" and .phenomenon == "G2-item" and .strongest == ["strong-snapshot-isolation"]' <<<"$result"
+
+# The server refuses connections without the run's password, and the caller's variables reach neither it nor the client.
+cp -rL "$(dirname "$0")/../postgresql" "$scratch/probed"
+cat >"$scratch/probed/probe.py" <<'END'
+import os
+import psycopg2
+
+host, port, number = os.environ["HOST"], os.environ["PORT"], os.environ["RUN"]
+os.environ.clear()
+for password in ("", number):
+    try:
+        psycopg2.connect(user="postgres", password=password, host=host, port=port)
+        raise SystemExit("the server needs no secret")
+    except psycopg2.OperationalError as error:
+        assert "password" in str(error), error
+END
+sed -i '/^setup /s|$| \&\& /usr/bin/python3 probe.py|' "$scratch/probed/system"
+PGSSLMODE=require PGHOSTADDR=127.0.0.9 PGOPTIONS='-c default_transaction_read_only=on' PGDATESTYLE=none \
+  "$ASSAY_BIN/assay" run --system "$scratch/probed" --provider host --nemesis none --time 3s --store "$scratch"
