@@ -36,6 +36,7 @@ target_link_libraries(assay-check-bench PUBLIC assay-check assay-verify-core)
 
 assay_test(checker test/checker_test.c LINK assay-check-bench assay-check-oracle)
 assay_test(checker-certificate test/certificate_test.c objects/test/small_calls.c LINK assay-check-bench)
+assay_test(checker-receipts test/receipts_test.c LINK assay-check-bench)
 assay_test(checker-results test/results_test.c LINK assay-check-bench)
 assay_test(checker-shapes test/shapes_test.c LINK assay-check-bench)
 assay_test(checker-search test/search_test.c LINK assay-check-bench assay-check-oracle)

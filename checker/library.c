@@ -321,6 +321,7 @@ static int load(const struct assay_history *history, struct history **parsed, st
   if (status == 0) {
     (*parsed)->conventions.is_of_library = true;
     (*parsed)->objection = NULL; /* The recording functions define an omitted value as null. */
+    (*parsed)->candidates = NULL;
     warnings_free(&(*parsed)->warnings);
   }
   return status;

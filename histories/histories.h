@@ -128,12 +128,19 @@ enum history_format {
 #define ETCD_UNCHECKED                                                                                       \
   "only values are checked, key by key: revisions, conditions and atomicity across keys are not"
 
-/* A member of the invocations that the reader did not use, but that may be their key. */
-struct key_candidate {
-  const char *name;
-  const struct text *keys; /* Its value for each operation, as JSON */
-  bool is_likely;          /* True if its name hardly means anything else */
-  const struct key_candidate *next;
+enum candidate_kind {
+  CANDIDATE_KEY,
+  CANDIDATE_RESULT,    /* The result of a write */
+  CANDIDATE_UNRECORDED /* The missing "value" of a read, which was read as null but may be unknown */
+};
+
+/* A member that the reader did not use, but that may be a part of the operations. */
+struct member_candidate {
+  enum candidate_kind kind;
+  const struct text *values; /* Its value for each operation, as JSON; absent where it does not apply */
+  bool is_likely;            /* True if it can contradict a pass too, because it hardly means anything else */
+  const char *refusal;       /* The message if the verdict depends on it */
+  const struct member_candidate *next;
 };
 
 /* What the reader found about the times in another tool's history. Only the level stale depends on it. */
@@ -161,7 +168,7 @@ struct history {
   /* The reader's findings. A subset of the history has none. */
   struct warnings warnings;
   const char *objection; /* Why the history's model would misunderstand the operations, with a fix; or NULL */
-  const struct key_candidate *key_candidates;
+  const struct member_candidate *candidates;
   uint32_t sessionless_line; /* The line of an operation whose process the reader made up, or 0 */
   uint32_t unordered_line;   /* The line of a drain or a transaction with an EDN set for a list, or 0 */
   bool lacks_invocations; /* The file has only completions of transactions; the reader made up the invocations
@@ -218,6 +225,8 @@ uint32_t *history_events(const struct history *history);
  * completion is dropped, which makes the outcome unknown; the operation then gets a new process number,
  * because its process may continue. */
 struct history *history_subset(const struct history *history, const bool *keep, const bool *weaken);
+/* Returns the subset with all operations. */
+struct history *history_copy(const struct history *history);
 
 /* ---- Reading ---- */
 

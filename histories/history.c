@@ -410,6 +410,13 @@ struct history *history_subset(const struct history *history, const bool *keep, 
   return subset;
 }
 
+struct history *history_copy(const struct history *history) {
+  bool *keep = memset(xmalloc(history->count + 1), true, history->count);
+  struct history *copy = history_subset(history, keep, NULL);
+  free(keep);
+  return copy;
+}
+
 uint32_t *history_events(const struct history *history) {
   uint32_t *events = xmalloc(((size_t)history->event_count + 1) * sizeof *events);
   for (uint32_t i = 0; i < history->count; i++) {

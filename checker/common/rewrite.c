@@ -53,14 +53,14 @@ static void add_events(struct rewriting *rewriting, const bool *observes) {
   free(events);
 }
 
-static void reorder_key_candidates(struct rewriting *rewriting) {
-  for (const struct key_candidate **link = &rewriting->view.key_candidates; *link;) {
-    struct key_candidate *copy = region_take(&rewriting->memory, sizeof *copy);
-    struct text *keys = region_take(&rewriting->memory, (rewriting->view.count + 1) * sizeof *keys);
+static void reorder_candidates(struct rewriting *rewriting) {
+  for (const struct member_candidate **link = &rewriting->view.candidates; *link;) {
+    struct member_candidate *copy = region_take(&rewriting->memory, sizeof *copy);
+    struct text *values = region_take(&rewriting->memory, (rewriting->view.count + 1) * sizeof *values);
     for (size_t i = 0; i < rewriting->view.count; i++)
-      keys[i] = (*link)->keys[rewriting->origins[i]];
+      values[i] = (*link)->values[rewriting->origins[i]];
     *copy = **link;
-    copy->keys = keys;
+    copy->values = values;
     *link = copy;
     link = &copy->next;
   }
@@ -146,7 +146,7 @@ int rewrite_and_check(const struct history *history, const bool *observes, histo
   rewriting.places =
       memset(region_take(&rewriting.memory, capacity * sizeof(uint32_t)), 0xff, capacity * sizeof(uint32_t));
   add_events(&rewriting, observes);
-  reorder_key_candidates(&rewriting);
+  reorder_candidates(&rewriting);
   const int status = check(&rewriting.view, options, result, error);
   if (status == 0)
     restore_result(&rewriting, result);

@@ -151,15 +151,16 @@ static void store_reason(struct calls_check *check, const struct reason *reason)
 
 /* ---- Initial values ---- */
 
-/* Gives the objects their initial value, from the options or else from the history's header. */
-static int apply_initial_value(struct calls_check *check, struct error *error) {
-  const char *given = check->options->initial;
+/* Finds the initial value of the objects, in the options or else in the history's header. */
+static int find_initial_value(const struct history *history, const struct check_options *options,
+                              struct text *initial, struct error *error) {
+  const char *given = options->initial;
   struct jscan json = jscan_make(given ?: "", strlen(given ?: ""));
   if (!given)
-    check->initial = history_initial(check->history);
-  else if (!jscan_skip(&json, &check->initial) || !jscan_end(&json))
+    *initial = history_initial(history);
+  else if (!jscan_skip(&json, initial) || !jscan_end(&json))
     return error_set(error, ERR_BAD_INPUT, "the initial value is not valid JSON: %.40s", given);
-  return check->initial.data ? objects_fill(&check->objects, check->initial, error) : 0;
+  return 0;
 }
 
 /* Appends the --initial flag with its value quoted for a shell. */
@@ -330,8 +331,12 @@ static uint32_t count_threads(const struct calls_check *check) {
 }
 
 static int decide(struct calls_check *check, struct error *error) {
-  int status = objects_make(check->history, check->options->object_model, &check->objects, error)
-                   ?: apply_initial_value(check, error);
+  int status = find_initial_value(check->history, check->options, &check->initial, error);
+  if (status == 0)
+    status = objects_make_from(check->history, check->options->object_model, check->initial, &check->objects,
+                               error);
+  if (status == 0 && check->initial.data)
+    status = objects_fill(&check->objects, check->initial, error);
   if (status == 0 && consistency_has_sessions(check->history->conventions.consistency))
     status = sessions_validate(check->history, &check->objects, error);
   if (status == 0)
@@ -342,13 +347,15 @@ static int decide(struct calls_check *check, struct error *error) {
 /* Returns ERR_BAD_INPUT unless all plausible readings have the same verdict. May replace `*check` with a
  * reading that explains a violation better. */
 static int resolve_doubts(struct calls_check **check, struct error *error) {
-  struct doubts doubts = {.candidate = (*check)->history->key_candidates};
+  struct doubts doubts = {.candidate = (*check)->history->candidates};
   const enum verdict verdict = (*check)->decision.verdict;
   for (struct doubt doubt; doubts_next(&doubts, (*check)->history, &(*check)->objects, verdict, &doubt);) {
     struct calls_check *other = check_new(*check, doubt.other);
     other->copy = doubt.other;
-    const bool is_possible = !doubt.other || decide(other, NULL) == 0,
-               agrees = doubt.other && other->decision.verdict == verdict;
+    const bool is_decided = doubt.other && decide(other, NULL) == 0;
+    const bool is_possible = is_decided || !doubt.other || doubt.has_doubts;
+    const bool agrees = is_decided && other->decision.verdict == verdict &&
+                        (!doubt.has_doubts || resolve_doubts(&other, NULL) == 0);
     if (is_possible && agrees && doubt.is_better && verdict == VERDICT_INVALID) {
       check_free(*check);
       *check = other;
@@ -384,6 +391,8 @@ static void store_result(struct calls_check *check, int64_t start_ns) {
   if (result->verdict == VERDICT_VALID) {
     merge_orders(check);
     caveats_add(check->history, &check->objects, &result->warnings);
+  } else {
+    caveats_add_results(check->history, &check->objects, &result->warnings);
   }
   result->seconds = time_seconds_since(start_ns);
   if (result->verdict == VERDICT_INVALID)
@@ -427,7 +436,10 @@ int check_calls(const struct history *history, const struct check_options *optio
   if (history->conventions.consistency.level != CONSISTENCY_STALE)
     return check_as_recorded(history, options, result, error);
   struct objects objects;
-  int status = objects_make(history, options->object_model, &objects, error);
+  struct text initial = {0};
+  int status = find_initial_value(history, options, &initial, error);
+  if (status == 0)
+    status = objects_make_from(history, options->object_model, initial, &objects, error);
   if (status != 0)
     return status;
   bool *observes = xcalloc(history->count + 1, sizeof *observes);

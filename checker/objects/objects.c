@@ -212,6 +212,11 @@ static int check_parts(const struct history *history, const struct objects *obje
 
 int objects_make(const struct history *history, const struct object_model *model, struct objects *objects,
                  struct error *error) {
+  return objects_make_from(history, model, history_initial(history), objects, error);
+}
+
+int objects_make_from(const struct history *history, const struct object_model *model, struct text initial,
+                      struct objects *objects, struct error *error) {
   *objects = (struct objects){.model = model};
   int result = model ? 0 : choose_model(history, &objects->model, error);
   if (result != 0)
@@ -243,7 +248,8 @@ int objects_make(const struct history *history, const struct object_model *model
     result = convert_operation(objects, (uint32_t)i, operation, &list, error);
   }
   if (result == 0)
-    result = results_interpret(history, objects, &list, error) ?: check_forms(history, objects, &list, error);
+    result = results_interpret(history, initial, objects, &list, error)
+                 ?: check_forms(history, objects, &list, error);
   if (result == 0) {
     /* The reads are removed only now, because they help to recognise the model and the form. */
     if (history->conventions.consistency.level == CONSISTENCY_WRITES)
@@ -334,6 +340,7 @@ bool calls_repeat_values(const struct object_model *model, const struct object_c
 void objects_free(struct objects *objects) {
   free(objects->failures.calls);
   free(objects->failures.keys);
+  free(objects->writes);
   for (uint32_t i = 0; objects->filled && i < objects->part_count; i++)
     free(objects->parts[i].calls);
   atoms_free(&objects->atoms);

@@ -3,14 +3,25 @@
 #define ASSAY_CHECKER_OBJECTS_OBJECTS_H
 
 #include "checker/objects/recognise.h"
+#include "histories/dialect/receipts.h"
 
 /* The results of one function that writes. */
 struct write_results {
   enum returns meaning; /* Remains RETURNS_GUESSED if they are only acknowledgements */
   bool is_guessed;
+  enum returns
+      meaning_of_bits;  /* Another meaning of ignored results that are all 0 or 1, or RETURNS_GUESSED */
   bool is_always_false; /* Set only if the meaning is guessed */
   uint32_t example;     /* If guessed: the position of an operation that led to the guess */
   size_t ineffective;   /* Number of calls that were left out because they returned false */
+};
+
+/* A successful write as it was recorded. */
+struct write_result {
+  uint32_t operation;
+  uint32_t argument, result; /* Atoms */
+  enum known_function function;
+  enum result_kind kind;
 };
 
 /* The calls collected so far, in history order, which is invocation order. */
@@ -38,6 +49,8 @@ struct objects {
   bool filled;       /* True if objects_fill() gave each part its own array of calls */
   enum known_function known[MODEL_FUNCTIONS_MAX]; /* For each of the model's functions */
   struct write_results results[KNOWN_FUNCTIONS];
+  struct write_result *writes; /* Listed only if some may return receipts or previous values */
+  size_t write_count;
   uint32_t empty; /* The atom of a result that stands for null */
   /* A write that was left out because neither its outcome nor its value is known, or NULL */
   const struct operation *unknown_write;
@@ -63,6 +76,10 @@ static inline uint32_t objects_key_count(const struct objects *objects) {
  * malformed. The history must outlive `objects`. */
 int objects_make(const struct history *history, const struct object_model *model, struct objects *objects,
                  struct error *error);
+/* Like objects_make(), for objects whose initial value is `initial` instead of that in the history's header.
+ * It only helps to recognise results; objects_fill() applies it. */
+int objects_make_from(const struct history *history, const struct object_model *model, struct text initial,
+                      struct objects *objects, struct error *error);
 /* Gives the objects their initial value. `initial` is valid JSON and must outlive `objects`. */
 int objects_fill(struct objects *objects, struct text initial, struct error *error);
 /* Returns a copy of `part` that also has the object's failed operations (call_is_void()). The caller frees

@@ -268,7 +268,8 @@ static int reject(const struct verified_calls *read, const struct operation *ope
                    shown(operation->arguments->function.data), model_table[read->model].name, fault);
 }
 
-int verified_calls_read(const struct history *history, struct verified_calls *read, struct error *error) {
+int verified_calls_read(const struct history *history, struct text initial, struct verified_calls *read,
+                        struct error *error) {
   *read = (struct verified_calls){0};
   if (choose_model(history, &read->model, error) != 0)
     return ERR_BAD_INPUT;
@@ -283,7 +284,7 @@ int verified_calls_read(const struct history *history, struct verified_calls *re
     if (fault)
       return reject(read, operation, fault, error);
   }
-  const size_t unclear = verified_results_apply(&history->conventions, read);
+  const size_t unclear = verified_results_apply(&history->conventions, initial, read);
   if (unclear < read->count)
     return reject(read, &history->operations[unclear],
                   "the meaning of its result is unclear; give it with --returns", error);

@@ -42,8 +42,9 @@ struct verified_calls {
 };
 
 /* Reads the calls of a history. Returns ERR_BAD_INPUT if no model has these operations, or if one is
- * malformed; the message then has its index. */
-int verified_calls_read(const struct history *history, struct verified_calls *read, struct error *error);
+ * malformed; the message then has its index. `initial` is the initial value of the objects, or absent. */
+int verified_calls_read(const struct history *history, struct text initial, struct verified_calls *read,
+                        struct error *error);
 
 static inline bool verified_call_is(const struct verified_call *call, const char *function) {
   return text_equal(call->function, text_of(function));

@@ -1,6 +1,7 @@
 #include "checker/verify/results.h"
 
 #include "histories/canonical.h"
+#include "histories/dialect/receipts.h"
 
 static bool only_confirms(const struct verified_call *call) {
   struct text pair[2];
@@ -19,13 +20,36 @@ static bool has_numbers(const struct verified_calls *read) {
   return read->model == MODEL_COUNTER || read->model == MODEL_VERSIONED_KEY_VALUE;
 }
 
+static bool returns_receipts(const struct verified_calls *read, struct text initial, struct text empty,
+                             enum known_function function) {
+  struct receipts receipts;
+  receipts_begin(&receipts, initial, empty);
+  for (int pass = 0; pass < 2; pass++)
+    for (const struct verified_call *call = read->calls; call < read->calls + read->count; call++) {
+      const struct receipt_call write = {function_named(call->function),
+                                         call->key,
+                                         call->input,
+                                         call->expected,
+                                         call->output,
+                                         only_confirms(call),
+                                         call->invoke,
+                                         call->complete};
+      if (pass == 0 && (call->end == END_DONE || call->end == END_UNKNOWN))
+        receipts_add_write(&receipts, &write);
+      if (pass == 1 && call->end == END_DONE && function_forms[write.function].returns != 0)
+        receipts_add_result(&receipts, &write);
+    }
+  const bool are_evident = receipts_are_evident(&receipts, function);
+  receipts_free(&receipts);
+  return are_evident;
+}
+
+/* Returns RETURNS_PREVIOUS for receipts too. */
 static enum returns guess(const struct verified_calls *read, struct text function) {
-  bool has_flag = false, has_false = false, has_value = false, is_zero = true, is_one = true, is_bit = true;
+  bool has_flag = false, has_false = false, has_value = false, is_bit = true;
   for (const struct verified_call *call = read->calls; call < read->calls + read->count; call++) {
     if (call->end != END_DONE || !text_equal(call->function, function))
       continue;
-    is_zero = is_zero && canonical_equal(call->output, text_of("0"));
-    is_one = is_one && canonical_equal(call->output, text_of("1"));
     is_bit = is_bit &&
              (canonical_equal(call->output, text_of("0")) || canonical_equal(call->output, text_of("1")));
     if (only_confirms(call))
@@ -38,15 +62,24 @@ static enum returns guess(const struct verified_calls *read, struct text functio
   }
   if (has_numbers(read))
     return has_value ? RETURNS_WRITTEN : RETURNS_SUCCESS;
-  if (!(has_flag || has_value) ||
-      ((is_zero || is_one) && has_word(" write put append enqueue push ", function)))
+  if (!(has_flag || has_value) || is_bit)
     return RETURNS_IGNORED;
   if (has_value)
-    return !is_bit && has_word(" write put append delete cas ", function) ? RETURNS_PREVIOUS
-                                                                          : RETURNS_GUESSED;
+    return RETURNS_PREVIOUS;
   if (has_word(" add remove delete ", function))
     return RETURNS_CHANGED;
-  return has_false && has_word(" write put append ", function) ? RETURNS_GUESSED : RETURNS_SUCCESS;
+  return has_false && has_word(" write put append ", function) ? RETURNS_IGNORED : RETURNS_SUCCESS;
+}
+
+static enum returns choose_meaning(const struct conventions *conventions, struct text initial,
+                                   const struct verified_calls *read, struct text name) {
+  const enum known_function function = function_named(name);
+  if (conventions->returns[function] != RETURNS_GUESSED)
+    return conventions->returns[function];
+  const enum returns meaning = conventions->is_of_run ? RETURNS_IGNORED : guess(read, name);
+  if (meaning == RETURNS_PREVIOUS && returns_receipts(read, initial, conventions->empty, function))
+    return RETURNS_IGNORED;
+  return meaning;
 }
 
 /* Returns false if the result cannot have this meaning. */
@@ -70,7 +103,7 @@ static bool apply(struct verified_call *call, enum returns meaning, bool is_gues
                  canonical_equal(call->output, text_of("1")) || text_equal(call->output, text_of("true")),
              is_false =
                  canonical_equal(call->output, text_of("0")) || text_equal(call->output, text_of("false"));
-  if (meaning == RETURNS_GUESSED || (is_guessed && only_confirms(call)) || is_true == is_false)
+  if ((is_guessed && only_confirms(call)) || is_true == is_false)
     return only_confirms(call);
   call->returns = meaning;
   call->output = text_of(is_true ? "true" : "false");
@@ -94,26 +127,25 @@ static bool apply_to_number(struct verified_call *call, enum returns meaning, bo
   return true;
 }
 
-size_t verified_results_apply(const struct conventions *conventions, struct verified_calls *read) {
+size_t verified_results_apply(const struct conventions *conventions, struct text initial,
+                              struct verified_calls *read) {
   enum returns meanings[KNOWN_FUNCTIONS] = {0};
-  bool is_chosen[KNOWN_FUNCTIONS] = {false};
+  for (size_t i = 0; i < read->count && read->model != MODEL_VERSIONED_REGISTER; i++) {
+    const enum known_function function = function_named(read->calls[i].function);
+    if (function_forms[function].returns != 0 && meanings[function] == RETURNS_GUESSED)
+      meanings[function] = choose_meaning(conventions, initial, read, read->calls[i].function);
+  }
   for (size_t i = 0; i < read->count; i++) {
     struct verified_call *call = &read->calls[i];
     const enum known_function function =
         has_word(" head list ", call->function) ? FUNCTION_GET : function_named(call->function);
-    const enum returns given = conventions->returns[function];
-    if (function_forms[function].returns != 0 && read->model != MODEL_VERSIONED_REGISTER) {
-      if (!is_chosen[function])
-        meanings[function] =
-            given ?: (conventions->is_of_run ? RETURNS_IGNORED : guess(read, call->function));
-      is_chosen[function] = true;
-    }
     if ((function_forms[function].result == RESULT_VALUE || meanings[function] == RETURNS_PREVIOUS) &&
         conventions->empty.data && canonical_equal(call->output, conventions->empty))
       call->output = (struct text){0};
-    const bool is_guessed = given == RETURNS_GUESSED;
-    if (is_chosen[function] && !(has_numbers(read) ? apply_to_number(call, meanings[function], is_guessed)
-                                                   : apply(call, meanings[function], is_guessed)))
+    const bool is_guessed = conventions->returns[function] == RETURNS_GUESSED;
+    if (meanings[function] != RETURNS_GUESSED &&
+        !(has_numbers(read) ? apply_to_number(call, meanings[function], is_guessed)
+                            : apply(call, meanings[function], is_guessed)))
       return i;
   }
   return read->count;

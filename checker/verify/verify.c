@@ -234,7 +234,7 @@ static int make_specification(struct certificate_check *check, const char *given
     struct jscan json = jscan_make(given, strlen(given));
     jscan_skip(&json, &initial);
   }
-  if (verified_calls_read(history, &check->calls, &why) != 0 ||
+  if (verified_calls_read(history, initial, &check->calls, &why) != 0 ||
       verified_objects_new(&check->calls, initial, &check->objects, &why) != 0) {
     error_set(error, ERR_UNSUPPORTED, "%s", why.message);
     return ERR_UNSUPPORTED;

@@ -26,6 +26,7 @@ struct unused_member {
   size_t invocations;      /* Number of invocations that have it */
   uint64_t condition_line; /* A write other than a cas that has it as an expected value */
   struct bytes keys;       /* Array of struct text: its value for each invocation */
+  struct bytes results;    /* The same for the completions of writes, if its name suggests a value */
 };
 
 /* An invocation that needs an argument and has no "value". */
@@ -51,9 +52,27 @@ static bool suggests_circumstance(enum field_role role) {
          role != FIELD_ERROR && !suggests_value(role);
 }
 
+/* ---- Columns: arrays of struct text with one entry for each operation, which may end early ---- */
+
+static void column_set(struct bytes *column, const struct history *history, const struct operation *operation,
+                       struct text json) {
+  const size_t offset = (size_t)(operation - history->operations) * sizeof json;
+  while (column->size <= offset)
+    bytes_append(column, &(struct text){0}, sizeof json);
+  memcpy(column->data + offset, &json, sizeof json);
+}
+
+/* Returns a copy of full length that the history owns. */
+static struct text *column_keep(const struct bytes *column, struct history *history) {
+  struct text *values = history_allocate(history, history->count * sizeof *values);
+  assert(column->size > 0 && column->size <= history->count * sizeof *values);
+  memset(values, 0, history->count * sizeof *values);
+  return memcpy(values, column->data, column->size);
+}
+
 /* ---- Collecting ---- */
 
-void census_add_line(struct census *census, const struct history *history, const struct census_line *line) {
+void census_add_line(struct census *census, struct history *history, const struct census_line *line) {
   const struct operation *operation = line->operation;
   if (line->is_invocation) {
     const struct bare_invocation bare = {(size_t)(operation - history->operations), line->number};
@@ -61,12 +80,19 @@ void census_add_line(struct census *census, const struct history *history, const
       bytes_append(&census->bare_invocations, &bare, sizeof bare);
     return;
   }
+  if (!operation->arguments->key.data && !spells_null(line->key)) {
+    column_set(&census->late_keys, history, operation, history_text(history, line->key.data, line->key.size));
+    if (census->late_key_line == 0 && operation->outcome == OUTCOME_OK && !spells_zero(line->key))
+      census->late_key_line = line->number;
+  }
   const bool has_result = operation_output(operation).data != NULL;
   if (operation->outcome != OUTCOME_OK || (has_result && census->has_result) ||
       !is_read(function_of(operation)))
     return;
   census->has_result |= has_result;
   census->has_null_result |= line->has_value && !has_result;
+  if (!line->has_value && !history->header.data)
+    column_set(&census->bare_results, history, operation, text_of("null"));
   if (!line->has_value && census->bare_result_line == 0)
     census->bare_result_line = line->number;
 }
@@ -101,10 +127,7 @@ static void note_on_invocation(struct unused_member *member, struct history *his
   const size_t offset = (size_t)(line->operation - history->operations) * sizeof json;
   if (member->keys.size > offset || (member->keys.size < offset && member->role != FIELD_KEY))
     return;
-  while (member->keys.size < offset)
-    bytes_append(&member->keys, &(struct text){0}, sizeof json);
-  const struct text key = history_text(history, json.data, json.size);
-  bytes_append(&member->keys, &key, sizeof key);
+  column_set(&member->keys, history, line->operation, history_text(history, json.data, json.size));
 }
 
 static void note_on_read(struct unused_member *member, const struct census_line *line, struct text json) {
@@ -117,7 +140,8 @@ static void note_on_read(struct unused_member *member, const struct census_line 
     member->read_result_line = line->number;
 }
 
-static void note_on_write(struct unused_member *member, const struct census_line *line, struct text json) {
+static void note_on_write(struct unused_member *member, struct history *history,
+                          const struct census_line *line, struct text json) {
   const struct operation *operation = line->operation;
   const enum known_function function = function_of(operation);
   const bool confirms = text_equal(json, text_of("true")) && !function_may_return(function, RETURNS_CHANGED);
@@ -125,6 +149,8 @@ static void note_on_write(struct unused_member *member, const struct census_line
       !spells_acknowledgement(json) && !text_equal(json, operation_input(operation)) &&
       !text_equal(json, operation_output(operation)))
     member->write_result_line = line->number;
+  if (suggests_value(member->role) && function_forms[function].returns != 0)
+    column_set(&member->results, history, operation, history_text(history, json.data, json.size));
 }
 
 void census_add_member(struct census *census, struct history *history, const struct census_line *line,
@@ -143,7 +169,7 @@ void census_add_member(struct census *census, struct history *history, const str
   else if (line->operation->outcome == OUTCOME_OK && is_read(function_of(line->operation)))
     note_on_read(member, line, json);
   else if (line->operation->outcome == OUTCOME_OK)
-    note_on_write(member, line, json);
+    note_on_write(member, history, line, json);
 }
 
 /* ---- Values under other names ---- */
@@ -156,6 +182,30 @@ static void __attribute__((format(printf, 2, 3))) object(struct history *history
   va_end(arguments);
   if (!history->objection)
     history->objection = history_copy_text(history, objection.message, strlen(objection.message)).data;
+}
+
+/* Turns the objection into a candidate, so that the history is refused only if the verdict depends on it. */
+static void defer_objection(struct history *history, enum candidate_kind kind, const struct text *values,
+                            bool is_likely) {
+  assert(history->objection);
+  struct member_candidate *candidate = history_allocate(history, sizeof *candidate);
+  *candidate = (struct member_candidate){kind, values, is_likely, history->objection, history->candidates};
+  history->candidates = candidate;
+  history->objection = NULL;
+}
+
+/* Returns the member's values as results. A write that lacks it returns null, if its function has it
+ * elsewhere. */
+static const struct text *results_of(const struct unused_member *member, struct history *history) {
+  struct text *results = column_keep(&member->results, history);
+  bool has_it[KNOWN_FUNCTIONS] = {false};
+  for (size_t i = 0; i < history->count; i++)
+    has_it[function_of(&history->operations[i])] |= results[i].data != NULL;
+  for (size_t i = 0; i < history->count; i++)
+    if (!results[i].data && history->operations[i].outcome == OUTCOME_OK &&
+        has_it[function_of(&history->operations[i])])
+      results[i] = text_of("null");
+  return results;
 }
 
 /* Returns the role of a member without which the history must not be checked, or FIELD_OTHER. Sets `line` to
@@ -179,7 +229,8 @@ static enum field_role needed_role(const struct census *census, const struct unu
 static void object_to_members(const struct census *census, struct history *history) {
   struct bytes names = {0}, flags = {0};
   uint64_t first = UINT64_MAX, line;
-  size_t count = 0;
+  size_t count = 0, needed = 0;
+  const struct unused_member *of_writes = NULL;
   for (size_t i = 0; i < census->member_count && count < MEMBERS_SHOWN; i++) {
     const struct unused_member *member = &census->members[i];
     if (member->condition_line != 0)
@@ -191,18 +242,25 @@ static void object_to_members(const struct census *census, struct history *histo
     const enum field_role role = needed_role(census, member, &line);
     if (role != FIELD_OTHER && line < first)
       first = line;
+    needed += role != FIELD_OTHER;
+    if (role != FIELD_OTHER && line == member->write_result_line && member->argument_line == 0 &&
+        (member->read_result_line == 0 || member->is_beside_result))
+      of_writes = member;
     if (role == FIELD_OTHER && (member->role != FIELD_KEY || member->keys.size == 0))
       continue;
     bytes_append_format(&names, "%s\"%s\"", count++ ? ", " : "", excerpt_of(member->name).text);
     bytes_append_format(&flags, " --member %s=%s", shell_word(member->name.data),
                         field_role_name(role ?: FIELD_KEY));
   }
+  const bool can_defer = needed == 1 && of_writes && !history->objection;
   if (first != UINT64_MAX)
     object(history,
            "line %" PRIu64
            ": a part of the operation seems to be in %s, which Assay does not read; pass%s, or "
            "give a member that does not matter the role " NAME_IGNORED,
            first, (const char *)names.data, (const char *)flags.data);
+  if (can_defer)
+    defer_objection(history, CANDIDATE_RESULT, results_of(of_writes, history), true);
   bytes_free(&names);
   bytes_free(&flags);
 }
@@ -270,14 +328,18 @@ static void conclude_missing(const struct census *census, struct history *histor
   const struct bare_invocation *bare = find_bare(census, history);
   const uint64_t result_line = census->bare_result_line;
   const bool is_usual = history->header.data && (census->has_result || history->conventions.is_of_run);
-  /* A recorder that omits null has other results, and never an explicit null. */
   if (bare && ((omission == OMISSION_UNEXPLAINED && !has_elements_as_keys(history)) ||
-               find_substitute(census, bare->line)))
+               find_substitute(census, bare->line))) {
     object_to_missing(census, history, bare->line, "argument");
-  else if (result_line != 0 && !history->header.data &&
-           (census->has_null_result || (!census->has_result && stores_values(history))))
+    return;
+  }
+  /* A recorder that omits null has other results, and never an explicit null. */
+  if (census->bare_results.size > 0 &&
+      (census->has_null_result || (!census->has_result && stores_values(history)))) {
     object_to_missing(census, history, result_line, "result");
-  else if (bare || (result_line != 0 && !is_usual))
+    defer_objection(history, CANDIDATE_UNRECORDED, column_keep(&census->bare_results, history), false);
+  }
+  if (bare || (result_line != 0 && !is_usual))
     warnings_add(&history->warnings,
                  "%s:%" PRIu64 ": \"value\" is missing and was read as null; --missing-is-null confirms that",
                  name, bare ? bare->line : result_line);
@@ -316,21 +378,68 @@ static bool behaves_like_key(const struct unused_member *member, const struct hi
   return repeats && is_independent;
 }
 
-static void add_candidate(struct history *history, const struct unused_member *member) {
-  struct key_candidate *candidate = history_allocate(history, sizeof *candidate);
-  struct text *keys = history_allocate(history, history->count * sizeof *keys);
-  assert(member->keys.size <= history->count * sizeof *keys);
-  memset(keys, 0, history->count * sizeof *keys);
-  memcpy(keys, member->keys.data, member->keys.size);
-  *candidate = (struct key_candidate){member->name.data, keys,
-                                      has_word(" k key obj object reg register ", member->name),
-                                      history->key_candidates};
-  history->key_candidates = candidate;
+static void add_key_candidate(struct history *history, struct text name, const struct text *keys,
+                              bool is_likely) {
+  const char *word = shell_word(name.data);
+  if (history->objection)
+    return;
+  object(history,
+         "the verdict depends on whether the member \"%s\" is a key; pass --member %s=key if it is, or "
+         "--member %s=" NAME_IGNORED,
+         name.data, word, word);
+  defer_objection(history, CANDIDATE_KEY, keys, is_likely);
 }
 
 /* Only a user's model knows which members matter and which functions have values. */
 static bool is_for_program(const struct history *history) {
   return text_equal(history->model, text_of(PROGRAM_MODEL_NAME));
+}
+
+static bool needs_key(const struct operation *operation) {
+  if (operation->outcome == OUTCOME_INFO)
+    return !has_word(" read get exists contains ", operation->arguments->function);
+  return operation_observes_state(operation);
+}
+
+/* Gives the operations the keys that only their completions have. Keys that never repeat may be receipts. */
+static void conclude_late_keys(const struct census *census, struct history *history, const char *name) {
+  const struct text *keys = column_keep(&census->late_keys, history);
+  const struct operation *keyless = NULL;
+  struct text any = {0};
+  struct hash_table distinct = {0};
+  size_t count = 0;
+  bool has_early_keys = false;
+  for (size_t i = 0; i < history->count; i++) {
+    const struct operation *operation = &history->operations[i];
+    has_early_keys |= operation->arguments->key.data != NULL;
+    count += keys[i].data != NULL;
+    any = any.data ? any : keys[i];
+    if (keys[i].data)
+      hash_table_add(&distinct, sizeof(uint64_t), checksum(keys[i].data, keys[i].size));
+    else if (!keyless && !operation->arguments->key.data && needs_key(operation))
+      keyless = operation;
+  }
+  const bool is_single = distinct.count == 1,
+             never_repeats = distinct.count == count && !census->is_key_named;
+  hash_table_free(&distinct, sizeof(uint64_t));
+  if (!has_early_keys && (is_single ? keyless != NULL : never_repeats && !is_for_program(history))) {
+    warnings_add(&history->warnings,
+                 "%s:%" PRIu64 ": only completions have the member \"key\", and the check does not use it",
+                 name, census->late_key_line);
+    if (!is_single)
+      add_key_candidate(history, text_of("key"), keys, !keyless);
+  } else if (keyless) {
+    object(history,
+           "line %" PRIu64 ": only the completion has a key, and the operation of index %" PRIu64
+           " has none; name each key in the invocation, or pass --member key=" NAME_IGNORED,
+           census->late_key_line, keyless->invoke_index);
+  } else {
+    for (size_t i = 0; i < history->count; i++)
+      if (keys[i].data)
+        history_change_arguments(history, i)->key = keys[i];
+      else if (history->operations[i].outcome == OUTCOME_INFO && !history->operations[i].arguments->key.data)
+        history_change_arguments(history, i)->key = any; /* An unanswered read must not count as an object. */
+  }
 }
 
 static void conclude_unused(const struct census *census, struct history *history, const char *name) {
@@ -342,7 +451,8 @@ static void conclude_unused(const struct census *census, struct history *history
     const bool may_be_key =
         member->role == FIELD_KEY ? member->keys.size > 0 : behaves_like_key(member, history);
     if (may_be_key)
-      add_candidate(history, member);
+      add_key_candidate(history, member->name, column_keep(&member->keys, history),
+                        has_word(" k key obj object reg register ", member->name));
     const bool is_constant = !member->varies && member->invocations == history->count;
     if (member->line == 0 || (is_constant && !suggests_value(member->role)))
       continue;
@@ -368,6 +478,8 @@ static void conclude_unused(const struct census *census, struct history *history
 
 void census_conclude(const struct census *census, struct history *history, const char *name,
                      enum omission omission) {
+  if (census->late_key_line != 0)
+    conclude_late_keys(census, history, name);
   if (!is_for_program(history))
     object_to_members(census, history);
   if (history->objection)
@@ -378,8 +490,12 @@ void census_conclude(const struct census *census, struct history *history, const
 }
 
 void census_free(struct census *census) {
-  for (size_t i = 0; i < census->member_count; i++)
+  for (size_t i = 0; i < census->member_count; i++) {
     bytes_free(&census->members[i].keys);
+    bytes_free(&census->members[i].results);
+  }
+  bytes_free(&census->bare_results);
+  bytes_free(&census->late_keys);
   free(census->members);
   bytes_free(&census->bare_invocations);
   *census = (struct census){0};

@@ -66,6 +66,11 @@ static inline bool function_may_return(enum known_function function, enum return
   return (function_forms[function].returns >> returns & 1) != 0;
 }
 
+/* Returns true if the function can be refused because of the object's state. */
+static inline bool function_is_conditional(enum known_function function) {
+  return function == FUNCTION_CAS || function == FUNCTION_ACQUIRE || function == FUNCTION_RELEASE;
+}
+
 /* Appends the meanings that are possible for a write, as in "changed, success or ignored". */
 void returns_append_choices(struct bytes *out, enum known_function function);
 

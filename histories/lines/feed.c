@@ -113,6 +113,8 @@ int parser_conclude(struct parser *parser) {
     omission = OMISSION_NULL;
   else if (history->header.data && !parser->is_timeless)
     omission = OMISSION_LIKELY_NULL;
+  for (size_t i = 0; i < parser->dialect.members.count; i++)
+    parser->census.is_key_named |= field_role_named(parser->dialect.members.all[i].ours) == FIELD_KEY;
   census_conclude(&parser->census, history, parser->name, omission);
   return 0;
 }

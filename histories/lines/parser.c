@@ -363,13 +363,13 @@ static bool finish_completion(struct parser *parser, struct parsed_line *line) {
                          "the completion has op id %" PRIu64 ", but its invocation has op id %" PRIu64,
                          line->op_id, op_id);
   const struct text key = operation->arguments->key;
-  if (line->state->kind == OPERATION_CALL && line->type == TYPE_OK && !spells_zero(line->key) &&
+  if (line->state->kind == OPERATION_CALL && line->type == TYPE_OK && key.data && !spells_zero(line->key) &&
       !text_equal(line->key, key) && !canonical_equal(line->key, key))
     return parser_defect(
         parser,
-        "the completion has the key %s, but its invocation has %s; the invocation must name the key, "
+        "the completion has the key %s, but its invocation has %s; both must name the same key, "
         "or pass --member key=" NAME_IGNORED,
-        excerpt_of(line->key).text, key.data ? excerpt_of(key).text : "none");
+        excerpt_of(line->key).text, excerpt_of(key).text);
   if (line->type != TYPE_OK && line->state->kind == OPERATION_CALL) {
     parser->answer.code = line->type == TYPE_FAIL ? ANSWER_REFUSED : ANSWER_OTHER;
   } else if (line->type != TYPE_OK) {
@@ -513,6 +513,7 @@ static void take_census(struct parser *parser, const struct line_text *text, con
   const struct census_line counted = {.operation = &history->operations[line->state->operation],
                                       .is_invocation = line->type == TYPE_INVOKE,
                                       .has_value = ((line->present | members->nulls) & LINE_VALUE) != 0,
+                                      .key = line->key,
                                       .number = parser_file_line(parser)};
   census_add_line(&parser->census, history, &counted);
   const bool has_stray_error = line->type == TYPE_OK && (line->present & LINE_ERROR);

@@ -42,8 +42,8 @@ static void add_failed_reads(const struct history *history, struct warnings *war
     }
 }
 
-static void add_results(const struct history *history, const struct objects *objects,
-                        struct warnings *warnings) {
+void caveats_add_results(const struct history *history, const struct objects *objects,
+                         struct warnings *warnings) {
   for (enum known_function function = 0; function < FUNCTION_OTHER; function++) {
     const struct write_results *results = &objects->results[function];
     const char *name = function_forms[function].name.data;
@@ -53,7 +53,7 @@ static void add_results(const struct history *history, const struct objects *obj
                    ": %s returned %s, which was taken for %s and not checked; --returns %s=%s confirms that",
                    history->operations[results->example].invoke_index, name,
                    excerpt_of(operation_output(&history->operations[results->example])).text,
-                   results->ineffective > 0 ? "a failure" : "a status code", name,
+                   results->ineffective > 0 ? "a failure" : "a receipt or status code", name,
                    returns_names[results->meaning]);
   }
 }
@@ -183,7 +183,7 @@ void caveats_add(const struct history *history, const struct objects *objects, s
   add_for_level(history->conventions.consistency, objects, warnings);
   if (objects->has_failures)
     add_failed_reads(history, warnings);
-  add_results(history, objects, warnings);
+  caveats_add_results(history, objects, warnings);
   if (history->format == FORMAT_LOG || history->format == FORMAT_RECORDS)
     add_null_results(objects, warnings);
   if (history->keys != KEYS_NONE)

@@ -6,5 +6,8 @@
 
 /* Adds a warning for each reason why the check of `objects` may have missed a violation in `history`. */
 void caveats_add(const struct history *history, const struct objects *objects, struct warnings *warnings);
+/* Adds only the warnings about results of writes that were not checked. */
+void caveats_add_results(const struct history *history, const struct objects *objects,
+                         struct warnings *warnings);
 
 #endif

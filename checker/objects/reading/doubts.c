@@ -3,50 +3,53 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "checker/objects/reading/result_doubts.h"
 #include "checker/objects/reading/results.h"
-
-struct doubted {
-  const struct history *history;
-  const struct objects *objects;
-};
-
-static struct history *copy_of(const struct history *history) {
-  bool *keep = memset(xmalloc(history->count + 1), true, history->count);
-  struct history *copy = history_subset(history, keep, NULL);
-  free(keep);
-  return copy;
-}
 
 static uint64_t index_of(const struct doubted *doubted, const struct call *call) {
   return doubted->history->operations[call->operation].invoke_index;
 }
 
-/* ---- Keys ---- */
+/* ---- Members ---- */
 
-static void doubt_member(const struct history *history, const struct key_candidate *candidate,
-                         struct doubt *doubt) {
-  doubt->other = copy_of(history);
-  doubt->is_better = candidate->is_likely;
+static void extend_key(struct history *history, size_t position, struct text part) {
+  const struct text own = history->operations[position].arguments->key;
   struct bytes key = {0};
-  for (size_t i = 0; i < history->count; i++) {
-    const struct text own = history->operations[i].arguments->key;
-    if (!candidate->keys[i].data)
-      continue;
-    bytes_clear(&key);
-    if (own.data)
-      bytes_append_format(&key, "[%s,%s]", candidate->keys[i].data, own.data);
-    else
-      bytes_append(&key, candidate->keys[i].data, candidate->keys[i].size);
-    history_change_arguments(doubt->other, i)->key =
-        history_text(doubt->other, (const char *)key.data, key.size);
-  }
+  if (own.data)
+    bytes_append_format(&key, "[%s,%s]", part.data, own.data);
+  else
+    bytes_append(&key, part.data, part.size);
+  history_change_arguments(history, position)->key = history_text(history, (const char *)key.data, key.size);
   bytes_free(&key);
-  const char *word = shell_word(candidate->name);
-  error_set(&doubt->refusal, ERR_BAD_INPUT,
-            "the verdict depends on whether the member \"%s\" is a key; pass --member %s=key if it is, or "
-            "--member %s=" NAME_IGNORED,
-            candidate->name, word, word);
 }
+
+static void doubt_member(const struct history *history, const struct member_candidate *candidate,
+                         struct doubt *doubt) {
+  struct history *other = doubt->other = history_copy(history);
+  doubt->is_better = candidate->is_likely || candidate->kind == CANDIDATE_UNRECORDED;
+  doubt->has_doubts = candidate->kind == CANDIDATE_RESULT;
+  for (size_t i = 0; i < history->count; i++) {
+    const struct text value = candidate->values[i];
+    if (!value.data)
+      continue;
+    switch (candidate->kind) {
+    case CANDIDATE_KEY:
+      extend_key(other, i, value);
+      break;
+    case CANDIDATE_RESULT:
+      history_change_answer(other, i)->value =
+          spells_null(value) ? (struct text){0} : history_text(other, value.data, value.size);
+      break;
+    case CANDIDATE_UNRECORDED:
+      history_change_answer(other, i)->code = ANSWER_OTHER;
+      other->operations[i].outcome = OUTCOME_INFO;
+      break;
+    }
+  }
+  error_set(&doubt->refusal, ERR_BAD_INPUT, "%s", candidate->refusal);
+}
+
+/* ---- Keys ---- */
 
 static bool is_own_process(const struct objects *objects, const struct call *call) {
   char process[24];
@@ -81,7 +84,7 @@ static bool doubt_keys_in_values(const struct doubted *doubted, struct doubt *do
   }
   if (!example)
     return false;
-  doubt->other = copy_of(doubted->history);
+  doubt->other = history_copy(doubted->history);
   doubt->other->keys = KEYS_IN_VALUES;
   error_set(&doubt->refusal, ERR_BAD_INPUT,
             "index %" PRIu64
@@ -134,7 +137,7 @@ static bool doubt_empty(const struct doubted *doubted, struct doubt *doubt) {
   if (!example)
     return false;
   const struct text marker = objects_json(objects, example->output.atom);
-  doubt->other = copy_of(doubted->history);
+  doubt->other = history_copy(doubted->history);
   doubt->other->conventions.empty = history_text(doubt->other, marker.data, marker.size);
   doubt->is_better = spells_absence(marker) || text_equal(marker, text_of("-1"));
   const bool is_word = spells_absence(marker) && !has_word(" \"null\" ", marker);
@@ -154,7 +157,7 @@ static bool doubt_changed(const struct doubted *doubted, struct doubt *doubt) {
     const struct write_results *results = &doubted->objects->results[function];
     if (!results->is_guessed || results->meaning != RETURNS_CHANGED)
       continue;
-    doubt->other = doubt->other ? doubt->other : copy_of(doubted->history);
+    doubt->other = doubt->other ? doubt->other : history_copy(doubted->history);
     doubt->other->conventions.returns[function] = RETURNS_SUCCESS;
     bytes_append_format(&changed, "%s%s=changed", changed.size ? "," : "",
                         function_forms[function].name.data);
@@ -183,25 +186,13 @@ static bool doubt_unset(const struct doubted *doubted, struct doubt *doubt) {
     const struct write_results *results = &doubted->objects->results[function];
     if (doubted->history->format != FORMAT_RECORDS || !results->is_always_false || function == FUNCTION_CAS)
       continue;
-    doubt->other = doubt->other ? doubt->other : copy_of(doubted->history);
+    doubt->other = doubt->other ? doubt->other : history_copy(doubted->history);
     doubt->other->conventions.returns[function] = RETURNS_IGNORED;
     results_refuse(doubted->history, doubted->objects, function,
                    " every time, as if the recorder did not set that member", RETURNS_IGNORED,
                    &doubt->refusal);
   }
   return doubt->other != NULL;
-}
-
-/* A result that is not the previous value may be anything, even an error. */
-static bool doubt_previous(const struct doubted *doubted, struct doubt *doubt) {
-  for (enum known_function function = 0; function < FUNCTION_OTHER; function++) {
-    const struct write_results *results = &doubted->objects->results[function];
-    if (results->is_guessed && results->meaning == RETURNS_PREVIOUS)
-      return results_refuse(doubted->history, doubted->objects, function,
-                            ", and the history is invalid if such results are previous values",
-                            RETURNS_PREVIOUS, &doubt->refusal) != 0;
-  }
-  return false;
 }
 
 static bool doubt_unknown_write(const struct doubted *doubted, struct doubt *doubt) {
@@ -221,7 +212,7 @@ static bool doubt_totals(const struct doubted *doubted, struct doubt *doubt) {
     const struct write_results *results = &doubted->objects->results[function];
     if (!results->is_guessed || results->meaning != RETURNS_WRITTEN)
       continue;
-    doubt->other = doubt->other ? doubt->other : copy_of(doubted->history);
+    doubt->other = doubt->other ? doubt->other : history_copy(doubted->history);
     doubt->other->conventions.returns[function] = RETURNS_IGNORED;
     results_refuse(doubted->history, doubted->objects, function,
                    ", and the history is invalid if such results are new totals", RETURNS_WRITTEN,
@@ -293,7 +284,7 @@ static bool doubt_holders(const struct doubted *doubted, struct doubt *doubt) {
   for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
     if (call->outcome != OUTCOME_INFO)
       continue;
-    doubt->other = copy_of(doubted->history);
+    doubt->other = history_copy(doubted->history);
     doubt->other->model = text_of(mutex_model.entry->name);
     doubt->is_better = true;
     error_set(&doubt->refusal, ERR_BAD_INPUT,
@@ -350,10 +341,10 @@ static bool doubt_shapes(const struct doubted *doubted, struct doubt *doubt) {
 
 bool doubts_next(struct doubts *doubts, const struct history *history, const struct objects *objects,
                  enum verdict verdict, struct doubt *doubt) {
-  static bool (*const of_invalid[])(const struct doubted *doubted, struct doubt *doubt) = {
-      doubt_keys_in_values, doubt_versions, doubt_empty,    doubt_shapes,
-      doubt_changed,        doubt_holders,  doubt_previous, doubt_unknown_write};
-  const struct doubted doubted = {history, objects};
+  static doubt_finder *const of_invalid[] = {doubt_keys_in_values, doubt_versions, doubt_empty,
+                                             doubt_shapes,         doubt_changed,  doubt_holders,
+                                             doubt_unknown_write};
+  const struct doubted doubted = {history, objects, verdict};
   *doubt = (struct doubt){0};
   if (history->conventions.is_of_run || !objects->model->entry->functions)
     return false;
@@ -361,9 +352,11 @@ bool doubts_next(struct doubts *doubts, const struct history *history, const str
   doubts->has_begun = true;
   if (is_first && verdict != VERDICT_UNKNOWN && doubt_unset(&doubted, doubt))
     return true;
-  while (doubts->candidate && !objects->form.keys_in_values) {
-    const struct key_candidate *candidate = doubts->candidate;
+  while (doubts->candidate) {
+    const struct member_candidate *candidate = doubts->candidate;
     doubts->candidate = candidate->next;
+    if (candidate->kind == CANDIDATE_KEY && objects->form.keys_in_values)
+      continue;
     if (verdict == VERDICT_INVALID || (verdict == VERDICT_VALID && candidate->is_likely)) {
       doubt_member(history, candidate, doubt);
       return true;
@@ -372,6 +365,9 @@ bool doubts_next(struct doubts *doubts, const struct history *history, const str
   if (objects->model->accumulates) /* The other doubts are about stored values. */
     return verdict == VERDICT_INVALID && !history->conventions.is_of_library && doubts->kind++ == 0 &&
            (objects->model == &counter_model ? doubt_totals : doubt_conditional_puts)(&doubted, doubt);
+  /* These come first, because they may remove a violation that would hide the effect of the others. */
+  if (verdict != VERDICT_UNKNOWN && result_doubts_next(&doubts->result_kind, &doubted, doubt))
+    return true;
   while (verdict == VERDICT_INVALID && doubts->kind < ARRAY_SIZE(of_invalid)) {
     *doubt = (struct doubt){0};
     if (of_invalid[doubts->kind++](&doubted, doubt))

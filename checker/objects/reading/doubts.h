@@ -8,18 +8,29 @@
 #include "checker/checker.h"
 #include "checker/objects/objects.h"
 
+/* A reading of a history, with its verdict. */
+struct doubted {
+  const struct history *history;
+  const struct objects *objects;
+  enum verdict verdict;
+};
+
 struct doubt {
   /* The history in the other reading, which the caller frees. NULL if that reading cannot be checked. */
   struct history *other;
   bool is_better;       /* True if the other reading gives the better explanation when both agree */
+  bool has_doubts;      /* True if the other reading must be decidable, and is doubted in turn */
   struct error refusal; /* Says how to choose a reading */
 };
 
-/* The position in the sequence of doubts. It starts zeroed, with the history's key candidates. */
+/* Fills a zeroed `doubt`, or returns false if that kind of doubt does not apply. */
+typedef bool doubt_finder(const struct doubted *doubted, struct doubt *doubt);
+
+/* The position in the sequence of doubts. It starts zeroed, with the history's candidates. */
 struct doubts {
-  const struct key_candidate *candidate;
+  const struct member_candidate *candidate;
   bool has_begun;
-  size_t kind;
+  size_t kind, result_kind;
 };
 
 /* Finds the next doubt about the verdict on `objects`. Returns false if there is none. */

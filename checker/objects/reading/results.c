@@ -53,22 +53,67 @@ static void count_results(struct objects *objects, const struct call_list *list,
   }
 }
 
-/* Returns RETURNS_GUESSED if no meaning is likely enough. */
-static enum returns guess_meaning(enum known_function function, const struct result_tally *tally) {
-  const bool may_change = function_may_return(function, RETURNS_CHANGED),
-             may_return_previous = function_may_return(function, RETURNS_PREVIOUS),
-             is_conditional =
-                 function == FUNCTION_CAS || function == FUNCTION_ACQUIRE || function == FUNCTION_RELEASE;
+static struct receipt_call receipt_call_of(const struct objects *objects, const struct call *call,
+                                           uint32_t key) {
+  struct receipt_call write = {.function = objects_function(objects, call),
+                               .key = objects_json(objects, key),
+                               .argument = objects_json(objects, call->input.atom),
+                               .result = objects_json(objects, call->output.atom),
+                               .is_plain = is_plain(objects, call, key),
+                               .invoke = call->invoke,
+                               .complete = call->complete};
+  if (write.function == FUNCTION_CAS && atoms_length(&objects->atoms, call->input) == 2) {
+    write.expected = objects_json(objects, atoms_items(&objects->atoms, call->input)[0]);
+    write.argument = objects_json(objects, atoms_items(&objects->atoms, call->input)[1]);
+  }
+  return write;
+}
+
+/* Fills `objects->writes` and the counts of `receipts`. */
+static void list_writes(struct objects *objects, const struct call_list *list, struct receipts *receipts) {
+  assert(!objects->writes);
+  objects->writes = xmalloc(list->count * sizeof *objects->writes);
+  for (size_t i = 0; i < list->count; i++) {
+    const struct receipt_call write = receipt_call_of(objects, &list->calls[i], list->keys[i]);
+    if (list->calls[i].outcome != OUTCOME_FAIL)
+      receipts_add_write(receipts, &write);
+  }
+  for (size_t i = 0; i < list->count; i++) {
+    const struct call *call = &list->calls[i];
+    if (!is_write_result(objects, call))
+      continue;
+    const struct receipt_call write = receipt_call_of(objects, call, list->keys[i]);
+    objects->writes[objects->write_count++] =
+        (struct write_result){call->operation, call->input.atom, call->output.atom, write.function,
+                              receipts_add_result(receipts, &write)};
+  }
+}
+
+/* Returns the meaning that the form of the results shows, or RETURNS_GUESSED. */
+static enum returns guess_by_form(enum known_function function, const struct result_tally *tally) {
   if (tally->without_argument > 0 && function_may_return(function, RETURNS_WRITTEN))
     return RETURNS_WRITTEN;
-  if (tally->others == 0 && may_change)
+  if (tally->others > 0)
+    return RETURNS_GUESSED;
+  if (function_may_return(function, RETURNS_CHANGED))
     return RETURNS_CHANGED;
   /* A write or put that returns false may have failed, or may have replaced a value. */
-  if (tally->others == 0)
-    return tally->falses == 0 || is_conditional || !may_return_previous ? RETURNS_SUCCESS : RETURNS_GUESSED;
-  if (!may_change && !is_conditional && (tally->zeros == tally->all || tally->ones == tally->all))
-    return RETURNS_IGNORED; /* A constant status code */
-  return may_return_previous && tally->zeros + tally->ones < tally->all ? RETURNS_PREVIOUS : RETURNS_GUESSED;
+  if (tally->falses > 0 && !function_is_conditional(function) &&
+      function_may_return(function, RETURNS_PREVIOUS))
+    return RETURNS_GUESSED;
+  return RETURNS_SUCCESS;
+}
+
+/* Chooses between receipts and previous values. result_doubts.c tries the other meanings. */
+static void guess_by_values(enum known_function function, const struct result_tally *tally,
+                            const struct receipts *receipts, struct write_results *results) {
+  const bool are_bits = tally->others == 0 || tally->zeros + tally->ones == tally->all;
+  const bool are_receipts = receipts_are_evident(receipts, function);
+  results->meaning = are_bits || are_receipts ? RETURNS_IGNORED : RETURNS_PREVIOUS;
+  if (are_bits && function_may_return(function, RETURNS_CHANGED))
+    results->meaning_of_bits = RETURNS_CHANGED;
+  else if (are_bits && !are_receipts && tally->zeros < tally->all && tally->ones < tally->all)
+    results->meaning_of_bits = RETURNS_PREVIOUS;
 }
 
 /* Returns true if the function returned something that is neither a flag nor a value of the history. */
@@ -110,7 +155,7 @@ int results_refuse(const struct history *history, const struct objects *objects,
 }
 
 static int choose_meanings(const struct history *history, struct objects *objects,
-                           const struct call_list *list, struct error *error) {
+                           const struct call_list *list, struct receipts *receipts, struct error *error) {
   const struct conventions *conventions = &history->conventions;
   struct result_tally tallies[KNOWN_FUNCTIONS] = {0};
   count_results(objects, list, tallies);
@@ -126,21 +171,21 @@ static int choose_meanings(const struct history *history, struct objects *object
       results->meaning = tally->others > 0 || function == FUNCTION_DELETE ? RETURNS_WRITTEN : RETURNS_SUCCESS;
       continue;
     }
-    results->meaning = guess_meaning(function, tally);
+    results->meaning = guess_by_form(function, tally);
     if (conventions->is_of_library && results->meaning != RETURNS_WRITTEN &&
         returns_receipt(objects, list, function))
       results->meaning = RETURNS_IGNORED;
+    if (results->meaning == RETURNS_GUESSED) {
+      if (!objects->writes)
+        list_writes(objects, list, receipts);
+      guess_by_values(function, tally, receipts, results);
+    }
     results->is_always_false = tally->falses == tally->all;
     if (function == FUNCTION_ADD && results->meaning == RETURNS_WRITTEN && !history->model.data)
       return results_refuse(
           history, objects, function,
           " without an argument, as in a counter or a sequence (--function add=incr), or else in a set",
           RETURNS_WRITTEN, error);
-    const enum returns of_flag =
-        function_may_return(function, RETURNS_CHANGED) ? RETURNS_CHANGED : RETURNS_SUCCESS;
-    if (results->meaning == RETURNS_GUESSED)
-      return results_refuse(history, objects, function, ", whose meaning is unclear",
-                            tally->zeros + tally->ones == tally->all ? of_flag : RETURNS_GUESSED, error);
   }
   return 0;
 }
@@ -193,12 +238,16 @@ static void take_number(const struct objects *objects, struct call *call, uint32
   call->effect = EFFECT_ANY;
 }
 
-int results_interpret(const struct history *history, struct objects *objects, struct call_list *list,
-                      struct error *error) {
+int results_interpret(const struct history *history, struct text initial, struct objects *objects,
+                      struct call_list *list, struct error *error) {
   if (!objects->model->entry->functions || objects->model == &versioned_register_model)
     return 0; /* These models interpret results themselves. */
-  if (choose_meanings(history, objects, list, error) != 0)
-    return ERR_BAD_INPUT;
+  struct receipts receipts;
+  receipts_begin(&receipts, initial, history->conventions.empty);
+  const int status = choose_meanings(history, objects, list, &receipts, error);
+  receipts_free(&receipts);
+  if (status != 0)
+    return status;
   bool has_meanings = false;
   for (enum known_function function = 0; function < KNOWN_FUNCTIONS; function++)
     has_meanings |= objects->results[function].meaning != RETURNS_GUESSED;

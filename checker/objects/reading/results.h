@@ -6,9 +6,9 @@
 #include "checker/objects/objects.h"
 
 /* Sets `objects->results` and changes the calls accordingly. A call that reports that it had no effect gets
- * OUTCOME_FAIL. Returns ERR_BAD_INPUT if the meaning of a result is unknown. */
-int results_interpret(const struct history *history, struct objects *objects, struct call_list *list,
-                      struct error *error);
+ * OUTCOME_FAIL. Returns ERR_BAD_INPUT if a result cannot have its meaning. `initial` may be absent. */
+int results_interpret(const struct history *history, struct text initial, struct objects *objects,
+                      struct call_list *list, struct error *error);
 
 /* Returns ERR_BAD_INPUT with a request to specify what `function` returns. `why` continues the sentence "put
  * returned 7". `likely` is the meaning to suggest, or RETURNS_GUESSED. */

@@ -80,8 +80,34 @@ calls 'write 1 - - "error":"timeout"'
 gives 0 'the member "error"'
 calls 'write 1 -' 'write 2 - "expected":5'
 gives 3 'only a cas'
-calls 'write 1 - - "key":"a"'
+calls 'write 1 - "key":"b"'
+sed -i '2s/"b"/"a"/' h
 gives 3 'the completion has the key "a"'
+calls 'write 1 - - "key":"a"' 'write 2 - - "key":"b"' 'read - ?' 'read - 1 - "key":"a"'
+gives 0 '2 keys'
+calls 'write 1 - - "key":"a"' 'write 2 - - "key":"a"' 'read - 1 - "key":"a"'
+gives 1 'stale read'
+calls 'write 1 - - "key":"a"' 'write 2 ?' 'read - 2 - "key":"a"'
+gives 0 'only completions have'
+calls 'write 1 - - "key":"a"' 'write 2 ?' 'read - 2 - "key":"a"' 'read - null - "key":"b"'
+gives 3 'index 2 has none'
+calls 'write 1 - - "key":"a"' 'read - 1 - "key":"b"'
+needs_flags 1 --member key=key
+calls 'enqueue 1 - - "key":"id1"' 'enqueue 2 - - "key":"id2"' 'dequeue - 1'
+gives 0 'only completions have'
+calls 'read - -' 'write 1 -' 'delete - -' 'read - -'
+gives 0 '"value" is missing'
+calls 'write 1 -' 'cas [2,3] -' 'read - -'
+gives 1 ''
+calls 'write 1 1 - "prev":null' 'write 2 2 - "prev":1' 'read - 2'
+gives 0 'the member "prev"'
+calls 'write 1 1' 'write 2 2 - "prev":1' 'read - 1'
+gives 1 'stale read'
+calls 'write 1 1 - "prev":null' 'write 2 2 - "prev":1' 'write 3 3 - "prev":1'
+needs_flags 3 --member prev=result
+gives 1 '' --member prev=result --returns write=previous
+calls 'write 1 1 - "result":17' 'write 2 2 - "result":"timeout"' 'read - 1'
+gives 3 '--member result=result'
 calls 'put {"k":1,"v":2} -' 'get {"k":1} 2'
 gives 0 '1 key' --member value.k=key,value.v=value
 calls 'set 1 - "key":1' 'get - 1 "key":1'
@@ -141,11 +167,58 @@ gives 0 'taken for a failure'
 calls 'enqueue 2 false' 'dequeue - 2'
 gives 1 ''
 calls 'enqueue 1 17' 'enqueue 2 18'
-gives 3 '--returns enqueue=MEANING'
+gives 0 'taken for a receipt'
 gives 0 '' --returns enqueue=ignored
 gives 3 'neither true nor false' --returns enqueue=success
 calls 'write 5 -' 'delete - 1' 'delete - 0'
-needs_flags 0 --returns delete=changed
+gives 0 'taken for a receipt'
+calls 'write 5 -' 'delete - 1' 'delete - 1'
+needs_flags 1 --returns delete=changed
+calls 'write 5 -' 'cas [6,7] 0' 'read - 5'
+needs_flags 0 --returns cas=success
+calls 'write 5 -' 'cas [6,7] 0' 'cas [5,8] "timeout"' 'read - 5'
+gives 3 'reports a failure'
+# Each line has writes with receipts, and then a right and a wrong last operation.
+while IFS='|' read -ra operations; do
+  calls "${operations[@]:0:2}" "${operations[2]}"
+  gives 0 'taken for a receipt'
+  calls "${operations[@]:0:2}" "${operations[3]}"
+  gives 1 ''
+done <<'END'
+write 1 2|write 2 3|read - 2|read - 1
+write 2 1|write 1 2|read - 1|read - 2
+write 1 201|write 2 200|read - 2|read - 1
+write 1 "1"|write 2 "2"|read - 2|read - 1
+write 1 7|cas [1,2] 8|read - 2|read - 1
+put 1 -|delete - 1|get - null|get - 1
+add 5 1|add 6 1|read - [5,6]|read - [5]
+add 1 1|add 2 1|contains 2 true|contains 2 false
+enqueue 2 1|enqueue 1 2|dequeue - 2|dequeue - 1
+append "a" 1|append "b" 2|get - "ab"|get - "a"
+append "a" "a"|append "b" "ab"|get - "ab"|get - "a"
+put "a" "e1"|append "b" "e2"|get - "ab"|get - "a"
+acquire - 7|release - -|acquire - 8|release - -
+END
+calls 'append "a" "a"' 'append "b" "ab"' 'append "c" "ac"'
+gives 3 'new texts'
+calls 'append "a" ""' 'append "b" "a"' 'append "c" "ab"' 'append "d" "ab"'
+needs_flags 1 --returns append=previous
+calls 'put 7 null' 'put 8 7' 'put 9 42'
+needs_flags 1 --returns put=previous
+calls 'put 7 null' 'put 8 7' 'get - 7'
+gives 1 stale
+calls 'put 7 5' 'put 8 5'
+gives 3 'previous values' --initial 5
+calls 'cas [1,2] 5' 'read - 5'
+gives 0 '' --initial 5
+calls 'write 1 101' 'read - 101'
+needs_flags 0 --returns write=written
+calls 'write 1 "OK"' 'write 2 "ErrWrongLeader"' 'read - 1'
+gives 3 'reports a failure'
+calls 'acquire - 7' 'acquire - null'
+gives 3 'reports a failure'
+calls 'add 1 1' 'add 1 2' 'add 1 2'
+gives 3 '--model counter'
 calls 'add null 1' 'add null 1'
 gives 3 'counter or a sequence'
 calls 'acquire - true' 'acquire - false'
