@@ -174,7 +174,7 @@ static void check_words(struct check *check, const struct nemesis_options *optio
 /* ---- The notice ---- */
 
 /* Returns a line that names the requested faults that are unavailable, or NULL if there are none. It names a
- * whole family if none of the family's requested faults is available. To stay short, it gives the reason only
+ * whole family if none of the family's faults is available. To stay short, it gives the reason only
  * if that is the same for all faults. */
 static char *make_notice(const struct check *check) {
   json_t *names = json_object(), *value;
@@ -187,7 +187,8 @@ static char *make_notice(const struct check *check) {
       continue;
     one_reason = one_reason && (!reason || strcmp(reason, own) == 0);
     reason = own;
-    name = has_available(check, &check->requested, fault->family) ? fault->name : fault->family;
+    const struct fault_set family = set_of(fault->family, 0);
+    name = has_available(check, &family, fault->family) ? fault->name : fault->family;
     json_object_set_new(names, name, json_true());
   }
   struct bytes text = {0};

@@ -93,11 +93,13 @@ int64_t shim_own_ns(clockid_t clock) {
 }
 
 EXPORT int clock_gettime(clockid_t clock, struct timespec *now) {
-  if (!shim_is_active() || !shim_skews(clock))
+  if (!page || !shim_skews(clock))
     return REAL(clock_gettime)(clock, now);
   const uint64_t seen = atomic_load_explicit(&page->sequence, memory_order_relaxed) + 1;
   if (atomic_load_explicit(&page->seen, memory_order_relaxed) != seen)
     atomic_store_explicit(&page->seen, seen, memory_order_relaxed);
+  if (!shim_is_active())
+    return REAL(clock_gettime)(clock, now);
   *now = shim_timespec(shim_own_ns(clock));
   return 0;
 }

@@ -148,6 +148,8 @@ struct cluster {
 
 /* Returns the command line that starts the node, according to the system's description. */
 struct words described_command(const struct cluster *cluster, size_t node);
+/* Makes SYSTEM_SECRET available to the commands, and generates it unless this process has inherited one. */
+void described_share_secret(struct cluster *cluster, enum provider provider);
 
 /* -- Sidecars -------------------------------------------------------------------------------------------- */
 

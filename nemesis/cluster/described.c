@@ -54,6 +54,15 @@ struct words described_command(const struct cluster *cluster, size_t index) {
   return words;
 }
 
+void described_share_secret(struct cluster *cluster, enum provider provider) {
+  if (cluster->system->ours)
+    return;
+  if (!getenv(SYSTEM_SECRET))
+    system_export_secret();
+  if (provider == PROVIDER_SSH) /* Other hosts do not inherit the environment. */
+    words_add(&cluster->variables, SYSTEM_SECRET "=%s", getenv(SYSTEM_SECRET));
+}
+
 const char *cluster_node_role(const struct cluster *cluster, size_t node) {
   return cluster->system->roles[system_role_of(cluster->system, cluster->initial_members, node)].name;
 }

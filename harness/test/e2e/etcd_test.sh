@@ -20,6 +20,9 @@ fi
 swarm=("$assay" run --system etcd --seed 61 --time 3s --final 200ms --store "$store")
 expect 0 'with [0-9]+ membership fault' "${swarm[@]}" --nemesis clock,snapshot,membership,swarm
 expect 2 'the cluster was not started' "${swarm[@]}" --nemesis snapshot,swarm
+expect 2 'do not get the time from the C library' "${swarm[@]}" --nemesis clock,swarm
+expect 0 'with [0-9]+ clock fault' "$assay" run --system examples/toy --nodes 1 --nemesis clock-jump-forward,swarm --time 3s \
+  --final 200ms --clients 2 --floor 1 --store "$store"
 system=$scratch/versioned
 mkdir "$system"
 sed 's/cas-register/versioned-key-value/' "$(dirname "$0")/../../../systems/etcd/system" >"$system/system"
