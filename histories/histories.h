@@ -24,6 +24,7 @@
 #include "base/operations/models.h"
 #include "base/operations/operation.h"
 #include "histories/dialect/dialect.h"
+#include "histories/dialect/receipts.h"
 #include "histories/dialect/warnings.h"
 #include "histories/read_budget.h"
 

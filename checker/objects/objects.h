@@ -3,17 +3,15 @@
 #define ASSAY_CHECKER_OBJECTS_OBJECTS_H
 
 #include "checker/objects/recognise.h"
-#include "histories/dialect/receipts.h"
 
 /* The results of one function that writes. */
 struct write_results {
   enum returns meaning; /* Remains RETURNS_GUESSED if they are only acknowledgements */
   bool is_guessed;
-  enum returns
-      meaning_of_bits;  /* Another meaning of ignored results that are all 0 or 1, or RETURNS_GUESSED */
-  bool is_always_false; /* Set only if the meaning is guessed */
-  uint32_t example;     /* If guessed: the position of an operation that led to the guess */
-  size_t ineffective;   /* Number of calls that were left out because they returned false */
+  enum returns stricter; /* Another plausible meaning of ignored results, or RETURNS_GUESSED */
+  bool is_always_false;  /* Set only if the meaning is guessed */
+  uint32_t example;      /* If guessed: the position of an operation that led to the guess */
+  size_t ineffective;    /* Number of calls that were left out because they returned false */
 };
 
 /* A successful write as it was recorded. */
@@ -22,6 +20,7 @@ struct write_result {
   uint32_t argument, result; /* Atoms */
   enum known_function function;
   enum result_kind kind;
+  bool may_be_initial; /* See receipts_add_result(). */
 };
 
 /* The calls collected so far, in history order, which is invocation order. */

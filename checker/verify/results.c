@@ -1,7 +1,6 @@
 #include "checker/verify/results.h"
 
 #include "histories/canonical.h"
-#include "histories/dialect/receipts.h"
 
 static bool only_confirms(const struct verified_call *call) {
   struct text pair[2];
@@ -37,11 +36,11 @@ static bool returns_receipts(const struct verified_calls *read, struct text init
       if (pass == 0 && (call->end == END_DONE || call->end == END_UNKNOWN))
         receipts_add_write(&receipts, &write);
       if (pass == 1 && call->end == END_DONE && function_forms[write.function].returns != 0)
-        receipts_add_result(&receipts, &write);
+        receipts_add_result(&receipts, &write, &(bool){false});
     }
-  const bool are_evident = receipts_are_evident(&receipts, function);
+  const bool are_receipts = receipts_judge(&receipts, function) != RECEIPTS_NONE;
   receipts_free(&receipts);
-  return are_evident;
+  return are_receipts;
 }
 
 /* Returns RETURNS_PREVIOUS for receipts too. */

@@ -106,40 +106,78 @@ static enum result_kind kind_of(struct receipts *receipts, const struct receipt_
   return *result.data == '"' ? kind_of_text(receipts, call, key) : RESULT_NOVEL;
 }
 
-enum result_kind receipts_add_result(struct receipts *receipts, const struct receipt_call *call) {
+struct first_result {
+  uint64_t place; /* Identifies the key and the function */
+  uint64_t sum;
+};
+
+static bool equals_first_unwritten(struct receipts *receipts, const struct receipt_call *call) {
+  const size_t count = receipts->initials.count;
+  const uint64_t sum = sum_of(receipts, call->result);
+  struct first_result *first =
+      hash_table_add(&receipts->initials, sizeof *first, sum_of(receipts, call->key) + call->function);
+  if (receipts->initials.count > count)
+    first->sum = sum;
+  return first->sum == sum;
+}
+
+enum result_kind receipts_add_result(struct receipts *receipts, const struct receipt_call *call,
+                                     bool *may_be_initial) {
   assert(function_forms[call->function].returns != 0);
   const enum result_kind kind = kind_of(receipts, call);
-  receipts->counts[call->function][kind]++;
+  struct result_counts *counts = &receipts->counts[call->function];
+  *may_be_initial = (kind == RESULT_NOVEL || kind == RESULT_BLANK) && equals_first_unwritten(receipts, call);
+  counts->kinds[kind]++;
+  counts->all++;
+  counts->statuses += spells_http_status(call->result);
+  counts->initials += *may_be_initial;
   return kind;
 }
 
-static bool are_mostly_novel(const size_t counts[RESULT_KINDS]) {
-  const size_t known = counts[RESULT_KNOWN], novel = counts[RESULT_NOVEL], extended = counts[RESULT_EXTENDED];
+static enum receipts_judgement judge_counts(const struct result_counts *counts) {
+  const size_t *kinds = counts->kinds;
+  const size_t known = kinds[RESULT_KNOWN], extended = kinds[RESULT_EXTENDED],
+               unwritten = kinds[RESULT_NOVEL] + kinds[RESULT_BLANK];
   /* The first write of an object has no previous value, whereas every write gets a receipt. */
-  if (counts[RESULT_NOTHING] > 0 || (counts[RESULT_BLANK] > 0 && known > 0))
-    return novel > 3 * (known + extended + counts[RESULT_NOTHING]);
-  return 3 * (novel + extended) >= known;
+  if (kinds[RESULT_NOTHING] > 0)
+    return kinds[RESULT_NOVEL] > 3 * (known + extended + kinds[RESULT_NOTHING]) ? RECEIPTS_EVIDENT
+                                                                                : RECEIPTS_NONE;
+  if (counts->statuses == counts->all || 3 * (unwritten - counts->initials + extended) >= known)
+    return RECEIPTS_EVIDENT;
+  if (unwritten == 0)
+    return RECEIPTS_NONE;
+  /* Revisions mostly repeat the arguments if both count the writes. */
+  return kinds[RESULT_PLAIN] > known ? RECEIPTS_EVIDENT : RECEIPTS_OR_PREVIOUS;
 }
 
-bool receipts_are_evident(const struct receipts *receipts, enum known_function function) {
+enum receipts_judgement receipts_judge(const struct receipts *receipts, enum known_function function) {
   if (!function_may_return(function, RETURNS_PREVIOUS))
-    return true;
+    return RECEIPTS_EVIDENT;
   /* If the plain writes of a recorder return previous values, its deletes are likely to do so too. */
   static const enum known_function plain_writes[] = {FUNCTION_WRITE, FUNCTION_PUT};
   for (size_t i = 0; i < ARRAY_SIZE(plain_writes) && function == FUNCTION_DELETE; i++) {
-    const size_t *counts = receipts->counts[plain_writes[i]];
-    if (counts[RESULT_KNOWN] > 0 && !are_mostly_novel(counts))
-      return false;
+    const struct result_counts *counts = &receipts->counts[plain_writes[i]];
+    if (counts->kinds[RESULT_KNOWN] > 0 && judge_counts(counts) == RECEIPTS_NONE)
+      return RECEIPTS_NONE;
   }
-  return are_mostly_novel(receipts->counts[function]);
+  return judge_counts(&receipts->counts[function]);
 }
 
 void receipts_free(struct receipts *receipts) {
+  hash_table_free(&receipts->initials, sizeof(struct first_result));
   hash_table_free(&receipts->mentions, sizeof(struct mention));
   bytes_free(&receipts->canonical);
 }
 
 /* ---- Errors ---- */
+
+bool spells_http_status(struct text json) {
+  const struct text code = without_quotes(json);
+  return code.size == 3 &&
+         has_word(
+             " 200 201 202 204 400 401 403 404 405 408 409 410 412 413 422 423 425 428 429 500 501 502 503 504 507 ",
+             code);
+}
 
 static bool has_error_word(struct text text) {
   static const char *const stems[] = {
@@ -157,16 +195,20 @@ static bool has_error_word(struct text text) {
          !(first > 0 && islower((unsigned char)text.data[first - 1]) &&
            isupper((unsigned char)text.data[first])))
     first++;
-  return has_word(" err false full held nack no not ", text_make(text.data, first));
+  return has_word(" err false full held nack no not ", text_make(text.data, first)) &&
+         !text_begins(text, text_of("No Content"));
 }
 
 bool spells_error(struct text json) {
   if (json.size > 0 && *json.data == '"')
-    return has_error_word(without_quotes(json)) || has_word(" 0 -1 ", without_quotes(json)) ||
+    return has_error_word(without_quotes(json)) || has_word(" 0 -1 f n ", without_quotes(json)) ||
            memmem(json.data, json.size, " 0\"", 3);
   struct jscan object = jscan_make(json.data, json.size);
   struct jscan_string name;
   struct text value;
+  if (json.size > 0 && *json.data == '[') /* The first item of a tuple is often its status. */
+    return jscan_begin_array(&object) && jscan_next_element(&object) && jscan_skip(&object, &value) &&
+           (text_equal(value, text_of("false")) || spells_error(value));
   if (json.size == 0 || !jscan_begin_object(&object))
     return false;
   while (jscan_next_member(&object, &name) && jscan_skip(&object, &value)) {
@@ -175,7 +217,8 @@ bool spells_error(struct text json) {
       return true;
     if (has_word(" false 0 ", value) &&
         has_word(
-            " ok success succeeded applied swapped acquired acknowledged n rows matched matchedcount modified modifiedcount ",
+            " ok success succeeded applied swapped acquired acknowledged n count rows rowcount row_count rowsaffected rows_affected "
+            "affected affectedrows affected_rows changes updated matched matchedcount modified modifiedcount ",
             name.raw))
       return true;
     if (value.size == 3 && strchr("45", *value.data) &&

@@ -27,11 +27,24 @@ struct receipt_call {
   uint32_t invoke, complete; /* Event numbers */
 };
 
+struct result_counts {
+  size_t kinds[RESULT_KINDS];
+  size_t all, statuses; /* `statuses` counts those of HTTP */
+  size_t initials;      /* Unwritten results that may be an undeclared initial value */
+};
+
+enum receipts_judgement {
+  RECEIPTS_EVIDENT,
+  RECEIPTS_OR_PREVIOUS, /* They may also be previous values of objects that did not start empty. */
+  RECEIPTS_NONE         /* They are previous values. */
+};
+
 struct receipts {
   struct hash_table mentions; /* The first event at which each value of each key was written or expected */
+  struct hash_table initials; /* The first unwritten result of each function at each key */
   struct text empty;
   size_t longest_append; /* In bytes */
-  size_t counts[KNOWN_FUNCTIONS][RESULT_KINDS];
+  struct result_counts counts[KNOWN_FUNCTIONS];
   struct bytes canonical; /* Scratch buffer */
 };
 
@@ -40,13 +53,16 @@ struct receipts {
 void receipts_begin(struct receipts *receipts, struct text initial, struct text empty);
 /* Records the values of a write that may have taken effect. Call it for all of them, in invocation order. */
 void receipts_add_write(struct receipts *receipts, const struct receipt_call *call);
-/* Afterwards, counts the result of each successful write, and returns its kind. */
-enum result_kind receipts_add_result(struct receipts *receipts, const struct receipt_call *call);
-/* Returns true if the results of the function cannot plausibly be previous values. */
-bool receipts_are_evident(const struct receipts *receipts, enum known_function function);
+/* Afterwards, counts the result of each successful write, and returns its kind. Sets `*may_be_initial` if it
+ * is the first unwritten value that the function returned for its key. */
+enum result_kind receipts_add_result(struct receipts *receipts, const struct receipt_call *call,
+                                     bool *may_be_initial);
+enum receipts_judgement receipts_judge(const struct receipts *receipts, enum known_function function);
 void receipts_free(struct receipts *receipts);
 
-/* Returns true if a string or an object has a word such as "timeout", or a count of 0 as in "UPDATE 0". */
+/* Returns true for a common HTTP status, as a number or a string. */
+bool spells_http_status(struct text json);
+/* Returns true if a value has a word such as "timeout", or a count of 0 as in "UPDATE 0". */
 bool spells_error(struct text json);
 
 #endif

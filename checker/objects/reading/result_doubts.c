@@ -1,13 +1,10 @@
 #include "checker/objects/reading/result_doubts.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
 
 #include "checker/objects/reading/results.h"
-
-static const char successes[] = " 200 201 202 204 ",
-                  failures[] =
-                      " 400 401 403 404 405 408 409 410 412 413 422 423 425 428 429 500 501 502 503 504 507 ";
 
 static bool is_guessed_as(const struct objects *objects, enum known_function function, enum returns meaning) {
   return objects->results[function].is_guessed && objects->results[function].meaning == meaning;
@@ -31,19 +28,42 @@ static void reread(const struct doubted *doubted, struct doubt *doubt, enum know
 
 /* What the results of one function have in common. */
 struct result_profile {
-  size_t all, zeros, ones, codes, confirmations;
+  size_t all, zeros, ones, codes, confirmations, known;
+  uint64_t shape;  /* Of the last result */
+  bool has_shapes; /* True if the results differ in their shape */
 };
+
+/* Returns a hash of a list or an object without its strings and numbers, except 0. All other values have one
+ * shape. */
+static uint64_t shape_of(struct text json) {
+  uint64_t shape = 0;
+  bool is_quoted = false;
+  for (size_t i = 0; i < json.size && strchr("[{", *json.data); i++) {
+    const char letter = json.data[i];
+    const bool is_zero =
+        letter == '0' && !isdigit((unsigned char)json.data[i - 1]) && strchr(",]}", json.data[i + 1]);
+    is_quoted ^= letter == '"';
+    if (is_quoted)
+      i += letter == '\\';
+    else if (is_zero || strchr("[]{},:tfn", letter))
+      shape = hash_word(shape + (uint64_t)letter);
+  }
+  return shape;
+}
 
 static void make_profiles(const struct objects *objects, struct result_profile *profiles) {
   for (const struct write_result *write = objects->writes; write < objects->writes + objects->write_count;
        write++) {
     const struct text result = objects_json(objects, write->result);
     struct result_profile *profile = &profiles[write->function];
+    const uint64_t shape = shape_of(result);
+    profile->has_shapes |= profile->all > 0 && shape != profile->shape;
+    profile->shape = shape;
     profile->all++;
+    profile->known += write->kind == RESULT_KNOWN || write->kind == RESULT_EXTENDED;
     profile->zeros += text_equal(result, text_of("0"));
     profile->ones += text_equal(result, text_of("1"));
-    profile->codes +=
-        has_word(successes, without_quotes(result)) || has_word(failures, without_quotes(result));
+    profile->codes += spells_http_status(result);
     profile->confirmations +=
         spells_null(result) || spells_acknowledgement(result) || text_equal(result, text_of("true"));
   }
@@ -66,12 +86,14 @@ typedef bool result_test(const struct objects *objects, const struct result_prof
 /* As in "no row was changed", or an acquire without a token. */
 static bool may_be_refusal(const struct objects *objects, const struct result_profile *profile,
                            const struct write_result *write) {
-  if (!is_guessed_as(objects, write->function, RETURNS_IGNORED))
+  const struct text result = objects_json(objects, write->result);
+  if (is_guessed_as(objects, write->function, RETURNS_PREVIOUS) && profile->known > 0)
     return false;
-  if (!text_equal(objects_json(objects, write->result), text_of("0")))
-    return write->kind == RESULT_NOTHING;
-  return may_have_no_effect(write->function) ||
-         (profile->zeros < profile->all && is_zero_special(objects, profile));
+  if (!text_equal(result, text_of("0")))
+    return write->kind == RESULT_NOTHING || text_equal(result, text_of("[]"));
+  if (may_have_no_effect(write->function))
+    return is_zero_special(objects, profile) || !write->may_be_initial;
+  return profile->zeros < profile->all && is_zero_special(objects, profile);
 }
 
 static bool may_be_error(const struct objects *objects, const struct result_profile *profile,
@@ -79,8 +101,11 @@ static bool may_be_error(const struct objects *objects, const struct result_prof
   const struct text result = objects_json(objects, write->result);
   if (write->kind == RESULT_NOTHING || write->kind == RESULT_EXTENDED || text_equal(result, text_of("0")))
     return false;
+  /* A response that varies in its shape may show a refusal in a way that Assay does not know. */
+  if (function_is_conditional(write->function) && profile->has_shapes && profile->known == 0)
+    return true;
   if (profile->codes == profile->all)
-    return has_word(failures, without_quotes(result));
+    return *without_quotes(result).data != '2';
   const bool may_be_status =
       is_guessed_as(objects, write->function, RETURNS_IGNORED) || 2 * profile->zeros >= profile->all;
   if (may_be_status && is_zero_special(objects, profile))
@@ -108,10 +133,21 @@ static void explain_outcome(const struct doubted *doubted, const struct result_p
   error_set(
       &doubt->refusal, ERR_BAD_INPUT,
       "index %" PRIu64
-      ": %s returned %s, and the verdict depends on whether that reports a failure; %s if it does, or pass --returns %s=%s",
+      ": %s returned %s, and the verdict depends on whether that reports a failure; %s if it does, or pass --returns %s=%s if it does not",
       doubted->history->operations[example->operation].invoke_index, name, excerpt_of(result).text,
-      (const char *)fix.data, name, returns_names[objects->results[example->function].meaning]);
+      (const char *)fix.data, name,
+      returns_names[profile->known > 0 ? objects->results[example->function].meaning : RETURNS_IGNORED]);
   bytes_free(&fix);
+}
+
+/* Previous values that fit into a linearization are no coincidence. Nor is it one if writes that return null
+ * in place of "OK" all took effect, unless they are conditional. */
+static bool is_confirmed_by_pass(const struct objects *objects, const struct result_profile *profile,
+                                 enum known_function function) {
+  if (is_guessed_as(objects, function, RETURNS_PREVIOUS) ||
+      (objects->results[function].stricter == RETURNS_PREVIOUS && profile->known >= profile->zeros))
+    return true;
+  return !function_is_conditional(function) && profile->confirmations == profile->all;
 }
 
 /* Gives the writes that pass `test` another outcome, and ignores the other results of their functions. */
@@ -123,12 +159,14 @@ static bool doubt_outcomes(const struct doubted *doubted, struct doubt *doubt, r
   bool is_affected[KNOWN_FUNCTIONS] = {false};
   make_profiles(objects, profiles);
   for (const struct write_result *write = objects->writes; write < end; write++) {
-    /* Previous values that fit into a linearization are no coincidence. */
-    if (!is_doubtful(objects, write) ||
-        (doubted->verdict == VERDICT_VALID && is_guessed_as(objects, write->function, RETURNS_PREVIOUS)) ||
-        is_affected[write->function] || !test(objects, &profiles[write->function], write))
+    const struct result_profile *profile = &profiles[write->function];
+    if (!is_doubtful(objects, write) || is_affected[write->function] ||
+        (doubted->verdict == VERDICT_VALID && is_confirmed_by_pass(objects, profile, write->function)) ||
+        !test(objects, profile, write))
       continue;
-    example = example ? example : write;
+    if (!example ||
+        function_may_return(example->function, RETURNS_CHANGED)) /* Their failures matter least. */
+      example = write;
     is_affected[write->function] = true;
     reread(doubted, doubt, write->function, RETURNS_SUCCESS);
   }
@@ -148,8 +186,11 @@ static bool doubt_outcomes(const struct doubted *doubted, struct doubt *doubt, r
   }
   explain_outcome(doubted, &profiles[example->function], example, doubt);
   /* An explanation must not rest on the effect of a write that probably had none. */
-  doubt->is_better = outcome == OUTCOME_INFO ? profiles[example->function].zeros == 0
-                                             : function_is_conditional(example->function);
+  const struct result_profile *profile = &profiles[example->function];
+  if (outcome == OUTCOME_INFO)
+    doubt->is_better = profile->zeros == 0;
+  else
+    doubt->is_better = function_is_conditional(example->function) && !profile->has_shapes;
   return true;
 }
 
@@ -165,16 +206,22 @@ static bool doubt_errors(const struct doubted *doubted, struct doubt *doubt) {
 
 /* ---- Receipts that may say more ---- */
 
-/* 0 and 1 may say whether anything changed, or may be previous values. */
-static bool doubt_bits(const struct doubted *doubted, struct doubt *doubt) {
+/* 0 and 1 may say whether anything changed. Other results may be previous values, with an undeclared initial
+ * value in place of null. */
+static bool doubt_stricter(const struct doubted *doubted, struct doubt *doubt) {
   for (enum known_function function = 0; function < FUNCTION_OTHER && doubted->verdict == VERDICT_VALID;
        function++) {
-    const enum returns meaning = doubted->objects->results[function].meaning_of_bits;
+    const enum returns meaning = doubted->objects->results[function].stricter;
     if (meaning == RETURNS_GUESSED)
       continue;
     reread(doubted, doubt, function, meaning);
     results_refuse(doubted->history, doubted->objects, function,
                    ", and the verdict depends on what that means", meaning, &doubt->refusal);
+  }
+  for (size_t i = 0; doubt->other && i < doubted->objects->write_count; i++) {
+    const struct write_result *write = &doubted->objects->writes[i];
+    if (write->may_be_initial && doubted->objects->results[write->function].stricter == RETURNS_PREVIOUS)
+      history_change_answer(doubt->other, write->operation)->value = (struct text){0};
   }
   return doubt->other != NULL;
 }
@@ -212,9 +259,9 @@ static bool doubt_new_texts(const struct doubted *doubted, struct doubt *doubt) 
         history_text(doubt->other, (const char *)previous.data, previous.size);
   }
   bytes_free(&previous);
-  results_refuse(doubted->history, objects, FUNCTION_APPEND,
-                 ", and the history is invalid if such results are the new texts", RETURNS_IGNORED,
-                 &doubt->refusal);
+  error_set(
+      &doubt->refusal, ERR_BAD_INPUT,
+      "the history is invalid if each append returns the new text, as it appears to; pass --returns append=ignored only if it does not");
   return true;
 }
 
@@ -223,7 +270,7 @@ static bool doubt_counter(const struct doubted *doubted, struct doubt *doubt) {
   const struct objects *objects = doubted->objects;
   if (doubted->verdict != VERDICT_VALID || doubted->history->model.data ||
       !is_guessed_as(objects, FUNCTION_ADD, RETURNS_IGNORED) ||
-      objects->results[FUNCTION_ADD].meaning_of_bits != RETURNS_GUESSED)
+      objects->results[FUNCTION_ADD].stricter != RETURNS_GUESSED)
     return false;
   reread(doubted, doubt, FUNCTION_ADD, RETURNS_WRITTEN);
   doubt->other->model = text_of(counter_model.entry->name);
@@ -241,7 +288,9 @@ static bool doubt_written(const struct doubted *doubted, struct doubt *doubt) {
     return false;
   bool *is_unexplained = xcalloc(objects->atoms.count, sizeof *is_unexplained);
   for (const struct call *call = objects->calls; call < end; call++) {
-    if (function_forms[objects_function(objects, call)].result != RESULT_VALUE)
+    /* A cas that returned another previous value has become a read, but has kept its argument. */
+    if (function_forms[objects_function(objects, call)].result != RESULT_VALUE ||
+        (call->input.atom != ATOM_NULL && call->input.atom != call->output.atom))
       continue;
     is_unexplained[call->output.atom] = true;
     for (uint32_t item = 0; item < atoms_length(&objects->atoms, call->output); item++)
@@ -295,8 +344,8 @@ static bool doubt_cas(const struct doubted *doubted, struct doubt *doubt) {
 
 bool result_doubts_next(size_t *position, const struct doubted *doubted, struct doubt *doubt) {
   /* A reading that replaces the first one no longer has guessed meanings, so doubt_previous() comes late. */
-  static doubt_finder *const finders[] = {doubt_bits,    doubt_refusals, doubt_errors,   doubt_new_texts,
-                                          doubt_counter, doubt_written,  doubt_previous, doubt_cas};
+  static doubt_finder *const finders[] = {doubt_stricter, doubt_refusals, doubt_errors,   doubt_new_texts,
+                                          doubt_counter,  doubt_written,  doubt_previous, doubt_cas};
   assert(doubted->verdict == VERDICT_VALID || doubted->verdict == VERDICT_INVALID);
   while (doubted->objects->write_count > 0 && *position < ARRAY_SIZE(finders)) {
     *doubt = (struct doubt){0};

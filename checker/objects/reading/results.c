@@ -5,7 +5,8 @@
 
 /* The results of the successful calls of one function. */
 struct result_tally {
-  size_t all, zeros, ones;
+  size_t all, zeros, ones, nulls;
+  size_t confirmations; /* Words such as "OK" */
   /* The following count only results that are more than an acknowledgement. */
   size_t trues, falses, others;
   size_t without_argument; /* Of the others */
@@ -40,6 +41,11 @@ static void count_results(struct objects *objects, const struct call_list *list,
     tally->all++;
     tally->zeros += text_equal(result, text_of("0"));
     tally->ones += text_equal(result, text_of("1"));
+    tally->nulls += call->output.atom == ATOM_NULL;
+    if (call->output.atom != call->input.atom && result.size > 2 && *result.data == '"' &&
+        spells_acknowledgement(result) &&
+        tally->confirmations++ + tally->trues + tally->falses + tally->others == 0)
+      objects->results[function].example = call->operation;
     if (is_plain(objects, call, list->keys[i]))
       continue;
     if (tally->falses + tally->others == 0)
@@ -83,9 +89,12 @@ static void list_writes(struct objects *objects, const struct call_list *list, s
     if (!is_write_result(objects, call))
       continue;
     const struct receipt_call write = receipt_call_of(objects, call, list->keys[i]);
-    objects->writes[objects->write_count++] =
-        (struct write_result){call->operation, call->input.atom, call->output.atom, write.function,
-                              receipts_add_result(receipts, &write)};
+    struct write_result *listed = &objects->writes[objects->write_count++];
+    *listed = (struct write_result){.operation = call->operation,
+                                    .argument = call->input.atom,
+                                    .result = call->output.atom,
+                                    .function = write.function};
+    listed->kind = receipts_add_result(receipts, &write, &listed->may_be_initial);
   }
 }
 
@@ -93,7 +102,7 @@ static void list_writes(struct objects *objects, const struct call_list *list, s
 static enum returns guess_by_form(enum known_function function, const struct result_tally *tally) {
   if (tally->without_argument > 0 && function_may_return(function, RETURNS_WRITTEN))
     return RETURNS_WRITTEN;
-  if (tally->others > 0)
+  if (tally->others > 0 || tally->trues + tally->falses == 0)
     return RETURNS_GUESSED;
   if (function_may_return(function, RETURNS_CHANGED))
     return RETURNS_CHANGED;
@@ -108,12 +117,15 @@ static enum returns guess_by_form(enum known_function function, const struct res
 static void guess_by_values(enum known_function function, const struct result_tally *tally,
                             const struct receipts *receipts, struct write_results *results) {
   const bool are_bits = tally->others == 0 || tally->zeros + tally->ones == tally->all;
-  const bool are_receipts = receipts_are_evident(receipts, function);
-  results->meaning = are_bits || are_receipts ? RETURNS_IGNORED : RETURNS_PREVIOUS;
+  const bool is_constant = tally->zeros == tally->all || tally->ones == tally->all;
+  const enum receipts_judgement judgement = receipts_judge(receipts, function);
+  results->meaning = judgement == RECEIPTS_NONE && !are_bits ? RETURNS_PREVIOUS : RETURNS_IGNORED;
+  if (results->meaning == RETURNS_PREVIOUS || tally->falses + tally->others == 0)
+    return;
   if (are_bits && function_may_return(function, RETURNS_CHANGED))
-    results->meaning_of_bits = RETURNS_CHANGED;
-  else if (are_bits && !are_receipts && tally->zeros < tally->all && tally->ones < tally->all)
-    results->meaning_of_bits = RETURNS_PREVIOUS;
+    results->stricter = RETURNS_CHANGED;
+  else if (judgement != RECEIPTS_EVIDENT && !is_constant)
+    results->stricter = RETURNS_PREVIOUS;
 }
 
 /* Returns true if the function returned something that is neither a flag nor a value of the history. */
@@ -163,8 +175,11 @@ static int choose_meanings(const struct history *history, struct objects *object
     const struct result_tally *tally = &tallies[function];
     struct write_results *results = &objects->results[function];
     results->meaning = conventions->returns[function];
+    /* Redis answers a conditional write with "OK" or null. */
+    const bool may_null_refuse = tally->nulls > 0 && tally->confirmations > 0 &&
+                                 !objects->model->accumulates && !conventions->is_of_library;
     if (results->meaning != RETURNS_GUESSED || conventions->is_of_run ||
-        tally->trues + tally->falses + tally->others == 0)
+        (tally->trues + tally->falses + tally->others == 0 && !may_null_refuse))
       continue;
     results->is_guessed = true;
     if (objects->model->accumulates) {

@@ -187,6 +187,9 @@ while IFS='|' read -ra operations; do
 done <<'END'
 write 1 2|write 2 3|read - 2|read - 1
 write 2 1|write 1 2|read - 1|read - 2
+write 200 200|write 2 200|read - 2|read - 200
+write 5 1|cas [5,6] 1|cas [6,7] 1|cas [5,7] 1
+put "a" "init"|put "b" "a"|get - "b"|get - "a"
 write 1 201|write 2 200|read - 2|read - 1
 write 1 "1"|write 2 "2"|read - 2|read - 1
 write 1 7|cas [1,2] 8|read - 2|read - 1
@@ -200,13 +203,37 @@ put "a" "e1"|append "b" "e2"|get - "ab"|get - "a"
 acquire - 7|release - -|acquire - 8|release - -
 END
 calls 'append "a" "a"' 'append "b" "ab"' 'append "c" "ac"'
-gives 3 'new texts'
+gives 3 'the new text'
+calls 'write 1 "Created"' 'write 2 "No_Content"' 'read - 1'
+sed -i 's/_/ /' h
+gives 1 stale
+calls 'put 1 1' 'put 2 2' 'put 3 4' 'put 4 3' 'get - 4'
+gives 0 'taken for a receipt'
 calls 'append "a" ""' 'append "b" "a"' 'append "c" "ab"' 'append "d" "ab"'
 needs_flags 1 --returns append=previous
 calls 'put 7 null' 'put 8 7' 'put 9 42'
 needs_flags 1 --returns put=previous
 calls 'put 7 null' 'put 8 7' 'get - 7'
 gives 1 stale
+calls 'put "a" "init"' 'put "b" "a"' 'put "c" "a"'
+needs_flags 1 --returns put=previous
+calls 'put 1 0' 'put 2 1' 'put 3 2' 'get - 3'
+gives 0 ''
+# Each line has the results of a successful and of a refused cas. Neither may be taken for a receipt.
+while read -r success refusal; do
+  for seen in 6 7; do
+    calls 'write 5 -' "cas [5,6] $success" "cas [$((seen - 1)),7] $refusal" "read - $seen"
+    gives 3 'cas'
+  done
+done <<'END'
+"OK" null
+["OK"] null
+[[6]] []
+[true,5] [false,6]
+"t" "f"
+{"touched":1} {"touched":0}
+{"revision":"3","succeeded":true} {"revision":"3"}
+END
 calls 'put 7 5' 'put 8 5'
 gives 3 'previous values' --initial 5
 calls 'cas [1,2] 5' 'read - 5'
