@@ -1,0 +1,34 @@
+#!/usr/bin/env bash
+# Tests which commands of a page ci/docs runs, and that one that fails is reported. A stand-in for assay logs its arguments.
+source "$(dirname "$0")/../../packaging/test/lib.sh"
+export ASSAY_BIN=$scratch
+cat >"$scratch/assay" <<'END'
+#!/bin/bash
+[ "$*" != 'system list' ] || exec printf '%s\n' 'etcd  register  3  /bin/etcd' 'postgresql  list-append  1  not installed'
+[ "$1" != check ] || [ -e "$2" ] || exit 3
+[[ $* != *--name* ]] || printf %s "${*: -1}" >>"$ASSAY_BIN/ran"
+END
+chmod +x "$scratch/assay"
+cat >"$scratch/page.md" <<'END'
+```
+assay check histories/examples/write-skew.edn --name a   # as after assay run
+assay run --name b
+assay run --system ./my-db --name c
+assay run --system=etcd --name d
+assay system try my-etcd --name e
+ISOLATION='repeatable read' assay run \
+  --system postgresql --name f
+```
+END
+
+check() { # CODE RAN TEXT FLAG…
+  : >"$scratch/ran"
+  expect "$1" "$3" "$here/../../docs" "${@:4}" "$scratch/page.md"
+  [ "$(cat "$scratch/ran")" = "$2" ] || fail "ci/docs ${*:4} ran '$(cat "$scratch/ran")', expected '$2'"
+}
+check 0 abcde '5 commands run, 0 failed, 1 skipped (needs postgresql: 1)'
+check 0 abc '(tests another system: 3)' --no-other-systems
+check 0 a '(needs a cluster: 5)' --no-clusters
+printf '```\nassay check history.edn\n```\n' >>"$scratch/page.md"
+check 1 a 'page.md: assay check history.edn' --no-clusters
+finish
