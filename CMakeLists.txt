@@ -20,6 +20,7 @@ set(ASSAY_SANITIZE "" CACHE STRING "Sanitizers for -fsanitize=, comma-separated"
 add_compile_options(-Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes
                     -Werror -fno-strict-aliasing -fno-omit-frame-pointer
                     -Wno-missing-field-initializers) # tables rely on omitted fields being zero
+list(PREPEND CMAKE_C_COMPILER_LAUNCHER ${CMAKE_SOURCE_DIR}/ci/lib/compile)
 add_compile_definitions(_GNU_SOURCE ASSAY_VERSION="${PROJECT_VERSION}")
 if(ASSAY_SANITIZE)
   add_compile_options(-fsanitize=${ASSAY_SANITIZE} -fno-sanitize-recover=all)
@@ -62,7 +63,14 @@ if(ASSAY_BUGS)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${sources})
   execute_process(COMMAND ${CMAKE_SOURCE_DIR}/ci/lib/defective-master ${CMAKE_BINARY_DIR}/defects COMMAND_ERROR_IS_FATAL ANY)
   set(defective ${CMAKE_BINARY_DIR}/defects)
-  include_directories(${defective})
+  # Only the headers that differ are taken from the copy: a path is part of the preprocessed source, which ccache compares.
+  # The directory is named after their list, because Ninja would not notice that a new header hides an old one.
+  file(STRINGS ${defective}/patched.txt headers REGEX "\\.h$")
+  string(MD5 digest "${headers}")
+  foreach(header ${headers})
+    configure_file(${defective}/${header} ${defective}/${digest}/${header} COPYONLY)
+  endforeach()
+  include_directories(${defective}/${digest})
 endif()
 include_directories(${CMAKE_SOURCE_DIR})
 

@@ -18,7 +18,7 @@ RUN /usr/src/assay/ci/setup $SETUP && apt-get clean && rm -rf /var/lib/apt/lists
 
 COPY . /usr/src/assay
 RUN cd /usr/src/assay && \
-    ci/build release programs && \
+    ASSAY_WERROR=OFF ci/build release programs && \
     cmake --install build/release --prefix /usr/local && \
     rm -rf build
 

@@ -14,7 +14,7 @@ cat >"$project/CMakeLists.txt" <<'END'
 cmake_minimum_required(VERSION 3.25)
 project(miniature NONE)
 set(ASSAY_MASTER AUTO CACHE STRING "")
-add_custom_target(assay-base)
+add_custom_target(assay-base COMMAND ${CMAKE_COMMAND} -E environment >environment)
 add_custom_target(programs COMMAND ${CMAKE_COMMAND} -E copy ${CMAKE_SOURCE_DIR}/assay bin/assay VERBATIM)
 if(NOT ASSAY_MASTER STREQUAL OFF AND EXISTS ${CMAKE_SOURCE_DIR}/libraft)
   add_custom_target(assay-master)
@@ -24,7 +24,7 @@ END
 for program in bash dirname realpath sed grep mkdir flock cat cmake ninja; do
   ln -s "$(command -v $program)" "$scratch/bin/"
 done
-unset ETCD
+unset ETCD ASSAY_WERROR
 
 # check RUN SETUP ARGUMENT…: with these arguments, assay receives RUN, and the calls of ci/setup are SETUP.
 check() {
@@ -42,4 +42,7 @@ check '<--system><etcd><--seed><7>' '[--no-master][--no-master etcd]' --no-maste
 VERDICT=1 check '<--time><30>' '[]'
 check '<--system=etcd>' '[][--no-master etcd]' --system=etcd
 ETCD=/opt/etcd check '<--system><etcd>' '[]' --system etcd
+expect 0 '' grep -qx ASSAY_WERROR=OFF "$project/build/release/environment"
+ASSAY_WERROR=ON check '<--time><30>' '[]'
+expect 0 '' grep -qx ASSAY_WERROR=ON "$project/build/release/environment"
 finish
