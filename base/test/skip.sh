@@ -63,9 +63,9 @@ check_requirement() {
   links) netem_works || check_requirement tun ;;
   bugs) "${ASSAY_BIN:?}/assay" bugs --help | grep -q -- --where || ! skip_part "this build has no deliberate defects" "ci/test bugs" ;;
   zookeeper)
-    check_program java peers || return 1
+    check_program java zookeeper || return 1
     [[ -r /usr/share/java/zookeeper.jar && -r /usr/share/java/slf4j-simple.jar ]] ||
-      ! skip_part "ZooKeeper is not installed" "ci/setup peers"
+      ! skip_part "ZooKeeper is not installed" "ci/setup zookeeper"
     ;;
   etcd) check_program etcd etcd ;;
   sshd) check_program sshd ssh ;;

@@ -61,6 +61,7 @@ def print_skips(results: list[Result]) -> None:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--no-skips", action="store_true")
+    parser.add_argument("--passed", action="store_true", help="only print a regex of the tests that passed without a skip")
     parser.add_argument("file", type=Path)
     arguments = parser.parse_args()
     try:
@@ -68,6 +69,9 @@ def main() -> int:
     except (OSError, ElementTree.ParseError) as error:
         print(f"ctest left no results in {arguments.file}: {error}", file=sys.stderr)
         return 1
+    if arguments.passed:
+        print("|".join(re.escape(result.name) for result in results if not result.failure and not result.skips))
+        return 0
 
     with_skips = [result for result in results if result.skips and not result.failure]
     print_skips(with_skips)

@@ -46,6 +46,8 @@ check 0 a true
 prints '1 passed, 0 failed, 0 skipped'
 check 0 ab true --full --no-skips
 check 0 abc true --all
+check 0 b true --tier full
+check 64 '' true --tier slow
 check 0 c true --only '^c$'
 check 64 '' true --only nothing
 check 64 '' true --full --all
@@ -64,6 +66,14 @@ check 1 a "$skip" --no-skips
 check 1 a 'exit 77'
 check 1 a 'echo "skipped: no reason to tell how"'
 check 1 a "$skip; exit 1"
+
+# A test is repeated unless it has passed as a whole.
+results=$scratch/build/release/junit.xml
+check 0 ab "$skip" --full --except-passed "$results"
+check 0 a "$skip; exit 77" --full --except-passed "$results"
+check 0 ab true --full --except-passed "$results"
+check 0 c true --all --except-passed "$results"
+check 64 '' true --except-passed "$scratch/missing.xml"
 
 tests=$(ctest --test-dir "${ASSAY_BIN:?}/.." --show-only=json-v1)
 wrong=$(jq -r '.tests[] | select([.properties[] | select(.name == "LABELS") | .value[] | select(IN("quick", "full", "nightly"))]

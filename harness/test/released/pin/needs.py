@@ -28,4 +28,4 @@ def namespaces(_: Path) -> str:
 def zookeeper(_: Path) -> str:
     if Path("/usr/share/java/zookeeper.jar").exists() and shutil.which("java"):
         return ""
-    return "ZooKeeper is not installed (to enable: ci/setup peers)"
+    return "ZooKeeper is not installed (to enable: ci/setup zookeeper)"
