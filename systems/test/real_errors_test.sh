@@ -12,7 +12,7 @@ needs_conda() { # PROGRAM PACKAGE VARIABLE
 
 needs namespaces fuse
 case $1 in
-etcd) needs etcd; errors=2 ;; # part of the full tier
+etcd) needs etcd; errors=2 ;;
 zookeeper) needs zookeeper ;;
 nats) needs nats-server ;;
 redis) needs redis-server ;;

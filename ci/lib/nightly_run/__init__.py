@@ -6,7 +6,7 @@ job's name. The records are collected in results.jsonl, from which the reports a
     command, options, gate    the two command lines
     jobs, plan                the available jobs, and their selection for a time budget
     runner, records, parts    running a job, interpreting its output, and merging the parts of a split job
-    stored                    the results of runs that were killed
+    stored, resume            the results of runs that were killed, and of a gate that was interrupted
     tasks, slurm, slurm_cli   spreading the jobs over several machines
     ending, report, escape    summary.md, junit.xml, night.json and the exit code
     script, files, checkout, quoting    helpers

@@ -3,6 +3,7 @@
 Environment variables override the paths. Programs in an overridden directory are not built.
 """
 
+import hashlib
 import os
 import subprocess
 
@@ -48,3 +49,10 @@ def commit() -> str:
     """Returns the short hash of HEAD or "unknown", followed by DIRTY_SUFFIX if tracked files are modified."""
     dirty = git("--no-optional-locks", "status", "--porcelain", "--untracked-files=no")
     return (git("rev-parse", "--short", "HEAD") or "unknown") + (DIRTY_SUFFIX if dirty else "")
+
+
+def identity() -> str:
+    """Returns a text that changes with the commit and with the tracked files, or "" outside a Git checkout."""
+    head = git("rev-parse", "HEAD")
+    changes = git("--no-optional-locks", "diff", "--no-ext-diff", "--full-index", "HEAD")
+    return head and f"{head} {hashlib.sha256(changes.encode()).hexdigest()}"

@@ -1,5 +1,6 @@
 """Gives a nightly run its reports and its exit code, however it ends."""
 
+import math
 import traceback
 from collections.abc import Callable, Container
 from pathlib import Path
@@ -68,11 +69,24 @@ def run_and_report(directory: Path, overview: Overview, work: Callable[[], None]
     return code
 
 
-def run_here(runner: Runner, overview: Overview, jobs: list[Job], budget_seconds: float, unbudgeted_kinds: Container[str]) -> int:
-    """Builds the programs and runs the jobs on this machine."""
+def run_here(
+    runner: Runner,
+    overview: Overview,
+    jobs: list[Job],
+    budget_seconds: float = math.inf,
+    unbudgeted_kinds: Container[str] = (),
+    is_ready: Callable[[], bool] = lambda: True,
+    after_job: Callable[[], None] = lambda: None,
+) -> int:
+    """Builds the programs and runs the jobs on this machine, unless is_ready() returns False."""
     def work() -> None:
-        checkout.build_programs(has_kind(jobs, "canary"))
-        runner.run(jobs, budget_seconds, unbudgeted_kinds, lambda: write_unfinished(runner.directory, overview, collect()))
+        if is_ready():
+            checkout.build_programs(has_kind(jobs, "canary"))
+            runner.run(jobs, budget_seconds, unbudgeted_kinds, report_progress)
+
+    def report_progress() -> None:
+        after_job()
+        write_unfinished(runner.directory, overview, collect())
 
     def collect() -> list[Record]:
         overview.interrupted |= runner.interrupted

@@ -185,12 +185,18 @@ def read_gallery(command: Finished) -> Record:
 
 
 def read_tests(command: Finished) -> Record:
-    """Adds a note with the skipped tests and the commands that enable them, as ci/lib/results.py prints them."""
+    """Adds a note with the skipped tests and the commands that enable them, as ci/test and ci/docs print them."""
     record = read_script(command)
-    paragraphs = re.findall(r"^Skipped; to enable: .*(?:\n.+)*", read_text(command.stdout), re.MULTILINE)
+    paragraphs = re.findall(r"^Skipped; to enable: .*(?:\n.+)*|^docs: .* skipped .*", read_text(command.stdout), re.MULTILINE)
     if paragraphs:
         record["note"] = re.sub("[\n ]+", " ", " ".join(paragraphs))
     return record
+
+
+def read_journal(command: Finished) -> Record:
+    """The job counts as skipped if any part of its tests was skipped."""
+    record = read_tests(command)
+    return verdict("skipped", record["note"]) if record["verdict"] == "valid" and "note" in record else record
 
 
 def read_vm(command: Finished) -> Record:
@@ -200,7 +206,7 @@ def read_vm(command: Finished) -> Record:
 
 READERS: dict[str, Callable[[Finished], Record]] = {
     "run": read_run,
-    "simulator": read_simulator,
+    "simulator": read_seeds,
     "seeds": read_seeds,
     "guided": read_guided,
     "mutants": read_mutants,
@@ -208,6 +214,7 @@ READERS: dict[str, Callable[[Finished], Record]] = {
     "canary": read_canary,
     "gallery": read_gallery,
     "tests": read_tests,
+    "journal": read_journal,
     "table": read_script,
     "long": read_script,
     "vm": read_vm,

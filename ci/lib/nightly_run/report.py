@@ -40,6 +40,7 @@ class Overview:
     interrupted: bool = False
     not_begun: int = 0  # number of jobs that were not started
     strict: bool = False  # true for the gate, where a skipped job makes the result inconclusive
+    omitted: str | None = None  # what the jobs do not exercise
     trouble: str | None = None  # the error that aborted the run
 
 
@@ -59,6 +60,8 @@ def shortfall(overview: Overview, records: list[Record]) -> list[Record]:
         sentence = "No job could run."
     elif overview.strict and "skipped" in verdicts:
         sentence = "The gate does not pass with a skipped job."
+    elif overview.strict and any(record.get("interrupted") for record in records):
+        sentence = "The gate does not pass with an interrupted job."
     else:
         return []
     verdict = "failed" if overview.trouble else "incomplete"
@@ -137,6 +140,7 @@ def summary(overview: Overview, records: list[Record]) -> Iterator[str]:
     yield from section("Lost attempts", lost)
     yield from section("Jobs that did not pass", failures[1:])  # without the blank line before the first job
     yield from section("Skipped", skipped)
+    yield from section("Not exercised", [overview.omitted] if overview.omitted else [])
 
 
 def junit_totals(records: list[Record]) -> str:

@@ -11,12 +11,12 @@ import shutil
 import signal
 import subprocess
 import time
-from collections.abc import Callable, Container
+from collections.abc import Callable, Container, Iterable
 from pathlib import Path
 
 from . import checkout, quoting
 from .escape import as_text, one_line
-from .files import Record, mark_running, read_text, scan_records, to_json, write_lines
+from .files import Record, lock_until_exit, mark_running, read_text, replace_file, scan_records, to_json, write_lines
 from .jobs import CLUSTER_KINDS, SIMULATOR_KINDS, Job
 from .records import PASSING_VERDICTS, Finished, find_violation, log_files, read_result, verdict
 from .script import STOP_SIGNALS, log, on_signals, shell_status, write_line
@@ -24,7 +24,7 @@ from .stored import recover_result, stored_runs
 
 PACKS_MAX = 20
 SHUTDOWN_SECONDS = 120  # between SIGTERM and SIGKILL
-SCRIPT_KINDS = ("gallery", "tests", "table", "long", "vm", "mutants", "defects")
+SCRIPT_KINDS = ("gallery", "tests", "journal", "table", "long", "vm", "mutants", "defects")
 TIMED_OUT = 124  # the exit code of timeout(1)
 
 
@@ -37,18 +37,18 @@ def reason_to_skip(job: Job, program: str) -> str | None:
 
 
 class Runner:
-    def __init__(self, directory: Path, processors: int | None = None) -> None:
-        """Creates the output directory. `processors` limits the parallelism of a job."""
+    def __init__(self, directory: Path, processors: int | None = None, kept: Iterable[Record] = ()) -> None:
+        """Creates the output directory. `processors` limits the parallelism of a job. The jobs of `kept` are not run again."""
         self.directory = directory
         self.store = directory / "store"
         self.processors = processors
-        self.records: list[Record] = []
+        self.records = list(kept)
         self.interrupted = False
         self.child: subprocess.Popen[bytes] | None = None
         for name in ("logs", "packs", "store"):
             (directory / name).mkdir(parents=True, exist_ok=True)
         mark_running(directory)
-        write_lines(directory / "results.jsonl", [])
+        replace_file(directory / "results.jsonl", map(to_json, self.records))
 
     def run(
         self,
@@ -60,12 +60,13 @@ class Runner:
         """Runs each job that is expected to finish within the budget or whose kind is exempt from it."""
         on_signals(self.interrupt, *STOP_SIGNALS)
         started = time.monotonic()
+        done = {record["cell"] for record in self.records}
         for job in jobs:
             fits = int(time.monotonic() - started) + job.seconds <= budget_seconds or job.kind in unbudgeted_kinds
-            if fits and not self.interrupted:
+            if fits and job.name not in done and not self.interrupted:
                 self.run_job(job)
                 after_job()
-        if not_started := len(jobs) - len(self.records):
+        if not_started := len({job.name for job in jobs} - {record["cell"] for record in self.records}):
             log(f"{not_started} jobs were not started")
 
     def interrupt(self) -> None:
@@ -86,6 +87,8 @@ class Runner:
             result = self.execute(job, arguments + self.extra_flags(job))
             if result["verdict"] not in ("invalid", *PASSING_VERDICTS):
                 result = self.salvage(job, result, sorted(stored_runs(self.store) - earlier_runs))
+            if self.interrupted:
+                result["interrupted"] = True
             # The record carries the data for merging, so the machine that merges needs no other file.
             part = self.part_file(job)
             if part and part.is_file() and "totals" in result:
@@ -120,6 +123,7 @@ class Runner:
         stdout, stderr = log_files(self.directory, job.name)
         started = time.monotonic()
         with open(stdout, "wb") as output, open(stderr, "wb") as errors:
+            lock_until_exit(output.fileno())  # The job inherits the lock, which shows whether it has outlived this script.
             self.child = subprocess.Popen(supervisor + arguments, stdin=subprocess.DEVNULL, stdout=output, stderr=errors)
         if self.interrupted:  # The signal may have arrived before self.child was set.
             self.child.terminate()

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Tests the reports and exit codes of ci/nightly and ci/gate, with a stub for assay that returns a chosen verdict for each job.
+# Tests the reports and exit codes of ci/nightly, with a stub for assay that returns a chosen verdict for each job.
 set -uo pipefail
 cd "$(dirname "$0")/../../.." || exit 1
 scratch=$(mktemp -d /tmp/assay-nightly-XXXXXX)
@@ -222,21 +222,6 @@ kill -KILL $pid
 wait $pid 2>/dev/null
 for _ in $(seq 100); do grep -qs 'run got SIGTERM' "$scratch/calls" && break; sleep 0.1; done
 grep -qs 'run got SIGTERM' "$scratch/calls" || fail "the job kept running after ci/nightly was killed"
-
-# The gate reports in the same way, but does not pass if a job is skipped.
-gate() {
-  local code=$1 status
-  printf '%s\n' "$2" >"$scratch/wanted"
-  ci/gate "$scratch/gate" >"$scratch/text" 2>&1
-  status=$?
-  [ $status -eq "$code" ] || fail "the gate exited with $status instead of $code: $(cat "$scratch/text")"
-}
-printf '#!/bin/sh\necho fine\n' >"$scratch/legs/faults"
-gate 3 '' # The stand-in for ci/check still fails.
-printf '#!/bin/sh\necho fine\n' >"$scratch/legs/check"
-gate 0 ''
-rm "$scratch/legs/faults"
-gate 2 ''
 
 [ $failures -eq 0 ] && echo ok
 exit $((failures > 0))

@@ -1,0 +1,107 @@
+"""Decides which results of an earlier gate still count.
+
+Every finished job keeps its result, also a failure, so continuing never retries a test. gate.json ties the results to a checkout.
+"""
+
+import os
+import shutil
+from dataclasses import asdict, dataclass
+from pathlib import Path
+
+from . import checkout
+from .files import Record, lock_until_exit, read_document, replace_file, scan_records, to_json
+from .jobs import CLUSTER_KINDS, Job
+from .records import find_violation, log_files
+from .runner import SHUTDOWN_SECONDS
+from .script import Failure, UsageError, log
+from .stored import recover_result, stored_runs
+
+
+@dataclass(frozen=True)
+class Start:
+    """The members of gate.json."""
+
+    checkout: str  # checkout.identity()
+    began: str
+
+
+def claim(directory: Path) -> None:
+    """Creates and locks the directory. Its contents may be deleted, so they must be the output of an earlier run."""
+    is_empty = not directory.exists() or (directory.is_dir() and not os.listdir(directory))
+    if not is_empty and not any((directory / name).exists() for name in ("results.jsonl", "gate.lock")):
+        raise UsageError(f"cannot replace {directory}: choose a new directory, or the output of an earlier gate")
+    ended = read_document(directory / "night.json")
+    if directory.is_symlink() and ended and not ended.get("interrupted"):  # Results that were moved elsewhere are not deleted.
+        directory.unlink()
+    directory.mkdir(parents=True, exist_ok=True)
+    if not lock_until_exit(os.open(directory / "gate.lock", os.O_WRONLY | os.O_CREAT, 0o666)):
+        raise Failure(f"another ci/gate is using {directory}: wait for it or stop it")
+
+
+def wait_for_job(directory: Path, job: Job) -> None:
+    """After a gate is killed, its job still heals the faults and checks the history."""
+    output = log_files(directory, job.name)[0]
+    if not output.exists():
+        return
+    with open(output, "ab") as file:
+        if not lock_until_exit(file.fileno(), 0):
+            log(f"waiting for {job.name} of the earlier gate to end")
+            if not lock_until_exit(file.fileno(), SHUTDOWN_SECONDS):
+                raise Failure(f"a process of {job.name} still has {output} open: stop it, or choose another directory")
+
+
+def unrecorded_violation(directory: Path, job: Job) -> Record | None:
+    """Returns the violation that a job printed or stored while the gate was being killed. A second run might miss it."""
+    output = log_files(directory, job.name)[0]
+    if not output.exists():
+        return None
+    results = scan_records(output)
+    if job.kind in CLUSTER_KINDS:  # The store also has the runs of other jobs, which have other seeds.
+        seed = job.name.split("/")[-1]
+        results += [recover_result(f"{checkout.BIN}/assay", run) for run in sorted(stored_runs(directory / "store"))
+                    if str((read_document(run / "test.json") or {}).get("seed")) == seed]
+    violation = find_violation(job.kind, results)
+    return violation and {"cell": job.name, "command": job.command, "seconds": 0} | violation
+
+
+def is_final(record: Record) -> bool:
+    if not record.keys() >= {"command", "seconds", "verdict"}:
+        return False
+    return record["verdict"] == "invalid" or (record["verdict"] != "skipped" and not record.get("interrupted"))
+
+
+def unfinished_results(directory: Path, jobs: list[Job]) -> list[Record]:
+    """Returns the records to keep. There are none if the earlier gate has finished all jobs and written its reports."""
+    file = directory / "results.jsonl"
+    final = {record.get("cell"): record for record in scan_records(file) if is_final(record)} if file.exists() else {}
+    if (directory / "night.json").exists() and all(job.name in final for job in jobs):
+        return []
+    records = ((job, final.get(job.name) or unrecorded_violation(directory, job)) for job in jobs)
+    # ASSAY_BIN changes the commands. In the record of a violation, the command is the one that reproduces it.
+    return [record for job, record in records if record and (record["command"] == job.command or record["verdict"] != "valid")]
+
+
+def continue_or_clear(directory: Path, new: Start, jobs: list[Job]) -> tuple[Start, list[Record]]:
+    """Returns the start and the results of the gate that can be continued. If there is none, prepares for the new one."""
+    assert len({job.name for job in jobs}) == len(jobs)
+    for job in jobs:
+        wait_for_job(directory, job)
+    earlier = read_document(directory / "gate.json") or {}
+    if new.checkout and earlier.get("checkout") == new.checkout and (kept := unfinished_results(directory, jobs)):
+        return Start(new.checkout, str(earlier.get("began"))), kept
+
+    (directory / "gate.json").unlink(missing_ok=True)
+    for entry in directory.iterdir():
+        if entry.is_dir() and not entry.is_symlink():
+            shutil.rmtree(entry)
+        elif entry.name != "gate.lock":
+            entry.unlink()
+    replace_file(directory / "gate.json", [to_json(asdict(new))])
+    return new, []
+
+
+def require_same_checkout(directory: Path, start: Start) -> None:
+    """Jobs rebuild the programs, so after a change the results would belong to no single version."""
+    if checkout.identity() != start.checkout:
+        (directory / "gate.json").unlink(missing_ok=True)
+        raise Failure("the checkout changed while the gate was running: run the gate again, in a clone of its own")
