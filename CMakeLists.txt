@@ -22,6 +22,9 @@ add_compile_options(-Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmi
                     -Wno-missing-field-initializers) # tables rely on omitted fields being zero
 list(PREPEND CMAKE_C_COMPILER_LAUNCHER ${CMAKE_SOURCE_DIR}/ci/lib/compile)
 add_compile_definitions(_GNU_SOURCE ASSAY_VERSION="${PROJECT_VERSION}")
+if(ASSAY_SANITIZE MATCHES address) # Without optimisation, the property tests take twice as long. Reports need only line numbers.
+  set(CMAKE_C_FLAGS_DEBUG "-O1 -g1")
+endif()
 if(ASSAY_SANITIZE)
   add_compile_options(-fsanitize=${ASSAY_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${ASSAY_SANITIZE})
