@@ -19,7 +19,7 @@ build() {
 
 build 0 1 base/error.c release assay-base assay-master-bugs
 if setup_list="test" have ccache; then
-  build 0 0 base/error.c bugs assay-base
+  LC_ALL=C build 0 0 base/error.c bugs assay-base
   printf '#ifdef ASSAY_BUGS\nint planted = 1;\n#endif\n' >>base/error.c
   build 0 1 base/error.c bugs assay-base
   expect 0 ' planted' nm build/bugs/base/libassay-base.a
