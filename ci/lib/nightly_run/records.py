@@ -50,6 +50,10 @@ def interruption(result: Record) -> Record:
     return {"interrupted": result["interrupted"]} if result.get("interrupted") else {}
 
 
+def was_cut_short(record: Record) -> bool:
+    return bool(record.get("interrupted") or record.get("totals", {}).get("out_of_time"))
+
+
 def run_warnings(result: Record) -> list[str]:
     """Returns what weakens the verdict of `assay run`. Faults that are unavailable for the same reason share a line."""
     faults = defaultdict(list)
@@ -176,6 +180,11 @@ def read_script(command: Finished) -> Record:
     return verdict("failed", f"exit code {command.status}: {reason or last_line(command.stderr)}")
 
 
+def read_table(command: Finished) -> Record:
+    """The last line counts the faults, including those that this user cannot inject."""
+    return read_script(command) | {"note": last_line(command.stdout)}
+
+
 def read_gallery(command: Finished) -> Record:
     if command.status in (0, 1):
         return verdict("missed" if command.status else "found", last_line(command.stdout))
@@ -215,7 +224,7 @@ READERS: dict[str, Callable[[Finished], Record]] = {
     "gallery": read_gallery,
     "tests": read_tests,
     "journal": read_journal,
-    "table": read_script,
+    "table": read_table,
     "long": read_script,
     "vm": read_vm,
 }

@@ -11,7 +11,7 @@ from pathlib import Path
 from . import checkout
 from .escape import as_text, markdown, markdown_code, one_line, shell_word, xml_attribute, xml_text
 from .files import Record, replace_file
-from .records import PASSING_VERDICTS
+from .records import PASSING_VERDICTS, was_cut_short
 from .script import now
 
 HARMLESS_VERDICTS = (*PASSING_VERDICTS, "skipped")
@@ -60,8 +60,8 @@ def shortfall(overview: Overview, records: list[Record]) -> list[Record]:
         sentence = "No job could run."
     elif overview.strict and "skipped" in verdicts:
         sentence = "The gate does not pass with a skipped job."
-    elif overview.strict and any(record.get("interrupted") for record in records):
-        sentence = "The gate does not pass with an interrupted job."
+    elif overview.strict and any(map(was_cut_short, records)):
+        sentence = "The gate does not pass with a job that was interrupted or had no time for all its seeds."
     else:
         return []
     verdict = "failed" if overview.trouble else "incomplete"
@@ -126,6 +126,8 @@ def summary(overview: Overview, records: list[Record]) -> Iterator[str]:
     yield from (f"# {overview.title}", "", headline(overview, records), "", outcome, "")
     if overview.trouble not in (None, UNFINISHED):
         yield from (f"The run was aborted: {markdown(one_line(overview.trouble))}", "")
+    if overview.strict and not overview.trouble and not overview.interrupted:
+        yield from (f"{record['sentence']}\n" for record in shortfall(overview, records))
     for warning, count in Counter(warning for record in records for warning in record.get("warnings", [])).items():
         yield from (f"> **Warning**, in {count} of the jobs: {markdown(one_line(warning))}", "")
     yield f"Commit {overview.commit} · seed {overview.seed} · {overview.began} to {overview.ended} · {overview.machine}"

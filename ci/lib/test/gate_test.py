@@ -38,7 +38,9 @@ say valid
 class GateTest(unittest.TestCase):
     def setUp(self):
         self.scratch = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="assay gate-")))
-        self.tree, self.out = self.scratch / "tree", self.scratch / "out"
+        self.tree = self.scratch / "tree"
+        # The gate syncs its reports after each job, which is slow on a disk that other tests load.
+        self.out = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="assay gate-", dir="/dev/shm")), "out")
         shutil.copytree(ROOT / "ci/lib/nightly_run", self.tree / "ci/lib/nightly_run")
         shutil.copy(ROOT / "ci/gate", self.tree / "ci")
         for name in ("assay", "test", "check", "faults"):
@@ -89,9 +91,12 @@ class GateTest(unittest.TestCase):
 
     def test_a_finished_gate_is_replaced(self):
         self.check(3, JOBS, {"tests/tsan": "exit 1"})
+        (self.out / "precious").touch()
         self.check(0, JOBS, text="## Not exercised")
         (self.scratch / "faults").unlink()
         self.check(2, [job for job in JOBS if job != "table/faults"])
+        self.assertTrue((self.out / "precious").exists())
+        self.assertEqual(["tests/tsan: failed" in file.read_text() for file in self.out.glob("earlier-*/summary.md")], [True])
 
     def test_continuing_runs_the_stopped_job_and_the_later_ones(self):
         last = 1
@@ -108,6 +113,8 @@ class GateTest(unittest.TestCase):
     def test_a_failure_is_not_retried(self):
         self.stop({"tests/quick": "exit 1", JOBS[-1]: "hang"})
         self.check(3, [JOBS[0], JOBS[-1]], text="tests/quick: failed")
+        self.stop({JOBS[-1]: "echo '1/9 Test #5: e2e-disk ......***Failed  1.0 sec'; hang"})
+        self.check(3, JOBS[:1], text="e2e-disk failed before")
 
     def test_a_violation_of_the_stopped_job_is_kept(self):
         store = """run=${*: -1}/a/1; mkdir -p "$run"; echo '{"seed":1001}' >"$run/test.json"; say invalid >"$run/result.json";"""
@@ -135,12 +142,13 @@ class GateTest(unittest.TestCase):
         self.check(0, [JOBS[0], "journal/restore"])
         self.check(2, JOBS, {RUN: """say valid '"interrupted":true'; exit"""})
         self.check(0, [JOBS[0], RUN])
+        self.check(2, JOBS, {"simulator/1..6000": """say valid '"out_of_time":true'; exit"""}, "no time for all its seeds")
 
     def test_other_files_and_a_running_gate_are_left_alone(self):
         self.out.mkdir()
-        (self.out / "precious").touch()
+        (self.out / "results.jsonl").touch()
         self.assertEqual(self.start({}).wait(100), 64)
-        (self.out / "precious").unlink()
+        (self.out / "results.jsonl").unlink()
         running = self.start_hanging({JOBS[2]: "hang"})
         self.assertEqual(self.start({}).wait(100), 3)
         running.terminate()
