@@ -22,9 +22,6 @@ add_compile_options(-Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmi
                     -Wno-missing-field-initializers) # tables rely on omitted fields being zero
 list(PREPEND CMAKE_C_COMPILER_LAUNCHER ${CMAKE_SOURCE_DIR}/ci/lib/compile)
 add_compile_definitions(_GNU_SOURCE ASSAY_VERSION="${PROJECT_VERSION}")
-if(ASSAY_SANITIZE MATCHES address) # Without optimisation, the property tests take twice as long. Reports need only line numbers.
-  set(CMAKE_C_FLAGS_DEBUG "-O1 -g1")
-endif()
 if(ASSAY_SANITIZE)
   add_compile_options(-fsanitize=${ASSAY_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${ASSAY_SANITIZE})
@@ -152,7 +149,12 @@ endforeach()
 assay_install_whole(library ${CMAKE_BINARY_DIR}/lib/libassay-check.a)
 
 foreach(folder base base/operations systems nemesis/schedule histories checker)
-  add_subdirectory(${folder})
+  block()
+    if(ASSAY_SANITIZE MATCHES address AND folder MATCHES "^(base|histories|checker)") # Their property tests compute for minutes.
+      set(CMAKE_C_FLAGS_DEBUG "-O1 -g1")
+    endif()
+    add_subdirectory(${folder})
+  endblock()
 endforeach()
 foreach(folder master/zookeeper master)
   add_subdirectory(${defective}/${folder} ${folder})

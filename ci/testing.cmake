@@ -35,7 +35,7 @@ function(assay_script_test name)
     math(EXPR arg_TIMEOUT "2 * ${arg_TIMEOUT}")
   endif()
   add_test(NAME ${name} COMMAND ${arg_COMMAND})
-  if(arg_LABELS) # These tests take longest, so they start first.
+  if(arg_LABELS OR name MATCHES "^checker-(collections|isolation|members|reason)$") # These tests take longest, so they start first.
     set_tests_properties(${name} PROPERTIES COST 1)
   endif()
   set_tests_properties(${name} PROPERTIES LABELS "${tier};${arg_LABELS}" TIMEOUT ${arg_TIMEOUT} SKIP_RETURN_CODE 77

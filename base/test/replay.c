@@ -121,7 +121,7 @@ static int keep_broken(const char *program, const struct inputs *inputs,
 int main(int argc, char **argv) {
   const char *asked = getenv("ASSAY_FUZZ_ROUNDS");
   const size_t rounds = asked ? strtoull(asked, NULL, 10) : 4;
-  struct inputs inputs = {0};
+  static struct inputs inputs; /* Both processes keep it until they exit, so it is no leak. */
   for (int i = 1; i < argc; i++)
     add_path(&inputs, argv[i]);
   struct replay_progress *progress =
