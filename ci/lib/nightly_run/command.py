@@ -8,7 +8,7 @@ from pathlib import Path
 
 from . import checkout, tasks
 from .ending import run_and_report, run_here
-from .files import Record, lock_until_exit, mark_running
+from .files import Record, mark_running, take_lock_file
 from .jobs import Job, has_kind
 from .options import Options, parse_options
 from .plan import selected_jobs
@@ -33,7 +33,7 @@ def create_directory(directory: Path) -> None:
 
 def lock_directory(directory: Path) -> None:
     """Ensures that only one process at a time submits or gathers."""
-    if not lock_until_exit(os.open(directory / "lock", os.O_WRONLY | os.O_CREAT, 0o666)):
+    if not take_lock_file(directory / "lock"):
         raise Failure(f"another ci/nightly is using {directory}: wait for it or stop it")
     mark_running(directory)
 

@@ -101,6 +101,11 @@ def lock_until_exit(descriptor: int, seconds: float = 1) -> bool:
         return True
 
 
+def take_lock_file(path: Path) -> bool:
+    """Like lock_until_exit(), for a file that is created if it is missing."""
+    return lock_until_exit(os.open(path, os.O_WRONLY | os.O_CREAT, 0o666))
+
+
 def mark_running(directory: Path) -> None:
     """Locks the directory. `assay serve` shows a nightly run as in progress while its directory is locked."""
     lock_until_exit(os.open(directory, os.O_RDONLY))

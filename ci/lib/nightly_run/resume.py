@@ -11,7 +11,7 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 
 from . import checkout
-from .files import Record, lock_until_exit, read_document, read_text, replace_file, scan_records, to_json
+from .files import Record, lock_until_exit, read_document, read_text, replace_file, scan_records, take_lock_file, to_json
 from .jobs import CLUSTER_KINDS, Job
 from .records import PASSING_VERDICTS, find_violation, log_files, verdict, was_cut_short
 from .runner import SHUTDOWN_SECONDS
@@ -38,7 +38,7 @@ def claim(directory: Path) -> None:
     if not is_empty and not is_output:
         raise UsageError(f"cannot replace {directory}: choose a new directory, or the output of an earlier gate")
     directory.mkdir(parents=True, exist_ok=True)
-    if not lock_until_exit(os.open(directory / "gate.lock", os.O_WRONLY | os.O_CREAT, 0o666)):
+    if not take_lock_file(directory / "gate.lock"):
         raise Failure(f"another ci/gate is using {directory}: wait for it or stop it")
 
 

@@ -66,7 +66,7 @@ class Runner:
             if fits and job.name not in done and not self.interrupted:
                 self.run_job(job)
                 after_job()
-        if not_started := len({job.name for job in jobs} - {record["cell"] for record in self.records}):
+        if not_started := len(jobs) - len(self.records):
             log(f"{not_started} jobs were not started")
 
     def interrupt(self) -> None:

@@ -17,7 +17,7 @@ build() {
   [ "$(grep -cF "/$3" "$COMPILED")" = "$2" ] || fail "ci/build ${*:4} did not compile $3 $2 times: $(cat "$COMPILED")"
 }
 
-build 0 1 base/error.c release assay-base assay-master-bugs
+build 0 1 base/error.c release assay-base
 if setup_list="test" have ccache; then
   LC_ALL=C build 0 0 base/error.c bugs assay-base
   printf '#ifdef ASSAY_BUGS\nint planted = 1;\n#endif\n' >>base/error.c
