@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
 # Tests which commands of a page ci/docs runs, and that one that fails is reported. A stand-in for assay logs its arguments.
 source "$(dirname "$0")/../../packaging/test/lib.sh"
-export ASSAY_BIN=$scratch
+export ASSAY_BIN=$scratch TMPDIR=$scratch
 cat >"$scratch/assay" <<'END'
 #!/bin/bash
 [ "$*" != 'system list' ] || exec printf '%s\n' 'etcd  register  3  /bin/etcd' 'postgresql  list-append  1  not installed'
 [ "$1" != check ] || [ -e "$2" ] || exit 3
 [[ $* != *--name* ]] || printf %s "${*: -1}" >>"$ASSAY_BIN/ran"
+[[ $* != *--violate* ]] || { touch evidence; exit 1; }
 END
 chmod +x "$scratch/assay"
 cat >"$scratch/page.md" <<'END'
@@ -31,4 +32,11 @@ check 0 abc '(tests another system: 3)' --no-other-systems
 check 0 a '(needs a cluster: 5)' --no-clusters
 printf '```\nassay check history.edn\n```\n' >>"$scratch/page.md"
 check 1 a 'page.md: assay check history.edn' --no-clusters
+
+printf '```\nassay %s --violate\n```\n' 'run --system ./my-db' 'sim --fence names' 'sim --bug early-ack' explain >"$scratch/page.md"
+check 0 '' '4 commands run, 0 failed'
+[ -z "$(find "$scratch" -name evidence)" ] || fail "the scratch directory of a pass was kept"
+printf '```\nassay %s --violate\n```\n' run 'sim --journal shared' >"$scratch/page.md"
+check 1 '' '2 commands run, 2 failed'
+[ -n "$(find "$scratch" -name evidence)" ] || fail "the run with the violation was deleted"
 finish
