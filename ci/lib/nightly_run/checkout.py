@@ -52,7 +52,10 @@ def commit() -> str:
 
 
 def identity() -> str:
-    """Returns a text that changes with the commit and with the tracked files, or "" outside a Git checkout."""
+    """Returns a text that changes with the commit, the tracked files and untracked sources, or "" outside a Git checkout."""
     head = git("rev-parse", "HEAD")
     changes = git("--no-optional-locks", "diff", "--no-ext-diff", "--full-index", "HEAD")
+    # The build finds its sources by pattern. Other untracked files may be the caller's own output.
+    for name in filter(None, git("ls-files", "-z", "--others", "--exclude-standard", "*.[ch]", "master/defects").split("\0")):
+        changes += f"\0{name}\0{git('hash-object', '--', name)}"
     return head and f"{head} {hashlib.sha256(changes.encode()).hexdigest()}"

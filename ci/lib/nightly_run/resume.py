@@ -21,6 +21,7 @@ from .stored import recover_result, stored_runs
 # gate.json is first, so that a directory that is partly cleared is not continued.
 OUTPUTS = ("gate.json", "night.json", "summary.md", "junit.xml", "results.jsonl", "logs", "packs", "store")
 FAILED_TEST = re.compile(r"(\S+) \.*(?:\*{3}(?:Failed|Timeout|Exception)|Subprocess aborted)")  # in the output of ctest
+FAILED_COMMAND = re.compile(r"^docs: (.+)\n  exited with", re.MULTILINE)  # in the standard error of ci/docs
 
 
 @dataclass(frozen=True)
@@ -56,8 +57,8 @@ def wait_for_job(directory: Path, job: Job) -> None:
 
 def unrecorded_failure(directory: Path, job: Job) -> Record | None:
     """Returns the violation or the failed test that a stopped job has printed or stored. A second run might miss it."""
-    output = log_files(directory, job.name)[0]
-    if not output.exists():
+    output, errors = log_files(directory, job.name)
+    if not output.exists() or not errors.exists():
         return None
     results = scan_records(output)
     if job.kind in CLUSTER_KINDS:  # The store also has the runs of other jobs, which have other seeds.
@@ -65,7 +66,7 @@ def unrecorded_failure(directory: Path, job: Job) -> Record | None:
         results += [recover_result(f"{checkout.BIN}/assay", run) for run in sorted(stored_runs(directory / "store"))
                     if str((read_document(run / "test.json") or {}).get("seed")) == seed]
     failure = find_violation(job.kind, results)
-    if not failure and (tests := FAILED_TEST.findall(read_text(output))):
+    if not failure and (tests := FAILED_TEST.findall(read_text(output)) + FAILED_COMMAND.findall(read_text(errors))):
         failure = verdict("failed", f"{', '.join(tests)} failed before the job was stopped")
     return failure and {"cell": job.name, "command": job.command, "seconds": 0} | failure
 
@@ -89,7 +90,8 @@ def unfinished_results(directory: Path, jobs: list[Job]) -> list[Record]:
         return []
     records = ((job, final.get(job.name) or unrecorded_failure(directory, job)) for job in jobs)
     # ASSAY_BIN changes the commands. In the record of a violation, the command is the one that reproduces it.
-    return [record for job, record in records if record and (record["command"] == job.command or record["verdict"] != "valid")]
+    return [record for job, record in records
+            if record and (record["command"] == job.command or record["verdict"] not in PASSING_VERDICTS)]
 
 
 def clear(directory: Path, jobs: list[Job]) -> None:

@@ -115,6 +115,8 @@ class GateTest(unittest.TestCase):
         self.check(3, [JOBS[0], JOBS[-1]], text="tests/quick: failed")
         self.stop({JOBS[-1]: "echo '1/9 Test #5: e2e-disk ......***Failed  1.0 sec'; hang"})
         self.check(3, JOBS[:1], text="e2e-disk failed before")
+        self.stop({"tests/docs": r"printf 'docs: a.md: assay run\n  exited with 1:\n' >&2; hang"})
+        self.check(3, [JOBS[0], *JOBS[JOBS.index("tests/docs") + 1:]], text="assay run failed before")
 
     def test_a_violation_of_the_stopped_job_is_kept(self):
         store = """run=${*: -1}/a/1; mkdir -p "$run"; echo '{"seed":1001}' >"$run/test.json"; say invalid >"$run/result.json";"""
@@ -124,11 +126,19 @@ class GateTest(unittest.TestCase):
             self.check(1, [JOBS[0], *JOBS[JOBS.index(RUN) + 1:]], text=f"{RUN}: invalid")
 
     def test_another_version_starts_again(self):
-        for change in ("echo a >file", "echo b >file", "git commit -qam b", "git commit -qm c --allow-empty", "rm -rf .git", ":"):
+        for change in ("echo a >file", "echo b >file", "git commit -qam b", "git commit -qm c --allow-empty",
+                       "echo a >new.c", "echo b >new.c", "rm -rf .git", ":"):
             self.stop({JOBS[3]: "hang"})
             self.assert_ran(JOBS[:4])
             self.shell(change)
         self.check(0, JOBS)
+
+    def test_other_programs_repeat_their_jobs(self):
+        self.stop({JOBS[-1]: "hang"})
+        (self.scratch / "other").symlink_to(".")
+        self.environment["ASSAY_BUGS_BIN"] += "/other"
+        self.shell("touch gate.log")
+        self.check(0, [JOBS[0], *(job for job in JOBS if job.startswith("canary/")), JOBS[-1]])
 
     def test_a_change_during_the_gate_voids_its_results(self):
         self.check(3, JOBS[:3], {JOBS[2]: "echo a >file"}, "the checkout changed")
