@@ -1,16 +1,17 @@
 # The functions that declare tests. Every test goes through assay_script_test(), which gives it its tier from ci/tiers.txt.
 enable_testing()
 
-# Reads ci/tiers.txt into ASSAY_TIER_OF_<test> and ASSAY_ALONE_<test>.
+# Reads ci/tiers.txt into ASSAY_TIER_OF_<test>, ASSAY_ALONE_<test> and ASSAY_EARLY_<test>.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/tiers.txt)
 file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/tiers.txt rows REGEX "^[^#]")
 foreach(row ${rows})
-  if(NOT row MATCHES "^([^ ]+) +(quick|full|nightly)( +alone)? *(#.*)?$")
-    message(FATAL_ERROR "ci/tiers.txt: '${row}' is not of the form 'TEST quick|full|nightly [alone]'")
+  if(NOT row MATCHES "^([^ ]+) +(quick|full|nightly)( +(alone|early))? *(#.*)?$")
+    message(FATAL_ERROR "ci/tiers.txt: '${row}' is not of the form 'TEST quick|full|nightly [alone|early]'")
   endif()
   set(ASSAY_TIER_OF_${CMAKE_MATCH_1} ${CMAKE_MATCH_2})
   if(CMAKE_MATCH_3)
-    set(ASSAY_ALONE_${CMAKE_MATCH_1} TRUE)
+    string(TOUPPER ${CMAKE_MATCH_4} mark)
+    set(ASSAY_${mark}_${CMAKE_MATCH_1} TRUE)
   endif()
 endforeach()
 
@@ -35,7 +36,7 @@ function(assay_script_test name)
     math(EXPR arg_TIMEOUT "2 * ${arg_TIMEOUT}")
   endif()
   add_test(NAME ${name} COMMAND ${arg_COMMAND})
-  if(arg_LABELS OR name MATCHES "^checker-(collections|isolation|members|reason)$") # These tests take longest, so they start first.
+  if(arg_LABELS OR ASSAY_EARLY_${name}) # These tests take longest, so they start first.
     set_tests_properties(${name} PROPERTIES COST 1)
   endif()
   set_tests_properties(${name} PROPERTIES LABELS "${tier};${arg_LABELS}" TIMEOUT ${arg_TIMEOUT} SKIP_RETURN_CODE 77
