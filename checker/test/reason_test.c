@@ -350,6 +350,26 @@ Test(reason, blames_the_invented_entry_of_a_listing, .timeout = 200) {
     }
 }
 
+/* With blocks in the history, only the creator rules out the stat. Alone, its version would too. */
+Test(reason, omits_a_version_that_is_impossible_only_out_of_context) {
+  struct history *history = history_new();
+  const struct arguments changes[] = {
+      create("/f"),
+      {.kind = OPERATION_ADD_BLOCK, .path = PATH("/f")},
+      {.kind = OPERATION_CREATE, .path = PATH("/f"), .overwrite = true},
+  };
+  for (size_t i = 0; i < ARRAY_SIZE(changes); i++)
+    answer_ok(history, ask(history, 1, i + 1, changes[i]), (struct answer){0});
+  answer_ok(history, ask(history, 1, 0, (struct arguments){.kind = OPERATION_STAT, .path = PATH("/f")}),
+            (struct answer){.seen = SEEN_VERSION | SEEN_CREATOR, .version = 2, .creator = 1});
+  struct check_result found = check(history), again = check(found.counterexample);
+  cr_expect(strstr(found.explanation, "returned creator 1, but create /f"), "%s", found.explanation);
+  cr_expect(says_the_same(&found, &again), "%s\nalone: %s", found.explanation, again.explanation);
+  check_result_free(&again);
+  check_result_free(&found);
+  history_free(history);
+}
+
 Test(reason, names_a_rejected_operation_that_would_explain_the_result) {
   static const struct answer fine = {.code = ANSWER_OK}, refused = {.code = ANSWER_REFUSED},
                              lacking = {.code = ANSWER_NOT_FOUND};
@@ -429,6 +449,26 @@ Test(reason, is_reproduced_by_the_counterexample_of_a_long_history, .timeout = 2
     }
   cr_assert_gt(invalid, 200);
   cr_assert_lt(large, invalid / 20);
+}
+
+Test(reason, is_reproduced_with_many_clients, .timeout = 200) {
+  struct history_simulation cases[] = {
+      {.defect = DEFECT_LAGGING, .seed = 26},     /* a suspected delete would add a contradiction */
+      {.defect = DEFECT_LOST_WRITE, .seed = 129}, /* every reason of an excerpt is disproved */
+  };
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    cases[i].clients = 32;
+    cases[i].operations = cases[i].rotation = 1000;
+    cases[i].files = 4;
+    cases[i].unknown = 0.02;
+    struct history *history = simulate_history(&cases[i]);
+    struct check_result found = check(history), again = check(found.counterexample);
+    cr_expect(says_the_same(&found, &again) && names_only_its_own(&found), "%s\nalone: %s", found.explanation,
+              again.explanation);
+    check_result_free(&again);
+    check_result_free(&found);
+    history_free(history);
+  }
 }
 
 static struct history *simulate(enum defect defect, uint64_t seed) {

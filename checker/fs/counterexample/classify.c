@@ -93,7 +93,7 @@ static struct history *extended(const struct history *history, const bool *shown
   return more;
 }
 
-/* Out of context, a write that succeeded may look like another violation. */
+/* Out of context, the result of a write may look like another violation. */
 static bool has_same_reason(const struct history *excerpt, const char *explanation) {
   const struct check_options options = {.minimise = true, .time_budget_ns = NS_PER_S};
   struct check_result alone;
@@ -108,16 +108,17 @@ static bool has_same_reason(const struct history *excerpt, const char *explanati
   return is_same;
 }
 
-/* Adds an operation to the counterexample, unless that would spoil it. Returns true if it is then there. */
+/* Adds an operation to the counterexample, unless that changes its verdict or, with `keeps_reason`, its
+ * reason. Returns true if it is then there. */
 static bool show(const struct history *history, bool *shown, const struct operation *operation,
-                 struct check_result *result) {
+                 bool keeps_reason, struct check_result *result) {
   bool *mark = &shown[operation - history->operations];
   if (*mark)
     return true;
   *mark = true;
   struct history *more = extended(history, shown, result->counterexample);
-  *mark = operation->outcome == OUTCOME_OK ? has_same_reason(more, result->explanation)
-                                           : verdict_of_excerpt(more) == VERDICT_INVALID;
+  *mark =
+      keeps_reason ? has_same_reason(more, result->explanation) : verdict_of_excerpt(more) == VERDICT_INVALID;
   history_free(*mark ? result->counterexample : more);
   if (*mark)
     result->counterexample = more;
@@ -128,7 +129,9 @@ static void add_remark(const struct history *history, bool *shown, const struct 
                        struct check_result *result) {
   const bool only_created = remark->kind == REMARK_SOURCE && remark->operation->outcome == OUTCOME_OK &&
                             remark->operation->arguments->kind != OPERATION_SET;
-  if (only_created || !show(history, shown, remark->operation, result))
+  const bool keeps_reason = remark->operation->outcome == OUTCOME_OK ||
+                            (remark->kind == REMARK_SUSPECT && operation_observes_state(remark->operation));
+  if (only_created || !show(history, shown, remark->operation, keeps_reason, result))
     return;
   char name[400];
   struct bytes text = {0};
@@ -171,7 +174,7 @@ void classify_counterexample(const struct history *history, const struct claim *
   const struct operation *refusal =
       names_failure ? NULL : refusal_add_note(history, claim->contradicted, result);
   if (refusal && best->anomaly == ANOMALY_NONE)
-    show(history, shown, refusal, result);
+    show(history, shown, refusal, false, result);
   result->anomaly = anomaly_name(best->anomaly);
   free(result->roles);
   result->roles =

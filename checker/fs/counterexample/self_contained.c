@@ -1,5 +1,6 @@
 #include "checker/fs/counterexample/counterexample.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -339,6 +340,32 @@ static void leave_one_out(struct extract *extract, struct check_result *result, 
   free(kept);
 }
 
+/* A version may be impossible only out of context, for example without the operations on a file's blocks.
+ * Removes the versions if the counterexample then makes the confirmed claim on its own. */
+static bool prove_without_versions(struct extract *extract, struct check_result *result,
+                                   struct claim *claim) {
+  assert(claim->is_confirmed);
+  take_claim(extract, result->counterexample);
+  struct history *part = history_subset(history_of(extract), extract->claimed, NULL);
+  struct check_result alone;
+  struct claim its;
+  remove_versions(part);
+  const bool fails = check_alone(part, &alone, &its);
+  history_free(part);
+  if (!fails)
+    return false;
+  /* Other kinds of claim may have been confirmed only because of the versions. */
+  its.is_confirmed = its.kind == CLAIM_OCCUPANT && its.trait != TRAIT_VERSION && its.trait != TRAITS &&
+                     is_proved(result, claim, &alone, &its);
+  if (its.is_confirmed) {
+    replace(result, claim, &alone, &its);
+  } else {
+    check_result_free(&alone);
+    free(its.path);
+  }
+  return its.is_confirmed;
+}
+
 /* Looks for a subset of the history whose own reason also holds for the whole history. Returns false if that
  * needs every operation; then only the result's counterexample has changed. */
 static bool find_part(struct extract *extract, struct check_result *result, struct claim *claim) {
@@ -367,8 +394,8 @@ static bool find_part(struct extract *extract, struct check_result *result, stru
     check_result_free(&alone);
     free(its.path);
     if (settled || round == ROUNDS_MAX) {
-      if (claim->kind == CLAIM_OTHER && claim->is_confirmed)
-        explain_weakened(result, claim); /* the search's explanation names operations that were left out */
+      if (claim->is_confirmed && !prove_without_versions(extract, result, claim))
+        explain_weakened(result, claim); /* the explanation relies on operations that were left out */
       return true;
     }
   }
