@@ -78,8 +78,8 @@ size_t finding_doubtful(const struct finding *finding);
 json_t *finding_json(const struct finding *finding);
 
 /* Checks the counterexample in `directory` on its own and returns true if it fails for the same
- * reason (see explanation_reason_size()). If `reason` came from an unsatisfiable core, any explanation is
- * accepted. On a mismatch, logs a warning with the actual result and returns false. */
+ * reason (see explanation_reason_size()). If `reason` came from an unsatisfiable core or is NO_SHORT_REASON,
+ * any explanation is accepted. On a mismatch, logs a warning with the actual result and returns false. */
 bool bugs_reason_holds(const char *directory, const char *reason);
 
 /* Search for a defect in the simulator or on real processes. Both stop when all detections are done, a limit

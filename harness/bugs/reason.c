@@ -19,7 +19,7 @@ bool bugs_reason_holds(const char *directory, const char *reason) {
     again = result.verdict == VERDICT_INVALID ? result.explanation : verdict_name(result.verdict);
   const size_t length = explanation_reason_size(again);
   const bool same = status == 0 && result.verdict == VERDICT_INVALID &&
-                    (explanation_is_of_core(reason) ||
+                    (explanation_is_of_core(reason) || strstr(reason, NO_SHORT_REASON) == reason ||
                      (length == explanation_reason_size(reason) && strncmp(again, reason, length) == 0));
   if (!same)
     log_warn("%s alone fails for another reason: got: %s; expected: %s", path, again, reason);

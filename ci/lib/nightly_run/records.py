@@ -166,6 +166,9 @@ def read_canary(command: Finished) -> Record:
         return verdict("found", f"{len(bugs)} planted bugs were found")
     if command.status == 1:
         missed = ", ".join(bug["bug"] for bug in bugs if bug.get("found") is False)
+        doubtful = ", ".join(bug["bug"] for bug in bugs if bug.get("other_reasons"))
+        if doubtful and not missed:
+            return verdict("missed", f"the counterexample alone passes or gives another reason: {doubtful}")
         return verdict("missed", f"planted bugs were not found: {missed}")
     return failed_exit(command)
 

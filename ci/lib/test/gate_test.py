@@ -133,6 +133,10 @@ class GateTest(unittest.TestCase):
             self.shell(change)
         self.check(0, JOBS)
 
+    def test_a_canary_with_a_wrong_counterexample_says_so(self):
+        script = """echo '{"bug":"no-fsync","found":true,"other_reasons":1}'; exit 1"""
+        self.check(3, JOBS, {"canary/no-fsync": script}, "gives another reason: no-fsync")
+
     def test_other_programs_repeat_their_jobs(self):
         self.stop({JOBS[-1]: "hang"})
         (self.scratch / "other").symlink_to(".")
