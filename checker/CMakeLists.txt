@@ -47,7 +47,7 @@ assay_test(checker-reason test/reason_test.c LINK assay-check-bench assay-check-
 assay_test(checker-frontier test/frontier_test.c LINK assay-check-bench assay-check-oracle)
 assay_test(checker-commit_order test/commit_order_test.c LINK assay-check-bench assay-check-oracle)
 assay_test(checker-replay test/replay_test.c LINK assay-check-bench assay-check-oracle)
-assay_test(checker-pool test/pool_test.c LINK assay-check-bench THREADS)
+assay_test(checker-pool test/pool_test.c LINK assay-check-bench -Wl,--wrap=clock_gettime THREADS)
 assay_fuzz(stream LINK assay-check)
 
 # ci/tools/counters builds this program with several compilers and compares its output.

@@ -1,10 +1,24 @@
 /* Tests checking the components or the keys of a history in parallel. */
 #include <criterion/criterion.h>
 
+#include <stdatomic.h>
 #include <string.h>
+#include <time.h>
 
 #include "checker/bench/bench.h"
 #include "checker/test/checked.h"
+
+int __wrap_clock_gettime(clockid_t clock, struct timespec *now);
+
+/* A search that exceeds its first time limit is repeated and counted twice, which happens on a busy machine.
+ * This clock advances by one nanosecond per reading. A stronger memory order would hide races. */
+int __wrap_clock_gettime(clockid_t clock, struct timespec *now) {
+  static _Atomic int64_t next_ns = NS_PER_S;
+  const int64_t now_ns = atomic_fetch_add_explicit(&next_ns, 1, memory_order_relaxed);
+  (void)clock;
+  *now = (struct timespec){.tv_sec = now_ns / NS_PER_S, .tv_nsec = now_ns % NS_PER_S};
+  return 0;
+}
 
 static struct history *make(const char *text, uint64_t seed) {
   struct history_case item;
