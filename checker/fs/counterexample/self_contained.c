@@ -276,6 +276,17 @@ static void replace(struct check_result *result, struct claim *claim, struct che
   check_result_free(by);
 }
 
+/* Takes ownership of `by` and `its` in either case. */
+static void replace_if_confirmed(struct check_result *result, struct claim *claim, struct check_result *by,
+                                 const struct claim *its) {
+  if (its->is_confirmed) {
+    replace(result, claim, by, its);
+  } else {
+    check_result_free(by);
+    free(its->path);
+  }
+}
+
 /* Returns true if `its` is the same claim, about the same operations, as the already confirmed `claim`. */
 static bool is_proved(const struct check_result *result, const struct claim *claim,
                       const struct check_result *alone, const struct claim *its) {
@@ -328,12 +339,7 @@ static void leave_one_out(struct extract *extract, struct check_result *result, 
       smaller = (its.kind == CLAIM_OCCUPANT || claim->kind != CLAIM_OCCUPANT) &&
                 is_confirmed(extract, alone.counterexample, &its);
       its.is_confirmed = smaller;
-      if (smaller) {
-        replace(result, claim, &alone, &its);
-      } else {
-        check_result_free(&alone);
-        free(its.path);
-      }
+      replace_if_confirmed(result, claim, &alone, &its);
     }
     history_free(rest);
   }
@@ -345,6 +351,8 @@ static void leave_one_out(struct extract *extract, struct check_result *result, 
 static bool prove_without_versions(struct extract *extract, struct check_result *result,
                                    struct claim *claim) {
   assert(claim->is_confirmed);
+  if (claim->kind != CLAIM_OCCUPANT || claim->trait == TRAIT_VERSION || claim->trait == TRAITS)
+    return false; /* it may have been confirmed only because of the versions */
   take_claim(extract, result->counterexample);
   struct history *part = history_subset(history_of(extract), extract->claimed, NULL);
   struct check_result alone;
@@ -354,15 +362,8 @@ static bool prove_without_versions(struct extract *extract, struct check_result 
   history_free(part);
   if (!fails)
     return false;
-  /* Other kinds of claim may have been confirmed only because of the versions. */
-  its.is_confirmed = its.kind == CLAIM_OCCUPANT && its.trait != TRAIT_VERSION && its.trait != TRAITS &&
-                     is_proved(result, claim, &alone, &its);
-  if (its.is_confirmed) {
-    replace(result, claim, &alone, &its);
-  } else {
-    check_result_free(&alone);
-    free(its.path);
-  }
+  its.is_confirmed = is_proved(result, claim, &alone, &its);
+  replace_if_confirmed(result, claim, &alone, &its);
   return its.is_confirmed;
 }
 
@@ -412,12 +413,7 @@ static void reexplain_core(struct extract *extract, struct check_result *result,
     return;
   its.is_confirmed = its.kind == CLAIM_OCCUPANT && alone.counterexample->count == count &&
                      is_confirmed(extract, alone.counterexample, &its);
-  if (its.is_confirmed) {
-    replace(result, claim, &alone, &its);
-  } else {
-    check_result_free(&alone);
-    free(its.path);
-  }
+  replace_if_confirmed(result, claim, &alone, &its);
 }
 
 void make_self_contained(const struct failure *failure, struct check_result *result, struct claim *claim) {
