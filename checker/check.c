@@ -1,275 +1,40 @@
-/* check.c: decides linearizability. Validates a history and tries each method until one gives a
- * verdict. */
-#include "checker/checker.h"
-
-#include <assert.h>
-#include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
+/* check.c: check_history(), the entry to the checker. Start reading here.
+ *
+ * A file becomes a verdict in five steps.
+ *
+ * 1. Read (histories/read.c). Every format is translated into JSON lines, from which one parser builds a
+ *    struct history: the operations in invocation order, each with its completion.
+ * 2. Settle the meaning (histories/meaning/). Other recorders rarely say which model applies, where the keys
+ *    are, or what a write returns. That is inferred from the operations alone, before any search.
+ * 3. Decide. This file chooses one of three families, which never call each other:
+ *      fs/            A file system. Commit indices and replay propose an order. If they fail, each
+ *                     independent part of the tree is searched.
+ *      objects/       Registers, queues, locks, users' models and so on. Linearizability is local, so each
+ *                     key is decided alone, by a direct method of its model or else by a search.
+ *      transactions/  Appends to lists. Reads reveal the order of the appends, which gives a graph of
+ *                     dependencies, and each isolation level forbids certain cycles in it.
+ *    A check that exhausts its budget ends as unknown. If step 2 had to guess, the other plausible readings
+ *    are decided too, and the history is refused unless they agree (objects/reading/doubts.h).
+ * 4. Give evidence. A valid verdict has an order, which assay-verify executes on its own implementation of
+ *    the model (verify/). An invalid one has a few operations that contradict each other, an explanation and,
+ *    if the history proves one, the name of the anomaly.
+ * 5. Find what still holds. An invalid history goes through step 3 again at weaker levels (weaker.h).
+ *
+ * The commands check, explain and report all come here through checked_read() in harness/check/checked.c. */
 #include <unistd.h>
 
-#include "checker/anomaly/survey.h"
-#include "checker/commit_order.h"
-#include "checker/common/components.h"
-#include "checker/common/events.h"
-#include "checker/common/intern.h"
-#include "checker/fs/counterexample/counterexample.h"
-#include "checker/fs/replay/replay.h"
+#include "checker/checker.h"
+#include "checker/fs/check_file_system.h"
 #include "checker/objects/check_calls.h"
 #include "checker/objects/program.h"
-#include "checker/pool.h"
+#include "checker/transactions/transactions.h"
+#include "checker/weaker.h"
 
 #define DEFAULT_TIME_BUDGET_NS (60 * NS_PER_S)
-
-const char *verdict_name(enum verdict verdict) {
-  static const char *const names[] = {"valid", "invalid", "unknown", "vacuous"};
-  return names[verdict];
-}
-
-int verdict_exit_code(enum verdict verdict) {
-  if (verdict == VERDICT_VALID)
-    return EXIT_VALID;
-  return verdict == VERDICT_INVALID ? EXIT_INVALID : EXIT_UNKNOWN;
-}
-
-const char *method_words(const char *method) {
-  static const char *const words[] = {"by witness", "by replay", "by frontier", "by refutation"};
-  for (size_t i = 0; method != NULL && i < ARRAY_SIZE(words); i++)
-    if (strcmp(words[i] + strlen("by "), method) == 0)
-      return words[i];
-  return method != NULL && strcmp(method, "direct") == 0 ? "without a search" : "by search";
-}
-
-/* -- Input validation ------------------------------------------------------------------------------------ */
-
-static int validate_batch(const struct operation *operation, struct error *error) {
-  const struct arguments *args = operation->arguments;
-  for (size_t i = 0; i < args->item_count; i++) {
-    enum operation_kind kind = args->items[i].kind;
-    if (!operation_is_mutation(kind) || kind == OPERATION_BATCH || kind == OPERATION_ADD_BLOCK) {
-      return error_set(error, ERR_BAD_INPUT,
-                       "index %" PRIu64 ": a batch cannot contain %s; remove it from the history",
-                       operation->invoke_index, operation_name(kind));
-    }
-  }
-  return 0;
-}
-
-/* Returns true if the operation is a mutation that has an op id and that the checker does not ignore. */
-static bool has_op_id(const struct operation *operation) {
-  return operation->op_id != 0 && operation_is_mutation(operation->arguments->kind) &&
-         operation_matters(operation);
-}
-
-static int validate_op_ids(const struct history *history, struct error *error) {
-  struct key_table ids = {0};
-  int status = 0;
-  for (size_t i = 0; i < history->count && status == 0; i++) {
-    const struct operation *operation = &history->operations[i];
-    if (!has_op_id(operation))
-      continue;
-    uint32_t *first = key_table_place(&ids, operation->op_id);
-    if (*first != NONE) {
-      status = error_set(error, ERR_BAD_INPUT,
-                         "index %" PRIu64 " and index %" PRIu64 " have the same op id %" PRIu64
-                         "; every mutation needs a unique one",
-                         history->operations[*first].invoke_index, operation->invoke_index, operation->op_id);
-    }
-    *first = (uint32_t)i;
-  }
-  key_table_free(&ids);
-  return status;
-}
-
-/* Returns true if the op id is higher than the previous one of the same client (the upper 32 bits). If this
- * holds for all ids, they are unique. */
-static bool counts_up(struct key_table *clients, uint64_t op_id) {
-  uint32_t *latest = key_table_place(clients, op_id >> 32);
-  const uint32_t number = (uint32_t)op_id;
-  const bool higher = (*latest == NONE || number > *latest) && number != NONE;
-  *latest = number;
-  return higher;
-}
-
-static int validate(const struct history *history, struct error *error) {
-  struct key_table clients = {0};
-  bool ascending = true;
-  int status = 0;
-  for (size_t i = 0; i < history->count && status == 0; i++) {
-    const struct operation *operation = &history->operations[i];
-    if (!operation_is_mutation(operation->arguments->kind) || !operation_matters(operation))
-      continue;
-    status = validate_batch(operation, error);
-    if (status == 0 && operation->arguments->kind == OPERATION_ADD_BLOCK && operation->op_id == 0) {
-      status = error_set(error, ERR_BAD_INPUT,
-                         "index %" PRIu64 ": an add-block needs an op id, which identifies its block",
-                         operation->invoke_index);
-    }
-    ascending = ascending && (operation->op_id == 0 || counts_up(&clients, operation->op_id));
-  }
-  key_table_free(&clients);
-  return status != 0 || ascending ? status : validate_op_ids(history, error);
-}
-
-struct check {
-  const struct history *history;
-  const struct check_options *options; /* with default budgets filled in */
-  struct check_result *result;
-  struct claim claim;
-  struct components components;
-  bool classifies; /* a violation gets its name and remarks */
-  bool is_of_part; /* for a survey, which needs no linearization */
-  int64_t start_ns, deadline_ns;
-};
-
-/* ---- The result ---- */
-
-static void explain_unknown(struct check *check, const struct pool_verdict *found, uint32_t components) {
-  struct bytes text = {0};
-  bytes_append_format(&text,
-                      "the budget ran out before the search finished: %u of %u parts are "
-                      "undecided; the first %u of %u events are valid",
-                      found->undecided, components, found->proved_events, check->history->event_count);
-  bytes_append_u8(&text, 0);
-  check->result->explanation = (char *)text.data;
-}
-
-/* Makes the counterexample self-contained. If its explanation is then not confirmed on the whole history, or
- * it has more than COUNTEREXAMPLE_LARGE operations, tries the solver for a better one. If the explanation is
- * still not confirmed, falls back to minimise_by_weakening(). */
-static void improve_counterexample(struct check *check, const struct failure *failure) {
-  make_self_contained(failure, check->result, &check->claim);
-  const int64_t time_ns =
-      check->options->minimise_time_ns > 0 ? check->options->minimise_time_ns : CORE_TIME_NS;
-  if (failure->found != NULL && check->claim.kind != CLAIM_WINDOW &&
-      (!check->claim.is_confirmed || check->result->counterexample->count > COUNTEREXAMPLE_LARGE)) {
-    try_solver_core(failure, time_monotonic_ns() + time_ns, check->result, &check->claim);
-    if (check->claim.kind == CLAIM_WINDOW)
-      make_self_contained(failure, check->result, &check->claim);
-  }
-  if (!check->claim.is_confirmed)
-    minimise_by_weakening(failure, check->options, check->result, &check->claim);
-}
-
-static void conclude(struct check *check, const struct components *components,
-                     const struct pool_verdict *found) {
-  struct check_result *result = check->result;
-  static const char *const passes[] = {
-      [PASS_TIMELY] = "timely", [PASS_LOCAL] = "local", [PASS_EXACT] = "exact"};
-  result->method = found->method;
-  result->pass = strcmp(found->method, "search") == 0 ? passes[found->pass] : NULL;
-  result->counters.components = components->count;
-  result->peak_bytes = found->peak_bytes;
-  result->seconds = time_seconds_since(check->start_ns);
-  if (found->failed != NONE) {
-    result->verdict = VERDICT_INVALID;
-    const uint32_t first = components->first[found->failed];
-    const uint32_t count = components->first[found->failed + 1] - first;
-    const struct failure failure = {check->history, components->positions + first, count, found->failed_event,
-                                    strcmp(found->method, "frontier") == 0 ? NULL : &found->found};
-    minimise(&failure, check->options, result, &check->claim);
-    if (check->options->minimise)
-      improve_counterexample(check, &failure);
-    result->roles = roles_of(result->counterexample, check->claim.contradicted);
-    result->minimise_seconds = time_seconds_since(check->start_ns) - result->seconds;
-  } else if (found->undecided > 0) {
-    result->verdict = VERDICT_UNKNOWN;
-    result->proved_events = found->proved_events;
-    explain_unknown(check, found, components->count);
-  } else {
-    result->verdict = VERDICT_VALID;
-    result->linearization = found->order;
-    result->linearization_count = found->order_count;
-  }
-}
 
 static uint64_t half_of_memory(void) {
   long pages = sysconf(_SC_PHYS_PAGES), size = sysconf(_SC_PAGESIZE);
   return pages > 0 && size > 0 ? (uint64_t)pages / 2 * (uint64_t)size : 0;
-}
-
-/* Records a valid verdict for an order that was found without a search. Returns false if `order` is NULL. */
-static bool accept_order(struct check *check, const char *method, uint32_t *order, size_t order_count,
-                         uint64_t peak_bytes) {
-  if (order == NULL)
-    return false;
-  struct check_result *result = check->result;
-  result->verdict = VERDICT_VALID;
-  result->method = method;
-  result->linearization = order;
-  result->linearization_count = order_count;
-  result->peak_bytes = peak_bytes;
-  result->seconds = time_seconds_since(check->start_ns);
-  return true;
-}
-
-/* Tries to derive a linearization from the commit indices. Returns true on success. */
-static bool decide_by_commit_order(struct check *check) {
-  if (check->options->ignore_hints)
-    return false;
-  struct commit_order found;
-  order_by_commit_index(check->history, check->start_ns + (check->deadline_ns - check->start_ns) / 2,
-                        check->options->memory_budget, &found);
-  check->result->hints = found.objection;
-  return accept_order(check, "witness", found.order, found.order_count, found.peak_bytes);
-}
-
-/* Tries to find a linearization by replay. Returns true on success. */
-static bool decide_by_replay(struct check *check) {
-  struct replay_result found;
-  uint32_t *events = history_events(check->history);
-  replay_history(check->history, events, check->history->event_count, check->deadline_ns,
-                 check->options->memory_budget, &found);
-  free(events);
-  if (!accept_order(check, "replay", found.order, found.order_count, found.peak_bytes))
-    return false;
-  check->result->counters.states = found.replayed;
-  return true;
-}
-
-/* Returns the component that is not linearizable, or NONE. */
-static uint32_t decide_components(struct check *check, const struct components *components) {
-  const struct component_pool_options options = {
-      .engine = check->options->engine,
-      .threads = check->options->threads > 0 ? check->options->threads : 1,
-      .deadline_ns = check->deadline_ns,
-      .memory_limit = check->options->memory_budget,
-      .omits_order = check->is_of_part};
-  struct pool_verdict found;
-  pool_decide(check->history, components, &options, &check->result->counters, &found);
-  conclude(check, components, &found);
-  search_result_free(&found.found);
-  if (found.failed != NONE && check->classifies)
-    classify_counterexample(check->history, &check->claim, check->result);
-  return found.failed;
-}
-
-static void decide_part(void *context, uint32_t part, int64_t deadline_ns, struct check_result *result) {
-  const struct check *whole = context;
-  const struct components *all = &whole->components;
-  struct check check = {.history = whole->history,
-                        .options = whole->options,
-                        .result = result,
-                        .deadline_ns = deadline_ns,
-                        .classifies = true,
-                        .is_of_part = true};
-  uint32_t first[] = {0, all->first[part + 1] - all->first[part]};
-  decide_components(&check, &(struct components){1, first, all->positions + all->first[part]});
-  free(check.claim.path);
-}
-
-static void decide_by_components(struct check *check) {
-  components_find(check->history, &check->components);
-  const uint32_t failed = decide_components(check, &check->components);
-  /* Report wrong commit indices only for a valid history; otherwise the violation explains the mismatch. */
-  if (check->result->verdict != VERDICT_VALID) {
-    free(check->result->hints);
-    check->result->hints = NULL;
-  }
-  if (failed != NONE && check->options->surveys)
-    survey_make(&(struct survey_parts){check->components.count, failed, check, decide_part},
-                check->deadline_ns, check->result);
-  components_free(&check->components);
 }
 
 struct check_options check_options_with_defaults(const struct check_options *options) {
@@ -279,53 +44,78 @@ struct check_options check_options_with_defaults(const struct check_options *opt
   return given;
 }
 
-int check_and_claim(const struct history *history, const struct check_options *options,
-                    struct check_result *result, struct claim *claim, struct error *error) {
-  if (claim)
-    *claim = (struct claim){0};
-  *result = (struct check_result){0};
-  const struct check_options given = check_options_with_defaults(options);
-  if (!text_equal(history->model, text_of("fs")))
-    return (given.program ? check_with_program : check_calls)(history, &given, result, error);
-  if (given.initial) {
-    return error_set(error, ERR_BAD_INPUT,
-                     "a file system always starts empty: an initial value applies only to registers, sets, "
-                     "queues and similar models");
+/* Returns true if the history is valid with a smaller bound, which leaves far fewer operations concurrent. */
+static bool holds_with_smaller_bound(const struct history *history, history_checker *check,
+                                     struct check_options options, struct check_result *result) {
+  const int64_t bound_ns = history->conventions.consistency.bound_ns;
+  const int64_t smaller_ns[] = {1, bound_ns / 100 + 1};
+  struct error error;
+  options.minimise = options.surveys = false;
+  options.time_budget_ns = options.time_budget_ns / 4 + 1;
+  for (size_t i = 0; i < ARRAY_SIZE(smaller_ns); i++) {
+    const struct history stricter =
+        history_at_level(history, (struct consistency){CONSISTENCY_STALE, smaller_ns[i]});
+    if (check(&stricter, &options, result, &error) == 0 && result->verdict == VERDICT_VALID)
+      return true;
+    check_result_free(result);
   }
-  result->model = "fs";
-  int status = validate(history, error);
-  if (status != 0)
-    return status;
-  const int64_t start_ns = time_monotonic_ns();
-  struct check check = {.history = history,
-                        .options = &given,
-                        .result = result,
-                        .classifies = given.minimise && !claim,
-                        .start_ns = start_ns,
-                        .deadline_ns = start_ns + given.time_budget_ns};
-  const bool usual = given.engine == ENGINE_AUTO;
-  if (!usual || (!decide_by_commit_order(&check) && !decide_by_replay(&check)))
-    decide_by_components(&check);
-  if (claim)
-    *claim = check.claim;
-  else
-    free(check.claim.path);
-  return 0;
+  return false;
 }
 
-void check_result_free(struct check_result *result) {
-  free(result->linearization);
-  free(result->steps);
-  free(result->explanation);
-  free(result->roles);
-  for (size_t i = 0; i < result->cycle_length; i++)
-    free(result->cycle[i].reason);
-  free(result->cycle);
-  free(result->weaker.sentence);
-  free(result->weaker.findings);
-  free(result->hints);
-  survey_free(&result->survey);
-  warnings_free(&result->warnings);
-  history_free(result->counterexample);
+static int check_stale(const struct history *history, history_checker *check, struct check_options options,
+                       struct check_result *result, struct error *error) {
+  const struct consistency consistency = history->conventions.consistency;
+  const int64_t start_ns = time_monotonic_ns(), span_ns = history_span_ns(history);
+  if (history_check_timed(history, error) != 0)
+    return ERR_BAD_INPUT;
+  const bool holds = !options.program && holds_with_smaller_bound(history, check, options, result);
+  const int64_t used_ns = time_monotonic_ns() - start_ns;
+  options.time_budget_ns = used_ns < options.time_budget_ns ? options.time_budget_ns - used_ns : 1;
+  const int status = holds ? 0 : check(history, &options, result, error);
+  result->seconds = (holds ? 0 : result->seconds) + (double)used_ns / (double)NS_PER_S;
+  if (status == 0 && history->clock.unit_ns > 1)
+    warnings_add(
+        &result->warnings,
+        "the times have fractions, so their unit was taken to be %s; if that is wrong, write them as integer nanoseconds",
+        consistency_bound(history->clock.unit_ns).text);
+  if (status == 0 && result->verdict == VERDICT_VALID && span_ns > 0 && span_ns <= consistency.bound_ns)
+    warnings_add(
+        &result->warnings,
+        "the history spans only %s, so no read can violate %s by its age; integer times are taken as nanoseconds",
+        consistency_bound(span_ns).text, consistency_name(consistency).text);
+  return status;
+}
+
+/* Checks at the level of the history, and at weaker ones if that fails. */
+static int check_levels(const struct history *history, history_checker *check,
+                        const struct check_options *options, struct check_result *result,
+                        struct error *error) {
+  const int64_t deadline_ns = time_monotonic_ns() + options->time_budget_ns;
+  if (history->lacks_invocations && (options->program || options->object_model || history->model.data))
+    return error_set(error, ERR_BAD_INPUT,
+                     "the history has no invocations, which only the model list-append allows; record them");
+  const int status = history->conventions.consistency.level == CONSISTENCY_STALE
+                         ? check_stale(history, check, *options, result, error)
+                         : check(history, options, result, error);
+  result->consistency = history->conventions.consistency;
+  if (status == 0 && result->verdict == VERDICT_INVALID && options->weaker_budget_ns > 0 &&
+      !options->program) {
+    const int64_t end_ns = time_monotonic_ns() + options->weaker_budget_ns;
+    weaker_find(history, check, options, end_ns < deadline_ns ? end_ns : deadline_ns, result);
+  }
+  return status;
+}
+
+int check_history(const struct history *history, const struct check_options *options,
+                  struct check_result *result, struct error *error) {
+  const struct check_options given = check_options_with_defaults(options);
+  const enum model_family family = history_family(history);
   *result = (struct check_result){0};
+  if (family == FILE_SYSTEM_FAMILY)
+    return check_levels(history, check_file_system, &given, result, error);
+  if (given.program)
+    return check_levels(history, check_with_program, &given, result, error);
+  if (given.object_model || family == OBJECT_FAMILY)
+    return check_levels(history, check_calls, &given, result, error);
+  return check_transactions(history, &given, result, error); /* One graph decides all of their levels. */
 }

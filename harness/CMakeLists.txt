@@ -38,7 +38,7 @@ add_library(assay-harness STATIC
   store/store.c store/find.c store/recover.c store/parts.c store/list.c store/prune.c store/compress.c store/excerpt.c store/pack.c store/pack_readme.c
   store/whole.c
   store/origin.c store/pack_list.c store/private.c replay/recipe.c
-  check/explanation.c check/explanation_text.c check/leaderships.c check/timeline.c check/anomalies.c check/check.c check/checked.c check/explain.c
+  check/explanation.c check/explanation_text.c check/leaderships.c check/timeline.c check/anomalies.c check/check.c check/checked.c check/check_flags.c check/explain.c
   check/export.c check/follow.c check/model_process.c check/recheck.c
   replay/recorded_schedule.c replay/rerun.c replay/replay.c replay/shrink.c
   compare/compare.c compare/gaps.c system/system.c system/try.c system/try_files.c

@@ -19,7 +19,8 @@ static void add_list(struct words *words, const char *name, const struct flag_li
   }
 }
 
-static bool is_default(const struct flag *flag, const void *usual) {
+bool flag_is_default(const struct flag *flag, const void *object, const void *defaults) {
+  const void *usual = (const char *)defaults + ((const char *)flag->target - (const char *)object);
   const char *text = flag->kind == FLAG_STRING ? *(const char *const *)flag->target : NULL;
   const struct flag_list *list = flag->target, *usual_list = usual;
   switch (flag->kind) {
@@ -39,7 +40,7 @@ static bool is_default(const struct flag *flag, const void *usual) {
 void words_add_flags(struct words *words, const struct flag *flags, size_t count, const void *object,
                      const void *usual) {
   for (const struct flag *flag = flags; flag < flags + count; flag++) {
-    if (is_default(flag, (const char *)usual + ((const char *)flag->target - (const char *)object)))
+    if (flag_is_default(flag, object, usual))
       continue;
     if (flag->kind == FLAG_LIST) {
       add_list(words, flag->name, flag->target);

@@ -10,5 +10,7 @@
  * omitted. */
 void words_add_flags(struct words *words, const struct flag *flags, size_t count, const void *object,
                      const void *usual);
+/* Returns true if words_add_flags() would omit the flag. */
+bool flag_is_default(const struct flag *flag, const void *object, const void *defaults);
 
 #endif

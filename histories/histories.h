@@ -207,6 +207,8 @@ void history_set_hints(struct history *history, struct operation *operation, str
 bool history_is_timed(const struct history *history);
 /* Returns ERR_BAD_INPUT if the history's level needs clock readings that it lacks. */
 int history_check_timed(const struct history *history, struct error *error);
+/* Returns the family of the model that the history names, or else the one that its operations suggest. */
+enum model_family history_family(const struct history *history);
 /* Returns the header's member "initial" as JSON, or an absent text. */
 struct text history_initial(const struct history *history);
 /* Returns the time from the first invocation to the last. */

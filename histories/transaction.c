@@ -74,8 +74,6 @@ static enum transaction_subject subject_of(const struct operation *operation,
 }
 
 bool history_has_lists(const struct history *history) {
-  if (history->model.data)
-    return model_named(history->model) == MODEL_LIST_APPEND;
   struct transaction transaction = {0};
   enum transaction_subject subject = SUBJECT_UNCLEAR;
   bool has_any = false;

@@ -33,7 +33,7 @@ bool is_transaction(struct text json);
  * value. */
 bool operation_is_transaction(const struct operation *operation);
 
-/* Returns true if the history names the model list-append, or names none and has transactions on lists. */
+/* Returns true if the history has transactions, unless they are on registers. */
 bool history_has_lists(const struct history *history);
 
 /* Returns ERR_BAD_INPUT if the history's level is not one of transactions, or needs processes or invocations

@@ -85,7 +85,7 @@ const struct model_entry model_table[MODEL_COUNT] = {
                   .runs = true, .is_register = true, .final_reads = {"get", "head"}},
     [MODEL_POSIX] = {"posix", of_posix, .runs = true, .final_reads = {"readfile", "lstat"}},
     [MODEL_LIST_APPEND] = {"list-append", FUNCTIONS({"txn", EFFECT_ANY}), .alias = "txn-list-append",
-                           .runs = true, .final_reads = {"txn"}},
+                           .family = TRANSACTION_FAMILY, .runs = true, .final_reads = {"txn"}},
 };
 
 /* The first byte decides most comparisons, of which every operation causes hundreds. */
@@ -99,6 +99,15 @@ enum model_id model_named(struct text name) {
          !is_spelled(name, model_table[model].alias))
     model++;
   return model;
+}
+
+const struct model_entry *model_traits(struct text name) {
+  static const struct model_entry file_system = {.family = FILE_SYSTEM_FAMILY},
+                                  other = {.family = OBJECT_FAMILY};
+  if (is_spelled(name, "fs"))
+    return &file_system;
+  const enum model_id model = model_named(name);
+  return model < MODEL_COUNT ? &model_table[model] : &other;
 }
 
 int model_function(const struct model_entry *model, struct text name) {

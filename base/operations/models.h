@@ -28,6 +28,9 @@ struct function {
   bool removes; /* It returns data that it removes */
 };
 
+/* The kinds of history, each of which has its own checker. */
+enum model_family { OBJECT_FAMILY, TRANSACTION_FAMILY, FILE_SYSTEM_FAMILY };
+
 /* A history that names no model gets the first guessable one that has all of its functions. */
 enum model_id {
   MODEL_REGISTER,
@@ -72,6 +75,7 @@ struct model_entry {
    * function. */
   const struct function *functions;
   const char *alias; /* The name in other tools, or NULL */
+  enum model_family family;
   bool is_guessable; /* Function names alone can select it */
   bool runs;         /* `assay run` has a workload for it */
   bool is_register;  /* Each key holds one value that a write replaces */
@@ -86,6 +90,10 @@ extern const struct model_entry model_table[MODEL_COUNT];
 
 /* Returns the model with this name or alias, or MODEL_COUNT. */
 enum model_id model_named(struct text name);
+
+/* Returns the row with this name or alias. The model fs and unknown names get a row that has only its family.
+ */
+const struct model_entry *model_traits(struct text name);
 
 /* Returns the index of a function in the model, or -1. */
 int model_function(const struct model_entry *model, struct text name);

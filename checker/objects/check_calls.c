@@ -418,9 +418,13 @@ static int check_as_recorded(const struct history *history, const struct check_o
       .result = result,
       .budget = {.deadline_ns = start_ns + options->time_budget_ns, .memory_limit = options->memory_budget}};
   struct calls_check *check = check_new(&settings, history);
-  const int status = decide(check, error) ?: resolve_doubts(&check, error);
-  if (status == 0)
+  int status = decide(check, error) ?: resolve_doubts(&check, error);
+  if (status == 0) {
     store_result(check, start_ns);
+    status = doubts_check_violation(history, &check->objects, result, error);
+  }
+  if (status != 0)
+    check_result_free(result);
   if (status == 0 && options->surveys && check->decision.failed) {
     const struct survey_parts parts = {check->objects.part_count,
                                        (uint32_t)(check->decision.failed - check->objects.parts), check,

@@ -219,7 +219,8 @@ static int make_lists(struct certificate_check *check, bool has_initial, struct 
 
 static int make_specification(struct certificate_check *check, const char *given, struct error *error) {
   const struct history *history = check->history;
-  if (text_equal(history->model, text_of("fs"))) {
+  const enum model_family family = history_family(history);
+  if (family == FILE_SYSTEM_FAMILY) {
     if (given)
       return error_set(error, ERR_UNSUPPORTED, "a file system starts empty: omit --initial");
     check->verification->model = "fs";
@@ -228,7 +229,7 @@ static int make_specification(struct certificate_check *check, const char *given
   }
   struct text initial = history_initial(history);
   struct error why = {0};
-  if (history_has_lists(history))
+  if (family == TRANSACTION_FAMILY)
     return make_lists(check, given || !spells_null(initial), error);
   if (given) {
     struct jscan json = jscan_make(given, strlen(given));

@@ -13,16 +13,13 @@
 #include "harness/document.h"
 #include "harness/junit/junit.h"
 #include "harness/store/store.h"
-#include "harness/store/whole.h"
 #include "harness/words.h"
 #include "histories/histories.h"
 #include "histories/history_flags.h"
 
 struct check_settings {
-  struct check_options options;
-  struct history_flags history;
-  int64_t memory_budget, threads;
-  const char *engine, *store, *certificate, *counterexample, *junit_path;
+  struct check_flags check;
+  const char *store, *certificate, *counterexample, *junit_path;
   bool json;
   struct junit *junit; /* NULL without --junit */
   /* The command-line flags that go into the reproduce command of the JUnit report */
@@ -63,7 +60,7 @@ static void print_json(const struct check_settings *settings, const char *path, 
       checked_indexes(result->counterexample), "explanation", result->explanation, "minimise_seconds",
       result->minimise_seconds, "proved_events", (json_int_t)result->proved_events, "hints", result->hints,
       "pass", result->pass);
-  if (settings->options.surveys)
+  if (settings->check.options.surveys)
     anomalies_add(object, result);
   document_print(checked_add_basis(object, history, result));
 }
@@ -158,95 +155,50 @@ static int write_files(const struct check_settings *settings, const struct histo
   return 0;
 }
 
-static int choose_engine(const char *name, enum check_engine *engine, struct error *error) {
-  static const char *const names[] = {
-      [ENGINE_AUTO] = "auto", [ENGINE_SEARCH] = "search", [ENGINE_FRONTIER] = "frontier"};
-  for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-    if (strcmp(name, names[i]) == 0) {
-      *engine = (enum check_engine)i;
-      return 0;
-    }
-  return error_set(error, ERR_BAD_INPUT, "--engine must be auto, search or frontier, not '%s'", name);
-}
-
-/* Reads a history within the budgets, and sets `options` to check it with what is left of them. The default
- * time budget does not count waiting for a pipe, because its writer may be a test that is still running. */
-static int read_within_budgets(const struct check_settings *settings, const char *path,
-                               struct history **history, struct check_options *options, struct error *error) {
-  static char log_name[300]; /* names the file if an allocation fails, which ends the process */
-  snprintf(log_name, sizeof log_name, "assay check: %s", shown(path));
-  log_open(log_name, log_level());
-  struct read_budget budget;
-  struct read_options reading = settings->history.reading;
-  *options = check_options_with_defaults(&settings->options);
-  read_budget_start(&budget, options->time_budget_ns, options->memory_budget,
-                    settings->options.time_budget_ns > 0);
-  reading.budget = &budget;
-  const int status = history_read_as(path, &reading, history, NULL, error);
-  options->time_budget_ns = read_budget_time_left_ns(&budget);
-  options->memory_budget = read_budget_memory_left(&budget);
-  return status;
-}
-
 /* Reports the verdict unknown for a history that could not be read within the budgets. */
-static int give_up_reading(const struct check_settings *settings, const char *path, struct error *why,
-                           double seconds) {
-  const struct check_result result = {.consistency =
-                                          settings->history.reading.dialect.conventions.consistency,
-                                      .verdict = VERDICT_UNKNOWN,
-                                      .explanation = why->message};
-  const char *verdict = verdict_name(result.verdict);
+static void report_unread(const struct check_settings *settings, const struct checked *checked) {
+  const char *verdict = verdict_name(checked->result.verdict), *why = checked->result.explanation;
   struct bytes details = {0};
   add_case(settings,
-           (struct junit_case){.name = path, .verdict = verdict, .message = why->message, .seconds = seconds},
+           (struct junit_case){
+               .name = checked->path, .verdict = verdict, .message = why, .seconds = checked->read_seconds},
            &details);
   bytes_free(&details);
   if (settings->json)
-    print_json(settings, path, &(struct history){0}, &result, seconds);
+    print_json(settings, checked->path, checked->history, &checked->result, checked->read_seconds);
   else
-    printf("%s: %s: %s\n", shown(path), verdict, why->message);
+    printf("%s: %s: %s\n", shown(checked->path), verdict, why);
   fflush(stdout);
-  return EXIT_UNKNOWN;
 }
 
 static int check_file(const struct check_settings *settings, const char *path,
                       struct etcd_client_files *clients) {
-  struct history *history = NULL;
+  struct checked checked;
   struct error error = {0};
   const int64_t began_ns = time_monotonic_ns();
-  struct check_options options;
-  const int status = read_within_budgets(settings, path, &history, &options, &error);
-  const double parse_seconds = (double)(time_monotonic_ns() - began_ns) / 1e9;
-  if (status == ERR_BUDGET)
-    return give_up_reading(settings, path, &error, parse_seconds);
-  if (status != 0)
-    return fail(settings, path, error.message);
-  struct check_result result = {0};
-  int exit_code;
-  etcd_client_files_add(clients, path, history);
-  if (checked_decide(path, &settings->history, history, &options, &result, &error) != 0) {
-    warnings_print(&history->warnings, "assay check");
+  const int status = checked_read("assay check", path, &settings->check, &checked, &error);
+  int exit_code = verdict_exit_code(checked.result.verdict);
+  if (checked.history)
+    etcd_client_files_add(clients, path, checked.history);
+  if (status != 0) {
     exit_code = fail(settings, path, error.message);
+  } else if (checked.is_unread) {
+    report_unread(settings, &checked);
   } else {
-    warnings_print(&result.warnings, "assay check");
-    checked_demand_answers(history, &result);
-    store_demand_whole(path, history, &result);
-    exit_code = verdict_exit_code(result.verdict);
-    add_verdict(settings, path, history, &result, began_ns);
+    add_verdict(settings, path, checked.history, &checked.result, began_ns);
     if (settings->json)
-      print_json(settings, path, history, &result, parse_seconds);
+      print_json(settings, path, checked.history, &checked.result, checked.read_seconds);
     else
-      print_text(path, history, &result, parse_seconds);
-    if (result.verdict == VERDICT_VALID)
+      print_text(path, checked.history, &checked.result, checked.read_seconds);
+    if (checked.result.verdict == VERDICT_VALID)
       report_run(settings, path);
-    if (write_files(settings, history, &result, &error) != 0) {
+    if (write_files(settings, checked.history, &checked.result, &error) != 0) {
       fprintf(stderr, "assay check: %s\n", error.message);
       junit_add_error(settings->junit, error.message);
       exit_code = EXIT_HARNESS;
     }
-    check_result_free(&result);
   }
-  history_free(history);
+  checked_close(&checked);
   return exit_code;
 }
 
@@ -277,9 +229,7 @@ static int check_named(const struct check_settings *settings, const char *name,
   return worst;
 }
 
-static int check_usage(struct check_settings *settings, int count, struct error *error) {
-  if (choose_engine(settings->engine, &settings->options.engine, error) != 0)
-    return error->code;
+static int check_usage(const struct check_settings *settings, int count, struct error *error) {
   if (count == 0)
     return error_set(error, ERR_BAD_INPUT,
                      "no history given: assay check FILE…, or name runs (latest, TEST/TIME)");
@@ -296,59 +246,36 @@ static int check_all(struct check_settings *settings, char *const *names, int co
     junit_add_error(settings->junit, error.message);
     return EXIT_USAGE;
   }
-  if (history_flags_take(&settings->history, "assay check") != 0) {
-    history_flags_free(&settings->history);
+  if (check_flags_take(&settings->check, "assay check", &error) != 0) {
+    if (error.code != 0)
+      junit_add_error(settings->junit, error.message);
     return EXIT_USAGE;
   }
-  settings->options.memory_budget = (uint64_t)settings->memory_budget;
-  settings->options.threads = (unsigned)settings->threads;
-  settings->options.initial = settings->history.initial;
   int worst = EXIT_VALID;
   struct etcd_client_files clients = {0};
   for (int i = 0; i < count; i++)
     worst = worse(worst, check_named(settings, names[i], &clients));
   etcd_client_files_end(&clients, "assay check");
-  history_flags_free(&settings->history);
   return worst;
 }
 
-#define OWN_FLAGS 12u
+#define OWN_FLAGS 6u
 
 int check_command(int argc, char **argv) {
-  struct check_settings settings = {.options = {.minimise = true, .weaker_budget_ns = WEAKER_BUDGET_NS},
-                                    .threads = processor_count(),
-                                    .engine = "auto",
-                                    .store = "store"};
-  struct flag flags[OWN_FLAGS + HISTORY_FLAGS] = {
-      {"all", FLAG_BOOL, &settings.options.surveys, NULL,
+  struct check_settings settings = {.check = check_flags_default(), .store = "store"};
+  struct flag flags[OWN_FLAGS + CHECK_FLAGS] = {
+      {"all", FLAG_BOOL, &settings.check.options.surveys, NULL,
        "continue past the first violation, and list each kind of anomaly with a count and a counterexample",
        0, 0},
       {"certificate", FLAG_STRING, &settings.certificate, "OUT",
        "if valid, write a linearization to OUT (assay-verify checks it)", 0, 0},
       {"counterexample", FLAG_STRING, &settings.counterexample, "OUT",
        "if invalid, write a minimal non-linearizable history to OUT (with --all also OUT.2, OUT.3, …)", 0, 0},
-      {"engine", FLAG_STRING, &settings.engine, "NAME",
-       "for file systems: auto (default: commit indices, replay, then search), search (search only) "
-       "or frontier (all states at once)",
-       0, 0},
-      {"time-budget", FLAG_DURATION, &settings.options.time_budget_ns, "TIME",
-       "give up with the verdict unknown after reading and checking a file for this time (default 60s); a counterexample may "
-       "take 10 s more",
-       1e6, 86400e9},
-      {"weaker-budget", FLAG_DURATION, &settings.options.weaker_budget_ns, "TIME",
-       "if invalid, look this long for weaker guarantees that still hold (default 2s; 0 omits that)", 0,
-       86400e9},
-      {"memory-budget", FLAG_SIZE, &settings.memory_budget, "SIZE",
-       "give up with the verdict unknown at this memory use (default: half of the memory)", 1 << 20, 1e15},
-      {"threads", FLAG_INT, &settings.threads, "N",
-       "check up to N independent parts of a history in parallel (default: one per processor)", 1, 1000},
-      {"ignore-hints", FLAG_BOOL, &settings.options.ignore_hints, NULL,
-       "do not use the commit indices that the system reported to find an order", 0, 0},
       {"store", FLAG_STRING, &settings.store, "DIR", "directory of stored runs (default store)", 0, 0},
       {"json", FLAG_BOOL, &settings.json, NULL, "print one JSON object per file", 0, 0},
       JUNIT_FLAG(&settings.junit_path),
   };
-  history_flags_declare(&settings.history, flags + OWN_FLAGS);
+  check_flags_declare(&settings.check, flags + OWN_FLAGS);
   const struct flag_set set = {
       .program = "assay check",
       .summary = "Decides whether recorded histories are linearizable. Exit codes: 0 valid, 1 invalid,\n"
@@ -370,6 +297,7 @@ int check_command(int argc, char **argv) {
     omitted.json = settings.json;
     words_add_flags(&settings.given_flags, flags, ARRAY_SIZE(flags), &settings, &omitted);
     exit_code = check_all(&settings, argv + 1, count);
+    history_flags_free(&settings.check.history);
     words_free(&settings.given_flags);
   }
   return junit_finish(settings.junit, exit_code);

@@ -12,7 +12,10 @@
 #include "harness/store/store.h"
 #include "harness/store/whole.h"
 
-void checked_demand_answers(const struct history *history, struct check_result *result) {
+/* Changes a valid verdict to VERDICT_VACUOUS, with an explanation, if no operation succeeded and none failed
+ * with an error that shows the state, such as "not-found" or "mismatch". Such a history has next to nothing
+ * to check. */
+static void demand_answers(const struct history *history, struct check_result *result) {
   if (result->verdict != VERDICT_VALID)
     return;
   for (size_t i = 0; i < history->count; i++)
@@ -33,12 +36,12 @@ void checked_demand_answers(const struct history *history, struct check_result *
   result->verdict = VERDICT_VACUOUS;
 }
 
-int checked_decide(const char *path, const struct history_flags *flags, const struct history *history,
-                   const struct check_options *options, struct check_result *result, struct error *error) {
+/* Prefixes an error and the warnings with `path`, and adds the reader's warnings. */
+static int decide(const char *path, const struct history_flags *flags, const struct history *history,
+                  const struct check_options *options, struct check_result *result, struct error *error) {
   struct error own = {0};
-  const int status = flags && flags->model_command
-                         ? model_process_check(flags, history, options, result, &own)
-                         : check_history(history, options, result, &own);
+  const int status = flags->model_command ? model_process_check(flags, history, options, result, &own)
+                                          : check_history(history, options, result, &own);
   if (status != 0)
     return error_set(error, status, "%s: %s", path, own.message);
   struct warnings all = {0};
@@ -172,23 +175,65 @@ void etcd_client_files_end(struct etcd_client_files *clients, const char *progra
   *clients = (struct etcd_client_files){0};
 }
 
-int checked_open(const char *program, const char *store, const char *argument,
-                 const struct history_flags *flags, struct checked *checked) {
-  const struct read_options reading = flags ? flags->reading : (struct read_options){0};
-  const struct check_options options = {.minimise = true,
-                                        .weaker_budget_ns = WEAKER_BUDGET_NS,
-                                        .threads = processor_count(),
-                                        .initial = flags ? flags->initial : NULL};
-  struct error error = {0};
-  *checked = (struct checked){0};
-  if (store_history_find(store, argument, &checked->path, &error) == 0 &&
-      history_read_as(checked->path, &reading, &checked->history, NULL, &error) == 0 &&
-      checked_decide(checked->path, flags, checked->history, &options, &checked->result, &error) == 0) {
-    checked_demand_answers(checked->history, &checked->result);
-    store_demand_whole(checked->path, checked->history, &checked->result);
-    warnings_print(&checked->result.warnings, program);
+/* Reads a history within the budgets, and sets `options` to check it with what is left of them. The default
+ * time budget does not count waiting for a pipe, because its writer may be a test that is still running. */
+static int read_within_budgets(const char *program, const struct check_flags *flags, const char *path,
+                               struct history **history, struct check_options *options, struct error *error) {
+  static char log_name[300]; /* names the file if an allocation fails, which ends the process */
+  snprintf(log_name, sizeof log_name, "%s: %s", program, shown(path));
+  log_open(log_name, log_level());
+  struct read_budget budget;
+  struct read_options reading = flags->history.reading;
+  *options = check_options_with_defaults(&flags->options);
+  read_budget_start(&budget, options->time_budget_ns, options->memory_budget,
+                    flags->options.time_budget_ns > 0);
+  reading.budget = &budget;
+  const int status = history_read_as(path, &reading, history, NULL, error);
+  options->time_budget_ns = read_budget_time_left_ns(&budget);
+  options->memory_budget = read_budget_memory_left(&budget);
+  return status;
+}
+
+int checked_read(const char *program, const char *path, const struct check_flags *flags,
+                 struct checked *checked, struct error *error) {
+  const int64_t began_ns = time_monotonic_ns();
+  struct check_options options;
+  *checked = (struct checked){.path = xstrdup(path)};
+  int status = read_within_budgets(program, flags, path, &checked->history, &options, error);
+  checked->read_seconds = time_seconds_since(began_ns);
+  if (status == ERR_BUDGET) {
+    assert(!checked->history);
+    checked->is_unread = true;
+    checked->history = history_new();
+    checked->result =
+        (struct check_result){.consistency = flags->history.reading.dialect.conventions.consistency,
+                              .verdict = VERDICT_UNKNOWN,
+                              .explanation = xstrdup(error->message)};
     return 0;
   }
+  if (status != 0)
+    return status;
+  status = decide(path, &flags->history, checked->history, &options, &checked->result, error);
+  warnings_print(status == 0 ? &checked->result.warnings : &checked->history->warnings, program);
+  if (status == 0) {
+    demand_answers(checked->history, &checked->result);
+    store_demand_whole(path, checked->history, &checked->result);
+  }
+  return status;
+}
+
+int checked_open(const char *program, const char *store, const char *argument, struct check_flags *flags,
+                 struct checked *checked) {
+  struct error error = {0};
+  char *path = NULL;
+  *checked = (struct checked){0};
+  if (check_flags_take(flags, program, &error) != 0)
+    return EXIT_USAGE;
+  const int status = store_history_find(store, argument, &path, &error)
+                         ?: checked_read(program, path, flags, checked, &error);
+  free(path);
+  if (status == 0)
+    return 0;
   manual_print_error(program, error.message);
   checked_close(checked);
   return EXIT_HARNESS;

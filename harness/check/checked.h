@@ -1,25 +1,27 @@
-/* checked.h: a recorded history with its verdict, for the commands that report more detail than `assay
- * check`. */
+/* checked.h: reads and decides a recorded history, in the same way for every command. */
 #ifndef ASSAY_HARNESS_CHECK_CHECKED_H
 #define ASSAY_HARNESS_CHECK_CHECKED_H
 
 #include <jansson.h>
 
-#include "checker/checker.h"
-#include "histories/histories.h"
-#include "histories/history_flags.h"
+#include "harness/check/check_flags.h"
 
 struct checked {
   char *path;
   struct history *history;
   struct check_result result; /* The verdict; a counterexample in it is minimised */
+  double read_seconds;
+  bool is_unread; /* A budget ran out while reading, so the verdict is unknown and `history` is empty */
 };
 
-/* Finds a history (store_history_find), reads it and checks it with `flags`. If `flags` is NULL, only the
- * history's own header applies. Returns 0, or EXIT_HARNESS after printing an error prefixed with
- * `program`. */
-int checked_open(const char *program, const char *store, const char *argument,
-                 const struct history_flags *flags, struct checked *checked);
+/* Reads and decides a file within the budgets, and prints its warnings prefixed with `program`. Returns 0 for
+ * every verdict. Call checked_close() even after an error. */
+int checked_read(const char *program, const char *path, const struct check_flags *flags,
+                 struct checked *checked, struct error *error);
+/* Takes the parsed flags, finds a history (store_history_find) and calls checked_read(). Returns 0, or an
+ * exit code after printing an error. Call history_flags_free() in either case. */
+int checked_open(const char *program, const char *store, const char *argument, struct check_flags *flags,
+                 struct checked *checked);
 void checked_close(struct checked *checked);
 
 /* Appends what a verdict rests on, such as "; guessed model: register, 3 keys", if the user did not say it.
@@ -33,12 +35,6 @@ json_t *checked_add_basis(json_t *object, const struct history *history, const s
 json_t *checked_weaker(const struct check_result *result);
 /* For a result on transactions, adds the members `phenomenon`, `cycle`, `levels` and `strongest`. */
 void checked_add_isolation(json_t *object, const struct check_result *result);
-
-/* Like check_history(), but prefixes an error and the warnings with `path`, and adds the reader's warnings.
- * Uses the model command of `flags`, which may be NULL.
- */
-int checked_decide(const char *path, const struct history_flags *flags, const struct history *history,
-                   const struct check_options *options, struct check_result *result, struct error *error);
 
 /* Tracks the etcd client files that were checked one by one, in order to warn the user. Each client of an
  * etcd test writes one file, and only all of them together form a history. */
@@ -54,11 +50,6 @@ void etcd_client_files_add(struct etcd_client_files *clients, const char *path,
 /* Prints a hint on joining the files to standard error if several were checked or the test's folder has
  * several. Frees the contents of `clients`. */
 void etcd_client_files_end(struct etcd_client_files *clients, const char *program);
-
-/* Changes a valid verdict to VERDICT_VACUOUS, with an explanation, if no operation succeeded and none failed
- * with an error that shows the state, such as "not-found" or "mismatch". Such a history has next to nothing
- * to check. */
-void checked_demand_answers(const struct history *history, struct check_result *result);
 
 /* Prints that no violation was found, for any verdict other than invalid. Unless the verdict is valid, the
  * explanation follows. */

@@ -146,13 +146,13 @@ static void print_other_violation(const char *history_path) {
 
 int explain_command(int argc, char **argv) {
   const char *store = "store";
-  struct history_flags history = {0};
+  struct check_flags check = check_flags_default();
   bool json = false;
-  struct flag flags[2 + HISTORY_FLAGS] = {
+  struct flag flags[2 + CHECK_FLAGS] = {
       {"store", FLAG_STRING, &store, "DIR", "directory of stored runs (default store)", 0, 0},
       {"json", FLAG_BOOL, &json, NULL, "print one JSON object", 0, 0},
   };
-  history_flags_declare(&history, flags + 2);
+  check_flags_declare(&check, flags + 2);
   const struct flag_set set = {
       .program = "assay explain",
       .summary =
@@ -174,10 +174,8 @@ int explain_command(int argc, char **argv) {
     return EXIT_USAGE;
   }
   struct checked checked;
-  int exit_code = history_flags_take(&history, "assay explain");
-  if (exit_code == 0)
-    exit_code = checked_open("assay explain", store, argv[1], &history, &checked);
-  history_flags_free(&history);
+  int exit_code = checked_open("assay explain", store, argv[1], &check, &checked);
+  history_flags_free(&check.history);
   if (exit_code != 0)
     return exit_code;
   if (json || checked.result.verdict == VERDICT_INVALID) {

@@ -29,7 +29,7 @@ struct shrink {
   const char *store, *of, *output;
   bool schedule, trust, json;
   int64_t tries, time_ns;
-  struct history_flags history;
+  struct check_flags check;
   struct replayed replayed;
   int64_t runs;
   int64_t end_ns;       /* Deadline of the whole search */
@@ -259,7 +259,7 @@ static int shrink_faults(struct shrink *shrink, struct error *error) {
 }
 
 static int shrink_schedule(struct shrink *shrink, struct error *error) {
-  if (history_flags_any(&shrink->history))
+  if (history_flags_any(&shrink->check.history))
     return error_set(
         error, ERR_BAD_INPUT,
         "flags such as --format, --model, --keys and --initial are for histories, not for --schedule");
@@ -292,10 +292,8 @@ static int shrink_history(struct shrink *shrink, struct error *error) {
   if (!shrink->output)
     shrink->output = DEFAULT_OUTPUT;
   struct checked checked;
-  int exit_code = history_flags_take(&shrink->history, "assay shrink");
-  if (exit_code == 0)
-    exit_code = checked_open("assay shrink", shrink->store, shrink->of, &shrink->history, &checked);
-  history_flags_free(&shrink->history);
+  int exit_code = checked_open("assay shrink", shrink->store, shrink->of, &shrink->check, &checked);
+  history_flags_free(&shrink->check.history);
   if (exit_code != 0)
     return exit_code;
   const struct history *counterexample = checked.result.counterexample;
@@ -320,7 +318,8 @@ static int run(void *context, struct error *error) {
 #define OWN_FLAGS 7u
 
 int shrink_command(int argc, char **argv) {
-  struct shrink shrink = {.store = "store", .tries = 3, .time_ns = 1800 * NS_PER_S};
+  struct shrink shrink = {
+      .store = "store", .check = check_flags_default(), .tries = 3, .time_ns = 1800 * NS_PER_S};
   struct flag flags[OWN_FLAGS + HISTORY_FLAGS] = {
       {"output", FLAG_STRING, &shrink.output, "OUT",
        "write the remaining operations to OUT (default shrunk.jsonl)", 0, 0},
@@ -335,7 +334,7 @@ int shrink_command(int argc, char **argv) {
       {"json", FLAG_BOOL, &shrink.json, NULL,
        "print one JSON object as the last line, and progress to standard error", 0, 0},
   };
-  history_flags_declare(&shrink.history, flags + OWN_FLAGS);
+  history_flags_declare(&shrink.check.history, flags + OWN_FLAGS);
   return command_run(
       &(struct command_frame){
           .program = "assay shrink",

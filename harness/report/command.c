@@ -9,11 +9,12 @@
 #include "harness/report/page.h"
 #include "harness/report/report.h"
 #include "harness/store/store.h"
+#include "harness/words.h"
 
 struct report_settings {
   const char *store, *of, *output;
   bool json;
-  struct history_flags history;
+  struct check_flags check;
 };
 
 /* Writes the report for a history file. `found` is the file that the argument resolved to. The report for
@@ -26,16 +27,29 @@ static int report_file(struct report_settings *settings, const char *found) {
     bytes_append_format(&page, "%s.html", settings->of);
     bytes_append_u8(&page, 0);
   }
-  int exit_code = history_flags_take(&settings->history, "assay report");
-  if (exit_code == 0)
-    exit_code = history_page_report(settings->store, settings->of, &settings->history,
-                                    page.data ? (const char *)page.data : settings->output, settings->json);
-  history_flags_free(&settings->history);
+  const int exit_code =
+      history_page_report(settings->store, settings->of, &settings->check,
+                          page.data ? (const char *)page.data : settings->output, settings->json);
+  history_flags_free(&settings->check.history);
   bytes_free(&page);
   return exit_code;
 }
 
-static int report_run(const struct report_settings *settings, const char *run, struct error *error) {
+static void warn_of_check_flags(struct check_flags *check, const char *run) {
+  const struct check_flags defaults = check_flags_default();
+  struct flag flags[CHECK_FLAGS];
+  check_flags_declare(check, flags);
+  for (size_t i = 0; i < CHECK_FLAGS; i++)
+    if (!flag_is_default(&flags[i], check, &defaults))
+      fprintf(
+          stderr,
+          "assay report: warning: --%s does not apply to a run, which has its verdict; to decide again, name %s/" STORE_HISTORY
+          "\n",
+          flags[i].name, shown(run));
+}
+
+static int report_run(struct report_settings *settings, const char *run, struct error *error) {
+  warn_of_check_flags(&settings->check, run);
   char *page = settings->output ? xstrdup(settings->output) : path_join(run, "report.html");
   struct bytes warnings = {0};
   const int status = report_write_again(run, page, &warnings, error);
@@ -62,7 +76,7 @@ static int write_report(void *context, struct error *error) {
     free(file);
     return exit_code;
   }
-  if (status == 0 && history_flags_any(&settings->history))
+  if (status == 0 && history_flags_any(&settings->check.history))
     status = error_set(
         error, ERR_BAD_INPUT,
         "flags such as --format, --model, --keys, --initial and --consistency apply only to history files, not "
@@ -76,14 +90,14 @@ static int write_report(void *context, struct error *error) {
 }
 
 int report_command(int argc, char **argv) {
-  struct report_settings s = {.store = "store"};
-  struct flag flags[3 + HISTORY_FLAGS] = {
+  struct report_settings s = {.store = "store", .check = check_flags_default()};
+  struct flag flags[3 + CHECK_FLAGS] = {
       RUNS_FLAG(&s.store),
       {"output", FLAG_STRING, &s.output, "PAGE",
        "output file, or - for standard output (default RUN/report.html or FILE.html)", 0, 0},
       {"json", FLAG_BOOL, &s.json, NULL, "print the path of the report as a JSON object", 0, 0},
   };
-  history_flags_declare(&s.history, flags + 3);
+  check_flags_declare(&s.check, flags + 3);
   return command_run(
       &(struct command_frame){
           .program = "assay report",

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/manual/manual.h"
 #include "harness/check/explanation.h"
 #include "harness/document.h"
 #include "harness/report/explorer.h"
@@ -238,12 +239,18 @@ int history_page_write(const char *path, const struct checked *checked, const ch
   return status;
 }
 
-int history_page_report(const char *store, const char *argument, const struct history_flags *flags,
+int history_page_report(const char *store, const char *argument, struct check_flags *flags,
                         const char *output, bool json) {
   struct checked checked;
   struct error error = {0};
-  if (checked_open("assay report", store, argument, flags, &checked) != 0)
+  const int exit_code = checked_open("assay report", store, argument, flags, &checked);
+  if (exit_code != 0)
+    return exit_code;
+  if (checked.is_unread) { /* An empty page must not replace an earlier one. */
+    manual_print_error("assay report", checked.result.explanation);
+    checked_close(&checked);
     return EXIT_HARNESS;
+  }
   struct bytes path = {0};
   const char *name = strcmp(argument, "-") == 0 ? "history" : checked.path;
   bytes_append_format(&path, output ? "%s" : "%s.html", output ? output : name);
@@ -253,7 +260,7 @@ int history_page_report(const char *store, const char *argument, const struct hi
   if (!page_is_printed(page) && file_is_same(checked.path, page))
     status = error_set(&error, ERR_BAD_INPUT, "%s is the history file and would be overwritten", page);
   else
-    status = history_page_write(page, &checked, flags ? flags->initial : NULL, &error);
+    status = history_page_write(page, &checked, flags->options.initial, &error);
   if (status != 0) {
     fprintf(stderr, "assay report: %s; use --output to write the page elsewhere\n", error.message);
   } else if (json) {

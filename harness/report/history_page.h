@@ -12,7 +12,7 @@ int history_page_write(const char *path, const struct checked *checked, const ch
 /* Implements `assay report` for a history that is not part of a run. Finds and checks the history, writes the
  * page, prints its path, and prints the verdict to standard error. If `output` is NULL, the page is written
  * next to the history. Returns the exit code. */
-int history_page_report(const char *store, const char *argument, const struct history_flags *flags,
+int history_page_report(const char *store, const char *argument, struct check_flags *flags,
                         const char *output, bool json);
 
 #endif

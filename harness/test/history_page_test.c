@@ -15,7 +15,8 @@ static char *render(const char *lines) {
   struct checked checked;
   struct error error = {0};
   scratch_write(file, lines);
-  cr_assert_eq(checked_open("test", "store", file, NULL, &checked), 0);
+  struct check_flags flags = check_flags_default();
+  cr_assert_eq(checked_open("test", "store", file, &flags, &checked), 0);
   cr_assert_eq(history_page_write(path, &checked, NULL, &error), 0, "%s", error.message);
   checked_close(&checked);
   free(file);

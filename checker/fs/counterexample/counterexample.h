@@ -102,7 +102,7 @@ void make_self_contained(const struct failure *failure, struct check_result *res
 bool claim_holds(const struct failure *failure, const struct history *part, const struct claim *claim);
 
 /* Works like check_history(). If `claim` is not NULL, sets it to the subject of the explanation instead of
- * classifying that. The caller frees claim->path. (check.c) */
+ * classifying that. The caller frees claim->path. (check_file_system.c) */
 int check_and_claim(const struct history *history, const struct check_options *options,
                     struct check_result *result, struct claim *claim, struct error *error);
 

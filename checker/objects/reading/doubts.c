@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "checker/anomaly/anomaly.h"
 #include "checker/objects/reading/result_doubts.h"
 #include "checker/objects/reading/results.h"
 
@@ -374,4 +375,21 @@ bool doubts_next(struct doubts *doubts, const struct history *history, const str
       return true;
   }
   return false;
+}
+
+int doubts_check_violation(const struct history *history, const struct objects *objects,
+                           const struct check_result *result, struct error *error) {
+  const struct history *blamed = result->counterexample;
+  if (history->unordered_line == 0 || !blamed || objects->model != &queue_model ||
+      (result->anomaly && strcmp(result->anomaly, anomaly_name(ANOMALY_OUT_OF_ORDER)) != 0))
+    return 0;
+  for (size_t i = 0; i < blamed->count; i++)
+    if (function_named(blamed->operations[i].arguments->function) == FUNCTION_DRAIN &&
+        blamed->operations[i].outcome == OUTCOME_OK)
+      return error_set(
+          error, ERR_BAD_INPUT,
+          "line %" PRIu32 ": a drain returned a set, so a violation of the order of its "
+          "items proves nothing; record them as a vector, [1 2], or pass --model unordered-queue",
+          history->unordered_line);
+  return 0;
 }

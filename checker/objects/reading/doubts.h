@@ -37,6 +37,11 @@ struct doubts {
 bool doubts_next(struct doubts *doubts, const struct history *history, const struct objects *objects,
                  enum verdict verdict, struct doubt *doubt);
 
+/* Returns ERR_BAD_INPUT if a violation may be due to the order that the reader gave to a drain's set. The
+ * other orders are too many to check, so this doubt examines the counterexample. */
+int doubts_check_violation(const struct history *history, const struct objects *objects,
+                           const struct check_result *result, struct error *error);
+
 /* Returns true if the call's result may be a recorder's word for "no value". */
 bool doubts_may_mean_empty(const struct objects *objects, const struct call *call);
 

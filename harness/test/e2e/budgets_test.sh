@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Tests that huge, endless and stalled input ends `assay check` with the file's name, within the budgets and 1 GB of address space.
+# Tests that huge, endless and stalled input ends check, explain and report with the file's name, within the budgets and 1 GB of address space.
 source "$(dirname "$0")/lib.sh"
 needs zstd
 cd "$scratch" || exit 1
@@ -51,6 +51,23 @@ done
 
 mkfifo stalled
 expect 2 'time budget ran out while reading stalled' check --time-budget 50ms stalled
+expect 2 'time budget ran out while reading stalled' "$assay" explain --time-budget 50ms stalled
+expect 2 '"verdict": *"unknown"' "$assay" explain --json --memory-budget 1M many
+expect 3 'memory budget ran out while reading many' "$assay" report --memory-budget 1M many
+expect 1 '' test -e many.html
 (sleep 0.2 && cat good.jsonl >stalled) &
 expect 0 'stalled: valid' check stalled
+
+# The budget also reaches the search of each command. The model needs over a second for this history.
+cat >slow-model <<'END'
+echo '{"initial":0}'
+for _ in {1..12}; do read -r && sleep 0.1 && echo '{"ok":true,"state":0}'; done
+while read -r; do echo '{"ok":false}'; done
+END
+for value in {1..13}; do printf %s "${json//1/$value}"; done >slow.jsonl
+slowly() { "$assay" "$1" slow.jsonl --json --model-command 'bash slow-model' --memory-budget 1G --time-budget "$2"; }
+expect 2 '"verdict": *"unknown"' slowly explain 500ms
+expect 0 '"verdict": *"unknown"' slowly report 500ms
+expect 1 '"verdict": *"invalid"' slowly explain 5m
+expect 0 '"verdict": *"invalid"' slowly report 5m
 finish

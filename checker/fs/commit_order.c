@@ -1,4 +1,4 @@
-#include "checker/commit_order.h"
+#include "checker/fs/commit_order.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

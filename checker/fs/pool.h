@@ -7,8 +7,8 @@
  *
  * The result, including the counters, is the same as if one thread had checked the components in order and
  * stopped at the first that is not linearizable. Only a time budget can make it differ. */
-#ifndef ASSAY_CHECKER_POOL_H
-#define ASSAY_CHECKER_POOL_H
+#ifndef ASSAY_CHECKER_FS_POOL_H
+#define ASSAY_CHECKER_FS_POOL_H
 
 #include "checker/checker.h"
 #include "checker/common/components.h"

@@ -15,8 +15,8 @@
  * the widest interval that the others allow. The resulting order explains every result, and is a
  * linearization if it also respects the real-time order of the recorded history. The indices are never
  * trusted: failing to find an order says something about the indices, not about the history. */
-#ifndef ASSAY_CHECKER_COMMIT_ORDER_H
-#define ASSAY_CHECKER_COMMIT_ORDER_H
+#ifndef ASSAY_CHECKER_FS_COMMIT_ORDER_H
+#define ASSAY_CHECKER_FS_COMMIT_ORDER_H
 
 #include "histories/histories.h"
 

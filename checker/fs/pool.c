@@ -1,4 +1,4 @@
-#include "checker/pool.h"
+#include "checker/fs/pool.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,0 +1,42 @@
+/* result.c: names the members of a struct check_result, and frees it. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "checker/anomaly/survey.h"
+#include "checker/checker.h"
+
+const char *verdict_name(enum verdict verdict) {
+  static const char *const names[] = {"valid", "invalid", "unknown", "vacuous"};
+  return names[verdict];
+}
+
+int verdict_exit_code(enum verdict verdict) {
+  if (verdict == VERDICT_VALID)
+    return EXIT_VALID;
+  return verdict == VERDICT_INVALID ? EXIT_INVALID : EXIT_UNKNOWN;
+}
+
+const char *method_words(const char *method) {
+  static const char *const words[] = {"by witness", "by replay", "by frontier", "by refutation"};
+  for (size_t i = 0; method != NULL && i < ARRAY_SIZE(words); i++)
+    if (strcmp(words[i] + strlen("by "), method) == 0)
+      return words[i];
+  return method != NULL && strcmp(method, "direct") == 0 ? "without a search" : "by search";
+}
+
+void check_result_free(struct check_result *result) {
+  free(result->linearization);
+  free(result->steps);
+  free(result->explanation);
+  free(result->roles);
+  for (size_t i = 0; i < result->cycle_length; i++)
+    free(result->cycle[i].reason);
+  free(result->cycle);
+  free(result->weaker.sentence);
+  free(result->weaker.findings);
+  free(result->hints);
+  survey_free(&result->survey);
+  warnings_free(&result->warnings);
+  history_free(result->counterexample);
+  *result = (struct check_result){0};
+}
