@@ -7,8 +7,8 @@ add_library(assay-histories STATIC
   foreign/translation.c foreign/rows.c foreign/log.c foreign/table.c values/etcd_operation.c
   foreign/etcd/absences.c foreign/etcd/by_key.c foreign/etcd/calls.c foreign/etcd/etcd.c foreign/etcd/record.c foreign/etcd/whole.c
   records/intervals.c records/records.c records/fastlin.c
-  dialect/dialect.c dialect/fields.c dialect/census.c dialect/receipts.c dialect/warnings.c
-  meaning/meaning.c)
+  dialect/dialect.c dialect/fields.c dialect/census.c dialect/warnings.c
+  meaning/form.c meaning/meaning.c meaning/model.c meaning/receipts.c meaning/results.c)
 target_link_libraries(assay-histories PUBLIC assay-operations PkgConfig::zlib PkgConfig::libzstd)
 
 foreach(name roundtrip read recorders times quick foreign forms wrapping recognise history merge compress)

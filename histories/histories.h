@@ -24,8 +24,8 @@
 #include "base/operations/models.h"
 #include "base/operations/operation.h"
 #include "histories/dialect/dialect.h"
-#include "histories/dialect/receipts.h"
 #include "histories/dialect/warnings.h"
+#include "histories/meaning/receipts.h"
 #include "histories/read_budget.h"
 
 /* These look up an operation kind or a result code by its name in a history. They return -1 for an unknown

@@ -273,7 +273,7 @@ struct words system_client_command(const struct system_description *system, cons
   words_add(&variables, "PORT=%s", port + 1);
   add_list(&variables, "NODES", addresses, address_count);
   add_inherited(&variables, "RUN");
-  if (model_named(text_of(system->model)) == MODEL_LIST_APPEND)
+  if (model_traits(text_of(system->model))->family == TRANSACTION_FAMILY)
     words_add(&variables, "LEVEL=%s", getenv(SYSTEM_LEVEL) ?: system_level(system));
   for (size_t i = 0; i < system->role_count && system->roles[i].name; i++) {
     char *name = role_variable("NODES", &system->roles[i]);

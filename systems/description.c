@@ -534,7 +534,7 @@ static int check(const struct reading *reading, struct system_description *syste
   if (status == 0)
     status = complete_roles(reading, system);
   split_words(reading->needs, &system->needs);
-  system->has_mounts = model_named(text_of(system->model)) == MODEL_POSIX;
+  system->has_mounts = model_traits(text_of(system->model))->kind == OBJECT_DIRECTORY;
   system->file_system = system->ours || strcmp(system->model, "fs") == 0;
   return status;
 }

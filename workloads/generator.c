@@ -23,6 +23,7 @@ static const struct workload *const workloads[] = {
 
 struct generator {
   const struct workload *workload;
+  const struct model_entry *model;
   struct generator_options options; /* Its strings are cleared. */
   struct random random;
   struct working_set *groups;
@@ -97,6 +98,7 @@ int generator_new(const struct generator_options *options, struct generator **ge
   struct generator *made = xcalloc(1, sizeof *made);
   made->workload = workload;
   made->options = *options;
+  made->model = model_traits(text_of(options->model));
   made->options.workload = made->options.model = NULL;
   made->options.leave_out = NULL;
   /* Mix in the shard, because all shards of a run have the same seed. */
@@ -508,7 +510,8 @@ void generator_learn(struct generator *generator, size_t client, const struct ar
   if (arguments->kind == OPERATION_CALL && outcome == OUTCOME_FAIL &&
       !generator_only_reads(generator->workload, client) && set->drawn > 0 &&
       !text_equal(answer->value, text_of(LOCK_REFUSED)) &&
-      !model_checks_error(&model_table[MODEL_POSIX], arguments->function, answer->value))
+      !(generator->model->kind == OBJECT_DIRECTORY &&
+        model_checks_error(generator->model, arguments->function, answer->value)))
     set->drawn--;
   if (outcome == OUTCOME_INFO && workload_is_write(arguments))
     set->unknowns++;

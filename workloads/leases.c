@@ -7,7 +7,7 @@
 #include "workloads/generator.h"
 
 bool leases_matter(const struct client_process *process) {
-  return process->adapter && strcmp(process->options->system->model, "lock") == 0;
+  return process->adapter && model_traits(text_of(process->options->system->model))->kind == OBJECT_LOCK;
 }
 
 static bool is_acquire(const struct client_session *session) {

@@ -224,8 +224,7 @@ static uint64_t due_by_now(struct client_process *process) {
     if (lag_ns > LAG_MAX_NS)
       process->start_ns += lag_ns - LAG_MAX_NS;
     due = (uint64_t)((double)(now_ns - process->start_ns) / step_ns) + 1;
-    /* At the low rate that suits a paid service, evenly spaced requests would never race. */
-    if (options->system && model_named(text_of(options->system->model)) == MODEL_S3)
+    if (options->system && model_traits(text_of(options->system->model))->needs_bursts)
       due = (due + BURST - 1) / BURST * BURST;
   }
   if (options->operations > 0 && due > (uint64_t)options->operations)

@@ -92,11 +92,11 @@ static bool has_reads(const struct model_entry *model) {
 }
 
 int consistency_check_model(struct consistency consistency, const char *model, struct error *error) {
-  const enum model_id id = model_named(text_of(model));
-  if (id == MODEL_LIST_APPEND &&
+  const struct model_entry *traits = model_traits(text_of(model));
+  if (traits->family == TRANSACTION_FAMILY &&
       (!consistency_is_weak(consistency) || consistency_is_of_transactions(consistency)))
     return 0;
-  if (id == MODEL_LIST_APPEND)
+  if (traits->family == TRANSACTION_FAMILY)
     return error_set(error, ERR_BAD_INPUT,
                      "the level %s is not defined for transactions; use " ISOLATION_NAMES,
                      consistency_name(consistency).text);
@@ -105,11 +105,11 @@ int consistency_check_model(struct consistency consistency, const char *model, s
         error, ERR_BAD_INPUT,
         "the level %s needs transactions (the model list-append), not %s; use the level linearizable",
         consistency_name(consistency).text, model);
-  if (consistency_is_weak(consistency) && id < MODEL_COUNT && !has_reads(&model_table[id]))
+  if (consistency_is_weak(consistency) && traits->functions && !has_reads(traits))
     return error_set(error, ERR_BAD_INPUT,
                      "the level %s relaxes reads, and the model %s has none; use the level linearizable",
                      consistency_name(consistency).text, model);
-  if (consistency_has_sessions(consistency) && (id == MODEL_COUNT || !model_table[id].is_register))
+  if (consistency_has_sessions(consistency) && !traits->is_register)
     return error_set(
         error, ERR_BAD_INPUT,
         "the level %s needs the model register, cas-register, key-value or s3, not %s; use the level stale:TIME or writes",

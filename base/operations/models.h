@@ -69,6 +69,21 @@ enum posix_function {
 };
 enum posix_error { POSIX_ENOENT, POSIX_EEXIST, POSIX_EISDIR, POSIX_ENOTDIR, POSIX_ENOTEMPTY, POSIX_EPERM };
 
+/* What one object is. Models of one kind share their rules for reading and their explanations. */
+enum object_kind {
+  OBJECT_OTHER,
+  OBJECT_REGISTER, /* One value, for read and write. Null is a value like any other. */
+  OBJECT_KEY,      /* One value, for get and put. Null means that the key is absent. */
+  OBJECT_SET,
+  OBJECT_ITEMS, /* A queue or a stack */
+  OBJECT_LOCK,
+  OBJECT_COUNTER,
+  OBJECT_DIRECTORY, /* Names that clients reach through a mount, with errno values as normal responses */
+};
+
+enum item_order { ITEMS_UNORDERED, ITEMS_FIFO, ITEMS_LIFO };
+
+/* Code that serves several models asks for one of these traits, and not for a name. */
 struct model_entry {
   const char *name;
   /* Ends with {0}. The checker refers to a function by its index. NULL for a user's model, which accepts any
@@ -76,9 +91,17 @@ struct model_entry {
   const struct function *functions;
   const char *alias; /* The name in other tools, or NULL */
   enum model_family family;
-  bool is_guessable; /* Function names alone can select it */
-  bool runs;         /* `assay run` has a workload for it */
-  bool is_register;  /* Each key holds one value that a write replaces */
+  enum object_kind kind;
+  enum item_order order;
+  bool redelivers;      /* An item may be taken more than once */
+  bool has_versions;    /* Every argument and result is [version, value] */
+  bool returns_numbers; /* A write may return the new total or version */
+  bool is_ownerless;    /* Any process may release the lock */
+  bool spans_keys;      /* A call may use several of what look like keys, as a transfer does */
+  bool needs_bursts;    /* It runs at such low rates that evenly spaced requests would never race */
+  bool is_guessable;    /* Function names alone can select it */
+  bool runs;            /* `assay run` has a workload for it */
+  bool is_register;     /* Each key holds one value that a write replaces */
   /* The functions that can read an object after the load, in order of preference */
   const char *final_reads[FINAL_READS_MAX];
 };

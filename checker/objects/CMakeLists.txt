@@ -1,6 +1,6 @@
 target_sources(assay-check PRIVATE
-  atoms.c check_calls.c decision.c initial.c initial_guess.c objects.c order.c recognise.c reduce.c state.c
-  reading/caveats.c reading/choose.c reading/doubts.c reading/result_doubts.c reading/results.c
+  atoms.c check_calls.c decision.c initial.c initial_guess.c objects.c order.c reduce.c state.c
+  reading/caveats.c reading/doubts.c reading/result_doubts.c reading/results.c
   explain/clash.c explain/confirm.c explain/culprit.c explain/explain.c explain/front.c explain/lock.c explain/mutex.c explain/queue.c explain/set.c
   explain/split.c explain/subset.c explain/text.c explain/value.c explain/values.c explain/version.c explain/window.c
   explain/words.c

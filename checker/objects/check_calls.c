@@ -72,8 +72,8 @@ static void fix_conventions(const struct calls_check *check, struct history *sub
   const struct object_calls *part = check->decision.failed;
   struct conventions *conventions = &subset->conventions;
   for (enum known_function function = 0; function < FUNCTION_OTHER; function++)
-    if (function_may_return(function, objects->results[function].meaning))
-      conventions->returns[function] = objects->results[function].meaning;
+    if (function_may_return(function, objects->meaning.results[function].meaning))
+      conventions->returns[function] = objects->meaning.results[function].meaning;
   for (uint32_t i = 0; i < part->count && !conventions->empty.data; i++)
     if (doubts_may_mean_empty(objects, &part->calls[i]))
       conventions->empty = text_of("null");
@@ -83,7 +83,7 @@ static void fix_conventions(const struct calls_check *check, struct history *sub
                       result = operation_output(&subset->operations[i]);
     const bool takes_value = function_forms[function_named(arguments->function)].takes_value;
     if (input.data ? *input.data == '[' || !takes_value : result.data && *result.data == '[')
-      subset->keys = objects->form.keys_in_values ? KEYS_IN_VALUES : KEYS_NONE;
+      subset->keys = objects->meaning.keys_in_values ? KEYS_IN_VALUES : KEYS_NONE;
   }
 }
 
@@ -112,7 +112,7 @@ static struct text header_of(const struct calls_check *check, struct history *su
   bytes_append_format(&header, "{\"history\":1,\"model\":\"%s\"", check->objects.model->entry->name);
   if (subset->keys != KEYS_GUESSED)
     bytes_append_format(&header, ",\"keys\":\"%s\"",
-                        check->objects.form.keys_in_values ? "in-values" : "none");
+                        check->objects.meaning.keys_in_values ? "in-values" : "none");
   append_conventions(&header, &subset->conventions);
   if (check->initial.data)
     bytes_append_format(&header, ",\"initial\":%.*s", (int)check->initial.size, check->initial.data);

@@ -106,7 +106,7 @@ static struct text gather_list(const struct initial_guess *guess, const struct o
                            : chosen.size / sizeof *atoms;
   for (size_t i = 0; i < count; i++)
     bytes_append_format(&list, "%s%s%s", i == 0 ? "[" : ",",
-                        json_of(guess, atoms[model == &stack_model ? count - 1 - i : i]).data,
+                        json_of(guess, atoms[model->entry->order == ITEMS_LIFO ? count - 1 - i : i]).data,
                         i + 1 == count ? "]" : "");
   key_table_free(&since);
   bytes_free(&seen);
@@ -122,8 +122,9 @@ static struct text if_fits(struct initial_guess *guess, const struct object_call
 
 static struct text guess_list(struct initial_guess *guess, const struct object_calls *part, uint32_t stuck) {
   const struct object_model *model = guess->objects->model;
-  const enum selection last =
-      model != &set_model && calls_repeat_values(model, guess->failed) ? ALSO_UNTIL_STUCK : SEEN_TOO_EARLY;
+  const enum selection last = model->entry->kind != OBJECT_SET && calls_repeat_values(model, guess->failed)
+                                  ? ALSO_UNTIL_STUCK
+                                  : SEEN_TOO_EARLY;
   struct text json = {0};
   for (enum selection selection = SEEN_TOO_EARLY; selection <= last && !json.data; selection++)
     json = if_fits(guess, part, gather_list(guess, part, stuck, selection));
@@ -238,7 +239,7 @@ struct text initial_guess_object(struct initial_guess *guess) {
   struct text json = guess_object(guess, guess->failed, guess->blamed);
   guess->budget.deadline_ns = time_monotonic_ns() + limit_ns / 2;
   /* A later delivery can make up for what such a drain lacks, so its result cannot be judged early. */
-  const bool needs_future = guess->objects->model == &at_least_once_queue_model &&
+  const bool needs_future = guess->objects->model->entry->redelivers &&
                             objects_function(guess->objects, &past.calls[guess->blamed]) == FUNCTION_DRAIN;
   if (!json.data && !needs_future) {
     json = guess_object(guess, &past, guess->blamed);

@@ -155,7 +155,6 @@ struct object_model {
    * does not report its items becomes two calls of `drain` instead: one of unknown outcome that starts
    * removing items and, if the drain completed, one that finds the object empty and stops. */
   uint16_t drain, drained;
-  bool drain_is_odd; /* True if model detection should pick another model for a history that has a drain */
   enum contents contents;
   uint16_t filling; /* Index in `functions` of the function that setup calls use to insert a value */
   /* Announces the history whose calls follow. Their atoms are new. Optional. */
@@ -168,6 +167,8 @@ struct object_model {
   /* Returns a call that the model cannot combine with the others and sets `fault`, or returns NULL. Optional.
    */
   const struct call *(*find_misfit)(const struct object_calls *part, const char **fault);
+  /* Returns a warning about a part of the call that the model does not check, or NULL. Optional. */
+  const char *(*find_unchecked)(const struct call *call);
   /* Returns the size of the state, which starts as zeros. May set `knowledge` and the model's private fields
    * of the calls. Optional: the default size is `compared`. */
   size_t (*prepare)(struct object_calls *part);
@@ -240,7 +241,5 @@ bool calls_repeat_values(const struct object_model *model, const struct object_c
 extern const struct object_model register_model, cas_register_model, versioned_register_model,
     key_value_model, set_model, queue_model, unordered_queue_model, at_least_once_queue_model, stack_model,
     lock_model, mutex_model, counter_model, versioned_key_value_model, etcd_model, s3_model, posix_model;
-
-extern const struct object_model *const object_models[OBJECT_MODEL_COUNT];
 
 #endif

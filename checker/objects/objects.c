@@ -7,9 +7,27 @@
 
 #include "checker/checker.h"
 #include "checker/objects/initial.h"
-#include "checker/objects/reading/choose.h"
 #include "checker/objects/reading/results.h"
 #include "histories/canonical.h"
+
+static const struct object_model *const object_models[OBJECT_MODEL_COUNT] = {
+    [MODEL_REGISTER] = &register_model,
+    [MODEL_CAS_REGISTER] = &cas_register_model,
+    [MODEL_VERSIONED_REGISTER] = &versioned_register_model,
+    [MODEL_KEY_VALUE] = &key_value_model,
+    [MODEL_SET] = &set_model,
+    [MODEL_QUEUE] = &queue_model,
+    [MODEL_UNORDERED_QUEUE] = &unordered_queue_model,
+    [MODEL_AT_LEAST_ONCE_QUEUE] = &at_least_once_queue_model,
+    [MODEL_STACK] = &stack_model,
+    [MODEL_LOCK] = &lock_model,
+    [MODEL_MUTEX] = &mutex_model,
+    [MODEL_COUNTER] = &counter_model,
+    [MODEL_VERSIONED_KEY_VALUE] = &versioned_key_value_model,
+    [MODEL_ETCD] = &etcd_model,
+    [MODEL_S3] = &s3_model,
+    [MODEL_POSIX] = &posix_model,
+};
 
 bool model_checks_failure(const struct object_model *model, const struct operation *operation) {
   for (size_t i = 0; model->errors && i < model->errors->count; i++)
@@ -88,6 +106,14 @@ static int function_of(struct objects *objects, struct text name) {
   return recent->index;
 }
 
+static struct text pair_of(struct atoms *atoms, struct text first, struct text second) {
+  struct bytes json = {0};
+  bytes_append_format(&json, "[%.*s,%.*s]", (int)first.size, first.data, (int)second.size, second.data);
+  const struct text pair = history_text(atoms->texts, (const char *)json.data, json.size);
+  bytes_free(&json);
+  return pair;
+}
+
 static int convert_operation(struct objects *objects, uint32_t position, const struct operation *operation,
                              struct call_list *list, struct error *error) {
   struct keyed_call keyed;
@@ -95,7 +121,7 @@ static int convert_operation(struct objects *objects, uint32_t position, const s
   const struct function *known = objects->model->entry->functions;
   const int function = function_of(objects, name);
   if (function < 0)
-    return reject_function(objects->model, operation, error);
+    return meaning_refuse_function(objects->model->entry, operation, error);
   if (function > UINT16_MAX)
     return error_set(
         error, ERR_BAD_INPUT,
@@ -103,10 +129,10 @@ static int convert_operation(struct objects *objects, uint32_t position, const s
         ": the history has more than %d different functions; put arguments into \"value\", not into \"f\"",
         operation->invoke_index, UINT16_MAX + 1);
   struct call_content content;
-  const int result = split_call(&objects->form, operation, objects->model, known ? &known[function] : NULL,
-                                &objects->atoms, &content, error);
-  if (result != 0)
-    return result;
+  if (meaning_split(&objects->meaning, operation, known ? &known[function] : NULL, &content, error) != 0)
+    return ERR_BAD_INPUT;
+  if (content.expected.data)
+    content.input = pair_of(&objects->atoms, content.expected, content.input);
   const enum effect effect = known ? known[function].effect : declared_effect(objects->model, name);
   keyed.key = atoms_add(&objects->atoms, content.key).atom;
   keyed.call = (struct call){
@@ -218,20 +244,19 @@ int objects_make(const struct history *history, const struct object_model *model
 int objects_make_from(const struct history *history, const struct object_model *model, struct text initial,
                       struct objects *objects, struct error *error) {
   *objects = (struct objects){.model = model};
-  int result = model ? 0 : choose_model(history, &objects->model, error);
-  if (result != 0)
+  int result = meaning_settle(history, model ? model->entry : NULL, initial, &objects->meaning, error);
+  if (result != 0) {
+    meaning_free(&objects->meaning);
     return result;
-  if (history->objection && objects->model->entry->functions)
-    return error_set(error, ERR_BAD_INPUT, "%s", history->objection);
+  }
+  if (!model || model->entry != objects->meaning.model)
+    objects->model = object_models[objects->meaning.model - model_table];
+  assert(objects->model->entry == objects->meaning.model);
   atoms_make(&objects->atoms, history);
   objects->empty = atoms_add(&objects->atoms, history->conventions.empty).atom;
   struct call_list list = {0};
   reserve_calls(&list, history->count + 1);
-  result = recognise_form(history, objects->model, &objects->atoms, &objects->form, error);
-  if (objects->form.versioned)
-    objects->model = &versioned_register_model;
-  result =
-      result ?: consistency_check_model(history->conventions.consistency, objects->model->entry->name, error);
+  result = consistency_check_model(history->conventions.consistency, objects->model->entry->name, error);
   if (objects->model->begin)
     objects->model->begin(objects->model, history);
   for (size_t i = 0; objects->model->entry->functions && objects->model->entry->functions[i].name; i++) {
@@ -248,8 +273,7 @@ int objects_make_from(const struct history *history, const struct object_model *
     result = convert_operation(objects, (uint32_t)i, operation, &list, error);
   }
   if (result == 0)
-    result = results_interpret(history, initial, objects, &list, error)
-                 ?: check_forms(history, objects, &list, error);
+    result = results_interpret(history, objects, &list, error) ?: check_forms(history, objects, &list, error);
   if (result == 0) {
     /* The reads are removed only now, because they help to recognise the model and the form. */
     if (history->conventions.consistency.level == CONSISTENCY_WRITES)
@@ -341,6 +365,7 @@ void objects_free(struct objects *objects) {
   free(objects->failures.calls);
   free(objects->failures.keys);
   free(objects->writes);
+  meaning_free(&objects->meaning);
   for (uint32_t i = 0; objects->filled && i < objects->part_count; i++)
     free(objects->parts[i].calls);
   atoms_free(&objects->atoms);

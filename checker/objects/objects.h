@@ -2,17 +2,8 @@
 #ifndef ASSAY_CHECKER_OBJECTS_OBJECTS_H
 #define ASSAY_CHECKER_OBJECTS_OBJECTS_H
 
-#include "checker/objects/recognise.h"
-
-/* The results of one function that writes. */
-struct write_results {
-  enum returns meaning; /* Remains RETURNS_GUESSED if they are only acknowledgements */
-  bool is_guessed;
-  enum returns stricter; /* Another plausible meaning of ignored results, or RETURNS_GUESSED */
-  bool is_always_false;  /* Set only if the meaning is guessed */
-  uint32_t example;      /* If guessed: the position of an operation that led to the guess */
-  size_t ineffective;    /* Number of calls that were left out because they returned false */
-};
+#include "checker/objects/model.h"
+#include "histories/meaning/meaning.h"
 
 /* A successful write as it was recorded. */
 struct write_result {
@@ -32,7 +23,7 @@ struct call_list {
 
 struct objects {
   const struct object_model *model;
-  struct form form; /* Format of the calls' values */
+  struct meaning meaning;
   struct atoms atoms;
   struct text_table functions; /* Function names, for a model that accepts any function */
   struct key_table clients;    /* The `client` of each process whose number is negative or too large */
@@ -47,7 +38,7 @@ struct objects {
   bool has_failures; /* True if an operation of the history has failed */
   bool filled;       /* True if objects_fill() gave each part its own array of calls */
   enum known_function known[MODEL_FUNCTIONS_MAX]; /* For each of the model's functions */
-  struct write_results results[KNOWN_FUNCTIONS];
+  size_t ineffective[KNOWN_FUNCTIONS];            /* Calls that were left out because they returned false */
   struct write_result *writes; /* Listed only if some may return receipts or previous values */
   size_t write_count;
   uint32_t empty; /* The atom of a result that stands for null */
@@ -70,9 +61,8 @@ static inline uint32_t objects_key_count(const struct objects *objects) {
   return objects->part_count == 1 && objects->parts[0].key == ATOM_NULL ? 0 : objects->part_count;
 }
 
-/* Builds the calls of each object. If `model` is NULL, uses the model that the history names, or else the
- * first model that has all of the history's functions. Returns ERR_BAD_INPUT if no model fits or a call is
- * malformed. The history must outlive `objects`. */
+/* Settles the meaning of the history, and builds the calls of each object. `model` may be NULL. Returns
+ * ERR_BAD_INPUT if no model fits or a call is malformed. The history must outlive `objects`. */
 int objects_make(const struct history *history, const struct object_model *model, struct objects *objects,
                  struct error *error);
 /* Like objects_make(), for objects whose initial value is `initial` instead of that in the history's header.

@@ -244,7 +244,7 @@ static void warn_of_failures(const struct program_model *own, struct warnings *w
 
 int check_with_program(const struct history *history, const struct check_options *options,
                        struct check_result *result, struct error *error) {
-  static const struct model_entry entry = {.name = PROGRAM_MODEL_NAME};
+  static const struct model_entry entry = {.name = PROGRAM_MODEL_NAME, .spans_keys = true};
   if (history->objection)
     return error_set(error, ERR_BAD_INPUT, "%s", history->objection);
   struct program_model own = {.program = options->program,

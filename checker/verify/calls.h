@@ -1,8 +1,7 @@
 /* calls.h: interprets the operations of a history of objects: their model, their object and their values.
  *
- * This is assay-verify's own implementation of docs/reference/history-formats.md. It shares only the history,
- * the table of models and the equality of values (histories/canonical.h) with the checker, and must stay
- * independent of the rest.
+ * What the file means comes from histories/meaning/, as in the checker. What a call does must stay
+ * independent of it.
  */
 #ifndef ASSAY_CHECKER_VERIFY_CALLS_H
 #define ASSAY_CHECKER_VERIFY_CALLS_H
@@ -30,6 +29,7 @@ struct verified_call {
   struct text error;    /* If `end` is END_REFUSED */
   struct text version;  /* The version in the result of a versioned register */
   enum returns returns; /* For a write: what `output` means, if it is to be checked */
+  bool only_confirms;   /* For a write: `output` only repeats or confirms the request */
   bool only_reads;      /* True for a cas that returned a previous value other than the expected one */
 };
 

@@ -410,7 +410,7 @@ static int choose_consistency(struct settings *s, struct error *error) {
   if (name && (consistency_parse("--consistency", text_of(name), &s->consistency, error) != 0 ||
                consistency_check_model(s->consistency, model, error) != 0))
     return ERR_BAD_INPUT;
-  if (model_named(text_of(model)) == MODEL_LIST_APPEND && !consistency_is_weak(s->consistency))
+  if (model_traits(text_of(model))->family == TRANSACTION_FAMILY && !consistency_is_weak(s->consistency))
     s->consistency = consistency_of_transactions(ISOLATION_SERIALIZABLE, ORDER_OF_TIME);
   if (s->settle_ns > 0 && s->settle_ns < s->consistency.bound_ns)
     return error_set(

@@ -58,7 +58,7 @@ static void measure_faults(const struct history *history, const struct timeline 
     leader_known |= leader != 0;
     strength->faults_on_leader += leader != 0 && hits(timeline, fault, leader);
   }
-  if (!leader_known || model_named(history->model) == MODEL_POSIX)
+  if (!leader_known || model_traits(history->model)->kind == OBJECT_DIRECTORY)
     strength->faults_on_leader = -1;
 }
 

@@ -278,7 +278,7 @@ static const struct bare_invocation *find_bare(const struct census *census, cons
     const bool is_in_result = operation->outcome == OUTCOME_OK && result.data && !spells_flag(result) &&
                               !spells_acknowledgement(result) &&
                               function_may_return(function_of(operation), RETURNS_WRITTEN);
-    if (function_of(operation) == FUNCTION_LAPSE ? !text_equal(history->model, text_of("mutex"))
+    if (function_of(operation) == FUNCTION_LAPSE ? !model_traits(history->model)->is_ownerless
                                                  : operation->outcome != OUTCOME_FAIL && !is_in_result)
       return &all[i];
   }

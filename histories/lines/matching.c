@@ -53,7 +53,7 @@ bool parser_sees_transaction(const struct parser *parser, struct text function, 
   const struct history *history = parser->history;
   if (!value.data || *value.data != '[' || parser->subject == SUBJECT_FILE_SYSTEM)
     return false;
-  if (is_transaction(value) || model_named(history->model) == MODEL_LIST_APPEND)
+  if (is_transaction(value) || model_traits(history->model)->family == TRANSACTION_FAMILY)
     return true;
   if (history->count > 0)
     return operation_is_transaction(&history->operations[0]);

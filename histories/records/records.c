@@ -429,7 +429,7 @@ static int finish(struct record_reader *reader, struct foreign *out) {
                  "%s:%" PRIu32 ": this operation touches or overlaps another one of its process, and was "
                  "taken to be concurrent with it; a finer clock would order them",
                  reader->name, spares.overlap.line);
-  if (spares.needed.line == 0 || text_equal(text_of(reader->options->model), text_of("mutex")))
+  if (spares.needed.line == 0 || model_traits(text_of(reader->options->model))->is_ownerless)
     return 0;
   return foreign_defect(
       reader->name, spares.needed, reader->error,

@@ -245,9 +245,9 @@ const struct workload *workload_of_model(const char *model) {
   for (size_t i = 0; i < ARRAY_SIZE(objects); i++)
     if (strcmp(objects[i].workload.description.name, model) == 0)
       return &objects[i].workload;
-  if (model_named(text_of(model)) == MODEL_LIST_APPEND)
+  if (model_traits(text_of(model))->family == TRANSACTION_FAMILY)
     return &workload_lists.workload;
-  return model_named(text_of(model)) == MODEL_POSIX ? &workload_posix.workload : NULL;
+  return model_traits(text_of(model))->kind == OBJECT_DIRECTORY ? &workload_posix.workload : NULL;
 }
 
 bool workload_stores_data(const struct workload *workload) {

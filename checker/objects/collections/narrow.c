@@ -22,7 +22,7 @@ struct narrowing {
 
 /* Returns the value that the call inserts, removes or queries, or NONE. */
 static uint32_t value_of(const struct narrowing *narrowing, const struct call *call) {
-  if (narrowing->model == &set_model)
+  if (narrowing->model->entry->kind == OBJECT_SET)
     return call->function == SET_READ ? NONE : call->input.atom;
   if (call->function == PUT_IN)
     return call->input.atom;
@@ -30,7 +30,7 @@ static uint32_t value_of(const struct narrowing *narrowing, const struct call *c
 }
 
 static bool is_read_only(const struct narrowing *narrowing, const struct call *call) {
-  if (narrowing->model == &set_model)
+  if (narrowing->model->entry->kind == OBJECT_SET)
     return call->function == SET_READ || call->function == SET_CONTAINS;
   return call->outcome != OUTCOME_INFO && value_of(narrowing, call) == NONE;
 }
@@ -54,7 +54,7 @@ static void make_trial(struct narrowing *narrowing, const struct narrowed *some)
     struct call call = some->calls[i];
     if (is_gone(narrowing, group_of(narrowing, some, i)) || is_gone(narrowing, value_of(narrowing, &call)))
       continue;
-    if (narrowing->model == &set_model && call.function == SET_READ) {
+    if (narrowing->model->entry->kind == OBJECT_SET && call.function == SET_READ) {
       const uint32_t first = items, *old = atoms_items(&some->atoms, call.output);
       for (uint32_t at = 0; at < atoms_length(&some->atoms, call.output); at++)
         if (!narrowing->is_gone[old[at]])
@@ -187,7 +187,7 @@ bool narrow_down(const struct object_model *model, const struct object_calls *pa
     return false;
   if (time_monotonic_ns() < deadline_ns)
     ddmin(&(struct ddmin_ops){list_groups, drop_groups}, &narrowing);
-  if (model != &set_model)
+  if (model->entry->kind != OBJECT_SET)
     drop_blind(&narrowing);
   *narrowed = narrowing.left;
   return true;

@@ -366,12 +366,20 @@ static void write_state(const struct object_state *state, struct bytes *json) {
   bytes_append_format(json, "]}");
 }
 
+static const char *find_unchecked(const struct call *call) {
+  if (call->function == ETCD_OP_RANGE && call->etcd->argument > 0 &&
+      call->etcd->argument < call->etcd->revision)
+    return "the keys that a range returns for an old revision are not checked";
+  return NULL;
+}
+
 const struct object_model etcd_model = {
     .entry = &model_table[MODEL_ETCD],
     .contents = CONTENTS_STATE,
     .filling = ETCD_OP_TXN,
     .accumulates = true,
     .decode = decode,
+    .find_unchecked = find_unchecked,
     .prepare = prepare,
     .forget = forget,
     .compared = sizeof(struct etcd_store),

@@ -82,7 +82,7 @@ static void describe_no_writer(const struct clash_context *context) {
   struct reason *reason = context->reason;
   if (is_set(context)) {
     reason_append(reason, seen ? ", and no operation added it%s" : ", and no operation removed it%s", again);
-  } else if (seen != ATOM_NULL || (reason->model != &key_value_model && reason->model != &s3_model)) {
+  } else if (seen != ATOM_NULL || reason->model->entry->kind != OBJECT_KEY) {
     reason_append(reason, ", and no operation wrote ");
     reason_value(reason, seen);
     reason_append(reason, "%s", again);

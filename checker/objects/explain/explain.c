@@ -342,7 +342,7 @@ static void append_result(struct reason *reason, uint32_t at) {
   const struct call *call = &reason->part->calls[at];
   if (call->outcome == OUTCOME_FAIL) {
     reason_append(reason, " failed");
-    if (reason->model == &posix_model)
+    if (reason->model->entry->kind == OBJECT_DIRECTORY)
       reason_append(reason, " with %s", reason->model->entry->functions[call->function].errors[call->error]);
   } else if (reason->model->contents == CONTENTS_LIST && call->effect == EFFECT_ANY &&
              call->output.atom == ATOM_NULL) {
@@ -585,7 +585,7 @@ static void explain_by_subset(struct reason *reason, uint32_t stuck, int64_t dea
 /* Reduces a set to the element of `reason->stuck`, if the elements are independent and none has a short
  * reason. The searches for a counterexample then need not rule out the other elements. */
 static void isolate_element(struct reason *reason, struct object_calls *part) {
-  if (reason->model != &set_model || set_is_read_whole(part))
+  if (reason->model->entry->kind != OBJECT_SET || set_is_read_whole(part))
     return;
   struct reason probe = *reason;
   const bool has_short_reason = reason->model->explain(&probe);

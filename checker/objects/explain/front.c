@@ -197,7 +197,7 @@ static bool find_example(struct front *front) {
 
 bool explain_by_front(struct reason *reason, uint32_t stuck, int64_t deadline_ns) {
   const struct object_calls *part = reason->part;
-  if (reason->model != &queue_model)
+  if (reason->model->entry->order != ITEMS_FIFO)
     return false;
   struct front front = {.reason = reason, .deadline_ns = deadline_ns};
   const uint32_t culprit =

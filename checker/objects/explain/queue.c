@@ -261,7 +261,7 @@ static struct queue_finding examine_empty(const struct queue_context *context, u
 static struct queue_finding examine_take(struct queue_context *context, uint32_t take) {
   const struct call *call = call_of(context, take);
   const struct queue_item *item = &context->items[call->output.atom];
-  const bool is_fifo = context->reason->model == &queue_model;
+  const bool is_fifo = context->reason->model->entry->order == ITEMS_FIFO;
   if (call->outcome == OUTCOME_FAIL || call->output.atom == ATOM_NULL)
     return examine_empty(context, take);
   if (item->put_count == 0)
@@ -274,7 +274,7 @@ static struct queue_finding examine_take(struct queue_context *context, uint32_t
   uint32_t put = NO_INDEX;
   if (is_fifo)
     put = find_waiting(context, begin, call->complete);
-  else if (context->reason->model == &stack_model)
+  else if (context->reason->model->entry->order == ITEMS_LIFO)
     put = find_on_top(context, take);
   if (put != NO_INDEX)
     return (struct queue_finding){OUT_OF_ORDER, take, put};
@@ -306,7 +306,7 @@ static bool is_better(const struct queue_context *context, const struct queue_fi
 /* ---- The sentence ---- */
 
 static const char *put_word(const struct queue_context *context) {
-  return context->reason->model == &stack_model ? "pushed" : "enqueued";
+  return context->reason->model->entry->order == ITEMS_LIFO ? "pushed" : "enqueued";
 }
 
 /* Example: "dequeue (index 24) and dequeue (index 116) both returned 5, but it had been enqueued only once,
@@ -349,7 +349,7 @@ static void describe_duplicate(const struct queue_context *context, uint32_t las
 static void describe_still_present(const struct queue_context *context, uint32_t put) {
   reason_append(context->reason, ", and no operation had taken ");
   reason_value(context->reason, call_of(context, put)->input.atom);
-  reason_append(context->reason, context->reason->model == &stack_model ? " off" : " out");
+  reason_append(context->reason, context->reason->model->entry->order == ITEMS_LIFO ? " off" : " out");
 }
 
 static void describe_not_empty(const struct queue_context *context, const struct queue_finding *finding) {
@@ -418,7 +418,7 @@ static void describe_too_many_lost(const struct queue_context *context, uint32_t
 static void describe_out_of_order(const struct queue_context *context, const struct queue_finding *finding) {
   const struct call *take = call_of(context, finding->take);
   const struct queue_item *item = &context->items[take->output.atom];
-  const bool is_stack = context->reason->model == &stack_model;
+  const bool is_stack = context->reason->model->entry->order == ITEMS_LIFO;
   struct reason *reason = context->reason;
   reason_append(reason, ", but ");
   reason_value(reason, call_of(context, finding->put)->input.atom);

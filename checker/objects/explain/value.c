@@ -7,13 +7,13 @@
 /* Maps the empty string of a key-value store to null: a missing key and an empty string read the same. */
 static uint32_t value_of(const struct reason *reason, uint32_t atom) {
   const struct text text = atoms_json(reason->part->atoms, atom);
-  return reason->model == &key_value_model && text.size == 2 && *text.data == '"' ? ATOM_NULL : atom;
+  return reason->model->contents == CONTENTS_TEXT && text.size == 2 && *text.data == '"' ? ATOM_NULL : atom;
 }
 
 /* Returns the value that a read observed. A versioned register returns [version, value], where a null value
  * means "not reported"; the result is then NOT_ANY. */
 static uint32_t seen_by(const struct reason *reason, const struct call *call) {
-  if (reason->model != &versioned_register_model)
+  if (!reason->model->entry->has_versions)
     return value_of(reason, call->output.atom);
   const uint32_t value = atoms_length(reason->part->atoms, call->output) == 2
                              ? atoms_items(reason->part->atoms, call->output)[1]
@@ -22,7 +22,7 @@ static uint32_t seen_by(const struct reason *reason, const struct call *call) {
 }
 
 static uint32_t left_by(const struct reason *reason, const struct call *call) {
-  const bool has_version = reason->model == &versioned_register_model && call->operation == NO_OPERATION;
+  const bool has_version = reason->model->entry->has_versions && call->operation == NO_OPERATION;
   return has_version ? atoms_items(reason->part->atoms, call->input)[1] : value_of(reason, call->input.atom);
 }
 
@@ -118,7 +118,7 @@ static void forget_impossible(const struct reason *reason, struct observation *o
 static bool has_inexact_swap(const struct reason *reason) {
   const struct object_calls *part = reason->part;
   bool swaps = false, is_inexact = false;
-  for (uint32_t i = 0; i < part->count && reason->model == &key_value_model; i++) {
+  for (uint32_t i = 0; i < part->count && reason->model->contents == CONTENTS_TEXT; i++) {
     const struct value input = part->calls[i].input;
     swaps |= reason_is(reason, i, "cas") || call_report(&part->calls[i]) != REPORT_NONE;
     is_inexact |= reason_is(reason, i, "append") || value_of(reason, input.atom) != input.atom;

@@ -57,9 +57,9 @@ static void append_result(const struct values_context *context, uint32_t at) {
   const struct call *calls = context->few.calls;
   struct reason *reason = context->reason;
   for (uint32_t i = at; i < context->few.count && calls[i].operation == calls[at].operation; i++) {
-    if (reason->model == &set_model && calls[i].function == SET_READ) {
+    if (reason->model->entry->kind == OBJECT_SET && calls[i].function == SET_READ) {
       append_read(context, &calls[i]);
-    } else if (reason->model != &set_model && calls[i].output.atom == ATOM_NULL) {
+    } else if (reason->model->entry->kind != OBJECT_SET && calls[i].output.atom == ATOM_NULL) {
       reason_append(reason, i > at ? " and then nothing" : " returned nothing");
     } else {
       reason_append(reason, i > at ? " before " : " returned ");

@@ -142,7 +142,6 @@ const struct object_model queue_model = {
     .entry = &model_table[MODEL_QUEUE],
     .drain = DRAIN,
     .drained = DEQUEUE,
-    .drain_is_odd = true,
     .contents = CONTENTS_LIST,
     .filling = ENQUEUE,
     .find_seen = find_taken,

@@ -58,7 +58,7 @@ struct diagnosis diagnose_value(const struct naming *naming) {
   struct diagnosis best = observe_values(naming->reason, observations)
                               ? naming_diagnose(naming, observations, naming->part->atoms->count, NULL)
                               : diagnose_text(naming);
-  if (naming->reason->model == &versioned_register_model)
+  if (naming->reason->model->entry->has_versions)
     diagnosis_prefer(&best, diagnose_version(naming, observations));
   free(observations);
   return best;

@@ -127,14 +127,15 @@ static bool ends_empty(const struct naming *naming, uint32_t empty) {
 static bool has_lost_item(const struct naming *naming, bool was_skipped) {
   const struct object_calls *part = naming->part;
   uint32_t empty = part->count - 1;
-  if (naming->reason->model == &at_least_once_queue_model) /* It may deliver an item after a drain. */
+  if (naming->reason->model->entry->redelivers) /* It may deliver an item after a drain. */
     return reason_is_drain(naming->reason, naming->blamed) &&
            lacks_items(part, part->calls[naming->blamed].invoke);
   while (empty > 0 && !finds_empty(&part->calls[empty]))
     empty--;
   if (!finds_empty(&part->calls[empty]) || !lacks_items(part, part->calls[empty].invoke))
     return false;
-  if (reason_is_drain(naming->reason, empty) || (was_skipped && naming->reason->model == &queue_model))
+  if (reason_is_drain(naming->reason, empty) ||
+      (was_skipped && naming->reason->model->entry->order == ITEMS_FIFO))
     return !has_false_empty(part, empty);
   return ends_empty(naming, empty) && !has_false_empty(part, 0);
 }
@@ -161,7 +162,7 @@ static bool drains_out_of_order(const struct naming *naming) {
   const struct call *calls = part->calls;
   struct key_table puts = {0};
   uint32_t latest = NONE, skipped = NONE;
-  for (uint32_t i = 0; i < part->count && naming->reason->model == &queue_model; i++)
+  for (uint32_t i = 0; i < part->count && naming->reason->model->entry->order == ITEMS_FIFO; i++)
     if (naming->shown[i] && calls[i].function == PUT_IN)
       *key_table_place(&puts, calls[i].input.atom) = i;
   for (uint32_t i = naming->blamed, end = subset_operation_end(part, i); i < end && skipped == NONE; i++) {

@@ -53,9 +53,10 @@ static struct diagnosis diagnose(const struct naming *naming) {
   switch (naming->reason->model->contents) {
   case CONTENTS_NONE:
   case CONTENTS_STATE:
-    return naming->reason->model == &posix_model ? diagnose_entry(naming) : (struct diagnosis){0};
+    return naming->reason->model->entry->kind == OBJECT_DIRECTORY ? diagnose_entry(naming)
+                                                                  : (struct diagnosis){0};
   case CONTENTS_LIST:
-    return naming->reason->model == &set_model ? diagnose_set(naming) : diagnose_items(naming);
+    return naming->reason->model->entry->kind == OBJECT_SET ? diagnose_set(naming) : diagnose_items(naming);
   case CONTENTS_PROCESS:
   case CONTENTS_FLAG:
     return diagnose_lock(naming);

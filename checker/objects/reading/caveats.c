@@ -3,8 +3,6 @@
 #include <ctype.h>
 #include <inttypes.h>
 
-#include "histories/values/etcd_operation.h"
-
 /* A recorder that never writes the model's error probably has another word for it, or none. */
 static void add_failures(const struct history *history, const struct object_model *model,
                          struct warnings *warnings) {
@@ -45,15 +43,15 @@ static void add_failed_reads(const struct history *history, struct warnings *war
 void caveats_add_results(const struct history *history, const struct objects *objects,
                          struct warnings *warnings) {
   for (enum known_function function = 0; function < FUNCTION_OTHER; function++) {
-    const struct write_results *results = &objects->results[function];
+    const struct write_results *results = &objects->meaning.results[function];
     const char *name = function_forms[function].name.data;
-    if (results->is_guessed && (results->meaning == RETURNS_IGNORED || results->ineffective > 0))
+    if (results->is_guessed && (results->meaning == RETURNS_IGNORED || objects->ineffective[function] > 0))
       warnings_add(warnings,
                    "index %" PRIu64
                    ": %s returned %s, which was taken for %s and not checked; --returns %s=%s confirms that",
                    history->operations[results->example].invoke_index, name,
                    excerpt_of(operation_output(&history->operations[results->example])).text,
-                   results->ineffective > 0 ? "a failure" : "a receipt or status code", name,
+                   objects->ineffective[function] > 0 ? "a failure" : "a receipt or status code", name,
                    returns_names[results->meaning]);
   }
 }
@@ -132,16 +130,16 @@ static void add_for_store(const struct history *history, const struct objects *o
                  "no operation has a \"key\", so all were checked on one key; --keys none confirms that");
 }
 
-static void add_old_reads(const struct history *history, const struct objects *objects,
+static void add_unchecked(const struct history *history, const struct objects *objects,
                           struct warnings *warnings) {
-  for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++)
-    if (call->function == ETCD_OP_RANGE && call->etcd->argument > 0 &&
-        call->etcd->argument < call->etcd->revision) {
-      warnings_add(warnings,
-                   "index %" PRIu64 ": the keys that a range returns for an old revision are not checked",
-                   history->operations[call->operation].invoke_index);
+  for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
+    const char *unchecked = objects->model->find_unchecked(call);
+    if (unchecked) {
+      warnings_add(warnings, "index %" PRIu64 ": %s", history->operations[call->operation].invoke_index,
+                   unchecked);
       return;
     }
+  }
 }
 
 static bool has_checked_write(const struct objects *objects) {
@@ -190,8 +188,8 @@ void caveats_add(const struct history *history, const struct objects *objects, s
     add_arguments(history, objects, warnings);
   if (objects->model->drain != 0)
     add_drains(history, objects, warnings);
-  if (objects->model == &etcd_model)
-    add_old_reads(history, objects, warnings);
-  if (objects->model == &key_value_model)
+  if (objects->model->find_unchecked)
+    add_unchecked(history, objects, warnings);
+  if (objects->model->contents == CONTENTS_TEXT)
     add_for_store(history, objects, warnings);
 }

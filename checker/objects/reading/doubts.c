@@ -5,7 +5,6 @@
 
 #include "checker/anomaly/anomaly.h"
 #include "checker/objects/reading/result_doubts.h"
-#include "checker/objects/reading/results.h"
 
 static uint64_t index_of(const struct doubted *doubted, const struct call *call) {
   return doubted->history->operations[call->operation].invoke_index;
@@ -62,9 +61,10 @@ static bool is_own_process(const struct objects *objects, const struct call *cal
 static bool doubt_keys_in_values(const struct doubted *doubted, struct doubt *doubt) {
   const struct objects *objects = doubted->objects;
   const struct call *example = NULL;
-  const bool is_lock = objects->model == &lock_model || objects->model == &mutex_model;
-  if (doubted->history->keys != KEYS_GUESSED || objects->form.keys_in_values || objects->form.versioned ||
-      objects_key_count(objects) > 0 || doubted->history->conventions.is_of_library)
+  const bool is_lock = objects->model->entry->kind == OBJECT_LOCK;
+  if (doubted->history->keys != KEYS_GUESSED || objects->meaning.keys_in_values ||
+      objects->model->entry->has_versions || objects_key_count(objects) > 0 ||
+      doubted->history->conventions.is_of_library)
     return false;
   for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
     const enum known_function function = objects_function(objects, call);
@@ -155,7 +155,7 @@ static bool doubt_empty(const struct doubted *doubted, struct doubt *doubt) {
 static bool doubt_changed(const struct doubted *doubted, struct doubt *doubt) {
   struct bytes changed = {0}, success = {0};
   for (enum known_function function = 0; function < FUNCTION_OTHER; function++) {
-    const struct write_results *results = &doubted->objects->results[function];
+    const struct write_results *results = &doubted->objects->meaning.results[function];
     if (!results->is_guessed || results->meaning != RETURNS_CHANGED)
       continue;
     doubt->other = doubt->other ? doubt->other : history_copy(doubted->history);
@@ -184,14 +184,14 @@ static bool doubt_changed(const struct doubted *doubted, struct doubt *doubt) {
 /* All functions share the response of a record, so a flag that is always false may never have been set. */
 static bool doubt_unset(const struct doubted *doubted, struct doubt *doubt) {
   for (enum known_function function = 0; function < FUNCTION_OTHER; function++) {
-    const struct write_results *results = &doubted->objects->results[function];
+    const struct write_results *results = &doubted->objects->meaning.results[function];
     if (doubted->history->format != FORMAT_RECORDS || !results->is_always_false || function == FUNCTION_CAS)
       continue;
     doubt->other = doubt->other ? doubt->other : history_copy(doubted->history);
     doubt->other->conventions.returns[function] = RETURNS_IGNORED;
-    results_refuse(doubted->history, doubted->objects, function,
-                   " every time, as if the recorder did not set that member", RETURNS_IGNORED,
-                   &doubt->refusal);
+    meaning_refuse_results(doubted->history, &doubted->objects->meaning, function,
+                           " every time, as if the recorder did not set that member", RETURNS_IGNORED,
+                           &doubt->refusal);
   }
   return doubt->other != NULL;
 }
@@ -209,15 +209,17 @@ static bool doubt_unknown_write(const struct doubted *doubted, struct doubt *dou
 
 /* A number that a write returns may be something else than the new total, such as the previous one. */
 static bool doubt_totals(const struct doubted *doubted, struct doubt *doubt) {
+  if (doubted->objects->model->entry->kind != OBJECT_COUNTER)
+    return false;
   for (enum known_function function = 0; function < FUNCTION_OTHER; function++) {
-    const struct write_results *results = &doubted->objects->results[function];
+    const struct write_results *results = &doubted->objects->meaning.results[function];
     if (!results->is_guessed || results->meaning != RETURNS_WRITTEN)
       continue;
     doubt->other = doubt->other ? doubt->other : history_copy(doubted->history);
     doubt->other->conventions.returns[function] = RETURNS_IGNORED;
-    results_refuse(doubted->history, doubted->objects, function,
-                   ", and the history is invalid if such results are new totals", RETURNS_WRITTEN,
-                   &doubt->refusal);
+    meaning_refuse_results(doubted->history, &doubted->objects->meaning, function,
+                           ", and the history is invalid if such results are new totals", RETURNS_WRITTEN,
+                           &doubt->refusal);
   }
   doubt->is_better = true;
   return doubt->other != NULL;
@@ -250,11 +252,24 @@ static bool doubt_conditional_puts(const struct doubted *doubted, struct doubt *
 
 /* ---- A guessed model ---- */
 
+/* The result [1, 5] may be the total of the counter 1, or a set of two elements. */
+static bool doubt_rival(const struct doubted *doubted, struct doubt *doubt) {
+  const struct meaning *meaning = &doubted->objects->meaning;
+  if (!meaning->rival || !meaning->keys_in_values)
+    return false;
+  doubt->other = history_copy(doubted->history);
+  doubt->other->model = text_of(meaning->rival->name);
+  error_set(
+      &doubt->refusal, ERR_BAD_INPUT,
+      "the verdict depends on whether a read returns [key, total] or two elements; pass --model counter or --model set");
+  return true;
+}
+
 /* A get returns a pair that was never written, and may be [version, value]. */
 static bool doubt_versions(const struct doubted *doubted, struct doubt *doubt) {
   const struct objects *objects = doubted->objects;
   const struct call *read = NULL;
-  if (doubted->history->model.data || objects->model != &key_value_model)
+  if (doubted->history->model.data || objects->model->contents != CONTENTS_TEXT)
     return false;
   bool *is_written = xcalloc(objects->atoms.count, sizeof *is_written);
   for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
@@ -280,7 +295,7 @@ static bool doubt_versions(const struct doubted *doubted, struct doubt *doubt) {
 /* After a timeout, a client of Jepsen releases its lock under a new process number. */
 static bool doubt_holders(const struct doubted *doubted, struct doubt *doubt) {
   const struct objects *objects = doubted->objects;
-  if (doubted->history->model.data || objects->model != &lock_model)
+  if (doubted->history->model.data || objects->model->entry->kind != OBJECT_LOCK)
     return false;
   for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
     if (call->outcome != OUTCOME_INFO)
@@ -315,13 +330,13 @@ static bool doubt_shapes(const struct doubted *doubted, struct doubt *doubt) {
   const struct call *read = NULL;
   unsigned written_shapes = 0, read_shapes = 0;
   uint32_t written = ATOM_NULL;
-  if (doubted->history->model.data || objects->form.versioned)
+  if (doubted->history->model.data || objects->model->entry->has_versions)
     return false;
   for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
     written = written ?: written_by(objects, call);
     written_shapes |= shape_of(objects, written_by(objects, call));
     uint32_t seen = call->output.atom;
-    if (objects->model == &set_model)
+    if (objects->model->entry->kind == OBJECT_SET)
       seen = atoms_length(&objects->atoms, call->output) > 0 ? atoms_items(&objects->atoms, call->output)[0]
                                                              : ATOM_NULL;
     if (function_forms[objects_function(objects, call)].result != RESULT_VALUE || seen == ATOM_NULL)
@@ -342,9 +357,10 @@ static bool doubt_shapes(const struct doubted *doubted, struct doubt *doubt) {
 
 bool doubts_next(struct doubts *doubts, const struct history *history, const struct objects *objects,
                  enum verdict verdict, struct doubt *doubt) {
-  static doubt_finder *const of_invalid[] = {doubt_keys_in_values, doubt_versions, doubt_empty,
-                                             doubt_shapes,         doubt_changed,  doubt_holders,
-                                             doubt_unknown_write};
+  static doubt_finder *const of_invalid[] = {doubt_keys_in_values, doubt_rival,         doubt_versions,
+                                             doubt_empty,          doubt_shapes,        doubt_changed,
+                                             doubt_holders,        doubt_unknown_write, NULL};
+  static doubt_finder *const of_invalid_numbers[] = {doubt_rival, doubt_totals, doubt_conditional_puts, NULL};
   const struct doubted doubted = {history, objects, verdict};
   *doubt = (struct doubt){0};
   if (history->conventions.is_of_run || !objects->model->entry->functions)
@@ -356,22 +372,23 @@ bool doubts_next(struct doubts *doubts, const struct history *history, const str
   while (doubts->candidate) {
     const struct member_candidate *candidate = doubts->candidate;
     doubts->candidate = candidate->next;
-    if (candidate->kind == CANDIDATE_KEY && objects->form.keys_in_values)
+    if (candidate->kind == CANDIDATE_KEY && objects->meaning.keys_in_values)
       continue;
     if (verdict == VERDICT_INVALID || (verdict == VERDICT_VALID && candidate->is_likely)) {
       doubt_member(history, candidate, doubt);
       return true;
     }
   }
-  if (objects->model->accumulates) /* The other doubts are about stored values. */
-    return verdict == VERDICT_INVALID && !history->conventions.is_of_library && doubts->kind++ == 0 &&
-           (objects->model == &counter_model ? doubt_totals : doubt_conditional_puts)(&doubted, doubt);
+  /* The other doubts are about stored values. */
+  doubt_finder *const *finders = objects->model->accumulates ? of_invalid_numbers : of_invalid;
+  if (objects->model->accumulates && history->conventions.is_of_library)
+    return false;
   /* These come first, because they may remove a violation that would hide the effect of the others. */
   if (verdict != VERDICT_UNKNOWN && result_doubts_next(&doubts->result_kind, &doubted, doubt))
     return true;
-  while (verdict == VERDICT_INVALID && doubts->kind < ARRAY_SIZE(of_invalid)) {
+  while (verdict == VERDICT_INVALID && finders[doubts->kind]) {
     *doubt = (struct doubt){0};
-    if (of_invalid[doubts->kind++](&doubted, doubt))
+    if (finders[doubts->kind++](&doubted, doubt))
       return true;
   }
   return false;
@@ -380,7 +397,7 @@ bool doubts_next(struct doubts *doubts, const struct history *history, const str
 int doubts_check_violation(const struct history *history, const struct objects *objects,
                            const struct check_result *result, struct error *error) {
   const struct history *blamed = result->counterexample;
-  if (history->unordered_line == 0 || !blamed || objects->model != &queue_model ||
+  if (history->unordered_line == 0 || !blamed || objects->model->entry->order != ITEMS_FIFO ||
       (result->anomaly && strcmp(result->anomaly, anomaly_name(ANOMALY_OUT_OF_ORDER)) != 0))
     return 0;
   for (size_t i = 0; i < blamed->count; i++)

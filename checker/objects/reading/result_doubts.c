@@ -4,10 +4,9 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "checker/objects/reading/results.h"
-
 static bool is_guessed_as(const struct objects *objects, enum known_function function, enum returns meaning) {
-  return objects->results[function].is_guessed && objects->results[function].meaning == meaning;
+  return objects->meaning.results[function].is_guessed &&
+         objects->meaning.results[function].meaning == meaning;
 }
 
 /* Returns true if the call is a write whose result was taken for a receipt or a previous value. */
@@ -136,7 +135,8 @@ static void explain_outcome(const struct doubted *doubted, const struct result_p
       ": %s returned %s, and the verdict depends on whether that reports a failure; %s if it does, or pass --returns %s=%s if it does not",
       doubted->history->operations[example->operation].invoke_index, name, excerpt_of(result).text,
       (const char *)fix.data, name,
-      returns_names[profile->known > 0 ? objects->results[example->function].meaning : RETURNS_IGNORED]);
+      returns_names[profile->known > 0 ? objects->meaning.results[example->function].meaning
+                                       : RETURNS_IGNORED]);
   bytes_free(&fix);
 }
 
@@ -145,7 +145,7 @@ static void explain_outcome(const struct doubted *doubted, const struct result_p
 static bool is_confirmed_by_pass(const struct objects *objects, const struct result_profile *profile,
                                  enum known_function function) {
   if (is_guessed_as(objects, function, RETURNS_PREVIOUS) ||
-      (objects->results[function].stricter == RETURNS_PREVIOUS && profile->known >= profile->zeros))
+      (objects->meaning.results[function].stricter == RETURNS_PREVIOUS && profile->known >= profile->zeros))
     return true;
   return !function_is_conditional(function) && profile->confirmations == profile->all;
 }
@@ -211,16 +211,17 @@ static bool doubt_errors(const struct doubted *doubted, struct doubt *doubt) {
 static bool doubt_stricter(const struct doubted *doubted, struct doubt *doubt) {
   for (enum known_function function = 0; function < FUNCTION_OTHER && doubted->verdict == VERDICT_VALID;
        function++) {
-    const enum returns meaning = doubted->objects->results[function].stricter;
+    const enum returns meaning = doubted->objects->meaning.results[function].stricter;
     if (meaning == RETURNS_GUESSED)
       continue;
     reread(doubted, doubt, function, meaning);
-    results_refuse(doubted->history, doubted->objects, function,
-                   ", and the verdict depends on what that means", meaning, &doubt->refusal);
+    meaning_refuse_results(doubted->history, &doubted->objects->meaning, function,
+                           ", and the verdict depends on what that means", meaning, &doubt->refusal);
   }
   for (size_t i = 0; doubt->other && i < doubted->objects->write_count; i++) {
     const struct write_result *write = &doubted->objects->writes[i];
-    if (write->may_be_initial && doubted->objects->results[write->function].stricter == RETURNS_PREVIOUS)
+    if (write->may_be_initial &&
+        doubted->objects->meaning.results[write->function].stricter == RETURNS_PREVIOUS)
       history_change_answer(doubt->other, write->operation)->value = (struct text){0};
   }
   return doubt->other != NULL;
@@ -270,7 +271,7 @@ static bool doubt_counter(const struct doubted *doubted, struct doubt *doubt) {
   const struct objects *objects = doubted->objects;
   if (doubted->verdict != VERDICT_VALID || doubted->history->model.data ||
       !is_guessed_as(objects, FUNCTION_ADD, RETURNS_IGNORED) ||
-      objects->results[FUNCTION_ADD].stricter != RETURNS_GUESSED)
+      objects->meaning.results[FUNCTION_ADD].stricter != RETURNS_GUESSED)
     return false;
   reread(doubted, doubt, FUNCTION_ADD, RETURNS_WRITTEN);
   doubt->other->model = text_of(counter_model.entry->name);
@@ -304,9 +305,10 @@ static bool doubt_written(const struct doubted *doubted, struct doubt *doubt) {
         !function_may_return(write->function, RETURNS_WRITTEN))
       continue;
     reread(doubted, doubt, write->function, RETURNS_WRITTEN);
-    results_refuse(doubted->history, objects, write->function,
-                   ", and the history is invalid unless such results are the values that were written",
-                   RETURNS_WRITTEN, &doubt->refusal);
+    meaning_refuse_results(
+        doubted->history, &objects->meaning, write->function,
+        ", and the history is invalid unless such results are the values that were written", RETURNS_WRITTEN,
+        &doubt->refusal);
     break;
   }
   free(is_unexplained);
@@ -321,9 +323,9 @@ static bool doubt_previous(const struct doubted *doubted, struct doubt *doubt) {
     if (function == FUNCTION_CAS || !is_guessed_as(doubted->objects, function, RETURNS_PREVIOUS))
       continue;
     reread(doubted, doubt, function, RETURNS_IGNORED);
-    results_refuse(doubted->history, doubted->objects, function,
-                   ", and the history is invalid if such results are previous values", RETURNS_PREVIOUS,
-                   &doubt->refusal);
+    meaning_refuse_results(doubted->history, &doubted->objects->meaning, function,
+                           ", and the history is invalid if such results are previous values",
+                           RETURNS_PREVIOUS, &doubt->refusal);
   }
   doubt->is_better = true;
   return doubt->other != NULL;
@@ -336,9 +338,9 @@ static bool doubt_cas(const struct doubted *doubted, struct doubt *doubt) {
       !(is_previous || is_guessed_as(doubted->objects, FUNCTION_CAS, RETURNS_IGNORED)))
     return false;
   reread(doubted, doubt, FUNCTION_CAS, is_previous ? RETURNS_IGNORED : RETURNS_PREVIOUS);
-  results_refuse(doubted->history, doubted->objects, FUNCTION_CAS,
-                 ", and the verdict depends on whether such results are previous values", RETURNS_PREVIOUS,
-                 &doubt->refusal);
+  meaning_refuse_results(doubted->history, &doubted->objects->meaning, FUNCTION_CAS,
+                         ", and the verdict depends on whether such results are previous values",
+                         RETURNS_PREVIOUS, &doubt->refusal);
   return true;
 }
 

@@ -29,7 +29,7 @@ int sessions_validate(const struct history *history, const struct objects *objec
         ": the level %s needs the order of each process, but this operation has no process, or touches or overlaps another one of its process; record one process per connection",
         history->sessionless_line, level.text);
   for (const struct object_calls *part = objects->parts; part < objects->parts + objects->part_count; part++)
-    for (uint32_t i = 0; objects->model == &key_value_model && i < part->count; i++) {
+    for (uint32_t i = 0; objects->model->contents == CONTENTS_TEXT && i < part->count; i++) {
       const char *misfit = find_misfit(objects, part, i);
       if (misfit && i < part->given)
         return error_set(error, ERR_BAD_INPUT,

@@ -77,6 +77,16 @@ static const struct {
      VERDICT_VALID},
     {DID("add", "[0 0]", "[0 0]") DID("add", "[0 5]", "[0 5]") DID("read", "[0 nil]", "[0]"),
      VERDICT_INVALID},
+    {DID("add", "[0 0]", "[0 0]") DID("add", "[0 :a]", "[0 :a]") DID("read", "[0 nil]", "[0 :a]"),
+     VERDICT_VALID},
+    {DID("add", "[0 0]", "[0 0]") DID("add", "[0 5]", "[0 5]") DID("contains", "[0 5]", "true")
+         DID("read", "[0 nil]", "[0 5]"),
+     VERDICT_VALID},
+    /* Counters with keys, and a set whose results have their key. */
+    {DID("add", "[1 2]", "[1 2]") DID("read", "[1 nil]", "[1 2]") DID("add", "[0 0]", "[0 0]"),
+     VERDICT_VALID},
+    {DID("add", "[1 1]", "[1 1]") DID("add", "[1 1]", "[1 1]") DID("read", "[1 nil]", "[1 1]"),
+     VERDICT_INVALID},
     {DID("add", "[0 1]", "[0 1]") DID("add", "[1 5]", "[1 5]") DID("read", "[1 nil]", "[1 [5]]"),
      VERDICT_VALID},
 };
@@ -100,6 +110,56 @@ Test(recognise, a_result_with_another_key_is_refused) {
   expect_refusal(DID("enqueue", "[:a 1]", "[:a 1]") DID("dequeue", "[:a nil]", "[:b 1]"), "has key \"b\"");
   expect_refusal(DID("write", "[0 [nil 1]]", "[0 [1 1]]") DID("read", "[0 [nil nil]]", "[1 [1 1]]"),
                  "the result has key 1");
+}
+
+Test(recognise, a_broken_counter_that_is_a_correct_set_needs_the_model) {
+  expect_refusal(DID("add", "[1 1]", "[1 1]") DID("add", "[1 5]", "[1 5]") DID("read", "[1 nil]", "[1 5]"),
+                 "--model counter or --model set");
+}
+
+struct recorder {
+  bool is_set, has_bare_keys, omits_result_key;
+};
+
+static void append_read(struct bytes *text, struct recorder recorder, unsigned key, unsigned state) {
+  bytes_append_format(text, recorder.has_bare_keys ? ASK("read", "%u") : ASK("read", "[%u nil]"), key);
+  bytes_append_format(text, "{:process 0 :type :ok :f :read :value ");
+  if (!recorder.omits_result_key)
+    bytes_append_format(text, "[%u ", key);
+  if (recorder.is_set)
+    bytes_append_format(text, "[%s %s %s]", state & 1 ? "0" : "", state & 2 ? "1" : "", state & 4 ? "2" : "");
+  else
+    bytes_append_format(text, "%u", state);
+  bytes_append_format(text, "%s}", recorder.omits_result_key ? "" : "]");
+}
+
+/* The keys and the values overlap, so that a total with its key often looks like two elements. */
+Test(recognise, counters_and_sets_never_get_the_verdict_of_the_other) {
+  for (uint64_t seed = 0; seed < 4000; seed++) {
+    struct random random;
+    random_seed(&random, seed);
+    const struct recorder recorder = {seed & 1, seed & 2, seed & 4};
+    struct bytes text = {0};
+    struct error error;
+    unsigned states[2] = {0};
+    for (uint64_t i = 0, count = 2 + random_below(&random, 4); i < count; i++) {
+      const unsigned key = (unsigned)random_below(&random, 2), value = (unsigned)random_below(&random, 3);
+      if (i > 0 && random_chance(&random, 0.5)) {
+        append_read(&text, recorder, key, states[key]);
+        continue;
+      }
+      bytes_append_format(&text, DID("add", "[%u %u]", "nil"), key, value);
+      states[key] = recorder.is_set ? states[key] | 1u << value : states[key] + value;
+    }
+    const int verdict = check((const char *)text.data, KEYS_GUESSED, &error);
+    const bool is_clear = !recorder.has_bare_keys && !(recorder.is_set && recorder.omits_result_key);
+    cr_assert(verdict == VERDICT_VALID || (verdict == ERR_BAD_INPUT && !is_clear), "%s", text.data);
+    if (is_clear) {
+      append_read(&text, recorder, 1, states[1] ^ 1);
+      cr_assert_neq(check((const char *)text.data, KEYS_GUESSED, &error), VERDICT_VALID, "%s", text.data);
+    }
+    bytes_free(&text);
+  }
 }
 
 /* [1 2] is both a written value and the key of another write. */

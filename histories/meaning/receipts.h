@@ -3,8 +3,8 @@
  * A receipt, such as a revision, an ETag or a length, says nothing about the value of an object. It may equal
  * a written value by chance, and a broken system may return a previous value that was never written, so the
  * decision is made for all results of a function together. docs/reference/other-recorders.md has the rule. */
-#ifndef ASSAY_HISTORIES_DIALECT_RECEIPTS_H
-#define ASSAY_HISTORIES_DIALECT_RECEIPTS_H
+#ifndef ASSAY_HISTORIES_MEANING_RECEIPTS_H
+#define ASSAY_HISTORIES_MEANING_RECEIPTS_H
 
 #include "base/containers/hash_table.h"
 #include "histories/dialect/dialect.h"

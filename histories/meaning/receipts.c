@@ -1,4 +1,4 @@
-#include "histories/dialect/receipts.h"
+#include "histories/meaning/receipts.h"
 
 #include <ctype.h>
 #include <strings.h>
