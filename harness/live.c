@@ -36,7 +36,9 @@ static size_t add_shortened(struct bytes *line, size_t room, const char *text) {
 }
 
 static void describe_primary(const struct live_status *facts, bool narrow, char *out, size_t size) {
-  if (facts->primary)
+  if (facts->omits_primary)
+    *out = '\0';
+  else if (facts->primary)
     snprintf(out, size, "%s%s term %llu", narrow ? "" : "primary ", facts->primary,
              (unsigned long long)facts->term);
   else
@@ -69,7 +71,8 @@ char *live_text(const struct live_status *facts, size_t columns) {
   const size_t reserved = 2 + text_columns(primary);
   const bool both = room >= reserved + 2 + SHORTENED_MIN;
   room = add_shortened(&line, both ? room - reserved : room, activity) + (both ? reserved : 0);
-  room = add(&line, room, primary);
+  if (!facts->omits_primary)
+    room = add(&line, room, primary);
   snprintf(text, sizeof text, "%s/s", count_text(facts->rate, rate));
   const struct {
     const char *name;

@@ -26,6 +26,7 @@ struct live_status {
   /* True if the system under test has no way to report its primary. The line then shows "primary unknown"
    * instead of "no primary". */
   bool leaderless;
+  bool omits_primary; /* the line does not mention a primary, because Assay does not see the servers */
   uint64_t term;
   const char *faults; /* names of the active faults; "" if none */
 };

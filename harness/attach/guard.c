@@ -1,12 +1,13 @@
 #include "harness/attach/guard.h"
 
 #include <fcntl.h>
-#include <inttypes.h>
 #include <spawn.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "harness/attach/target.h"
 
 #define READY "ready "
 
@@ -48,46 +49,17 @@ static int release(struct guard *guard) {
   return wait_status;
 }
 
-/* Clients work in the folder of their description, so they need absolute paths. */
-static void prepare_bucket(const struct settings *settings, struct words *command) {
-  const char *bundle = getenv("AWS_CA_BUNDLE");
-  char *path = bundle ? realpath(bundle, NULL) : NULL;
-  if (path)
-    setenv("AWS_CA_BUNDLE", path, true);
-  free(path);
-  setenv("ASSAY_S3_URL", settings->s3, true);
-  words_add(command, "%s", settings->s3);
-  words_add(command, "%" PRId64, settings->cluster_id);
-}
-
-/* realpath() would touch the mount. The last slash keeps a shell from dropping a final newline. */
-static void prepare_mounts(const struct settings *settings, struct words *command) {
-  char *here = getcwd(NULL, 0);
-  words_add(command, "%" PRId64, settings->cluster_id);
-  for (size_t i = 0; i < settings->directories.count; i++) {
-    const char *directory = settings->directories.items[i];
-    struct words variable = {0};
-    words_add(&variable, "ASSAY_DIR_n%zu", i + 1);
-    if (directory[0] == '/' || !here)
-      words_add(&variable, "%s/", directory);
-    else
-      words_add(&variable, "%s/%s/", here, directory);
-    setenv(variable.items[0], variable.items[1], true);
-    words_free(&variable);
-    words_add(command, "%s", directory);
-  }
-  free(here);
-}
-
 int guard_start(const struct settings *settings, struct guard *guard, struct error *error) {
-  *guard = (struct guard){.program = settings->s3 ? "assay-s3" : "assay-posix"};
-  if (!settings_endpoint_flag(settings))
+  const struct target *target = target_of(settings);
+  *guard = (struct guard){0};
+  if (!target)
     return 0;
+  guard->program = target->guard;
   char *programs = program_directory(), line[1400] = "";
   struct words command = {0};
   words_add(&command, "%s/%s", programs ?: ".", guard->program);
   words_add_all(&command, (const char *const[]){"guard", "--", NULL});
-  (settings->s3 ? prepare_bucket : prepare_mounts)(settings, &command);
+  target->prepare(settings, &command);
   const int status = spawn_guard(command.items, guard, error);
   words_free(&command);
   free(programs);
@@ -104,8 +76,7 @@ int guard_start(const struct settings *settings, struct guard *guard, struct err
   return error_set(error,
                    WIFEXITED(wait_status) && WEXITSTATUS(wait_status) == EXIT_USAGE ? ERR_BAD_INPUT
                                                                                     : ERR_UNAVAILABLE,
-                   "%s: %s", settings_endpoint_flag(settings),
-                   has_spoken ? line : "the access check ended without a result");
+                   "%s: %s", target->flag, has_spoken ? line : "the access check ended without a result");
 }
 
 void guard_finish(struct guard *guard) {

@@ -86,20 +86,16 @@ static int check_hosts(const struct cluster_settings *settings, struct error *er
 
 /* ---- Other systems ---- */
 
-int refuse_master_flags(const struct flag *flags, size_t count, const char *const *names, const void *object,
-                        const void *usual, struct error *error) {
-  struct words given = {0};
+int refuse_master_flags(const struct cluster_settings *settings, const struct flag *flags, size_t count,
+                        const char *const *names, const void *object, const void *usual,
+                        struct error *error) {
   for (size_t i = 0; i < count; i++)
     for (const char *const *name = names; *name; name++)
-      if (strcmp(flags[i].name, *name) == 0)
-        words_add_flags(&given, &flags[i], 1, object, usual);
-  const int status = given.count == 0 ? 0
-                                      : error_set(error, ERR_BAD_INPUT,
-                                                  "%s applies only to the reference master and cannot be "
-                                                  "combined with --system",
-                                                  given.items[0]);
-  words_free(&given);
-  return status;
+      if (strcmp(flags[i].name, *name) == 0 && !flag_is_default(&flags[i], object, usual))
+        return error_set(error, ERR_BAD_INPUT,
+                         "--%s applies only to the reference master and cannot be combined with %s", *name,
+                         settings->system_flag ?: "--system");
+  return 0;
 }
 
 static int check_system(const struct cluster_settings *settings, struct error *error) {
@@ -109,7 +105,7 @@ static int check_system(const struct cluster_settings *settings, struct error *e
   struct cluster_settings given = *settings;
   const struct cluster_settings usual = {CLUSTER_SETTINGS_DEFAULTS};
   const struct flag flags[] = {CLUSTER_FLAGS(&given)};
-  return refuse_master_flags(flags, ARRAY_SIZE(flags), of_masters, &given, &usual, error);
+  return refuse_master_flags(settings, flags, ARRAY_SIZE(flags), of_masters, &given, &usual, error);
 }
 
 /* ---- Programs ---- */

@@ -29,6 +29,7 @@ struct cluster_settings {
   enum link_kind link;
   struct host_flags hosts;
   const char *system_name;                 /* name or folder of a system; NULL for the reference master */
+  const char *system_flag;                 /* the flag that selected the system; NULL for --system */
   const struct system_description *system; /* set when the settings are checked; never freed */
   struct flag_list old;                    /* "NAME=VALUE" variables that select an older build */
   const char *master, *old_master;         /* program paths as given on the command line */
@@ -103,8 +104,8 @@ int cluster_settings_resolve(struct cluster_settings *settings, struct error *er
 
 /* Rejects flags that apply only to the reference master. Returns ERR_BAD_INPUT if any flag in the
  * NULL-terminated list `names` was given. `object` and `usual` are as in words_add_flags(). */
-int refuse_master_flags(const struct flag *flags, size_t count, const char *const *names, const void *object,
-                        const void *usual, struct error *error);
+int refuse_master_flags(const struct cluster_settings *settings, const struct flag *flags, size_t count,
+                        const char *const *names, const void *object, const void *usual, struct error *error);
 
 /* Checks the key `faults` of a description. An error has its line. */
 int cluster_settings_check_faults(const struct system_description *system, struct error *error);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "harness/attach/target.h"
 #include "harness/bugs/bugs.h"
 #include "harness/document.h"
 #include "harness/run/settings.h"
@@ -187,7 +188,8 @@ static json_t *choose_variables(struct recipe *recipe) {
   json_t *chosen = json_object(), *value;
   if (known && system_name && system_find(system_name, &found, NULL) != 0)
     return chosen; /* `assay run` reports the error. */
-  if (!system_name && recipe->settings.s3 && system_find_endpoint("s3", &found, NULL) != 0)
+  const struct target *target = target_of(&recipe->settings);
+  if (!system_name && target && system_find_endpoint(target->description, &found, NULL) != 0)
     return chosen;
   const struct system_description *system = found ? found : system_own();
   json_object_foreach(json_object_get(recipe->request->parameters, "variables"), name, value) {

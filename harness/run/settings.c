@@ -9,11 +9,13 @@
 #include <unistd.h>
 
 #include "base/manual/manual.h"
+#include "harness/attach/target.h"
 #include "harness/bugs/bugs.h"
 #include "harness/cluster/workers.h"
 #include "harness/nemesis/vagrant.h"
 #include "harness/seeds/range.h"
 #include "harness/store/store.h"
+#include "harness/words.h"
 #include "nemesis/schedule/schedule.h"
 #include "workloads/workloads.h"
 
@@ -21,14 +23,9 @@
  * per client. */
 #define CLIENTS 64
 #define SYSTEM_CLIENTS 24
-#define ENDPOINT_CLIENTS 8 /* For --s3 and --dir: one group */
 #define CLIENT_PROCESSES 2
 
 #define SETTLE_DEFAULT_NS (5 * NS_PER_S) /* For the levels that put no bound on staleness */
-
-/* The defaults for --s3, where requests may cost money and large bodies may cross a slow link. */
-#define S3_RATE 50
-#define S3_REQUEST_TIMEOUT_NS (10 * NS_PER_S)
 
 static const struct settings defaults = {
     .cache_size = -1,
@@ -48,16 +45,10 @@ static const struct settings defaults = {
     .time_budget_ns = 60 * NS_PER_S,
 };
 
-const char *settings_endpoint_flag(const struct settings *settings) {
-  if (settings->s3)
-    return "--s3";
-  return settings->directories.count > 0 ? "--dir" : NULL;
-}
-
 int64_t settings_usual_clients(const struct settings *settings) {
   const struct system_description *system = settings->cluster.system;
-  if (settings_endpoint_flag(settings))
-    return ENDPOINT_CLIENTS;
+  if (target_of(settings))
+    return TARGET_CLIENTS;
   return system->ours || system->clients > 1 ? CLIENTS : SYSTEM_CLIENTS;
 }
 
@@ -74,8 +65,7 @@ static int64_t clients_needed_per_process(const struct settings *s) {
 }
 
 int64_t settings_usual_client_processes(const struct settings *settings) {
-  return !settings_endpoint_flag(settings) &&
-                 settings->clients >= CLIENT_PROCESSES * clients_needed_per_process(settings)
+  return !target_of(settings) && settings->clients >= CLIENT_PROCESSES * clients_needed_per_process(settings)
              ? CLIENT_PROCESSES
              : 1;
 }
@@ -305,13 +295,13 @@ const char *settings_recorded_workload(const struct settings *settings) {
   return settings_writes_data(settings) ? "register" : settings->workload;
 }
 
-static bool is_on_this_machine(const struct settings *s) {
+bool settings_is_on_this_machine(const struct settings *s) {
   return strcmp(s->cluster.provider_name, "ssh") != 0 && strcmp(s->cluster.provider_name, "vagrant") != 0 &&
          s->cluster.hosts.hosts.count == 0;
 }
 
 static int check_data_workload(const struct settings *s, struct error *error) {
-  if (!s->cluster.system->ours || !is_on_this_machine(s))
+  if (!s->cluster.system->ours || !settings_is_on_this_machine(s))
     return error_set(error, ERR_BAD_INPUT, "--workload data needs the reference master on this machine");
   if (s->cluster.system->corrupt)
     return error_set(
@@ -339,7 +329,7 @@ static int check_system(struct settings *s, struct error *error) {
   const struct system_description *system = s->cluster.system;
   struct flag flags[SETTINGS_FLAGS_MAX];
   const size_t count = settings_flags(s, flags);
-  const int status = refuse_master_flags(flags, count, of_masters, s, &defaults, error);
+  const int status = refuse_master_flags(&s->cluster, flags, count, of_masters, s, &defaults, error);
   if (status != 0)
     return status;
   if (!s->name)
@@ -366,7 +356,7 @@ const char *availability_mode_name(enum availability_mode mode) {
  * clients and at least the default timeout. TLS is excluded, because the handshakes of all clients with a new
  * primary take seconds on a busy machine. */
 static enum availability_mode default_availability(const struct settings *s) {
-  return s->cluster.system->ours && is_on_this_machine(s) && !s->tls && s->clients <= CLIENTS &&
+  return s->cluster.system->ours && settings_is_on_this_machine(s) && !s->tls && s->clients <= CLIENTS &&
                  s->request_timeout_ns >= defaults.request_timeout_ns
              ? AVAILABILITY_REQUIRE
              : AVAILABILITY_REPORT;
@@ -456,7 +446,7 @@ static int choose_faults(struct settings *s, struct error *error) {
   else if (!s->nemesis)
     s->nemesis = "none";
   const int status = fault_list_check(s->nemesis, error);
-  if (status != 0 || scaled(NS_PER_S, system) == NS_PER_S)
+  if (status != 0 || scaled(NS_PER_S, system) == NS_PER_S || (system->external && !s->inject))
     return status;
   struct tempo tempo = {0};
   mix_tempo(s->nemesis, &tempo);
@@ -533,51 +523,12 @@ static void choose_durations(struct settings *s, bool emulated) {
     s->live_within_ns = emulated ? scaled(MACHINES_LIVE_WITHIN_NS, system) : usual.live_within_ns;
 }
 
-/* The guard (harness/attach/guard.h) checks the rest. */
-static int check_endpoint(const struct settings *s, struct error *error) {
-  if (s->s3 && s->directories.count > 0)
-    return error_set(error, ERR_BAD_INPUT, "--s3 and --dir select different systems: omit one");
-  if (s->s3 && strpbrk(s->s3, "@?#"))
-    return error_set(
-        error, ERR_BAD_INPUT,
-        "--s3: the URL is stored with the run, so it must not contain credentials or a query; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
-  if (s->directories.count > ENDPOINT_CLIENTS)
-    return error_set(error, ERR_BAD_INPUT,
-                     "--dir: at most %d mounts can share a working set; omit the others", ENDPOINT_CLIENTS);
-  for (size_t i = 0; i < s->directories.count; i++)
-    if (s->directories.items[i][0] == '\0')
-      return error_set(error, ERR_BAD_INPUT, "--dir is empty: name a directory of the mounted file system");
-  return 0;
-}
-
-/* Selects the description and the defaults for --s3 or --dir. */
-static int choose_endpoint(struct settings *s, struct error *error) {
-  const int64_t nodes = s->s3 ? 1 : (int64_t)s->directories.count;
-  if (check_endpoint(s, error) != 0)
-    return ERR_BAD_INPUT;
-  if (s->cluster.system_name || (s->cluster.nodes != 0 && s->cluster.nodes != nodes) ||
-      !is_on_this_machine(s))
-    return error_set(
-        error, ERR_BAD_INPUT,
-        "%s tests a running system from this machine: omit --system, --nodes, --provider and --host",
-        settings_endpoint_flag(s));
-  if (!s->inject && (s->schedule || s->paces.count > 0 || (s->nemesis && strcmp(s->nemesis, "none") != 0)))
-    return error_set(
-        error, ERR_BAD_INPUT,
-        "%s can be combined with faults only through your own commands: give --inject and --heal",
-        settings_endpoint_flag(s));
-  if (s->s3 && s->request_timeout_ns == 0)
-    s->request_timeout_ns = S3_REQUEST_TIMEOUT_NS;
-  s->cluster.nodes = nodes;
-  struct system_description *system = NULL;
-  const int status = system_find_endpoint(s->s3 ? "s3" : "posix", &system, error);
-  s->cluster.system = system;
-  return status;
-}
-
 static int choose_machines(struct settings *s, struct error *error) {
-  if (settings_endpoint_flag(s) && choose_endpoint(s, error) != 0)
+  const struct target *target = target_of(s);
+  if (target && target_select(target, s, error) != 0)
     return ERR_BAD_INPUT;
+  if (s->rate < 0)
+    s->rate = 0;
   const int status = cluster_settings_nodes(&s->cluster, error);
   const bool emulated = strcmp(s->cluster.provider_name, "vagrant") == 0;
   choose_durations(s, emulated);
@@ -587,6 +538,32 @@ static int choose_machines(struct settings *s, struct error *error) {
   return s->delegated ? 0 : status; /* only the control host knows its nodes */
 }
 
+/* Warns of each flag in `given`, the parsed command line, that has no effect on the run `s`. Earlier releases
+ * accepted these flags, so they are no error. */
+static void warn_of_unused_flags(const struct settings *s, struct settings *given) {
+  const bool is_running = s->cluster.system->external;
+  const struct {
+    bool is_unused;
+    const char *flags, *reason;
+  } rules[] = {
+      {is_running, " pcap link vagrant-directory ",
+       "Assay creates no network for a system that already runs"},
+      {is_running, " old crashes availability-transfer ",
+       "Assay does not control the nodes of a system that already runs"},
+      {is_running && !s->inject, " fault-interval fault-duration ",
+       "there are no faults without --inject and --heal"},
+      {!is_running && s->cluster.provider != PROVIDER_NETNS, " pcap link ",
+       "only the provider netns creates links"},
+  };
+  struct flag flags[SETTINGS_FLAGS_MAX];
+  for (size_t i = 0, count = settings_flags(given, flags); i < count; i++)
+    for (size_t rule = 0; rule < ARRAY_SIZE(rules); rule++)
+      if (rules[rule].is_unused && has_word(rules[rule].flags, text_of(flags[i].name)) &&
+          !flag_is_default(&flags[i], given, &defaults))
+        fprintf(stderr, "assay run: warning: --%s does not apply and is ignored: %s\n", flags[i].name,
+                rules[rule].reason);
+}
+
 int settings_parse(struct settings *settings, int argc, char **argv) {
   *settings = defaults;
   settings->time_ns = settings->request_timeout_ns = settings->live_within_ns = 0;
@@ -594,19 +571,16 @@ int settings_parse(struct settings *settings, int argc, char **argv) {
   const int code = parse_flags(settings, argc, argv);
   if (code >= 0)
     return code;
-  if (settings->rate < 0)
-    settings->rate = settings->s3 ? S3_RATE : 0;
   struct error error = {0};
-  const int64_t given_nodes = settings->cluster.nodes;
+  struct settings given = *settings;
   int status = choose_machines(settings, &error);
   if (status != 0 || check(settings, &error) != 0) {
     manual_print_error("assay run", error.message);
     junit_add_error(settings->junit, error.message);
-    return status != 0 && !settings->cluster.system_name && !settings_endpoint_flag(settings) ? EXIT_HARNESS
-                                                                                              : EXIT_USAGE;
+    return status != 0 && !settings->cluster.system_name && !target_of(settings) ? EXIT_HARNESS : EXIT_USAGE;
   }
   if (settings->delegated) {
-    settings->cluster.nodes = given_nodes; /* The control host chooses the default. */
+    settings->cluster.nodes = given.cluster.nodes; /* The control host chooses the default. */
     return -1;
   }
   status = cluster_settings_check(&settings->cluster, &error);
@@ -624,6 +598,7 @@ int settings_parse(struct settings *settings, int argc, char **argv) {
                ? EXIT_USAGE
                : EXIT_HARNESS;
   }
+  warn_of_unused_flags(settings, &given);
   warn_about_coverage(settings);
   return -1;
 }

@@ -83,8 +83,7 @@ int settings_parse(struct settings *settings, int argc, char **argv);
 /* Returns the default settings for a system. `clients` and `client_processes` are 0, because they depend on
  * other settings. */
 struct settings settings_defaults(const struct system_description *system);
-/* Returns "--s3" or "--dir" if that flag selects the system, and otherwise NULL. */
-const char *settings_endpoint_flag(const struct settings *settings);
+bool settings_is_on_this_machine(const struct settings *s);
 int64_t settings_usual_clients(const struct settings *settings);
 int64_t settings_usual_client_processes(const struct settings *settings);
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "harness/attach/target.h"
 #include "harness/run/settings.h"
 #include "harness/words.h"
 
@@ -23,9 +24,11 @@ struct words settings_arguments(const struct settings *settings) {
   usual.nemesis = given.nemesis_given ? "" : given.nemesis;
   usual.online = given.stop_at_first;
   usual.json = given.json;
-  if (settings_endpoint_flag(settings))
+  const struct target *target = target_of(settings);
+  if (target)
     usual.cluster.nodes = given.cluster.nodes;
-  if (given.s3) { /* It has other defaults, so state both. */
+  if (target &&
+      (target->rate > 0 || target->request_timeout_ns > 0)) { /* It has other defaults, so state both. */
     usual.rate = -1;
     usual.request_timeout_ns = 0;
   }

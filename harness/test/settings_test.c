@@ -175,3 +175,44 @@ Test(settings, availability_bounds_are_required_by_default_only_where_they_are_k
   }
   cr_expect_eq(parse(&settings, "run --availability yes"), EXIT_USAGE);
 }
+
+/* Returns what a valid command line prints to standard error. */
+static char *warnings_of(const char *target, const char *flags) {
+  struct settings settings;
+  char line[300], *text = NULL;
+  size_t size;
+  FILE *usual = stderr;
+  snprintf(line, sizeof line, "run %s %s", target, flags);
+  stderr = open_memstream(&text, &size);
+  const int code = parse(&settings, line);
+  fclose(stderr);
+  stderr = usual;
+  cr_assert_eq(code, -1, "%s: %s", line, text);
+  system_free((struct system_description *)(uintptr_t)settings.cluster.system);
+  return text;
+}
+
+Test(settings, a_flag_that_does_not_apply_to_a_target_is_named) {
+  static const char *const targets[] = {"--dir mount", "--s3 http://127.0.0.1:1/bucket"};
+  static const char *const unused[] = {"--pcap",
+                                       "--link tap",
+                                       "--old A=b",
+                                       "--fault-interval 1s",
+                                       "--fault-duration 1s",
+                                       "--crashes fail",
+                                       "--vagrant-directory other",
+                                       "--availability-transfer 2s"};
+  for (size_t target = 0; target < ARRAY_SIZE(targets); target++) {
+    char *text = warnings_of(targets[target], "--inject true --heal true --fault-interval 1s --rate 9");
+    cr_expect_str_empty(text);
+    free(text);
+    for (size_t i = 0; i < ARRAY_SIZE(unused); i++) {
+      char expected[80];
+      snprintf(expected, sizeof expected, "warning: %.*s does not apply", (int)strcspn(unused[i], " "),
+               unused[i]);
+      text = warnings_of(targets[target], unused[i]);
+      cr_expect(strstr(text, expected), "%s: %s", unused[i], text);
+      free(text);
+    }
+  }
+}

@@ -49,7 +49,10 @@ class Fixture(unittest.TestCase):
 
 class Quick(Fixture):
     def test_a_local_file_system_is_valid(self):
-        self.assertIn("unread 0", self.expect(0, *TWICE, *SHORT, "--no-compress"))
+        output = self.expect(0, *TWICE, *SHORT, "--no-compress", "--pcap")
+        self.assertIn("unread 0", output)
+        self.assertEqual(output.count("--pcap does not apply"), 1, output)
+        self.assertNotIn("primary", output)
         subprocess.run([BIN + "/assay-verify", "history.jsonl", "certificate"], cwd=self.latest, check=True)
 
     def test_wrong_flags_are_refused_before_the_load(self):
@@ -62,6 +65,7 @@ class Quick(Fixture):
             ("at most 8", *["--dir=other"] * 9),
             ("omit one", *TWICE, "--s3=http://127.0.0.1:1/bucket"),
             ("omit --system", *TWICE, "--nodes=3"),
+            ("--workers applies only to the reference master and cannot be combined with --dir", *TWICE, "--workers=2"),
             ("--inject", *TWICE, "--nemesis=kill"),
             ("only one node", *TWICE, "--inject=true", "--heal=true", "--schedule=both"),
             ("give both", *TWICE, "--inject=true"),
