@@ -3,32 +3,36 @@
 #include <pthread.h>
 #include <unistd.h>
 
-/* Returns the size of the UTF-8 sequence that starts with this byte, or 0 for a continuation byte. */
-static size_t sequence_size(unsigned char first) {
-  if (first < 0x80)
+static inline bool continues(unsigned char byte) {
+  return (byte & 0xC0) == 0x80;
+}
+
+size_t utf8_length(const char *at, size_t left) {
+  const unsigned char *byte = (const unsigned char *)at;
+  const unsigned char lead = byte[0];
+  if (lead < 0x80)
     return 1;
-  if (first >= 0xf0)
-    return 4;
-  if (first >= 0xe0)
-    return 3;
-  return first >= 0xc0 ? 2 : 0;
+  if (lead >= 0xC2 && lead <= 0xDF)
+    return left >= 2 && continues(byte[1]) ? 2 : 0;
+  if (lead >= 0xE0 && lead <= 0xEF) {
+    const unsigned char low = lead == 0xE0 ? 0xA0 : 0x80, high = lead == 0xED ? 0x9F : 0xBF;
+    return left >= 3 && byte[1] >= low && byte[1] <= high && continues(byte[2]) ? 3 : 0;
+  }
+  if (lead >= 0xF0 && lead <= 0xF4) {
+    const unsigned char low = lead == 0xF0 ? 0x90 : 0x80, high = lead == 0xF4 ? 0x8F : 0xBF;
+    return left >= 4 && byte[1] >= low && byte[1] <= high && continues(byte[2]) && continues(byte[3]) ? 4 : 0;
+  }
+  return 0;
 }
 
 /* Decodes the UTF-8 sequence at `at` into `*character`. Returns its size in bytes, or 0 if it is invalid (RFC
  * 3629). */
 static size_t decode(const unsigned char *at, size_t left, uint32_t *character) {
-  static const uint32_t lowest[] = {0, 0, 0x80, 0x800, 0x10000};
-  const size_t size = sequence_size(at[0]);
-  if (size == 0 || size > left || at[0] > 0xf4)
-    return 0;
+  const size_t size = utf8_length((const char *)at, left);
   *character = size == 1 ? at[0] : at[0] & (0x7fu >> size);
-  for (size_t i = 1; i < size; i++) {
-    if ((at[i] & 0xc0) != 0x80)
-      return 0;
+  for (size_t i = 1; i < size; i++)
     *character = *character << 6 | (at[i] & 0x3f);
-  }
-  const bool surrogate = *character >= 0xd800 && *character <= 0xdfff;
-  return *character < lowest[size] || surrogate || *character > 0x10ffff ? 0 : size;
+  return size;
 }
 
 /* Returns true for directional marks, overrides and isolates, line separators, some zero-width and format
@@ -197,6 +201,42 @@ const char *as_utf8(const char *text) {
     return text;
   bytes_append(copy, kept, (size_t)(at - kept) + 1);
   return (const char *)copy->data;
+}
+
+/* -- Markup ---------------------------------------------------------------------------------------------- */
+
+/* Returns NULL for a character that is written as on a terminal. */
+static const char *markup_spelling(const char *at, size_t left, enum markup markup) {
+  switch (*at) {
+  case '&':
+    return "&amp;";
+  case '<':
+    return "&lt;";
+  case '>':
+    return "&gt;";
+  case '"':
+    return "&quot;";
+  case '\n':
+    return markup == MARKUP_XML_ATTRIBUTE ? "&#10;" : "\n";
+  case '\'':
+    return markup == MARKUP_HTML ? "&#39;" : NULL;
+  case '\t':
+    return markup == MARKUP_HTML ? "\t" : NULL;
+  default:
+    return markup == MARKUP_HTML && utf8_length(at, left) == 0 ? "\xef\xbf\xbd" : NULL;
+  }
+}
+
+void bytes_append_markup(struct bytes *out, const char *text, size_t size, enum markup markup) {
+  struct glyph glyph;
+  for (size_t at = 0; at < size; at += glyph.taken) {
+    const char *spelling = markup_spelling(text + at, size - at, markup);
+    next_glyph(text + at, size - at, &glyph);
+    if (spelling)
+      bytes_append(out, spelling, strlen(spelling));
+    else
+      bytes_append(out, glyph.shown, glyph.size);
+  }
 }
 
 /* -- Shell quoting --------------------------------------------------------------------------------------- */

@@ -10,6 +10,10 @@
 
 #include "base/bytes.h"
 
+/* Returns the length of the well-formed UTF-8 sequence at `at`, or 0 if there is none (Unicode 15.0, table
+ * 3-7). `left` > 0 bytes must be readable. */
+size_t utf8_length(const char *at, size_t left);
+
 /* Returns true if the text contains nothing that needs escaping. */
 bool is_printable(const char *text, size_t size);
 
@@ -33,6 +37,16 @@ const char *as_utf8(const char *text);
 /* Works like shown() without allocating. Writes at most `room` bytes to `out`, including the NUL, and
  * truncates at a character boundary. Keeps newlines if `lines` is set. Returns the length. */
 size_t shown_copy(char *out, size_t room, const char *text, bool lines);
+
+enum markup {
+  MARKUP_XML,
+  MARKUP_XML_ATTRIBUTE, /* In double quotes. A newline becomes an entity, or a parser would turn it into a
+                           space. */
+  MARKUP_HTML, /* Also in either kind of quotes. A tab is kept, and an invalid byte becomes U+FFFD. */
+};
+
+/* Works like bytes_append_shown(), but keeps newlines, and writes the characters of markup as entities. */
+void bytes_append_markup(struct bytes *out, const char *text, size_t size, enum markup markup);
 
 /* Appends one argument of a command that the user can paste into a shell. Quotes it if necessary, using $'…'
  * if it contains unprintable characters. */

@@ -26,28 +26,6 @@ static bool expect(struct jscan *json, char byte, const char *problem) {
   return true;
 }
 
-static inline bool continues(unsigned char byte) {
-  return (byte & 0xC0) == 0x80;
-}
-
-size_t utf8_length(const char *at, size_t left) {
-  const unsigned char *byte = (const unsigned char *)at;
-  const unsigned char lead = byte[0];
-  if (lead < 0x80)
-    return 1;
-  if (lead >= 0xC2 && lead <= 0xDF)
-    return left >= 2 && continues(byte[1]) ? 2 : 0;
-  if (lead >= 0xE0 && lead <= 0xEF) {
-    const unsigned char low = lead == 0xE0 ? 0xA0 : 0x80, high = lead == 0xED ? 0x9F : 0xBF;
-    return left >= 3 && byte[1] >= low && byte[1] <= high && continues(byte[2]) ? 3 : 0;
-  }
-  if (lead >= 0xF0 && lead <= 0xF4) {
-    const unsigned char low = lead == 0xF0 ? 0x90 : 0x80, high = lead == 0xF4 ? 0x8F : 0xBF;
-    return left >= 4 && byte[1] >= low && byte[1] <= high && continues(byte[2]) && continues(byte[3]) ? 4 : 0;
-  }
-  return 0;
-}
-
 /* Returns the value of four hexadecimal digits, or -1. */
 static int hexadecimal(const char *at) {
   int value = 0;

@@ -91,9 +91,6 @@ size_t jscan_unescape(const struct jscan_string *string, char *out);
 struct text jscan_resolve(const struct jscan_string *string, char *room, size_t size);
 bool jscan_string_is(const struct jscan_string *string, const char *text);
 
-/* Returns the length of the well-formed UTF-8 sequence at `at`, or 0 if there is none (Unicode 15.0, table
- * 3-7). `left` > 0 bytes must be readable. */
-size_t utf8_length(const char *at, size_t left);
 /* Encodes a code point (at most U+10FFFF, not a surrogate) as UTF-8. Returns the number of bytes, at most
  * 4. */
 size_t utf8_put(char *out, unsigned point);

@@ -199,22 +199,13 @@ void sequence_add(struct sequence *sequence, const struct transition *transition
 /* -- SVG text -------------------------------------------------------------------------------------------- */
 
 static void append_text(struct bytes *out, const char *text, size_t columns_max) {
-  size_t columns = 0;
-  for (const unsigned char *at = (const unsigned char *)text; *at; at++) {
-    const bool begins = (*at & 0xc0) != 0x80;
-    if (begins && ++columns > columns_max) {
-      bytes_append_format(out, "…");
-      return;
-    }
-    if (*at == '<')
-      bytes_append_format(out, "&lt;");
-    else if (*at == '>')
-      bytes_append_format(out, "&gt;");
-    else if (*at == '&')
-      bytes_append_format(out, "&amp;");
-    else
-      bytes_append_u8(out, *at < 0x20 ? ' ' : *at);
-  }
+  const size_t size = strlen(text);
+  size_t fitting = 0;
+  for (size_t columns = 0; fitting < size && columns < columns_max; columns++)
+    fitting += utf8_length(text + fitting, size - fitting) ?: 1;
+  bytes_append_markup(out, text, fitting, MARKUP_XML);
+  if (fitting < size)
+    bytes_append_format(out, "…");
 }
 
 static void append_label(struct bytes *out, double x, double y, const char *anchor, const char *class,

@@ -1,6 +1,5 @@
 /* needs.c: checks that the programs, files and Python modules of the key `needs` are installed. */
 #include <fcntl.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -8,6 +7,7 @@
 #include <wordexp.h>
 
 #include "base/process/reap.h"
+#include "base/process/spawn.h"
 #include "systems/description.h"
 
 #define IMPORT_TIMEOUT_NS (20 * NS_PER_S)
@@ -75,23 +75,19 @@ static bool can_import(const struct system_description *system, const char *inte
                        struct error *error) {
   const int64_t timeout_ns = system_scale_ns(system, IMPORT_TIMEOUT_NS);
   struct words command = {0};
-  posix_spawn_file_actions_t actions;
   pid_t pid;
   int wait_status = -1;
   words_add_all(&command, (const char *const[]){interpreter, "-c", "import sys; __import__(sys.argv[1])",
                                                 module, NULL});
-  posix_spawn_file_actions_init(&actions);
-  for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
-    posix_spawn_file_actions_addopen(&actions, fd, "/dev/null", O_RDWR, 0);
-  if (posix_spawn(&pid, interpreter, &actions, NULL, command.items, environ) == 0 &&
-      !reap_by(pid, time_monotonic_ns() + timeout_ns, &wait_status)) {
+  const struct spawn_options options = {command.items,
+                                        .streams = {SPAWN_DEV_NULL, SPAWN_DEV_NULL, SPAWN_DEV_NULL}};
+  if (spawn_program(&options, &pid) == 0 && !reap_by(pid, time_monotonic_ns() + timeout_ns, &wait_status)) {
     kill_and_reap(pid, NULL);
     error_set(
         error, ERR_TIMEOUT,
         "%s/system:%d: %s did not finish importing %s within %d s; try that import by hand, or raise 'time-scale'",
         system->directory, system->needs_line, interpreter, module, (int)(timeout_ns / NS_PER_S));
   }
-  posix_spawn_file_actions_destroy(&actions);
   words_free(&command);
   return wait_status == 0;
 }

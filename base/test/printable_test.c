@@ -139,3 +139,18 @@ Test(error, arguments_of_a_message_are_escaped) {
   error_set_errno(&error, ERR_IO, "%s", "\x07");
   cr_expect_str_eq(error.message, "\\a: No such file or directory");
 }
+
+Test(printable, markup_stays_text) {
+  static const char text[] = "<a b=\"'\">&\n\t\x1b\xff\u00e9";
+  static const char *const wanted[] = {
+      [MARKUP_XML] = "&lt;a b=&quot;'&quot;&gt;&amp;\n\\t\\x1b\\xff\u00e9",
+      [MARKUP_XML_ATTRIBUTE] = "&lt;a b=&quot;'&quot;&gt;&amp;&#10;\\t\\x1b\\xff\u00e9",
+      [MARKUP_HTML] = "&lt;a b=&quot;&#39;&quot;&gt;&amp;\n\t\\x1b\ufffd\u00e9"};
+  for (enum markup markup = 0; markup < ARRAY_SIZE(wanted); markup++) {
+    struct bytes out = {0};
+    bytes_append_markup(&out, text, strlen(text), markup);
+    bytes_append_u8(&out, 0);
+    cr_expect_str_eq((const char *)out.data, wanted[markup]);
+    bytes_free(&out);
+  }
+}

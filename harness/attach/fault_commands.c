@@ -3,13 +3,13 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/process/reap.h"
+#include "base/process/spawn.h"
 
 #define LOG "logs/commands.log"
 
@@ -43,26 +43,12 @@ static void export_target(const struct settings *settings, size_t node) {
 /* A server that the command starts outlives the run, so it must inherit none of its descriptors. Returns an
  * errno. */
 static int spawn_shell(const char *command, int log, pid_t *pid) {
-  posix_spawn_file_actions_t files;
-  posix_spawnattr_t attributes;
-  sigset_t none, all;
-  sigemptyset(&none);
-  sigfillset(&all);
-  posix_spawn_file_actions_init(&files);
-  posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-  posix_spawn_file_actions_adddup2(&files, log, STDOUT_FILENO);
-  posix_spawn_file_actions_adddup2(&files, log, STDERR_FILENO);
-  posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-  posix_spawnattr_init(&attributes);
-  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-  posix_spawnattr_setsigmask(&attributes, &none);
-  posix_spawnattr_setsigdefault(&attributes, &all);
   struct words words = {0};
   words_add_all(&words, (const char *const[]){"/bin/sh", "-c", "--", command, NULL});
-  const int failure = posix_spawn(pid, words.items[0], &files, &attributes, words.items, environ);
+  const struct spawn_options options = {words.items, .streams = {SPAWN_DEV_NULL, log, log},
+                                        .group = SPAWN_NEW_SESSION, .closes_others = true};
+  const int failure = spawn_program(&options, pid);
   words_free(&words);
-  posix_spawn_file_actions_destroy(&files);
-  posix_spawnattr_destroy(&attributes);
   return failure;
 }
 

@@ -1,12 +1,12 @@
 #include "harness/attach/guard.h"
 
 #include <fcntl.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/process/spawn.h"
 #include "harness/attach/target.h"
 
 #define READY "ready "
@@ -15,17 +15,9 @@ static int spawn_guard(char *const *command, struct guard *guard, struct error *
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
     return error_set_errno(error, ERR_IO, "cannot create a socket pair");
-  posix_spawn_file_actions_t files;
-  posix_spawnattr_t attributes;
-  posix_spawn_file_actions_init(&files);
-  posix_spawn_file_actions_adddup2(&files, ends[1], STDIN_FILENO);
-  posix_spawn_file_actions_adddup2(&files, ends[1], STDOUT_FILENO);
-  posix_spawnattr_init(&attributes);
-  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
-  pid_t pid;
-  const int failure = posix_spawn(&pid, command[0], &files, &attributes, command, environ);
-  posix_spawn_file_actions_destroy(&files);
-  posix_spawnattr_destroy(&attributes);
+  const struct spawn_options options = {command, .streams = {ends[1], ends[1], SPAWN_INHERIT},
+                                        .group = SPAWN_NEW_SESSION};
+  const int failure = spawn_program(&options, &guard->pid);
   close(ends[1]);
   if (failure != 0) {
     close(ends[0]);
@@ -33,7 +25,6 @@ static int spawn_guard(char *const *command, struct guard *guard, struct error *
                      strerror(failure));
   }
   fcntl(ends[0], F_SETFD, 0);
-  guard->pid = pid;
   guard->socket = ends[0];
   return 0;
 }

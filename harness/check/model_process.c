@@ -4,11 +4,11 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/process/reap.h"
+#include "base/process/spawn.h"
 #include "nemesis/nemesis.h"
 
 #define TIMEOUT_NS (10 * NS_PER_S)
@@ -118,17 +118,10 @@ static int start(struct model_process *model, const char *command, struct error 
       fcntl(model->input[1], F_SETFL, O_NONBLOCK) != 0)
     return error_set(error, ERR_IO, "cannot create a pipe for the model: %s", strerror(errno));
   const char *const arguments[] = {"sh", "-c", command, NULL};
-  posix_spawn_file_actions_t files;
-  posix_spawnattr_t attributes;
-  posix_spawn_file_actions_init(&files);
-  posix_spawn_file_actions_adddup2(&files, model->input[0], STDIN_FILENO);
-  posix_spawn_file_actions_adddup2(&files, model->output[1], STDOUT_FILENO);
-  posix_spawnattr_init(&attributes);
-  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
-  const int problem =
-      posix_spawn(&model->pid, "/bin/sh", &files, &attributes, (char *const *)(uintptr_t)arguments, environ);
-  posix_spawnattr_destroy(&attributes);
-  posix_spawn_file_actions_destroy(&files);
+  const struct spawn_options options = {(char *const *)(uintptr_t)arguments, "/bin/sh",
+                                        .streams = {model->input[0], model->output[1], SPAWN_INHERIT},
+                                        .group = SPAWN_NEW_GROUP};
+  const int problem = spawn_program(&options, &model->pid);
   if (problem != 0)
     return error_set(error, ERR_IO, "cannot start /bin/sh for the model: %s", strerror(problem));
   close(model->output[1]);

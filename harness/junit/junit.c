@@ -27,41 +27,8 @@ struct junit {
 
 /* ---- XML ---- */
 
-static const char *entity_of(char character) {
-  switch (character) {
-  case '&':
-    return "&amp;";
-  case '<':
-    return "&lt;";
-  case '>':
-    return "&gt;";
-  case '"':
-    return "&quot;";
-  default:
-    return NULL;
-  }
-}
-
 void junit_append_escaped(struct bytes *out, const char *text, bool attribute) {
-  struct bytes line = {0};
-  for (;;) {
-    const size_t length = strcspn(text, "\n");
-    bytes_clear(&line);
-    bytes_append_shown(&line, text, length);
-    for (size_t i = 0; i < line.size; i++) {
-      const char *entity = entity_of((char)line.data[i]);
-      if (entity)
-        bytes_append(out, entity, strlen(entity));
-      else
-        bytes_append_u8(out, line.data[i]);
-    }
-    if (text[length] == '\0')
-      break;
-    /* A parser would turn a literal newline in an attribute into a space. */
-    bytes_append_format(out, "%s", attribute ? "&#10;" : "\n");
-    text += length + 1;
-  }
-  bytes_free(&line);
+  bytes_append_markup(out, text, strlen(text), attribute ? MARKUP_XML_ATTRIBUTE : MARKUP_XML);
 }
 
 static void append_attribute(struct bytes *out, const char *name, const char *value) {

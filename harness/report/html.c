@@ -6,63 +6,8 @@ void html_raw(struct bytes *page, const char *markup) {
   bytes_append(page, markup, strlen(markup));
 }
 
-/* Returns the length of the UTF-8 sequence at `at`, or 0 if it is invalid (Unicode 15, table 3-7: no overlong
- * forms, no surrogates, nothing above U+10FFFF). */
-static size_t sequence(const unsigned char *at) {
-  if (at[0] < 0x80)
-    return 1;
-  if (at[0] < 0xc2 || at[0] > 0xf4)
-    return 0;
-  unsigned char low = 0x80, high = 0xbf; /* range of the second byte */
-  size_t length = 2;
-  if (at[0] >= 0xf0) {
-    length = 4;
-    low = at[0] == 0xf0 ? 0x90 : 0x80;
-    high = at[0] == 0xf4 ? 0x8f : 0xbf;
-  } else if (at[0] >= 0xe0) {
-    length = 3;
-    low = at[0] == 0xe0 ? 0xa0 : 0x80;
-    high = at[0] == 0xed ? 0x9f : 0xbf;
-  }
-  if (at[1] < low || at[1] > high)
-    return 0;
-  for (size_t i = 2; i < length; i++)
-    if ((at[i] & 0xc0) != 0x80)
-      return 0;
-  return length;
-}
-
-static const char *escape_of(unsigned char byte) {
-  switch (byte) {
-  case '&':
-    return "&amp;";
-  case '<':
-    return "&lt;";
-  case '>':
-    return "&gt;";
-  case '"':
-    return "&quot;";
-  case '\'':
-    return "&#39;";
-  default:
-    return NULL;
-  }
-}
-
 void html_text(struct bytes *page, const char *text) {
-  for (const unsigned char *at = (const unsigned char *)text; *at;) {
-    const char *escape = escape_of(*at);
-    const size_t length = sequence(at);
-    if (escape)
-      html_raw(page, escape);
-    else if (length == 0)
-      html_raw(page, "\xef\xbf\xbd");
-    else if (*at != '\n' && *at != '\t')
-      bytes_append_shown(page, (const char *)at, length);
-    else
-      bytes_append(page, at, length);
-    at += length > 0 ? length : 1;
-  }
+  bytes_append_markup(page, text, strlen(text), MARKUP_HTML);
 }
 
 void html_element(struct bytes *page, const char *tag, const char *attributes, const char *text) {

@@ -3,12 +3,13 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/pidfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "base/process/spawn.h"
 
 #define PACKS_MAX 8
 #define STOP_POLL_MS 100
@@ -82,22 +83,10 @@ static bool start_pack(struct pack_download *pack) {
   if (pipe2(ends, O_CLOEXEC) != 0)
     return false;
   char *const argv[] = {(char *)"assay", (char *)"pack", (char *)"--output=-", pack->run, NULL};
-  posix_spawn_file_actions_t actions;
-  posix_spawnattr_t attributes;
-  sigset_t none, all;
-  sigemptyset(&none);
-  sigfillset(&all);
-  posix_spawn_file_actions_init(&actions);
-  posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
-  posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
-  posix_spawnattr_init(&attributes);
-  posix_spawnattr_setsigmask(&attributes, &none);
-  posix_spawnattr_setsigdefault(&attributes, &all);
-  posix_spawnattr_setflags(&attributes,
-                           POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP);
-  const int failure = posix_spawn(&pack->pid, "/proc/self/exe", &actions, &attributes, argv, environ);
-  posix_spawnattr_destroy(&attributes);
-  posix_spawn_file_actions_destroy(&actions);
+  const struct spawn_options options = {argv, "/proc/self/exe",
+                                        .streams = {SPAWN_INHERIT, ends[1], SPAWN_INHERIT},
+                                        .group = SPAWN_NEW_GROUP, .closes_others = true};
+  const int failure = spawn_program(&options, &pack->pid);
   close(ends[1]);
   pack->output = ends[0];
   if (failure != 0) {

@@ -3,13 +3,13 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/process/spawn.h"
 #include "master/mounts/helper.h"
 #include "master/mounts/mount_points.h"
 #include "master/rpc/list.h"
@@ -75,27 +75,14 @@ static int spawn(const struct mounted_file_system *file_system, int socket, int 
   snprintf(mask, sizeof mask, "%o", (unsigned)options->umask & 0777);
   for (size_t i = 0; i < options->roots.count; i++)
     argv[3 + i] = (char *)(uintptr_t)options->roots.items[i];
-  posix_spawn_file_actions_t actions;
-  posix_spawnattr_t attributes;
-  sigset_t none, all;
+  const struct spawn_options helper = {argv,
+                                       "/proc/self/exe",
+                                       .directory = "/",
+                                       .streams = {socket, memory, SPAWN_DEV_NULL},
+                                       .group = SPAWN_NEW_GROUP,
+                                       .closes_others = true};
   pid_t pid;
-  sigemptyset(&none);
-  sigfillset(&all);
-  posix_spawn_file_actions_init(&actions);
-  posix_spawn_file_actions_adddup2(&actions, socket, STDIN_FILENO);
-  posix_spawn_file_actions_adddup2(&actions, memory, STDOUT_FILENO);
-  posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
-  posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
-  posix_spawn_file_actions_addchdir_np(&actions, "/");
-  posix_spawnattr_init(&attributes);
-  posix_spawnattr_setflags(&attributes,
-                           POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP);
-  posix_spawnattr_setsigmask(&attributes, &none);
-  posix_spawnattr_setsigdefault(&attributes, &all);
-  const int status = posix_spawn(&pid, "/proc/self/exe", &actions, &attributes, argv, environ);
-  posix_spawn_file_actions_destroy(&actions);
-  posix_spawnattr_destroy(&attributes);
-  return status;
+  return spawn_program(&helper, &pid);
 }
 
 static void on_answers(uv_poll_t *poll, int status, int events);

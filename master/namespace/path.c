@@ -3,38 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
-/* Returns the length of the UTF-8 sequence at `at`, or 0 if it is invalid (RFC 3629: no overlong form, no
- * surrogate, nothing above U+10FFFF). */
-static size_t utf8_sequence(const unsigned char *at, size_t left) {
-  const unsigned char lead = at[0];
-  size_t size;
-  unsigned char low = 0x80, high = 0xbf; /* valid range of the second byte */
-  if (lead < 0x80)
-    return 1;
-  if (lead >= 0xc2 && lead <= 0xdf) {
-    size = 2;
-  } else if (lead >= 0xe0 && lead <= 0xef) {
-    size = 3;
-    if (lead == 0xe0)
-      low = 0xa0;
-    if (lead == 0xed)
-      high = 0x9f;
-  } else if (lead >= 0xf0 && lead <= 0xf4) {
-    size = 4;
-    if (lead == 0xf0)
-      low = 0x90;
-    if (lead == 0xf4)
-      high = 0x8f;
-  } else {
-    return 0;
-  }
-  if (left < size || at[1] < low || at[1] > high)
-    return 0;
-  for (size_t i = 2; i < size; i++)
-    if (at[i] < 0x80 || at[i] > 0xbf)
-      return 0;
-  return size;
-}
+#include "base/printable.h"
 
 static const char *name_fault(const unsigned char *name, size_t size) {
   if (size == 0)
@@ -44,7 +13,7 @@ static const char *name_fault(const unsigned char *name, size_t size) {
   if (name[0] == '.' && (size == 1 || (size == 2 && name[1] == '.')))
     return "'.' and '..' are not allowed as names";
   for (size_t i = 0; i < size;) {
-    const size_t step = utf8_sequence(name + i, size - i);
+    const size_t step = utf8_length((const char *)name + i, size - i);
     if (step == 0 || name[i] == '\0')
       return step == 0 ? "a name in it is not UTF-8" : "a name in it has a zero byte";
     i += step;
