@@ -1,5 +1,4 @@
 /* needs.c: checks that the programs, files and Python modules of the key `needs` are installed. */
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>

@@ -4,7 +4,10 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <spawn.h>
+#include <sys/prctl.h>
 #include <unistd.h>
+
+#include "base/error.h"
 
 static int add_actions(const struct spawn_options *options, posix_spawn_file_actions_t *actions) {
   int failure = 0;
@@ -42,4 +45,20 @@ int spawn_program(const struct spawn_options *options, pid_t *pid) {
   posix_spawn_file_actions_destroy(&actions);
   posix_spawnattr_destroy(&attributes);
   return failure;
+}
+
+pid_t spawn_fork(int death_signal) {
+  const pid_t parent = getpid(), pid = fork();
+  if (pid == 0 && (prctl(PR_SET_PDEATHSIG, death_signal) != 0 || getppid() != parent))
+    _exit(EXIT_HARNESS);
+  return pid;
+}
+
+void spawn_reset_signals(void) {
+  for (int number = 1; number < SIGRTMIN; number++)
+    if (number != SIGKILL && number != SIGSTOP)
+      signal(number, SIG_DFL);
+  sigset_t none;
+  sigemptyset(&none);
+  sigprocmask(SIG_SETMASK, &none, NULL);
 }

@@ -1,5 +1,4 @@
-/* spawn.h: starts another program. Only a child that must act between fork and exec, to join a namespace or
- * to die with its parent, or that belongs to a libuv loop, is started in another way. */
+/* spawn.h: starts child processes. */
 #ifndef ASSAY_PROCESS_SPAWN_H
 #define ASSAY_PROCESS_SPAWN_H
 
@@ -22,5 +21,11 @@ struct spawn_options {
 
 /* The child starts with no signal blocked or ignored. Returns 0, or an errno and leaves `*pid` unchanged. */
 int spawn_program(const struct spawn_options *options, pid_t *pid);
+
+/* Like fork(), but the child gets `death_signal` when the calling thread ends. posix_spawn() cannot arrange
+ * that. */
+pid_t spawn_fork(int death_signal);
+/* Gives a forked child the signal settings of spawn_program(). It is async-signal-safe. */
+void spawn_reset_signals(void);
 
 #endif

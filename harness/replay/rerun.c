@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/process/spawn.h"
 #include "harness/stops.h"
 #include "harness/store/store.h"
 
@@ -22,11 +22,8 @@ static pid_t start(const char *program, char *const *words, int errors, int *out
   if (pipe2(ends, O_CLOEXEC) != 0)
     return -1;
   fflush(NULL);
-  const pid_t parent = getpid(), pid = fork();
+  const pid_t pid = spawn_fork(SIGTERM);
   if (pid == 0) {
-    prctl(PR_SET_PDEATHSIG, SIGTERM);
-    if (getppid() != parent)
-      _exit(EXIT_HARNESS);
     setsid(); /* Ctrl-C in the terminal must reach the child only through this process. */
     const int nothing = open("/dev/null", O_RDWR);
     dup2(nothing, STDIN_FILENO);

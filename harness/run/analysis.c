@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/process/spawn.h"
 #include "harness/availability/bounds.h"
 #include "harness/check/checked.h"
 #include "harness/document.h"
@@ -176,11 +176,9 @@ struct child_ending {
  * fails. */
 static bool run_analysis(const struct recorded_run *recorded, struct child_ending *ending) {
   fflush(NULL);
-  const pid_t parent = getpid(), pid = fork();
-  if (pid == 0) {
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    _exit(getppid() == parent ? analyse(recorded) : EXIT_HARNESS);
-  }
+  const pid_t pid = spawn_fork(SIGKILL);
+  if (pid == 0)
+    _exit(analyse(recorded));
   if (pid < 0)
     return false;
   ending->how = stops_reap(pid, recorded->settings->time_budget_ns + ANALYSIS_GRACE_NS, &ending->status);

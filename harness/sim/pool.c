@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -18,6 +17,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/process/spawn.h"
 #include "harness/bugs/bugs.h"
 #include "harness/stops.h"
 
@@ -125,10 +125,7 @@ struct seed_record seed_record_of(uint64_t seed, const struct simulation_result 
 
 /* ---- In a worker ---- */
 
-void pool_become_worker(int log, pid_t parent) {
-  prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (getppid() != parent)
-    _exit(EXIT_HARNESS);
+void pool_become_worker(int log) {
   const struct rlimit none = {0, 0};
   setrlimit(RLIMIT_CORE, &none);
   signal(SIGINT, SIG_IGN); /* the parent handles terminal signals */
@@ -193,9 +190,9 @@ static int start_worker(struct seed_pool *pool, struct seed_worker *worker, stru
     return error_set_errno(error, ERR_IO, "cannot create a socket to a worker");
   const int log = memfd_create("words", MFD_CLOEXEC);
   fflush(NULL);
-  const pid_t parent = getpid(), pid = fork();
+  const pid_t pid = spawn_fork(SIGKILL);
   if (pid == 0) {
-    pool_become_worker(log, parent);
+    pool_become_worker(log);
     /* Close the inherited sockets to other workers, so that each connection stays private to the parent and
      * its worker and closing it is noticed. */
     for (size_t i = 0; i < pool->options->jobs; i++)

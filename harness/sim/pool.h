@@ -94,9 +94,9 @@ unsigned pool_jobs(void);
  * still run. Returns ERR_IO if a worker cannot be started or exits by itself. */
 int pool_run(const struct seed_pool_options *options, struct pool_totals *totals, struct error *error);
 
-/* Sets up a forked process as a worker: it dumps no core, ignores terminal signals and dies with its parent.
+/* Sets up a forked process as a worker: it dumps no core and ignores terminal signals.
  * Its standard error is redirected to the descriptor `log`. */
-void pool_become_worker(int log, pid_t parent);
+void pool_become_worker(int log);
 /* Copies the last line of a worker's log to `out`, with unprintable bytes escaped. The result is "" if the
  * log is empty. */
 void pool_last_log_line(int log, char *out, size_t size);

@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/process/spawn.h"
 #include "harness/bugs/bugs.h"
 #include "harness/document.h"
 #include "harness/live.h"
@@ -204,9 +205,9 @@ void sim_save_details(const struct sim_settings *settings, const struct seed_rec
       .settings = settings, .record = record, .directory = directory, .shared = shared};
   const int log = memfd_create("words", MFD_CLOEXEC);
   fflush(NULL);
-  const pid_t parent = getpid(), pid = fork();
+  const pid_t pid = spawn_fork(SIGKILL);
   if (pid == 0) {
-    pool_become_worker(log, parent);
+    pool_become_worker(log);
     make_details(&saving, shrink);
     _exit(0);
   }

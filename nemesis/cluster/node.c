@@ -23,6 +23,7 @@
 
 #include "base/error.h"
 #include "base/process/reap.h"
+#include "base/process/spawn.h"
 #include "nemesis/cluster/tree.h"
 #include "nemesis/disk/sync/sync_filter.h"
 #include "nemesis/nemesis.h"
@@ -98,12 +99,7 @@ __attribute__((noreturn)) static void child_main(const struct process_start *sta
   if (chdir(options->directory) != 0)
     child_fail(start, STEP_DIRECTORY);
   allow_core();
-  for (int number = 1; number < SIGRTMIN; number++)
-    if (number != SIGKILL && number != SIGSTOP)
-      signal(number, SIG_DFL);
-  sigset_t none;
-  sigemptyset(&none);
-  sigprocmask(SIG_SETMASK, &none, NULL);
+  spawn_reset_signals();
   if (start->reach == REACH_NAMESPACE)
     tree_run();
   /* Do not let the node inherit any other descriptors. */

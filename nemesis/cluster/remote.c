@@ -10,27 +10,21 @@
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/error.h"
 #include "base/process/reap.h"
+#include "base/process/spawn.h"
 #include "nemesis/agent/protocol.h"
 
 #define SEND_TIMEOUT_MS 10000
 
 /* ---- The child ---- */
 
-__attribute__((noreturn)) static void child(char *const *argv, int input, int output, int log, pid_t parent) {
-  sigset_t none;
-  prctl(PR_SET_PDEATHSIG, SIGTERM);
-  if (getppid() != parent)
-    _exit(126);
+__attribute__((noreturn)) static void child(char *const *argv, int input, int output, int log) {
   setsid(); /* Keep a Ctrl-C in the terminal away from the child. */
-  sigemptyset(&none);
-  sigprocmask(SIG_SETMASK, &none, NULL);
-  signal(SIGPIPE, SIG_DFL);
+  spawn_reset_signals();
   if (dup2(input, STDIN_FILENO) >= 0 && dup2(output, STDOUT_FILENO) >= 0 && dup2(log, STDERR_FILENO) >= 0)
     execvp(argv[0], argv);
   dprintf(log, "cannot run %s: %s\n", argv[0], strerror(errno));
@@ -45,10 +39,9 @@ static int start_child(struct remote *remote, char *const *argv, struct error *e
     status = error_set_errno(error, error_code_of(errno), "cannot open %s", remote->log);
   else if (pipe2(input, O_CLOEXEC) != 0 || pipe2(output, O_CLOEXEC) != 0)
     status = error_set_errno(error, ERR_IO, "cannot create a pipe");
-  const pid_t parent = getpid();
-  remote->pid = status == 0 ? fork() : -1;
+  remote->pid = status == 0 ? spawn_fork(SIGTERM) : -1;
   if (status == 0 && remote->pid == 0)
-    child(argv, input[0], output[1], log, parent);
+    child(argv, input[0], output[1], log);
   if (status == 0 && remote->pid < 0)
     status = error_set_errno(error, ERR_IO, "cannot start a process for %s", argv[0]);
   const int unused[] = {log, input[0], output[1]};

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/process/reap.h"
+#include "base/process/spawn.h"
 
 #define ANSWER_TIMEOUT_MS 5000
 
@@ -31,12 +32,7 @@ __attribute__((noreturn)) static void child_main(const struct fuse_helper *helpe
                                                  const void *context) {
   prctl(PR_SET_NAME, helper->name);
   log_open(helper->name, log_level());
-  for (int number = 1; number < SIGRTMIN; number++)
-    if (number != SIGKILL && number != SIGSTOP)
-      signal(number, SIG_DFL);
-  sigset_t none;
-  sigemptyset(&none);
-  sigprocmask(SIG_SETMASK, &none, NULL);
+  spawn_reset_signals();
   setsid();
   const int null = open("/dev/null", O_RDWR);
   dup2(null, STDIN_FILENO);

@@ -7,11 +7,11 @@
 #include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "base/process/spawn.h"
 #include "nemesis/cluster/node.h"
 
 #define ANSWER_TIMEOUT_MS 2000
@@ -57,18 +57,10 @@ static void raise_priority(void) {
     log_debug("the switch runs at normal priority: %s", strerror(errno));
 }
 
-__attribute__((noreturn)) static void child_main(const struct switch_setup *setup, pid_t owner) {
-  prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (getppid() != owner)
-    _exit(1);
+__attribute__((noreturn)) static void child_main(const struct switch_setup *setup) {
   raise_priority();
   setsid(); /* Leave Ctrl-C to the owner, which heals the faults and then stops the switch. */
-  for (int number = 1; number < SIGRTMIN; number++)
-    if (number != SIGKILL && number != SIGSTOP)
-      signal(number, SIG_DFL);
-  sigset_t none;
-  sigemptyset(&none);
-  sigprocmask(SIG_SETMASK, &none, NULL);
+  spawn_reset_signals();
   keep_only(setup);
   switch_run(setup);
   _exit(0);
@@ -81,9 +73,9 @@ static int start(struct tap_switch *tap_switch, const struct switch_setup *setup
   sigfillset(&all);
   /* Keep the owner's signal handlers from running in the child. */
   pthread_sigmask(SIG_SETMASK, &all, &before);
-  const pid_t owner = getpid(), pid = fork();
+  const pid_t pid = spawn_fork(SIGKILL);
   if (pid == 0)
-    child_main(setup, owner);
+    child_main(setup);
   const int kept = errno;
   pthread_sigmask(SIG_SETMASK, &before, NULL);
   errno = kept;
