@@ -142,20 +142,17 @@ static int take_command(struct history_flags *history, struct error *error) {
   return 0;
 }
 
-int history_flags_take(struct history_flags *history, const char *program) {
-  struct error error;
-  if ((history->format && format_parse(history->format, &history->reading.format, &error) != 0) ||
-      (history->keys && keys_parse(history->keys, &history->reading.keys, &error) != 0) ||
+int history_flags_take(struct history_flags *history, struct error *error) {
+  if ((history->format && format_parse(history->format, &history->reading.format, error) != 0) ||
+      (history->keys && keys_parse(history->keys, &history->reading.keys, error) != 0) ||
       (history->consistency &&
        consistency_parse("--consistency", text_of(history->consistency),
-                         &history->reading.dialect.conventions.consistency, &error) != 0) ||
-      take_value("initial", history->given_initial, &history->json, &error) != 0 ||
-      take_value("empty", history->empty, &history->empty_json, &error) != 0 ||
-      take_members(history, &error) != 0 || take_functions(history, &error) != 0 ||
-      take_returns(history, &error) != 0 || take_command(history, &error) != 0) {
-    fprintf(stderr, "%s: %s\n", program, error.message);
-    return EXIT_USAGE;
-  }
+                         &history->reading.dialect.conventions.consistency, error) != 0) ||
+      take_value("initial", history->given_initial, &history->json, error) != 0 ||
+      take_value("empty", history->empty, &history->empty_json, error) != 0 ||
+      take_members(history, error) != 0 || take_functions(history, error) != 0 ||
+      take_returns(history, error) != 0 || take_command(history, error) != 0)
+    return ERR_BAD_INPUT;
   history->reading.dialect.conventions.empty = text_of((const char *)history->empty_json.data);
   history->reading.dialect.folds_case = !history->model_command;
   history->reading.splits_etcd |= history->given_initial != NULL;

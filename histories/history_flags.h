@@ -24,9 +24,8 @@ struct history_flags {
 void history_flags_declare(struct history_flags *history, struct flag *flags);
 /* Writes only the NAMING_FLAGS definitions. */
 void history_flags_declare_naming(struct history_flags *history, struct flag *flags);
-/* Validates the flags after parsing. Returns 0, or EXIT_USAGE after printing an error prefixed with
- * `program`. Call history_flags_free() in either case. */
-int history_flags_take(struct history_flags *history, const char *program);
+/* Validates the flags after parsing. Call history_flags_free() even if it returns ERR_BAD_INPUT. */
+int history_flags_take(struct history_flags *history, struct error *error);
 bool history_flags_any(const struct history_flags *history); /* True if any of the flags was given */
 void history_flags_free(struct history_flags *history);
 

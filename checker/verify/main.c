@@ -129,7 +129,10 @@ int main(int argc, char **argv) {
     fprintf(stderr, "assay-verify: expected a history and a certificate: assay-verify HISTORY CERTIFICATE\n");
     return EXIT_USAGE;
   }
-  code = history_flags_take(&history, "assay-verify") ?: verify(argv[1], argv[2], &history, json);
+  struct error error = {0};
+  code = history_flags_take(&history, &error) == 0 ? verify(argv[1], argv[2], &history, json) : EXIT_USAGE;
+  if (error.code != 0)
+    fprintf(stderr, "assay-verify: %s\n", error.message);
   history_flags_free(&history);
   return code;
 }

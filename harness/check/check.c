@@ -50,30 +50,32 @@ static int fail(const struct check_settings *settings, const char *path, const c
   return EXIT_HARNESS;
 }
 
-static void print_json(const struct check_settings *settings, const char *path, const struct history *history,
-                       const struct check_result *result, double parse_seconds) {
+static void print_json(const struct check_settings *settings, const struct checked *checked) {
+  const struct check_result *result = &checked->result;
   json_t *object = json_pack(
-      "{s:s, s:s, s:s?, s:I, s:f, s:f, s:I, s:s, s:o, s:s?, s:f, s:I, s:s?, s:s?}", "file", as_utf8(path),
-      "verdict", verdict_name(result->verdict), "anomaly", result->anomaly, "operations",
-      (json_int_t)history->count, "seconds", result->seconds, "parse_seconds", parse_seconds, "peak_bytes",
-      (json_int_t)result->peak_bytes, "method", result->method ? result->method : "", "counterexample",
-      checked_indexes(result->counterexample), "explanation", result->explanation, "minimise_seconds",
-      result->minimise_seconds, "proved_events", (json_int_t)result->proved_events, "hints", result->hints,
-      "pass", result->pass);
+      "{s:s, s:s, s:s?, s:I, s:f, s:f, s:I, s:s, s:o, s:s?, s:f, s:I, s:s?, s:s?}", "file",
+      as_utf8(checked->path), "verdict", verdict_name(result->verdict), "anomaly", result->anomaly,
+      "operations", (json_int_t)checked->history->count, "seconds", result->seconds, "parse_seconds",
+      checked->read_seconds, "peak_bytes", (json_int_t)result->peak_bytes, "method",
+      result->method ? result->method : "", "counterexample", checked_indexes(result->counterexample),
+      "explanation", result->explanation, "minimise_seconds", result->minimise_seconds, "proved_events",
+      (json_int_t)result->proved_events, "hints", result->hints, "pass", result->pass);
   if (settings->check.options.surveys)
     anomalies_add(object, result);
-  document_print(checked_add_basis(object, history, result));
+  document_print(checked_add_basis(object, checked->history, result));
 }
 
 /* Appends "invalid: stale read; 4 operations, decided in …" without a newline. */
-static void append_verdict(struct bytes *text, const struct history *history,
-                           const struct check_result *result) {
+static void append_verdict(struct bytes *text, const struct checked *checked) {
+  const struct check_result *result = &checked->result;
   char count[COUNT_TEXT_SIZE];
   bytes_append_format(text, "%s: ", verdict_name(result->verdict));
+  if (checked->is_unread) /* The explanation follows. */
+    return;
   if (result->anomaly)
     bytes_append_format(text, "%s; ", anomaly_title(result->anomaly, result->phenomenon).text);
-  bytes_append_format(text, "%s operation%s, ", count_text((int64_t)history->count, count),
-                      history->count == 1 ? "" : "s");
+  bytes_append_format(text, "%s operation%s, ", count_text((int64_t)checked->history->count, count),
+                      checked->history->count == 1 ? "" : "s");
   if (result->verdict == VERDICT_UNKNOWN)
     bytes_append_format(text, "undecided after %.3f s", result->seconds);
   else
@@ -91,34 +93,38 @@ static void append_explanation(struct bytes *text, const struct check_result *re
     bytes_append_format(text, "the system's commit indices contradict the history: %s\n", result->hints);
 }
 
-static void print_text(const char *path, const struct history *history, const struct check_result *result,
-                       double parse_seconds) {
+static void print_text(const struct checked *checked) {
+  const struct check_result *result = &checked->result;
   struct bytes text = {0};
-  bytes_append_format(&text, "%s: ", shown(path));
-  append_verdict(&text, history, result);
-  bytes_append_format(&text, " (read in %.3f s)", parse_seconds);
-  checked_append_basis(&text, history, result);
-  bytes_append_u8(&text, '\n');
+  bytes_append_format(&text, "%s: ", shown(checked->path));
+  append_verdict(&text, checked);
+  if (!checked->is_unread) {
+    bytes_append_format(&text, " (read in %.3f s)", checked->read_seconds);
+    checked_append_basis(&text, checked->history, result);
+    bytes_append_u8(&text, '\n');
+  }
   append_explanation(&text, result);
   fwrite(text.data, 1, text.size, stdout);
   fflush(stdout);
   bytes_free(&text);
 }
 
-static void add_verdict(const struct check_settings *settings, const char *path,
-                        const struct history *history, const struct check_result *result, int64_t began_ns) {
+static void add_verdict(const struct check_settings *settings, const struct checked *checked,
+                        int64_t began_ns) {
+  const struct check_result *result = &checked->result;
   if (!settings->junit)
     return;
   struct bytes message = {0}, details = {0}, warnings = {0};
   for (size_t i = 0; i < result->warnings.count; i++)
     bytes_append_format(&warnings, "%s%s", i > 0 ? "\n" : "", result->warnings.all[i]);
-  append_verdict(&message, history, result);
+  append_verdict(&message, checked);
   if (result->explanation && result->verdict != VERDICT_VALID)
-    bytes_append_format(&message, ": %.*s", (int)strcspn(result->explanation, "\n"), result->explanation);
-  checked_append_basis(&message, history, result);
+    bytes_append_format(&message, "%s%.*s", checked->is_unread ? "" : ": ",
+                        (int)strcspn(result->explanation, "\n"), result->explanation);
+  checked_append_basis(&message, checked->history, result);
   append_explanation(&details, result);
   add_case(settings,
-           (struct junit_case){.name = path,
+           (struct junit_case){.name = checked->path,
                                .verdict = verdict_name(result->verdict),
                                .message = (const char *)message.data,
                                .warnings = (const char *)warnings.data,
@@ -155,22 +161,6 @@ static int write_files(const struct check_settings *settings, const struct histo
   return 0;
 }
 
-/* Reports the verdict unknown for a history that could not be read within the budgets. */
-static void report_unread(const struct check_settings *settings, const struct checked *checked) {
-  const char *verdict = verdict_name(checked->result.verdict), *why = checked->result.explanation;
-  struct bytes details = {0};
-  add_case(settings,
-           (struct junit_case){
-               .name = checked->path, .verdict = verdict, .message = why, .seconds = checked->read_seconds},
-           &details);
-  bytes_free(&details);
-  if (settings->json)
-    print_json(settings, checked->path, checked->history, &checked->result, checked->read_seconds);
-  else
-    printf("%s: %s: %s\n", shown(checked->path), verdict, why);
-  fflush(stdout);
-}
-
 static int check_file(const struct check_settings *settings, const char *path,
                       struct etcd_client_files *clients) {
   struct checked checked;
@@ -182,14 +172,12 @@ static int check_file(const struct check_settings *settings, const char *path,
     etcd_client_files_add(clients, path, checked.history);
   if (status != 0) {
     exit_code = fail(settings, path, error.message);
-  } else if (checked.is_unread) {
-    report_unread(settings, &checked);
   } else {
-    add_verdict(settings, path, checked.history, &checked.result, began_ns);
+    add_verdict(settings, &checked, began_ns);
     if (settings->json)
-      print_json(settings, path, checked.history, &checked.result, checked.read_seconds);
+      print_json(settings, &checked);
     else
-      print_text(path, checked.history, &checked.result, checked.read_seconds);
+      print_text(&checked);
     if (checked.result.verdict == VERDICT_VALID)
       report_run(settings, path);
     if (write_files(settings, checked.history, &checked.result, &error) != 0) {
@@ -241,14 +229,9 @@ static int check_usage(const struct check_settings *settings, int count, struct 
 /* Checks the histories that the command line names. Returns the exit code. */
 static int check_all(struct check_settings *settings, char *const *names, int count) {
   struct error error = {0};
-  if (check_usage(settings, count, &error) != 0) {
+  if (check_usage(settings, count, &error) != 0 || check_flags_take(&settings->check, &error) != 0) {
     fprintf(stderr, "assay check: %s\n", error.message);
     junit_add_error(settings->junit, error.message);
-    return EXIT_USAGE;
-  }
-  if (check_flags_take(&settings->check, "assay check", &error) != 0) {
-    if (error.code != 0)
-      junit_add_error(settings->junit, error.message);
     return EXIT_USAGE;
   }
   int worst = EXIT_VALID;

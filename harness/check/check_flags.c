@@ -42,14 +42,12 @@ static int choose_engine(const char *name, enum check_engine *engine, struct err
   return error_set(error, ERR_BAD_INPUT, "--engine must be auto, search or frontier, not '%s'", name);
 }
 
-int check_flags_take(struct check_flags *flags, const char *program, struct error *error) {
-  if (choose_engine(flags->engine, &flags->options.engine, error) != 0) {
-    fprintf(stderr, "%s: %s\n", program, error->message);
-    return EXIT_USAGE;
-  }
-  const int exit_code = history_flags_take(&flags->history, program);
+int check_flags_take(struct check_flags *flags, struct error *error) {
+  if (choose_engine(flags->engine, &flags->options.engine, error) != 0 ||
+      history_flags_take(&flags->history, error) != 0)
+    return ERR_BAD_INPUT;
   flags->options.memory_budget = (uint64_t)flags->memory_budget;
   flags->options.threads = (unsigned)flags->threads;
   flags->options.initial = flags->history.initial;
-  return exit_code;
+  return 0;
 }

@@ -17,8 +17,7 @@ struct check_flags {
 struct check_flags check_flags_default(void);
 /* Writes the CHECK_FLAGS definitions to `all`; their values go into `flags`. */
 void check_flags_declare(struct check_flags *flags, struct flag *all);
-/* Works like history_flags_take(). Call history_flags_free() in either case. An error about --engine is also
- * stored in `error`. */
-int check_flags_take(struct check_flags *flags, const char *program, struct error *error);
+/* Works like history_flags_take(). */
+int check_flags_take(struct check_flags *flags, struct error *error);
 
 #endif

@@ -6,7 +6,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/manual/manual.h"
 #include "harness/check/model_process.h"
 #include "harness/document.h"
 #include "harness/store/store.h"
@@ -223,20 +222,17 @@ int checked_read(const char *program, const char *path, const struct check_flags
 }
 
 int checked_open(const char *program, const char *store, const char *argument, struct check_flags *flags,
-                 struct checked *checked) {
-  struct error error = {0};
+                 struct checked *checked, struct error *error) {
   char *path = NULL;
   *checked = (struct checked){0};
-  if (check_flags_take(flags, program, &error) != 0)
-    return EXIT_USAGE;
-  const int status = store_history_find(store, argument, &path, &error)
-                         ?: checked_read(program, path, flags, checked, &error);
+  if (check_flags_take(flags, error) != 0)
+    return ERR_BAD_INPUT;
+  const int status =
+      store_history_find(store, argument, &path, error) ?: checked_read(program, path, flags, checked, error);
   free(path);
-  if (status == 0)
-    return 0;
-  manual_print_error(program, error.message);
-  checked_close(checked);
-  return EXIT_HARNESS;
+  if (status != 0)
+    checked_close(checked);
+  return status == 0 ? 0 : ERR_IO;
 }
 
 void checked_close(struct checked *checked) {

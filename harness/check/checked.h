@@ -18,10 +18,10 @@ struct checked {
  * every verdict. Call checked_close() even after an error. */
 int checked_read(const char *program, const char *path, const struct check_flags *flags,
                  struct checked *checked, struct error *error);
-/* Takes the parsed flags, finds a history (store_history_find) and calls checked_read(). Returns 0, or an
- * exit code after printing an error. Call history_flags_free() in either case. */
+/* Takes the parsed flags, finds a history (store_history_find) and calls checked_read(). Returns
+ * ERR_BAD_INPUT only for wrong flags, as command_run() expects. Call history_flags_free() in either case. */
 int checked_open(const char *program, const char *store, const char *argument, struct check_flags *flags,
-                 struct checked *checked);
+                 struct checked *checked, struct error *error);
 void checked_close(struct checked *checked);
 
 /* Appends what a verdict rests on, such as "; guessed model: register, 3 keys", if the user did not say it.

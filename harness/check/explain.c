@@ -144,44 +144,24 @@ static void print_other_violation(const char *history_path) {
   free(result_path);
 }
 
-int explain_command(int argc, char **argv) {
-  const char *store = "store";
-  struct check_flags check = check_flags_default();
-  bool json = false;
-  struct flag flags[2 + CHECK_FLAGS] = {
-      {"store", FLAG_STRING, &store, "DIR", "directory of stored runs (default store)", 0, 0},
-      {"json", FLAG_BOOL, &json, NULL, "print one JSON object", 0, 0},
-  };
-  check_flags_declare(&check, flags + 2);
-  const struct flag_set set = {
-      .program = "assay explain",
-      .summary =
-          "Explains why a history is not linearizable: the few results that contradict each other, which\n"
-          "clients got them, and when. For a run, also shows which nodes responded, which node was primary\n"
-          "and which faults were active. Exit codes are those of assay check.",
-      .positional = "FILE|RUN",
-      .flags = flags,
-      .count = ARRAY_SIZE(flags),
-  };
-  int count;
-  const int code = flags_parse_or_exit_code(&set, argc, argv, &count);
-  if (code >= 0)
-    return code;
-  if (count != 1) {
-    fprintf(
-        stderr,
-        "assay explain: expected exactly one history: assay explain FILE, or a run (latest, TEST/TIME)\n");
-    return EXIT_USAGE;
-  }
+struct explain_settings {
+  const char *store, *of;
+  struct check_flags check;
+  bool json;
+};
+
+static int explain(void *context, struct error *error) {
+  struct explain_settings *settings = context;
   struct checked checked;
-  int exit_code = checked_open("assay explain", store, argv[1], &check, &checked);
-  history_flags_free(&check.history);
+  int exit_code =
+      checked_open("assay explain", settings->store, settings->of, &settings->check, &checked, error);
+  history_flags_free(&settings->check.history);
   if (exit_code != 0)
     return exit_code;
-  if (json || checked.result.verdict == VERDICT_INVALID) {
+  if (settings->json || checked.result.verdict == VERDICT_INVALID) {
     struct surroundings around;
     surroundings_read(checked.path, &around);
-    if (json)
+    if (settings->json)
       print_json(&checked, &around);
     else
       print_counterexample(&checked, &around);
@@ -193,4 +173,26 @@ int explain_command(int argc, char **argv) {
   exit_code = verdict_exit_code(checked.result.verdict);
   checked_close(&checked);
   return exit_code;
+}
+
+int explain_command(int argc, char **argv) {
+  struct explain_settings settings = {.store = "store", .check = check_flags_default()};
+  struct flag flags[2 + CHECK_FLAGS] = {
+      {"store", FLAG_STRING, &settings.store, "DIR", "directory of stored runs (default store)", 0, 0},
+      {"json", FLAG_BOOL, &settings.json, NULL, "print one JSON object", 0, 0},
+  };
+  check_flags_declare(&settings.check, flags + 2);
+  const struct command_frame command = {
+      .program = "assay explain",
+      .summary =
+          "Explains why a history is not linearizable: the few results that contradict each other, which\n"
+          "clients got them, and when. For a run, also shows which nodes responded, which node was primary\n"
+          "and which faults were active. Exit codes are those of assay check.",
+      .positional = "FILE|RUN",
+      .values = {&settings.of},
+      .usage_error = "expected exactly one history: assay explain FILE, or a run (latest, TEST/TIME)",
+      FLAGS(flags),
+      .run = explain,
+      .context = &settings};
+  return command_run(&command, argc, argv);
 }

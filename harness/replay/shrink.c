@@ -292,7 +292,7 @@ static int shrink_history(struct shrink *shrink, struct error *error) {
   if (!shrink->output)
     shrink->output = DEFAULT_OUTPUT;
   struct checked checked;
-  int exit_code = checked_open("assay shrink", shrink->store, shrink->of, &shrink->check, &checked);
+  int exit_code = checked_open("assay shrink", shrink->store, shrink->of, &shrink->check, &checked, error);
   history_flags_free(&shrink->check.history);
   if (exit_code != 0)
     return exit_code;

@@ -19,7 +19,7 @@ struct report_settings {
 
 /* Writes the report for a history file. `found` is the file that the argument resolved to. The report for
  * FILE is FILE.html even if the history has since been compressed to FILE.zst. */
-static int report_file(struct report_settings *settings, const char *found) {
+static int report_file(struct report_settings *settings, const char *found, struct error *error) {
   const size_t size = strlen(settings->of);
   struct bytes page = {0};
   if (!settings->output && strncmp(found, settings->of, size) == 0 &&
@@ -27,9 +27,15 @@ static int report_file(struct report_settings *settings, const char *found) {
     bytes_append_format(&page, "%s.html", settings->of);
     bytes_append_u8(&page, 0);
   }
-  const int exit_code =
-      history_page_report(settings->store, settings->of, &settings->check,
-                          page.data ? (const char *)page.data : settings->output, settings->json);
+  struct checked checked;
+  int exit_code =
+      checked_open("assay report", settings->store, settings->of, &settings->check, &checked, error);
+  if (checked.is_unread) /* An empty page must not replace an earlier one. */
+    exit_code = error_set(error, ERR_BUDGET, "%s", checked.result.explanation);
+  else if (exit_code == 0)
+    exit_code = history_page_report(&checked, settings->of, settings->check.options.initial,
+                                    page.data ? (const char *)page.data : settings->output, settings->json);
+  checked_close(&checked);
   history_flags_free(&settings->check.history);
   bytes_free(&page);
   return exit_code;
@@ -72,7 +78,7 @@ static int write_report(void *context, struct error *error) {
                      "--json and --output - both write to standard output; use only one of them");
   int status = store_run_find(settings->store, settings->of, &run, error);
   if (status != 0 && store_history_find(settings->store, settings->of, &file, NULL) == 0) {
-    const int exit_code = report_file(settings, file);
+    const int exit_code = report_file(settings, file, error);
     free(file);
     return exit_code;
   }

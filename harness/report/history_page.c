@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/manual/manual.h"
 #include "harness/check/explanation.h"
 #include "harness/document.h"
 #include "harness/report/explorer.h"
@@ -239,42 +238,32 @@ int history_page_write(const char *path, const struct checked *checked, const ch
   return status;
 }
 
-int history_page_report(const char *store, const char *argument, struct check_flags *flags,
+int history_page_report(const struct checked *checked, const char *argument, const char *initial,
                         const char *output, bool json) {
-  struct checked checked;
   struct error error = {0};
-  const int exit_code = checked_open("assay report", store, argument, flags, &checked);
-  if (exit_code != 0)
-    return exit_code;
-  if (checked.is_unread) { /* An empty page must not replace an earlier one. */
-    manual_print_error("assay report", checked.result.explanation);
-    checked_close(&checked);
-    return EXIT_HARNESS;
-  }
   struct bytes path = {0};
-  const char *name = strcmp(argument, "-") == 0 ? "history" : checked.path;
+  const char *name = strcmp(argument, "-") == 0 ? "history" : checked->path;
   bytes_append_format(&path, output ? "%s" : "%s.html", output ? output : name);
   bytes_append_u8(&path, 0);
   const char *page = (const char *)path.data;
   int status;
-  if (!page_is_printed(page) && file_is_same(checked.path, page))
+  if (!page_is_printed(page) && file_is_same(checked->path, page))
     status = error_set(&error, ERR_BAD_INPUT, "%s is the history file and would be overwritten", page);
   else
-    status = history_page_write(page, &checked, flags->options.initial, &error);
+    status = history_page_write(page, checked, initial, &error);
   if (status != 0) {
     fprintf(stderr, "assay report: %s; use --output to write the page elsewhere\n", error.message);
   } else if (json) {
-    document_print(json_pack("{s:s, s:s, s:s}", "history", as_utf8(checked.path), "report", as_utf8(page),
-                             "verdict", verdict_name(checked.result.verdict)));
+    document_print(json_pack("{s:s, s:s, s:s}", "history", as_utf8(checked->path), "report", as_utf8(page),
+                             "verdict", verdict_name(checked->result.verdict)));
   } else {
     struct bytes sentence = {0};
-    append_sentence(&sentence, &checked);
+    append_sentence(&sentence, checked);
     fprintf(stderr, "%.*s.\n", (int)sentence.size, (const char *)sentence.data);
     bytes_free(&sentence);
     if (!page_is_printed(page))
       printf("%s\n", shown_on(stdout, page));
   }
   bytes_free(&path);
-  checked_close(&checked);
   return status == 0 ? 0 : EXIT_HARNESS;
 }

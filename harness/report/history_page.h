@@ -9,10 +9,10 @@
 int history_page_write(const char *path, const struct checked *checked, const char *initial,
                        struct error *error);
 
-/* Implements `assay report` for a history that is not part of a run. Finds and checks the history, writes the
- * page, prints its path, and prints the verdict to standard error. If `output` is NULL, the page is written
- * next to the history. Returns the exit code. */
-int history_page_report(const char *store, const char *argument, struct check_flags *flags,
+/* Implements `assay report` for a history that is not part of a run. Writes the page, prints its path, and
+ * prints the verdict to standard error. If `output` is NULL, the page is written next to the history. Returns
+ * the exit code. */
+int history_page_report(const struct checked *checked, const char *argument, const char *initial,
                         const char *output, bool json);
 
 #endif

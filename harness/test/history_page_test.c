@@ -16,7 +16,7 @@ static char *render(const char *lines) {
   struct error error = {0};
   scratch_write(file, lines);
   struct check_flags flags = check_flags_default();
-  cr_assert_eq(checked_open("test", "store", file, &flags, &checked), 0);
+  cr_assert_eq(checked_open("test", "store", file, &flags, &checked, &error), 0);
   cr_assert_eq(history_page_write(path, &checked, NULL, &error), 0, "%s", error.message);
   checked_close(&checked);
   free(file);
