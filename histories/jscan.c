@@ -376,3 +376,16 @@ bool jscan_members(struct text object, const char *const *names, size_t count, s
   }
   return jscan_end(&json);
 }
+
+size_t jscan_items(struct text value, struct text *items, size_t most) {
+  struct text item;
+  size_t count = 0;
+  if (!value.data || *value.data != '[')
+    return 0;
+  struct jscan json = jscan_make(value.data, value.size);
+  jscan_begin_array(&json);
+  for (; count <= most && jscan_next_element(&json) && jscan_skip(&json, &item); count++)
+    if (count < most)
+      items[count] = item;
+  return count;
+}

@@ -80,6 +80,10 @@ bool jscan_is_valid(const char *data, size_t size);
  * Returns false unless `object` is one valid object with no other member, and none twice. */
 bool jscan_members(struct text object, const char *const *names, size_t count, struct text *found);
 
+/* Stores up to `most` items of a valid JSON list in `items`. Returns the number of items, capped at `most` +
+ * 1, or 0 if the value is not a list. */
+size_t jscan_items(struct text value, struct text *items, size_t most);
+
 /* Returns the length of the escape whose backslash is at `at`, or 0 if it is malformed. A surrogate is valid
  * only in a pair. */
 size_t jscan_escape_length(const char *at);

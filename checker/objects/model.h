@@ -159,10 +159,8 @@ struct object_model {
   uint16_t filling; /* Index in `functions` of the function that setup calls use to insert a value */
   /* Announces the history whose calls follow. Their atoms are new. Optional. */
   void (*begin)(const struct object_model *model, const struct history *history);
-  /* Validates a call's arguments and result. Returns a message that describes the expected format, or NULL if
-   * the call is well formed. Optional. */
-  const char *(*find_fault)(const struct atoms *atoms, const struct call *call);
-  /* Like find_fault(), but also sets private fields of the call, which its copies keep. Optional. */
+  /* Validates a call's arguments and result, and may set its private fields, which its copies keep. Returns a
+   * message that describes the expected format, or NULL if the call is well formed. Optional. */
   const char *(*decode)(struct atoms *atoms, struct call *call);
   /* Returns a call that the model cannot combine with the others and sets `fault`, or returns NULL. Optional.
    */

@@ -166,9 +166,7 @@ static int convert_operation(struct objects *objects, uint32_t position, const s
 
 /* Returns NULL, or what is wrong with the form of a call. */
 static const char *decode_call(struct objects *objects, struct call *call) {
-  if (objects->model->decode)
-    return objects->model->decode(&objects->atoms, call);
-  return objects->model->find_fault ? objects->model->find_fault(&objects->atoms, call) : NULL;
+  return objects->model->decode ? objects->model->decode(&objects->atoms, call) : NULL;
 }
 
 static int check_forms(const struct history *history, struct objects *objects, const struct call_list *list,

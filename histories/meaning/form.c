@@ -4,24 +4,9 @@
 #include "histories/jscan.h"
 #include "histories/meaning/internal.h"
 
-/* Stores up to `most` items of a JSON list in `items`. Returns the number of items, capped at `most` + 1, or
- * 0 if the value is not a list. */
-static size_t split_list(struct text value, struct text *items, size_t most) {
-  struct text item;
-  size_t count = 0;
-  if (!value.data || *value.data != '[')
-    return 0;
-  struct jscan json = jscan_make(value.data, value.size);
-  jscan_begin_array(&json);
-  for (; count <= most && jscan_next_element(&json) && jscan_skip(&json, &item); count++)
-    if (count < most)
-      items[count] = item;
-  return count;
-}
-
 bool split_pair(struct text value, struct text *first, struct text *second) {
   struct text items[2];
-  if (split_list(value, items, 2) != 2)
+  if (jscan_items(value, items, 2) != 2)
     return false;
   *first = items[0];
   *second = items[1];
@@ -89,7 +74,7 @@ static int guess_without_reads(const struct history *history, bool *keys, struct
 /* Returns true for a cas whose value is [key, expected, new], as some tests write it. */
 static bool is_flat_cas(const struct operation *operation) {
   struct text items[3];
-  return is_called(operation, "cas") && split_list(operation_input(operation), items, 3) == 3;
+  return is_called(operation, "cas") && jscan_items(operation_input(operation), items, 3) == 3;
 }
 
 /* Detects Jepsen's independent objects: every value is [key, value], and a call without an argument has [key,
@@ -207,13 +192,13 @@ int meaning_split(const struct meaning *meaning, const struct operation *operati
     if (canonical_equal(content->input, content->output))
       content->output = (struct text){0};
     struct text items[3] = {0};
-    split_list(content->input, items, 3);
+    jscan_items(content->input, items, 3);
     *content = (struct call_content){items[0], items[2], content->output, items[1]};
   } else if (meaning->keys_in_values) {
     /* A function without an argument may have the bare key, or [key], in its place. */
     if (!split_pair(content->input, &content->key, &content->input) && !content->key.data && function &&
         !function_forms[function_named(operation->arguments->function)].takes_value) {
-      if (split_list(content->input, &content->key, 1) != 1)
+      if (jscan_items(content->input, &content->key, 1) != 1)
         content->key = content->input;
       content->input = (struct text){0};
     }

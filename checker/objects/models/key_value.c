@@ -17,7 +17,7 @@ enum { GET, PUT, APPEND, DELETE, EXISTS, CAS };
 
 enum { VALUE_ABSENT = VALUE_OTHER + 1, VALUE_EMPTY, VALUE_NEVER, FIRST_TEXT_VALUE };
 
-static const char *find_fault(const struct atoms *atoms, const struct call *call) {
+static const char *find_fault(struct atoms *atoms, struct call *call) {
   if ((call->function == PUT || call->function == APPEND) && call->input.atom == ATOM_NULL)
     return "\"value\" is missing: a put or append needs a value to write";
   if (call->function == CAS && atoms_length(atoms, call->input) != 2)
@@ -242,7 +242,7 @@ const struct object_model key_value_model = {
     .contents = CONTENTS_TEXT,
     .filling = PUT,
     .find_seen = find_seen,
-    .find_fault = find_fault,
+    .decode = find_fault,
     .find_order = find_order,
     .needs_apply = needs_apply,
     .compared = sizeof(struct stored_value),

@@ -11,7 +11,7 @@ static bool is_read(const struct call *call) {
   return call->function == READ || call->function >= HEAD;
 }
 
-static const char *find_fault(const struct atoms *atoms, const struct call *call) {
+static const char *find_fault(struct atoms *atoms, struct call *call) {
   if (call->function == CAS && atoms_length(atoms, call->input) != 2)
     return "the \"value\" of a cas must be a list of two: [expected, new]";
   return NULL;
@@ -75,31 +75,15 @@ static void find_seen(const struct object_calls *part, const struct call *call, 
     bytes_append(atoms, atoms_items(part->atoms, call->input), sizeof(uint32_t));
 }
 
-const struct object_model register_model = {
-    .entry = &model_table[MODEL_REGISTER],
-    .contents = CONTENTS_VALUE,
-    .filling = WRITE,
-    .find_fault = find_fault,
-    .find_seen = find_seen,
-    .find_order = find_order,
-    .needs_apply = needs_apply,
-    .compared = sizeof(struct stored_value),
-    .apply = stored_value_apply,
-    .explain = explain_value,
-};
+#define REGISTER_MEMBERS(id)                                                                                 \
+  .entry = &model_table[id], .contents = CONTENTS_VALUE, .filling = WRITE, .find_seen = find_seen,           \
+  .find_order = find_order, .needs_apply = needs_apply, .compared = sizeof(struct stored_value),             \
+  .explain = explain_value
 
-const struct object_model cas_register_model = {
-    .entry = &model_table[MODEL_CAS_REGISTER],
-    .contents = CONTENTS_VALUE,
-    .filling = WRITE,
-    .find_fault = find_fault,
-    .find_seen = find_seen,
-    .find_order = find_order,
-    .needs_apply = needs_apply,
-    .compared = sizeof(struct stored_value),
-    .apply = stored_value_apply,
-    .explain = explain_value,
-};
+const struct object_model register_model = {REGISTER_MEMBERS(MODEL_REGISTER), .decode = find_fault,
+                                            .apply = stored_value_apply};
+const struct object_model cas_register_model = {REGISTER_MEMBERS(MODEL_CAS_REGISTER), .decode = find_fault,
+                                                .apply = stored_value_apply};
 
 /* ---- S3 ---- */
 
@@ -136,15 +120,4 @@ static bool apply_s3(struct object_state *state, const struct call *call) {
   return stored_value_apply(state, &get);
 }
 
-const struct object_model s3_model = {
-    .entry = &model_table[MODEL_S3],
-    .contents = CONTENTS_VALUE,
-    .filling = WRITE,
-    .decode = decode_s3,
-    .find_seen = find_seen,
-    .find_order = find_order,
-    .needs_apply = needs_apply,
-    .compared = sizeof(struct stored_value),
-    .apply = apply_s3,
-    .explain = explain_value,
-};
+const struct object_model s3_model = {REGISTER_MEMBERS(MODEL_S3), .decode = decode_s3, .apply = apply_s3};

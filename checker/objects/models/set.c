@@ -15,7 +15,7 @@ struct set_content {
   uint8_t present[]; /* Indexed by slot; each value that a call names has a slot */
 };
 
-static const char *find_fault(const struct atoms *atoms, const struct call *call) {
+static const char *find_fault(struct atoms *atoms, struct call *call) {
   if (call->function == READ && call->outcome == OUTCOME_OK && call->output.atom != ATOM_NULL &&
       !atoms_is_list(atoms, call->output))
     return "the \"value\" that a read of a set returns must be a list";
@@ -153,7 +153,7 @@ const struct object_model set_model = {
     .contents = CONTENTS_LIST,
     .filling = ADD,
     .find_seen = find_seen,
-    .find_fault = find_fault,
+    .decode = find_fault,
     .prepare = prepare,
     .compared = sizeof(struct set_content),
     .decide = decide,

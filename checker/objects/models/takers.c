@@ -15,7 +15,7 @@ struct call **sort_by_item(const struct object_calls *part) {
   return sorted;
 }
 
-const char *find_missing_item(const struct atoms *atoms, const struct call *call) {
+const char *find_missing_item(struct atoms *atoms, struct call *call) {
   (void)atoms;
   return call->function == PUT_IN && call->input.atom == ATOM_NULL
              ? "\"value\" is missing: an enqueue or push needs a value to insert"

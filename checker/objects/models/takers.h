@@ -25,8 +25,8 @@ static inline bool delivers(const struct call *call) {
 /* Returns pointers to all calls, sorted by item with the puts first. The caller frees the array. */
 struct call **sort_by_item(const struct object_calls *part);
 
-/* The `find_fault` and `find_seen` of the queue and stack models. */
-const char *find_missing_item(const struct atoms *atoms, const struct call *call);
+/* The `decode` and `find_seen` of the queue and stack models. */
+const char *find_missing_item(struct atoms *atoms, struct call *call);
 void find_taken(const struct object_calls *part, const struct call *call, struct bytes *atoms);
 
 #endif

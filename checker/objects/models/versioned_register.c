@@ -12,7 +12,7 @@ struct versioned_register_content {
   uint32_t version, value;
 };
 
-static const char *find_fault(const struct atoms *atoms, const struct call *call) {
+static const char *find_fault(struct atoms *atoms, struct call *call) {
   if (call->function == CAS && atoms_length(atoms, call->input) != 2)
     return "a cas must have two values: [expected, new]";
   if (call->outcome == OUTCOME_OK && call->output.atom != ATOM_NULL && atoms_length(atoms, call->output) != 2)
@@ -149,7 +149,7 @@ const struct object_model versioned_register_model = {
     .contents = CONTENTS_VERSIONED,
     .filling = WRITE,
     .find_seen = find_seen,
-    .find_fault = find_fault,
+    .decode = find_fault,
     .prepare = prepare,
     .compared = sizeof(struct versioned_register_content),
     .decide = decide,
