@@ -154,7 +154,10 @@ int settle_form(const struct history *history, struct meaning *meaning, struct e
   }
   if (!guesses || meaning->model->has_versions)
     return 0;
-  return guess_keys(history, model, &meaning->keys_in_values, error);
+  const int status = guess_keys(history, model, &meaning->keys_in_values, error);
+  if (!meaning->keys_in_values && model->kind == OBJECT_COUNTER) /* It cannot hold a pair. */
+    meaning->keys_in_values = reads_keyed_totals(history, true);
+  return status;
 }
 
 /* ---- One call ---- */

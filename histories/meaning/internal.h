@@ -18,6 +18,11 @@ static inline bool is_called(const struct operation *operation, const char *func
 /* Splits a list of two values. Returns false, and leaves the outputs unchanged, for any other value. */
 bool split_pair(struct text value, struct text *first, struct text *second);
 
+/* Returns true if every argument is [key, value], and every read returns [its key, something that is not a
+ * list]. With `allows_bare`, the argument of a read may also be key, [key] or null, and its total must be a
+ * number. */
+bool reads_keyed_totals(const struct history *history, bool allows_bare);
+
 /* A set of JSON values, which are identified by the checksums of their canonical texts. It starts zeroed. */
 struct value_set {
   struct hash_table sums;

@@ -75,7 +75,6 @@ static int refuse(enum workload workload, const char *place, struct error *error
 
 struct clues {
   bool only_reads, reads, reads_objects, reads_numbers, adds, appends;
-  bool reads_keyed_numbers; /* Some read returns a pair that ends with a number */
   /* The first operation of each function. The list stops when it is longer than that of any model. */
   const struct operation *first_uses[MODEL_FUNCTIONS_MAX + 1];
   size_t function_count;
@@ -98,12 +97,10 @@ static struct text read_result(const struct operation *operation) {
 
 /* Returns true if the function of the operation was not yet listed. */
 static bool add_clues(struct clues *clues, const struct operation *operation) {
-  struct text result = read_result(operation), key;
+  const struct text result = read_result(operation);
   if (result.data) {
     clues->reads_objects |= *result.data == '{';
     clues->reads_numbers |= is_number(result);
-    if (!clues->reads_keyed_numbers && split_pair(result, &key, &result))
-      clues->reads_keyed_numbers = is_number(result);
   }
   for (size_t i = 0; i < clues->function_count; i++)
     if (text_equal(function_at(clues, i), operation->arguments->function))
@@ -258,19 +255,23 @@ static int no_model(const struct history *history, const struct clues *clues, si
 
 /* ---- Counter or set: both have add and read ---- */
 
-/* Returns true if every read returns [its key, something that is not a list]. */
-static bool reads_keyed_totals(const struct history *history) {
+bool reads_keyed_totals(const struct history *history, bool allows_bare) {
   bool has_total = false;
   for (size_t i = 0; i < history->count && history->keys != KEYS_NONE; i++) {
-    const struct text result = read_result(&history->operations[i]);
-    struct text key, value, read_key;
-    if (!split_pair(operation_input(&history->operations[i]), &key, &value))
+    const struct operation *operation = &history->operations[i];
+    struct text key = operation_input(operation), value, read_key;
+    const bool is_pair = split_pair(key, &key, &value);
+    if ((!is_pair && !(allows_bare && is_called(operation, "read"))) ||
+        (allows_bare && operation->arguments->key.data))
       return false;
-    if (!result.data)
+    if (!read_result(operation).data)
       continue;
-    if (!split_pair(result, &read_key, &value) || !canonical_equal(key, read_key) || *value.data == '[')
+    const bool names_key = is_pair || jscan_items(key, &key, 1) > 0 || !spells_null(key);
+    if (!split_pair(read_result(operation), &read_key, &value) ||
+        (names_key && !canonical_equal(key, read_key)) || *value.data == '[')
       return false;
-    has_total |= !spells_null(value);
+    has_total |= (allows_bare ? is_number(value) : !spells_null(value)) &&
+                 (names_key || history->keys == KEYS_IN_VALUES);
   }
   return has_total;
 }
@@ -312,15 +313,19 @@ static bool adds_integers(const struct history *history) {
 static void guess_counter_or_set(const struct history *history, const struct clues *clues,
                                  struct meaning *meaning) {
   const struct model_entry *counter = &model_table[MODEL_COUNTER], *set = &model_table[MODEL_SET];
-  bool is_counter = clues->reads_numbers || reads_keyed_totals(history);
-  if (is_counter && !clues->reads_numbers && has_all_functions(set, clues) && may_list_elements(history)) {
-    is_counter = has_all_functions(counter, clues) && adds_integers(history);
-    meaning->rival = is_counter ? set : counter;
-  } else if (!is_counter && meaning->model == set && clues->reads_keyed_numbers) {
-    meaning->rival = counter; /* Its reads may name their keys in another way. */
-  }
-  if (is_counter)
+  if (clues->reads_numbers) {
     meaning->model = counter;
+    return;
+  }
+  const bool may_count = has_all_functions(counter, clues) && adds_integers(history);
+  if (!reads_keyed_totals(history, false) && !(may_count && reads_keyed_totals(history, true)))
+    return;
+  if (has_all_functions(set, clues) && may_list_elements(history)) {
+    if (!may_count)
+      return;
+    meaning->rival = set;
+  }
+  meaning->model = counter;
 }
 
 /* ---- Choosing ---- */

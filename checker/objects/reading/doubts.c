@@ -255,10 +255,11 @@ static bool doubt_conditional_puts(const struct doubted *doubted, struct doubt *
 /* The result [1, 5] may be the total of the counter 1, or a set of two elements. */
 static bool doubt_rival(const struct doubted *doubted, struct doubt *doubt) {
   const struct meaning *meaning = &doubted->objects->meaning;
-  if (!meaning->rival || !meaning->keys_in_values)
+  if (!meaning->rival)
     return false;
   doubt->other = history_copy(doubted->history);
   doubt->other->model = text_of(meaning->rival->name);
+  doubt->other->keys = KEYS_IN_VALUES;
   error_set(
       &doubt->refusal, ERR_BAD_INPUT,
       "the verdict depends on whether a read returns [key, total] or two elements; pass --model counter or --model set");
@@ -357,9 +358,9 @@ static bool doubt_shapes(const struct doubted *doubted, struct doubt *doubt) {
 
 bool doubts_next(struct doubts *doubts, const struct history *history, const struct objects *objects,
                  enum verdict verdict, struct doubt *doubt) {
-  static doubt_finder *const of_invalid[] = {doubt_keys_in_values, doubt_rival,         doubt_versions,
-                                             doubt_empty,          doubt_shapes,        doubt_changed,
-                                             doubt_holders,        doubt_unknown_write, NULL};
+  static doubt_finder *const of_invalid[] = {
+      doubt_keys_in_values, doubt_versions, doubt_empty,         doubt_shapes,
+      doubt_changed,        doubt_holders,  doubt_unknown_write, NULL};
   static doubt_finder *const of_invalid_numbers[] = {doubt_rival, doubt_totals, doubt_conditional_puts, NULL};
   const struct doubted doubted = {history, objects, verdict};
   *doubt = (struct doubt){0};

@@ -83,6 +83,8 @@ static const struct {
          DID("read", "[0 nil]", "[0 5]"),
      VERDICT_VALID},
     /* Counters with keys, and a set whose results have their key. */
+    {DID("add", "[1 2]", "[1 2]") DID("read", "[1]", "[1 2]") DID("read", "nil", "[1 2]"), VERDICT_VALID},
+    {DID("add", "[:a 2]", "nil") DID("add", "[:a 3]", "nil") DID("read", ":a", "[:a 2]"), VERDICT_INVALID},
     {DID("add", "[1 2]", "[1 2]") DID("read", "[1 nil]", "[1 2]") DID("add", "[0 0]", "[0 0]"),
      VERDICT_VALID},
     {DID("add", "[1 1]", "[1 1]") DID("add", "[1 1]", "[1 1]") DID("read", "[1 nil]", "[1 1]"),
@@ -113,6 +115,7 @@ Test(recognise, a_result_with_another_key_is_refused) {
 }
 
 Test(recognise, a_broken_counter_that_is_a_correct_set_needs_the_model) {
+  expect_refusal(DID("add", "[1 1]", "nil") DID("add", "[1 2]", "nil") DID("read", "1", "[1 2]"), "--model");
   expect_refusal(DID("add", "[1 1]", "[1 1]") DID("add", "[1 5]", "[1 5]") DID("read", "[1 nil]", "[1 5]"),
                  "--model counter or --model set");
 }
@@ -151,8 +154,10 @@ Test(recognise, counters_and_sets_never_get_the_verdict_of_the_other) {
       bytes_append_format(&text, DID("add", "[%u %u]", "nil"), key, value);
       states[key] = recorder.is_set ? states[key] | 1u << value : states[key] + value;
     }
+    assert(text.data);
     const int verdict = check((const char *)text.data, KEYS_GUESSED, &error);
-    const bool is_clear = !recorder.has_bare_keys && !(recorder.is_set && recorder.omits_result_key);
+    const bool is_clear = recorder.is_set ? !recorder.has_bare_keys && !recorder.omits_result_key
+                                          : !recorder.has_bare_keys || !recorder.omits_result_key;
     cr_assert(verdict == VERDICT_VALID || (verdict == ERR_BAD_INPUT && !is_clear), "%s", text.data);
     if (is_clear) {
       append_read(&text, recorder, 1, states[1] ^ 1);
