@@ -168,6 +168,7 @@ static int check_file(const struct check_settings *settings, const char *path,
   const int64_t began_ns = time_monotonic_ns();
   const int status = checked_read("assay check", path, &settings->check, &checked, &error);
   int exit_code = verdict_exit_code(checked.result.verdict);
+  assert(status != 0 || checked.history);
   if (checked.history)
     etcd_client_files_add(clients, path, checked.history);
   if (status != 0) {

@@ -69,7 +69,9 @@ static int check_hosts(const struct cluster_settings *settings, struct error *er
   int status = 0;
   words_add_flags(&words, all_flags, ARRAY_SIZE(all_flags), &given, &none);
   if (settings->provider != PROVIDER_SSH && words.count > 0)
-    status = error_set(error, ERR_BAD_INPUT, "%s requires --provider ssh", words.items[0]);
+    status = error_set(error, ERR_BAD_INPUT, "%s %s", words.items[0],
+                       settings->system->external ? "does not apply to a system that already runs: omit it"
+                                                  : "requires --provider ssh");
   words_free(&words);
   if (status != 0)
     return status;
@@ -201,6 +203,8 @@ int cluster_settings_resolve(struct cluster_settings *settings, struct error *er
     settings->provider = PROVIDER_NETNS;
   else if (status == 0)
     status = choose_provider(settings, error);
+  if (status == 0 && !settings->system->ours)
+    status = check_system(settings, error);
   if (status == 0 && settings->workers > 0 && settings->provider == PROVIDER_SSH)
     status = error_set(error, ERR_BAD_INPUT,
                        "--workers starts workers only on this machine: on remote hosts, start "
@@ -226,8 +230,6 @@ int cluster_settings_resolve(struct cluster_settings *settings, struct error *er
     if (!strchr(settings->old.items[i], '='))
       status = error_set(error, ERR_BAD_INPUT, "--old %s: expected NAME=VALUE, as in ETCD=/opt/old/etcd",
                          settings->old.items[i]);
-  if (status == 0 && !settings->system->ours)
-    return check_system(settings, error);
   if (status == 0 && settings->old_master)
     status =
         find_master(settings->old_master, "old-master", settings->provider, settings->old_master_path, error);

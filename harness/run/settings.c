@@ -546,12 +546,11 @@ static void warn_of_unused_flags(const struct settings *s, struct settings *give
     bool is_unused;
     const char *flags, *reason;
   } rules[] = {
-      {is_running, " pcap link vagrant-directory ",
-       "Assay creates no network for a system that already runs"},
-      {is_running, " old crashes availability-transfer ",
+      {is_running, " pcap link ", "Assay creates no network for a system that already runs"},
+      {is_running, " old vagrant-directory crashes availability-transfer ",
        "Assay does not control the nodes of a system that already runs"},
-      {is_running && !s->inject, " fault-interval fault-duration ",
-       "there are no faults without --inject and --heal"},
+      {is_running && (!s->inject || (strcmp(s->nemesis, "none") == 0 && !s->schedule && s->paces.count == 0)),
+       " fault-interval fault-duration ", "this run has no faults; see --inject"},
       {!is_running && s->cluster.provider != PROVIDER_NETNS, " pcap link ",
        "only the provider netns creates links"},
   };
@@ -584,7 +583,8 @@ int settings_parse(struct settings *settings, int argc, char **argv) {
     return -1;
   }
   status = cluster_settings_check(&settings->cluster, &error);
-  if (status == 0 && settings->pcap && settings->cluster.link == LINK_VETH)
+  if (status == 0 && settings->pcap && settings->cluster.link == LINK_VETH &&
+      !settings->cluster.system->external)
     status =
         error_set(&error, ERR_BAD_INPUT, "--pcap needs TAP links and cannot be combined with --link veth");
   if (status == 0 && settings->bug && settings->cluster.provider != PROVIDER_SSH)

@@ -196,6 +196,8 @@ Test(settings, a_flag_that_does_not_apply_to_a_target_is_named) {
   static const char *const targets[] = {"--dir mount", "--s3 http://127.0.0.1:1/bucket"};
   static const char *const unused[] = {"--pcap",
                                        "--link tap",
+                                       "--link veth --pcap",
+                                       "--fault-interval 1s --inject true --heal true --nemesis none",
                                        "--old A=b",
                                        "--fault-interval 1s",
                                        "--fault-duration 1s",

@@ -66,6 +66,8 @@ class Quick(Fixture):
             ("omit one", *TWICE, "--s3=http://127.0.0.1:1/bucket"),
             ("omit --system", *TWICE, "--nodes=3"),
             ("--workers applies only to the reference master and cannot be combined with --dir", *TWICE, "--workers=2"),
+            ("--fence applies only", *TWICE, "--fence=names"),
+            ("--clocks does not apply", *TWICE, "--clocks=own"),
             ("--inject", *TWICE, "--nemesis=kill"),
             ("only one node", *TWICE, "--inject=true", "--heal=true", "--schedule=both"),
             ("give both", *TWICE, "--inject=true"),
