@@ -333,8 +333,8 @@ static uint32_t count_threads(const struct calls_check *check) {
 static int decide(struct calls_check *check, struct error *error) {
   int status = find_initial_value(check->history, check->options, &check->initial, error);
   if (status == 0)
-    status = objects_make_from(check->history, check->options->object_model, check->initial, &check->objects,
-                               error);
+    status =
+        objects_make(check->history, check->options->object_model, check->initial, &check->objects, error);
   if (status == 0 && check->initial.data)
     status = objects_fill(&check->objects, check->initial, error);
   if (status == 0 && consistency_has_sessions(check->history->conventions.consistency))
@@ -443,7 +443,7 @@ int check_calls(const struct history *history, const struct check_options *optio
   struct text initial = {0};
   int status = find_initial_value(history, options, &initial, error);
   if (status == 0)
-    status = objects_make_from(history, options->object_model, initial, &objects, error);
+    status = objects_make(history, options->object_model, initial, &objects, error);
   if (status != 0)
     return status;
   bool *observes = xcalloc(history->count + 1, sizeof *observes);

@@ -234,13 +234,8 @@ static int check_parts(const struct history *history, const struct objects *obje
   return 0;
 }
 
-int objects_make(const struct history *history, const struct object_model *model, struct objects *objects,
-                 struct error *error) {
-  return objects_make_from(history, model, history_initial(history), objects, error);
-}
-
-int objects_make_from(const struct history *history, const struct object_model *model, struct text initial,
-                      struct objects *objects, struct error *error) {
+int objects_make(const struct history *history, const struct object_model *model, struct text initial,
+                 struct objects *objects, struct error *error) {
   *objects = (struct objects){.model = model};
   int result = meaning_settle(history, model ? model->entry : NULL, initial, &objects->meaning, error);
   if (result != 0) {

@@ -61,14 +61,11 @@ static inline uint32_t objects_key_count(const struct objects *objects) {
   return objects->part_count == 1 && objects->parts[0].key == ATOM_NULL ? 0 : objects->part_count;
 }
 
-/* Settles the meaning of the history, and builds the calls of each object. `model` may be NULL. Returns
- * ERR_BAD_INPUT if no model fits or a call is malformed. The history must outlive `objects`. */
-int objects_make(const struct history *history, const struct object_model *model, struct objects *objects,
-                 struct error *error);
-/* Like objects_make(), for objects whose initial value is `initial` instead of that in the history's header.
- * It only helps to recognise results; objects_fill() applies it. */
-int objects_make_from(const struct history *history, const struct object_model *model, struct text initial,
-                      struct objects *objects, struct error *error);
+/* Settles the meaning of the history, which must outlive `objects`, and builds the calls of each object.
+ * `model` may be NULL. `initial` only helps to recognise results; objects_fill() applies it. Returns
+ * ERR_BAD_INPUT if no model fits or a call is malformed. */
+int objects_make(const struct history *history, const struct object_model *model, struct text initial,
+                 struct objects *objects, struct error *error);
 /* Gives the objects their initial value. `initial` is valid JSON and must outlive `objects`. */
 int objects_fill(struct objects *objects, struct text initial, struct error *error);
 /* Returns a copy of `part` that also has the object's failed operations (call_is_void()). The caller frees

@@ -27,13 +27,9 @@ struct junit {
 
 /* ---- XML ---- */
 
-void junit_append_escaped(struct bytes *out, const char *text, bool attribute) {
-  bytes_append_markup(out, text, strlen(text), attribute ? MARKUP_XML_ATTRIBUTE : MARKUP_XML);
-}
-
 static void append_attribute(struct bytes *out, const char *name, const char *value) {
   bytes_append_format(out, " %s=\"", name);
-  junit_append_escaped(out, value, true);
+  bytes_append_markup(out, value, strlen(value), MARKUP_XML_ATTRIBUTE);
   bytes_append_u8(out, '"');
 }
 
@@ -52,10 +48,10 @@ static void append_class_name(struct bytes *out, const char *program, const char
 /* The body repeats the message, because some reporters show only the body. */
 static void append_body(struct bytes *out, const char *element, const struct junit_case *result) {
   bytes_append_u8(out, '>');
-  junit_append_escaped(out, result->message, false);
+  bytes_append_markup(out, result->message, strlen(result->message), MARKUP_XML);
   if (result->details) {
     bytes_append_u8(out, '\n');
-    junit_append_escaped(out, result->details, false);
+    bytes_append_markup(out, result->details, strlen(result->details), MARKUP_XML);
   }
   bytes_append_format(out, "</%s>", element);
 }
@@ -89,7 +85,7 @@ static void append_case(struct case_list *list, const char *program, const struc
   }
   if (result->warnings) {
     bytes_append_format(out, "\n      <system-err>");
-    junit_append_escaped(out, result->warnings, false);
+    bytes_append_markup(out, result->warnings, strlen(result->warnings), MARKUP_XML);
     bytes_append_format(out, "</system-err>");
   }
   bytes_append_format(out, "\n    </testcase>\n");

@@ -50,8 +50,4 @@ size_t junit_case_count(const struct junit *report);
  * EXIT_INVALID. */
 int junit_finish(struct junit *report, int exit_code);
 
-/* Appends `text` as XML 1.0 character data or, if `attribute` is true, as a quoted attribute's value. Control
- * characters other than newline and invalid UTF-8 become the escapes of base/printable.h. */
-void junit_append_escaped(struct bytes *out, const char *text, bool attribute);
-
 #endif

@@ -48,7 +48,7 @@ static enum verdict decide_on(uint32_t threads, const char *letters, int64_t tim
   struct history *history = history_of(letters);
   struct objects objects;
   struct order_budget budget = {.deadline_ns = time_monotonic_ns() + time_ns, .memory_limit = MEMORY};
-  cr_assert_eq(objects_make(history, &model, &objects, NULL), 0);
+  cr_assert_eq(objects_make(history, &model, history_initial(history), &objects, NULL), 0);
   struct decision decision = decision_make(history, &objects, threads, &budget);
   const enum verdict verdict = decision.verdict;
   if (verdict == VERDICT_VALID)

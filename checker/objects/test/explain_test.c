@@ -179,7 +179,8 @@ static void expect_nothing(enum kind kind, const struct history *history, const 
                            uint64_t seed) {
   struct objects objects;
   struct error error = {0};
-  cr_assert_eq(objects_make(history, NULL, &objects, &error), 0, "%s", error.message);
+  cr_assert_eq(objects_make(history, NULL, history_initial(history), &objects, &error), 0, "%s",
+               error.message);
   if (*initial)
     cr_assert_eq(objects_fill(&objects, text_of(initial), &error), 0, "%s", error.message);
   for (uint32_t i = 0; i < objects.part_count; i++)

@@ -138,7 +138,7 @@ static void replay(const struct register_step *steps, int count, const struct ch
 /* Checks that no reason is found in a valid history. */
 static void expect_no_reason(const struct history *history) {
   struct objects objects;
-  cr_assert_eq(objects_make(history, NULL, &objects, NULL), 0);
+  cr_assert_eq(objects_make(history, NULL, history_initial(history), &objects, NULL), 0);
   for (uint32_t i = 0; i < objects.part_count; i++) {
     struct reason reason = {
         .model = objects.model, .history = history, .part = &objects.parts[i], .stuck = NONE};

@@ -29,7 +29,7 @@ static size_t read_entity(const char *at, struct bytes *out) {
 /* Escapes the text and reads it back as a strict parser would. libc decodes the UTF-8. */
 static struct bytes round_trip(const char *text, bool attribute) {
   struct bytes xml = {0}, out = {0};
-  junit_append_escaped(&xml, text, attribute);
+  bytes_append_markup(&xml, text, strlen(text), attribute ? MARKUP_XML_ATTRIBUTE : MARKUP_XML);
   bytes_append_u8(&xml, 0);
   const char *at = (const char *)xml.data;
   if (strpbrk(at, attribute ? "<\"\n" : "<") || strstr(at, "]]>"))

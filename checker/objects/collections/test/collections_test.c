@@ -64,7 +64,7 @@ static const char *const initial_lists[] = {"null", "[1]", "[1,2]"};
 
 static void make_objects(const struct history *history, uint32_t given, struct objects *objects) {
   struct error error = {0};
-  if (objects_make(history, NULL, objects, &error) != 0 ||
+  if (objects_make(history, NULL, history_initial(history), objects, &error) != 0 ||
       objects_fill(objects, text_of(initial_lists[given]), &error) != 0)
     cr_assert_fail("%s", error.message);
 }
