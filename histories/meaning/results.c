@@ -1,6 +1,7 @@
 /* results.c: decides what the results of writes mean. */
 #include <inttypes.h>
 
+#include "histories/jscan.h"
 #include "histories/meaning/internal.h"
 
 /* The results of the successful calls of one function. */
@@ -182,9 +183,14 @@ static bool returns_receipt(struct results_survey *survey, enum known_function f
   for (size_t i = 0; i < history->count && function_may_return(function, RETURNS_PREVIOUS); i++) {
     if (history->operations[i].outcome == OUTCOME_FAIL && !operation_observes_state(&history->operations[i]))
       continue;
-    const struct receipt_call call = call_at(survey, i);
-    value_set_add(&values, call.argument);
-    value_set_add(&values, call.expected);
+    struct call_content content;
+    meaning_split(survey->meaning, &history->operations[i], NULL, &content, NULL);
+    value_set_add(&values, content.input);
+    value_set_add(&values, content.expected);
+    struct jscan list = jscan_make(content.input.data ?: "", content.input.size);
+    if (jscan_begin_array(&list))
+      for (struct text item; jscan_next_element(&list) && jscan_skip(&list, &item);)
+        value_set_add(&values, item);
   }
   for (size_t i = 0; i < history->count && !found; i++)
     if (survey->meaning->readings[i].is_informative && function_at(survey, i) == function) {
