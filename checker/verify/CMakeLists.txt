@@ -1,4 +1,4 @@
-# The verifier shares no code with the checker or the master: see specification.h.
+# The verifier shares no semantics with the checker or the master: see specification.h.
 add_library(assay-verify-core STATIC calls.c etcd.c numbers.c objects.c posix.c precedence.c specification.c transactions.c tree.c verify.c)
 target_link_libraries(assay-verify-core PUBLIC assay-histories)
 

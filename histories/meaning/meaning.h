@@ -27,8 +27,8 @@ struct result_reading {
 
 struct meaning {
   const struct model_entry *model;
-  const struct model_entry *rival; /* Another model that a guessed one may have been taken for, or NULL */
-  bool keys_in_values;             /* Each value is [key, value], as with Jepsen's independent objects */
+  bool may_be_set;     /* The model was guessed to be a counter, but its reads also fit a set */
+  bool keys_in_values; /* Each value is [key, value], as with Jepsen's independent objects */
   struct write_results results[KNOWN_FUNCTIONS];
   struct result_reading *readings; /* Indexed by operation */
   bool has_kinds; /* Results may be receipts or previous values, so the readings have all their members */

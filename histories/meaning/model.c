@@ -317,14 +317,13 @@ static void guess_counter_or_set(const struct history *history, const struct clu
     meaning->model = counter;
     return;
   }
-  const bool may_count = has_all_functions(counter, clues) && adds_integers(history);
-  if (!reads_keyed_totals(history, false) && !(may_count && reads_keyed_totals(history, true)))
+  const bool has_pairs = reads_keyed_totals(history, false);
+  if (!has_pairs && !reads_keyed_totals(history, true))
     return;
-  if (has_all_functions(set, clues) && may_list_elements(history)) {
-    if (!may_count)
-      return;
-    meaning->rival = set;
-  }
+  const bool may_be_set = has_all_functions(set, clues) && may_list_elements(history);
+  if ((may_be_set || !has_pairs) && !(has_all_functions(counter, clues) && adds_integers(history)))
+    return;
+  meaning->may_be_set = may_be_set;
   meaning->model = counter;
 }
 

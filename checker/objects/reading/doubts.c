@@ -253,12 +253,11 @@ static bool doubt_conditional_puts(const struct doubted *doubted, struct doubt *
 /* ---- A guessed model ---- */
 
 /* The result [1, 5] may be the total of the counter 1, or a set of two elements. */
-static bool doubt_rival(const struct doubted *doubted, struct doubt *doubt) {
-  const struct meaning *meaning = &doubted->objects->meaning;
-  if (!meaning->rival)
+static bool doubt_set(const struct doubted *doubted, struct doubt *doubt) {
+  if (!doubted->objects->meaning.may_be_set)
     return false;
   doubt->other = history_copy(doubted->history);
-  doubt->other->model = text_of(meaning->rival->name);
+  doubt->other->model = text_of(set_model.entry->name);
   doubt->other->keys = KEYS_IN_VALUES;
   error_set(
       &doubt->refusal, ERR_BAD_INPUT,
@@ -361,7 +360,7 @@ bool doubts_next(struct doubts *doubts, const struct history *history, const str
   static doubt_finder *const of_invalid[] = {
       doubt_keys_in_values, doubt_versions, doubt_empty,         doubt_shapes,
       doubt_changed,        doubt_holders,  doubt_unknown_write, NULL};
-  static doubt_finder *const of_invalid_numbers[] = {doubt_rival, doubt_totals, doubt_conditional_puts, NULL};
+  static doubt_finder *const of_invalid_numbers[] = {doubt_set, doubt_totals, doubt_conditional_puts, NULL};
   const struct doubted doubted = {history, objects, verdict};
   *doubt = (struct doubt){0};
   if (history->conventions.is_of_run || !objects->model->entry->functions)
