@@ -19,7 +19,7 @@ master=$!
 # Name the source explicitly. Otherwise mount(8) repeats the current options, including the owner, which an ordinary user may
 # not set.
 resize() { mount -o "remount,$1" tmpfs "$scratch/data"; }
-expect 0 '' "$assay" fs mkdir --address "127.0.0.1:$client_port" /before
+expect 0 '' "$assay" fs mkdir --address "127.0.0.1:$client_port" /before --timeout 60s
 "$assay" client --address "127.0.0.1:$client_port" --time 300s --request-timeout 20s --history "$scratch/history.jsonl" >/dev/null &
 client=$!
 RANDOM=1

@@ -57,6 +57,7 @@ expect 64 'cannot read .*/nothing' fs put "$scratch/nothing" /f
 
 for i in 1 2 3; do master $i; done
 printf hello >"$scratch/in"
+expect 0 '' fs stat / --timeout 60s # Waits for the first election, which must not count against the next timeout.
 expect 1 'workers are running, but --replicas needs 1' fs put "$scratch/in" /f --timeout 5s
 expect 1 'no such file' fs stat /f
 worker 1

@@ -55,7 +55,7 @@ for i in 0 1 2; do
   "$ASSAY_BIN/assay-master" --id $((i + 1)) --cluster-id 7 --data "$store/n$i" "${members[@]}" 2>>"$scratch/masters.log" &
   pids+=($!)
 done
-expect 0 '' "$assay" fs mkdir /full "${addresses[@]}"
+expect 0 '' "$assay" fs mkdir /full "${addresses[@]}" --timeout 60s
 head -c 100M /dev/zero >"$store/fill" 2>/dev/null
 printf '{"f": "set", "value": {"path": "/full", "value": "%s"}}\n' "$(printf '%*s' 200000 '')" >"$scratch/large"
 for _ in $(seq 300); do

@@ -13,10 +13,10 @@ for spare_kib in 0 16 64 256 768 1536 3072 6144 12288; do
     --snapshot-threshold 2000 >"$scratch/master.log" 2>&1 &
   master=$!
   for mark in $(seq $marks); do
-    expect 0 true "$assay" fs exists --address "127.0.0.1:$client_port" "/mark-$mark"
+    expect 0 true "$assay" fs exists --address "127.0.0.1:$client_port" "/mark-$mark" --timeout 60s
   done
   marks=$((marks + 1))
-  expect 0 '' "$assay" fs mkdir --address "127.0.0.1:$client_port" "/mark-$marks"
+  expect 0 '' "$assay" fs mkdir --address "127.0.0.1:$client_port" "/mark-$marks" --timeout 60s
   has_kib=$(awk '/^VmData/ { print $2 }' "/proc/$master/status")
   prlimit --pid $master --data=$(((has_kib + spare_kib) * 1024))
   # With no spare memory the master must eventually exit. That takes longer on a busy machine, so repeat the load.
