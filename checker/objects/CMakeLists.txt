@@ -17,6 +17,7 @@ assay_test(checker-models test/models_test.c test/small_calls.c LINK assay-check
 assay_test(checker-explain_calls test/explain_test.c test/small_calls.c LINK assay-check)
 assay_test(checker-decision test/decision_test.c LINK assay-check THREADS)
 assay_test(checker-members test/members_test.c test/small_calls.c LINK assay-check)
+assay_test(checker-unobserved test/unobserved_test.c LINK assay-check)
 assay_test(checker-drain test/drain_test.c LINK assay-check)
 assay_test(checker-at_least_once test/at_least_once_test.c LINK assay-check-bench)
 assay_test(checker-examples test/examples_test.c LINK assay-check APART recorded)

@@ -1,5 +1,6 @@
 #include "checker/transactions/transactions.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "checker/anomaly/survey.h"
@@ -189,6 +190,44 @@ static uint64_t estimate_bytes(const struct history *history) {
   return history->count * BYTES_PER_TRANSACTION + brackets * BYTES_PER_BRACKET;
 }
 
+static bool is_shown(const struct lists *lists, const struct list_step *append) {
+  const uint32_t longest = lists->keys[append->key].longest;
+  return longest != NONE && append->position < lists->steps[longest].position;
+}
+
+/* A level that ignores real time can order an append after all reads, and so cannot refute its loss. */
+static void warn_of_unseen_appends(const struct lists *lists, struct warnings *warnings) {
+  const struct operation *operations = lists->history->operations;
+  /* For each key: the last invocation of a read, or of an append that was read */
+  uint32_t *observed_at = xcalloc(lists->key_count + 1, sizeof *observed_at);
+  uint32_t count = 0, first = NONE;
+  for (const struct list_step *step = lists->steps; step < lists->steps + lists->step_count; step++)
+    if (step->is_append ? is_shown(lists, step) : operations[step->transaction].outcome == OUTCOME_OK)
+      observed_at[step->key] = operations[step->transaction].invoke_event;
+  for (uint32_t i = 0; i < lists->step_count; i++) {
+    const struct list_step *step = &lists->steps[i];
+    if (!step->is_append || is_shown(lists, step) || !lists_has_committed(lists, step->transaction))
+      continue;
+    const struct operation *writer = &operations[step->transaction];
+    const uint32_t committed_at =
+        writer->outcome == OUTCOME_OK
+            ? writer->complete_event
+            : operations[lists->steps[lists->seen_by[step->transaction]].transaction].invoke_event;
+    if (committed_at <= observed_at[step->key] && count++ == 0)
+      first = i;
+  }
+  free(observed_at);
+  if (count == 0)
+    return;
+  const struct step_words words = lists_step_words(lists, first);
+  warnings_add(warnings,
+               "index %" PRIu64
+               ": the append of %s to key %s committed, but later reads never show it, so it may be lost "
+               "(%" PRIu32 " in all); this level allows that",
+               operations[lists->steps[first].transaction].invoke_index, words.element.text, words.key.text,
+               count);
+}
+
 static void add_warnings(const struct lists *lists, struct check_result *result) {
   const struct history *history = lists->history;
   if (history->lacks_invocations && history->conventions.consistency.level == CONSISTENCY_UNSPECIFIED)
@@ -205,7 +244,13 @@ static void add_warnings(const struct lists *lists, struct check_result *result)
     has_read |= lists->keys[key].longest != NONE;
   for (uint32_t i = 0; i < lists->step_count && !has_append; i++)
     has_append = lists->steps[i].is_append && lists_has_committed(lists, lists->steps[i].transaction);
-  if (result->verdict == VERDICT_VALID && has_append && !has_read)
+  if (result->verdict != VERDICT_VALID || history->count == 0)
+    return;
+  if (!history->lacks_invocations)
+    warn_of_unseen_appends(lists, &result->warnings);
+  if (!has_append)
+    warnings_add(&result->warnings, "no append committed, so the verdict says little");
+  else if (!has_read)
     warnings_add(&result->warnings,
                  "no read shows any append, so the verdict says little; read each key after its appends");
 }

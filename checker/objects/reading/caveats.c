@@ -77,19 +77,34 @@ static void add_arguments(const struct history *history, const struct objects *o
   }
 }
 
-/* An empty cell of a table is null, so a column that lacks all results is noticed only here. */
-static void add_null_results(const struct objects *objects, struct warnings *warnings) {
-  bool reads = false;
+/* Warns if no result can have refuted a write. An empty cell of a table is null, so a column that lacks all
+ * results is noticed only here. */
+static void add_unobserved(const struct objects *objects, struct warnings *warnings) {
+  bool has_write = false, may_have_write = false, has_condition = false, has_read = false, has_data = false;
   for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
-    if (call->outcome != OUTCOME_OK ||
-        function_forms[objects_function(objects, call)].result == RESULT_OF_WRITE)
+    if (call->operation == NO_OPERATION)
       continue;
-    if (call->output.atom != ATOM_NULL)
+    const struct function *function = &objects->model->entry->functions[call->function];
+    const bool is_ok = call->outcome == OUTCOME_OK;
+    if (function->effect == EFFECT_NONE || function->removes) {
+      has_read |= call->outcome != OUTCOME_INFO;
+      has_data = has_data || (is_ok && call->output.atom != ATOM_NULL &&
+                              !text_equal(objects_json(objects, call->output.atom), text_of("[]")));
+    } else {
+      has_write |= is_ok;
+      may_have_write |= call->outcome != OUTCOME_FAIL;
+      has_condition |= is_ok && call->effect == EFFECT_ANY;
+    }
+    if (may_have_write && has_data)
       return;
-    reads = true;
   }
-  if (reads)
-    warnings_add(warnings, "every read returned null, so no value was compared");
+  if (has_write && has_read)
+    warnings_add(warnings, "every read returned null or no item, so the verdict says little");
+  else if (has_read)
+    warnings_add(warnings, "no write succeeded, so the verdict says little");
+  else if (has_write && !has_condition)
+    warnings_add(warnings,
+                 "no read succeeded and no result of a write was checked, so the verdict says little");
 }
 
 /* A word such as :exhausted says that the items were not recorded. Anything else probably holds them. */
@@ -182,8 +197,8 @@ void caveats_add(const struct history *history, const struct objects *objects, s
   if (objects->has_failures)
     add_failed_reads(history, warnings);
   caveats_add_results(history, objects, warnings);
-  if (history->format == FORMAT_LOG || history->format == FORMAT_RECORDS)
-    add_null_results(objects, warnings);
+  if (history->conventions.consistency.level != CONSISTENCY_WRITES)
+    add_unobserved(objects, warnings);
   if (history->keys != KEYS_NONE)
     add_arguments(history, objects, warnings);
   if (objects->model->drain != 0)
