@@ -66,8 +66,6 @@ static struct response failure(enum posix_function function) {
   struct response response = step_failure("");
   if (function_error(&model_table[MODEL_POSIX].functions[function], text_of(response.json)) >= 0)
     response.is_unchecked = false;
-  else if (function == POSIX_LINK && (cause == EPERM || cause == ENOTSUP || cause == ENOSYS))
-    response.type = "unsupported";
   else if (function < POSIX_READFILE && cause != EXDEV)
     response.type = "info";
   return response;
@@ -141,6 +139,30 @@ static bool write_private(int directory, const char *name, int64_t number) {
   return close(file) == 0 && is_written;
 }
 
+static bool may_lack_links(void) {
+  return errno == EPERM || errno == ENOTSUP || errno == ENOSYS;
+}
+
+/* sshfs also reports a lost race as EPERM. Links are therefore unsupported only if none has worked, and one
+ * to an uncontended name fails too. */
+static struct response link_private(struct place place, const char *private) {
+  static bool has_linked;
+  const int result = linkat(place.directory, private, place.directory, place.leaf, 0);
+  has_linked |= result == 0;
+  const bool needs_probe = !has_linked && may_lack_links();
+  struct response response = outcome(POSIX_LINK, result);
+  if (!needs_probe)
+    return response;
+  char probe[80];
+  snprintf(probe, sizeof probe, "%s.link", private);
+  has_linked = linkat(place.directory, private, place.directory, probe, 0) == 0;
+  if (has_linked)
+    unlinkat(place.directory, probe, 0);
+  else if (may_lack_links())
+    response.type = "unsupported";
+  return response;
+}
+
 static struct response publish(enum posix_function function, struct place place, int64_t number) {
   char private[64];
   snprintf(private, sizeof private, "%" PRId64 ".%d", number, (int)getpid());
@@ -148,7 +170,7 @@ static struct response publish(enum posix_function function, struct place place,
   if (!write_private(place.directory, private, number))
     response = step_failure("write: ");
   else if (function == POSIX_LINK)
-    response = outcome(function, linkat(place.directory, private, place.directory, place.leaf, 0));
+    response = link_private(place, private);
   else if (renameat(place.directory, private, place.directory, place.leaf) != 0)
     response = failure(function);
   else

@@ -54,7 +54,9 @@ int unlinkat(int directory, const char *name, int flags) {
 }
 
 int linkat(int from, const char *old, int to, const char *new, int flags) {
-  return has_defect("no-links") ? fail(EPERM) : (int)syscall(SYS_linkat, from, old, to, new, flags);
+  const int result =
+      has_defect("no-links") ? fail(EPERM) : (int)syscall(SYS_linkat, from, old, to, new, flags);
+  return result != 0 && errno == EEXIST && has_defect("vague-links") ? fail(EPERM) : result;
 }
 
 int openat(int directory, const char *name, int flags, ...) {

@@ -134,6 +134,11 @@ class Runs(Fixture):
     def test_a_file_system_without_links_is_valid(self):
         self.assertIn("link is unsupported", self.expect(0, *TWICE, *SHORT, DEFECT="no-links"))
 
+    def test_links_stay_in_use_if_only_some_fail_with_eperm(self):
+        output = self.expect(0, *TWICE, *SHORT, DEFECT="vague-links")
+        self.assertNotIn("unsupported", output)
+        self.assertRegex(output, r"\nlink +[1-9][\d ]*?  +0  +[1-9]")
+
     def test_calls_that_hang_or_fail_during_faults_are_no_violation(self):
         for defect in "hang", "unknown-outcome":
             output = self.expect(0, *TWICE, *FAULTS, "--time=2s", "--final=0s", "--floor=10", "--request-timeout=500ms",
