@@ -185,6 +185,12 @@ void append_losses(const struct run_evidence *evidence, struct decision *decisio
   for (size_t i = 0; i < ARRAY_SIZE(members); i++)
     append_text(decision, " %s %s%s", count_text(document_integer(evidence->losses, members[i], 0), count),
                 members[i], i + 1 < ARRAY_SIZE(members) ? "," : ".");
+  const int64_t unacknowledged = document_integer(evidence->losses, "lost_unacknowledged", 0);
+  if (unacknowledged > 0)
+    append_text(
+        decision,
+        " The lost items include %s from transactions of unknown outcome that a read has shown to be committed.",
+        count_text(unacknowledged, count));
 }
 
 static bool decide_cluster(const struct run_evidence *evidence, struct decision *decision) {

@@ -22,6 +22,7 @@ struct object {
   uint32_t first_item, last_item;
   unsigned findings; /* For registers: bit N is set once this key has been counted for enum finding N. */
   bool acknowledged;
+  bool has_unknown_writer; /* lists: some item has an `unknown_writer` */
   /* The latest invocation of a write, or of a `set` of this path, that was acknowledged before the final
    * read. */
   uint32_t written;
@@ -57,6 +58,7 @@ struct item {
   uint32_t may_write;       /* latest end of a write of this item that did not fail */
   uint32_t seen;            /* number of dequeues or final reads that returned this item */
   uint32_t seen_at;         /* sets: invocation of the last final read that contains this item */
+  uint32_t unknown_writer;  /* lists: position plus 1 of its transaction if the outcome is unknown, or 0 */
   /* For sets: `lost` is set if a final read lacked this element after its addition was acknowledged, and
    * `repeated` if one contained it twice. */
   bool lost, repeated;
@@ -79,7 +81,7 @@ struct losses {
   struct bytes scratch;
   struct history *texts; /* owns the elements of parsed lists */
   bool key_value, redelivers;
-  uint64_t acknowledged, unknown_dequeues, counts[FINDINGS];
+  uint64_t acknowledged, unknown_dequeues, lost_unacknowledged, counts[FINDINGS];
   json_t *examples;
 };
 
@@ -140,6 +142,13 @@ void ledger_add_example(struct losses *losses, enum finding finding, const struc
 /* Counts a finding and keeps it as an example. `item` is NULL for a path. */
 void ledger_count(struct losses *losses, enum finding finding, const struct object *object,
                   const struct item *item);
+
+/* Marks the elements that a final read of a set or list has returned, and those that it shows to be lost. */
+void losses_take_set_read(struct losses *losses, struct object *object, const struct operation *read,
+                          struct text elements);
+
+/* Records the appends and final reads of all transactions (lists.c). */
+void losses_take_transactions(struct losses *losses);
 
 /* Counts the findings of a file system (paths.c). */
 void losses_count_paths(struct losses *losses);

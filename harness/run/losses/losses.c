@@ -9,7 +9,6 @@
 
 #include "harness/run/losses/ledger.h"
 #include "histories/jscan.h"
-#include "histories/transaction.h"
 
 /* Counts the findings that apply to both sets and queues: unexpected and recovered elements. */
 static void count_element(struct losses *losses, const struct object *object, const struct item *item) {
@@ -26,7 +25,7 @@ static bool acknowledged_before(const struct item *item, const struct operation 
 
 /* ---- Sets ---- */
 
-static void take_set_read(struct losses *losses, struct object *object, const struct operation *read,
+void losses_take_set_read(struct losses *losses, struct object *object, const struct operation *read,
                           struct text elements) {
   json_t *list = is_null(elements) ? json_array() : ledger_parse(elements);
   const bool is_list = json_is_array(list);
@@ -51,7 +50,7 @@ static void take_set_call(struct losses *losses, const struct operation *operati
   if (operation->outcome != OUTCOME_OK || !is_final(losses, operation))
     return;
   if (calls(operation, "read"))
-    take_set_read(losses, object, operation, operation_output(operation));
+    losses_take_set_read(losses, object, operation, operation_output(operation));
   if (calls(operation, "contains")) {
     struct item *item = ledger_item(losses, object, operation_input(operation));
     item->seen += is(operation_output(operation), "true");
@@ -59,24 +58,7 @@ static void take_set_call(struct losses *losses, const struct operation *operati
   }
 }
 
-/* A list counts as the set of its elements. */
-static void take_transaction(struct losses *losses, const struct operation *operation) {
-  struct transaction transaction = {0};
-  const bool is_readable = transaction_read(operation, &transaction, NULL) == 0;
-  for (size_t i = 0; is_readable && i < transaction.count; i++) {
-    const struct transaction_step *step = &transaction.steps[i];
-    if (step->is_append)
-      ledger_write(ledger_item(losses, ledger_object(losses, step->key), step->value), operation);
-    else if (operation->outcome == OUTCOME_OK && is_final(losses, operation))
-      take_set_read(losses, ledger_object(losses, step->key), operation, step->value);
-  }
-  free(transaction.steps);
-}
-
-static void count_sets(struct losses *losses,
-                       void (*take)(struct losses *losses, const struct operation *operation)) {
-  for (size_t i = 0; i < losses->history->count; i++)
-    take(losses, &losses->history->operations[i]);
+static void count_elements(struct losses *losses) {
   for (size_t i = 0; i < losses->object_count; i++) {
     const struct object *object = &losses->objects[i];
     for (struct item *item = ledger_item_at(losses, object->first_item); item;
@@ -386,10 +368,13 @@ static bool count_model(struct losses *losses) {
     count_counters(losses);
     break;
   case MODEL_SET:
-    count_sets(losses, take_set_call);
+    for (size_t i = 0; i < losses->history->count; i++)
+      take_set_call(losses, &losses->history->operations[i]);
+    count_elements(losses);
     break;
   case MODEL_LIST_APPEND:
-    count_sets(losses, take_transaction);
+    losses_take_transactions(losses);
+    count_elements(losses);
     break;
   case MODEL_QUEUE:
   case MODEL_UNORDERED_QUEUE:
@@ -422,6 +407,8 @@ json_t *losses_count(const struct history *history, int64_t final_read_began_ns)
     json_object_set_new(result, finding_names[finding], json_integer((json_int_t)losses.counts[finding]));
   if (queue)
     json_object_set_new(result, "unknown_dequeues", json_integer((json_int_t)losses.unknown_dequeues));
+  if (losses.lost_unacknowledged > 0)
+    json_object_set_new(result, "lost_unacknowledged", json_integer((json_int_t)losses.lost_unacknowledged));
   json_object_set_new(result, "examples", losses.examples);
   for (size_t i = 0; i < losses.object_count; i++)
     free(losses.objects[i].name);

@@ -1,0 +1,95 @@
+/* lists.c: counts the findings of transactions. A list counts as the set of its elements.
+ *
+ * A transaction of unknown outcome has committed once a read shows one of its appends. From then on, the
+ * final read must show all of them, whatever the isolation level. */
+#include <stdlib.h>
+
+#include "harness/run/losses/ledger.h"
+#include "histories/jscan.h"
+#include "histories/transaction.h"
+
+/* The reads that show a transaction of unknown outcome. */
+struct sighting {
+  uint32_t first_end;  /* The earliest completion, or 0 if there is no such read */
+  uint32_t last_start; /* The invocation of the one that was processed last */
+};
+
+static void read_steps(const struct operation *operation, struct transaction *transaction) {
+  if (transaction_read(operation, transaction, NULL) != 0)
+    transaction->count = 0;
+}
+
+/* Returns true if some append has an unknown outcome. */
+static bool take_appends(struct losses *losses, struct transaction *transaction) {
+  bool has_unknown = false;
+  for (uint32_t position = 0; position < losses->history->count; position++) {
+    const struct operation *operation = &losses->history->operations[position];
+    if (transaction_parse(operation_input(operation), false, transaction))
+      continue;
+    for (size_t i = 0; i < transaction->count; i++) {
+      if (!transaction->steps[i].is_append)
+        continue;
+      struct object *list = ledger_object(losses, transaction->steps[i].key);
+      struct item *item = ledger_item(losses, list, transaction->steps[i].value);
+      ledger_write(item, operation);
+      if (operation->outcome == OUTCOME_INFO) {
+        item->unknown_writer = position + 1;
+        list->has_unknown_writer = has_unknown = true;
+      }
+    }
+  }
+  return has_unknown;
+}
+
+static void note_sightings(struct losses *losses, const struct operation *read,
+                           const struct transaction_step *step, struct sighting *sightings) {
+  struct object *list = ledger_find(losses, step->key);
+  struct jscan elements = jscan_make(step->value.data, step->value.size);
+  if (!list || !list->has_unknown_writer || !jscan_begin_array(&elements))
+    return;
+  for (struct text element; jscan_next_element(&elements) && jscan_skip(&elements, &element);) {
+    const uint32_t writer = ledger_item(losses, list, element)->unknown_writer;
+    if (writer == 0)
+      continue;
+    struct sighting *sighting = &sightings[writer - 1];
+    sighting->last_start = start_of(read);
+    if (sighting->first_end == 0 || end_of(read) < sighting->first_end)
+      sighting->first_end = end_of(read);
+  }
+}
+
+static void take_final_read(struct losses *losses, const struct operation *read,
+                            const struct transaction_step *step, const struct sighting *sightings) {
+  struct object *list = ledger_object(losses, step->key);
+  losses_take_set_read(losses, list, read, step->value);
+  for (struct item *item = ledger_item_at(losses, list->first_item); item;
+       item = ledger_item_at(losses, item->next)) {
+    if (item->unknown_writer == 0 || item->seen_at == start_of(read) || item->lost)
+      continue;
+    assert(item->unknown_writer <= losses->history->count);
+    const struct sighting *sighting = &sightings[item->unknown_writer - 1];
+    item->lost = sighting->first_end != 0 &&
+                 (sighting->first_end < start_of(read) || sighting->last_start == start_of(read));
+    losses->lost_unacknowledged += item->lost;
+  }
+}
+
+void losses_take_transactions(struct losses *losses) {
+  const struct history *history = losses->history;
+  struct transaction transaction = {0};
+  struct sighting *sightings = xcalloc(history->count + 1, sizeof *sightings);
+  const bool has_unknown = take_appends(losses, &transaction);
+  for (const struct operation *at = history->operations; at < history->operations + history->count; at++) {
+    if (at->outcome != OUTCOME_OK || (!has_unknown && !is_final(losses, at)))
+      continue;
+    read_steps(at, &transaction);
+    for (size_t i = 0; i < transaction.count; i++)
+      if (!transaction.steps[i].is_append && transaction.steps[i].value.data)
+        note_sightings(losses, at, &transaction.steps[i], sightings);
+    for (size_t i = 0; i < transaction.count && is_final(losses, at); i++)
+      if (!transaction.steps[i].is_append)
+        take_final_read(losses, at, &transaction.steps[i], sightings);
+  }
+  free(sightings);
+  free(transaction.steps);
+}
