@@ -460,8 +460,9 @@ int nemesis_new(uv_loop_t *loop, struct cluster *cluster, const struct nemesis_o
     status = read_schedule(options->schedule, cluster_initial_size(cluster), &made->schedule.script, error);
   if (status == 0) {
     const struct facts facts = facts_now(made);
-    const struct schedule_options drawn = {options->families, options->paces, options->seed,
-                                           options->interval_ns, options->duration_ns};
+    const struct schedule_options drawn = {options->families,    options->paces,
+                                           options->seed,        options->interval_ns,
+                                           options->duration_ns, options->failover_wait_ns};
     status = schedule_draw(&made->schedule, &drawn, &facts, error);
   }
   if (status == 0)
@@ -507,6 +508,7 @@ static void update_primary(struct nemesis *nemesis) {
     if (nemesis->primary_term != 0 && nemesis->started) {
       nemesis->seen.counts[COUNTER_ELECTION]++;
       nemesis->elected_ns = time_monotonic_ns();
+      schedule_note_primary(&nemesis->schedule, primary, nemesis->elected_ns);
     }
     nemesis->primary_term = term;
   }

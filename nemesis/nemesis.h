@@ -282,9 +282,10 @@ int agent_collect(const char *directory, bool remove);
 struct nemesis_options {
   /* Fault list; see fault_list_check(). */
   const char *families;
-  uint64_t seed;       /* The same seed plans the same faults in the same order. */
-  int64_t interval_ns; /* Mean time from a heal to the next fault; 0 for the default of 1.8 s. */
-  int64_t duration_ns; /* Mean duration of a fault; 0 for the default of 2.4 s. */
+  uint64_t seed;            /* The same seed plans the same faults in the same order. */
+  int64_t interval_ns;      /* Mean time from a heal to the next fault; 0 for the default of 1.8 s. */
+  int64_t duration_ns;      /* Mean duration of a fault; 0 for the default of 2.4 s. */
+  int64_t failover_wait_ns; /* See struct schedule_options. */
   /* NULL-terminated list of strings such as "FAULTS=30s"; may be NULL. The faults that a string names are
    * taken out of the normal rotation and injected at that mean interval. */
   const char *const *paces;

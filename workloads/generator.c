@@ -7,6 +7,7 @@
 
 #include "histories/transaction.h"
 #include "workloads/final/cold.h"
+#include "workloads/objects/long_lived.h"
 
 #define OPERATIONS_PER_SET_DEFAULT 2000
 #define READER_EVERY 4
@@ -31,7 +32,8 @@ struct generator {
   struct note *notes; /* One per client. */
   size_t note_count;
   struct cold_data cold;
-  struct random cold_random; /* Cold writes depend on timing, so they must not advance `random`. */
+  struct long_lived long_lived;
+  struct random cold_random; /* For the two above, which depend on timing and must not advance `random`. */
   uint64_t numbers;          /* Number of calls of draw_number() so far. */
   uint64_t largest_set;      /* Largest number of operations of any working set. */
   unsigned unsupported;      /* See struct draw. */
@@ -263,7 +265,7 @@ void generator_begin_set(const struct generator *generator, size_t group, uint64
 }
 
 static void begin_set(struct generator *generator, size_t group, uint64_t number) {
-  assert(group < COLD_GROUP);
+  assert(group < LONG_LIVED_GROUP);
   generator_begin_set(generator, group, number, &generator->groups[group]);
 }
 
@@ -272,7 +274,7 @@ const struct workload *generator_workload(const struct generator *generator) {
 }
 
 size_t generator_set_count(const struct generator *generator) {
-  size_t count = generator->cold.set_count;
+  size_t count = generator->cold.set_count + generator->long_lived.set_count;
   for (size_t group = 0; group < generator->group_count; group++)
     count += generator->groups[group].number + 1;
   return count;
@@ -282,7 +284,12 @@ void generator_set_top(const struct generator *generator, size_t index, char top
   size_t group = 0;
   while (group < generator->group_count && index > generator->groups[group].number)
     index -= generator->groups[group++].number + 1;
-  put_top(generator, group < generator->group_count ? group : COLD_GROUP, index, top);
+  if (group < generator->group_count)
+    put_top(generator, group, index, top);
+  else if (index < generator->cold.set_count)
+    put_top(generator, COLD_GROUP, index, top);
+  else
+    put_top(generator, LONG_LIVED_GROUP, index - generator->cold.set_count, top);
 }
 
 uint64_t generator_largest_set(const struct generator *generator) {
@@ -357,7 +364,7 @@ static void draw_anything(struct draw *draw, const struct workload *workload) {
                         .values = note->values,
                         .held = note->set == draw->set->number ? note->held : 0};
   *draw->arguments = (struct arguments){.kind = OPERATION_STAT};
-  if (!generator_only_reads(draw->workload, draw->client) && draw->set->made_count < workload->setup_count)
+  if (!draw->only_reads && draw->set->made_count < workload->setup_count)
     draw_setup(draw, workload);
   else
     workload->draw(draw);
@@ -366,10 +373,9 @@ static void draw_anything(struct draw *draw, const struct workload *workload) {
 /* Generates operations until one is allowed for this client and supported by the system. */
 static void draw_allowed(struct draw *draw) {
   const struct arguments *arguments = draw->arguments;
-  const bool reader = generator_only_reads(draw->workload, draw->client);
   do
     draw_anything(draw, draw->workload);
-  while (arguments->kind != OPERATION_CALL && ((reader && operation_is_mutation(arguments->kind)) ||
+  while (arguments->kind != OPERATION_CALL && ((draw->only_reads && operation_is_mutation(arguments->kind)) ||
                                                forms_cover(&draw->generator->lacking, arguments)));
   assert(arguments->kind == OPERATION_COMMIT_BLOCK || arguments->kind == OPERATION_BATCH ||
          arguments->path.data);
@@ -422,7 +428,8 @@ static struct draw draw_for(struct generator *generator, size_t client, struct w
                        .note = &generator->notes[client],
                        .arguments = arguments,
                        .text = &generator->text,
-                       .client = client};
+                       .client = client,
+                       .only_reads = generator_only_reads(generator->workload, client)};
 }
 
 void generator_next(struct generator *generator, size_t client, struct arguments *arguments) {
@@ -466,6 +473,20 @@ bool generator_next_cold(struct generator *generator, size_t client, int64_t now
   return true;
 }
 
+void generator_next_with_long_lived(struct generator *generator, size_t client, int64_t now_ns,
+                                    struct arguments *arguments) {
+  generator_next(generator, client, arguments);
+  const enum object_kind kind = generator->model->kind;
+  if (arguments->kind != OPERATION_CALL || kind == OBJECT_DIRECTORY || kind == OBJECT_ITEMS ||
+      kind == OBJECT_LOCK)
+    return;
+  struct draw draw = draw_for(generator, client, &generator->long_lived.set, arguments);
+  draw.random = &generator->cold_random;
+  draw.note->is_long_lived = long_lived_redraw(&generator->long_lived, &draw, now_ns);
+  if (draw.note->is_long_lived && !generator_only_reads(generator->workload, client))
+    generator->groups[client / GROUP_SIZE].drawn--;
+}
+
 void generator_freeze_last_writes(struct generator *generator) {
   if (!workload_overwrites(generator->workload))
     return;
@@ -502,7 +523,9 @@ void generator_learn(struct generator *generator, size_t client, const struct ar
   cold_learn(&generator->cold, note, arguments, outcome);
   if (workload_is_write(arguments))
     note->can_write = outcome == OUTCOME_OK;
-  if (note->cold || note->set != set->number || note->above)
+  if (note->is_long_lived && !note->cold && workload->learn && outcome != OUTCOME_INFO)
+    workload->learn(&generator->long_lived.set, note, arguments, outcome, answer);
+  if (note->cold || note->is_long_lived || note->set != set->number || note->above)
     return;
   /* Do not count a failed call towards the rotation. During an outage thousands are refused, and the same
    * keys must still be in use afterwards. A lock held by another client and an error of the model posix are

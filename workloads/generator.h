@@ -72,11 +72,12 @@ struct note {
   int step;     /* Index of the setup step, or -1 for an ordinary operation. */
   /* The operation creates an ancestor directory of the setup step's path, not that path itself. */
   bool above;
-  bool cold;         /* The operation is a cold write (final/cold.h). */
-  bool can_write;    /* The client's last write has succeeded. */
-  int object, other; /* Indexes of the workload's objects involved; -1 for none. */
-  uint64_t values;   /* Number of unique values generated for this client. */
-  unsigned held;     /* Bit set of the objects whose locks the client holds. */
+  bool cold;          /* The operation is a cold write (final/cold.h). */
+  bool is_long_lived; /* The operation uses the long-lived set (objects/long_lived.h). */
+  bool can_write;     /* The client's last write has succeeded. */
+  int object, other;  /* Indexes of the workload's objects involved; -1 for none. */
+  uint64_t values;    /* Number of unique values generated for this client. */
+  unsigned held;      /* Bit set of the objects whose locks the client holds. */
 };
 
 /* Storage for the strings of one operation. */
@@ -95,6 +96,7 @@ struct draw {
   struct arguments *arguments;
   struct drawn_text *text;
   size_t client;
+  bool only_reads;
   const struct arguments *against; /* The operation to race with, or NULL. */
 };
 

@@ -242,8 +242,12 @@ static struct arguments next_operation(struct client_session *session, bool fixe
   if (late)
     return *late;
   struct arguments drawn;
-  if (fixed || !generator_cold_is_due(process->generator, session->index, process->last_event_ns) ||
-      !generator_next_cold(process->generator, session->index, process->last_event_ns, &drawn))
+  if (!fixed && generator_cold_is_due(process->generator, session->index, process->last_event_ns) &&
+      generator_next_cold(process->generator, session->index, process->last_event_ns, &drawn))
+    return drawn;
+  if (!fixed && process->options->has_long_lived_keys)
+    generator_next_with_long_lived(process->generator, session->index, process->last_event_ns, &drawn);
+  else
     generator_next(process->generator, session->index, &drawn);
   return drawn;
 }

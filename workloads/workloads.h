@@ -64,6 +64,11 @@ void generator_next(struct generator *generator, size_t client, struct arguments
 void generator_next_against(struct generator *generator, size_t client, const struct arguments *other,
                             struct arguments *arguments);
 
+/* Like generator_next(), but some operations use keys that live long enough for a replica that lags
+ * (objects/long_lived.h). File systems, queues and locks have no such keys. */
+void generator_next_with_long_lived(struct generator *generator, size_t client, int64_t now_ns,
+                                    struct arguments *arguments);
+
 /* Returns true if the client's next operation should come from generator_next_cold(). */
 bool generator_cold_is_due(const struct generator *generator, size_t client, int64_t now_ns);
 
@@ -133,7 +138,8 @@ struct client_options {
   int64_t operations;         /* Maximum number of operations; 0 for no limit. */
   int64_t operations_per_set;
   int64_t request_timeout_ns;
-  int64_t reread_ns; /* Delay of the late reads (final/late_reads.h); 0 for none. */
+  int64_t reread_ns;        /* Delay of the late reads (final/late_reads.h); 0 for none. */
+  bool has_long_lived_keys; /* See generator_next_with_long_lived(). */
   /* Clients read from any node, starting with their preferred one, instead of only from the primary. */
   bool reads_any;
   struct tls_context *tls; /* See master_client_options.tls. */

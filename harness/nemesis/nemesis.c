@@ -215,6 +215,9 @@ int nemesis_command(int argc, char **argv) {
   const struct flag flags[] = {
       CLUSTER_FLAGS(&s.cluster),
       PACE_FLAGS(&s.paces, &s.nemesis.interval_ns, &s.nemesis.duration_ns),
+      {"await-failover", FLAG_DURATION, &s.nemesis.failover_wait_ns, "TIME",
+       "lengthen faults on the primary up to this time while they cause no failover (default: never)", 0,
+       86400e9},
       {"nemesis", FLAG_STRING, &s.nemesis.families, "FAULTS",
        "comma-separated families, faults and mixes, or swarm or none (default "
        "partition,pause,kill)",

@@ -85,6 +85,8 @@ int client_command(int argc, char **argv) {
        "number of operations before a working set is replaced (0: the workload's default)", 0, 1e9},
       {"reread-after", FLAG_DURATION, &options->reread_ns, "TIME",
        "repeat some reads after this time (default: never)", 0, 86400e9},
+      {"long-lived-keys", FLAG_BOOL, &options->has_long_lived_keys, NULL,
+       "keep some keys in use for 30s, for replicas that lag", 0, 0},
       {"request-timeout", FLAG_DURATION, &options->request_timeout_ns, "TIME",
        "time after which an operation's outcome counts as unknown (default 2s)", 1e7, 600e9},
       TLS_FLAGS(&s.tls),

@@ -9,6 +9,7 @@
 #include "harness/document.h"
 #include "harness/secure.h"
 #include "harness/words.h"
+#include "nemesis/schedule/failover.h"
 
 static void add_program(struct words *words, const char *command) {
   char *directory = program_directory();
@@ -44,6 +45,9 @@ void command_of_nemesis(struct words *words, const struct runner_plan *plan) {
   words_add(words, "--nemesis=%s", resolved.nemesis);
   words_add(words, "--require=%s", resolved.nemesis_given ? resolved.nemesis : "none");
   words_add(words, "--seed=%" PRId64, resolved.seed);
+  if (!resolved.fault_duration_given)
+    words_add(words, "--await-failover=%" PRId64 "ns",
+              system_scale_ns(cluster->system, FAILOVER_WAIT_MAX_NS));
   if (resolved.schedule)
     words_add(words, "--schedule=%s", resolved.schedule);
   if (settings_writes_data(&resolved))
@@ -97,6 +101,8 @@ void command_of_client(struct words *words, const struct runner_plan *plan, cons
   words_add(words, "--request-timeout=%" PRId64 "ns", settings->request_timeout_ns);
   if (settings->consistency.level == CONSISTENCY_STALE)
     words_add(words, "--reread-after=%" PRId64 "ns", settings->consistency.bound_ns);
+  if (consistency_is_weak(settings->consistency))
+    words_add(words, "--long-lived-keys");
   words_add(words, "--reads=%s", settings->reads_name);
   if (settings->bug && bugs_find(settings->bug, NULL) == 0)
     words_add(words, "--bug=%s", settings->bug);

@@ -439,6 +439,7 @@ static int choose_faults(struct settings *s, struct error *error) {
   if (s->inject && !s->nemesis && !s->schedule)
     s->nemesis = "command";
   s->nemesis_given = s->nemesis != NULL;
+  s->fault_duration_given = s->fault_duration_ns != 0;
   if (!s->nemesis && !s->schedule && cluster_settings_check_faults(system, error) != 0)
     return ERR_BAD_INPUT;
   if (!s->nemesis && !s->schedule)

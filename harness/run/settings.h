@@ -35,6 +35,7 @@ struct settings {
   const char *schedule;      /* file of scripted faults; NULL if none */
   struct flag_list paces;    /* values of --fault-every, such as "kill=20s" */
   int64_t fault_interval_ns, fault_duration_ns; /* 0 for the nemesis's defaults */
+  bool fault_duration_given;                    /* --fault-duration was on the command line */
   int64_t seed;                                 /* -1 if not given */
   int64_t clients;                              /* total number of logical clients in all processes */
   int64_t client_processes;

@@ -22,6 +22,7 @@ struct words settings_arguments(const struct settings *settings) {
   usual.client_processes = settings_usual_client_processes(settings);
   usual.name = ours ? given.workload : NULL;
   usual.nemesis = given.nemesis_given ? "" : given.nemesis;
+  usual.fault_duration_ns = given.fault_duration_given ? 0 : given.fault_duration_ns;
   usual.online = given.stop_at_first;
   usual.json = given.json;
   const struct target *target = target_of(settings);

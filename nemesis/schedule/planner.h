@@ -5,8 +5,8 @@
  * most bugs. Each of the two groups is dealt from a shuffled deck, so every fault is eventually used.
  *
  * The plan does not depend on the cluster's behaviour. Only target selection does, and it uses a separate
- * random stream. A seed therefore yields the same sequence of faults and durations in every run. A fault that
- * finds no target is replaced for that turn, without shifting later faults. */
+ * random stream. A seed therefore yields the same sequence of faults and planned durations in every run. A
+ * fault that finds no target is replaced for that turn, without shifting later faults. */
 #ifndef ASSAY_NEMESIS_SCHEDULE_PLANNER_H
 #define ASSAY_NEMESIS_SCHEDULE_PLANNER_H
 
@@ -28,6 +28,7 @@ struct nemesis_plan {
   int64_t took_ns;     /* See `took_ns` in struct planned_fault. */
   int64_t duration_ns; /* Time from the injection to the heal. */
   struct random aim;
+  int removed_primary; /* Set with the targets: the primary's number if failover_is_expected(), or 0. */
 };
 
 /* Faults in random order, dealt one at a time. The deck is reshuffled when it runs out. */

@@ -39,6 +39,7 @@ int schedule_draw(struct schedule *schedule, const struct schedule_options *opti
   if (status != 0)
     return status;
   schedule->list = options->list;
+  schedule->failover.limit_max_ns = options->failover_wait_ns;
   catalogue_drop_unsuited(options->list, facts, faults, &count);
   mix_tempo(options->list, &tempo);
   struct swarm *swarm = &schedule->swarm;
@@ -90,6 +91,19 @@ void schedule_observe(struct schedule *schedule, const struct observed_counts *s
     struct present *present = &schedule->present[i];
     if (!present->stuck && !present->begins && event_reached(&present->until, &schedule->script.seen))
       present->heal_ns = earlier(present->heal_ns, now_ns);
+  }
+}
+
+void schedule_note_primary(struct schedule *schedule, int primary, int64_t now_ns) {
+  assert(primary >= 0);
+  for (size_t i = 0; i < schedule->present_count; i++) {
+    struct present *present = &schedule->present[i];
+    if (present->plan.removed_primary == 0 || present->plan.removed_primary == primary + 1)
+      continue;
+    present->has_failed_over = true;
+    /* The new primary needs time to acknowledge writes that the old one misses. */
+    if (present->is_held)
+      present->heal_ns = earlier(present->heal_ns, now_ns + present->plan.duration_ns);
   }
 }
 
@@ -151,6 +165,8 @@ int schedule_aim(struct schedule *schedule, size_t which, const struct facts *fa
                                     : planned_fault_aim(pending_entry(schedule, which), &known, aim, error);
   if (status == 0)
     status = aim_check_effect(aim, facts, error);
+  if (status == 0 && known.drawn)
+    schedule->next.removed_primary = failover_is_expected(aim, facts) ? facts->primary + 1 : 0;
   if (status == 0 && schedule->present_count == PRESENT_MAX)
     return error_set(error, ERR_UNAVAILABLE, "%d faults are already active", PRESENT_MAX);
   for (size_t i = 0; status == 0 && i < schedule->present_count; i++) {
@@ -169,12 +185,18 @@ static int64_t later(int64_t now_ns, int64_t wait_ns) {
   return wait_ns == DURATION_UNTIL_END ? NEVER : now_ns + wait_ns;
 }
 
-static void start_active_period(struct present *present, int64_t now_ns) {
+static void start_active_period(struct schedule *schedule, struct present *present, int64_t now_ns) {
   const struct nemesis_plan *plan = &present->plan;
   const int64_t half_ns = plan->duration_ns / 2, after_ns = plan->fault->act_after_ns;
   present->installed_ns = now_ns;
   present->heal_ns = later(now_ns, plan->duration_ns);
   present->act_ns = after_ns > 0 ? now_ns + earlier(after_ns, half_ns) : NEVER;
+  if (plan->removed_primary == 0 || present->has_failed_over)
+    return;
+  const int64_t limit_ns = failover_limit_ns(&schedule->failover, plan->fault);
+  present->is_held = limit_ns > plan->duration_ns;
+  if (present->is_held)
+    present->heal_ns = now_ns + limit_ns;
 }
 
 static void add_present(struct schedule *schedule, size_t which, const struct present *present,
@@ -204,7 +226,7 @@ static void extend_overlapped(struct schedule *schedule, size_t which, int64_t u
 
 void schedule_installed(struct schedule *schedule, size_t which, const struct aim *aim, int64_t now_ns) {
   struct present present = {.plan = *schedule_plan(schedule, which), .aim = *aim};
-  start_active_period(&present, now_ns);
+  start_active_period(schedule, &present, now_ns);
   add_present(schedule, which, &present, now_ns);
   extend_overlapped(schedule, schedule->present_count - 1, present.heal_ns);
 }
@@ -229,7 +251,7 @@ void schedule_took_effect(struct schedule *schedule, size_t which, int64_t now_n
   struct present *present = &schedule->present[which];
   assert(present->begins);
   present->begins = false;
-  start_active_period(present, now_ns);
+  start_active_period(schedule, present, now_ns);
   /* In a replay, if the fault took longer to take effect than in the recorded run, shorten it by the
    * difference, because the next fault may conflict with it. */
   const int64_t late_ns = now_ns - present->began_ns - present->plan.took_ns;
@@ -289,6 +311,10 @@ void schedule_act_done(struct schedule *schedule, size_t which, bool last, int64
 
 void schedule_healed(struct schedule *schedule, size_t which, int64_t now_ns) {
   assert(which < schedule->present_count);
+  const struct present *healed = &schedule->present[which];
+  if (healed->plan.removed_primary != 0 && healed->failed.code == 0)
+    failover_record(&schedule->failover, healed->plan.fault, now_ns - healed->installed_ns,
+                    healed->has_failed_over);
   schedule->present_count--;
   memmove(&schedule->present[which], &schedule->present[which + 1],
           (schedule->present_count - which) * sizeof *schedule->present);

@@ -11,6 +11,7 @@
 #ifndef ASSAY_NEMESIS_SCHEDULE_SCHEDULE_H
 #define ASSAY_NEMESIS_SCHEDULE_SCHEDULE_H
 
+#include "nemesis/schedule/failover.h"
 #include "nemesis/schedule/planner.h"
 #include "nemesis/schedule/script.h"
 
@@ -47,7 +48,9 @@ struct present {
   struct aim_number evidence[AIM_NUMBERS_MAX]; /* The fault's effects, measured before the heal. */
   size_t evidence_count;
   int64_t heal_began_ns;
-  bool stuck; /* An attempt to heal the fault has failed. */
+  bool stuck;           /* An attempt to heal the fault has failed. */
+  bool is_held;         /* The fault waits for a failover beyond its planned duration. */
+  bool has_failed_over; /* Another node has replaced `plan.removed_primary`. */
 };
 
 /* Returns true while a drifted clock returns to the true time, which can take longer than the drift. */
@@ -69,6 +72,7 @@ struct schedule {
   int64_t next_ns; /* When `next` is due; NEVER if it waits for the active faults to be healed. */
   struct nemesis_plan scripted_plan; /* The plan that schedule_plan() last built from a script entry. */
   uint64_t numbered;
+  struct failover_search failover;
 };
 
 enum schedule_turn { TURN_NONE, TURN_INSTALL, TURN_ACT, TURN_HEAL };
@@ -86,6 +90,7 @@ struct schedule_options {
   /* Mean interval between faults and mean fault duration; 0 selects the values of the list's mixes, or the
    * defaults. */
   int64_t interval_ns, duration_ns;
+  int64_t failover_wait_ns; /* How long a fault may be held for a failover (failover.h); may be 0. */
 };
 
 /* Selects the random faults and sets up the planner. Call it once, before schedule_begin(). The script may
@@ -104,6 +109,9 @@ int64_t schedule_when(const struct schedule *schedule);
 
 /* Records the observed counters. Entries and heals that were waiting for them become due. */
 void schedule_observe(struct schedule *schedule, const struct observed_counts *seen, int64_t now_ns);
+
+/* Records that the node with this index has become the primary. */
+void schedule_note_primary(struct schedule *schedule, int primary, int64_t now_ns);
 
 /* Returns what is due now: installing `*which` (WHICH_DRAWN or a script entry), performing the next action of
  * `present[*which]`, or healing `present[*which]`. */

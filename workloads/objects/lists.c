@@ -47,12 +47,11 @@ void lists_draw_append(struct draw *draw, int object) {
 }
 
 static void draw_transaction(struct draw *draw) {
-  const bool only_reads = generator_only_reads(draw->workload, draw->client);
   draw->text->value[0] = '\0';
   for (int64_t left = random_between(draw->random, 1, STEPS_MAX); left > 0; left--) {
     const char *key = draw->set->keys[random_below(draw->random, KEYS_PER_SET)];
-    *draw->arguments =
-        add_step(draw->text, key, only_reads || random_chance(draw->random, 0.5) ? 0 : draw_number(draw));
+    *draw->arguments = add_step(draw->text, key,
+                                draw->only_reads || random_chance(draw->random, 0.5) ? 0 : draw_number(draw));
   }
 }
 

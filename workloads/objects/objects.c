@@ -42,9 +42,7 @@ const struct call_function *draw_function(const struct draw *draw, const struct 
                                           int object) {
   struct weight weights[MODEL_FUNCTIONS_MAX]; /* Here `kind` holds an index into `all`. */
   size_t count = 0;
-  const unsigned reads = generator_only_reads(draw->workload, draw->client)
-                             ? reads_of(draw->workload, all) & ~draw->unsupported
-                             : 0;
+  const unsigned reads = draw->only_reads ? reads_of(draw->workload, all) & ~draw->unsupported : 0;
   for (int i = 0; all[i].name; i++)
     if ((reads ?: ~draw->unsupported) >> i & 1 && can_take(draw->set, object, all[i].takes) &&
         (!all[i].is_for_last_key || object == KEYS_PER_SET - 1))
