@@ -66,5 +66,7 @@ const struct workload workload_batches = {
     .setup_count = ARRAY_SIZE(setup),
     .directories = {"a", "b"},
     .files = {"n0", "n1", "n2", "m2"},
+    .shapes = {"mkdir", "mkdir:parents", "create", "delete", "stat", "list", "exists", "batch"},
+    .conditional_shape = "batch",
     .draw = draw_batches,
 };

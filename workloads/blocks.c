@@ -70,6 +70,9 @@ const struct workload workload_blocks = {
     .setup_count = ARRAY_SIZE(setup),
     .directories = {"a"},
     .files = {"f0", "f1", "f2", "f3"},
+    .shapes = {"mkdir", "mkdir:parents", "create", "create:parents", "create:overwrite", "complete", "delete",
+               "delete:recursive", "rename", "add-block", "commit-block", "stat", "blocks", "batch"},
+    .conditional_shape = "create",
     .draw = draw_blocks,
     .learn = learn_blocks,
 };

@@ -26,7 +26,7 @@ static const struct {
 };
 _Static_assert(OPERATION_KINDS + ARRAY_SIZE(options) <= 32, "each kind and option needs a bit");
 
-static uint32_t form_of(const struct arguments *operation) {
+uint32_t form_of(const struct arguments *operation) {
   const bool used[] = {operation->parents, operation->exist_ok, operation->overwrite, operation->recursive,
                        operation->has_if_version};
   _Static_assert(ARRAY_SIZE(used) == ARRAY_SIZE(options), "both lists have the same order");
@@ -44,7 +44,10 @@ bool workload_needs(const struct arguments *operation) {
 }
 
 bool forms_cover(const struct bytes *forms, const struct arguments *operation) {
-  const uint32_t form = forms->size > 0 ? form_of(operation) : 0;
+  return forms->size > 0 && forms_cover_form(forms, form_of(operation));
+}
+
+bool forms_cover_form(const struct bytes *forms, uint32_t form) {
   for (size_t at = 0; at < forms->size; at += sizeof form) {
     uint32_t lacking;
     memcpy(&lacking, forms->data + at, sizeof lacking);
@@ -77,8 +80,7 @@ static int refuse_name(const char *name, struct error *error) {
   return ERR_BAD_INPUT;
 }
 
-/* Returns the form that "OPERATION", "OPTION" or "OPERATION:OPTION" names, or 0 if there is none. */
-static uint32_t form_named(const char *name) {
+uint32_t form_named(const char *name) {
   const struct text first = text_make(name, strcspn(name, ":"));
   uint32_t form = 0;
   for (enum operation_kind kind = 0; kind < OPERATION_KINDS; kind++)

@@ -33,11 +33,12 @@ struct generator {
   size_t note_count;
   struct cold_data cold;
   struct long_lived long_lived;
-  struct random cold_random; /* For the two above, which depend on timing and must not advance `random`. */
-  uint64_t numbers;          /* Number of calls of draw_number() so far. */
-  uint64_t largest_set;      /* Largest number of operations of any working set. */
-  unsigned unsupported;      /* See struct draw. */
-  struct bytes lacking;      /* The unsupported forms of file system operations; see forms.c. */
+  struct random cold_random;   /* For the two above, which depend on timing and must not advance `random`. */
+  uint64_t numbers;            /* Number of calls of draw_number() so far. */
+  uint64_t largest_set;        /* Largest number of operations of any working set. */
+  unsigned unsupported;        /* See struct draw. */
+  struct bytes lacking;        /* The unsupported forms of file system operations; see forms.c. */
+  struct hash_table supported; /* The keys of support_key() for all requests that have succeeded. */
   /* Storage for the last generated operation and, for a batch, its items. */
   struct drawn_text text, item_texts[WORKLOAD_BATCH_MAX];
   struct arguments items[WORKLOAD_BATCH_MAX];
@@ -120,6 +121,7 @@ void generator_free(struct generator *generator) {
   if (!generator)
     return;
   bytes_free(&generator->lacking);
+  hash_table_free(&generator->supported, sizeof(uint64_t));
   free(generator->groups);
   free(generator->notes);
   free(generator);
@@ -271,6 +273,14 @@ static void begin_set(struct generator *generator, size_t group, uint64_t number
 
 const struct workload *generator_workload(const struct generator *generator) {
   return generator->workload;
+}
+
+void generator_shapes(const struct generator *generator, struct shapes *shapes) {
+  *shapes = (struct shapes){.workload = generator->workload};
+  if (generator->workload->setup_count == 0)
+    shapes_add_calls(shapes, generator->unsupported);
+  else
+    shapes_add_operations(shapes, &generator->lacking);
 }
 
 size_t generator_set_count(const struct generator *generator) {
@@ -515,12 +525,20 @@ bool workload_is_write(const struct arguments *operation) {
                                            : operation_is_mutation(operation->kind);
 }
 
+/* Identifies the requests that generator_leave_out() treats as one. */
+static uint64_t support_key(const struct arguments *request) {
+  return request->kind == OPERATION_CALL ? checksum(request->function.data, request->function.size)
+                                         : form_of(request);
+}
+
 void generator_learn(struct generator *generator, size_t client, const struct arguments *arguments,
                      enum outcome outcome, const struct answer *answer) {
   const struct workload *workload = generator->workload;
   struct note *note;
   struct working_set *set = set_of(generator, client, &note);
   cold_learn(&generator->cold, note, arguments, outcome);
+  if (outcome == OUTCOME_OK)
+    hash_table_add(&generator->supported, sizeof(uint64_t), support_key(arguments));
   if (workload_is_write(arguments))
     note->can_write = outcome == OUTCOME_OK;
   if (note->is_long_lived && !note->cold && workload->learn && outcome != OUTCOME_INFO)
@@ -577,6 +595,8 @@ static int leave_out_call(struct generator *generator, struct text function, str
 }
 
 int generator_leave_out(struct generator *generator, const struct arguments *args, struct error *error) {
+  if (hash_table_find(&generator->supported, sizeof(uint64_t), support_key(args)))
+    return 0;
   if (args->kind == OPERATION_CALL)
     return leave_out_call(generator, args->function, error);
   if (workload_needs(args))

@@ -13,7 +13,7 @@
 #ifndef ASSAY_WORKLOADS_GENERATOR_H
 #define ASSAY_WORKLOADS_GENERATOR_H
 
-#include "workloads/workloads.h"
+#include "workloads/shapes.h"
 
 #define GROUP_SIZE 8
 #define OBJECTS_MAX 32
@@ -106,6 +106,9 @@ struct workload {
   size_t setup_count;
   /* Every name that the paths of a file system's workload contain. The final read looks for these. */
   const char *directories[NAMES_MAX], *files[NAMES_MAX];
+  /* For a file system: all that it sends, with setup and cold data, as names for form_named(); and the one of
+   * them that races often make fail. */
+  const char *shapes[SHAPES_MAX], *conditional_shape;
   /* For a model whose check needs small sets, the limits at which a group moves on; otherwise 0. */
   unsigned operations_per_set, unknowns_per_set;
   bool all_clients_write;                 /* No client only reads, so that every node gets writes. */
@@ -195,6 +198,16 @@ void forms_add(struct bytes *forms, const struct arguments *operation);
 int forms_add_named(struct bytes *forms, const char *name, struct error *error);
 /* Returns true if the operation uses all features of a recorded form. */
 bool forms_cover(const struct bytes *forms, const struct arguments *operation);
+bool forms_cover_form(const struct bytes *forms, uint32_t form);
+uint32_t form_of(const struct arguments *operation);
+/* Returns the form that "OPERATION", "OPTION" or "OPERATION:OPTION" names, or 0 if there is none. */
+uint32_t form_named(const char *name);
+
+/* shapes.c: returns the bit set of a request's features. Those of a call are its function and variants. */
+uint32_t workload_form(const struct workload *workload, const struct arguments *request);
+/* These implement generator_shapes() for a model and for a file system. */
+void shapes_add_calls(struct shapes *shapes, unsigned unsupported);
+void shapes_add_operations(struct shapes *shapes, const struct bytes *lacking);
 
 /* -- blocks_known.c: blocks seen in responses ------------------------------------------------------------ */
 

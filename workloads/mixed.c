@@ -155,6 +155,10 @@ const struct workload workload_mixed = {
     .setup_count = ARRAY_SIZE(setup),
     .directories = {"a", "b", "c"},
     .files = {"f0", "f1", "f2"},
+    .shapes = {"mkdir", "mkdir:parents", "mkdir:exist_ok", "create", "create:parents", "create:overwrite",
+               "complete", "delete", "delete:recursive", "rename", "set", "set:if_version", "add-block",
+               "commit-block", "stat", "list", "exists", "blocks", "batch"},
+    .conditional_shape = "create",
     .draw = draw_mixed,
     .learn = learn_mixed,
 };

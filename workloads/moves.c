@@ -155,6 +155,8 @@ const struct workload workload_moves = {
     .directories = {"h0", "h1", "h2", "h3", "m0", "m1", "m2", "m3", "m4", "m5"},
     .files = {"f"},
     .begin = begin_moves,
+    .shapes = {"mkdir", "create", "create:parents", "rename", "stat", "list", "exists"},
+    .conditional_shape = "rename",
     .draw = draw_moves,
     .learn = learn_moves,
 };

@@ -38,5 +38,8 @@ const struct workload workload_names = {
     .setup_count = ARRAY_SIZE(setup),
     .directories = {"a", "b"},
     .files = {"n0", "n1", "n2", "n3"},
+    .shapes = {"mkdir", "mkdir:parents", "create", "create:overwrite", "delete", "rename", "stat", "list",
+               "exists"},
+    .conditional_shape = "create",
     .draw = draw_names,
 };

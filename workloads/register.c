@@ -34,6 +34,8 @@ const struct workload workload_register = {
     .setup = setup,
     .setup_count = ARRAY_SIZE(setup),
     .files = {"r0", "r1", "r2"},
+    .shapes = {"mkdir", "create", "create:parents", "set", "set:if_version", "stat"},
+    .conditional_shape = "set:if_version",
     .draw = draw_register,
     .learn = learn_register,
 };

@@ -98,8 +98,8 @@ void generator_leave_stuck_set(struct generator *generator, size_t client, const
                                enum outcome outcome, int64_t now_ns);
 
 /* Stops generating an operation that the system does not support: a call's function, or a file system
- * operation with at least these options. Returns ERR_UNSUPPORTED if no function of the model remains, or if
- * workload_needs() is true for the operation. */
+ * operation with at least these options. Does nothing if such an operation has succeeded before. Returns
+ * ERR_UNSUPPORTED if no function of the model remains, or if workload_needs() is true for the operation. */
 int generator_leave_out(struct generator *generator, const struct arguments *args, struct error *error);
 
 /* Returns true for the operations that every file system workload needs: mkdir, create and stat, without

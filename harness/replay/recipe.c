@@ -59,7 +59,7 @@ static bool is_harmless_flag(const struct flag *flag, const char *value) {
   static const char *const keywords[] = {"workload",     "reads",          "nemesis",     "fault-every",
                                          "availability", "crashes",        "consistency", "link",
                                          "journal",      "session-policy", "fence",       "bug",
-                                         "name",         "leave-out",      NULL};
+                                         "name",         "leave-out",      "require",     NULL};
   static const char *const local_providers[] = {"auto", "netns", "host", NULL};
   if (flag->kind != FLAG_STRING && flag->kind != FLAG_LIST)
     return true;

@@ -31,6 +31,7 @@ struct analysis {
   struct timeline timeline;
   struct statistics statistics;
   struct strength strength;
+  struct traffic traffic;
   struct history *history;
   struct check_result check;
   struct error error;
@@ -48,6 +49,9 @@ static void read_history(struct analysis *analysis, const char *path) {
   statistics_make(analysis->history, &analysis->timeline, &analysis->statistics);
   analysis->strength = strength_measure(analysis->history, &analysis->timeline);
   analysis->evidence.strength = &analysis->strength;
+  settings_shapes(analysis->recorded->settings, &analysis->traffic.shapes);
+  traffic_count(analysis->history, &analysis->timeline, &analysis->traffic);
+  analysis->evidence.traffic = &analysis->traffic;
   if (analysis->timeline.final_read.began_ns != 0)
     analysis->evidence.losses = losses_count(analysis->history, analysis->timeline.final_read.began_ns);
   analysis->evidence.history = analysis->history;

@@ -14,6 +14,7 @@
 #include "harness/cluster/workers.h"
 #include "harness/nemesis/vagrant.h"
 #include "harness/seeds/range.h"
+#include "harness/situations/situations.h"
 #include "harness/store/store.h"
 #include "harness/words.h"
 #include "nemesis/schedule/schedule.h"
@@ -199,6 +200,9 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
        0, 0},
       {"floor", FLAG_INT, &s->floor, "N",
        "minimum number of ok operations for a pass; half must be writes (default 100)", 0, 1e15},
+      {"require", FLAG_LIST, &s->required, "NAMES",
+       "comma-separated situations without which the run is vacuous, as in failover, or all (docs/reference/situations.md)",
+       0, 0},
       {"online", FLAG_BOOL, &s->online, NULL,
        "also check the history during the run, and report a violation immediately", 0, 0},
       {"stop-at-first", FLAG_BOOL, &s->stop_at_first, NULL,
@@ -271,8 +275,8 @@ int settings_choose_reads(const char *name, bool *any, struct error *error) {
              : error_set(error, ERR_BAD_INPUT, "--reads must be primary or any, not '%s'", name);
 }
 
-int settings_check_workload(const struct system_description *system, const char *workload,
-                            const char *const *leave_out, struct error *error) {
+static int find_shapes(const struct system_description *system, const char *workload,
+                       const char *const *leave_out, struct shapes *shapes, struct error *error) {
   struct generator *generator;
   const struct generator_options options = {.workload = workload,
                                             .model = system && !system->file_system ? system->model : NULL,
@@ -280,9 +284,23 @@ int settings_check_workload(const struct system_description *system, const char 
                                             .seed = 1,
                                             .shard_count = 1};
   const int status = generator_new(&options, &generator, error);
-  if (status == 0)
-    generator_free(generator);
-  return status;
+  if (status != 0)
+    return status;
+  generator_shapes(generator, shapes);
+  generator_free(generator);
+  return 0;
+}
+
+int settings_check_workload(const struct system_description *system, const char *workload,
+                            const char *const *leave_out, struct error *error) {
+  struct shapes shapes;
+  return find_shapes(system, workload, leave_out, &shapes, error);
+}
+
+void settings_shapes(const struct settings *settings, struct shapes *shapes) {
+  const int status = find_shapes(settings->cluster.system, settings_recorded_workload(settings),
+                                 settings->leave_out.items, shapes, NULL);
+  assert(status == 0);
 }
 
 bool settings_writes_data(const struct settings *settings) {
@@ -509,7 +527,7 @@ static int check(struct settings *s, struct error *error) {
   if (s->seed < 0)
     s->seed = (int64_t)(random_seed_from_system() & ((1 << 30) - 1));
   s->cluster_id = (int64_t)(random_seed_from_system() >> 12);
-  return choose_availability(s, error);
+  return choose_availability(s, error) ?: situations_check_required(s, error);
 }
 
 /* Sets the durations that the command line left at 0. Emulated machines need longer timeouts. */

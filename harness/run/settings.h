@@ -10,6 +10,7 @@
 #include "harness/cluster/settings.h"
 #include "harness/junit/junit.h"
 #include "nemesis/nemesis.h"
+#include "workloads/shapes.h"
 
 #define CLIENT_PROCESSES_MAX 16
 
@@ -61,8 +62,9 @@ struct settings {
   int64_t cluster_id; /* random, so that masters of different runs never join each other */
   const char *store;
   const char *bug;
-  int64_t cache_size; /* cache size of each master in bytes; negative for its default */
-  int64_t floor;      /* a run with fewer ok operations than this is vacuous */
+  int64_t cache_size;        /* cache size of each master in bytes; negative for its default */
+  int64_t floor;             /* a run with fewer ok operations than this is vacuous */
+  struct flag_list required; /* values of --require */
   int64_t time_budget_ns;
   int64_t memory_budget;
   bool online;        /* check the history while it is being written */
@@ -132,6 +134,9 @@ char *settings_command(const struct settings *settings);
  * may be NULL for the reference master. */
 int settings_check_workload(const struct system_description *system, const char *workload,
                             const char *const *leave_out, struct error *error);
+
+/* Lists the shapes of the run's requests. The workload must be valid. */
+void settings_shapes(const struct settings *settings, struct shapes *shapes);
 
 /* Returns the name of a mode, as --availability accepts it. */
 const char *availability_mode_name(enum availability_mode mode);

@@ -14,16 +14,6 @@ static struct text name_of(const struct operation *operation) {
   return arguments->kind == OPERATION_CALL ? arguments->function : text_of(operation_name(arguments->kind));
 }
 
-static void count_cas(const struct operation *cas, struct statistics *statistics) {
-  if (text_begins(operation_input(cas), text_of("[null,"))) {
-    statistics->creates++;
-    statistics->creates_checked += operation_observes_state(cas);
-  } else {
-    statistics->swaps++;
-    statistics->swaps_ok += cas->outcome == OUTCOME_OK;
-  }
-}
-
 /* Returns each operation's index in statistics->kinds. A history interns its strings, so names can be
  * compared by pointer. */
 static uint8_t *find_kinds(const struct history *history, struct statistics *statistics) {
@@ -34,8 +24,6 @@ static uint8_t *find_kinds(const struct history *history, struct statistics *sta
       continue; /* synthetic operation, not from a client (workloads/leases.h) */
     statistics->operations++;
     const struct text name = name_of(&history->operations[i]);
-    if (text_equal(name, text_of("cas")))
-      count_cas(&history->operations[i], statistics);
     size_t kind = 0;
     while (kind < statistics->kind_count && statistics->kinds[kind].name.data != name.data)
       kind++;
@@ -60,7 +48,6 @@ static void count_kind(const struct history *history, const uint8_t *kinds, size
         operation->outcome == OUTCOME_OK ? 0 : out->unknown_since_ok + (operation->outcome == OUTCOME_INFO);
     const struct answer *answer = operation->answer;
     const struct text value = operation_output(operation);
-    out->values += operation->outcome == OUTCOME_OK && (value.data || answer->seen != 0);
     out->unsupported += operation->arguments->kind == OPERATION_CALL
                             ? text_equal(value, text_of("\"unsupported\""))
                             : answer->code == ANSWER_UNSUPPORTED;

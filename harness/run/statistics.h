@@ -11,7 +11,6 @@
 struct operation_statistics {
   struct text name; /* operation name such as "rename", or the function of a call */
   int64_t ok, fail, info;
-  int64_t values;      /* number of ok results that carried a value */
   int64_t unsupported; /* failures that were "unsupported" (docs/reference/system-description.md) */
   int64_t unknown_since_ok;
   int64_t p50_ns, p99_ns, max_ns; /* latencies of the ok operations; 0 if there are none */
@@ -21,8 +20,6 @@ struct statistics {
   struct operation_statistics kinds[STATISTICS_KINDS]; /* the first `kind_count` entries are used */
   size_t kind_count;
   int64_t operations, ok, fail, info;
-  /* A store may support only one kind of cas. A create expects null, and a swap a value. */
-  int64_t creates, creates_checked, swaps, swaps_ok;
   int64_t began_ns, ended_ns; /* times of the first invocation and last event; 0 if empty */
   /* Longest time without a successful operation. It is measured from the start of the load until the clients
    * are asked to stop sending, or until the last event if that is earlier. */

@@ -6,6 +6,7 @@
 #include "harness/check/explanation.h"
 #include "harness/check/timeline.h"
 #include "harness/document.h"
+#include "harness/situations/situations.h"
 #include "harness/terminal.h"
 
 #define CRASHES_SHOWN_MAX 5
@@ -108,15 +109,13 @@ static void print_availability(FILE *out, const json_t *result) {
     fprintf(out, "  %s\n", shown(document_string(json_array_get(broken, i), "sentence", "")));
 }
 
-static void print_untested(FILE *out, const json_t *result) {
+static void print_stopped_functions(FILE *out, const json_t *result) {
   const char *function;
   const json_t *counts;
   char count[COUNT_TEXT_SIZE];
   json_object_foreach(json_object_get(result, "per_operation"), function, counts) {
     const int64_t unknowns = document_integer(counts, "unknown_since_ok", 0);
-    if (document_integer(counts, "ok", 0) == 0 && document_integer(counts, "unsupported", 0) > 0)
-      fprintf(out, "%s is unsupported, so it was not tested\n", shown(function));
-    else if (unknowns >= UNKNOWNS_WARNING && document_boolean(result, "live", false))
+    if (unknowns >= UNKNOWNS_WARNING && document_boolean(result, "live", false))
       fprintf(out, "warning: %s stopped working: since its last success, %s calls had an unknown outcome\n",
               shown(function), count_text(unknowns, count));
   }
@@ -130,6 +129,13 @@ static void print_evidence(FILE *out, const json_t *result) {
   const int64_t faults = document_integer(evidence, "faults", 0),
                 on_leader = document_integer(evidence, "faults_on_leader", -1),
                 exits = document_integer(evidence, "client_exits", 0);
+  const json_t *situations = json_object_get(result, "situations"),
+               *failover = situations_find(situations, "failover");
+  size_t reached = 0;
+  for (size_t i = 0; i < json_array_size(situations); i++)
+    reached += document_boolean(json_array_get(situations, i), "reached", false);
+  if (situations)
+    fprintf(out, "exercised %zu of %zu situations · ", reached, json_array_size(situations));
   fprintf(out, "successful writes %s", count_text(document_integer(evidence, "writes_ok", 0), count));
   if (faults > 0)
     fprintf(out, " · during faults %s",
@@ -137,12 +143,10 @@ static void print_evidence(FILE *out, const json_t *result) {
   if (faults > 0 && on_leader >= 0)
     fprintf(out, " · faults that hit the leader %lld of %lld", (long long)on_leader, (long long)faults);
   else if (faults > 0)
-    fprintf(out, " · leader unknown");
+    fprintf(out, " · leader unknown, so no failover was counted");
+  if (failover)
+    fprintf(out, " · failovers %lld", (long long)document_integer(failover, "count", 0));
   fputc('\n', out);
-  if (faults > 0 && on_leader == 0)
-    fprintf(
-        out,
-        "warning: no fault hit the leader; faults such as partition-primary target it, and need `questions primary`\n");
   const json_t *silent = json_object_get(evidence, "nodes_not_serving");
   if (json_object_get(result, "system") && json_array_size(silent) > 0 &&
       !document_boolean(evidence, "all_nodes_responded", false) && document_boolean(result, "live", false)) {
@@ -156,7 +160,7 @@ static void print_evidence(FILE *out, const json_t *result) {
             "warning: %s operations have an unknown outcome because a client exited, and each can "
             "hide a bug; make the client return \"fail\" when it sent nothing\n",
             count_text(exits, count));
-  print_untested(out, result);
+  print_stopped_functions(out, result);
 }
 
 static void print_final_read(FILE *out, const json_t *result) {
@@ -293,9 +297,12 @@ static const char *colour(FILE *out, const json_t *result) {
 }
 
 static void print_details(FILE *out, const json_t *result) {
+  static const struct table_column errors[] = {
+      {"count", "count"}, {"outcome", "outcome"}, {"varies", "varies"}, {"commonest errors", "text"}};
   print_counterexample(out, result);
   print_rows(out, summary_operation_columns, ARRAY_SIZE(summary_operation_columns),
              summary_operations(result));
+  print_rows(out, errors, ARRAY_SIZE(errors), json_incref(json_object_get(result, "errors")));
   print_rows(out, summary_fault_columns, ARRAY_SIZE(summary_fault_columns), summary_faults(result));
   print_cluster(out, result);
   print_evidence(out, result);
@@ -344,6 +351,8 @@ void summary_add_to_junit(const struct settings *settings, const json_t *result,
   FILE *out = open_memstream(&details, &size);
   if (out) {
     print_details(out, result);
+    print_rows(out, situation_columns, ARRAY_SIZE(situation_columns),
+               json_incref(json_object_get(result, "situations")));
     fclose(out);
   }
   snprintf(name, sizeof name, "seed %lld", (long long)settings->seed);

@@ -9,6 +9,7 @@
 #include "harness/live.h"
 #include "harness/replay/rerun.h"
 #include "harness/run/summary.h"
+#include "harness/situations/situations.h"
 #include "harness/stops.h"
 #include "harness/store/store.h"
 #include "harness/verdict/verdict.h"
@@ -33,6 +34,7 @@ struct series {
   FILE *out; /* for human-readable text */
   uint64_t total, done, counts[RUN_CLASSES];
   json_t *runs;            /* the member "runs" of the summary */
+  json_t *situations;      /* the sums over all runs */
   json_t *printed_notices; /* set of the messages printed so far, as object keys */
   bool interrupted;
   const char *stop_reason; /* why no further run starts; NULL while the series continues */
@@ -192,6 +194,7 @@ static void run_next(struct series *series) {
   json_t *result = run_child(&one, -1);
   live_close(&live);
   series->done++;
+  situations_add_up(series->situations, json_object_get(result, "situations"));
   series->counts[class_of(result)]++;
   json_array_append_new(series->runs, json_pack("{s:I, s:s?, s:s, s:s, s:s}", "seed", (json_int_t)one.seed,
                                                 "verdict", document_string(result, "verdict", NULL),
@@ -232,12 +235,20 @@ static char *summary_sentence(const struct series *series) {
   if (series->done < series->total)
     bytes_append_format(&text, " %" PRIu64 " not run: %s.", series->total - series->done,
                         series->stop_reason);
+  if (series->counts[RUN_VALID] > 0)
+    situations_append_missed(&text, "Not exercised in any run", series->situations);
   return (char *)text.data;
 }
 
 static void print_summary(const struct series *series, const char *sentence) {
+  static const struct table_column columns[] = {
+      {"situation", "name"}, {"count", "count"}, {"runs that reached it", "runs_reached"}};
   size_t i;
   const json_t *run;
+  if (series->counts[RUN_VALID] > 0) {
+    fputc('\n', series->out);
+    table_print(series->out, columns, ARRAY_SIZE(columns), series->situations);
+  }
   json_array_foreach(series->runs, i, run) {
     const char *directory = document_string(run, "run", "");
     if (class_of(run) == RUN_VALID)
@@ -261,6 +272,7 @@ static json_t *summary_json(const struct series *series, const char *sentence) {
     document_set(summary, classes[i].name, series->counts[i]);
   document_set(summary, "not_run", series->total - series->done);
   json_object_set_new(summary, "interrupted", json_boolean(series->interrupted));
+  json_object_set(summary, "situations", series->situations);
   json_object_set(summary, "runs", series->runs);
   return summary;
 }
@@ -286,6 +298,7 @@ int series_run(const struct settings *settings) {
                           .out = settings->json ? stderr : stdout,
                           .total = settings->last_seed - settings->first_seed + 1,
                           .runs = json_array(),
+                          .situations = json_array(),
                           .printed_notices = json_object()};
   stops_catch();
   while (series.done < series.total && !series.stop_reason)
@@ -299,6 +312,7 @@ int series_run(const struct settings *settings) {
   stops_release();
   free(sentence);
   json_decref(series.runs);
+  json_decref(series.situations);
   json_decref(series.printed_notices);
   return classes[worst_class(&series)].exit_code;
 }

@@ -6,6 +6,8 @@ foreach(name analysis live store prune explanation timeline statistics availabil
 endforeach()
 assay_test(harness-verdict ../verdict/test/verdict_test.c LINK harness-test)
 assay_test(harness-evidence ../verdict/test/evidence_test.c LINK harness-test)
+assay_test(harness-situations ../situations/test/situations_test.c ../situations/test/objects.c
+  ${CMAKE_SOURCE_DIR}/workloads/test/file_system.c LINK harness-test assay-check-oracle)
 assay_test(harness-recovery ../runner/test/recovery_test.c LINK harness-test)
 assay_test(harness-losses losses_test.c LINK harness-test assay-check-oracle)
 foreach(name query site)

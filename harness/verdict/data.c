@@ -26,22 +26,3 @@ bool decide_data_lost(const struct run_evidence *evidence, struct decision *deci
   append_history_verdict(evidence, decision);
   return true;
 }
-
-bool decide_data_unread(const struct run_evidence *evidence, struct decision *decision) {
-  const struct timeline_data *data = &evidence->timeline->data;
-  if (!settings_writes_data(evidence->settings))
-    return false;
-  if (!has_final_read(evidence))
-    append_text(decision, "Vacuous: the final read of the file data did not finish; see %s/logs.",
-                evidence->run);
-  else if (data->unread > 0)
-    append_text(decision, "Vacuous: not all file data was read back: %s.", data->error);
-  else if (data->intact == 0)
-    append_text(decision, "Vacuous: no file data was read back. Use a longer --time or fewer faults.");
-  else
-    return false;
-  conclude(decision, VERDICT_VACUOUS, VIOLATION_NONE);
-  append_data_counts(evidence, decision);
-  append_history_verdict(evidence, decision);
-  return true;
-}

@@ -27,9 +27,6 @@ void append_losses(const struct run_evidence *evidence, struct decision *decisio
 /* Decides "invalid" and returns true if acknowledged file data is missing or damaged. */
 bool decide_data_lost(const struct run_evidence *evidence, struct decision *decision);
 
-/* Decides "vacuous" and returns true if the workload `data` read back no files, or not all of them. */
-bool decide_data_unread(const struct run_evidence *evidence, struct decision *decision);
-
 /* Appends the numbers of intact and lost files, if the workload `data` completed its final read. */
 void append_data_counts(const struct run_evidence *evidence, struct decision *decision);
 

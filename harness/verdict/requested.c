@@ -68,19 +68,24 @@ static void note_word(void *context, const char *word) {
   *(bool *)context = true;
 }
 
+void requested_visit(const struct settings *settings, void (*take)(void *context, const char *word),
+                     void *context) {
+  each_word(settings->nemesis, false, take, context);
+  each_paced(settings, false, take, context);
+}
+
 bool requested_any_fault(const struct settings *settings) {
   bool requested = settings->schedule != NULL;
-  each_word(settings->nemesis, false, note_word, &requested);
-  each_paced(settings, false, note_word, &requested);
+  requested_visit(settings, note_word, &requested);
   return requested;
 }
 
 /* -- Faults that took effect ----------------------------------------------------------------------------- */
 
-size_t requested_count_installed(const struct timeline *timeline) {
+size_t requested_count_installed(const struct timeline *timeline, const char *word) {
   size_t count = 0;
   for (size_t i = 0; i < timeline->fault_count; i++)
-    count += timeline_fault_counts(&timeline->faults[i]);
+    count += timeline_fault_counts(&timeline->faults[i]) && covers(word, &timeline->faults[i]);
   return count;
 }
 
@@ -136,23 +141,12 @@ static const char *unavailable_reason(const struct timeline *timeline, const cha
   return count > 0 ? document_string(timeline->unavailable, faults[0]->name, NULL) : NULL;
 }
 
-static const char *skip_reason(const struct timeline *timeline, const char *word) {
+const char *requested_skip_reason(const struct timeline *timeline, const char *word) {
   for (size_t i = 0; i < timeline->fault_count; i++)
     if (!timeline_fault_counts(&timeline->faults[i]) && (!word || covers(word, &timeline->faults[i])))
       return timeline->faults[i].reason;
   const char *cause = word ? unavailable_reason(timeline, word) : NULL;
   return cause ? cause : "the run ended before it was due";
-}
-
-const char *requested_skip_reason(const struct timeline *timeline) {
-  return skip_reason(timeline, NULL);
-}
-
-static bool took_effect(const struct timeline *timeline, const char *word) {
-  for (size_t i = 0; i < timeline->fault_count; i++)
-    if (timeline_fault_counts(&timeline->faults[i]) && covers(word, &timeline->faults[i]))
-      return true;
-  return false;
 }
 
 struct timeline_search {
@@ -162,14 +156,13 @@ struct timeline_search {
 
 static void note_missing(void *context, const char *word) {
   const struct timeline_search *search = context;
-  if (!took_effect(search->timeline, word))
-    json_object_set_new(search->found, word, json_string(skip_reason(search->timeline, word)));
+  if (requested_count_installed(search->timeline, word) == 0)
+    json_object_set_new(search->found, word, json_string(requested_skip_reason(search->timeline, word)));
 }
 
 json_t *requested_missing(const struct settings *settings, const struct timeline *timeline) {
   struct timeline_search search = {timeline, json_object()};
-  each_word(settings->nemesis, false, note_missing, &search);
-  each_paced(settings, false, note_missing, &search);
+  requested_visit(settings, note_missing, &search);
   return search.found;
 }
 
@@ -202,7 +195,7 @@ static bool counts_for(const char *word, const struct timeline_fault *fault) {
 
 static void note_lacking(void *context, const char *word) {
   const struct timeline_search *search = context;
-  if (took_effect(search->timeline, word))
+  if (requested_count_installed(search->timeline, word) > 0)
     return;
   for (size_t i = 0; i < search->timeline->fault_count; i++) {
     const struct timeline_fault *fault = &search->timeline->faults[i];

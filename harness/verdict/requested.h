@@ -14,12 +14,16 @@
 /* Returns true if any fault was requested. */
 bool requested_any_fault(const struct settings *settings);
 
-/* Returns the number of faults that took effect. */
-size_t requested_count_installed(const struct timeline *timeline);
+/* Calls `take` for each family or fault among the random faults, with mixes expanded. */
+void requested_visit(const struct settings *settings, void (*take)(void *context, const char *word),
+                     void *context);
 
-/* Returns the reason why the first skipped fault was skipped or, if there is none, "the run ended before it
- * was due". */
-const char *requested_skip_reason(const struct timeline *timeline);
+/* Returns how many of the faults that `word` selects took effect. It is a fault, family or mix, or "all". */
+size_t requested_count_installed(const struct timeline *timeline, const char *word);
+
+/* Returns why the first of those faults, or of any if `word` is NULL, was skipped. If none was, returns "the
+ * run ended before it was due". */
+const char *requested_skip_reason(const struct timeline *timeline, const char *word);
 
 /* Summarises the injected faults, such as "4 partitions, 1 pause and 3 link faults" or "no fault". */
 void requested_describe(const struct timeline *timeline, char *out, size_t size);

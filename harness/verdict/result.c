@@ -5,6 +5,8 @@
 #include "harness/check/checked.h"
 #include "harness/check/explanation.h"
 #include "harness/document.h"
+#include "harness/report/tables/errors.h"
+#include "harness/situations/situations.h"
 #include "harness/verdict/internal.h"
 #include "harness/verdict/requested.h"
 
@@ -228,7 +230,8 @@ static void add_findings(json_t *result, const struct run_evidence *evidence) {
 
 json_t *verdict_result(const struct run_evidence *evidence) {
   struct decision decision;
-  verdict_decide(evidence, &decision);
+  json_t *situations = situations_count(evidence);
+  verdict_decide(evidence, situations, &decision);
   json_t *result = json_object();
   json_object_set_new(result, "verdict",
                       decision.decided ? json_string(verdict_name(decision.verdict)) : json_null());
@@ -238,6 +241,8 @@ json_t *verdict_result(const struct run_evidence *evidence) {
   add_timeline(result, evidence);
   add_check(result, evidence);
   add_findings(result, evidence);
+  json_object_set_new(result, "situations", situations);
+  json_object_set_new(result, "errors", errors_commonest(evidence->history));
   if (evidence->availability)
     json_object_set(result, "calm", evidence->availability);
   if (evidence->check && decision.violation != VIOLATION_NONE)

@@ -7,7 +7,8 @@
 #include "harness/verdict/crashes.h"
 #include "workloads/workloads.h"
 
-#define LEADER_WRITES 20 /* consecutive writes at one node that identify it as the leader */
+#define LEADER_WRITES 20               /* consecutive writes at one node that identify it as the leader */
+#define DETECTION_NS (500 * NS_PER_MS) /* allowance for noticing a new leader */
 
 static bool is_successful_write(const struct operation *operation) {
   const struct arguments arguments = operation_arguments(operation);
@@ -46,6 +47,67 @@ static bool hits(const struct timeline *timeline, const struct timeline_fault *f
              : timeline_fault_hits(timeline, fault, node);
 }
 
+static bool removes_leader(const struct timeline *timeline, const struct timeline_fault *fault,
+                           int32_t leader) {
+  size_t removed = 0;
+  for (int32_t node = 1; node <= (int32_t)timeline->node_count; node++)
+    removed += hits(timeline, fault, node);
+  /* A partition of two nodes cuts off both, and yet a standby may take over. */
+  const bool splits_pair = timeline->node_count == 2 && json_object_get(fault->event, "grudge");
+  return hits(timeline, fault, leader) && timeline_fault_effect(timeline, fault, leader) &&
+         (2 * removed <= timeline->node_count || splits_pair);
+}
+
+/* Returns when another node began to lead, during the fault or as the first after it. Returns 0 if none did.
+ */
+static int64_t replacement_ns(const struct history *history, const struct timeline *timeline,
+                              const struct timeline_fault *fault, int32_t leader) {
+  const int64_t end_ns = fault->healed_ns != 0 ? fault->healed_ns + DETECTION_NS : INT64_MAX;
+  int32_t current = leader;
+  for (size_t i = 0; i < timeline->primary_count; i++) {
+    const struct timeline_primary *primary = &timeline->primaries[i];
+    if (primary->time_ns <= fault->installed_ns)
+      continue;
+    if (primary->time_ns > end_ns && current > 0)
+      break;
+    current = node_number_of(primary->node);
+    if (current > 0 && current != leader)
+      return primary->time_ns;
+  }
+  size_t i = COUNT_WHILE(k, history->count, history->operations[k].invoke_time_ns < fault->installed_ns);
+  for (; timeline->primary_count == 0 && i < history->count; i++) {
+    const struct operation *write = &history->operations[i];
+    if (write->node > 0 && (write->node != leader || write->invoke_time_ns > end_ns) &&
+        is_successful_write(write))
+      return write->node != leader ? write->invoke_time_ns : 0;
+  }
+  return 0;
+}
+
+static void measure_failover(const struct history *history, const struct timeline *timeline,
+                             const struct timeline_fault *fault, int32_t leader, struct strength *strength) {
+  const bool is_removed = removes_leader(timeline, fault, leader);
+  const int64_t changed_ns = replacement_ns(history, timeline, fault, leader);
+  struct failovers *family = strength->of_families;
+  while (family->family && strcmp(family->family, fault->family) != 0)
+    family++;
+  assert(family < strength->of_families + FAMILIES_MAX);
+  struct failovers *const counts[] = {&strength->failovers, family};
+  /* A fault on other nodes may merely overlap the one that caused the failover. */
+  const bool counts_for_family = is_removed || (changed_ns != 0 && hits(timeline, fault, leader));
+  if (counts_for_family)
+    family->family = fault->family;
+  for (size_t i = 0; i <= counts_for_family; i++) {
+    if (changed_ns > counts[i]->last_ns) {
+      counts[i]->count++;
+      counts[i]->last_ns = changed_ns;
+    }
+    counts[i]->removals += is_removed;
+    if (is_removed && fault->healed_ns - fault->installed_ns > counts[i]->longest_ns)
+      counts[i]->longest_ns = fault->healed_ns - fault->installed_ns;
+  }
+}
+
 static void measure_faults(const struct history *history, const struct timeline *timeline,
                            struct strength *strength) {
   bool leader_known = timeline->primary_count > 0;
@@ -57,6 +119,8 @@ static void measure_faults(const struct history *history, const struct timeline 
     strength->faults++;
     leader_known |= leader != 0;
     strength->faults_on_leader += leader != 0 && hits(timeline, fault, leader);
+    if (leader > 0)
+      measure_failover(history, timeline, fault, leader, strength);
   }
   if (!leader_known || model_traits(history->model)->kind == OBJECT_DIRECTORY)
     strength->faults_on_leader = -1;
@@ -115,27 +179,6 @@ struct strength strength_measure(const struct history *history, const struct tim
   }
   measure_faults(history, timeline, &strength);
   return strength;
-}
-
-bool strength_is_too_low(const struct strength *strength, int64_t floor, char *reason, size_t size) {
-  char first[COUNT_TEXT_SIZE], second[COUNT_TEXT_SIZE], third[COUNT_TEXT_SIZE];
-  if (strength->writes_ok < floor / 2)
-    snprintf(reason, size, "too few writes succeeded (%s; the minimum is %s, half of --floor)",
-             count_text(strength->writes_ok, first), count_text(floor / 2, second));
-  else if (strength->faults > 0 && strength->writes_ok_exposed < floor / 10)
-    snprintf(
-        reason, size,
-        "too few writes succeeded before the last fault healed (%s; the minimum is %s, a tenth of --floor)",
-        count_text(strength->writes_ok_exposed, first), count_text(floor / 10, second));
-  else if (10 * strength->checked < strength->operations && strength->writes_ok < 3 * floor)
-    snprintf(reason, size,
-             "only %s of %s operations had a result that can be checked, and only %s writes "
-             "succeeded",
-             count_text(strength->checked, first), count_text(strength->operations, second),
-             count_text(strength->writes_ok, third));
-  else
-    return false;
-  return true;
 }
 
 json_t *strength_json(const struct strength *strength) {

@@ -7,6 +7,15 @@
 
 #include "harness/check/timeline.h"
 #include "histories/histories.h"
+#include "nemesis/schedule/fault.h"
+
+struct failovers {
+  const char *family; /* of the faults; NULL for all */
+  int64_t count;      /* changes of the leader during such a fault, at most one for each */
+  int64_t last_ns;    /* time of the last change */
+  int64_t removals;   /* faults that stopped or isolated the leader, but at most half of the nodes */
+  int64_t longest_ns; /* of those */
+};
 
 struct strength {
   int64_t operations;
@@ -23,14 +32,13 @@ struct strength {
   int64_t faults;
   /* Number of faults that hit the leader; -1 if no leader could be identified at any time. */
   int64_t faults_on_leader;
+  struct failovers failovers;
+  struct failovers of_families[FAMILIES_MAX + 1]; /* those with a failover or removal, and then zeros */
 };
 
 /* Measures a history. If the system does not report its leader, a node counts as the leader at a fault if it
  * acknowledged all of the last 20 successful writes before that fault. */
 struct strength strength_measure(const struct history *history, const struct timeline *timeline);
-
-/* Returns true, and writes the reason, if there is too little evidence for a pass. `floor` is --floor. */
-bool strength_is_too_low(const struct strength *strength, int64_t floor, char *reason, size_t size);
 
 /* Returns the member "evidence" of result.json. */
 json_t *strength_json(const struct strength *strength);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "harness/document.h"
+#include "harness/situations/situations.h"
 #include "harness/verdict/internal.h"
 #include "harness/verdict/requested.h"
 
@@ -37,7 +38,7 @@ const char *harness_failure(const struct run_evidence *evidence) {
 }
 
 static int64_t checked_operations(const struct run_evidence *evidence) {
-  return evidence->strength ? evidence->strength->checked_total : evidence->statistics->ok;
+  return evidence->strength->checked_total;
 }
 
 void append_history_verdict(const struct run_evidence *evidence, struct decision *decision) {
@@ -118,26 +119,6 @@ static void decide_interrupted(const struct run_evidence *evidence, struct decis
 
 #define FAULTS_LISTED_MAX 3
 
-/* Decides "vacuous" and returns true if a required fault was skipped or only partly injected. */
-static bool decide_unmet(const struct run_evidence *evidence, struct decision *decision) {
-  json_t *unmet = requested_unmet(evidence->settings, evidence->timeline);
-  const size_t count = json_array_size(unmet);
-  if (count > 0) {
-    conclude(decision, VERDICT_VACUOUS, VIOLATION_NONE);
-    append_text(decision, "Vacuous: not every requested fault took effect: ");
-    for (size_t i = 0; i < count && i < FAULTS_LISTED_MAX; i++)
-      append_text(decision, "%s%s (%s)", i > 0 ? ", " : "",
-                  document_string(json_array_get(unmet, i), "fault", "?"),
-                  document_string(json_array_get(unmet, i), "reason", "?"));
-    if (count > FAULTS_LISTED_MAX)
-      append_text(decision, " and %zu more", count - FAULTS_LISTED_MAX);
-    append_text(decision, ".");
-    append_history_verdict(evidence, decision);
-  }
-  json_decref(unmet);
-  return count > 0;
-}
-
 /* Names the required faults that kept the cluster from starting, each with its cause and fix. */
 static void decide_refused(const struct run_evidence *evidence, struct decision *decision) {
   json_t *refused = requested_unmet(evidence->settings, evidence->timeline);
@@ -160,144 +141,20 @@ static void decide_refused(const struct run_evidence *evidence, struct decision 
   json_decref(refused);
 }
 
-/* Appends why no fault took effect: one reason if all faults share it, else one per kind of fault, as in
- * "partition (the host provider cannot cut links), kill (the run ended before it was due)". */
-static void append_skip_reasons(const struct run_evidence *evidence, struct decision *decision) {
-  json_t *missing = requested_missing(evidence->settings, evidence->timeline), *reason;
-  const char *name, *first = NULL;
-  bool same = true;
-  json_object_foreach(missing, name, reason) {
-    first = first ? first : json_string_value(reason);
-    same = same && strcmp(first, json_string_value(reason)) == 0;
-  }
-  size_t i = 0;
-  if (same)
-    append_text(decision, "%s", first ? first : requested_skip_reason(evidence->timeline));
-  else
-    json_object_foreach(missing, name, reason) {
-      if (i < FAULTS_LISTED_MAX)
-        append_text(decision, "%s%s (%s)", i > 0 ? ", " : "", name, json_string_value(reason));
-      i++;
-    }
-  append_text(decision, i > FAULTS_LISTED_MAX ? " and others." : ".");
-  json_decref(missing);
-}
-
-/* Decides "vacuous" and returns true if some function that the client supports never succeeded, or if reads
- * succeeded but none returned a value. A faulty client can produce such a history, which is trivially
- * linearizable. */
-static bool decide_unexercised(const struct run_evidence *evidence, struct decision *decision) {
-  const struct statistics *statistics = evidence->statistics;
-  int64_t values = 0, answers = 0;
-  for (size_t i = 0; i < statistics->kind_count; i++) {
-    const struct operation_statistics *kind = &statistics->kinds[i];
-    if (kind->ok == 0 && kind->unsupported == 0) {
-      conclude(decision, VERDICT_VACUOUS, VIOLATION_NONE);
-      append_text(decision, "Vacuous: no %.*s operation succeeded.", (int)kind->name.size, kind->name.data);
-      return true;
-    }
-    /* The answer to a file system's list may leave out its entries. */
-    if (function_answers(kind->name) && !text_equal(kind->name, text_of("list"))) {
-      answers += kind->ok;
-      values += kind->values;
-    }
-  }
-  if (statistics->creates > 0 && statistics->swaps > 0 &&
-      (statistics->creates_checked == 0) != (statistics->swaps_ok == 0)) {
-    conclude(decision, VERDICT_VACUOUS, VIOLATION_NONE);
-    append_text(decision, "Vacuous: no cas that expects %s succeeded.",
-                statistics->swaps_ok == 0 ? "a value (If-Match)" : "null (If-None-Match)");
-    return true;
-  }
-  if (answers == 0 || values > 0)
+static bool decide_vacuous(const struct run_evidence *evidence, const json_t *situations,
+                           struct decision *decision) {
+  const json_t *missed = situations_first_essential_miss(situations);
+  if (!missed)
     return false;
   conclude(decision, VERDICT_VACUOUS, VIOLATION_NONE);
-  append_text(decision, "Vacuous: no read ever returned a written value.");
+  append_text(decision, "Vacuous: ");
+  if (document_boolean(missed, "required", false))
+    append_text(decision, "%s is required and was not exercised: ", document_string(missed, "name", ""));
+  append_text(decision, "%s.", document_string(missed, "reason", ""));
+  append_data_counts(evidence, decision);
+  if (checked_operations(evidence) > 0)
+    append_history_verdict(evidence, decision);
   return true;
-}
-
-static bool decide_unshared_keys(const struct run_evidence *evidence, struct decision *decision) {
-  if (!settings_keys_stay_at_one_node(evidence->settings))
-    return false;
-  char fix[100];
-  settings_coverage_fix(evidence->settings, fix, sizeof fix);
-  conclude(decision, VERDICT_VACUOUS, VIOLATION_NONE);
-  append_text(
-      decision,
-      "Vacuous: each key had only one client, which was assigned to one node, so only the final read compared the nodes. %s",
-      fix);
-  append_history_verdict(evidence, decision);
-  return true;
-}
-
-static bool decide_weak(const struct run_evidence *evidence, struct decision *decision) {
-  char reason[300];
-  if (!evidence->strength ||
-      !strength_is_too_low(evidence->strength, evidence->settings->floor, reason, sizeof reason))
-    return false;
-  conclude(decision, VERDICT_VACUOUS, VIOLATION_NONE);
-  append_text(decision, "Vacuous: %s. Use a longer --time, a higher --rate or fewer faults.", reason);
-  append_history_verdict(evidence, decision);
-  return true;
-}
-
-/* Decides "vacuous" and returns true if the final read is incomplete, because data that was not read back may
- * have been lost. */
-static bool decide_unread(const struct run_evidence *evidence, struct decision *decision) {
-  const struct timeline_final_read *read = &evidence->timeline->final_read;
-  char unread[COUNT_TEXT_SIZE], items[COUNT_TEXT_SIZE];
-  if (read->began_ns == 0 || (read->unread == 0 && read->clients == evidence->settings->client_processes))
-    return false;
-  conclude(decision, VERDICT_VACUOUS, VIOLATION_NONE);
-  if (read->unread > 0)
-    append_text(decision,
-                "Vacuous: the final read got no response for %s of %s items; the last error of %s was %s.",
-                count_text(read->unread, unread), count_text(read->items, items), read->node, read->error);
-  else
-    append_text(decision, "Vacuous: the final read stopped making progress; see %s/logs.", evidence->run);
-  append_history_verdict(evidence, decision);
-  return true;
-}
-
-static bool decide_vacuous(const struct run_evidence *evidence, struct decision *decision) {
-  char ok[COUNT_TEXT_SIZE], floor[COUNT_TEXT_SIZE];
-  if (evidence->statistics->ok < evidence->settings->floor) {
-    conclude(decision, VERDICT_VACUOUS, VIOLATION_NONE);
-    append_text(decision, "Vacuous: only %s operations succeeded, and --floor requires %s.",
-                count_text(evidence->statistics->ok, ok), count_text(evidence->settings->floor, floor));
-    return true;
-  }
-  if (!evidence->settings->cluster.system->ours && decide_unexercised(evidence, decision))
-    return true;
-  if (requested_any_fault(evidence->settings) && requested_count_installed(evidence->timeline) == 0) {
-    conclude(decision, VERDICT_VACUOUS, VIOLATION_NONE);
-    append_text(decision, "Vacuous: none of the requested faults (%s) took effect: ",
-                evidence->settings->schedule ? evidence->settings->schedule : evidence->settings->nemesis);
-    append_skip_reasons(evidence, decision);
-    return true;
-  }
-  return decide_unmet(evidence, decision) || decide_unshared_keys(evidence, decision) ||
-         decide_weak(evidence, decision) || decide_unread(evidence, decision) ||
-         decide_data_unread(evidence, decision);
-}
-
-/* Ends the sentence, listing the random faults that never occurred: "; no pause and no partition
- * occurred." */
-static void append_missing_faults(const struct run_evidence *evidence, struct decision *decision) {
-  json_t *missing = requested_missing(evidence->settings, evidence->timeline), *reason;
-  const size_t count = json_object_size(missing);
-  const char *name;
-  size_t i = 0;
-  if (count > FAULTS_LISTED_MAX)
-    append_text(decision, "; %zu kinds of random faults never occurred", count);
-  else
-    json_object_foreach(missing, name, reason) {
-      const char *separator = i + 1 == count ? " and" : ",";
-      append_text(decision, "%s no %s", i == 0 ? ";" : separator, name);
-      i++;
-    }
-  append_text(decision, "%s.", i > 0 ? " occurred" : "");
-  json_decref(missing);
 }
 
 static void append_idle_faults(const struct timeline *timeline, struct decision *decision) {
@@ -308,7 +165,8 @@ static void append_idle_faults(const struct timeline *timeline, struct decision 
     append_text(decision, " %zu more %s had no effect.", count, count == 1 ? "fault" : "faults");
 }
 
-static void decide_valid(const struct run_evidence *evidence, struct decision *decision) {
+static void decide_valid(const struct run_evidence *evidence, const json_t *situations,
+                         struct decision *decision) {
   char count[COUNT_TEXT_SIZE], faults[300];
   requested_describe(evidence->timeline, faults, sizeof faults);
   conclude(decision, VERDICT_VALID, VIOLATION_NONE);
@@ -324,9 +182,13 @@ static void decide_valid(const struct run_evidence *evidence, struct decision *d
                 count_text(checked_operations(evidence), count));
   if (consistency.level == CONSISTENCY_STALE)
     append_text(decision, " if reads may be %s stale", consistency_bound(consistency.bound_ns).text);
-  append_text(decision, ", with %s", faults);
-  append_missing_faults(evidence, decision);
+  append_text(decision, ", with %s.", faults);
   append_idle_faults(evidence->timeline, decision);
+  struct bytes missed = {0};
+  situations_append_missed(&missed, "Not exercised", situations);
+  if (missed.size > 0)
+    append_text(decision, "%s", (const char *)missed.data);
+  bytes_free(&missed);
   if (evidence->check && evidence->check->weaker.findings)
     append_text(decision, " %s", evidence->check->weaker.findings);
   append_data_counts(evidence, decision);
@@ -363,7 +225,8 @@ static void add_crashes(const struct run_evidence *evidence, struct decision *de
     append_text(decision, " Nodes crashed %lld times.", (long long)count);
 }
 
-void verdict_decide(const struct run_evidence *evidence, struct decision *decision) {
+void verdict_decide(const struct run_evidence *evidence, const json_t *situations,
+                    struct decision *decision) {
   *decision = (struct decision){0};
   const struct check_result *check = evidence->check;
   const bool interrupted = was_interrupted(evidence);
@@ -381,8 +244,8 @@ void verdict_decide(const struct run_evidence *evidence, struct decision *decisi
       decide_interrupted(evidence, decision);
       add_crashes(evidence, decision);
       return;
-    } else if (!decide_vacuous(evidence, decision)) {
-      decide_valid(evidence, decision);
+    } else if (!decide_vacuous(evidence, situations, decision)) {
+      decide_valid(evidence, situations, decision);
     }
   }
   add_crashes(evidence, decision);

@@ -3,8 +3,8 @@
  *
  * The first of these conditions that applies decides the verdict: the history is not linearizable; the
  * harness failed; the cluster was not started because a required fault is unavailable; there is a violation
- * outside the history (findings.c); the checker ran out of budget or the run was interrupted; the run proves
- * too little. */
+ * outside the history (findings.c); the checker ran out of budget or the run was interrupted; the run missed
+ * an essential situation (harness/situations/). */
 #ifndef ASSAY_HARNESS_VERDICT_VERDICT_H
 #define ASSAY_HARNESS_VERDICT_VERDICT_H
 
@@ -14,6 +14,7 @@
 #include "harness/check/timeline.h"
 #include "harness/run/statistics.h"
 #include "harness/runner/runner.h"
+#include "harness/situations/traffic.h"
 #include "harness/verdict/strength.h"
 
 enum violation {
@@ -37,11 +38,12 @@ struct run_evidence {
   const struct runner_outcome *outcome; /* how the runner ended */
   const struct timeline *timeline;
   const struct history *history;       /* NULL if no history could be read */
-  const struct statistics *statistics; /* statistics of `history` */
-  const struct check_result *check;    /* NULL if the history was not checked */
-  json_t *availability;                /* from bounds_check(); NULL with --availability off */
-  /* Each of the next four fields is NULL if it was not determined. */
+  const struct statistics *statistics; /* this and the next two describe `history` */
   const struct strength *strength;
+  const struct traffic *traffic;
+  const struct check_result *check; /* NULL if the history was not checked */
+  json_t *availability;             /* from bounds_check(); NULL with --availability off */
+  /* Each of the next three fields is NULL if it was not determined. */
   json_t *crashes, *log_errors; /* from crashes.h */
   json_t *losses;               /* from losses_count() */
   double parse_seconds;
@@ -55,7 +57,8 @@ struct decision {
   char sentence[4000];
 };
 
-void verdict_decide(const struct run_evidence *evidence, struct decision *decision);
+/* `situations` is from situations_count(). */
+void verdict_decide(const struct run_evidence *evidence, const json_t *situations, struct decision *decision);
 
 /* Returns result.json, with the members that docs/reference/verdicts-and-results.md guarantees and some
  * others. The caller must json_decref() it. */

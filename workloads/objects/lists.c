@@ -5,6 +5,7 @@
  * inserted. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "histories/transaction.h"
@@ -55,7 +56,62 @@ static void draw_transaction(struct draw *draw) {
   }
 }
 
+enum {
+  READ_ONLY,
+  MULTI_READ,
+  APPEND_ONLY,
+  MULTI_APPEND,
+  MIXED,
+  READ_APPEND,
+  APPEND_READ,
+  APPEND_TWICE,
+  CROSS_KEY,
+  LONGEST
+};
+
+static const struct shape variants[] = {
+    [READ_ONLY] = {"txn:read-only", "transaction that only reads", .need = SHAPE_NEEDS_OK_IF_BUSY},
+    [MULTI_READ] = {"txn:multi-read", "read-only transaction on several keys"},
+    [APPEND_ONLY] = {"txn:append-only", "transaction that only appends"},
+    [MULTI_APPEND] = {"txn:multi-append", "transaction that appends to several keys",
+                      .need = SHAPE_NEEDS_OK_IF_BUSY},
+    [MIXED] = {"txn:mixed", "transaction that both reads and appends", .need = SHAPE_NEEDS_OK_IF_BUSY},
+    [READ_APPEND] = {"txn:read-append", "transaction that reads a key and then appends to it"},
+    [APPEND_READ] = {"txn:append-read", "transaction that reads its own append"},
+    [APPEND_TWICE] = {"txn:append-twice", "transaction that appends twice to one key"},
+    [CROSS_KEY] = {"txn:cross-key", "transaction that reads one key and appends to another"},
+    [LONGEST] = {"txn:long", "transaction of four steps with an append"},
+    {.phrase = NULL}};
+
+static unsigned variants_of_pair(const struct transaction_step *first,
+                                 const struct transaction_step *second) {
+  /* Indexed by whether each step is an append */
+  static const unsigned on_one_key[2][2] = {{0, 1u << READ_APPEND}, {1u << APPEND_READ, 1u << APPEND_TWICE}},
+                        on_two_keys[2][2] = {{1u << MULTI_READ, 1u << CROSS_KEY},
+                                             {1u << CROSS_KEY, 1u << MULTI_APPEND}};
+  return (text_equal(first->key, second->key) ? on_one_key
+                                              : on_two_keys)[first->is_append][second->is_append];
+}
+
+static unsigned variants_of(struct text steps) {
+  struct transaction transaction = {0};
+  const size_t count = transaction_parse(steps, false, &transaction) ? 0 : transaction.count;
+  unsigned found = 0;
+  size_t appends = 0;
+  for (size_t i = 0; i < count; i++) {
+    appends += transaction.steps[i].is_append;
+    for (size_t earlier = 0; earlier < i; earlier++)
+      found |= variants_of_pair(&transaction.steps[earlier], &transaction.steps[i]);
+  }
+  free(transaction.steps);
+  if (appends == 0)
+    return found | 1u << READ_ONLY;
+  if (count == STEPS_MAX)
+    found |= 1u << LONGEST;
+  return (found & ~(1u << MULTI_READ)) | 1u << (appends == count ? APPEND_ONLY : MIXED);
+}
+
 const struct object_workload workload_lists = {
     .workload = {.description = {"list-append", "txn"}, .begin = begin, .draw = draw_transaction},
-    .functions = {{TRANSACTION_FUNCTION, 1}},
+    .functions = {{TRANSACTION_FUNCTION, 1, .variants = variants, variants_of}},
 };

@@ -198,6 +198,21 @@ void learn_locks(struct note *note, const struct arguments *call, enum outcome o
 
 /* -- The models ------------------------------------------------------------------------------------------ */
 
+static const struct shape s3_variants[] = {
+    {"cas:swap", "cas that expects a value (If-Match)", .need = SHAPE_NEEDS_OK, .is_conditional = true},
+    {"cas:create", "cas that expects null (If-None-Match)", .need = SHAPE_NEEDS_RESULT,
+     .is_conditional = true},
+    {.phrase = NULL}};
+static const struct shape versioned_variants[] = {
+    {"cas:swap", "cas that expects a version above 0", .need = SHAPE_NEEDS_OK_IF_BUSY},
+    {"cas:create", "cas that expects version 0"},
+    {.phrase = NULL}};
+
+static unsigned cas_variants_of(struct text pair) {
+  const bool creates = text_begins(pair, text_of("[null,")) || text_begins(pair, text_of("[0,"));
+  return 1u << creates;
+}
+
 #define OBJECTS(model, summary)                                                                              \
   .workload = {                                                                                              \
       .description = {model, summary}, .begin = objects_begin_keys, .draw = draw_call, .learn = learn_call}
@@ -206,13 +221,15 @@ static const struct object_workload objects[] = {
     {OBJECTS("register", "write and read"), .overwrites = true,
      .functions = {{"write", 50, NEW_VALUE}, {"read", 50, NOTHING}}},
     {OBJECTS("cas-register", "write, read and cas"), .overwrites = true,
-     .functions = {{"write", 20, CHAIN_START}, {"cas", 35, KNOWN_AND_NEW}, {"read", 45, NOTHING}}},
+     .functions = {{"write", 20, CHAIN_START},
+                   {"cas", 35, KNOWN_AND_NEW, .is_conditional = true},
+                   {"read", 45, NOTHING}}},
     {OBJECTS("key-value", "put, get, delete and exists"), .overwrites = true,
      .functions =
          {{"put", 40, NEW_VALUE}, {"get", 40, NOTHING}, {"delete", 10, NOTHING}, {"exists", 10, NOTHING}}},
     {OBJECTS("s3", "put, cas, get, head, list and delete"), .overwrites = true,
      .functions = {{"put", 25, CHAIN_START},
-                   {"cas", 45, KNOWN_OR_NULL_AND_NEW},
+                   {"cas", 45, KNOWN_OR_NULL_AND_NEW, .variants = s3_variants, cas_variants_of},
                    {"get", 12, NOTHING},
                    {"head", 6, NOTHING},
                    {"list", 30, NOTHING},
@@ -232,11 +249,13 @@ static const struct object_workload objects[] = {
                   .draw = draw_call,
                   .learn = learn_version},
      .overwrites = true,
-     .functions = {{"put", 10, NEW_VALUE}, {"cas", 45, VERSION_AND_NEW}, {"get", 45, NOTHING}}},
+     .functions = {{"put", 10, NEW_VALUE},
+                   {"cas", 45, VERSION_AND_NEW, .is_conditional = true, versioned_variants, cas_variants_of},
+                   {"get", 45, NOTHING}}},
     {.workload = {.description = {"lock", "acquire and release"},
                   .begin = objects_begin_keys,
                   .draw = draw_lock},
-     .functions = {{"acquire", 50, NOTHING}, {"release", 50, NOTHING}}},
+     .functions = {{"acquire", 50, NOTHING, .is_conditional = true}, {"release", 50, NOTHING}}},
 };
 
 const struct workload *workload_of_model(const char *model) {

@@ -21,6 +21,9 @@ struct call_function {
   enum takes takes;
   /* It is used on only one key of a set. A concurrent delete would excuse a read that misses an object. */
   bool is_for_last_key;
+  bool is_conditional;                           /* See struct shape. */
+  const struct shape *variants;                  /* Without their `form`. NULL, or ends with a NULL phrase. */
+  unsigned (*variants_of)(struct text argument); /* Returns a bit set of indexes into `variants`. */
 };
 
 struct object_workload {

@@ -80,6 +80,15 @@ static void learn(struct working_set *set, const struct note *note, const struct
   count_open(set, workload_function(&workload_posix.workload, arguments->function), note->object, -1);
 }
 
+static const struct shape rename_variants[] = {{"rename:within", "rename within a directory"},
+                                               {"rename:across", "rename between directories"},
+                                               {.phrase = NULL}};
+
+static unsigned rename_variants_of(struct text pair) {
+  const bool crosses = memmem(pair.data, pair.size, "a/", 2) && memmem(pair.data, pair.size, "b/", 2);
+  return 1u << crosses;
+}
+
 const struct object_workload workload_posix = {
     .workload =
         {.description = {"posix",
@@ -92,10 +101,10 @@ const struct object_workload workload_posix = {
          .learn = learn},
     .overwrites = true,
     .functions = {[POSIX_REPLACE] = {"replace", 14},
-                  [POSIX_LINK] = {"link", 7},
-                  [POSIX_CREATE] = {"create", 11},
-                  [POSIX_MKDIR] = {"mkdir", 4},
-                  [POSIX_RENAME] = {"rename", 12},
+                  [POSIX_LINK] = {"link", 7, .is_conditional = true},
+                  [POSIX_CREATE] = {"create", 11, .is_conditional = true},
+                  [POSIX_MKDIR] = {"mkdir", 4, .is_conditional = true},
+                  [POSIX_RENAME] = {"rename", 12, .variants = rename_variants, rename_variants_of},
                   [POSIX_UNLINK] = {"unlink", 14},
                   [POSIX_RMDIR] = {"rmdir", 8},
                   [POSIX_READFILE] = {"readfile", 32},

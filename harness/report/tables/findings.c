@@ -5,6 +5,7 @@
 #include "harness/check/explanation.h"
 #include "harness/document.h"
 #include "harness/report/html.h"
+#include "harness/situations/situations.h"
 
 #define CRASHES_SHOWN_MAX 50
 
@@ -108,4 +109,9 @@ void findings_append_coverage(struct bytes *page, const json_t *result) {
   append_counts(page, "What was checked", checked, ARRAY_SIZE(checked), json_object_get(result, "evidence"));
   append_counts(page, "Final read", final_read, ARRAY_SIZE(final_read),
                 json_object_get(result, "final_read"));
+  const json_t *situations = json_object_get(result, "situations");
+  if (json_array_size(situations) == 0)
+    return;
+  html_raw(page, "<h2 id=\"situations\">Situations</h2>\n");
+  html_table(page, situation_columns, ARRAY_SIZE(situation_columns), situations);
 }

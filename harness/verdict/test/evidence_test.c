@@ -171,22 +171,16 @@ Test(evidence, the_leader_is_unknown_where_several_nodes_acknowledge_writes) {
   history_free(history);
 }
 
-Test(evidence, a_pass_needs_writes_that_faults_could_have_lost) {
-  static const struct {
-    struct strength strength;
-    bool too_low;
-  } cases[] = {
-      {{.operations = 400, .checked = 300, .writes_ok = 150, .writes_ok_exposed = 60, .faults = 2}, false},
-      {{.operations = 400, .checked = 400, .writes_ok = 40}, true},
-      {{.operations = 400, .checked = 300, .writes_ok = 150, .writes_ok_exposed = 2, .faults = 2}, true},
-      {{.operations = 9000, .checked = 400, .writes_ok = 200, .writes_ok_exposed = 150, .faults = 2}, true},
-      {{.operations = 90000, .checked = 4000, .writes_ok = 2000, .writes_ok_exposed = 1500, .faults = 2},
-       false},
-  };
-  char reason[300];
-  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-    cr_expect_eq(strength_is_too_low(&cases[i].strength, 100, reason, sizeof reason), cases[i].too_low,
-                 "case %zu", i);
-    cr_expect_not(strength_is_too_low(&cases[i].strength, 0, reason, sizeof reason));
+Test(evidence, without_the_query_primary_a_write_at_another_node_shows_a_failover) {
+  const struct timeline timeline = one_kill();
+  for (int next = 1; next <= 2; next++) {
+    struct history *history = history_new();
+    add(history, 30, 2000, 2, "write", OUTCOME_OK, NULL);
+    add(history, 30, 6000, 1, "write", OUTCOME_FAIL, "\"not the leader\"");
+    add(history, 30, 9000, next, "write", OUTCOME_OK, NULL);
+    const struct failovers failovers = strength_measure(history, &timeline).failovers;
+    cr_expect_eq(failovers.removals, 1);
+    cr_expect_eq(failovers.count, next != 2);
+    history_free(history);
   }
 }

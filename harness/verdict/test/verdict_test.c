@@ -11,6 +11,8 @@ struct fixture {
   struct timeline_fault faults[2];
   struct timeline timeline;
   struct statistics statistics;
+  struct strength strength;
+  struct traffic traffic;
   struct check_result check;
   struct history *history;
   struct run_evidence evidence;
@@ -18,8 +20,11 @@ struct fixture {
 
 static struct fixture *fixture_new(void) {
   struct fixture *fixture = xcalloc(1, sizeof *fixture);
-  fixture->settings = (struct settings){
-      .name = "t", .nemesis = "partition,kill", .floor = 10, .seed = 5, .cluster = {.system = system_own()}};
+  fixture->settings = (struct settings){.name = "t",
+                                        .nemesis = "partition,kill",
+                                        .floor = 10,
+                                        .seed = 5,
+                                        .cluster = {.system = system_own(), .nodes = 1}};
   fixture->outcome.ending = RUNNER_FINISHED;
   fixture->faults[0] = (struct timeline_fault){
       .name = "partition-halves", .family = "partition", .installed_ns = 1, .healed_ns = 2};
@@ -31,6 +36,8 @@ static struct fixture *fixture_new(void) {
                                         .live = true,
                                         .replicas = REPLICAS_EQUAL};
   fixture->statistics = (struct statistics){.operations = 1000, .ok = 900, .fail = 100};
+  fixture->strength = (struct strength){.checked_total = 900, .writes_ok = 400};
+  fixture->traffic.data_reads[0].count = 400;
   fixture->check = (struct check_result){.verdict = VERDICT_VALID, .method = "search"};
   fixture->history = history_new();
   fixture->evidence = (struct run_evidence){.settings = &fixture->settings,
@@ -40,6 +47,8 @@ static struct fixture *fixture_new(void) {
                                             .timeline = &fixture->timeline,
                                             .history = fixture->history,
                                             .statistics = &fixture->statistics,
+                                            .strength = &fixture->strength,
+                                            .traffic = &fixture->traffic,
                                             .check = &fixture->check};
   return fixture;
 }
@@ -207,11 +216,11 @@ Test(verdict, every_scripted_fault_is_required) {
 Test(verdict, a_random_fault_is_required_if_it_was_named_and_is_unavailable) {
   struct fixture *fixture = fixture_new();
   skip_fault(&fixture->faults[0], "no packet filter");
-  expect(fixture, "valid", EXIT_VALID, "with 1 kill; no partition occurred.");
+  expect(fixture, "valid", EXIT_VALID, "with 1 kill. Not exercised: fault:partition (no partition occurred");
   fixture = fixture_new();
   skip_fault(&fixture->faults[0], "no packet filter");
   fixture->faults[0].lacking = true;
-  expect(fixture, "valid", EXIT_VALID, "with 1 kill; no partition occurred.");
+  expect(fixture, "valid", EXIT_VALID, "with 1 kill. Not exercised: fault:partition (no partition occurred");
   fixture = fixture_new();
   skip_fault(&fixture->faults[0], "no packet filter");
   fixture->faults[0].lacking = true;
@@ -222,7 +231,7 @@ Test(verdict, a_random_fault_is_required_if_it_was_named_and_is_unavailable) {
   fixture->faults[0].lacking = true;
   fixture->settings.nemesis_given = true;
   fixture->settings.nemesis = "standard";
-  expect(fixture, "valid", EXIT_VALID, "no partition and no pause occurred.");
+  expect(fixture, "valid", EXIT_VALID, "no packet filter), fault:pause (no pause occurred");
 }
 
 Test(verdict, diverged_replicas_and_a_dead_cluster_are_findings) {
@@ -338,4 +347,70 @@ Test(verdict, an_exceeded_availability_bound_counts_only_if_required) {
       expect(fixture, "valid", EXIT_VALID, "Linearizable");
     json_decref(availability);
   }
+}
+
+Test(verdict, a_pass_needs_writes_that_faults_could_have_lost) {
+  static const struct {
+    struct strength strength;
+    bool too_low;
+  } cases[] = {
+      {{.operations = 400, .checked = 300, .writes_ok = 150, .writes_ok_exposed = 60, .faults = 2}, false},
+      {{.operations = 400, .checked = 400, .writes_ok = 40}, true},
+      {{.operations = 400, .checked = 300, .writes_ok = 150, .writes_ok_exposed = 2, .faults = 2}, true},
+      {{.operations = 9000, .checked = 400, .writes_ok = 200, .writes_ok_exposed = 150, .faults = 2}, true},
+      {{.operations = 90000, .checked = 4000, .writes_ok = 2000, .writes_ok_exposed = 1500, .faults = 2},
+       false},
+  };
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
+    for (int floor = 0; floor <= 100; floor += 100) {
+      struct fixture *fixture = fixture_new();
+      fixture->settings.floor = floor;
+      fixture->strength = cases[i].strength;
+      if (cases[i].too_low && floor > 0)
+        expect(fixture, "vacuous", EXIT_UNKNOWN, "writes succeeded");
+      else
+        expect(fixture, "valid", EXIT_VALID, "Linearizable");
+    }
+}
+
+/* n1 leads, is paused from 1 s to 3 s, and is killed from 5 s to 7 s. `next` leads from `elected_s` on. */
+static struct fixture *fixture_with_election(const char *next, int elected_s, const char *required) {
+  static struct timeline_primary primaries[2] = {{.node = "n1", .term = 1}, {.term = 2}};
+  struct fixture *fixture = fixture_new();
+  primaries[1].time_ns = elected_s * NS_PER_S;
+  snprintf(primaries[1].node, sizeof primaries[1].node, "%s", next);
+  fixture->faults[0] = (struct timeline_fault){0, "pause-primary", "pause", "n1", "", NS_PER_S, 3 * NS_PER_S};
+  fixture->faults[1] = (struct timeline_fault){0, "kill-one", "kill", "n1", "", 5 * NS_PER_S, 7 * NS_PER_S};
+  fixture->timeline.primaries = primaries;
+  fixture->timeline.primary_count = 2;
+  fixture->timeline.node_count = 3;
+  fixture->settings.cluster.nodes = 3;
+  fixture->settings.nemesis = "pause,kill";
+  fixture->settings.floor = 0;
+  fixture->settings.fault_duration_given = true;
+  fixture->settings.required = (struct flag_list){{required}, required != NULL};
+  fixture->strength = strength_measure(fixture->history, &fixture->timeline);
+  return fixture;
+}
+
+Test(verdict, a_pass_says_which_faults_caused_no_failover) {
+  static const char none[] =
+      "Not exercised: failover (2 faults hit the leader for up to 2.00 s, but caused no "
+      "failover; try --fault-duration 9s).";
+  expect(fixture_with_election("n1", 6, NULL), "valid", EXIT_VALID, none);
+  expect(fixture_with_election("n2", 20, NULL), "valid", EXIT_VALID, none);
+  expect(fixture_with_election("n2", 6, "failover"), "valid", EXIT_VALID,
+         "Not exercised: failover:pause (1 fault");
+  expect(fixture_with_election("n2", 2, "failover:pause"), "valid", EXIT_VALID, "Linearizable");
+}
+
+Test(verdict, a_required_situation_must_be_reached) {
+  expect(fixture_with_election("n1", 6, "failover"), "vacuous", EXIT_UNKNOWN, "failover is required");
+  expect(fixture_with_election("n2", 6, "all"), "vacuous", EXIT_UNKNOWN, "failover:pause is required");
+  expect(fixture_with_election("n2", 2, "failover:kill"), "vacuous", EXIT_UNKNOWN, "no chance");
+  expect(fixture_with_election("n2", 2, "failover,fault:kill-all"), "vacuous", EXIT_UNKNOWN,
+         "no kill-all occurred");
+  struct fixture *fixture = fixture_with_election("n2", 2, "failover");
+  fixture->strength = (struct strength){.faults_on_leader = -1};
+  expect(fixture, "vacuous", EXIT_UNKNOWN, "the leader is unknown");
 }

@@ -1,0 +1,108 @@
+/* faults.c: counts the situations that faults bring about. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "harness/situations/internal.h"
+#include "harness/verdict/requested.h"
+#include "nemesis/schedule/failover.h"
+
+#define FAULTS_LISTED_MAX 3
+
+static void append_fault(struct bytes *list, size_t index, size_t count, const char *fault,
+                         const char *reason) {
+  if (index < FAULTS_LISTED_MAX)
+    bytes_append_format(list, "%s%s (%s)", index > 0 ? ", " : "", fault, reason);
+  else if (index == FAULTS_LISTED_MAX)
+    bytes_append_format(list, " and %zu more", count - index);
+}
+
+static void count_named_fault(void *context, const char *name) {
+  struct census *census = context;
+  const struct timeline *timeline = census->evidence->timeline;
+  census_add(census,
+             (struct situation_row){(int64_t)requested_count_installed(timeline, name), 1, .part = name},
+             "no %s occurred: %s", name, requested_skip_reason(timeline, name));
+}
+
+void count_faults(struct census *census) {
+  const struct settings *settings = census->settings;
+  const struct timeline *timeline = census->evidence->timeline;
+  json_t *missing = requested_missing(settings, timeline), *reason;
+  const char *name, *common = requested_skip_reason(timeline, NULL);
+  struct bytes list = {0};
+  size_t count = 0;
+  json_object_foreach(missing, name, reason) {
+    if (count == 0)
+      common = json_string_value(reason);
+    else if (common && strcmp(common, json_string_value(reason)) != 0)
+      common = NULL;
+    append_fault(&list, count++, json_object_size(missing), name, json_string_value(reason));
+  }
+  census_add(census, (struct situation_row){(int64_t)requested_count_installed(timeline, "all"), 1, true},
+             "none of the requested faults (%s) took effect: %s", settings->schedule ?: settings->nemesis,
+             common ?: (const char *)list.data);
+  bytes_free(&list);
+  json_decref(missing);
+  requested_visit(settings, count_named_fault, census);
+  for (size_t i = 0; i < census->required.count; i++)
+    if (text_begins(text_of(census->required.items[i]), text_of("fault:")))
+      count_named_fault(census, census->required.items[i] + strlen("fault:"));
+}
+
+void count_required_faults(struct census *census) {
+  json_t *unmet = requested_unmet(census->settings, census->evidence->timeline);
+  const size_t count = json_array_size(unmet),
+               installed = requested_count_installed(census->evidence->timeline, "all");
+  struct bytes list = {0};
+  bytes_append_format(&list, "not every requested fault took effect: ");
+  for (size_t i = 0; i < count; i++)
+    append_fault(&list, i, count, document_string(json_array_get(unmet, i), "fault", "?"),
+                 document_string(json_array_get(unmet, i), "reason", "?"));
+  census_add(census, (struct situation_row){(int64_t)installed, (int64_t)(installed + count), true}, "%s",
+             (const char *)list.data);
+  bytes_free(&list);
+  json_decref(unmet);
+}
+
+static void add_failovers(struct census *census, const struct failovers *failovers) {
+  const struct settings *settings = census->settings;
+  const struct situation_row row = {failovers->count, 1, .part = failovers->family};
+  const int64_t suggested_s = FAILOVER_GROWTH * failovers->longest_ns / NS_PER_S + 1;
+  char advice[80] = "lengthen them in the schedule", longest[COUNT_TEXT_SIZE];
+  if (failovers->removals == 0) {
+    census_add(
+        census, row, "no fault separated the leader from the other nodes, so there was no failover; try %s",
+        settings->cluster.system->reports_primary ? "--nemesis partition-primary" : "`questions primary`");
+    return;
+  }
+  if (!settings->schedule && !settings->fault_duration_given && settings->cluster.system->reports_primary &&
+      settings->paces.count == 0)
+    snprintf(advice, sizeof advice, "try a longer --time");
+  else if (!settings->schedule)
+    snprintf(advice, sizeof advice, "try --fault-duration %" PRId64 "s", suggested_s);
+  census_add(census, row, "%" PRId64 " %s the leader for up to %s, but caused no failover; %s",
+             failovers->removals, failovers->removals == 1 ? "fault hit" : "faults hit",
+             duration_text(failovers->longest_ns, longest), advice);
+}
+
+void count_failovers(struct census *census) {
+  const struct strength *strength = census->evidence->strength;
+  for (size_t i = 0; strength->faults_on_leader < 0 && i < census->required.count; i++) {
+    census->name = census->required.items[i];
+    if (situation_is_within(census->name, "failover"))
+      census_add(census, (struct situation_row){0},
+                 "no failover was seen, because the leader is unknown; add `questions primary`");
+  }
+  if (strength->faults_on_leader < 0)
+    return;
+  add_failovers(census, &strength->failovers);
+  for (const struct failovers *family = strength->of_families; family->family; family++)
+    add_failovers(census, family);
+}
+
+void count_restart_reads(struct census *census) {
+  const struct occurrences reads = census->evidence->traffic->restart_reads;
+  if (reads.chances > 0)
+    census_add(census, (struct situation_row){reads.count, 1},
+               "no restarted node returned data from before its restart; try --nemesis kill-all");
+}

@@ -1,0 +1,37 @@
+/* internal.h: the functions that count the situations of the table in situations.c. */
+#ifndef ASSAY_HARNESS_SITUATIONS_INTERNAL_H
+#define ASSAY_HARNESS_SITUATIONS_INTERNAL_H
+
+#include "harness/situations/situations.h"
+
+struct census {
+  const struct run_evidence *evidence;
+  const struct settings *settings;
+  struct words required;
+  const char *name, *description; /* Of the situation that is being counted */
+  json_t *rows;
+};
+
+struct situation_row {
+  int64_t count, minimum;
+  bool is_essential;
+  const char *part; /* Follows the name after a colon, as the node in "data-read:n2"; may be NULL */
+};
+
+/* Adds a row, unless it exists. The format says why the situation was missed, if it was, and what would help.
+ */
+void census_add(struct census *census, struct situation_row row, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+/* Each adds the rows of one situation, or none if the run gave it no chance. */
+typedef void situation_counter(struct census *census);
+
+/* load.c */
+situation_counter count_operations, count_writes, count_exposed_writes, count_checked, count_shapes,
+    count_shared_keys, count_overlaps, count_second_writes, count_shared_writes, count_shared_reads,
+    count_data_reads, count_replicated_reads, count_final_read, count_file_data;
+
+/* faults.c */
+situation_counter count_faults, count_required_faults, count_failovers, count_restart_reads;
+
+#endif

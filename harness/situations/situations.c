@@ -1,0 +1,193 @@
+/* situations.c: the table of situations, and --require. */
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "harness/situations/internal.h"
+#include "harness/verdict/crashes.h"
+#include "harness/verdict/requested.h"
+
+/* What the settings must allow for a situation to apply. */
+enum { FAULTS = 1, NODES = 2, CLIENTS = 4, DATA = 8, OBJECTS = 16, FILE_DATA = 32 };
+
+/* What may follow the name and a colon. */
+enum part { NO_PART, NODE_PART, FAULT_PART };
+
+/* The first essential row that is missed gives the headline of a vacuous run, so causes precede effects. */
+static const struct situation {
+  const char *name, *description;
+  situation_counter *count;
+  unsigned needs;
+  enum part part;
+} situations[] = {
+    {"operations", "successful operations", count_operations},
+    {"failover", "changes of the leader during a fault", count_failovers, FAULTS | NODES, FAULT_PART},
+    {NULL, NULL, count_shapes}, /* The workload names these. */
+    {"data-read", "reads that returned data during the load", count_data_reads, DATA, NODE_PART},
+    {"fault", "faults that took effect", count_faults, FAULTS, FAULT_PART},
+    {"required-faults", "faults that took effect, out of those and the required ones", count_required_faults,
+     FAULTS},
+    {"shared-keys", "clients that may share a key", count_shared_keys, NODES},
+    {"writes", "successful writes", count_writes},
+    {"exposed-writes", "successful writes before the last heal", count_exposed_writes, FAULTS},
+    {"checked", "operations with a result that can be checked", count_checked},
+    {"final-read", "items that the final read covered", count_final_read},
+    {"file-data", "files that were read back", count_file_data, FILE_DATA},
+    {"second-write", "writes to a key that held data", count_second_writes, DATA | OBJECTS},
+    {"shared-write", "writes to a key that another client wrote last", count_shared_writes, CLIENTS},
+    {"shared-read", "reads of another client's write", count_shared_reads, CLIENTS | DATA},
+    {"replicated-read", "reads of a write at another node", count_replicated_reads, NODES | DATA, NODE_PART},
+    {"restart-read", "reads of data from before the node's restart", count_restart_reads, FAULTS | DATA},
+    {"overlap", "overlaps with a write on one key", count_overlaps, CLIENTS},
+};
+
+static int64_t serving_nodes(const struct settings *settings) {
+  return (int64_t)system_serving_nodes(settings->cluster.system, (size_t)settings->cluster.nodes);
+}
+
+/* Returns why the settings rule the situation out, or NULL. */
+static const char *obstacle_to(const struct situation *situation, const struct settings *settings) {
+  const struct system_description *system = settings->cluster.system;
+  const struct {
+    unsigned need;
+    bool is_lacking;
+    const char *reason;
+  } obstacles[] = {
+      {FAULTS, !requested_any_fault(settings), "the run has no faults"},
+      {NODES, !settings->delegated && serving_nodes(settings) < 2, "only one node serves clients"},
+      {CLIENTS, settings->clients <= settings->client_processes, "each key has only one client"},
+      {DATA, model_traits(text_of(system->model))->kind == OBJECT_LOCK, "locks store no data"},
+      {OBJECTS, system->file_system, "it is not counted for the model fs"},
+      {FILE_DATA, !settings_writes_data(settings), "only the workload data writes file data"},
+  };
+  for (size_t i = 0; i < ARRAY_SIZE(obstacles); i++)
+    if ((situation->needs & obstacles[i].need) && obstacles[i].is_lacking)
+      return obstacles[i].reason;
+  return NULL;
+}
+
+static struct words required_names(const struct settings *settings) {
+  struct words names = {0};
+  for (size_t i = 0; i < settings->required.count; i++) {
+    char *list = xstrdup(settings->required.items[i]);
+    for (char *rest = list; rest;) {
+      const char *name = strsep(&rest, ",");
+      words_add(&names, "%s", name + strspn(name, " "));
+    }
+    free(list);
+  }
+  return names;
+}
+
+/* ---- Counting ---- */
+
+void census_add(struct census *census, struct situation_row row, const char *format, ...) {
+  assert(census->name && row.count >= 0);
+  char name[128], reason[3000];
+  snprintf(name, sizeof name, "%s%s%s", census->name, row.part ? ":" : "", row.part ?: "");
+  if (situations_find(census->rows, name))
+    return;
+  bool is_required = false;
+  for (size_t i = 0; i < census->required.count; i++)
+    is_required |=
+        strcmp(census->required.items[i], "all") == 0 || strcmp(census->required.items[i], name) == 0;
+  if (is_required && row.minimum == 0)
+    row.minimum = 1;
+  json_t *added = json_pack("{s:s, s:s, s:I, s:I, s:b, s:b, s:b}", "name", name, "description",
+                            census->description, "count", (json_int_t)row.count, "minimum",
+                            (json_int_t)row.minimum, "reached", row.count >= row.minimum, "essential",
+                            row.is_essential || is_required, "required", is_required);
+  va_list arguments;
+  va_start(arguments, format);
+  vsnprintf(reason, sizeof reason, format, arguments);
+  va_end(arguments);
+  if (row.count < row.minimum)
+    json_object_set_new(added, "reason", document_text(reason));
+  json_array_append_new(census->rows, added);
+}
+
+json_t *situations_count(const struct run_evidence *evidence) {
+  struct census census = {evidence, evidence->settings, .rows = json_array()};
+  if (!evidence->statistics)
+    return census.rows;
+  assert(evidence->history && evidence->strength && evidence->traffic);
+  census.required = required_names(evidence->settings);
+  for (const struct situation *at = situations; at < situations + ARRAY_SIZE(situations); at++) {
+    census.name = at->name;
+    census.description = at->description;
+    if (!obstacle_to(at, evidence->settings))
+      at->count(&census);
+    for (size_t i = 0; at->name && i < census.required.count; i++) {
+      census.name = census.required.items[i];
+      if (situation_is_within(census.name, at->name))
+        census_add(&census, (struct situation_row){0}, "the run's faults and nodes gave it no chance");
+    }
+  }
+  words_free(&census.required);
+  return census.rows;
+}
+
+/* ---- Checking --require ---- */
+
+static bool is_row_of(const struct situation *situation, const char *name, const struct settings *settings) {
+  if (!situation->name || !situation_is_within(name, situation->name))
+    return false;
+  const char *colon = strchr(name, ':');
+  if (!colon)
+    return true;
+  if (situation->part == NODE_PART)
+    return node_number_of(colon + 1) > 0 &&
+           (settings->delegated || node_number_of(colon + 1) <= serving_nodes(settings));
+  for (const struct fault_description *fault = fault_list(); situation->part == FAULT_PART && fault->name;
+       fault++)
+    if (strcmp(colon + 1, fault->family) == 0 ||
+        (situation->count == count_faults && strcmp(colon + 1, fault->name) == 0))
+      return true;
+  return false;
+}
+
+static int check_name(const struct settings *settings, const char *name, struct error *error) {
+  for (const struct situation *at = situations; at < situations + ARRAY_SIZE(situations); at++) {
+    if (!is_row_of(at, name, settings))
+      continue;
+    const char *obstacle = obstacle_to(at, settings);
+    return obstacle
+               ? error_set(error, ERR_BAD_INPUT,
+                           "--require %s cannot be met, because %s: change that, or omit it", name, obstacle)
+               : 0;
+  }
+  struct shapes shapes;
+  struct words known = {0};
+  settings_shapes(settings, &shapes);
+  words_add(&known, "all");
+  for (const struct situation *at = situations; at < situations + ARRAY_SIZE(situations); at++)
+    if (at->name && !obstacle_to(at, settings))
+      words_add(&known, "%s", at->name);
+  for (const struct shape *shape = shapes.all; shape < shapes.all + shapes.count; shape++) {
+    words_add(&known, "%s", shape->name);
+    if (shape->is_conditional)
+      words_add(&known, "%s:refused", shape->name);
+  }
+  struct bytes list = {0};
+  bool is_known = false;
+  for (size_t i = 0; i < known.count; i++) {
+    is_known |= strcmp(known.items[i], name) == 0;
+    bytes_append_format(&list, "%s%s", i > 0 ? ", " : "", known.items[i]);
+  }
+  if (!is_known)
+    error_set(error, ERR_BAD_INPUT,
+              "--require: this run has no situation '%.60s' (docs/reference/situations.md); use %s",
+              shown(name), (const char *)list.data);
+  bytes_free(&list);
+  words_free(&known);
+  return is_known ? 0 : ERR_BAD_INPUT;
+}
+
+int situations_check_required(const struct settings *settings, struct error *error) {
+  struct words names = required_names(settings);
+  int status = 0;
+  for (size_t i = 0; i < names.count && status == 0; i++)
+    status = check_name(settings, names.items[i], error);
+  words_free(&names);
+  return status;
+}
