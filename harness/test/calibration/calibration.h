@@ -1,6 +1,6 @@
 /* calibration.h: the small systems on which Assay's verdicts are calibrated (docs/internals/testing.md).
  *
- * One program contains two servers and their client. Environment variables select the behaviour, and BUG
+ * One program contains three servers and their client. Environment variables select the behaviour, and BUG
  * selects a planted bug. Without BUG the servers must be obviously correct, so they favour simplicity over
  * speed: one thread per connection, one lock, and one log record in flight. */
 #ifndef ASSAY_HARNESS_TEST_CALIBRATION_H
@@ -38,14 +38,21 @@ enum function {
   CALL_ACQUIRE,
   CALL_RELEASE,
   CALL_DIGEST,
+  CALL_TRANSACTION, /* Its result has the length and the elements of each list that was read. */
 };
 
 /* This bit of a key is set if the key belongs to the first working set of a load. */
 #define KEY_IN_FIRST_SET UINT64_C(1)
 
+#define STEPS_MAX 4
+
 struct call {
   uint64_t function, key, value;
   uint64_t expected; /* Value that CALL_CAS compares with. */
+  uint64_t step_count;
+  struct step {
+    uint64_t key, element; /* The element of a read is 0. */
+  } steps[STEPS_MAX];
 };
 
 enum status {
@@ -63,7 +70,8 @@ enum status {
 /* Executes a call and appends the values of its result, as uint64_t, to `values`. */
 typedef enum status call_handler(const struct call *call, struct bytes *values);
 
-/* Accepts clients at HOST:PORT, each in its own thread. That thread calls `closed` when its client is gone.
+/* Accepts clients at HOST:PORT, each in its own thread. That thread calls `closed`, if any, when its client
+ * is gone.
  */
 _Noreturn void serve(call_handler *handler, void (*closed)(void));
 
@@ -83,7 +91,7 @@ void start_thread(void *(*run)(void *), void *argument);
 
 struct record {
   uint64_t key, value;
-  uint64_t tag; /* An enum effect in store.c; a version number in quorum.c. */
+  uint64_t tag; /* An enum effect in store.c; a version number in quorum.c; see also lists.c. */
   uint64_t checksum;
 };
 
@@ -113,6 +121,7 @@ void wait_briefly(void);
 /* ---- The programs ---- */
 
 _Noreturn void store_main(void);
+_Noreturn void lists_main(void);
 _Noreturn void quorum_main(void);
 int client_main(void);
 

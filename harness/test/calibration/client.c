@@ -1,4 +1,4 @@
-/* client.c: the client of both servers. It speaks Assay's line protocol
+/* client.c: the client of all servers. It speaks Assay's line protocol
  * (docs/reference/system-description.md) and executes one operation at a time. It has no time-out of its own:
  * Assay replaces a client that hangs. */
 #include <fnmatch.h>
@@ -34,6 +34,7 @@ static const struct operation {
     {"pop", CALL_TAKE, RESULT_VALUE},
     {"acquire", CALL_ACQUIRE},
     {"release", CALL_RELEASE},
+    {"txn", CALL_TRANSACTION},
     {"primary", CALL_READ, RESULT_IS_LEADER},
     {"digest", CALL_DIGEST, RESULT_VALUE},
     {"transfer", CALL_WRITE},
@@ -77,6 +78,11 @@ static struct call make_call(const struct operation *operation, const json_t *re
   const char *key = json_string_value(json_object_get(request, "key"));
   const json_t *value = json_object_get(request, "value");
   struct call call = {.function = operation->function, .key = key ? key_number(key) : LEADER_KEY};
+  for (size_t i = 0; call.function == CALL_TRANSACTION && i < json_array_size(value) && i < STEPS_MAX; i++) {
+    const json_t *step = json_array_get(value, i);
+    call.steps[call.step_count++] = (struct step){key_number(json_string_value(json_array_get(step, 1))),
+                                                  (uint64_t)json_integer_value(json_array_get(step, 2))};
+  }
   if (json_is_array(value)) {
     call.expected = (uint64_t)json_integer_value(json_array_get(value, 0));
     value = json_array_get(value, 1);
@@ -109,6 +115,20 @@ static json_t *make_result(enum result result, const struct bytes *values) {
   return list;
 }
 
+/* Stores the lists of a transaction's result in its reads, and returns `steps`. */
+static json_t *fill_reads(json_t *steps, const struct bytes *values) {
+  for (size_t i = 0, at = 0; at < values->size; i++) {
+    json_t *step = json_array_get(steps, i);
+    if (!json_is_null(json_array_get(step, 2)))
+      continue;
+    const struct bytes list = {.data = values->data + at + sizeof(uint64_t),
+                               .size = le64_load(values->data + at) * sizeof(uint64_t)};
+    json_array_set_new(step, 2, make_result(RESULT_LIST, &list));
+    at += sizeof(uint64_t) + list.size;
+  }
+  return steps;
+}
+
 static json_t *execute(const json_t *request) {
   const char *name = json_string_value(json_object_get(request, "f"));
   const struct operation *operation = name ? find_operation(name) : NULL;
@@ -126,6 +146,9 @@ static json_t *execute(const json_t *request) {
   if (status != STATUS_OK)
     response =
         json_pack("{s:s, s:s}", "type", status == STATUS_UNKNOWN ? "info" : "fail", "error", errors[status]);
+  else if (call.function == CALL_TRANSACTION)
+    response = json_pack("{s:s, s:O}", "type", "ok", "value",
+                         fill_reads(json_object_get(request, "value"), &values));
   else if (operation->result == RESULT_NONE)
     response = json_pack("{s:s}", "type", "ok");
   else

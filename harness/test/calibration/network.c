@@ -82,7 +82,8 @@ static void *serve_connection(void *argument) {
     if (!send_all(connection->fd, message.data, message.size))
       break;
   }
-  connection->closed();
+  if (connection->closed)
+    connection->closed();
   close(connection->fd);
   bytes_free(&values);
   bytes_free(&message);

@@ -295,6 +295,8 @@ static void leave_leader(void) {
 }
 
 void store_main(void) {
+  if (setting_is("MODEL", "list-append"))
+    lists_main();
   struct sockaddr_in nodes[NODES_MAX];
   addresses_parse("PEERS", nodes);
   leader = nodes[0];
