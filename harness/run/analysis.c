@@ -49,9 +49,11 @@ static void read_history(struct analysis *analysis, const char *path) {
   statistics_make(analysis->history, &analysis->timeline, &analysis->statistics);
   analysis->strength = strength_measure(analysis->history, &analysis->timeline);
   analysis->evidence.strength = &analysis->strength;
+  const int64_t counting_ns = time_monotonic_ns();
   settings_shapes(analysis->recorded->settings, &analysis->traffic.shapes);
   traffic_count(analysis->history, &analysis->timeline, &analysis->traffic);
   analysis->evidence.traffic = &analysis->traffic;
+  analysis->evidence.count_seconds = time_seconds_since(counting_ns);
   if (analysis->timeline.final_read.began_ns != 0)
     analysis->evidence.losses = losses_count(analysis->history, analysis->timeline.final_read.began_ns);
   analysis->evidence.history = analysis->history;

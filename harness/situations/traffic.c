@@ -67,12 +67,17 @@ static bool take_last_number(struct text *json, uint32_t *number) {
 }
 
 static bool returns_data(const struct operation *read, struct text value) {
+  /* The pairs have the version 0. */
+  static const struct text nothing[] = {TEXT("[]"),   TEXT("null"),     TEXT("false"), TEXT("0"),
+                                        TEXT("\"\""), TEXT("[0,null]"), TEXT("[0,0]"), TEXT("[0,\"\"]")};
   if (read->outcome != OUTCOME_OK)
     return false;
-  if (read->arguments->kind == OPERATION_CALL)
-    return value.size > strlen("[0,null]") ||
-           (value.data && !has_word(" null false 0 \"\" [] [0,null] [0,0] [0,\"\"] ", value));
-  return read->arguments->kind == OPERATION_STAT || read->answer->exists;
+  if (read->arguments->kind != OPERATION_CALL)
+    return read->arguments->kind == OPERATION_STAT || read->answer->exists;
+  for (size_t i = 0; i < ARRAY_SIZE(nothing); i++)
+    if (text_equal(value, nothing[i]))
+      return false;
+  return value.data != NULL;
 }
 
 /* ---- Keys ---- */

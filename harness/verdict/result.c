@@ -81,6 +81,7 @@ static void add_check(json_t *result, const struct run_evidence *evidence) {
   json_object_set_new(result, "method", json_string(check->method ? check->method : ""));
   json_object_set_new(result, "pass", check->pass ? json_string(check->pass) : json_null());
   json_object_set_new(result, "parse_seconds", json_real(evidence->parse_seconds));
+  json_object_set_new(result, "count_seconds", json_real(evidence->count_seconds));
   json_object_set_new(result, "minimise_seconds", json_real(check->minimise_seconds));
   document_set(result, "peak_bytes", check->peak_bytes);
   document_set(result, "proved_events", check->proved_events);

@@ -46,7 +46,7 @@ struct run_evidence {
   /* Each of the next three fields is NULL if it was not determined. */
   json_t *crashes, *log_errors; /* from crashes.h */
   json_t *losses;               /* from losses_count() */
-  double parse_seconds;
+  double parse_seconds, count_seconds;
   const char *error; /* error during the analysis; NULL if none */
 };
 

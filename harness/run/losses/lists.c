@@ -14,11 +14,6 @@ struct sighting {
   uint32_t last_start; /* The invocation of the one that was processed last */
 };
 
-static void read_steps(const struct operation *operation, struct transaction *transaction) {
-  if (transaction_read(operation, transaction, NULL) != 0)
-    transaction->count = 0;
-}
-
 /* Returns true if some append has an unknown outcome. */
 static bool take_appends(struct losses *losses, struct transaction *transaction) {
   bool has_unknown = false;
@@ -80,9 +75,9 @@ void losses_take_transactions(struct losses *losses) {
   struct sighting *sightings = xcalloc(history->count + 1, sizeof *sightings);
   const bool has_unknown = take_appends(losses, &transaction);
   for (const struct operation *at = history->operations; at < history->operations + history->count; at++) {
-    if (at->outcome != OUTCOME_OK || (!has_unknown && !is_final(losses, at)))
+    if (at->outcome != OUTCOME_OK || (!has_unknown && !is_final(losses, at)) ||
+        transaction_parse(operation_output(at), true, &transaction))
       continue;
-    read_steps(at, &transaction);
     for (size_t i = 0; i < transaction.count; i++)
       if (!transaction.steps[i].is_append && transaction.steps[i].value.data)
         note_sightings(losses, at, &transaction.steps[i], sightings);
