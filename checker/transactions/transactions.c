@@ -228,6 +228,21 @@ static void warn_of_unseen_appends(const struct lists *lists, struct warnings *w
                count);
 }
 
+/* Returns true if a key's first element was read by another transaction than its own. */
+static bool reads_another_transaction(const struct lists *lists) {
+  uint32_t *first_writers = xcalloc(lists->key_count + 1, sizeof *first_writers);
+  const struct list_step *const end = lists->steps + lists->step_count;
+  bool is_found = false;
+  for (const struct list_step *step = lists->steps; step < end; step++)
+    if (step->is_append && step->position == 0)
+      first_writers[step->key] = step->transaction;
+  for (const struct list_step *step = lists->steps; step < end && !is_found; step++)
+    is_found = !step->is_append && step->value != 0 && step->position > 0 &&
+               step->transaction != first_writers[step->key];
+  free(first_writers);
+  return is_found;
+}
+
 static void add_warnings(const struct lists *lists, struct check_result *result) {
   const struct history *history = lists->history;
   if (history->lacks_invocations && history->conventions.consistency.level == CONSISTENCY_UNSPECIFIED)
@@ -239,9 +254,7 @@ static void add_warnings(const struct lists *lists, struct check_result *result)
     warnings_add(&result->warnings,
                  "the history has no processes, so sessions cannot be checked; if another member names them, "
                  "pass --member NAME=process");
-  bool has_read = false, has_append = false;
-  for (uint32_t key = 0; key < lists->key_count; key++)
-    has_read |= lists->keys[key].longest != NONE;
+  bool has_append = false;
   for (uint32_t i = 0; i < lists->step_count && !has_append; i++)
     has_append = lists->steps[i].is_append && lists_has_committed(lists, lists->steps[i].transaction);
   if (result->verdict != VERDICT_VALID || history->count == 0)
@@ -250,9 +263,10 @@ static void add_warnings(const struct lists *lists, struct check_result *result)
     warn_of_unseen_appends(lists, &result->warnings);
   if (!has_append)
     warnings_add(&result->warnings, "no append committed, so the verdict says little");
-  else if (!has_read)
-    warnings_add(&result->warnings,
-                 "no read shows any append, so the verdict says little; read each key after its appends");
+  else if (!reads_another_transaction(lists))
+    warnings_add(
+        &result->warnings,
+        "no read shows any append of another transaction, so the verdict says little; read each key after its appends");
 }
 
 static void conclude(struct transactions_check *check) {

@@ -80,6 +80,7 @@ static void add_arguments(const struct history *history, const struct objects *o
 /* Warns if no result can have refuted a write. An empty cell of a table is null, so a column that lacks all
  * results is noticed only here. */
 static void add_unobserved(const struct objects *objects, struct warnings *warnings) {
+  const struct text nothing = text_of(objects->model->entry->kind == OBJECT_COUNTER ? "0" : "[]");
   bool has_write = false, may_have_write = false, has_condition = false, has_read = false, has_data = false;
   for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
     if (call->operation == NO_OPERATION)
@@ -89,7 +90,7 @@ static void add_unobserved(const struct objects *objects, struct warnings *warni
     if (function->effect == EFFECT_NONE || function->removes) {
       has_read |= call->outcome != OUTCOME_INFO;
       has_data = has_data || (is_ok && call->output.atom != ATOM_NULL &&
-                              !text_equal(objects_json(objects, call->output.atom), text_of("[]")));
+                              !text_equal(objects_json(objects, call->output.atom), nothing));
     } else {
       has_write |= is_ok;
       may_have_write |= call->outcome != OUTCOME_FAIL;
@@ -99,7 +100,7 @@ static void add_unobserved(const struct objects *objects, struct warnings *warni
       return;
   }
   if (has_write && has_read)
-    warnings_add(warnings, "every read returned null or no item, so the verdict says little");
+    warnings_add(warnings, "every read returned null or an empty object, so the verdict says little");
   else if (has_read)
     warnings_add(warnings, "no write succeeded, so the verdict says little");
   else if (has_write && !has_condition)

@@ -24,6 +24,8 @@ Test(unobserved, a_valid_history_that_proves_little_gets_a_warning) {
       {WRITE(1, "write", "2", "info") CALL(0, "read", "nil", "ok", "2")},
       {WRITE(1, "write", "2", "ok") WRITE(1, "cas", "[2 3]", "ok")},
       {WRITE(1, "acquire", "nil", "ok") WRITE(1, "release", "nil", "ok")},
+      {CALL(0, "read", "nil", "ok", "0") WRITE(1, "incr", "2", "ok"), "says little"},
+      {CALL(0, "txn", "[[:append 1 2] [:r 1 nil]]", "ok", "[[:append 1 2] [:r 1 [2]]]"), "no read shows"},
       {APPEND(1, "fail") READ("[]"), "no append committed"},
       {APPEND(1, "ok") APPEND(2, "ok") APPEND(3, "ok") READ("[1 3]"), "index 2: the append of 2"},
       {APPEND(1, "ok") APPEND(2, "ok") APPEND(3, "ok") READ("[1]"), "lost (2 in all)"},
