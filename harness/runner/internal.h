@@ -57,11 +57,12 @@ struct runner {
   int64_t began_ns, clients_began_ns, healed_ns, load_began_ns;
   int64_t fault_healed_ns; /* the end of the last fault, which may be long before `healed_ns` */
   int64_t recover_by_ns;   /* the deadline for the recovery after the last heal */
+  int64_t retransmit_ns;   /* the last TCP retransmission that was pending at `healed_ns` */
   char primary[16];
   uint64_t term;
   char faults[FAULTS_SHOWN_MAX][96];
   size_t fault_count;
-  bool had_fault, awaited_clocks;
+  bool had_fault, had_network_fault, awaited_clocks;
   size_t crashes;
   struct recovery recovery;
   struct listening listening;

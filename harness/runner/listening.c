@@ -91,6 +91,47 @@ static void survey_nodes(uv_work_t *work) {
 
 /* ---- The loop's thread ---- */
 
+static int64_t longest_backoff_ns(const char *pid, const char *table) {
+  enum { RETRANSMIT_TIMER = 1, PROBE_TIMER = 4 };
+  char line[512];
+  snprintf(line, sizeof line, "/proc/%s/net/%s", pid, table);
+  FILE *file = fopen(line, "re");
+  if (!file)
+    return 0;
+  unsigned longest = 0, state, timer, ticks, timeout;
+  while (fgets(line, sizeof line, file)) {
+    if (sscanf(line, "%*d: %*s %*s %x %*s %x:%x %*s %*s %*s %*s %*s %*s %u", &state, &timer, &ticks,
+               &timeout) != 4 ||
+        (state != TCP_ESTABLISHED && state != TCP_SYN_SENT) ||
+        (timer != RETRANSMIT_TIMER && timer != PROBE_TIMER))
+      continue;
+    ticks += timeout / 8; /* The kernel's timers may be this late. */
+    if (ticks > longest)
+      longest = ticks;
+  }
+  fclose(file);
+  return longest * (NS_PER_S / sysconf(_SC_CLK_TCK));
+}
+
+int64_t listening_last_retransmission_ns(const struct listening *listening) {
+  struct network_namespaces seen[CLUSTER_NODES_MAX] = {0};
+  int64_t longest_ns = 0;
+  DIR *processes = opendir("/proc");
+  for (const struct dirent *entry; processes && (entry = readdir(processes));) {
+    const size_t node = node_of(listening, entry->d_name);
+    if (node == listening->count || !has_new_namespace(entry->d_name, &seen[node]))
+      continue;
+    for (int is_v6 = 0; is_v6 < 2; is_v6++) {
+      const int64_t backoff_ns = longest_backoff_ns(entry->d_name, is_v6 ? "tcp6" : "tcp");
+      if (backoff_ns > longest_ns)
+        longest_ns = backoff_ns;
+    }
+  }
+  if (processes)
+    closedir(processes);
+  return time_monotonic_ns() + longest_ns;
+}
+
 static void start_survey(struct listening *listening);
 
 static void on_surveyed(uv_work_t *work, int status) {

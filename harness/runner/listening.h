@@ -1,5 +1,6 @@
-/* listening.h: tracks which nodes listen on their ports. It reads /proc, because a trial connection would
- * appear in the node's log, and some servers block a host after failed handshakes.
+/* listening.h: tracks which nodes listen on their ports, and which wait to retransmit. It reads /proc,
+ * because a trial connection would appear in the node's log, and some servers block a host after failed
+ * handshakes.
  *
  * One socket table takes about 10 ms to read. A survey of all nodes therefore runs in the loop's thread pool,
  * one at a time, and questions are answered from the last one. */
@@ -39,5 +40,9 @@ bool listening_at(struct listening *listening, size_t node);
 
 /* Discards the last survey, because nodes may have closed their ports since. */
 void listening_forget(struct listening *listening);
+
+/* Returns when the last pending TCP retransmission of any node is due, or the current time. It blocks while
+ * it reads the socket tables. */
+int64_t listening_last_retransmission_ns(const struct listening *listening);
 
 #endif

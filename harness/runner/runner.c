@@ -164,12 +164,32 @@ static bool has_recovered(const struct runner *runner) {
          recovery_is_complete(&runner->recovery, time_monotonic_ns()) && !refuses_writes(runner);
 }
 
+/* TCP doubles its retransmission timeout, so a connection may stay silent long after a partition has healed.
+ */
+static int64_t backoff_left_ns(const struct runner *runner) {
+  const int64_t left_ns = runner->retransmit_ns - time_monotonic_ns();
+  return left_ns > 0 ? left_ns : 0;
+}
+
+/* Returns the idle time before the final read. A level without stale reads needs none, unless a backoff would
+ * take up much of the time in which replicas must become equal. */
+static int64_t settle_time_ns(const struct runner *runner) {
+  const struct settings *settings = runner->plan->settings;
+  const int64_t settle_ns = settings_settle_ns(settings), backoff_ns = backoff_left_ns(runner);
+  const bool delays_digests =
+      settings->cluster.system->reports_digest && backoff_ns > scaled_ns(runner, OWNER_COMPARE_NS) / 2;
+  return settle_ns > 0 || delays_digests ? backoff_ns + settle_ns : 0;
+}
+
 /* Returns the time allowed for recovery. For other systems it includes the clients' startup time, because a
- * client that was replaced after a fault must start again, and that delay is not the system's. */
+ * client that was replaced after a fault must start again, and that delay is not the system's. Neither is the
+ * backoff after a partition whose length Assay has chosen. */
 static int64_t recovery_time_ns(const struct runner *runner) {
   const struct settings *settings = runner->plan->settings;
   const int64_t client_start_ns = runner->load_began_ns - runner->clients_began_ns;
-  return settings->live_within_ns + (settings->cluster.system->ours ? 0 : client_start_ns);
+  const int64_t backoff_ns =
+      settings->fault_duration_given || settings->schedule ? 0 : backoff_left_ns(runner);
+  return settings->live_within_ns + backoff_ns + (settings->cluster.system->ours ? 0 : client_start_ns);
 }
 
 static void give_up_recovery(struct runner *runner) {
@@ -283,6 +303,8 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
     set_deadline(runner, scaled_ns(runner, HEAL_TIMEOUT_NS));
     break;
   case RECOVERING:
+    if (runner->had_network_fault && !runner->plan->settings->cluster.system->ours)
+      runner->retransmit_ns = listening_last_retransmission_ns(&runner->listening);
     runner->recover_by_ns = now_ns + recovery_time_ns(runner);
     set_deadline(runner, recovery_time_ns(runner));
     break;
@@ -297,7 +319,7 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
     set_deadline(runner, drain_time_ns(runner));
     break;
   case SETTLING: /* The loop's clock is coarser than that of the history. */
-    set_deadline(runner, settings_settle_ns(runner->plan->settings) + 10 * NS_PER_MS);
+    set_deadline(runner, settle_time_ns(runner) + 10 * NS_PER_MS);
     break;
   case READING:
     runner_send_clients(runner, "read\n");
@@ -399,7 +421,7 @@ static void fail_to_start(struct runner *runner) {
 static void end_final_load(struct runner *runner) {
   const int64_t now_ns = time_monotonic_ns();
   if (recovery_is_complete(&runner->recovery, now_ns) && !refuses_writes(runner))
-    runner_enter(runner, settings_settle_ns(runner->plan->settings) > 0 ? PAUSING : READING);
+    runner_enter(runner, settle_time_ns(runner) > 0 ? PAUSING : READING);
   else if (now_ns < runner->recover_by_ns + runner->plan->settings->final_ns)
     set_deadline(runner, TICK_MS * NS_PER_MS);
   else

@@ -23,6 +23,7 @@ foreach(name system client_queries etcd power foreign recorders own_model anomal
   assay_e2e_test(${name})
 endforeach()
 assay_e2e_test(deadlines)
+assay_e2e_test(long_faults)
 assay_e2e_test(slow_digest)
 assay_e2e_test(environment)
 assay_e2e_test(nodes)

@@ -229,10 +229,11 @@ bool decide_findings(const struct run_evidence *evidence, struct decision *decis
     append_text(decision, "Lost or unexpected data: the final read differs from what was acknowledged.");
     append_losses(evidence, decision);
     if (consistency_allows_stale_reads(evidence->settings->consistency))
-      append_text(decision,
-                  " For the level %s, it began %s after the load; raise --settle if reads may lag longer.",
-                  consistency_name(evidence->settings->consistency).text,
-                  consistency_bound(settings_settle_ns(evidence->settings)).text);
+      append_text(
+          decision,
+          " For the level %s, it began at least %s after the load; raise --settle if reads may lag longer.",
+          consistency_name(evidence->settings->consistency).text,
+          consistency_bound(settings_settle_ns(evidence->settings)).text);
     return true;
   }
   if (evidence->timeline->replicas == REPLICAS_DIVERGED) {

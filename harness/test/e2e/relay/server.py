@@ -1,6 +1,7 @@
 """A store whose nodes forward every request to n1, which replicates each write to the other nodes.
 
-The node named in $FORGETS discards the replicated writes.
+The node named in $FORGETS discards the replicated writes. With $STREAMS, n1 sends them over lasting connections without
+waiting, and the other nodes serve reads themselves and refuse writes.
 """
 
 import hashlib
@@ -13,6 +14,7 @@ PEERS = os.environ["PEERS"].split()
 is_leader = os.environ["NAME"] == "n1"
 values: dict[str, str] = {}
 order = threading.Lock()
+streams: dict[str, socket.socket] = {}
 
 
 def call_peer(peer: str, line: str) -> str:
@@ -27,7 +29,13 @@ def put(key: str, value: str) -> str:
     with order:
         values[key] = value
         for peer in PEERS[1:]:
-            call_peer(peer, f"keep {key} {value}")
+            if "STREAMS" not in os.environ:
+                call_peer(peer, f"keep {key} {value}")
+                continue
+            if peer not in streams:
+                host, port = peer.split(":")
+                streams[peer] = socket.create_connection((host, int(port)))
+            streams[peer].sendall(f"keep {key} {value}\n".encode())
     return "ok"
 
 
@@ -39,6 +47,8 @@ def answer(line: str) -> str:
         return "ok"
     if word == "sum":
         return hashlib.sha256(repr(sorted(values.items())).encode()).hexdigest()[:16]
+    if not is_leader and "STREAMS" in os.environ:
+        return "fail" if word == "put" else values.get(rest[0], "none")
     if not is_leader:
         return call_peer(PEERS[0], line)
     return put(*rest) if word == "put" else values.get(rest[0], "none")
