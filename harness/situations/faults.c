@@ -75,13 +75,18 @@ static void add_failovers(struct census *census, const struct failovers *failove
         settings->cluster.system->reports_primary ? "--nemesis partition-primary" : "`questions primary`");
     return;
   }
-  if (!settings->schedule && !settings->fault_duration_given && settings->cluster.system->reports_primary &&
-      settings->paces.count == 0)
+  const bool grows = !settings->fault_duration_given && settings->cluster.system->reports_primary &&
+                     settings->paces.count == 0;
+  const bool was_cut_short = grows ? failovers->longest_ns < FAILOVER_WAIT_MAX_NS
+                                   : 2 * failovers->longest_ns < settings->fault_duration_ns;
+  if (!settings->schedule && was_cut_short)
     snprintf(advice, sizeof advice, "try a longer --time");
   else if (!settings->schedule)
-    snprintf(advice, sizeof advice, "try --fault-duration %" PRId64 "s", suggested_s);
-  census_add(census, row, "%" PRId64 " %s the leader for up to %s, but caused no failover; %s",
-             failovers->removals, failovers->removals == 1 ? "fault hit" : "faults hit",
+    snprintf(advice, sizeof advice, "try --fault-duration %" PRId64 "s%s", suggested_s,
+             suggested_s * NS_PER_S < settings->time_ns ? "" : " and a longer --time");
+  census_add(census, row,
+             "%" PRId64 " %s stopped or isolated the leader for up to %s, but caused no failover; %s",
+             failovers->removals, failovers->removals == 1 ? "fault" : "faults",
              duration_text(failovers->longest_ns, longest), advice);
 }
 
@@ -98,6 +103,21 @@ void count_failovers(struct census *census) {
   add_failovers(census, &strength->failovers);
   for (const struct failovers *family = strength->of_families; family->family; family++)
     add_failovers(census, family);
+}
+
+/* A single fault may rightly stop all service. */
+static void count_amid_faults(struct census *census, int64_t count, const char *what) {
+  if (count > 0 || census->evidence->strength->faults > 1)
+    census_add(census, (struct situation_row){count, 1},
+               "no %s succeeded from the first fault to the last heal; try a longer --fault-interval", what);
+}
+
+void count_fault_writes(struct census *census) {
+  count_amid_faults(census, census->evidence->strength->writes_amid_faults, "write");
+}
+
+void count_fault_reads(struct census *census) {
+  count_amid_faults(census, census->evidence->strength->reads_amid_faults, "read");
 }
 
 void count_restart_reads(struct census *census) {

@@ -32,6 +32,7 @@ situation_counter count_operations, count_writes, count_exposed_writes, count_ch
     count_data_reads, count_replicated_reads, count_final_read, count_file_data;
 
 /* faults.c */
-situation_counter count_faults, count_required_faults, count_failovers, count_restart_reads;
+situation_counter count_faults, count_required_faults, count_failovers, count_fault_reads, count_fault_writes,
+    count_restart_reads;
 
 #endif

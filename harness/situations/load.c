@@ -95,7 +95,8 @@ void count_shapes(struct census *census) {
     own.description = "those that failed because their condition was false";
     if (shape->is_conditional)
       census_add(&own, (struct situation_row){counts->refused, 1, .part = "refused"},
-                 "no %s failed with an error that the model checks; " MORE_RACES, phrase);
+                 "no %s failed with an error that the model checks; %s", phrase,
+                 10 * counts->ok < counts->sent ? "nearly all got another error" : MORE_RACES);
   }
 }
 
@@ -167,6 +168,16 @@ void count_data_reads(struct census *census) {
                (struct situation_row){reads->count, 1, are_checked && is_expected(census, reads->chances)},
                "no read returned data before the final read; if reads lag, use a longer --time");
   count_nodes(census, reads, are_checked, "data");
+  /* Where nodes serve side by side, one without reads is not just a follower. */
+  const struct cluster_settings *cluster = &census->settings->cluster;
+  if (cluster->system->ours || traffic->node_changes < CHANCES_MIN + reads->count / 20)
+    return;
+  for (size_t node = 1; node <= system_serving_nodes(cluster->system, (size_t)cluster->nodes); node++) {
+    char name[24];
+    snprintf(name, sizeof name, "n%zu", node);
+    census_add(census, (struct situation_row){reads[node].count, 1, .part = name},
+               "%s returned no data during the load, unlike other nodes", name);
+  }
 }
 
 void count_replicated_reads(struct census *census) {

@@ -37,6 +37,9 @@ static const struct situation {
     {"shared-write", "writes to a key that another client wrote last", count_shared_writes, CLIENTS},
     {"shared-read", "reads of another client's write", count_shared_reads, CLIENTS | DATA},
     {"replicated-read", "reads of a write at another node", count_replicated_reads, NODES | DATA, NODE_PART},
+    {"fault-write", "successful writes from the first fault to the last heal", count_fault_writes, FAULTS},
+    {"fault-read", "successful reads from the first fault to the last heal", count_fault_reads,
+     FAULTS | DATA},
     {"restart-read", "reads of data from before the node's restart", count_restart_reads, FAULTS | DATA},
     {"overlap", "overlaps with a write on one key", count_overlaps, CLIENTS},
 };

@@ -40,6 +40,7 @@ struct pass {
   struct recent_write *writes; /* NULL if values do not identify their writes */
   struct transaction transaction;
   size_t next_fault;
+  int32_t last_reader;                       /* The node of the last read with data */
   int64_t stopped_ns[CLUSTER_NODES_MAX + 1]; /* When the last completed restart of each node began, or 0 */
   /* The current operation: */
   const struct operation *operation;
@@ -120,6 +121,10 @@ static void take_read(struct pass *pass, const struct key_state *key, struct tex
   if (pass->is_final) {
     traffic->final_data_reads += has_data;
     return;
+  }
+  if (has_data) {
+    traffic->node_changes += pass->node != pass->last_reader;
+    pass->last_reader = pass->node;
   }
   const bool could_have_data = key->last_write && key->has_data;
   traffic->shared_reads += (relations & OTHER_CLIENT) != 0;

@@ -31,6 +31,7 @@ struct traffic {
    */
   struct occurrences data_reads[CLUSTER_NODES_MAX + 1];
   struct occurrences replicated_reads[CLUSTER_NODES_MAX + 1]; /* Reads of a write at another node */
+  int64_t node_changes; /* Reads with data whose node differs from that of the previous one */
   int64_t final_data_reads;
   /* Reads, including final ones, of a write from before the node's last restart. Each restart is a chance. */
   struct occurrences restart_reads;

@@ -47,15 +47,11 @@ static bool hits(const struct timeline *timeline, const struct timeline_fault *f
              : timeline_fault_hits(timeline, fault, node);
 }
 
-static bool removes_leader(const struct timeline *timeline, const struct timeline_fault *fault,
-                           int32_t leader) {
+static size_t count_removed(const struct timeline *timeline, const struct timeline_fault *fault) {
   size_t removed = 0;
   for (int32_t node = 1; node <= (int32_t)timeline->node_count; node++)
-    removed += hits(timeline, fault, node);
-  /* A partition of two nodes cuts off both, and yet a standby may take over. */
-  const bool splits_pair = timeline->node_count == 2 && json_object_get(fault->event, "grudge");
-  return hits(timeline, fault, leader) && timeline_fault_effect(timeline, fault, leader) &&
-         (2 * removed <= timeline->node_count || splits_pair);
+    removed += hits(timeline, fault, node) && timeline_fault_effect(timeline, fault, node);
+  return removed;
 }
 
 /* Returns when another node began to lead, during the fault or as the first after it. Returns 0 if none did.
@@ -86,7 +82,13 @@ static int64_t replacement_ns(const struct history *history, const struct timeli
 
 static void measure_failover(const struct history *history, const struct timeline *timeline,
                              const struct timeline_fault *fault, int32_t leader, struct strength *strength) {
-  const bool is_removed = removes_leader(timeline, fault, leader);
+  const size_t removed = count_removed(timeline, fault);
+  const bool is_partition = json_object_get(fault->event, "grudge") != NULL;
+  if (removed == timeline->node_count && !is_partition)
+    return; /* An election after all nodes were down is no failover. */
+  /* A partition of two nodes cuts off both, and yet a standby may take over. */
+  const bool is_removed = hits(timeline, fault, leader) && timeline_fault_effect(timeline, fault, leader) &&
+                          (2 * removed <= timeline->node_count || timeline->node_count == 2);
   const int64_t changed_ns = replacement_ns(history, timeline, fault, leader);
   struct failovers *family = strength->of_families;
   while (family->family && strcmp(family->family, fault->family) != 0)
@@ -154,6 +156,10 @@ struct strength strength_measure(const struct history *history, const struct tim
   struct strength strength = {0};
   const int64_t healed_ns = last_heal_ns(timeline);
   size_t first_fault = 0;
+  while (first_fault < timeline->fault_count && timeline->faults[first_fault].skipped)
+    first_fault++;
+  const int64_t first_fault_ns =
+      first_fault < timeline->fault_count ? timeline->faults[first_fault].installed_ns : INT64_MAX;
   for (size_t i = 0; i < history->count; i++) {
     const struct operation *operation = &history->operations[i];
     if (operation->process < 0)
@@ -170,8 +176,14 @@ struct strength strength_measure(const struct history *history, const struct tim
     strength.checked += checked;
     strength.client_exits += operation->outcome == OUTCOME_INFO &&
                              text_equal(operation_output(operation), text_of("\"client-ended\""));
-    if (!is_successful_write(operation))
+    const bool is_amid_faults = operation->outcome == OUTCOME_OK &&
+                                operation->invoke_time_ns >= first_fault_ns &&
+                                operation->complete_time_ns < healed_ns;
+    if (!is_successful_write(operation)) {
+      strength.reads_amid_faults += is_amid_faults;
       continue;
+    }
+    strength.writes_amid_faults += is_amid_faults;
     strength.writes_ok++;
     strength.writes_ok_exposed += operation->complete_time_ns <= healed_ns;
     strength.writes_ok_during_faults +=

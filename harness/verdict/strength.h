@@ -22,9 +22,10 @@ struct strength {
   int64_t checked;       /* operations that were ok, or failed with an error that the model defines */
   int64_t checked_total; /* like `checked`, but including the final read */
   int64_t writes_ok;
-  int64_t writes_ok_during_faults; /* writes acknowledged while a fault was active */
-  int64_t writes_ok_exposed;       /* writes acknowledged before the last fault was healed */
-  int64_t client_exits;            /* operations with an unknown outcome because a client exited */
+  int64_t writes_ok_during_faults;               /* writes acknowledged while a fault was active */
+  int64_t writes_ok_exposed;                     /* writes acknowledged before the last fault was healed */
+  int64_t reads_amid_faults, writes_amid_faults; /* successes from the first fault to the last heal */
+  int64_t client_exits; /* operations with an unknown outcome because a client exited */
   /* Bit sets of nodes, for operations invoked after the last heal. Bit N of `contacted_nodes` is set if an
    * operation was recorded at node N, and bit N of `serving_nodes` if one of those was ok or failed with an
    * error that the model defines. */

@@ -189,3 +189,22 @@ Test(objects, a_set_of_names_is_left_after_three_unknown_changes) {
   }
   generator_free(generator);
 }
+
+Test(objects, a_function_that_has_succeeded_stays_in_use_after_unsupported) {
+  for (int has_succeeded = 0; has_succeeded < 2; has_succeeded++) {
+    struct generator *generator = open_generator("key-value", 0);
+    struct arguments call;
+    size_t deletes = 0;
+    for (size_t n = 0; n < DRAWN; n++) {
+      generator_next(generator, 0, &call);
+      if (!has(call.function, "delete"))
+        continue;
+      if (deletes++ == 0 && has_succeeded)
+        generator_learn(generator, 0, &call, OUTCOME_OK, &(struct answer){0});
+      else
+        cr_assert_eq(generator_leave_out(generator, &call, NULL), 0);
+    }
+    cr_expect(has_succeeded ? deletes > 2 : deletes == 1);
+    generator_free(generator);
+  }
+}

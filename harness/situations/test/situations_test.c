@@ -14,7 +14,7 @@ struct scenario {
   const char *model, *workload, *consistency, *leave_out;
   uint32_t refused_shapes;
   bool refuses_second_writes, has_one_writer;
-  bool is_serial;
+  bool is_serial, has_idle_node;
   int64_t lag_ns; /* Of n2, which serves the clients that only read */
   bool lacks_long_lived_keys;
 };
@@ -37,13 +37,14 @@ static void configure(struct bench *bench, struct scenario scenario) {
   bench->system.ours = false;
   bench->system.model = (char *)(scenario.model ?: "fs");
   bench->system.file_system = !scenario.model;
-  bench->settings = (struct settings){.cluster = {.system = &bench->system, .nodes = 2},
-                                      .workload = scenario.workload,
-                                      .leave_out = {{scenario.leave_out}, scenario.leave_out != NULL},
-                                      .nemesis = "none",
-                                      .floor = 100,
-                                      .clients = CLIENTS,
-                                      .client_processes = 1};
+  bench->settings =
+      (struct settings){.cluster = {.system = &bench->system, .nodes = 2 + scenario.has_idle_node},
+                        .workload = scenario.workload,
+                        .leave_out = {{scenario.leave_out}, scenario.leave_out != NULL},
+                        .nemesis = "none",
+                        .floor = 100,
+                        .clients = CLIENTS,
+                        .client_processes = 1};
   if (scenario.consistency)
     cr_assert_eq(consistency_parse("", text_of(scenario.consistency), &bench->settings.consistency, NULL), 0);
   settings_shapes(&bench->settings, &bench->traffic.shapes);
@@ -215,6 +216,10 @@ Test(situations, a_lack_of_contention_is_reported) {
   expect((struct scenario){"list-append", .has_one_writer = true}, "vacuous", "shared-write");
   expect((struct scenario){"list-append", .is_serial = true}, "valid", "overlap");
   expect((struct scenario){"cas-register", .is_serial = true}, "valid", "cas:refused");
+}
+
+Test(situations, a_node_that_serves_nothing_beside_others_is_reported) {
+  expect((struct scenario){"register", .has_idle_node = true}, "valid", "data-read:n3");
 }
 
 Test(situations, only_long_lived_keys_reach_a_replica_that_lags) {

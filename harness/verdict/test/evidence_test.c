@@ -155,6 +155,8 @@ Test(evidence, only_checked_results_count_and_the_final_read_does_not) {
   cr_expect_eq(strength.writes_ok, 48);
   cr_expect_eq(strength.writes_ok_during_faults, 7);
   cr_expect_eq(strength.writes_ok_exposed, 37);
+  cr_expect_eq(strength.writes_amid_faults, 7);
+  cr_expect_eq(strength.reads_amid_faults, 0);
   cr_expect_eq(strength.client_exits, 2);
   cr_expect_eq(strength.contacted_nodes & ~strength.serving_nodes, 1 << 3,
                "only n3 serves nothing after the heal");
@@ -181,6 +183,9 @@ Test(evidence, without_the_query_primary_a_write_at_another_node_shows_a_failove
     const struct failovers failovers = strength_measure(history, &timeline).failovers;
     cr_expect_eq(failovers.removals, 1);
     cr_expect_eq(failovers.count, next != 2);
+    struct timeline_fault all = {0, "kill-all", "kill", "n1 n2 n3", "", MS(5000), MS(7000)};
+    const struct timeline outage = {.faults = &all, .fault_count = 1, .node_count = 3};
+    cr_expect_eq(strength_measure(history, &outage).failovers.count, 0);
     history_free(history);
   }
 }

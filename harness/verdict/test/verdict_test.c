@@ -395,8 +395,8 @@ static struct fixture *fixture_with_election(const char *next, int elected_s, co
 
 Test(verdict, a_pass_says_which_faults_caused_no_failover) {
   static const char none[] =
-      "Not exercised: failover (2 faults hit the leader for up to 2.00 s, but caused no "
-      "failover; try --fault-duration 9s).";
+      "Not exercised: failover (2 faults stopped or isolated the leader for up to 2.00 s, but caused no "
+      "failover; try --fault-duration 9s and a longer --time), fault-write (no write succeeded";
   expect(fixture_with_election("n1", 6, NULL), "valid", EXIT_VALID, none);
   expect(fixture_with_election("n2", 20, NULL), "valid", EXIT_VALID, none);
   expect(fixture_with_election("n2", 6, "failover"), "valid", EXIT_VALID,
