@@ -595,11 +595,12 @@ static int leave_out_call(struct generator *generator, struct text function, str
 }
 
 int generator_leave_out(struct generator *generator, const struct arguments *args, struct error *error) {
-  if (hash_table_find(&generator->supported, sizeof(uint64_t), support_key(args)))
+  const bool is_needed = args->kind != OPERATION_CALL && workload_needs(args);
+  if (!is_needed && hash_table_find(&generator->supported, sizeof(uint64_t), support_key(args)))
     return 0;
   if (args->kind == OPERATION_CALL)
     return leave_out_call(generator, args->function, error);
-  if (workload_needs(args))
+  if (is_needed)
     return error_set(error, ERR_UNSUPPORTED,
                      "the client does not support %s, but the model fs needs mkdir, create and stat",
                      operation_name(args->kind));

@@ -9,7 +9,7 @@
 #include "harness/document.h"
 #include "harness/secure.h"
 #include "harness/words.h"
-#include "nemesis/schedule/failover.h"
+#include "nemesis/schedule/schedule.h"
 
 static void add_program(struct words *words, const char *command) {
   char *directory = program_directory();

@@ -4,7 +4,7 @@
 
 #include "harness/situations/internal.h"
 #include "harness/verdict/requested.h"
-#include "nemesis/schedule/failover.h"
+#include "nemesis/schedule/schedule.h"
 
 #define FAULTS_LISTED_MAX 3
 
