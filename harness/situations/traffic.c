@@ -140,6 +140,7 @@ static void extend(uint32_t *until, const struct operation *operation) {
 
 static void take_write(struct pass *pass, struct key_state *key, bool is_plain, struct text value) {
   const struct operation *write = pass->operation;
+  assert(write && (key->last_write || !key->has_data));
   struct traffic *traffic = pass->traffic;
   const unsigned relation =
       key->last_write ? relation_to(pass, key->last_write) & ~(unsigned)BEFORE_RESTART : 0;
@@ -267,6 +268,7 @@ static unsigned action_of(const struct model_entry *model, const struct shapes *
     return REMOVES;
   if (function < 0)
     return has_word(" stat list exists blocks ", name) ? READS : STORES;
+  assert(model->functions);
   if (model->functions[function].removes)
     return READS | REMOVES;
   if (model->functions[function].effect == EFFECT_NONE)
