@@ -203,9 +203,7 @@ uint32_t form_of(const struct arguments *operation);
 /* Returns the form that "OPERATION", "OPTION" or "OPERATION:OPTION" names, or 0 if there is none. */
 uint32_t form_named(const char *name);
 
-/* shapes.c: returns the bit set of a request's features. Those of a call are its function and variants. */
-uint32_t workload_form(const struct workload *workload, const struct arguments *request);
-/* These implement generator_shapes() for a model and for a file system. */
+/* shapes.c: these implement generator_shapes() for a model and for a file system. */
 void shapes_add_calls(struct shapes *shapes, unsigned unsupported);
 void shapes_add_operations(struct shapes *shapes, const struct bytes *lacking);
 

@@ -39,7 +39,8 @@ void shapes_add_operations(struct shapes *shapes, const struct bytes *lacking) {
   }
 }
 
-uint32_t workload_form(const struct workload *workload, const struct arguments *request) {
+/* Returns the bit set of a request's features. Those of a call are its function and variants. */
+static uint32_t workload_form(const struct workload *workload, const struct arguments *request) {
   if (request->kind != OPERATION_CALL)
     return form_of(request);
   const int index = workload_function(workload, request->function);

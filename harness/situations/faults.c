@@ -92,14 +92,11 @@ static void add_failovers(struct census *census, const struct failovers *failove
 
 void count_failovers(struct census *census) {
   const struct strength *strength = census->evidence->strength;
-  for (size_t i = 0; strength->faults_on_leader < 0 && i < census->required.count; i++) {
-    census->name = census->required.items[i];
-    if (situation_is_within(census->name, "failover"))
-      census_add(census, (struct situation_row){0},
-                 "no failover was seen, because the leader is unknown; add `questions primary`");
-  }
-  if (strength->faults_on_leader < 0)
+  if (strength->faults_on_leader < 0) {
+    census_add_required(census, "failover",
+                        "no failover was seen, because the leader is unknown; add `questions primary`");
     return;
+  }
   add_failovers(census, &strength->failovers);
   for (const struct failovers *family = strength->of_families; family->family; family++)
     add_failovers(census, family);

@@ -23,6 +23,9 @@ struct situation_row {
 void census_add(struct census *census, struct situation_row row, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* Adds, as missed, the rows of a situation that --require names and that do not exist yet. */
+void census_add_required(struct census *census, const char *situation, const char *reason);
+
 /* Each adds the rows of one situation, or none if the run gave it no chance. */
 typedef void situation_counter(struct census *census);
 

@@ -109,6 +109,14 @@ void census_add(struct census *census, struct situation_row row, const char *for
   json_array_append_new(census->rows, added);
 }
 
+void census_add_required(struct census *census, const char *situation, const char *reason) {
+  for (size_t i = 0; i < census->required.count; i++) {
+    census->name = census->required.items[i];
+    if (situation_is_within(census->name, situation))
+      census_add(census, (struct situation_row){0}, "%s", reason);
+  }
+}
+
 json_t *situations_count(const struct run_evidence *evidence) {
   struct census census = {evidence, evidence->settings, .rows = json_array()};
   if (!evidence->statistics)
@@ -120,11 +128,8 @@ json_t *situations_count(const struct run_evidence *evidence) {
     census.description = at->description;
     if (!obstacle_to(at, evidence->settings))
       at->count(&census);
-    for (size_t i = 0; at->name && i < census.required.count; i++) {
-      census.name = census.required.items[i];
-      if (situation_is_within(census.name, at->name))
-        census_add(&census, (struct situation_row){0}, "the run's faults and nodes gave it no chance");
-    }
+    if (at->name)
+      census_add_required(&census, at->name, "the run's faults and nodes gave it no chance");
   }
   words_free(&census.required);
   return census.rows;

@@ -47,10 +47,14 @@ static bool hits(const struct timeline *timeline, const struct timeline_fault *f
              : timeline_fault_hits(timeline, fault, node);
 }
 
+static bool removes(const struct timeline *timeline, const struct timeline_fault *fault, int32_t node) {
+  return hits(timeline, fault, node) && timeline_fault_effect(timeline, fault, node);
+}
+
 static size_t count_removed(const struct timeline *timeline, const struct timeline_fault *fault) {
   size_t removed = 0;
   for (int32_t node = 1; node <= (int32_t)timeline->node_count; node++)
-    removed += hits(timeline, fault, node) && timeline_fault_effect(timeline, fault, node);
+    removed += removes(timeline, fault, node);
   return removed;
 }
 
@@ -80,6 +84,26 @@ static int64_t replacement_ns(const struct history *history, const struct timeli
   return 0;
 }
 
+static void add_fault(struct failovers *failovers, const struct timeline_fault *fault, bool is_removed,
+                      int64_t changed_ns) {
+  if (changed_ns > failovers->last_ns) {
+    failovers->count++;
+    failovers->last_ns = changed_ns;
+  }
+  failovers->removals += is_removed;
+  if (is_removed && fault->healed_ns - fault->installed_ns > failovers->longest_ns)
+    failovers->longest_ns = fault->healed_ns - fault->installed_ns;
+}
+
+static struct failovers *failovers_of(struct strength *strength, const char *family) {
+  struct failovers *failovers = strength->of_families;
+  while (failovers->family && strcmp(failovers->family, family) != 0)
+    failovers++;
+  assert(failovers < strength->of_families + FAMILIES_MAX);
+  failovers->family = family;
+  return failovers;
+}
+
 static void measure_failover(const struct history *history, const struct timeline *timeline,
                              const struct timeline_fault *fault, int32_t leader, struct strength *strength) {
   const size_t removed = count_removed(timeline, fault);
@@ -87,27 +111,13 @@ static void measure_failover(const struct history *history, const struct timelin
   if (removed == timeline->node_count && !is_partition)
     return; /* An election after all nodes were down is no failover. */
   /* A partition of two nodes cuts off both, and yet a standby may take over. */
-  const bool is_removed = hits(timeline, fault, leader) && timeline_fault_effect(timeline, fault, leader) &&
-                          (2 * removed <= timeline->node_count || timeline->node_count == 2);
+  const bool is_removed =
+      removes(timeline, fault, leader) && (2 * removed <= timeline->node_count || timeline->node_count == 2);
   const int64_t changed_ns = replacement_ns(history, timeline, fault, leader);
-  struct failovers *family = strength->of_families;
-  while (family->family && strcmp(family->family, fault->family) != 0)
-    family++;
-  assert(family < strength->of_families + FAMILIES_MAX);
-  struct failovers *const counts[] = {&strength->failovers, family};
+  add_fault(&strength->failovers, fault, is_removed, changed_ns);
   /* A fault on other nodes may merely overlap the one that caused the failover. */
-  const bool counts_for_family = is_removed || (changed_ns != 0 && hits(timeline, fault, leader));
-  if (counts_for_family)
-    family->family = fault->family;
-  for (size_t i = 0; i <= counts_for_family; i++) {
-    if (changed_ns > counts[i]->last_ns) {
-      counts[i]->count++;
-      counts[i]->last_ns = changed_ns;
-    }
-    counts[i]->removals += is_removed;
-    if (is_removed && fault->healed_ns - fault->installed_ns > counts[i]->longest_ns)
-      counts[i]->longest_ns = fault->healed_ns - fault->installed_ns;
-  }
+  if (is_removed || (changed_ns != 0 && hits(timeline, fault, leader)))
+    add_fault(failovers_of(strength, fault->family), fault, is_removed, changed_ns);
 }
 
 static void measure_faults(const struct history *history, const struct timeline *timeline,

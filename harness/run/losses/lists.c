@@ -9,7 +9,7 @@
 #include "histories/transaction.h"
 
 /* The reads that show a transaction of unknown outcome. */
-struct sighting {
+struct observation {
   uint32_t first_end;  /* The earliest completion, or 0 if there is no such read */
   uint32_t last_start; /* The invocation of the one that was processed last */
 };
@@ -36,8 +36,8 @@ static bool take_appends(struct losses *losses, struct transaction *transaction)
   return has_unknown;
 }
 
-static void note_sightings(struct losses *losses, const struct operation *read,
-                           const struct transaction_step *step, struct sighting *sightings) {
+static void note_observations(struct losses *losses, const struct operation *read,
+                              const struct transaction_step *step, struct observation *observations) {
   struct object *list = ledger_find(losses, step->key);
   struct jscan elements = jscan_make(step->value.data, step->value.size);
   if (!list || !list->has_unknown_writer || !jscan_begin_array(&elements))
@@ -46,15 +46,15 @@ static void note_sightings(struct losses *losses, const struct operation *read,
     const uint32_t writer = ledger_item(losses, list, element)->unknown_writer;
     if (writer == 0)
       continue;
-    struct sighting *sighting = &sightings[writer - 1];
-    sighting->last_start = start_of(read);
-    if (sighting->first_end == 0 || end_of(read) < sighting->first_end)
-      sighting->first_end = end_of(read);
+    struct observation *observation = &observations[writer - 1];
+    observation->last_start = start_of(read);
+    if (observation->first_end == 0 || end_of(read) < observation->first_end)
+      observation->first_end = end_of(read);
   }
 }
 
 static void take_final_read(struct losses *losses, const struct operation *read,
-                            const struct transaction_step *step, const struct sighting *sightings) {
+                            const struct transaction_step *step, const struct observation *observations) {
   struct object *list = ledger_object(losses, step->key);
   losses_take_set_read(losses, list, read, step->value);
   for (struct item *item = ledger_item_at(losses, list->first_item); item;
@@ -62,9 +62,9 @@ static void take_final_read(struct losses *losses, const struct operation *read,
     if (item->unknown_writer == 0 || item->seen_at == start_of(read) || item->lost)
       continue;
     assert(item->unknown_writer <= losses->history->count);
-    const struct sighting *sighting = &sightings[item->unknown_writer - 1];
-    item->lost = sighting->first_end != 0 &&
-                 (sighting->first_end < start_of(read) || sighting->last_start == start_of(read));
+    const struct observation *observation = &observations[item->unknown_writer - 1];
+    item->lost = observation->first_end != 0 &&
+                 (observation->first_end < start_of(read) || observation->last_start == start_of(read));
     losses->lost_unacknowledged += item->lost;
   }
 }
@@ -72,7 +72,7 @@ static void take_final_read(struct losses *losses, const struct operation *read,
 void losses_take_transactions(struct losses *losses) {
   const struct history *history = losses->history;
   struct transaction transaction = {0};
-  struct sighting *sightings = xcalloc(history->count + 1, sizeof *sightings);
+  struct observation *observations = xcalloc(history->count + 1, sizeof *observations);
   const bool has_unknown = take_appends(losses, &transaction);
   for (const struct operation *at = history->operations; at < history->operations + history->count; at++) {
     if (at->outcome != OUTCOME_OK || (!has_unknown && !is_final(losses, at)) ||
@@ -80,11 +80,11 @@ void losses_take_transactions(struct losses *losses) {
       continue;
     for (size_t i = 0; i < transaction.count; i++)
       if (!transaction.steps[i].is_append && transaction.steps[i].value.data)
-        note_sightings(losses, at, &transaction.steps[i], sightings);
+        note_observations(losses, at, &transaction.steps[i], observations);
     for (size_t i = 0; i < transaction.count && is_final(losses, at); i++)
       if (!transaction.steps[i].is_append)
-        take_final_read(losses, at, &transaction.steps[i], sightings);
+        take_final_read(losses, at, &transaction.steps[i], observations);
   }
-  free(sightings);
+  free(observations);
   free(transaction.steps);
 }
