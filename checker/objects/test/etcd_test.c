@@ -271,3 +271,45 @@ Test(etcd, malformed_calls_are_refused) {
     history_free(history);
   }
 }
+
+#define PAIR_A "{\"Key\":\"a\",\"Value\":{\"Value\":\"1\"},\"ModRevision\":2,\"Version\":1}"
+#define GET_A "{\"Type\":\"range-operation\",\"Range\":{\"Start\":\"a\"}}"
+#define GET_KEY_A "{\"Type\":\"range-operation\",\"Range\":{\"Start\":\"a\",\"KeysOnly\":true}}"
+#define PUT_A "{\"Type\":\"put-operation\",\"Put\":{\"Key\":\"a\",\"Value\":{\"Value\":\"1\"}}}"
+#define LISTS(members) "{\"Count\":1,\"KVs\":[{\"Key\":\"a\"," members "}]}"
+
+Test(etcd, the_whole_response_of_a_report_is_compared) {
+  static const struct {
+    const char *step, *result;
+    enum verdict verdict;
+  } cases[] = {
+      {GET_A, "{\"Count\":1,\"KVs\":[" PAIR_A "]}", VERDICT_VALID},
+      {GET_A, "{\"Count\":1,\"KVs\":null}", VERDICT_INVALID},
+      {GET_A, "{\"Count\":1,\"KVs\":[" PAIR_A "],\"Deleted\":1}", VERDICT_INVALID},
+      {GET_A, LISTS("\"Value\":{},\"ModRevision\":2,\"Version\":1"), VERDICT_INVALID},
+      {GET_A, LISTS("\"Value\":{\"Value\":\"1\"},\"ModRevision\":2"), VERDICT_INVALID},
+      {GET_A, LISTS("\"Value\":{\"Value\":\"1\"},\"Version\":1"), VERDICT_INVALID},
+      {GET_KEY_A, LISTS("\"Value\":{},\"ModRevision\":2,\"Version\":1"), VERDICT_VALID},
+      {GET_KEY_A, "{\"Count\":1,\"KVs\":[" PAIR_A "]}", VERDICT_INVALID},
+      {PUT_A, "{\"Count\":0,\"KVs\":null,\"Deleted\":0}", VERDICT_VALID},
+      {PUT_A, "{\"Deleted\":1}", VERDICT_INVALID},
+      {PUT_A, "{\"KVs\":[" PAIR_A "]}", VERDICT_INVALID},
+  };
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    struct bytes text = {0};
+    struct history *history;
+    struct check_result result;
+    bytes_append_format(
+        &text,
+        "{\"ClientId\":1,\"Call\":1,\"Return\":2,\"Input\":{\"Txn\":{\"OperationsOnSuccess\":[" PUT_A
+        "," GET_A ",%s]}},"
+        "\"Output\":{\"Revision\":2,\"Txn\":{\"Results\":[{},{\"Count\":1,\"KVs\":[" PAIR_A "]},%s]}}}\n",
+        cases[i].step, cases[i].result);
+    cr_assert_eq(history_parse("h", (const char *)text.data, text.size, &history, NULL, NULL), 0);
+    cr_assert_eq(check_history(history, &(struct check_options){0}, &result, NULL), 0);
+    cr_assert_eq(result.verdict, cases[i].verdict, "case %zu", i);
+    check_result_free(&result);
+    history_free(history);
+    bytes_free(&text);
+  }
+}

@@ -82,9 +82,15 @@ static const char *find_obstacle(const struct etcd *etcd) {
   return NULL;
 }
 
+static bool mentions(const struct foreign *foreign, const char *name) {
+  return foreign->lines.size > 0 && memmem(foreign->lines.data, foreign->lines.size, name, strlen(name));
+}
+
 int etcd_translate(const char *name, const struct read_options *options, struct foreign *foreign,
                    struct error *error) {
-  struct etcd etcd = {0};
+  const bool is_recent = mentions(foreign, "\"KeysOnly\":") && mentions(foreign, "\"Metadata\":");
+  struct etcd etcd = {.records_mod_revisions = is_recent || mentions(foreign, "\"ModRevision\":"),
+                      .records_versions = is_recent || mentions(foreign, "\"Version\":")};
   const bool is_named = model_named(text_of(options->model)) == MODEL_ETCD;
   const char *obstacle = !is_named && (options->model || options->splits_etcd) ? "" : NULL;
   int result = obstacle ? 0 : add_all(&etcd, etcd_add_whole, name, options->budget, foreign, error);

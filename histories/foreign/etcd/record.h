@@ -25,6 +25,7 @@ struct etcd {
   struct etcd_calls calls; /* Has the interval and the place of the current record */
   struct bytes value;
   char hash[16];
+  bool records_mod_revisions, records_versions; /* Older recorders do not. */
   /* What etcd_add_whole() found */
   int64_t lowest_revision; /* 0 if there is none */
   int64_t unknown_count;

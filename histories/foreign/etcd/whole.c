@@ -124,25 +124,39 @@ static bool append_request(struct etcd *etcd, const struct etcd_record *record) 
 
 /* ---- Responses ---- */
 
-/* A count without keys answers a request for the count alone. With `hides_values`, an empty value is omitted.
- */
-static void append_found(struct etcd *etcd, struct text response, bool hides_values) {
-  const struct text count = etcd_member(response, "Count");
+/* Go omits a number that is zero, so a missing one is unchecked only if the recorder never writes it. */
+static void append_found(struct etcd *etcd, struct text response, bool is_keys_only) {
   struct jscan pairs = items_of(response, "KVs");
-  append(etcd, "\"count\":", count);
-  if (etcd_number(count) > 0 && jscan_peek(&pairs) == ']')
-    return;
+  separate(etcd);
+  append(etcd, "\"count\":", etcd_member(response, "Count"));
   append_text(etcd, ",\"kvs\":[");
   for (struct text pair; next_item(&pairs, &pair);) {
-    const struct text value = etcd_value(etcd, pair);
+    struct text value = etcd_value(etcd, pair);
+    if (is_keys_only) /* A stored value of this length would be hashed, so the text matches none. */
+      value = text_of(spells_zero(value) ? NULL : "\"(a value despite KeysOnly)\"");
     separate(etcd);
     append(etcd, "[", etcd_member(pair, "Key"));
-    append(etcd, ",", hides_values && spells_zero(value) ? (struct text){0} : value);
-    append(etcd, ",", etcd_member(pair, "ModRevision"));
-    append_unless_zero(etcd, ",", etcd_member(pair, "Version"));
+    append(etcd, ",", value);
+    append(etcd, ",", member_or(pair, "ModRevision", etcd->records_mod_revisions ? "0" : NULL));
+    if (etcd->records_versions)
+      append(etcd, ",", member_or(pair, "Version", "0"));
     append_text(etcd, "]");
   }
   append_text(etcd, "]");
+}
+
+static bool asks_for_keys_only(struct text range) {
+  return etcd_is_true(etcd_member(range, "KeysOnly"));
+}
+
+/* Also appends the parts that the step cannot have, unless they are empty, so that the model refutes them. */
+static void append_result(struct etcd *etcd, struct text step, struct text result) {
+  struct jscan pairs = items_of(result, "KVs");
+  if (has_type(step, "delete-operation") || !spells_zero(etcd_member(result, "Deleted")))
+    append(etcd, "\"deleted\":", etcd_member(result, "Deleted"));
+  if (has_type(step, "range-operation") || jscan_peek(&pairs) != ']' ||
+      !spells_zero(etcd_member(result, "Count")))
+    append_found(etcd, result, asks_for_keys_only(etcd_member(step, "Range")));
 }
 
 static void append_results(struct etcd *etcd, struct text request, struct text response) {
@@ -155,10 +169,7 @@ static void append_results(struct etcd *etcd, struct text request, struct text r
       step = (struct text){0};
     separate(etcd);
     append_text(etcd, "{");
-    if (has_type(step, "delete-operation"))
-      append(etcd, "\"deleted\":", etcd_member(result, "Deleted"));
-    else if (has_type(step, "range-operation")) /* Here, the keys-only option is not recorded. */
-      append_found(etcd, result, true);
+    append_result(etcd, step, result);
     append_text(etcd, "}");
   }
   append_text(etcd, "]");
@@ -183,12 +194,10 @@ static void append_response(struct etcd *etcd, const struct etcd_record *record,
   if (number > 0 && (etcd->lowest_revision == 0 || number < etcd->lowest_revision))
     etcd->lowest_revision = number;
   append(etcd, ",\"value\":{\"revision\":", revision);
-  if (request[ETCD_RANGE].data && response[ETCD_RANGE].data) {
-    separate(etcd);
-    append_found(etcd, response[ETCD_RANGE], etcd_is_true(etcd_member(request[ETCD_RANGE], "KeysOnly")));
-  } else if (request[ETCD_TXN].data && response[ETCD_TXN].data) {
+  if (request[ETCD_RANGE].data && response[ETCD_RANGE].data)
+    append_found(etcd, response[ETCD_RANGE], asks_for_keys_only(request[ETCD_RANGE]));
+  else if (request[ETCD_TXN].data && response[ETCD_TXN].data)
     append_results(etcd, request[ETCD_TXN], response[ETCD_TXN]);
-  }
   append_text(etcd, "}");
 }
 
