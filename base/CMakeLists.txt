@@ -17,6 +17,6 @@ target_link_libraries(test-scratch-directory PUBLIC assay-base)
 add_library(test-counted-memory OBJECT EXCLUDE_FROM_ALL test/counted_memory.c)
 target_link_options(test-counted-memory INTERFACE LINKER:--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strdup,--wrap=free)
 
-foreach(name bytes pages random flags file log printable disk_space sorted hash_table heap ddmin reap spawn)
+foreach(name bytes pages random flags file log machine printable disk_space sorted hash_table heap ddmin reap spawn)
   assay_test(base-${name} test/${name}_test.c LINK assay-base)
 endforeach()

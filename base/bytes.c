@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -10,12 +11,29 @@
 #include "base/error.h"
 #include "base/log.h"
 
-static void *or_die(void *memory, size_t size) {
-  if (!memory && size > 0) {
-    log_divert(NULL); /* write the fatal error to stderr, not to a log sink */
-    log_error("out of memory: cannot allocate %zu bytes", size);
-    _exit(EXIT_HARNESS);
+static void (*memory_handler)(void);
+
+void on_allocation_failure(void (*handler)(void)) {
+  memory_handler = handler;
+}
+
+void allocation_failed(size_t size) {
+  static atomic_flag is_ending = ATOMIC_FLAG_INIT;
+  static _Thread_local bool is_in_handler;
+  if (memory_handler && !is_in_handler) {
+    while (atomic_flag_test_and_set(&is_ending))
+      pause(); /* Another thread is ending the process. */
+    is_in_handler = true;
+    memory_handler();
   }
+  log_divert(NULL); /* write the fatal error to stderr, not to a log sink */
+  log_error("out of memory: cannot allocate %zu bytes", size);
+  _exit(EXIT_HARNESS);
+}
+
+static void *or_die(void *memory, size_t size) {
+  if (!memory && size > 0)
+    allocation_failed(size);
   return memory;
 }
 

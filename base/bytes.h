@@ -191,7 +191,13 @@ uint64_t checksum(const void *data, size_t size);
  * `so_far` (0 at first). The result depends on where the chunks are split. */
 uint64_t checksum_fold(uint64_t so_far, const void *data, size_t size);
 
-/* Allocation wrappers that never return NULL. If memory runs out, the process exits with EXIT_HARNESS. */
+/* Ends the process with EXIT_HARNESS after a failed allocation. */
+_Noreturn void allocation_failed(size_t size);
+/* Sets a function that allocation_failed() calls first, in one thread, and that may exit in its own way. NULL
+ * removes it. */
+void on_allocation_failure(void (*handler)(void));
+
+/* Allocation wrappers that never return NULL, but call allocation_failed(). */
 void *xmalloc(size_t size);
 void *xcalloc(size_t count, size_t size);
 void *xrealloc(void *memory, size_t size);

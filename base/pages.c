@@ -4,11 +4,8 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/mman.h>
-#include <unistd.h>
 
 #include "base/bytes.h"
-#include "base/error.h"
-#include "base/log.h"
 
 #define LARGE_PAGE ((size_t)2 << 20)
 
@@ -26,16 +23,11 @@ size_t pages_round(size_t size) {
   return is_large(size) ? whole_pages(size) : size;
 }
 
-static _Noreturn void die(size_t bytes) {
-  log_error("out of memory: cannot allocate %zu bytes", bytes);
-  _exit(EXIT_HARNESS);
-}
-
 /* Maps a zeroed range that is aligned to a huge page. */
 static char *map(size_t bytes) {
   char *memory = mmap(NULL, bytes + LARGE_PAGE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   if (memory == MAP_FAILED)
-    die(bytes);
+    allocation_failed(bytes);
   const size_t before = -(uintptr_t)memory & (LARGE_PAGE - 1);
   if (before > 0)
     munmap(memory, before);
@@ -55,7 +47,7 @@ void *pages_take(size_t size) {
 static void move(char *place, char *memory, size_t bytes, size_t kept) {
   for (size_t at = 0; at < kept; at += LARGE_PAGE)
     if (mremap(memory + at, LARGE_PAGE, LARGE_PAGE, MREMAP_MAYMOVE | MREMAP_FIXED, place + at) == MAP_FAILED)
-      die(kept);
+      allocation_failed(kept);
   if (kept < bytes)
     munmap(memory + kept, bytes - kept);
 }

@@ -21,8 +21,6 @@
  * 5. Find what still holds. An invalid history goes through step 3 again at weaker levels (weaker.h).
  *
  * The commands check, explain and report all come here through checked_read() in harness/check/checked.c. */
-#include <unistd.h>
-
 #include "checker/checker.h"
 #include "checker/fs/check_file_system.h"
 #include "checker/objects/check_calls.h"
@@ -32,15 +30,10 @@
 
 #define DEFAULT_TIME_BUDGET_NS (60 * NS_PER_S)
 
-static uint64_t half_of_memory(void) {
-  long pages = sysconf(_SC_PHYS_PAGES), size = sysconf(_SC_PAGESIZE);
-  return pages > 0 && size > 0 ? (uint64_t)pages / 2 * (uint64_t)size : 0;
-}
-
 struct check_options check_options_with_defaults(const struct check_options *options) {
   struct check_options given = *options;
   given.time_budget_ns = given.time_budget_ns > 0 ? given.time_budget_ns : DEFAULT_TIME_BUDGET_NS;
-  given.memory_budget = given.memory_budget > 0 ? given.memory_budget : half_of_memory();
+  given.memory_budget = given.memory_budget > 0 ? given.memory_budget : memory_limit() / 2 + 1;
   return given;
 }
 

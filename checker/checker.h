@@ -36,7 +36,7 @@ struct model_program {
 struct check_options {
   enum check_engine engine;
   int64_t time_budget_ns; /* 0 for the default of 60 s */
-  uint64_t memory_budget; /* in bytes; 0 for the default of half the machine's memory */
+  uint64_t memory_budget; /* in bytes; 0 for the default of half of memory_limit() */
   bool minimise;          /* if the history is invalid, find and explain a minimal counterexample */
   bool surveys; /* with `minimise`: continue past the first violation, and fill in the result's survey */
   /* model for a history of calls; NULL to use the one that the history names */

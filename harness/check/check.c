@@ -3,9 +3,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/base.h"
 #include "base/manual/manual.h"
+#include "base/pages.h"
 #include "checker/checker.h"
 #include "harness/check/anomalies.h"
 #include "harness/check/checked.h"
@@ -161,12 +163,54 @@ static int write_files(const struct check_settings *settings, const struct histo
   return 0;
 }
 
+/* Returns the more severe of two exit codes: 0 (valid) < 2 (unknown) < 3 (failed) < 1 (invalid). */
+static int worse(int one, int other) {
+  static const int weight[] = {[EXIT_VALID] = 0, [EXIT_UNKNOWN] = 1, [EXIT_HARNESS] = 2, [EXIT_INVALID] = 3};
+  return weight[other] > weight[one] ? other : one;
+}
+
+static void report_verdict(const struct check_settings *settings, const struct checked *checked,
+                           int64_t began_ns) {
+  add_verdict(settings, checked, began_ns);
+  if (settings->json)
+    print_json(settings, checked);
+  else
+    print_text(checked);
+}
+
+#define RESERVE_SIZE ((size_t)2 << 20)
+
+/* What give_up() needs. Budgets count memory in use, but `ulimit -v` also counts reserved addresses, so an
+ * allocation can fail within the budget. */
+static struct {
+  const struct check_settings *settings;
+  char *const *names; /* The current history and the later ones */
+  int count, worst;
+  void *reserve; /* Freed to make room for the report */
+} progress;
+
+static void give_up(void) {
+  pages_free(progress.reserve, RESERVE_SIZE);
+  for (int i = 0; i < progress.count; i++) {
+    struct checked checked = {.path = xstrdup(progress.names[i])};
+    checked_give_up(&checked, &progress.settings->check,
+                    i == 0 ? "the memory ran out; raise the limit of the process (ulimit -v)"
+                           : "not checked, because the memory ran out on an earlier file");
+    report_verdict(progress.settings, &checked, time_monotonic_ns());
+    checked_close(&checked);
+  }
+  fflush(stdout);
+  _exit(junit_finish(progress.settings->junit, worse(progress.worst, EXIT_UNKNOWN)));
+}
+
 static int check_file(const struct check_settings *settings, const char *path,
                       struct etcd_client_files *clients) {
   struct checked checked;
   struct error error = {0};
   const int64_t began_ns = time_monotonic_ns();
+  on_allocation_failure(give_up);
   const int status = checked_read("assay check", path, &settings->check, &checked, &error);
+  on_allocation_failure(NULL);
   int exit_code = verdict_exit_code(checked.result.verdict);
   assert(status != 0 || checked.history);
   if (checked.history)
@@ -174,11 +218,7 @@ static int check_file(const struct check_settings *settings, const char *path,
   if (status != 0) {
     exit_code = fail(settings, path, error.message);
   } else {
-    add_verdict(settings, &checked, began_ns);
-    if (settings->json)
-      print_json(settings, &checked);
-    else
-      print_text(&checked);
+    report_verdict(settings, &checked, began_ns);
     if (checked.result.verdict == VERDICT_VALID)
       report_run(settings, path);
     if (write_files(settings, checked.history, &checked.result, &error) != 0) {
@@ -191,31 +231,23 @@ static int check_file(const struct check_settings *settings, const char *path,
   return exit_code;
 }
 
-/* Returns the more severe of two exit codes: 0 (valid) < 2 (unknown) < 3 (failed) < 1 (invalid). */
-static int worse(int one, int other) {
-  static const int weight[] = {[EXIT_VALID] = 0, [EXIT_UNKNOWN] = 1, [EXIT_HARNESS] = 2, [EXIT_INVALID] = 3};
-  return weight[other] > weight[one] ? other : one;
-}
-
 /* Checks the history that an argument names. A shell passes on a glob that matches nothing, as happens for
  * the history.jsonl of runs that are compressed, so the glob is retried with the compressed suffix. */
-static int check_named(const struct check_settings *settings, const char *name,
-                       struct etcd_client_files *clients) {
+static void check_named(const struct check_settings *settings, const char *name,
+                        struct etcd_client_files *clients) {
   char *path = NULL, *pattern = NULL;
   struct error error;
   glob_t found = {0};
-  int worst = EXIT_VALID;
   if (store_history_find(settings->store, name, &path, &error) == 0)
-    worst = check_file(settings, path, clients);
+    progress.worst = worse(progress.worst, check_file(settings, path, clients));
   else if (settings->certificate || settings->counterexample ||
            asprintf(&pattern, "%s" PACKED_SUFFIX, name) < 0 || glob(pattern, 0, NULL, &found) != 0)
-    worst = fail(settings, name, error.message);
+    progress.worst = worse(progress.worst, fail(settings, name, error.message));
   for (size_t i = 0; i < found.gl_pathc; i++)
-    worst = worse(worst, check_file(settings, found.gl_pathv[i], clients));
+    progress.worst = worse(progress.worst, check_file(settings, found.gl_pathv[i], clients));
   globfree(&found);
   free(pattern);
   free(path);
-  return worst;
 }
 
 static int check_usage(const struct check_settings *settings, int count, struct error *error) {
@@ -235,12 +267,15 @@ static int check_all(struct check_settings *settings, char *const *names, int co
     junit_add_error(settings->junit, error.message);
     return EXIT_USAGE;
   }
-  int worst = EXIT_VALID;
   struct etcd_client_files clients = {0};
-  for (int i = 0; i < count; i++)
-    worst = worse(worst, check_named(settings, names[i], &clients));
+  progress.settings = settings;
+  progress.reserve = pages_take(RESERVE_SIZE);
+  for (progress.names = names, progress.count = count; progress.count > 0; progress.names++, progress.count--)
+    check_named(settings, *progress.names, &clients);
+  pages_free(progress.reserve, RESERVE_SIZE);
+  progress.settings = NULL;
   etcd_client_files_end(&clients, "assay check");
-  return worst;
+  return progress.worst;
 }
 
 #define OWN_FLAGS 6u

@@ -193,6 +193,16 @@ static int read_within_budgets(const char *program, const struct check_flags *fl
   return status;
 }
 
+void checked_give_up(struct checked *checked, const struct check_flags *flags, const char *reason) {
+  assert(!checked->history);
+  checked->is_unread = true;
+  checked->history = history_new();
+  checked->result =
+      (struct check_result){.consistency = flags->history.reading.dialect.conventions.consistency,
+                            .verdict = VERDICT_UNKNOWN,
+                            .explanation = xstrdup(reason)};
+}
+
 int checked_read(const char *program, const char *path, const struct check_flags *flags,
                  struct checked *checked, struct error *error) {
   const int64_t began_ns = time_monotonic_ns();
@@ -200,14 +210,8 @@ int checked_read(const char *program, const char *path, const struct check_flags
   *checked = (struct checked){.path = xstrdup(path)};
   int status = read_within_budgets(program, flags, path, &checked->history, &options, error);
   checked->read_seconds = time_seconds_since(began_ns);
-  if (status == ERR_BUDGET) {
-    assert(!checked->history);
-    checked->is_unread = true;
-    checked->history = history_new();
-    checked->result =
-        (struct check_result){.consistency = flags->history.reading.dialect.conventions.consistency,
-                              .verdict = VERDICT_UNKNOWN,
-                              .explanation = xstrdup(error->message)};
+  if (status == ERR_BUDGET || status == ERR_NO_MEMORY) {
+    checked_give_up(checked, flags, error->message);
     return 0;
   }
   if (status != 0)

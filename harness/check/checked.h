@@ -22,6 +22,8 @@ int checked_read(const char *program, const char *path, const struct check_flags
  * ERR_BAD_INPUT only for wrong flags, as command_run() expects. Call history_flags_free() in either case. */
 int checked_open(const char *program, const char *store, const char *argument, struct check_flags *flags,
                  struct checked *checked, struct error *error);
+/* Gives a file that was not read the verdict unknown. */
+void checked_give_up(struct checked *checked, const struct check_flags *flags, const char *reason);
 void checked_close(struct checked *checked);
 
 /* Appends what a verdict rests on, such as "; guessed model: register, 3 keys", if the user did not say it.

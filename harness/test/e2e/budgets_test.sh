@@ -33,7 +33,16 @@ expect 0 'valid: 9 000 operations' check vector.zst
 
 yes '' | expand blank.zst ''
 expect 2 'blank.zst: unknown: the memory budget ran out' check --memory-budget 20M blank.zst
-expect 3 'blank.zst: not enough memory' check blank.zst
+expect 2 'blank.zst: unknown: the memory budget ran out' check blank.zst
+expect 2 'blank.zst: not enough memory' check --memory-budget 10G blank.zst
+
+# A failed allocation gives a verdict too.
+yes "${json%$'\n'}" | head -n 4000000 | zstd -q >long.zst
+cramped() { (ulimit -v 150000 && exec "$assay" check "$@"); }
+cramped --memory-budget 10G --json --junit junit.xml good.jsonl long.zst good.jsonl >results
+expect 0 '^\["valid","unknown","unknown"\]$' jq -cs 'map(.verdict)' results
+expect 0 '' grep -q '<failure.*the memory ran out' junit.xml
+expect 2 'long.zst: unknown' cramped long.zst
 
 # The part that was read is valid, but that must not become the verdict.
 yes '' | expand padded.zst "$json"
