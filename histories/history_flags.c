@@ -46,7 +46,7 @@ void history_flags_declare_naming(struct history_flags *history, struct flag *fl
        "read a member or column as one of Assay's, such as v=value, Input.K=key or tag=ignored", 0, 0},
       {"function", FLAG_LIST, &history->functions, "NAME=F",
        "read a function as one of a model's, such as set=put or ping=ignored", 0, 0},
-      {"missing-is-null", FLAG_BOOL, &history->reading.dialect.missing_is_null, NULL,
+      {"missing-is-null", FLAG_BOOL, &history->reading.dialect.conventions.missing_is_null, NULL,
        "the recorder omits a value that is null", 0, 0},
   };
   memcpy(flags, declared, sizeof declared);
@@ -164,7 +164,7 @@ bool history_flags_any(const struct history_flags *history) {
   return history->model_command || history->format || history->keys || history->given_initial ||
          history->reading.model || history->empty || history->consistency ||
          history->members.count + history->functions.count + history->returns.count > 0 ||
-         history->reading.dialect.missing_is_null;
+         history->reading.dialect.conventions.missing_is_null;
 }
 
 void history_flags_free(struct history_flags *history) {

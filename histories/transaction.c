@@ -95,8 +95,36 @@ bool history_records_order(const struct history *history, enum transaction_order
   return order == ORDER_FREE || !history->lacks_invocations;
 }
 
+/* Elle takes ["r", 7] for an empty read. But if all reads are like that, the recorder may repeat its
+ * invocations without the results. Returns the first such operation, or NULL. */
+static const struct operation *find_without_results(const struct history *history) {
+  struct transaction transaction = {0};
+  const struct operation *first = NULL;
+  bool has_results = history->conventions.missing_is_null || history->lacks_invocations;
+  for (size_t i = 0; i < history->count && !has_results; i++) {
+    const struct operation *operation = &history->operations[i];
+    if (operation->outcome != OUTCOME_OK ||
+        transaction_parse(operation_output(operation), true, &transaction))
+      continue;
+    for (size_t step = 0; step < transaction.count; step++) {
+      has_results |= !transaction.steps[step].is_append && !transaction.steps[step].is_short;
+      if (!first && transaction.steps[step].is_short)
+        first = operation;
+    }
+  }
+  free(transaction.steps);
+  return has_results ? NULL : first;
+}
+
 int history_isolation(const struct history *history, struct consistency *level, struct error *error) {
   *level = history->conventions.consistency;
+  const struct operation *bare = find_without_results(history);
+  if (bare)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "index %" PRIu64
+        ": no read has a result; record [\"r\", key, list], or pass --missing-is-null if all these lists were empty",
+        bare->invoke_index);
   if (history->unordered_line != 0)
     return error_set(error, ERR_BAD_INPUT,
                      "line %" PRIu32
@@ -172,11 +200,12 @@ static const char *take_step(const char **at, bool has_result, struct transactio
   step->is_append = text_equal(name, text_of("\"append\""));
   step->key = next_item(at);
   step->value = next_item(at);
+  step->is_short = !step->value.data;
   *at = skip_separators(*at);
   if (!step->is_append && !text_equal(name, text_of("\"r\"")) && !text_equal(name, text_of("\"read\"")))
     return has_word(" \"w\" \"write\" ", name) ? OF_REGISTERS
                                                : "each step of a transaction must be " STEP_FORMS;
-  if (*(*at)++ != ']' || !step->key.data || (!step->value.data && (step->is_append || has_result)))
+  if (*(*at)++ != ']' || !step->key.data || (!step->value.data && step->is_append))
     return "each step of a transaction must be " STEP_FORMS;
   if (step->is_append)
     return spells_null(step->value) ? "an append needs an element other than null" : NULL;
@@ -198,12 +227,44 @@ const char *transaction_parse(struct text json, bool has_results, struct transac
   return NULL;
 }
 
+static bool has_no_steps(struct text json) {
+  return !json.data || (*json.data == '[' && *skip_separators(json.data + 1) == ']');
+}
+
+/* Returns true if `whole` has the appends of `part`, in the same order. */
+static bool has_appends_of(const struct transaction *whole, const struct transaction *part) {
+  size_t at = 0;
+  for (size_t i = 0; i < part->count; i++) {
+    const struct transaction_step *wanted = &part->steps[i];
+    bool is_found = !wanted->is_append;
+    for (; !is_found && at < whole->count; at++)
+      is_found = whole->steps[at].is_append && canonical_equal(whole->steps[at].key, wanted->key) &&
+                 canonical_equal(whole->steps[at].value, wanted->value);
+    if (!is_found)
+      return false;
+  }
+  return true;
+}
+
+struct text transaction_attempted(struct text invoked, struct text completed) {
+  if (has_no_steps(invoked))
+    return completed;
+  struct transaction before = {0}, after = {0};
+  struct text fuller = invoked;
+  if (!transaction_parse(invoked, false, &before) && !transaction_parse(completed, false, &after) &&
+      !has_appends_of(&before, &after))
+    fuller = has_appends_of(&after, &before) ? completed : (struct text){0};
+  free(before.steps);
+  free(after.steps);
+  return fuller;
+}
+
 const char *transaction_parse_result(struct text input, struct text output, struct transaction *transaction) {
   static const char differs[] =
       "the steps of the ok differ from those of its invocation; an ok must repeat them "
       "in the same order, with the list that each read returned";
   const char *problem = transaction_parse(output, true, transaction);
-  if (problem || !input.data || input.data == output.data)
+  if (problem || has_no_steps(input) || input.data == output.data)
     return problem;
   if (*input.data != '[')
     return differs;
@@ -222,13 +283,19 @@ const char *transaction_parse_result(struct text input, struct text output, stru
 
 int transaction_read(const struct operation *operation, struct transaction *transaction,
                      struct error *error) {
-  const struct text input = operation_input(operation), output = operation_output(operation);
+  const struct text output = operation_output(operation);
   const bool is_ok = operation->outcome == OUTCOME_OK;
+  struct text input = operation_input(operation);
+  if (!input.data && operation->outcome == OUTCOME_FAIL)
+    input = text_of("[]");
   const char *problem = is_ok && output.data ? transaction_parse_result(input, output, transaction)
                                              : transaction_parse(input, false, transaction);
   for (size_t i = 0; !problem && is_ok && !output.data && i < transaction->count; i++)
     if (!transaction->steps[i].is_append)
       problem = "the ok has no \"value\"; it must repeat the steps, with the list that each read returned";
+  if (!input.data && operation->outcome == OUTCOME_INFO)
+    problem =
+        "this transaction may have taken effect, but its steps are unknown; record them in its invocation or its info";
   if (operation->arguments->key.data)
     problem = "a transaction has its keys in its steps; check each \"key\" as a history of its own, or pass "
               "--member key=" NAME_IGNORED;

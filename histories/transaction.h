@@ -15,6 +15,7 @@
 /* The texts are JSON, and point into the operation's value. */
 struct transaction_step {
   bool is_append;
+  bool is_short; /* A read without a third item, such as ["r", 7] */
   struct text key;
   struct text
       value; /* The element, or the list that was read. Absent for null, and for a read without result */
@@ -49,6 +50,10 @@ bool history_records_order(const struct history *history, enum transaction_order
 const char *transaction_parse(struct text json, bool has_results, struct transaction *transaction);
 /* Like transaction_parse() for an ok, whose steps must be those of the invocation's value `input`. */
 const char *transaction_parse_result(struct text input, struct text output, struct transaction *transaction);
+
+/* Returns the steps of a fail or an info: of the values of its invocation and its completion, the one that
+ * has all appends of the other. Returns an absent text if neither does. */
+struct text transaction_attempted(struct text invoked, struct text completed);
 
 /* Reads the steps of an operation. Only the reads of an ok have results. Returns ERR_BAD_INPUT with the index
  * of the operation. */

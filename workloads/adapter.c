@@ -225,6 +225,9 @@ static uint64_t find_node(struct adapter *adapter, struct text json) {
 static const char *check_steps(const struct adapter_call *call, struct text value) {
   struct transaction transaction = {0};
   const char *problem = transaction_parse_result(call->steps, value, &transaction);
+  for (size_t i = 0; !problem && i < transaction.count; i++)
+    if (transaction.steps[i].is_short)
+      problem = "a read must return a list or null";
   free(transaction.steps);
   return problem;
 }

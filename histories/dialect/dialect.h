@@ -95,6 +95,7 @@ struct conventions {
   enum returns returns[KNOWN_FUNCTIONS];
   struct text empty;              /* A result that stands for null, as JSON; absent if none was specified */
   struct consistency consistency; /* The guarantee to check */
+  bool missing_is_null;           /* True if the recorder omits a "value" that is null */
   /* True if `assay run` recorded the history. The client protocol fixes its form, so nothing is guessed, and
    * the results of writes have no meaning. */
   bool is_of_run;
@@ -127,8 +128,7 @@ struct text name_map_find(const struct name_map *renames, struct text theirs);
 struct dialect {
   struct name_map members, functions;
   struct conventions conventions;
-  bool missing_is_null; /* True if the recorder omits a "value" that is null */
-  bool folds_case;      /* True to read "PUT" as "put". Custom models need the exact names. */
+  bool folds_case; /* True to read "PUT" as "put". Custom models need the exact names. */
 };
 
 #endif

@@ -109,7 +109,7 @@ int parser_conclude(struct parser *parser) {
                  "%s:%" PRIu64 ": this line is not an operation and was skipped, like %" PRIu64 " more",
                  parser->name, parser->skipped_line, parser->skipped_count - 1);
   enum omission omission = OMISSION_UNEXPLAINED;
-  if (parser->dialect.missing_is_null)
+  if (parser->dialect.conventions.missing_is_null)
     omission = OMISSION_NULL;
   else if (history->header.data && !parser->is_timeless)
     omission = OMISSION_LIKELY_NULL;

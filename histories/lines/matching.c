@@ -189,3 +189,19 @@ bool line_supply_members(struct parser *parser, struct parsed_line *line) {
   history->sessionless_line = history->sessionless_line ?: (uint32_t)parser_file_line(parser);
   return true;
 }
+
+void line_take_attempt(struct parser *parser, const struct parsed_line *line, struct text value) {
+  struct history *history = parser->history;
+  const struct text input = operation_input(line->operation);
+  if (text_equal(value, input) ||
+      (history->model.data && model_traits(history->model)->family != TRANSACTION_FAMILY) ||
+      !is_transaction(value))
+    return;
+  const struct text steps = transaction_attempted(input, history_text(history, value.data, value.size));
+  if (steps.data && !text_equal(steps, input))
+    history_change_arguments(history, line->state->operation)->value = steps;
+  else if (!steps.data && line->type == TYPE_INFO)
+    parser_defect(
+        parser,
+        "this info and its invocation list different appends; one of them must list all that were sent");
+}

@@ -63,4 +63,7 @@ bool line_find_operation(struct parser *parser, struct parsed_line *line, char v
  * ambiguous. */
 bool line_supply_members(struct parser *parser, struct parsed_line *line);
 
+/* Reads the value of a fail or an info. For a transaction, it may have steps that the invocation lacks. */
+void line_take_attempt(struct parser *parser, const struct parsed_line *line, struct text value);
+
 #endif

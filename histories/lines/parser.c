@@ -132,6 +132,10 @@ static void read_call(struct parser *parser, struct parsed_line *line, unsigned 
   struct text span = {0};
   if (!jscan_skip(&parser->decoder.json, &span))
     return;
+  if (member == LINE_VALUE && line->type != TYPE_INVOKE && line->type != TYPE_OK) {
+    line_take_attempt(parser, line, span);
+    return;
+  }
   /* A write often returns its argument, which saves a lookup. */
   const struct text input = line->operation ? operation_input(line->operation) : (struct text){0};
   span = text_equal(span, input) ? input : history_text(parser->history, span.data, span.size);

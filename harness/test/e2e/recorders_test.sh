@@ -37,6 +37,26 @@ json_has() { # FILE CONDITION
   [ "$("$assay" check --json "$1" 2>/dev/null | jq "$2")" = true ] || fail "$1: not $2"
 }
 
+# ---- Forms of transactions
+txn() { echo "{:process $1 :type :invoke :f :txn :value $2} {:process $1 :type :$3 :f :txn :value $4}"; }
+sees_y=$(txn 1 '[[:r :y]]' ok '[[:r :y [1]]]')
+for invoked in nil '[]' '[[:append :x 1]]'; do
+  lines "$(txn 0 "$invoked" info '[[:append :x 1] [:append :y 1]]')" "$sees_y"
+  gives 0 valid
+  sed -i s/:info/:fail/ h
+  gives 1 G1a
+done
+lines "$(txn 0 '[[:append :x 1] [:append :y 1]]' info '[[:append :x 1]]')" "$(txn 2 nil fail nil)" "$sees_y"
+gives 0 valid
+lines "$(txn 0 '[[:append :x 1]]' info '[[:append :y 1]]')" "$sees_y"
+gives 3 'list different appends'
+lines "$(txn 0 nil info nil)" "$sees_y"
+gives 3 'its steps are unknown'
+lines "$(txn 0 '[]' ok '[[:append :y 1]]')" "$(txn 1 '[[:r :y]]' ok '[[:r :y]]')"
+needs_flags 1 --missing-is-null
+echo "$sees_y" >>h
+gives 1 invalid
+
 # ---- Members and functions
 calls 'write - - "v":1' 'write - - "v":2' 'read - - - "v":1'
 needs_flags 1 --member v=value
