@@ -1,5 +1,5 @@
 add_library(assay-check STATIC
-  check.c certificate.c result.c stream.c weaker.c fs/check_file_system.c fs/commit_order.c fs/pool.c
+  check.c certificate.c result.c stream.c time_doubts.c weaker.c fs/check_file_system.c fs/commit_order.c fs/pool.c
   common/batches.c common/components.c common/intern.c common/names.c common/placement.c common/records.c common/rewrite.c
   fs/model/facts.c fs/model/footprint.c fs/model/model.c fs/model/presence.c fs/model/step.c fs/model/tree.c fs/model/watch.c
   fs/replay/fs.c fs/replay/guesses.c fs/replay/lookahead.c fs/replay/reach.c fs/replay/replay.c fs/replay/conflicts.c
@@ -39,6 +39,8 @@ assay_test(checker-certificate test/certificate_test.c objects/test/small_calls.
 assay_test(checker-receipts test/receipts_test.c LINK assay-check-bench)
 assay_test(checker-results test/results_test.c LINK assay-check-bench)
 assay_test(checker-shapes test/shapes_test.c LINK assay-check-bench)
+assay_test(checker-spelled_times test/spelled_times_test.c LINK assay-check)
+assay_test(checker-exported test/exported_test.c LINK assay-check)
 assay_test(checker-search test/search_test.c LINK assay-check-bench assay-check-oracle)
 assay_test(checker-local test/local_test.c LINK assay-check-bench assay-check-oracle)
 assay_test(checker-sat fs/solver/test/sat_test.c LINK assay-check)

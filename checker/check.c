@@ -14,7 +14,8 @@
  *      transactions/  Appends to lists. Reads reveal the order of the appends, which gives a graph of
  *                     dependencies, and each isolation level forbids certain cycles in it.
  *    A check that exhausts its budget ends as unknown. If step 2 had to guess, the other plausible readings
- *    are decided too, and the history is refused unless they agree (objects/reading/doubts.h).
+ *    are decided too, and the history is refused unless they agree (objects/reading/doubts.h). The same holds
+ * for the unit and the order of its times (time_doubts.h).
  * 4. Give evidence. A valid verdict has an order, which assay-verify executes on its own implementation of
  *    the model (verify/). An invalid one has a few operations that contradict each other, an explanation and,
  *    if the history proves one, the name of the anomaly.
@@ -25,6 +26,7 @@
 #include "checker/fs/check_file_system.h"
 #include "checker/objects/check_calls.h"
 #include "checker/objects/program.h"
+#include "checker/time_doubts.h"
 #include "checker/transactions/transactions.h"
 #include "checker/weaker.h"
 
@@ -57,8 +59,7 @@ static bool holds_with_smaller_bound(const struct history *history, history_chec
 
 static int check_stale(const struct history *history, history_checker *check, struct check_options options,
                        struct check_result *result, struct error *error) {
-  const struct consistency consistency = history->conventions.consistency;
-  const int64_t start_ns = time_monotonic_ns(), span_ns = history_span_ns(history);
+  const int64_t start_ns = time_monotonic_ns();
   if (history_check_timed(history, error) != 0)
     return ERR_BAD_INPUT;
   const bool holds = !options.program && holds_with_smaller_bound(history, check, options, result);
@@ -66,16 +67,6 @@ static int check_stale(const struct history *history, history_checker *check, st
   options.time_budget_ns = used_ns < options.time_budget_ns ? options.time_budget_ns - used_ns : 1;
   const int status = holds ? 0 : check(history, &options, result, error);
   result->seconds = (holds ? 0 : result->seconds) + (double)used_ns / (double)NS_PER_S;
-  if (status == 0 && history->clock.unit_ns > 1)
-    warnings_add(
-        &result->warnings,
-        "the times have fractions, so their unit was taken to be %s; if that is wrong, write them as integer nanoseconds",
-        consistency_bound(history->clock.unit_ns).text);
-  if (status == 0 && result->verdict == VERDICT_VALID && span_ns > 0 && span_ns <= consistency.bound_ns)
-    warnings_add(
-        &result->warnings,
-        "the history spans only %s, so no read can violate %s by its age; integer times are taken as nanoseconds",
-        consistency_bound(span_ns).text, consistency_name(consistency).text);
   return status;
 }
 
@@ -99,16 +90,22 @@ static int check_levels(const struct history *history, history_checker *check,
   return status;
 }
 
-int check_history(const struct history *history, const struct check_options *options,
-                  struct check_result *result, struct error *error) {
-  const struct check_options given = check_options_with_defaults(options);
+static int check_family(const struct history *history, const struct check_options *options,
+                        struct check_result *result, struct error *error) {
   const enum model_family family = history_family(history);
   *result = (struct check_result){0};
   if (family == FILE_SYSTEM_FAMILY)
-    return check_levels(history, check_file_system, &given, result, error);
-  if (given.program)
-    return check_levels(history, check_with_program, &given, result, error);
-  if (given.object_model || family == OBJECT_FAMILY)
-    return check_levels(history, check_calls, &given, result, error);
-  return check_transactions(history, &given, result, error); /* One graph decides all of their levels. */
+    return check_levels(history, check_file_system, options, result, error);
+  if (options->program)
+    return check_levels(history, check_with_program, options, result, error);
+  if (options->object_model || family == OBJECT_FAMILY)
+    return check_levels(history, check_calls, options, result, error);
+  return check_transactions(history, options, result, error); /* One graph decides all of their levels. */
+}
+
+int check_history(const struct history *history, const struct check_options *options,
+                  struct check_result *result, struct error *error) {
+  const struct check_options given = check_options_with_defaults(options);
+  return check_family(history, &given, result, error)
+             ?: time_doubts_resolve(history, check_family, &given, result, error);
 }

@@ -98,6 +98,8 @@ static char *describe(const struct history *history, const struct check_result *
   } else if (weaker->writes == GUARANTEE_HOLDS) {
     bytes_append_format(&text, "Writes are%s", is_elliptical ? "" : " linearizable");
     append_staleness(&text, weaker, may_have_lost(history, result->anomaly ?: ""));
+    if (history_is_timed(history) && !history->clock.defect && clock_is_doubtful(&history->clock))
+      bytes_append_format(&text, "; their staleness needs --time-unit");
   }
   if (weaker->sequential == GUARANTEE_HOLDS)
     bytes_append_format(&text, "%sEach key by itself is %ssequential", text.size > 0 ? ". " : "",
@@ -112,14 +114,16 @@ void weaker_find(const struct history *history, history_checker *check, const st
   struct weakening weakening = {history, check, *options, deadline_ns};
   struct weaker *weaker = &result->weaker;
   weakening.options.minimise = weakening.options.surveys = false;
-  if (result->consistency.level == CONSISTENCY_WRITES ||
+  if (result->consistency.level == CONSISTENCY_WRITES || history->clock.tied_line != 0 ||
       consistency_check_model((struct consistency){.level = CONSISTENCY_WRITES}, result->model, NULL) != 0)
     return;
   weaker->writes = try_level(&weakening, CONSISTENCY_WRITES, 0);
   weaker->ordered_sequential = try_level(&weakening, CONSISTENCY_ORDERED_SEQUENTIAL, 0);
   if (weaker->writes == GUARANTEE_FAILS)
     weaker->stale = GUARANTEE_FAILS;
-  else if (history_is_timed(history) && !history->clock.defect)
+  else if (history_is_timed(history) && !history->clock.defect &&
+           (!history->other_times || history->other_times->only_widens) &&
+           !clock_is_doubtful(&history->clock))
     find_staleness(&weakening, weaker);
   if (weaker->stale == GUARANTEE_HOLDS)
     weaker->writes = GUARANTEE_HOLDS;

@@ -1,12 +1,13 @@
 add_library(assay-histories STATIC
-  names.c history.c texts.c share.c jscan.c transaction.c read.c read_budget.c write.c merge.c print.c recorded.c canonical.c history_flags.c
+  names.c history.c texts.c share.c jscan.c transaction.c read.c read_budget.c write.c export.c merge.c print.c recorded.c canonical.c history_flags.c
   packed/packed_file.c packed/seek_table.c packed/compress.c
   lines/decode.c lines/batch.c lines/processes.c lines/lines.c lines/quick.c lines/matching.c lines/parser.c lines/parser_defect.c
-  lines/header.c lines/feed.c lines/times.c lines/parts.c lines/encode.c lines/output.c
+  lines/header.c lines/feed.c lines/line_time.c lines/parts.c lines/encode.c lines/output.c
   foreign/recorders.c foreign/encoding.c foreign/wrapping.c foreign/recognise.c foreign/edn.c foreign/foreign.c
   foreign/translation.c foreign/rows.c foreign/log.c foreign/table.c values/etcd_operation.c
   foreign/etcd/absences.c foreign/etcd/by_key.c foreign/etcd/calls.c foreign/etcd/etcd.c foreign/etcd/record.c foreign/etcd/whole.c
-  records/intervals.c records/records.c records/fastlin.c
+  time/clock.c time/event_times.c time/order.c time/sort.c time/spelling.c time/unit.c
+  records/interval.c records/records.c records/fastlin.c
   dialect/dialect.c dialect/fields.c dialect/census.c dialect/warnings.c
   meaning/form.c meaning/meaning.c meaning/model.c meaning/receipts.c meaning/results.c)
 target_link_libraries(assay-histories PUBLIC assay-operations PkgConfig::zlib PkgConfig::libzstd)

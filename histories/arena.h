@@ -24,11 +24,11 @@ struct history_arena {
   struct numbered_texts texts;
   struct shares shared;
   size_t operation_capacity, nemesis_capacity;
-  uint64_t next_index;                 /* The smallest index that the next event may have */
-  int64_t last_time_ns;                /* Time of the last event */
-  bool last_was_completion;            /* True if a completion has that time */
-  struct hash_table process_names;     /* Table of struct named_process */
-  bool has_other_nodes, has_fractions; /* The values of recorded_other_nodes() and recorded_fractions() */
+  uint64_t next_index;             /* The smallest index that the next event may have */
+  int64_t last_time_ns;            /* Time of the last event */
+  bool last_was_completion;        /* True if a completion has that time */
+  struct hash_table process_names; /* Table of struct named_process */
+  bool has_other_nodes;            /* The value of recorded_other_nodes() */
 };
 
 /* Records the name that the history file uses for a process. Such a process has a negative number. The name

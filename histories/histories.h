@@ -27,6 +27,7 @@
 #include "histories/dialect/warnings.h"
 #include "histories/meaning/receipts.h"
 #include "histories/read_budget.h"
+#include "histories/time/clock.h"
 
 /* These look up an operation kind or a result code by its name in a history. They return -1 for an unknown
  * name. */
@@ -113,6 +114,8 @@ enum keys {
   KEYS_NONE       /* Values contain no keys */
 };
 
+extern const char *const keys_names[KEYS_NONE + 1];
+
 /* The file formats. docs/reference/history-formats.md describes each. */
 enum history_format {
   FORMAT_ANY,     /* Detect the format from the content */
@@ -138,18 +141,10 @@ enum candidate_kind {
 /* A member that the reader did not use, but that may be a part of the operations. */
 struct member_candidate {
   enum candidate_kind kind;
-  const struct text *values; /* Its value for each operation, as JSON; absent where it does not apply */
-  bool is_likely;            /* True if it can contradict a pass too, because it hardly means anything else */
-  const char *refusal;       /* The message if the verdict depends on it */
+  struct text *values; /* Its value for each operation, as JSON; absent where it does not apply */
+  bool is_likely;      /* True if it can contradict a pass too, because it hardly means anything else */
+  const char *refusal; /* The message if the verdict depends on it */
   const struct member_candidate *next;
-};
-
-/* What the reader found about the times in another tool's history. Only the level stale depends on it. */
-struct history_clock {
-  const char *defect; /* Why differences of times mean nothing, or NULL */
-  uint64_t defect_line;
-  int64_t unit_ns;  /* The unit that the times were read in, or 0 */
-  int64_t slack_ns; /* The most that the reader added to a time to order it after an equal one */
 };
 
 struct history {
@@ -170,8 +165,9 @@ struct history {
   struct warnings warnings;
   const char *objection; /* Why the history's model would misunderstand the operations, with a fix; or NULL */
   const struct member_candidate *candidates;
-  uint32_t sessionless_line; /* The line of an operation whose process the reader made up, or 0 */
-  uint32_t unordered_line;   /* The line of a drain or a transaction with an EDN set for a list, or 0 */
+  const struct other_times *other_times; /* NULL if the order of the events is certain */
+  uint32_t sessionless_line;             /* The line of an operation whose process the reader made up, or 0 */
+  uint32_t unordered_line; /* The line of a drain or a transaction with an EDN set for a list, or 0 */
   bool lacks_invocations; /* The file has only completions of transactions; the reader made up the invocations
                            */
   struct history_clock clock;
@@ -202,11 +198,6 @@ void history_complete(struct history *history, size_t position, enum outcome out
 /* Sets the hints of one of the history's operations. */
 void history_set_hints(struct history *history, struct operation *operation, struct hints hints);
 
-/* Returns true if the history's times look like clock readings. Returns false if they look like sequence
- * numbers: no time exceeds 10 * (index + 1). */
-bool history_is_timed(const struct history *history);
-/* Returns ERR_BAD_INPUT if the history's level needs clock readings that it lacks. */
-int history_check_timed(const struct history *history, struct error *error);
 /* Returns the family of the model that the history names, or else the one that its operations suggest. */
 enum model_family history_family(const struct history *history);
 /* Returns the header's member "initial" as JSON, or an absent text. */
@@ -248,7 +239,9 @@ struct read_options {
   size_t threads;             /* Number of reader threads; 0 means one per processor if the file is large */
   struct read_budget *budget; /* If it runs out, reading fails with ERR_BUDGET; NULL for no limits */
   struct dialect dialect;
-  bool splits_etcd; /* Read FORMAT_ETCD key by key, unless `model` is etcd */
+  enum time_unit time_unit; /* Overrides the header's "time_unit" */
+  bool merges_by_time;      /* Order the lines by their times */
+  bool splits_etcd;         /* Read FORMAT_ETCD key by key, unless `model` is etcd */
 };
 
 /* Reads a history in UTF-8 or UTF-16, optionally compressed with gzip or zstd. A `count` of 0 means a valid
@@ -261,8 +254,8 @@ struct read_options {
  * in a file-system history, after an info.
  *
  * A last line that has no newline and does not parse is a torn tail. It is dropped with a warning. The
- * history has all warnings, and `warning`, unless it is NULL, gets the last one with a non-zero code. In
- * other tools' formats the order of the lines is authoritative, and the times are adjusted to match it. */
+ * history has all warnings, and `warning`, unless it is NULL, gets the last one with a non-zero code.
+ * time/event_times.h describes how the events get their order. */
 int history_read(const char *path, struct history **history, struct error *warning, struct error *error);
 int history_read_as(const char *path, const struct read_options *options, struct history **history,
                     struct error *warning, struct error *error);
@@ -317,6 +310,10 @@ int history_write_answered_call(struct history_writer *writer, int64_t process,
 int history_write_nemesis(struct history_writer *writer, bool start, const char *f, const char *value,
                           int64_t time_ns, struct error *error);
 int history_writer_close(struct history_writer *writer, struct error *error);
+
+/* Puts the history's model, keys and conventions into its header, so that a saved copy needs no flags.
+ * `initial` is JSON or absent. */
+void history_rewrite_header(struct history *history, struct text initial);
 
 /* Writes a whole history as JSON lines, preserving its indexes (for counterexamples and tests). */
 int history_save(const struct history *history, const char *path, struct error *error);

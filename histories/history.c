@@ -1,6 +1,5 @@
 /* history.c: a history in memory: its arena, and the functions that build it event by event. */
 #include <assert.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -209,37 +208,6 @@ void history_set_hints(struct history *history, struct operation *operation, str
     operation->hints = memcpy(history_allocate(history, sizeof hints), &hints, sizeof hints);
 }
 
-/* If a file has no times, history_time_in_order() just counts events, and hand-written files use 1, 2, 3 or
- * 10, 20, 30. A real nanosecond clock advances by more than 10 per event. */
-bool history_is_timed(const struct history *history) {
-  for (size_t i = 0; i < history->count; i++) {
-    const struct operation *operation = &history->operations[i];
-    if ((uint64_t)operation->invoke_time_ns > 10 * (operation->invoke_index + 1) ||
-        (operation->complete_event != NO_EVENT &&
-         (uint64_t)operation->complete_time_ns > 10 * (operation->complete_index + 1)))
-      return true;
-  }
-  return false;
-}
-
-int history_check_timed(const struct history *history, struct error *error) {
-  if (history->conventions.consistency.level != CONSISTENCY_STALE || history->count <= 1)
-    return 0;
-  if (history->clock.defect)
-    return error_set(
-        error, ERR_BAD_INPUT,
-        "line %" PRIu64
-        ": the level %s needs clock times, but %s; give every line a \"time\" in integer nanoseconds, or choose a level without a bound",
-        history->clock.defect_line, consistency_name(history->conventions.consistency).text,
-        history->clock.defect);
-  if (history_is_timed(history))
-    return 0;
-  return error_set(
-      error, ERR_BAD_INPUT,
-      "the level %s needs clock times, but this history only counts its events; record \"time\" in nanoseconds, or choose a level without a bound",
-      consistency_name(history->conventions.consistency).text);
-}
-
 struct text history_initial(const struct history *history) {
   struct text initial = {0};
   struct jscan_string name;
@@ -317,7 +285,6 @@ void history_append(struct history *history, struct history *more) {
   }
   take_over_memory(arena, from);
   arena->has_other_nodes |= from->has_other_nodes;
-  arena->has_fractions |= from->has_fractions;
   if (from->next_index > 0) { /* `more` had at least one event. */
     arena->last_was_completion = from->last_was_completion ||
                                  (arena->last_was_completion && arena->last_time_ns == from->last_time_ns);

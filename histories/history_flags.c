@@ -10,7 +10,7 @@
 void history_flags_declare(struct history_flags *history, struct flag *flags) {
   static char model_help[sizeof(struct model_names) + 40];
   snprintf(model_help, sizeof model_help, "%s (default: from the history)", model_names(false).text);
-  const struct flag declared[HISTORY_FLAGS - NAMING_FLAGS - PROGRAM_FLAGS] = {
+  const struct flag declared[HISTORY_FLAGS] = {
       {"format", FLAG_STRING, &history->format, "FORMAT",
        "input format: lines, edn, elle, log, etcd or records (default: detect from the content)", 0, 0},
       {"model", FLAG_STRING, &history->reading.model, "MODEL", model_help, 0, 0},
@@ -28,26 +28,21 @@ void history_flags_declare(struct history_flags *history, struct flag *flags) {
        "what a write returns, such as put=previous: previous, changed, written, success or ignored", 0, 0},
       {"empty", FLAG_STRING, &history->empty, "VALUE",
        "the result that means that there was no value, such as -1", 0, 0},
-  };
-  memcpy(flags, declared, sizeof declared);
-  history_flags_declare_naming(history, flags + ARRAY_SIZE(declared));
-  const struct flag of_program[PROGRAM_FLAGS] = {
-      {"model-command", FLAG_STRING, &history->model_command, "COMMAND",
-       "use a model of your own, which this shell command runs (docs/how-to/write-a-model.md)", 0, 0},
-      {"model-timeout", FLAG_DURATION, &history->model_timeout_ns, "TIME",
-       "how long that model may take to start or to answer (default 10s)", 1e6, 86400e9},
-  };
-  memcpy(flags + HISTORY_FLAGS - PROGRAM_FLAGS, of_program, sizeof of_program);
-}
-
-void history_flags_declare_naming(struct history_flags *history, struct flag *flags) {
-  const struct flag declared[NAMING_FLAGS] = {
       {"member", FLAG_LIST, &history->members, "NAME=ROLE",
        "read a member or column as one of Assay's, such as v=value, Input.K=key or tag=ignored", 0, 0},
       {"function", FLAG_LIST, &history->functions, "NAME=F",
        "read a function as one of a model's, such as set=put or ping=ignored", 0, 0},
       {"missing-is-null", FLAG_BOOL, &history->reading.dialect.conventions.missing_is_null, NULL,
        "the recorder omits a value that is null", 0, 0},
+      {"time-unit", FLAG_STRING, &history->time_unit, "UNIT",
+       "the unit of times that are plain numbers: s, ms, us or ns (default: from their names or their size)",
+       0, 0},
+      {"merge-by-time", FLAG_BOOL, &history->reading.merges_by_time, NULL,
+       "order the lines by their times, as for the joined logs of clients that read one clock", 0, 0},
+      {"model-command", FLAG_STRING, &history->model_command, "COMMAND",
+       "use a model of your own, which this shell command runs (docs/how-to/write-a-model.md)", 0, 0},
+      {"model-timeout", FLAG_DURATION, &history->model_timeout_ns, "TIME",
+       "how long that model may take to start or to answer (default 10s)", 1e6, 86400e9},
   };
   memcpy(flags, declared, sizeof declared);
 }
@@ -143,6 +138,10 @@ static int take_command(struct history_flags *history, struct error *error) {
 }
 
 int history_flags_take(struct history_flags *history, struct error *error) {
+  history->reading.time_unit = time_unit_named(text_of(history->time_unit));
+  if (history->time_unit && history->reading.time_unit == UNIT_NONE)
+    return error_set(error, ERR_BAD_INPUT, "--time-unit must be s, ms, us or ns, not '%s'",
+                     history->time_unit);
   if ((history->format && format_parse(history->format, &history->reading.format, error) != 0) ||
       (history->keys && keys_parse(history->keys, &history->reading.keys, error) != 0) ||
       (history->consistency &&
@@ -162,7 +161,8 @@ int history_flags_take(struct history_flags *history, struct error *error) {
 
 bool history_flags_any(const struct history_flags *history) {
   return history->model_command || history->format || history->keys || history->given_initial ||
-         history->reading.model || history->empty || history->consistency ||
+         history->reading.model || history->empty || history->consistency || history->time_unit ||
+         history->reading.merges_by_time ||
          history->members.count + history->functions.count + history->returns.count > 0 ||
          history->reading.dialect.conventions.missing_is_null;
 }

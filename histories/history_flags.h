@@ -4,13 +4,13 @@
 
 #include "histories/histories.h"
 
-#define HISTORY_FLAGS 12u
-#define PROGRAM_FLAGS 2u /* The last of them, which assay-verify does not have */
-#define NAMING_FLAGS 3u  /* Those of them that `assay export` needs */
+#define HISTORY_FLAGS 14u
+#define PROGRAM_FLAGS 2u /* The last of them, which assay-verify and `assay export` do not have */
 
 /* Must be zero-initialised. */
 struct history_flags {
-  const char *format, *keys, *given_initial, *empty, *consistency; /* The flags' raw values, or NULL */
+  const char *format, *keys, *given_initial, *empty, *consistency,
+      *time_unit; /* The flags' raw values, or NULL */
   const char *model_command;
   int64_t model_timeout_ns; /* 0 for the default */
   struct flag_list members, functions, returns;
@@ -22,8 +22,6 @@ struct history_flags {
 
 /* Writes the HISTORY_FLAGS flag definitions to `flags`; their values go into `history`. */
 void history_flags_declare(struct history_flags *history, struct flag *flags);
-/* Writes only the NAMING_FLAGS definitions. */
-void history_flags_declare_naming(struct history_flags *history, struct flag *flags);
 /* Validates the flags after parsing. Call history_flags_free() even if it returns ERR_BAD_INPUT. */
 int history_flags_take(struct history_flags *history, struct error *error);
 bool history_flags_any(const struct history_flags *history); /* True if any of the flags was given */

@@ -55,6 +55,20 @@ bool jscan_begin_object(struct jscan *json);
 /* Reads the key of the next member; its value follows. Returns false at the end of the object, or on an error
  * (see `problem`). */
 bool jscan_next_member(struct jscan *json, struct jscan_string *key);
+/* Reads the key of the next member if it is `raw` and is followed by its colon. Otherwise it reads nothing.
+ */
+static inline bool jscan_next_member_is(struct jscan *json, struct text raw) {
+  if (json->problem || (!json->first && *json->at != ','))
+    return false;
+  const char *at = json->at + !json->first;
+  at += *at == ' ';
+  if (json->end - at < (ptrdiff_t)raw.size + 3 || *at != '"' || bytes_differ(at + 1, raw.data, raw.size) ||
+      memcmp(at + 1 + raw.size, "\":", 2) != 0)
+    return false;
+  json->at = at + raw.size + 3;
+  json->first = false;
+  return true;
+}
 bool jscan_begin_array(struct jscan *json);
 bool jscan_next_element(struct jscan *json);
 

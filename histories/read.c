@@ -23,7 +23,7 @@ static void warn_of_torn_end(const char *name, uint64_t line, const char *what, 
  * parallel. */
 static size_t choose_threads(const struct parser *parser, const struct line_source *source, size_t threads) {
   const uint64_t size = packed_file_size(source->file);
-  if (parser->subject != SUBJECT_FILE_SYSTEM || size == 0 ||
+  if (parser->subject != SUBJECT_FILE_SYSTEM || !parser_is_strict(parser) || size == 0 ||
       parser->dialect.members.count + parser->dialect.functions.count > 0)
     return 1;
   if (threads > 0)
@@ -50,20 +50,10 @@ static int parse_again(struct line_source *source, const struct read_options *op
   return result != 0 ? result : parse_source(source, &one_thread, history, error);
 }
 
-static void begin_parsing(struct parser *parser, const char *name, const struct read_options *options,
-                          struct error *error) {
-  parser_open(parser, name, options->model, error);
-  parser->history->keys = options->keys;
-  parser->dialect = options->dialect;
-  struct conventions *conventions = &parser->history->conventions;
-  *conventions = options->dialect.conventions;
-  conventions->empty = history_copy_text(parser->history, conventions->empty.data, conventions->empty.size);
-}
-
 /* `result` is that of the last line. */
 static int end_parsing(struct parser *parser, int result, struct history **history, struct error *error) {
   if (result == 0)
-    result = parser_check_times(parser) ?: parser_conclude(parser);
+    result = parser_conclude(parser);
   if (parser->torn)
     warn_of_torn_end(parser->name, parser->line_number, "line", parser->history);
   struct history *parsed = parser_close(parser);
@@ -80,7 +70,7 @@ static int parse_source(struct line_source *source, const struct read_options *o
                         struct history **history, struct error *error) {
   struct error own = {0};
   struct parser parser;
-  begin_parsing(&parser, source->name, options, &own);
+  parser_open_as(&parser, source->name, options, &own);
   int result = parser_next(&parser, source);
   const size_t threads = result > 0 ? choose_threads(&parser, source, options->threads) : 1;
   if (threads > 1)
@@ -108,6 +98,8 @@ static int check_text(const char *name, const struct foreign *foreign, const str
 static int parse_translation(struct parser *parser, const struct foreign *foreign,
                              struct read_budget *budget) {
   struct line_source lines;
+  if (parser->times.order >= ORDER_OF_RECORDS) /* The parser has them already. */
+    return parser->error->code;
   lines_from_memory(&lines, parser->name, (const char *)foreign->lines.data, foreign->lines.size);
   lines.budget = budget;
   lines.number = parser->line_number;
@@ -123,15 +115,15 @@ static int parse_translation(struct parser *parser, const struct foreign *foreig
  * whole. */
 static int parse_pieces(struct parser *parser, struct line_source *source, enum history_format format,
                         const struct read_options *options, struct foreign *foreign) {
-  if ((format != FORMAT_EDN && format != FORMAT_ELLE) || options->format == FORMAT_RECORDS)
+  if (format == FORMAT_LOG &&
+      records_recognise(lines_beginning(source), &options->dialect.members) != FORMAT_RECORDS)
     return 0;
   int result = lines_advance(source, 0, parser->error);
   while (result == 1) {
-    const size_t size = foreign_translate_piece(lines_beginning(source), format, &options->dialect, foreign);
-    if (parser->line_number == 0 &&
-        !records_are_ruled_out(text_of_bytes(&foreign->lines), &options->dialect.members)) {
+    const size_t size = foreign_translate_piece(lines_beginning(source), format, foreign);
+    if (!foreign->records && (foreign->content != FORMAT_LINES || format == FORMAT_LOG)) {
       foreign_free(foreign);
-      *foreign = (struct foreign){0};
+      *foreign = (struct foreign){.options = options, .parser = parser};
       return 0;
     }
     if (size == 0)
@@ -145,28 +137,22 @@ static int parse_pieces(struct parser *parser, struct line_source *source, enum 
 
 static int read_foreign(struct line_source *source, enum history_format format,
                         const struct read_options *options, struct history **history, struct error *error) {
-  struct foreign foreign = {0};
   struct error own = {0};
   struct parser parser;
-  begin_parsing(&parser, source->name, options, &own);
+  struct foreign foreign = {.options = options, .parser = &parser};
+  parser_open_as(&parser, source->name, options, &own);
   int result = parse_pieces(&parser, source, format, options, &foreign) ?: lines_look_at_all(source, &own);
   if (result == 0)
-    result =
-        foreign_translate(source->name, text_make(source->at, source->left), format, options, &foreign, &own);
-  if (result == 0 && !options->model)
-    parser_choose_model(&parser, text_of(foreign.model));
-  if (foreign.format == FORMAT_RECORDS) /* Its lines have our names already. */
-    parser.dialect.members = parser.dialect.functions = (struct name_map){0};
+    result = foreign_translate(text_make(source->at, source->left), format, &foreign);
+  bytes_free(&source->buffer);
+  parser.history->format = foreign.format;
+  parser.history->unordered_line = foreign.unordered_line;
+  parser.times.has_indexes |= foreign.format == FORMAT_EDN;
   result =
       end_parsing(&parser, result ?: parse_translation(&parser, &foreign, options->budget), history, error);
   if (result == 0 && (result = check_text(source->name, &foreign, *history, error)) != 0) {
     history_free(*history);
     *history = NULL;
-  }
-  if (result == 0) {
-    (*history)->format = foreign.format;
-    (*history)->unordered_line = foreign.unordered_line;
-    (*history)->sessionless_line = foreign.sessionless_line ?: (*history)->sessionless_line;
   }
   for (size_t i = 0; result == 0 && i < foreign.warnings.count; i++)
     warnings_add(&(*history)->warnings, "%s", foreign.warnings.all[i]);
@@ -182,10 +168,9 @@ static int read_text(struct line_source *source, const struct read_options *opti
   enum history_format format = options->format;
   if (format == FORMAT_ANY || format == FORMAT_RECORDS) {
     format = recognise_format(lines_beginning(source));
-    /* Records must be sorted, so they cannot be parsed line by line. */
-    if (format == FORMAT_LINES &&
-        (options->format == FORMAT_RECORDS ||
-         records_recognise(lines_beginning(source), &options->dialect.members) != FORMAT_ANY))
+    const enum history_format content =
+        options->format ?: records_recognise(lines_beginning(source), &options->dialect.members);
+    if (format == FORMAT_LINES && (content == FORMAT_RECORDS || content == FORMAT_ETCD))
       format = FORMAT_LOG;
   }
   if (format != FORMAT_LINES)

@@ -44,7 +44,3 @@ const char *recorded_process_text(const struct history *history, int64_t process
 bool recorded_other_nodes(const struct history *history) {
   return history->arena->has_other_nodes;
 }
-
-bool recorded_fractions(const struct history *history) {
-  return history->arena->has_fractions;
-}

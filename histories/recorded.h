@@ -18,8 +18,4 @@ const char *recorded_process_text(const struct history *history, int64_t process
  * -1. */
 bool recorded_other_nodes(const struct history *history);
 
-/* Returns true if some time had a fraction or an exponent, and so was read as seconds or, if large, as a
- * finer unit. Integer times are nanoseconds. */
-bool recorded_fractions(const struct history *history);
-
 #endif

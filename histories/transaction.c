@@ -92,7 +92,7 @@ bool history_has_lists(const struct history *history) {
 bool history_records_order(const struct history *history, enum transaction_order order) {
   if (order == ORDER_OF_SESSIONS)
     return history->sessionless_line == 0;
-  return order == ORDER_FREE || !history->lacks_invocations;
+  return order == ORDER_FREE || (!history->lacks_invocations && history->clock.tied_line == 0);
 }
 
 /* Elle takes ["r", 7] for an empty read. But if all reads are like that, the recorder may repeat its
@@ -141,6 +141,12 @@ int history_isolation(const struct history *history, struct consistency *level, 
     return ERR_BAD_INPUT;
   if (history_records_order(history, consistency_order(*level)))
     return 0;
+  if (!history->lacks_invocations)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "line %" PRIu32
+        ": the level %s needs processes that run one transaction at a time, but this one has no process or overlaps another of its process; record one process per connection",
+        history->sessionless_line, consistency_name(*level).text);
   return error_set(
       error, ERR_BAD_INPUT,
       "the level %s needs %s, and this history has none; record them, or pass --consistency %s",

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "histories/arena.h"
+#include "histories/dialect/fields.h"
 #include "histories/foreign/edn.h"
 #include "histories/jscan.h"
 #include "histories/lines/encode.h"
@@ -122,10 +123,18 @@ static uint64_t event_index(const struct history *history, uint32_t owner) {
   return owner % 2 ? operation->complete_index : operation->invoke_index;
 }
 
+/* Removes what the reader added to order equal times, which would otherwise count as staleness. */
+static int64_t as_recorded(const struct history_clock *clock, int64_t time_ns) {
+  return clock->slack_ns < clock->tick_ns && time_ns > 0 ? time_ns - time_ns % clock->tick_ns : time_ns;
+}
+
 static void encode_event(struct bytes *out, const struct history *history, uint32_t owner) {
   const struct operation *operation = &history->operations[owner / 2];
   if (operation->arguments->kind == OPERATION_CALL) {
-    encode_call(out, operation, owner % 2 == 1);
+    struct operation call = *operation;
+    call.invoke_time_ns = as_recorded(&history->clock, call.invoke_time_ns);
+    call.complete_time_ns = as_recorded(&history->clock, call.complete_time_ns);
+    encode_call(out, &call, owner % 2 == 1);
     return;
   }
   struct line_head head = {
@@ -192,18 +201,60 @@ static int save_events(struct history_saving *saving, struct error *error) {
   return result;
 }
 
-/* Appends a header in which the member "consistency" has this level. */
-static void append_with_level(struct bytes *out, struct text header, struct consistency consistency) {
+/* Appends the members of a header, which may be absent, each after a comma. `omitted` is as for has_word().
+ */
+static void append_members(struct bytes *out, struct text header, const char *omitted) {
   struct jscan json = jscan_make(header.data, header.size);
   struct jscan_string name;
   struct text value;
-  bytes_append_u8(out, '{');
-  jscan_begin_object(&json);
-  while (jscan_next_member(&json, &name) && jscan_skip(&json, &value))
-    if (!jscan_string_is(&name, "consistency"))
-      bytes_append_format(out, "\"%.*s\":%.*s,", (int)name.raw.size, name.raw.data, (int)value.size,
-                          value.data);
-  bytes_append_format(out, "\"consistency\":\"%s\"}\n", consistency_name(consistency).text);
+  if (header.data && jscan_begin_object(&json))
+    while (jscan_next_member(&json, &name) && jscan_skip(&json, &value))
+      if (!has_word(omitted, name.raw))
+        member_append(out, name.raw, value);
+}
+
+static void append_conventions(struct bytes *header, const struct conventions *conventions) {
+  const size_t start = header->size;
+  for (enum known_function function = 0; function < FUNCTION_OTHER; function++)
+    if (conventions->returns[function] != RETURNS_GUESSED)
+      bytes_append_format(header, "%s\"%s\":\"%s\"", header->size == start ? ",\"returns\":{" : ",",
+                          function_forms[function].name.data, returns_names[conventions->returns[function]]);
+  if (header->size > start)
+    bytes_append_u8(header, '}');
+  if (conventions->empty.data)
+    bytes_append_format(header, ",\"empty\":%.*s", (int)conventions->empty.size, conventions->empty.data);
+}
+
+void history_rewrite_header(struct history *history, struct text initial) {
+  struct bytes header = {0};
+  bytes_append_format(&header, "{\"history\":1%s", history->model.data ? ",\"model\":" : "");
+  if (history->model.data)
+    encode_string(&header, history->model);
+  if (history->keys != KEYS_GUESSED)
+    bytes_append_format(&header, ",\"keys\":\"%s\"", keys_names[history->keys]);
+  append_conventions(&header, &history->conventions);
+  member_append(&header, text_of("initial"), initial);
+  append_members(&header, history->header, " history model keys initial returns empty ");
+  bytes_append_u8(&header, '}');
+  history->header = history_copy_text(history, (const char *)header.data, header.size);
+  bytes_free(&header);
+}
+
+/* Appends a header with the history's level. It names the unit if the times were converted. */
+static void append_header(struct bytes *out, struct text header, const struct history *history) {
+  const bool has_level = history->conventions.consistency.level != CONSISTENCY_UNSPECIFIED,
+             has_unit = history->clock.source != UNIT_OF_FORMAT && !clock_is_doubtful(&history->clock);
+  assert(out->size == 0);
+  if (!has_level && !has_unit) {
+    bytes_append(out, header.data, header.size);
+    return;
+  }
+  append_members(out, header, " consistency time_unit ");
+  if (has_level)
+    bytes_append_format(out, ",\"consistency\":\"%s\"",
+                        consistency_name(history->conventions.consistency).text);
+  bytes_append_format(out, "%s}\n", has_unit ? ",\"time_unit\":\"ns\"" : "");
+  out->data[0] = '{';
 }
 
 /* Writes the header. A history of calls that does not name its model gets none. */
@@ -217,10 +268,8 @@ static int save_header(struct history_saving *saving, struct error *error) {
     bytes_append_format(&header, "%.*s\n", (int)history->header.size, history->header.data);
   else if (history->model.data)
     status = encode_header(&header, history->model.data, keys[history->keys], error);
-  if (header.size > 0 && history->conventions.consistency.level != CONSISTENCY_UNSPECIFIED)
-    append_with_level(buffer, text_of_bytes(&header), history->conventions.consistency);
-  else if (header.size > 0)
-    bytes_append(buffer, header.data, header.size);
+  if (header.size > 0)
+    append_header(buffer, text_of_bytes(&header), history);
   bytes_free(&header);
   return status;
 }

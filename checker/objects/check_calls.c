@@ -60,12 +60,6 @@ static int64_t time_to_reduce(const struct calls_check *check) {
   return NS_PER_S;
 }
 
-static bool is_one_of(const struct jscan_string *name, const char *const *names) {
-  while (*names && !jscan_string_is(name, *names))
-    names++;
-  return *names != NULL;
-}
-
 /* Fixes the meaning of the results in a counterexample, whose few operations might suggest another. */
 static void fix_conventions(const struct calls_check *check, struct history *subset) {
   const struct objects *objects = &check->objects;
@@ -87,46 +81,6 @@ static void fix_conventions(const struct calls_check *check, struct history *sub
   }
 }
 
-static void append_conventions(struct bytes *header, const struct conventions *conventions) {
-  const size_t start = header->size;
-  for (enum known_function function = 0; function < FUNCTION_OTHER; function++)
-    if (conventions->returns[function] != RETURNS_GUESSED)
-      bytes_append_format(header, "%s\"%s\":\"%s\"", header->size == start ? ",\"returns\":{" : ",",
-                          function_forms[function].name.data, returns_names[conventions->returns[function]]);
-  if (header->size > start)
-    bytes_append_u8(header, '}');
-  if (conventions->empty.data)
-    bytes_append_format(header, ",\"empty\":%.*s", (int)conventions->empty.size, conventions->empty.data);
-}
-
-/* Returns the header for a counterexample: the header of the whole history, plus the model, key format,
- * conventions and initial value that this check was given or detected. The counterexample is then read in the
- * same way on its own. */
-static struct text header_of(const struct calls_check *check, struct history *subset) {
-  static const char *const own[] = {"history", "model", "keys", "initial", "returns", "empty", NULL};
-  const struct text old = check->history->header;
-  struct bytes header = {0};
-  struct jscan json = jscan_make(old.data, old.size);
-  struct jscan_string name;
-  struct text value;
-  bytes_append_format(&header, "{\"history\":1,\"model\":\"%s\"", check->objects.model->entry->name);
-  if (subset->keys != KEYS_GUESSED)
-    bytes_append_format(&header, ",\"keys\":\"%s\"",
-                        check->objects.meaning.keys_in_values ? "in-values" : "none");
-  append_conventions(&header, &subset->conventions);
-  if (check->initial.data)
-    bytes_append_format(&header, ",\"initial\":%.*s", (int)check->initial.size, check->initial.data);
-  if (old.data && jscan_begin_object(&json))
-    while (jscan_next_member(&json, &name) && jscan_skip(&json, &value))
-      if (!is_one_of(&name, own))
-        bytes_append_format(&header, ",\"%.*s\":%.*s", (int)name.raw.size, name.raw.data, (int)value.size,
-                            value.data);
-  bytes_append_u8(&header, '}');
-  const struct text text = history_text(subset, (const char *)header.data, header.size);
-  bytes_free(&header);
-  return text;
-}
-
 static void store_reason(struct calls_check *check, const struct reason *reason) {
   const struct history *history = check->history;
   struct check_result *result = check->result;
@@ -144,7 +98,7 @@ static void store_reason(struct calls_check *check, const struct reason *reason)
     }
   fix_conventions(check, result->counterexample);
   result->counterexample->model = text_of(check->objects.model->entry->name);
-  result->counterexample->header = header_of(check, result->counterexample);
+  history_rewrite_header(result->counterexample, check->initial);
   result->explanation = strndup((const char *)reason->text.data, reason->text.size);
   free(keep);
 }

@@ -190,7 +190,7 @@ static void find_losses(struct key_order *order, uint32_t seen_length) {
   for (uint32_t i = order->first_unseen; i < order->graph->unseen_count && seen_length > 0; i++) {
     const uint32_t append = order->graph->unseen[i];
     const struct operation *lost = &history->operations[order->lists->steps[append].transaction];
-    if (lost->outcome == OUTCOME_OK && !history->lacks_invocations &&
+    if (lost->outcome == OUTCOME_OK && history_records_order(history, ORDER_OF_TIME) &&
         lost->complete_event < history->operations[order->lists->steps[latest].transaction].invoke_event)
       lists_add_flaw(order->lists, FLAW_LOST_APPEND,
                      (struct flaw){0, order->key->longest, append, NONE, latest, {0}});
@@ -289,7 +289,7 @@ int dependencies_make(const struct history *history, struct dependencies *graph,
     return status;
   link_keys(graph);
   link_sessions(graph);
-  if (!history->lacks_invocations)
+  if (history_records_order(history, ORDER_OF_TIME))
     link_times(graph);
   for (groups_begin(&graph->incoming, graph->node_count); groups_next_pass(&graph->incoming);)
     for (uint32_t i = 0; i < graph->edge_count; i++)

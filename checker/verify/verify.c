@@ -261,12 +261,17 @@ int verify_certificate(const struct history *history, const char *name, struct t
 int verify_certificate_from(const struct history *history, const char *initial, const char *name,
                             struct text text, struct verification *verification, struct error *error) {
   *verification = (struct verification){0};
-  struct certificate_check check = {
-      .history = history,
-      .verification = verification,
-      .precedence = {.consistency = history->conventions.consistency, .slack_ns = history->clock.slack_ns}};
+  struct certificate_check check = {.history = history,
+                                    .verification = verification,
+                                    .precedence = {.consistency = history->conventions.consistency}};
   int result = make_specification(&check, initial, error) ?: check_level(&check, error);
   verification->consistency = check.precedence.consistency;
+  if (verification->consistency.level ==
+      CONSISTENCY_STALE) { /* The order must hold in every unit that the times may have. */
+    const struct history strictest = history_in_unit(history, history->clock.coarsest);
+    check.precedence = (struct precedence){.consistency = strictest.conventions.consistency,
+                                           .slack_ns = strictest.clock.slack_ns};
+  }
   check.placed = xcalloc(history->count + 1, sizeof(bool));
   const char *at = text.data, *end = text.data + text.size;
   bool accepted = true;

@@ -124,6 +124,8 @@ static void print_counterexample(const struct checked *checked, const struct sur
   }
   if (counterexample->count > SHOWN_MAX)
     printf("  … and %zu more; assay shrink writes them\n", counterexample->count - SHOWN_MAX);
+  if (timed && clock_is_doubtful(&checked->history->clock))
+    printf("\nHere and below, %s.\n", clock_remark(&checked->history->clock).text);
   print_reason(checked, around);
 }
 

@@ -23,6 +23,7 @@ struct model_process {
   int input[2], output[2];
   int64_t timeout_ns;
   struct bytes received;
+  struct bytes declaration; /* Its first line, which each reading of the history asks for */
 };
 
 /* ---- Exchanging lines ---- */
@@ -71,6 +72,9 @@ static int report_extra(const struct model_process *model, struct error *error) 
 
 static int exchange(void *context, struct text request, struct text *response, struct error *error) {
   struct model_process *model = context;
+  *response = text_of_bytes(&model->declaration);
+  if (!request.data && response->size > 0)
+    return 0;
   const int status = transfer(model, &request, time_monotonic_ns() + model->timeout_ns);
   if (status == ERR_TIMEOUT)
     return error_set(
@@ -84,6 +88,8 @@ static int exchange(void *context, struct text request, struct text *response, s
     return report_end(model, error);
   assert(model->received.size > 0);
   *response = text_make(model->received.data, model->received.size - 1);
+  if (!request.data)
+    bytes_append_format(&model->declaration, "%.*s", (int)response->size, response->data);
   return request.size > 0 || memchr(response->data, '\n', response->size) ? report_extra(model, error) : 0;
 }
 
@@ -142,6 +148,7 @@ static void stop(struct model_process *model) {
     if (pipes[i] >= 0)
       close(pipes[i]);
   bytes_free(&model->received);
+  bytes_free(&model->declaration);
 }
 
 int model_process_check(const struct history_flags *flags, const struct history *history,

@@ -98,44 +98,11 @@ static void append_head(struct bytes *page, const struct checked *checked) {
 
 /* ---- How the file was read ---- */
 
-/* A request over a network is assumed to take at least this long. If most are faster, the unit of the times
- * is suspect. */
-#define LATENCY_LEAST_NS 20000
-
-/* Warns if the times seem to be in the wrong unit. Integers are read as nanoseconds, but a recorder may have
- * used a coarser unit since 1970. In that case the first time is a date in this century in that unit, and
- * most operations seem to take almost no time. */
-static void append_other_unit(struct bytes *page, const struct history *history) {
-  static const struct {
-    const char *name, *second; /* `second` is how the page would show one second */
-    int64_t in_second;
-  } units[] = {{"seconds", "1 ns", 1}, {"milliseconds", "1 µs", 1000}, {"microseconds", "1 ms", 1000000}};
-  const int64_t year_2000_s = 946684800, year_2100_s = 4102444800;
-  size_t slow = 0;
-  for (size_t i = 0; i < history->count; i++) {
-    const struct operation *operation = &history->operations[i];
-    slow += operation->complete_event != NO_EVENT &&
-            (double)operation->complete_time_ns - (double)operation->invoke_time_ns >= LATENCY_LEAST_NS;
-  }
-  for (size_t i = 0; i < ARRAY_SIZE(units) && 2 * slow < history->count; i++) {
-    const int64_t first_s = history->operations[0].invoke_time_ns / units[i].in_second;
-    if (first_s >= year_2000_s && first_s < year_2100_s)
-      html_format(page,
-                  "<p class=\"warning\">The times look like %s since 1970, but integers are read "
-                  "as nanoseconds, so %s on this page is really 1 s. This does not affect the verdict.</p>\n",
-                  units[i].name, units[i].second);
-  }
-}
-
 static void append_reading(struct bytes *page, const struct history *history) {
-  if (history_is_timed(history) && recorded_fractions(history)) {
-    html_raw(page, "<p class=\"dim\">Fractional times were read as seconds (as milliseconds from 10¹¹, as "
-                   "microseconds from 10¹⁴), and integers as nanoseconds.</p>\n");
-  } else if (history_is_timed(history)) {
-    html_raw(page, "<p class=\"dim\">Times were read as nanoseconds");
-    html_raw(page, history->format == FORMAT_RECORDS ? ", unless their names give a unit.</p>\n" : ".</p>\n");
-    append_other_unit(page, history);
-  }
+  const struct clock_remark remark = clock_remark(&history->clock);
+  if (history_is_timed(history) && *remark.text)
+    html_format(page, "<p class=\"%s\">On this page, %s.</p>\n",
+                clock_is_doubtful(&history->clock) ? "warning" : "dim", remark.text);
   if (recorded_other_nodes(history))
     html_raw(
         page,

@@ -185,7 +185,7 @@ static void __attribute__((format(printf, 2, 3))) object(struct history *history
 }
 
 /* Turns the objection into a candidate, so that the history is refused only if the verdict depends on it. */
-static void defer_objection(struct history *history, enum candidate_kind kind, const struct text *values,
+static void defer_objection(struct history *history, enum candidate_kind kind, struct text *values,
                             bool is_likely) {
   assert(history->objection);
   struct member_candidate *candidate = history_allocate(history, sizeof *candidate);
@@ -196,7 +196,7 @@ static void defer_objection(struct history *history, enum candidate_kind kind, c
 
 /* Returns the member's values as results. A write that lacks it returns null, if its function has it
  * elsewhere. */
-static const struct text *results_of(const struct unused_member *member, struct history *history) {
+static struct text *results_of(const struct unused_member *member, struct history *history) {
   struct text *results = column_keep(&member->results, history);
   bool has_it[KNOWN_FUNCTIONS] = {false};
   for (size_t i = 0; i < history->count; i++)
@@ -378,8 +378,7 @@ static bool behaves_like_key(const struct unused_member *member, const struct hi
   return repeats && is_independent;
 }
 
-static void add_key_candidate(struct history *history, struct text name, const struct text *keys,
-                              bool is_likely) {
+static void add_key_candidate(struct history *history, struct text name, struct text *keys, bool is_likely) {
   const char *word = shell_word(name.data);
   if (history->objection)
     return;
@@ -403,7 +402,7 @@ static bool needs_key(const struct operation *operation) {
 
 /* Gives the operations the keys that only their completions have. Keys that never repeat may be receipts. */
 static void conclude_late_keys(const struct census *census, struct history *history, const char *name) {
-  const struct text *keys = column_keep(&census->late_keys, history);
+  struct text *keys = column_keep(&census->late_keys, history);
   const struct operation *keyless = NULL;
   struct text any = {0};
   struct hash_table distinct = {0};

@@ -43,7 +43,10 @@ const struct function_form function_forms[KNOWN_FUNCTIONS] = {
 };
 
 static bool equal_in_any_case(struct text a, struct text b) {
-  return a.size == b.size && (a.size == 0 || strncasecmp(a.data, b.data, a.size) == 0);
+  if (a.size != b.size || a.size == 0)
+    return a.size == b.size;
+  return (*a.data | 32) == (*b.data | 32) &&
+         (!bytes_differ(a.data, b.data, a.size) || strncasecmp(a.data, b.data, a.size) == 0);
 }
 
 enum known_function function_named(struct text name) {
@@ -64,7 +67,7 @@ void returns_append_choices(struct bytes *out, enum known_function function) {
 /* ---- Spellings ---- */
 
 bool has_word(const char *words, struct text word) {
-  for (const char *end; *words && (end = strchr(words + 1, ' ')) != NULL; words = end)
+  for (const char *end; word.size > 0 && *words && (end = strchr(words + 1, ' ')) != NULL; words = end)
     if (equal_in_any_case(text_make(words + 1, (size_t)(end - words) - 1), word))
       return true;
   return false;
@@ -79,7 +82,7 @@ bool spells_null(struct text json) {
 }
 
 bool spells_zero(struct text json) {
-  return spells_null(json) || has_word(" 0 \"\" ", json);
+  return spells_null(json) || text_equal(json, text_of("0")) || text_equal(json, text_of("\"\""));
 }
 
 bool spells_flag(struct text json) {

@@ -6,6 +6,7 @@
 
 #include "histories/foreign/recorders.h"
 #include "histories/jscan.h"
+#include "histories/lines/put.h"
 
 /* ---- Roles ---- */
 
@@ -24,7 +25,9 @@ static const struct {
     [FIELD_VALUE] = {"value", " value v val arg args argument input in item element elem data payload new "
                               "newvalue newval to "},
     [FIELD_ERROR] = {"error", " error err errmsg errormessage exception exc "},
-    [FIELD_TIME] = {"time", " time t ts timestamp "},
+    [FIELD_TIME] =
+        {"time",
+         " time t ts timestamp at when date datetime asctime loggedat eventtime wall wallclock unixtime nanotime currenttime "},
     [FIELD_NODE] = {"node", " node "},
     [FIELD_RESULT] = {"result", " result res ret retval returnvalue returned output out answer response resp "
                                 "reply prev previous prevvalue got observed "},
@@ -37,12 +40,12 @@ static const struct {
     [FIELD_UNKNOWN] = {"unknown", " unknown timeout timedout indeterminate "},
     [FIELD_CALL] = {"call", " call called start started begin invoke invoked invocation "},
     [FIELD_RETURN] = {"return", " return end ended finish finished complete completed completion "},
-    [FIELD_IGNORED] =
-        {NAME_IGNORED,
-         " index seq sequence line opid requestid reqid trace traceid spanid uuid latency duration "
-         "elapsed wall date host hostname server endpoint leader replica nodeid session attempt "
-         "attempts retries level logger msg message note comment debug meta metadata "
-         "final phase term commit "},
+    [FIELD_DURATION] = {"duration", " duration dur latency elapsed took "},
+    [FIELD_IGNORED] = {NAME_IGNORED,
+                       " index seq sequence line opid requestid reqid trace traceid spanid uuid "
+                       "host hostname server endpoint leader replica nodeid session attempt "
+                       "attempts retries level logger msg message note comment debug meta metadata "
+                       "final phase term commit "},
 };
 
 const char *field_role_name(enum field_role role) {
@@ -64,11 +67,11 @@ static bool is_inside(struct text path, const char *objects) {
   return dot && has_word(objects, text_make(path.data, (size_t)(dot - path.data)));
 }
 
-bool field_is_of_input(struct text path) {
+static bool field_is_of_input(struct text path) {
   return is_inside(path, inputs);
 }
 
-bool field_is_of_output(struct text path) {
+static bool field_is_of_output(struct text path) {
   return is_inside(path, outputs);
 }
 
@@ -79,14 +82,22 @@ static enum field_role role_spelled(struct text word) {
   return FIELD_OTHER;
 }
 
-/* Returns the role of a name that ends with a word for a time, such as "startns". */
-static enum field_role role_of_time(struct text word) {
-  static const char endings[] = " time timestamp ts at ns us ms nanos micros millis timens timeus timems ";
+/* Returns the role of a name with words for a time, such as "starttimens" or "tstart". Without `has_unit`, a
+ * final "s" is a plural. */
+static enum field_role role_of_time(struct text word, bool has_unit) {
   for (size_t size = 1; size < word.size; size++) {
-    if (!has_word(endings, text_make(word.data + size, word.size - size)))
-      continue;
-    const enum field_role role = role_spelled(text_make(word.data, size));
-    if (role == FIELD_CALL || role == FIELD_RETURN || role == FIELD_TIME || role == FIELD_IGNORED)
+    const struct text front = text_make(word.data, size),
+                      back = text_make(word.data + size, word.size - size);
+    const bool is_unit = time_unit_named(back) != UNIT_NONE && (has_unit || back.size > 1);
+    enum field_role role = FIELD_OTHER;
+    if (is_unit && has_word(" unix epoch mono monotonic now ", front))
+      role = FIELD_TIME;
+    else if (is_unit || has_word(" time timestamp ts at date unix epoch utc iso in mono ", back))
+      role = role_spelled(front) ?: role_of_time(front, has_unit && !is_unit);
+    else if (has_word(" t ts time timestamp ", front) &&
+             has_word(" start begin call invoke end finish return ", back))
+      role = role_spelled(back);
+    if (role == FIELD_TIME || role >= FIELD_CALL)
       return role;
     if (role == FIELD_RESULT)
       return FIELD_RETURN;
@@ -94,24 +105,8 @@ static enum field_role role_of_time(struct text word) {
   return FIELD_OTHER;
 }
 
-int64_t field_time_unit_ns(struct text path) {
-  static const struct {
-    const char *spellings;
-    int64_t ns;
-  } units[] = {{" ns nanos ", 1}, {" us micros ", NS_PER_US}, {" ms millis ", NS_PER_MS}};
-  for (size_t at = 1; at < path.size; at++) {
-    const bool begins_word =
-        !isalpha((unsigned char)path.data[at - 1]) ||
-        (islower((unsigned char)path.data[at - 1]) && isupper((unsigned char)path.data[at]));
-    for (size_t i = 0; begins_word && i < ARRAY_SIZE(units); i++)
-      if (has_word(units[i].spellings, text_make(path.data + at, path.size - at)))
-        return units[i].ns;
-  }
-  return 0;
-}
-
 enum field_role field_role_guessed(struct text path) {
-  char letters[24];
+  char letters[32];
   size_t size = 0;
   for (size_t i = 0; i < path.size; i++)
     if (path.data[i] == '.')
@@ -119,7 +114,9 @@ enum field_role field_role_guessed(struct text path) {
     else if (isalnum((unsigned char)path.data[i]) && size < sizeof letters)
       letters[size++] = path.data[i];
   const struct text word = text_make(letters, size);
-  const enum field_role role = role_spelled(word) ?: role_of_time(word);
+  const enum field_role role = role_spelled(word) ?: role_of_time(word, time_unit_in_name(path) != UNIT_NONE);
+  if (role == FIELD_DURATION && (field_is_of_input(path) || field_is_of_output(path)))
+    return FIELD_IGNORED;
   if (field_is_of_output(path) && (role == FIELD_VALUE || role == FIELD_EXPECTED))
     return FIELD_RESULT;
   /* Inside a request, "start" and "end" are the bounds of a range. */
@@ -152,45 +149,77 @@ static struct text path_of(struct fields *fields, struct text outer, struct text
   return kept;
 }
 
-static enum field_role role_of(struct fields *fields, struct text path, enum field_naming naming) {
-  if (naming == NAMES_OF_LINES) {
-    const enum field_role role = field_role_named(path);
-    return role < FIELD_RESULT ? role : FIELD_OTHER;
+static struct field_name name_of(struct text path) {
+  const enum field_role own = field_role_named(path);
+  const char *dot = memrchr(path.data, '.', path.size);
+  return (struct field_name){.own_role = (uint8_t)(own < FIELD_RESULT ? own : FIELD_OTHER),
+                             .guessed_role = field_role_guessed(path),
+                             .unit = time_unit_in_name(path),
+                             .is_of_input = field_is_of_input(path),
+                             .is_of_output = field_is_of_output(path),
+                             .is_message = has_word(inputs, path) || has_word(outputs, path),
+                             .is_argument =
+                                 field_is_of_input(path) || has_word(" input in arg args argument ", path),
+                             .is_key = has_word(" key ", dot ? text_of(dot + 1) : path)};
+}
+
+static void add_known(struct fields *fields, struct known_path known) {
+  ARRAY_MAKE_ROOM(fields->known, fields->known_count, fields->known_capacity);
+  fields->known[fields->known_count++] = known;
+}
+
+/* Reads the name of the next member, or returns NULL at the end. The objects of a file mostly repeat their
+ * names in the same order, so the expected one is compared first. */
+static const struct known_path *next_path(struct fields *fields, struct jscan *json, struct text outer) {
+  const struct known_path *expected = &fields->known[fields->known[fields->last].next];
+  const size_t offset = outer.data ? outer.size + (size_t)1 : 0;
+  struct text path = expected->path;
+  if (!path.data || expected->outer != outer.number ||
+      !jscan_next_member_is(json, text_make(path.data + offset, path.size - offset))) {
+    struct jscan_string name;
+    if (!jscan_next_member(json, &name))
+      return NULL;
+    path = path_of(fields, outer, name.raw);
+    if (path.number == fields->known_count)
+      add_known(fields, (struct known_path){path, name_of(path), outer.number, 0});
+    fields->known[fields->last].next = path.number;
   }
-  const size_t known = fields->guesses.count;
-  struct field_guess *guess = hash_table_add(&fields->guesses, sizeof *guess, path.number);
-  if (fields->guesses.count > known)
-    guess->role = field_role_guessed(path);
-  return guess->role;
+  assert(path.number < fields->known_count);
+  fields->last = path.number;
+  return &fields->known[path.number];
 }
 
 /* The recursion is bounded by the length of the paths in `renames`. */
 static void read_members(struct fields *fields, struct jscan *json, struct text outer,
                          const struct name_map *renames, enum field_naming naming) {
-  struct jscan_string name;
   jscan_begin_object(json);
-  while (jscan_next_member(json, &name)) {
-    struct field field = {.path = path_of(fields, outer, name.raw)};
-    field.role = field_role_named(name_map_find(renames, field.path));
-    field.is_renamed = field.role != FIELD_OTHER;
-    if (!field.is_renamed && jscan_peek(json) == '{' &&
-        (renames_member_of(renames, field.path) ||
-         (naming == NAMES_OF_RECORDS && (has_word(inputs, field.path) || has_word(outputs, field.path))))) {
-      read_members(fields, json, field.path, renames, naming);
-    } else if (jscan_skip(json, &field.json)) {
-      field.role = field.role ?: role_of(fields, field.path, naming);
-      ARRAY_MAKE_ROOM(fields->all, fields->count, fields->capacity);
-      fields->all[fields->count++] = field;
+  for (const struct known_path *known; (known = next_path(fields, json, outer)) != NULL;) {
+    const enum field_role given =
+        renames->count > 0 ? field_role_named(name_map_find(renames, known->path)) : FIELD_OTHER;
+    if (given == FIELD_OTHER && jscan_peek(json) == '{' &&
+        ((naming == NAMES_OF_RECORDS && known->name.is_message) || renames_member_of(renames, known->path))) {
+      read_members(fields, json, known->path, renames, naming);
+      continue;
     }
+    ARRAY_MAKE_ROOM(fields->all, fields->count, fields->capacity);
+    struct field *field = &fields->all[fields->count];
+    field->path = known->path;
+    field->name = known->name;
+    field->role = naming == NAMES_OF_LINES ? known->name.own_role : known->name.guessed_role;
+    field->role = given ?: field->role;
+    field->is_renamed = given != FIELD_OTHER;
+    fields->count += jscan_skip(json, &field->json);
   }
 }
 
 bool fields_read(struct fields *fields, struct text object, const struct name_map *renames,
                  enum field_naming naming) {
   struct jscan json = jscan_make(object.data, object.size);
-  if (!fields->paths)
+  if (!fields->paths) {
     fields->paths = history_new();
-  fields->count = 0;
+    add_known(fields, (struct known_path){0});
+  }
+  fields->count = fields->last = 0;
   read_members(fields, &json, (struct text){0}, renames, naming);
   return jscan_end(&json);
 }
@@ -206,7 +235,7 @@ bool fields_read_repaired(struct fields *fields, struct text *object, const stru
   return fields_read(fields, *object, renames, naming);
 }
 
-struct text fields_get(const struct fields *fields, enum field_role role) {
+const struct field *fields_find(const struct fields *fields, enum field_role role) {
   const struct field *best = NULL;
   for (size_t i = 0; i < fields->count; i++) {
     const struct field *field = &fields->all[i];
@@ -214,14 +243,19 @@ struct text fields_get(const struct fields *fields, enum field_role role) {
                                 (field->is_renamed == best->is_renamed && spells_null(best->json))))
       best = field;
   }
-  return best ? best->json : (struct text){0};
+  return best;
+}
+
+struct text fields_get(const struct fields *fields, enum field_role role) {
+  const struct field *field = fields_find(fields, role);
+  return field ? field->json : (struct text){0};
 }
 
 void fields_free(struct fields *fields) {
   free(fields->all);
   bytes_free(&fields->repaired);
   history_free(fields->paths);
-  hash_table_free(&fields->guesses, sizeof(struct field_guess));
+  free(fields->known);
   *fields = (struct fields){0};
 }
 
@@ -230,28 +264,30 @@ void fields_free(struct fields *fields) {
 void member_append(struct bytes *out, struct text name, struct text json) {
   if (!json.data)
     return;
-  bytes_append(out, ",\"", 2);
-  bytes_append(out, name.data, name.size);
-  bytes_append(out, "\":", 2);
-  bytes_append(out, json.data, json.size);
+  PUT(out, ",\"");
+  put(out, name.data, name.size);
+  PUT(out, "\":");
+  put(out, json.data, json.size);
+}
+
+static bool is_part_of_key(const struct field *field) {
+  return field->role == FIELD_KEY && !spells_null(field->json);
 }
 
 void member_append_key(struct bytes *out, const struct fields *fields) {
-  struct bytes parts = {0};
-  const struct field *first = NULL;
-  bool is_composite = false;
-  for (const struct field *field = fields->all; field < fields->all + fields->count; field++) {
-    if (field->role != FIELD_KEY || spells_null(field->json))
-      continue;
-    is_composite = first != NULL;
-    first = first ? first : field;
-    member_append(&parts, field->path, field->json);
+  size_t parts = 0;
+  for (size_t i = 0; i < fields->count; i++)
+    parts += is_part_of_key(&fields->all[i]);
+  if (parts > 1)
+    PUT(out, ",\"key\":");
+  const size_t start = out->size;
+  for (size_t i = 0; parts > 0 && i < fields->count; i++)
+    if (is_part_of_key(&fields->all[i]))
+      member_append(out, parts > 1 ? fields->all[i].path : text_of("key"), fields->all[i].json);
+  if (parts > 1) {
+    out->data[start] = '{';
+    PUT(out, "}");
   }
-  if (is_composite)
-    bytes_append_format(out, ",\"key\":{%.*s}", (int)parts.size - 1, (const char *)parts.data + 1);
-  else if (first)
-    member_append(out, text_of("key"), first->json);
-  bytes_free(&parts);
 }
 
 void member_append_argument(struct bytes *out, enum known_function function, struct text expected,

@@ -2,7 +2,6 @@
 #ifndef ASSAY_HISTORIES_DIALECT_FIELDS_H
 #define ASSAY_HISTORIES_DIALECT_FIELDS_H
 
-#include "base/containers/hash_table.h"
 #include "histories/histories.h"
 
 /* docs/reference/other-recorders.md defines the roles. */
@@ -24,6 +23,7 @@ enum field_role {
   FIELD_UNKNOWN,
   FIELD_CALL,
   FIELD_RETURN,
+  FIELD_DURATION,
   FIELD_IGNORED,
   FIELD_ROLES
 };
@@ -32,33 +32,42 @@ const char *field_role_name(enum field_role role);
 /* Returns the role with exactly this name, or FIELD_OTHER. */
 enum field_role field_role_named(struct text name);
 /* Returns the role that recorders commonly give a member with this path, or FIELD_OTHER. FIELD_IGNORED stands
- * for circumstances, such as a latency or a host. */
+ * for circumstances, such as a host. */
 enum field_role field_role_guessed(struct text path);
-/* Returns the unit that ends the name of a time, as in "start_ms" or "endMicros", or 0. */
-int64_t field_time_unit_ns(struct text path);
-/* Return true for the path of a member inside a request, such as "Input.Key", or inside a response. */
-bool field_is_of_input(struct text path);
-bool field_is_of_output(struct text path);
+
+/* What the path of a member suggests. It is worked out once for each path. */
+struct field_name {
+  enum field_role own_role : 8, guessed_role : 8; /* In Assay's lines, and by field_role_guessed() */
+  enum time_unit unit : 8;
+  bool is_of_input : 1, is_of_output : 1; /* Inside a request, as "Input.Key" is, or inside a response */
+  bool is_message : 1;                    /* A request or a response itself */
+  bool is_argument : 1;                   /* It cannot be a result, unlike "value". */
+  bool is_key : 1;                        /* Its last part is "key". */
+};
 
 struct field {
   struct text path; /* The names from the outermost object on, joined by dots; still escaped as in JSON */
   struct text json;
   enum field_role role;
+  struct field_name name;
   bool is_renamed; /* True if the user assigned the role */
 };
 
-struct field_guess {
-  uint64_t path; /* Its text number */
-  enum field_role role;
+struct known_path {
+  struct text path;
+  struct field_name name;
+  uint32_t outer, next; /* The numbers of the path around it, and of the one that last followed it; or 0 */
 };
 
 /* A zeroed struct is empty. It can be reused for many objects. */
 struct fields {
   struct field *all;
   size_t count, capacity;
-  struct bytes repaired;     /* The last object that needed a repair */
-  struct history *paths;     /* Owns the paths */
-  struct hash_table guesses; /* Table of struct field_guess */
+  struct bytes repaired;    /* The last object that needed a repair */
+  struct history *paths;    /* Owns the paths */
+  struct known_path *known; /* By the number of the path. Entry 0 stands for the start of an object. */
+  size_t known_count, known_capacity;
+  uint32_t last; /* The number of the last path */
 };
 
 enum field_naming {
@@ -74,9 +83,10 @@ bool fields_read(struct fields *fields, struct text object, const struct name_ma
  * owns. */
 bool fields_read_repaired(struct fields *fields, struct text *object, const struct name_map *renames,
                           enum field_naming naming);
-/* Returns the value of a role, or an absent text. Renamed members take precedence, and then those that are
- * not null. */
-struct text fields_get(const struct fields *fields, enum field_role role);
+/* Returns the member with a role, or NULL. Renamed members take precedence, and then those that are not null.
+ */
+const struct field *fields_find(const struct fields *fields, enum field_role role);
+struct text fields_get(const struct fields *fields, enum field_role role); /* Its value, or an absent text */
 void fields_free(struct fields *fields);
 
 /* Appends `,"name":json`, or nothing if `json` is absent. */

@@ -8,6 +8,7 @@
 #include "histories/foreign/encoding.h"
 #include "histories/foreign/etcd/etcd.h"
 #include "histories/foreign/translation.h"
+#include "histories/lines/parser.h"
 #include "histories/records/records.h"
 
 static const char *const names[FORMATS] = {
@@ -135,26 +136,13 @@ static struct text cut_padding(struct text content) {
   return content;
 }
 
-/* If the lines of `foreign` are whole operations, splits them into invocations and completions. */
-static int translate_records(const char *name, const struct read_options *options, struct foreign *foreign,
-                             struct error *error) {
-  enum history_format format = options->format;
-  if (format != FORMAT_ETCD && format != FORMAT_RECORDS)
-    format = records_recognise(text_of_bytes(&foreign->lines), &options->dialect.members);
-  if (format == FORMAT_ETCD) {
-    foreign->format = FORMAT_ETCD;
-    return etcd_translate(name, options, foreign, error);
-  }
-  if (format == FORMAT_RECORDS)
-    return records_translate(name, options, foreign, error);
-  if (foreign->format == FORMAT_ETCD) /* Only the name of a member suggested it. */
-    foreign->format = FORMAT_ELLE;
-  return 0;
-}
-
-static struct translation begin_translation(const char *name, struct text content, struct foreign *foreign) {
+static struct translation begin_translation(struct text content, struct foreign *foreign) {
   bytes_clear(&foreign->lines);
-  return (struct translation){.name = name,
+  foreign->line_start = 0;
+  if (foreign->options->format == FORMAT_ETCD || foreign->options->format == FORMAT_RECORDS)
+    foreign->content = foreign->options->format;
+  return (struct translation){.name = foreign->parser->name,
+                              .dialect = &foreign->options->dialect,
                               .begin = content.data,
                               .end = content.data + content.size,
                               .counted = content.data,
@@ -165,42 +153,42 @@ static struct translation begin_translation(const char *name, struct text conten
                               .taken = content.data};
 }
 
-size_t foreign_translate_piece(struct text content, enum history_format format, const struct dialect *dialect,
-                               struct foreign *foreign) {
-  assert(format == FORMAT_EDN || format == FORMAT_ELLE);
+size_t foreign_translate_piece(struct text content, enum history_format format, struct foreign *foreign) {
   /* The last operation always goes to the rest, which decides whether the file has a torn end. */
   const char *end = memrchr(content.data, '{', content.size);
   struct bytes sanitised = {0};
   content.size = end ? (uint32_t)(end - content.data) : 0;
-  struct translation translation = begin_translation("", content, foreign);
-  translation.dialect = dialect;
+  struct translation translation = begin_translation(content, foreign);
   const bool is_utf8 = !encoding_sanitise(content, NULL, &sanitised);
   struct error ignored;
   bytes_free(&sanitised);
   if (is_utf8 && format == FORMAT_EDN)
     translate_edn(&translation, &ignored);
+  else if (is_utf8 && format == FORMAT_LOG)
+    translate_record_lines(&translation);
   else if (is_utf8)
     translate_objects(&translation, "\"type\"", &ignored);
   foreign->torn_line = 0;
   /* An error may have counted lines beyond the last operation. */
-  translation.counted = translation.line_start = content.data;
-  translation.line = foreign->rest.line ?: 1;
+  if (translation.counted > translation.taken) {
+    translation.counted = translation.line_start = content.data;
+    translation.line = foreign->rest.line ?: 1;
+  }
   if (translation.taken > content.data)
     foreign->rest = translation_place(&translation, translation.taken);
   return (size_t)(translation.taken - content.data);
 }
 
-int foreign_translate(const char *name, struct text content, enum history_format format,
-                      const struct read_options *options, struct foreign *foreign, struct error *error) {
-  struct read_budget *budget = options->budget;
+int foreign_translate(struct text content, enum history_format format, struct foreign *foreign) {
+  struct read_budget *budget = foreign->options->budget;
+  struct error *error = foreign->parser->error;
   foreign->format = format;
   struct bytes sanitised = {0};
   content = cut_padding(content);
   if (encoding_sanitise(content, budget, &sanitised))
     content = text_make((const char *)sanitised.data, sanitised.size);
-  struct translation translation = begin_translation(name, content, foreign);
+  struct translation translation = begin_translation(content, foreign);
   translation.budget = budget;
-  translation.dialect = &options->dialect;
   int result = 0;
   if (content.size == 0 || read_budget_spent(budget))
     result = 0;
@@ -210,10 +198,16 @@ int foreign_translate(const char *name, struct text content, enum history_format
     result = translate_log(&translation, error);
   else
     result = translate_objects(&translation, format == FORMAT_ETCD ? "\"Input\"" : "\"type\"", error);
-  if (result == 0 && foreign->format != FORMAT_RECORDS && foreign->rest.line == 0)
-    result = translate_records(name, options, foreign, error);
   bytes_free(&sanitised);
-  return result;
+  if (result != 0 || error->code != 0)
+    return result ?: error->code;
+  if (foreign->content == FORMAT_ETCD || foreign->content == FORMAT_RECORDS)
+    foreign->format = foreign->content;
+  else if (format == FORMAT_ETCD) /* Only the name of a member suggested it. */
+    foreign->format = FORMAT_ELLE;
+  if (foreign->content == FORMAT_ETCD)
+    return etcd_translate(translation.name, foreign->options, foreign, error);
+  return foreign->records ? records_finish(foreign->records, foreign) : 0;
 }
 
 bool foreign_take_edn(struct foreign *foreign, struct edn *edn) {
@@ -222,10 +216,24 @@ bool foreign_take_edn(struct foreign *foreign, struct edn *edn) {
   return is_taken;
 }
 
-void foreign_add_line(struct foreign *foreign, struct text line, struct text_place place) {
-  bytes_append(&foreign->lines, line.data, line.size);
-  bytes_append_u8(&foreign->lines, '\n');
+void foreign_take_line(struct foreign *foreign, struct text_place place) {
+  struct bytes *lines = &foreign->lines;
   bytes_append(&foreign->places, &place, sizeof place);
+  foreign->count++;
+  if (foreign->content == FORMAT_ANY)
+    foreign->content =
+        records_recognise(text_make(lines->data + foreign->line_start, lines->size - foreign->line_start),
+                          &foreign->options->dialect.members);
+  if (foreign->content == FORMAT_RECORDS) {
+    const struct text_place *places = (const struct text_place *)(const void *)foreign->places.data;
+    foreign->records = foreign->records ?: records_open(foreign->parser, foreign->options);
+    for (size_t at = 0, size; at < lines->size; at += size + 1) {
+      size = (size_t)((uint8_t *)rawmemchr(lines->data + at, '\n') - (lines->data + at));
+      records_add(foreign->records, text_make(lines->data + at, size), *places++);
+    }
+    lines->size = foreign->places.size = 0;
+  }
+  foreign->line_start = lines->size;
 }
 
 int foreign_defect(const char *name, struct text_place place, struct error *error, const char *format, ...) {
@@ -241,6 +249,7 @@ int foreign_defect(const char *name, struct text_place place, struct error *erro
 
 void foreign_free(struct foreign *foreign) {
   warnings_free(&foreign->warnings);
+  records_close(foreign->records);
   fields_free(&foreign->fields);
   bytes_free(&foreign->lines);
   bytes_free(&foreign->places);

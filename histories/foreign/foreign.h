@@ -13,36 +13,40 @@ struct text_place {
 
 struct foreign {
   enum history_format format;
-  const char *model; /* The model that the format implies, or NULL */
+  const struct read_options *options;
+  struct parser *parser;
+  /* What the first operation shows: FORMAT_LINES for an invocation, FORMAT_RECORDS or FORMAT_ETCD */
+  enum history_format content;
+  struct record_reader *records; /* For FORMAT_RECORDS: takes each line at once, so `lines` stays empty */
+  size_t count, line_start;      /* The number of lines so far, and the offset of the unfinished one */
   struct warnings warnings;
   struct bytes lines;  /* JSON lines; `time` and `index` may be missing */
   struct bytes places; /* Array of struct text_place: the origin of each line in the file */
   /* In a file of JSON objects: the number of the first line that has text but no operation, or 0 */
   uint32_t text_line;
-  uint32_t sessionless_line, unordered_line; /* As in struct history */
-  unsigned sets;                             /* Bit set of enum edn_sets, for the unfinished line */
-  struct fields fields;                      /* Scratch space for the members of one line */
-  uint32_t torn_line; /* The line at which a dropped, incomplete last operation begins, or 0 */
+  uint32_t unordered_line; /* As in struct history */
+  unsigned sets;           /* Bit set of enum edn_sets, for the unfinished line */
+  struct fields fields;    /* Scratch space for the members of one line */
+  uint32_t torn_line;      /* The line at which a dropped, incomplete last operation begins, or 0 */
   /* After foreign_translate_piece(): the position of the rest, and whether it is inside a vector of
    * operations */
   struct text_place rest;
   bool is_in_vector;
 };
 
-/* Translates a file. `format` must not be FORMAT_ANY, FORMAT_LINES or FORMAT_RECORDS: records can occur in
- * any of the others. Returns ERR_BAD_INPUT, with a line and column, if the file is malformed. In FORMAT_LOG,
- * text that has no operation at all is an error too. `foreign` must be zeroed, unless it has translated the
- * pieces before `content`. Free it in every case. */
-int foreign_translate(const char *name, struct text content, enum history_format format,
-                      const struct read_options *options, struct foreign *foreign, struct error *error);
+/* Translates a file, or its rest after the pieces. `format` must not be FORMAT_ANY, FORMAT_LINES or
+ * FORMAT_RECORDS: records can occur in any of the others. Returns ERR_BAD_INPUT, with a line and column in
+ * the parser's error, if the file is malformed. In FORMAT_LOG, text that has no operation at all is an error
+ * too. `foreign` begins with only `options` and `parser` set. Free it in every case. */
+int foreign_translate(struct text content, enum history_format format, struct foreign *foreign);
 /* Translates the complete operations that `content` begins with, and replaces `lines` with them. Returns the
- * number of bytes that they take. `foreign` must begin zeroed, and foreign_translate() must get the rest of
- * the file, which includes anything irregular. The format is FORMAT_EDN or FORMAT_ELLE, without records. */
-size_t foreign_translate_piece(struct text content, enum history_format format, const struct dialect *dialect,
-                               struct foreign *foreign);
+ * number of bytes that they take. foreign_translate() must get the rest of the file, which includes anything
+ * irregular. With FORMAT_LOG, the file must have records as JSON lines. */
+size_t foreign_translate_piece(struct text content, enum history_format format, struct foreign *foreign);
 /* Like edn_take(), for a value of the unfinished line. */
 bool foreign_take_edn(struct foreign *foreign, struct edn *edn);
-void foreign_add_line(struct foreign *foreign, struct text line, struct text_place place);
+/* Takes the line that ends `lines`. A malformed record sets the parser's error. */
+void foreign_take_line(struct foreign *foreign, struct text_place place);
 /* Returns ERR_BAD_INPUT with a problem at a place of the file `name`. */
 int foreign_defect(const char *name, struct text_place place, struct error *error, const char *format, ...)
     __attribute__((format(printf, 4, 5)));

@@ -9,7 +9,23 @@
 #include "histories/foreign/edn.h"
 #include "histories/foreign/rows.h"
 #include "histories/foreign/translation.h"
+#include "histories/jscan.h"
 #include "histories/records/records.h"
+
+#define PREFIX_MAX 200
+
+/* Ends the line of the operation at `at`. A date in the logger's prefix becomes its member "logged_at". */
+static void end_logged_line(struct translation *translation, const char *at) {
+  struct bytes *lines = &translation->foreign->lines;
+  const size_t size = translation_place(translation, at).column - (size_t)1;
+  const struct text prefix = text_make(at - size, size <= PREFIX_MAX ? size : 0),
+                    date = time_find_date(prefix);
+  if (date.data && !memchr(prefix.data, '"', (size_t)(date.data - prefix.data))) {
+    lines->size--;
+    bytes_append_format(lines, ",\"logged_at\":\"%.*s\"}", (int)date.size, date.data);
+  }
+  translation_end_line(translation, at);
+}
 
 /* ---- Columns ---- */
 
@@ -239,7 +255,7 @@ static int translate_places(struct translation *translation, const struct place_
       return translation_end_torn(translation, place->process, NULL, place->process, problem, error);
     if (problem)
       return translation_defect(translation, place->process, problem, error);
-    translation_end_line(translation, place->process);
+    end_logged_line(translation, place->process);
   }
   return 0;
 }
@@ -252,14 +268,14 @@ static bool belongs_to_history(const struct translation *translation, size_t off
   struct fields *fields = &translation->foreign->fields;
   struct bytes *lines = &translation->foreign->lines;
   *bytes_reserve(lines, 1) = '\n';
-  fields_read(fields, text_make(lines->data + offset, lines->size - offset), &translation->dialect->members,
-              NAMES_OF_RECORDS);
+  struct text object = text_make(lines->data + offset, lines->size - offset);
+  fields_read_repaired(fields, &object, &translation->dialect->members, NAMES_OF_RECORDS);
   int own = 0;
   bool has_type = false, has_function = false;
   for (size_t i = 0; i < fields->count; i++) {
     const struct field *field = &fields->all[i];
     if (text_begins(field->path, text_of("Input")) ||
-        (offset == 0 && text_equal(field->path, text_of("history"))))
+        (translation->foreign->count == 0 && text_equal(field->path, text_of("history"))))
       return true;
     own += field->is_renamed ? field->role <= FIELD_F : has_word(" process client type f ", field->path);
     has_type |= has_word(" invoke ok fail info ", without_quotes(field->json));
@@ -309,14 +325,15 @@ static int translate_maps(struct translation *translation, struct error *error) 
                *line_end = newline ? newline : translation->end;
     const char *after = take_map(at, over_lines ? translation->end : line_end, translation->foreign);
     const bool begins_like_previous =
-        !after && previous &&
-        text_equal(translation_first_name(translation, at), translation_first_name(translation, previous));
+        !after && (previous ? text_equal(translation_first_name(translation, at),
+                                         translation_first_name(translation, previous))
+                            : translation->foreign->count > 0 && at == translation->begin);
     if (!after &&
         (begins_like_previous || holds(at, line_end, ":process") || holds(at, line_end, "\"process\"")))
       return translation_end_torn(translation, at, "process", at, "unterminated operation", error);
     if (after && belongs_to_history(translation, size)) {
       translation_note_text(translation, last_end, at);
-      translation_end_line(translation, at);
+      end_logged_line(translation, at);
       previous = at;
       last_end = after;
       are_objects &= !holds(at, after, ":process");
@@ -331,6 +348,28 @@ static int translate_maps(struct translation *translation, struct error *error) 
   if (!are_objects)
     translation->foreign->text_line = 0;
   return 0;
+}
+
+void translate_record_lines(struct translation *translation) {
+  struct foreign *foreign = translation->foreign;
+  for (const char *at = translation->begin, *end;
+       (end = memchr(at, '\n', (size_t)(translation->end - at))) != NULL; at = translation->taken = end + 1) {
+    const struct text line = text_make(at, (size_t)(end - at));
+    const struct text_place place = translation_place(translation, at);
+    if (foreign->records && records_add_if_plain(foreign->records, line, place))
+      continue;
+    const bool is_object = *at == '{' && jscan_is_valid(line.data, line.size);
+    if (!is_object && memchr(line.data, '{', line.size))
+      return;
+    bytes_append(&foreign->lines, line.data, line.size);
+    if (is_object && belongs_to_history(translation, foreign->line_start)) {
+      translation_end_line(translation, at);
+      continue;
+    }
+    foreign->lines.size = foreign->line_start;
+    if (foreign->text_line == 0 && trim(line).size > 0 && !is_fence(at, end))
+      foreign->text_line = place.line;
+  }
 }
 
 /* ---- Entry point ---- */
@@ -353,6 +392,8 @@ static int report_no_operations(const struct translation *translation, struct er
 }
 
 int translate_log(struct translation *translation, struct error *error) {
+  if (translation->foreign->records) /* The rest after translate_record_lines() */
+    return translate_maps(translation, error);
   bool is_done = false;
   int result = translate_fastlin(translation, &is_done, error);
   if (!is_done)
@@ -368,7 +409,7 @@ int translate_log(struct translation *translation, struct error *error) {
   else
     result = translate_maps(translation, error);
   bytes_free(&places);
-  if (result == 0 && translation->foreign->places.size == 0 && !read_budget_spent(translation->budget))
+  if (result == 0 && translation->foreign->count == 0 && !read_budget_spent(translation->budget))
     result = report_no_operations(translation, error);
   return result;
 }

@@ -20,27 +20,6 @@ static bool read_number(struct text json, double *value) {
   return *end == '\0' && isfinite(*value);
 }
 
-bool recorded_number(struct text json, double *value) {
-  return read_number(json, value) && fabs(*value) < 9.3e18;
-}
-
-int64_t recorded_unit_ns(double time) {
-  /* 1e11 seconds is in the year 5138, and 1e11 milliseconds is in 1973. */
-  int64_t unit_ns = NS_PER_S;
-  while (unit_ns > 1 && fabs(time) * (double)unit_ns >= 1e20)
-    unit_ns /= 1000;
-  return fabs(time) * (double)unit_ns < 9e18 ? unit_ns : 0;
-}
-
-int64_t recorded_time_ns(struct text json) {
-  double value;
-  char copy[NUMBER_SIZE] = "";
-  if (!read_number(json, &value))
-    return 0;
-  /* A double resolves only a quarter of a microsecond in today's dates. */
-  return llroundl(strtold(memcpy(copy, json.data, json.size), NULL) * recorded_unit_ns(value));
-}
-
 int64_t recorded_process(struct history *history, struct text name) {
   double value;
   if (read_number(name, &value) && value == floor(value) && fabs(value) < 9e15)

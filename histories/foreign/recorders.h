@@ -5,17 +5,6 @@
 
 #include "histories/histories.h"
 
-/* Converts a JSON number with a fraction or exponent to nanoseconds. The unit is guessed from the magnitude:
- * seconds (Python's time.time()) below 1e11, milliseconds below 1e14, microseconds below 1e17, and otherwise
- * nanoseconds. Returns 0 for a non-number or on overflow. */
-int64_t recorded_time_ns(struct text json);
-/* Returns the unit that recorded_time_ns() guesses, or 0 on overflow. */
-int64_t recorded_unit_ns(double time);
-
-/* Parses a time without converting its unit. Returns false if it is not a number or is too large for a
- * time. */
-bool recorded_number(struct text json, double *value);
-
 /* Returns the number of a process. 94.0 gives 94; any other name gets a negative number that is unique in
  * this history. */
 int64_t recorded_process(struct history *history, struct text name);

@@ -109,7 +109,10 @@ static bool is_head(const struct cells *cells, const struct name_map *renames, s
     }
   }
   return *is_operation || (has[FIELD_PROCESS] && has[FIELD_TYPE] && has[FIELD_F]) ||
-         (has[FIELD_CALL] && has[FIELD_RETURN] && (has[FIELD_F] || has[FIELD_TYPE]));
+         (has[FIELD_CALL] + has[FIELD_RETURN] + has[FIELD_DURATION] +
+                  (has[FIELD_DURATION] && has[FIELD_TIME]) >=
+              2 &&
+          (has[FIELD_F] || has[FIELD_TYPE]));
 }
 
 /* Appends a row as a JSON object. A table cannot omit a cell, so an empty result is null. Returns an error
@@ -172,11 +175,14 @@ int translate_table(struct translation *translation, bool *is_table, struct erro
     if (is_fence(at, translation->end))
       break;
     const bool is_torn = next == translation->end && next[-1] != '\n' && (cells.open || cells.count < fewest);
-    if (is_torn && translation->foreign->places.size > 0)
+    if (is_torn && translation->foreign->count > 0)
       result = translation_end_torn(translation, at, NULL, at, "incomplete row", error);
-    if (is_torn && translation->foreign->places.size > 0)
+    if (is_torn && translation->foreign->count > 0)
       break;
     if (trim(text_make((const char *)cells.bytes.data, cells.bytes.size)).size == 0)
+      continue;
+    if (text_equal(text_of_bytes(&cells.bytes),
+                   text_of_bytes(&table.head.bytes))) /* Joined files repeat it. */
       continue;
     fewest = cells.count < fewest ? cells.count : fewest;
     const char *problem =

@@ -20,7 +20,7 @@ struct text_place translation_place(struct translation *translation, const char 
 static bool lacks_order(const struct translation *translation) {
   struct foreign *foreign = translation->foreign;
   const uint8_t *all = foreign->lines.data, *end = all + foreign->lines.size - 1,
-                *newline = memrchr(all, '\n', (size_t)(end - all)), *line = newline ? newline + 1 : all;
+                *line = all + foreign->line_start;
   assert(foreign->sets != 0 && *end == '\n');
   if (foreign->sets & SET_OF_STEPS)
     return true;
@@ -36,10 +36,11 @@ static bool lacks_order(const struct translation *translation) {
 void translation_end_line(struct translation *translation, const char *at) {
   struct foreign *foreign = translation->foreign;
   const struct text_place place = translation_place(translation, at);
-  foreign_add_line(foreign, text_of(""), place);
+  bytes_append_u8(&foreign->lines, '\n');
   if (foreign->sets != 0 && foreign->unordered_line == 0 && lacks_order(translation))
     foreign->unordered_line = place.line;
   foreign->sets = 0;
+  foreign_take_line(foreign, place);
 }
 
 bool is_fence(const char *line, const char *end) {
@@ -103,7 +104,7 @@ static bool is_last(const struct translation *translation, const char *at, struc
 int translation_end_torn(struct translation *translation, const char *at, const char *word,
                          const char *problem_at, const char *problem, struct error *error) {
   struct foreign *foreign = translation->foreign;
-  if (foreign->places.size == 0 || (word && !is_last(translation, at, text_of(word))))
+  if (foreign->count == 0 || (word && !is_last(translation, at, text_of(word))))
     return translation_defect(translation, problem_at, problem, error);
   foreign->torn_line = translation_place(translation, at).line;
   return 0;

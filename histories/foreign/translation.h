@@ -43,6 +43,9 @@ const char *translation_take_object(const char *at, const char *end, struct byte
 /* Translates Jepsen's log, or other text that contains operations. */
 int translate_log(struct translation *translation, struct error *error);
 
+/* Translates JSON lines with records, up to the first line that is neither an object nor plain text. */
+void translate_record_lines(struct translation *translation);
+
 /* Translates a table of operations, such as CSV. Sets `is_table` to false if the text is not a table. */
 int translate_table(struct translation *translation, bool *is_table, struct error *error);
 

@@ -80,6 +80,9 @@ static bool take_or_skip(struct parser *parser, struct line_text line) {
   struct text object = text_make(line.data, line.size);
   if (dialect->members.count + dialect->functions.count > 0 &&
       fields_read_repaired(&parser->fields, &object, &dialect->members, NAMES_OF_LINES)) {
+    const struct field *time = fields_find(&parser->fields, FIELD_TIME);
+    parser->renamed_unit = time ? time->name.unit : UNIT_NONE;
+    parser->times.member = time ? time->path.data : parser->times.member;
     bytes_clear(&parser->renamed);
     if (!fields_write_line(&parser->fields, dialect, &parser->renamed))
       return true;
@@ -87,8 +90,10 @@ static bool take_or_skip(struct parser *parser, struct line_text line) {
   }
   const enum history_subject subject = parser->subject;
   const struct text model = parser->history->model;
+  const size_t timed = parser->times.count;
   if (parser_take(parser, &line))
     return true;
+  parser->times.count = timed;
   parser->subject = subject;
   parser->history->model = model;
   return skip(parser, &line);
@@ -116,7 +121,10 @@ int parser_conclude(struct parser *parser) {
   for (size_t i = 0; i < parser->dialect.members.count; i++)
     parser->census.is_key_named |= field_role_named(parser->dialect.members.all[i].ours) == FIELD_KEY;
   census_conclude(&parser->census, history, parser->name, omission);
-  return 0;
+  if (parser->subject == SUBJECT_FILE_SYSTEM && parser_is_strict(parser))
+    return 0;
+  parser->times.must_not_decrease = !parser->places && !parser->is_timeless;
+  return event_times_apply(&parser->times);
 }
 
 void parser_suggest_members(struct parser *parser, struct bytes *flags) {
@@ -184,6 +192,14 @@ int parser_next(struct parser *parser, struct line_source *source) {
     const int header = parser_take_header(parser, &line);
     if (header != 0)
       return header;
+  }
+  if (text_equal(text_make(line.data, line.size), parser->history->header)) {
+    if (parser->times.order != ORDER_OF_LINES)
+      return 1;
+    parser_defect(
+        parser,
+        "another history begins here; if the file joins the logs of clients that read one clock, pass --merge-by-time");
+    return ERR_BAD_INPUT;
   }
   return take_or_skip(parser, line) ? 1 : ERR_BAD_INPUT;
 }

@@ -5,7 +5,7 @@
 #include "histories/arena.h"
 #include "histories/lines/parser.h"
 
-static const char *const keys_names[] = {[KEYS_IN_VALUES] = "in-values", [KEYS_NONE] = "none"};
+const char *const keys_names[KEYS_NONE + 1] = {[KEYS_IN_VALUES] = "in-values", [KEYS_NONE] = "none"};
 
 int keys_parse(const char *name, enum keys *keys, struct error *error) {
   for (*keys = KEYS_IN_VALUES; *keys <= KEYS_NONE; ++*keys)
@@ -51,7 +51,7 @@ static int take_conventions(struct parser *parser) {
   struct conventions *conventions = &parser->history->conventions;
   struct jscan json = jscan_make(parser->history->header.data, parser->history->header.size);
   struct jscan_string key;
-  struct text consistency = {0};
+  struct text consistency = {0}, unit = {0};
   int of_run = 0, of_part = 0; /* The members that `assay run` writes to a run's history and to its parts */
   jscan_begin_object(&json);
   while (jscan_next_member(&json, &key)) {
@@ -59,6 +59,8 @@ static int take_conventions(struct parser *parser) {
     of_part += has_word(" shard clients seed ", key.raw);
     if (jscan_string_is(&key, "consistency"))
       jscan_skip(&json, &consistency);
+    else if (jscan_string_is(&key, "time_unit"))
+      jscan_skip(&json, &unit);
     else if (!jscan_string_is(&key, "returns") || jscan_peek(&json) != '{')
       jscan_skip(&json,
                  jscan_string_is(&key, "empty") && !conventions->empty.data ? &conventions->empty : NULL);
@@ -66,6 +68,7 @@ static int take_conventions(struct parser *parser) {
       return ERR_BAD_INPUT;
   }
   conventions->is_of_run |= of_run == 3 || of_part == 3;
+  parser->times.given_unit = parser->times.given_unit ?: time_unit_named(without_quotes(unit));
   return take_consistency(parser, consistency);
 }
 
@@ -112,7 +115,20 @@ int parser_take_header(struct parser *parser, const struct line_text *text) {
 void parser_open(struct parser *parser, const char *name, const char *model, struct error *error) {
   struct history *history = history_new();
   *parser = (struct parser){.name = name, .history = history, .decoder.history = history, .error = error};
+  parser->times = (struct event_times){.name = name, .history = history, .error = error};
   parser_choose_model(parser, text_of(model));
+}
+
+void parser_open_as(struct parser *parser, const char *name, const struct read_options *options,
+                    struct error *error) {
+  parser_open(parser, name, options->model, error);
+  parser->history->keys = options->keys;
+  parser->times.given_unit = options->time_unit;
+  parser->times.order = options->merges_by_time ? ORDER_OF_MERGED_LINES : ORDER_OF_LINES;
+  parser->dialect = options->dialect;
+  struct conventions *conventions = &parser->history->conventions;
+  *conventions = options->dialect.conventions;
+  conventions->empty = history_copy_text(parser->history, conventions->empty.data, conventions->empty.size);
 }
 
 struct history *parser_close(struct parser *parser) {
@@ -122,6 +138,7 @@ struct history *parser_close(struct parser *parser) {
   bytes_free(&parser->leftovers);
   bytes_free(&parser->renamed);
   fields_free(&parser->fields);
+  event_times_free(&parser->times);
   census_free(&parser->census);
   bytes_free(&parser->decoder.scratch);
   bytes_free(&parser->decoder.string);

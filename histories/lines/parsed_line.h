@@ -27,16 +27,15 @@ enum line_member {
 struct parsed_line {
   unsigned present; /* Bit set of enum line_member */
   uint64_t index, op_id, term, commit;
-  int64_t time_ns, process, node;
+  int64_t process, node;
   enum line_type type;
   bool nemesis;
   struct jscan_string f;
   struct text value, error; /* Their JSON text, if they could not be decoded at once */
   struct text key, client;  /* The JSON text of these members of a call */
   struct text name; /* The process's name, if the line identifies it by something other than an integer */
-  double time;      /* The time in the file's own unit, if it is a number */
-  int64_t unit_ns;  /* The unit of `time`; 0 if the line has no usable time */
-  bool is_timed;
+  struct written_time time;
+  bool is_of_record, has_unknown_members;
   bool is_uppercase; /* True if the line's type starts with a capital letter; its "f" is then lowercased */
   /* The scanner's error and its position for the first of "index", "time" and "op" that is not an integer in
    * range. `odd` is NULL if there is none. It counts as an error only in a strict history (is_strict()). */
@@ -54,6 +53,14 @@ struct parsed_line {
 static void __attribute__((noinline, unused)) clear(void *memory, size_t size) {
   memset(memory, 0, size);
 }
+
+/* Like parser_take(), for a line of which some members are set already. */
+bool line_take(struct parser *parser, const struct line_text *text, struct parsed_line *line);
+/* Reads the process at the scanner's position. */
+bool line_read_process(struct parser *parser, struct parsed_line *line);
+
+/* line_time.c: checks or collects the line's time, and gives the line its index. */
+bool line_take_time(struct parser *parser, struct parsed_line *line, bool is_strict);
 
 /* Finds the line's process and operation. `value` is the first byte of the line's value, or 0 if it has
  * none. */

@@ -79,19 +79,14 @@ static void read_time(struct parser *parser, struct parsed_line *line) {
   struct jscan *json = &parser->decoder.json;
   const char *at = json->at;
   struct text span;
-  if (jscan_signed(json, &line->time_ns)) {
-    line->time = (double)line->time_ns;
-    line->unit_ns = 1;
-    line->is_timed = true;
-  } else if (skip_odd(json, at, line, LINE_TIME, &span)) {
-    line->time_ns = recorded_time_ns(span);
-    line->is_timed = recorded_number(span, &line->time);
-    line->unit_ns = line->is_timed ? recorded_unit_ns(line->time) : 0;
-    parser->history->arena->has_fractions |= line->is_timed;
-  }
+  int64_t number;
+  if (jscan_signed(json, &number))
+    line->time = time_of_integer(number, parser->renamed_unit);
+  else if (skip_odd(json, at, line, LINE_TIME, &span))
+    line->time = time_read(span, parser->renamed_unit);
 }
 
-static bool read_process(struct parser *parser, struct parsed_line *line) {
+bool line_read_process(struct parser *parser, struct parsed_line *line) {
   struct jscan *json = &parser->decoder.json;
   const char *at = json->at;
   struct jscan_string word = {0};
@@ -182,7 +177,7 @@ static void read_member(struct parser *parser, struct parsed_line *line, unsigne
     read_time(parser, line);
     break;
   case LINE_PROCESS:
-    read_process(parser, line);
+    line_read_process(parser, line);
     break;
   case LINE_TYPE:
     read_type(parser, line);
@@ -215,11 +210,8 @@ static void read_member(struct parser *parser, struct parsed_line *line, unsigne
 
 /* ---- Finishing a line ---- */
 
-/* Returns true if the line must follow histories/README.md exactly, as in a file-system history. For other
- * histories the order of the lines is enough. */
 static bool is_strict(const struct parser *parser, const struct parsed_line *line) {
-  return !parser->places && parser->subject != SUBJECT_CALLS &&
-         !(line->nemesis && parser->subject == SUBJECT_UNDECIDED);
+  return parser_is_strict(parser) && !(line->nemesis && parser->subject == SUBJECT_UNDECIDED);
 }
 
 static bool missing_member(struct parser *parser, const struct parsed_line *line) {
@@ -244,50 +236,11 @@ static bool missing_member(struct parser *parser, const struct parsed_line *line
   return false;
 }
 
-/* Checks that lines are sorted by time, with invocations before completions at equal times, and by index. */
-static bool check_order(struct parser *parser, struct parsed_line *line) {
-  struct history_arena *arena = parser->history->arena;
-  const bool event = !line->nemesis, invocation = event && line->type == TYPE_INVOKE;
-  if (event && !is_strict(parser, line))
-    times_note(&parser->times, line->state, invocation, line->is_timed ? &line->time : NULL,
-               parser->line_number);
-  if (parser->places || parser->is_timeless) {
-    line->time_ns = history_time_in_order(parser->history, line->time_ns, event && !invocation);
-    if (!(line->present & LINE_INDEX) || line->index < arena->next_index || line->index == UINT64_MAX)
-      line->index = arena->next_index;
-    arena->next_index = line->index + 1;
-    return true;
-  }
-  const bool same_time = line->time_ns == arena->last_time_ns;
-  if (line->time_ns < arena->last_time_ns)
-    return parser_defect(parser, "time %" PRId64 " comes after time %" PRId64 "; sort the lines by \"time\"",
-                         line->time_ns, arena->last_time_ns);
-  if (same_time && invocation && arena->last_was_completion)
-    return parser_defect(parser,
-                         "an invocation comes after a completion with the same time %" PRId64
-                         "; nothing shows that it happened later, so put it first",
-                         line->time_ns);
-  if (!(line->present & LINE_INDEX) && parser->is_later_part)
-    return parser_defect(
-        parser, "\"index\" is missing, and the number of earlier lines is unknown in this part of the file");
-  if (!(line->present & LINE_INDEX) || (line->index < arena->next_index && !is_strict(parser, line)))
-    line->index = arena->next_index;
-  if (line->index < arena->next_index || line->index == UINT64_MAX)
-    return parser_defect(parser,
-                         "index %" PRIu64 " where at least %" PRIu64
-                         " is expected; number the lines in ascending order, or omit \"index\"",
-                         line->index, arena->next_index);
-  arena->last_was_completion = (same_time && arena->last_was_completion) || (event && !invocation);
-  arena->last_time_ns = line->time_ns;
-  arena->next_index = line->index + 1;
-  return true;
-}
-
 static bool finish_nemesis(struct parser *parser, struct parsed_line *line) {
   if (line->type != TYPE_INVOKE && line->type != TYPE_INFO && is_strict(parser, line))
     return parser_defect(parser, "a nemesis line must have the type invoke (before it acts) or info (after)");
   struct nemesis_event *event = history_next_nemesis(parser->history);
-  event->time_ns = line->time_ns;
+  event->time_ns = line->time.whole;
   event->index = line->index;
   event->start = line->type == TYPE_INVOKE;
   event->f = decode_string(&parser->decoder, &line->f);
@@ -310,7 +263,7 @@ static bool finish_invocation(struct parser *parser, struct parsed_line *line) {
         parser, "op id %" PRIu64 " was already used by an earlier operation; every mutation needs its own",
         line->op_id);
   struct operation *operation = history_add_operation(history, arguments, line->process, line->op_id);
-  operation->invoke_time_ns = line->time_ns;
+  operation->invoke_time_ns = line->time.whole;
   operation->invoke_index = line->index;
   line->state->phase = PROCESS_OPEN;
   line->state->kind = arguments->kind;
@@ -384,10 +337,10 @@ static bool finish_completion(struct parser *parser, struct parsed_line *line) {
   history_end_operation(parser->history, operation, outcomes[line->type], &parser->answer);
   operation->node = (int32_t)line->node;
   history_set_hints(parser->history, operation, (struct hints){line->commit, line->term});
-  operation->complete_time_ns = line->time_ns;
+  operation->complete_time_ns = line->time.whole;
   operation->complete_index = line->index;
   if (parser->history->lacks_invocations) {
-    operation->invoke_time_ns = line->time_ns;
+    operation->invoke_time_ns = line->time.whole;
     operation->invoke_index = line->index;
   }
   line->state->phase = line->type == TYPE_INFO ? PROCESS_ENDED : PROCESS_IDLE;
@@ -414,7 +367,7 @@ static bool finish_line(struct parser *parser, struct parsed_line *line) {
   struct jscan *json = &parser->decoder.json;
   if (line->client.data && !(line->present & LINE_PROCESS) && parser->subject != SUBJECT_FILE_SYSTEM) {
     json->at = line->client.data;
-    line->present |= read_process(parser, line) ? LINE_PROCESS : 0;
+    line->present |= line_read_process(parser, line) ? LINE_PROCESS : 0;
   }
   if (!line_supply_members(parser, line))
     return false;
@@ -434,15 +387,10 @@ static bool finish_line(struct parser *parser, struct parsed_line *line) {
   if (!known || (!(line->present & LINE_TIME) && is_strict(parser, line)))
     return missing_member(parser, line);
   parser->is_timeless |= !(line->present & LINE_TIME);
-  const int64_t recorded_ns = line->time_ns;
-  if (!check_order(parser, line))
+  if (!line_take_time(parser, line, is_strict(parser, line)))
     return false;
   if (line->nemesis)
     return finish_nemesis(parser, line);
-  if (!parser->history->clock.defect && !is_strict(parser, line) &&
-      (line->is_timed || line->type != TYPE_INFO))
-    times_note_clock(&parser->times, &parser->history->clock,
-                     (struct line_time){line->unit_ns, recorded_ns, line->time_ns, parser_file_line(parser)});
   if (parser->history->event_count >= NO_EVENT - 1)
     return parser_defect(parser, "a history can have at most %u events; split it", NO_EVENT - 1);
   return line->type == TYPE_INVOKE ? finish_invocation(parser, line) : finish_completion(parser, line);
@@ -456,9 +404,8 @@ static bool read_head(struct jscan *json, struct parsed_line *line, struct json_
   line->type = head.type;
   line->f.raw = head.f;
   line->index = head.numbers.index;
-  line->time_ns = head.numbers.time_ns;
-  line->time = (double)head.numbers.time_ns;
-  line->unit_ns = line->is_timed = head.has_time;
+  if (head.has_time)
+    line->time = time_of_integer(head.numbers.time_ns, UNIT_NONE);
   line->process = head.numbers.process;
   line->op_id = head.numbers.op_id;
   line->present = LINE_PROCESS | LINE_TYPE | LINE_F | (head.has_index ? LINE_INDEX : 0) |
@@ -525,21 +472,22 @@ static void take_census(struct parser *parser, const struct line_text *text, con
     parser_count_members(parser, text, &counted, has_stray_error);
 }
 
-bool parser_take(struct parser *parser, const struct line_text *text) {
+bool line_take(struct parser *parser, const struct line_text *text, struct parsed_line *line) {
   struct jscan *json = &parser->decoder.json;
-  struct parsed_line line;
-  clear(&line, sizeof line);
-  line.node = -1;
   struct json_members members = MEMBERS(line_members, ~0u);
+  if (line->is_of_record) {
+    members.present = line->present;
+    members.expected = FIRST_AFTER_HEAD;
+  }
   *json = jscan_make(text->data, text->size);
   json->padded = text->padded;
-  if (!text->padded || !read_head(json, &line, &members))
+  if (!text->padded || !read_head(json, line, &members))
     jscan_begin_object(json);
   for (unsigned member; (member = members_next(json, &members)) != 0;) {
-    line.present |= member;
-    read_member(parser, &line, member);
+    line->present |= member;
+    read_member(parser, line, member);
     if (json->padded && *json->at == ',')
-      read_tail(json, &line);
+      read_tail(json, line);
   }
   if (json->problem && json->padded && !parser->error->code) {
     const struct line_text again = {.data = text->data, .size = text->size};
@@ -547,9 +495,17 @@ bool parser_take(struct parser *parser, const struct line_text *text) {
   }
   if (!json->problem)
     json->member = (struct text){0};
-  if (!jscan_end(json) || !finish_line(parser, &line))
-    return take_sanitised(parser, text) || parser_defect_of_json(parser);
-  if (parser->subject == SUBJECT_CALLS && !line.nemesis)
-    take_census(parser, text, &line, &members);
+  line->has_unknown_members = members.has_unknown;
+  if (!jscan_end(json) || !finish_line(parser, line))
+    return (!line->is_of_record && take_sanitised(parser, text)) || parser_defect_of_json(parser);
+  if (parser->subject == SUBJECT_CALLS && !line->nemesis)
+    take_census(parser, text, line, &members);
   return true;
+}
+
+bool parser_take(struct parser *parser, const struct line_text *text) {
+  struct parsed_line line;
+  clear(&line, sizeof line);
+  line.node = -1;
+  return line_take(parser, text, &line);
 }

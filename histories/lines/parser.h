@@ -11,7 +11,7 @@
 #include "histories/lines/decode.h"
 #include "histories/lines/lines.h"
 #include "histories/lines/processes.h"
-#include "histories/lines/times.h"
+#include "histories/time/event_times.h"
 
 /* The kind of operations in a history. Without a header or an explicit model, the first operation decides. */
 enum history_subject { SUBJECT_UNDECIDED, SUBJECT_FILE_SYSTEM, SUBJECT_CALLS };
@@ -37,14 +37,17 @@ struct parser {
   struct error skipped_error;           /* Why one of them is not an operation */
   bool has_skipped_invocation;
   bool torn;         /* True if the last line was incomplete and was dropped */
-  bool is_timeless;  /* True once a line had no time; from then on only the order of the lines counts */
+  bool is_timeless;  /* True once a line had no integer "time" */
   bool is_sanitised; /* True while parsing a repaired copy of a malformed line (recorders.h) */
   struct decoder decoder;
   struct history *history;
   struct arguments arguments; /* Arguments of the current line, if it is an invocation */
   struct answer answer;       /* Result of the current line, if it is a completion */
   struct process_table processes;
-  struct times times; /* Plausibility check for files in which the line order counts */
+  struct event_times times; /* Unused for a strict history */
+  enum time_unit
+      renamed_unit; /* The unit in the name that --member gave the role time, in the current line */
+  struct text_place record_place; /* The target of `places` for a record */
   struct hash_table op_ids;
   bool is_later_part;     /* True if this parser starts in the middle of a file */
   struct bytes leftovers; /* For a later part: array of struct leftover, in file order */
@@ -53,6 +56,8 @@ struct parser {
 
 /* Initialises a parser. `model`, unless it is NULL, overrides the model in the header. */
 void parser_open(struct parser *parser, const char *name, const char *model, struct error *error);
+void parser_open_as(struct parser *parser, const char *name, const struct read_options *options,
+                    struct error *error);
 /* Parses the next line of `source`. Returns 1, 0 at the end, or a negative error code. */
 int parser_next(struct parser *parser, struct line_source *source);
 /* Returns true if the history is taken to be Assay's own, because it has a header or its model is "fs". Such
@@ -75,10 +80,13 @@ bool is_line_member(const struct jscan_string *key);
 /* Adds the unused members of a parsed line to the census. `has_stray_error` means an "error" on an ok. */
 void parser_count_members(struct parser *parser, const struct line_text *text, const struct census_line *line,
                           bool has_stray_error);
-/* Checks the times after the last line. Fails if they show that the lines are out of order, and adds
- * a warning if they may be. */
-int parser_check_times(struct parser *parser);
-/* Reports the skipped lines and unused members after the last line. Fails if all lines were skipped. */
+/* Returns true if the lines must follow histories/README.md exactly, as those of a file system do. */
+static inline bool parser_is_strict(const struct parser *parser) {
+  return parser->subject != SUBJECT_CALLS && !parser->places && parser->times.order == ORDER_OF_LINES &&
+         parser->times.given_unit <= UNIT_NS;
+}
+/* Reports the skipped lines and unused members after the last line, and applies the times. Fails if all lines
+ * were skipped. */
 int parser_conclude(struct parser *parser);
 /* Returns the number of the current line in the original file. */
 uint64_t parser_file_line(const struct parser *parser);

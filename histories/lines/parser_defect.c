@@ -45,24 +45,3 @@ bool parser_is_ours(const struct history *history) {
 uint64_t parser_file_line(const struct parser *parser) {
   return parser->places ? parser->places[parser->line_number - 1].line : parser->line_number;
 }
-
-int parser_check_times(struct parser *parser) {
-  struct fall fall;
-  const enum times_verdict verdict = times_check(&parser->times, &fall);
-  if (verdict == TIMES_FIT)
-    return 0;
-  parser->line_number = fall.line;
-  if (verdict == TIMES_CONTRADICT) {
-    parser_defect(parser,
-                  "time %.15g comes after time %.15g, as if the files of several clients were "
-                  "concatenated; sort the operations by \"time\", or omit \"time\" if their "
-                  "order is right",
-                  fall.to, fall.from);
-    return ERR_BAD_INPUT;
-  }
-  warnings_add(&parser->history->warnings,
-               "%s:%" PRIu64
-               ": time %.15g comes after time %.15g; the order of the lines is assumed to be right",
-               parser->name, parser_file_line(parser), fall.to, fall.from);
-  return 0;
-}

@@ -20,9 +20,6 @@ struct process_state {
   enum operation_kind kind; /* Kind of its last operation */
   uint64_t op_id;           /* Op id of its last operation */
   size_t operation;         /* Position of its last operation */
-  bool is_timed;            /* For times.c: true if `time` and `latest_before` are set */
-  double time;              /* Time of the process's last line, in the file's own unit */
-  double latest_before;     /* The highest time in the file up to and including the process's last line */
 };
 
 /* The states of all processes. A zeroed struct is empty. */

@@ -10,7 +10,7 @@
 
 #include "histories/foreign/rows.h"
 #include "histories/foreign/translation.h"
-#include "histories/records/intervals.h"
+#include "histories/records/interval.h"
 
 #define NUMBERS_MAX 5u
 #define EMPTY_VALUE (-1)
@@ -91,8 +91,8 @@ static enum known_function function_of(struct text method) {
   return function_named(method);
 }
 
-static void add_row(struct intervals *intervals, const struct fastlin_row *row, enum known_function function,
-                    struct text_place place) {
+static int add_row(struct parser *parser, const struct fastlin_row *row, enum known_function function,
+                   struct text_place place) {
   const struct function_form *form = &function_forms[function];
   char process[24], value[48], invocation[96], completion[64];
   snprintf(process, sizeof process, "%" PRId64, row->process);
@@ -110,17 +110,17 @@ static void add_row(struct intervals *intervals, const struct fastlin_row *row, 
   snprintf(invocation, sizeof invocation, ",\"f\":\"%s\",\"value\":%s", form->name.data,
            form->takes_value ? value : "null");
   snprintf(completion, sizeof completion, ",\"value\":%s", result);
-  intervals_add(intervals, (struct timed_operation){.call_time = row->call_time,
-                                                    .return_time = row->return_time,
-                                                    .process = text_of(row->has_process ? process : NULL),
-                                                    .invocation = text_of(invocation),
-                                                    .completion = text_of(completion),
-                                                    .outcome = OUTCOME_OK,
-                                                    .place = place});
+  return interval_add(parser,
+                      &(struct timed_operation){.call_time = time_of_integer(row->call_time, UNIT_NONE),
+                                                .return_time = time_of_integer(row->return_time, UNIT_NONE),
+                                                .process = text_of(row->has_process ? process : NULL),
+                                                .invocation = text_of(invocation),
+                                                .completion = text_of(completion),
+                                                .outcome = OUTCOME_OK,
+                                                .place = place});
 }
 
-static int add_line(struct translation *translation, struct text line, struct intervals *intervals,
-                    struct error *error) {
+static int add_line(struct translation *translation, struct text line, struct error *error) {
   const struct text_place place = translation_place(translation, line.data);
   struct fastlin_row row;
   if (!parse_row(line, &row))
@@ -141,8 +141,7 @@ static int add_line(struct translation *translation, struct text line, struct in
         excerpt_of(row.method).text, shell_word(excerpt_of(row.method).text));
   if (row.value_count < 2 && (function == FUNCTION_CAS || has_word(" contains ", row.method)))
     return foreign_defect(translation->name, place, error, "this method needs two values");
-  add_row(intervals, &row, function, place);
-  return 0;
+  return add_row(translation->foreign->parser, &row, function, place);
 }
 
 static const char *header_for(struct text object) {
@@ -175,17 +174,15 @@ int translate_fastlin(struct translation *translation, bool *is_fastlin, struct 
         translation->name, place, error,
         "no model supports a \"%s\"; the first line must be # queue, # stack, # set or # rmw",
         excerpt_of(object).text);
-  foreign_add_line(translation->foreign, text_of(header_for(object)), place);
+  struct parser *parser = translation->foreign->parser;
   translation->foreign->format = FORMAT_RECORDS;
   /* Both tools order a return before a call with the same time, except that fastlin does not for sets. */
-  struct intervals intervals = {.are_half_open = first.has_process || !has_word(" set ", object)};
-  int result = 0;
+  interval_begin(parser, first.has_process || !has_word(" set ", object) ? ORDER_OF_HALF_OPEN_RECORDS
+                                                                         : ORDER_OF_RECORDS);
+  int result = interval_add_other(parser, text_of(header_for(object)), place);
   for (; result == 0 && line.size > 0; line = next_line(&at, translation->end))
     if (*line.data != '#')
       result = read_budget_check(translation->budget, translation->name, error)
-                   ?: add_line(translation, line, &intervals, error);
-  if (result == 0)
-    intervals_write(&intervals, translation->foreign);
-  intervals_free(&intervals);
+                   ?: add_line(translation, line, error);
   return result;
 }

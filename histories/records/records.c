@@ -1,11 +1,11 @@
 #include "histories/records/records.h"
 
 #include <inttypes.h>
-#include <math.h>
 #include <stdlib.h>
 
 #include "histories/foreign/etcd/etcd.h"
-#include "histories/records/intervals.h"
+#include "histories/records/interval.h"
+#include "histories/transaction.h"
 
 /* ---- Detection ---- */
 
@@ -23,7 +23,7 @@ static bool is_invocation(const struct fields *fields) {
 static bool has_request(const struct fields *fields) {
   for (size_t i = 0; i < fields->count; i++) {
     const struct field *field = &fields->all[i];
-    if (field_is_of_input(field->path) || has_word(" input ", field->path) ||
+    if (field->name.is_of_input || has_word(" input ", field->path) ||
         ((field->role == FIELD_F || field->role == FIELD_TYPE) &&
          function_named(without_quotes(field->json)) != FUNCTION_OTHER))
       return true;
@@ -32,14 +32,19 @@ static bool has_request(const struct fields *fields) {
 }
 
 bool fields_are_record(const struct fields *fields) {
-  const bool is_of_client = fields_get(fields, FIELD_RETURN).data &&
-                            (fields_get(fields, FIELD_PROCESS).data || fields_get(fields, FIELD_VALUE).data);
-  return fields_get(fields, FIELD_CALL).data && (has_request(fields) || is_of_client) &&
-         !is_of_nemesis(fields);
+  bool has[FIELD_ROLES] = {false};
+  for (size_t i = 0; i < fields->count; i++)
+    has[fields->all[i].role] = true;
+  if (is_of_nemesis(fields))
+    return false;
+  if (has[FIELD_CALL])
+    return ((has[FIELD_RETURN] || has[FIELD_DURATION]) && (has[FIELD_PROCESS] || has[FIELD_VALUE])) ||
+           has_request(fields);
+  return has[FIELD_DURATION] && (has[FIELD_RETURN] || has[FIELD_TIME]) &&
+         (has[FIELD_VALUE] || has[FIELD_RESULT]) && has_request(fields);
 }
 
-/* Returns FORMAT_LINES if an invocation comes first. */
-static enum history_format recognise(struct text lines, const struct name_map *members) {
+enum history_format records_recognise(struct text lines, const struct name_map *members) {
   enum history_format format = FORMAT_ANY;
   struct fields fields = {0};
   struct bytes line = {0};
@@ -61,15 +66,6 @@ static enum history_format recognise(struct text lines, const struct name_map *m
   return format;
 }
 
-enum history_format records_recognise(struct text lines, const struct name_map *members) {
-  const enum history_format format = recognise(lines, members);
-  return format == FORMAT_LINES ? FORMAT_ANY : format;
-}
-
-bool records_are_ruled_out(struct text lines, const struct name_map *members) {
-  return recognise(lines, members) == FORMAT_LINES;
-}
-
 /* ---- The roles of a record's members ---- */
 
 struct record_reader {
@@ -77,18 +73,22 @@ struct record_reader {
   const struct read_options *options;
   struct fields fields;
   struct text_place place;
-  struct field roles[FIELD_ROLES]; /* The member that has each role in the current record; zeroed if none */
+  const struct field
+      *roles[FIELD_ROLES]; /* The member that has each role in the current record, or `no_field` */
   struct bytes invocation, completion;
-  struct intervals intervals;
+  struct parser *parser;
   /* A flag such as "ok" on a plain read or write: whether it was ever true, and its first false. */
   bool has_success;
   struct error unclear_failure;
-  bool has_return;
+  bool has_return,
+      has_duration;    /* Whether some record had a return time, and whether a duration replaced one */
   bool is_for_program; /* A user's model gets requests and responses whole, as in Porcupine. */
   uint32_t error_line; /* The first record whose error was taken for an unknown outcome, or 0 */
   uint32_t open_line;  /* The first record whose return time was taken for an unknown outcome, or 0 */
   struct error *error;
 };
+
+static const struct field no_field;
 
 static const char ok_words[] = " ok true success succeeded done completed committed ",
                   fail_words[] = " fail failed failure aborted rejected ",
@@ -111,7 +111,7 @@ static struct text last_name(struct text path) {
 
 static bool has_key(const struct fields *fields) {
   for (size_t i = 0; i < fields->count; i++)
-    if (fields->all[i].role == FIELD_KEY && has_word(" key ", last_name(fields->all[i].path)))
+    if (fields->all[i].role == FIELD_KEY && fields->all[i].name.is_key)
       return true;
   return false;
 }
@@ -120,12 +120,13 @@ static bool has_key(const struct fields *fields) {
 static enum field_role role_in_record(const struct fields *fields, const struct field *field) {
   if (field->is_renamed)
     return field->role;
-  if (field->role == FIELD_KEY && field_is_of_output(field->path))
+  if (field->role == FIELD_KEY && field->name.is_of_output)
     return FIELD_OTHER;
-  if (field->role == FIELD_RESULT && has_word(" result ", field->path) &&
+  if (field->role == FIELD_RESULT && *field->json.data == '"' && has_word(" result ", field->path) &&
       !fields_get(fields, FIELD_TYPE).data && has_word(" ok fail info timeout ", without_quotes(field->json)))
     return FIELD_TYPE;
-  if (field->role == FIELD_KEY && !has_word(has_key(fields) ? " key " : " k ", last_name(field->path)))
+  if (field->role == FIELD_KEY && !field->name.is_key &&
+      (has_key(fields) || !has_word(" k ", last_name(field->path))))
     return FIELD_OTHER;
   if (field->role == FIELD_TYPE && has_word(" type ", last_name(field->path)) &&
       outcome_named(field->json) < 0)
@@ -138,13 +139,18 @@ static enum field_role role_for_program(const struct field *field) {
   const enum field_role role = field->role;
   if (field->is_renamed)
     return role;
-  if (field_is_of_input(field->path))
+  if (field->name.is_of_input)
     return role == FIELD_F || role == FIELD_KEY ? role : FIELD_IGNORED;
-  if (field_is_of_output(field->path))
+  if (field->name.is_of_output)
     return role == FIELD_UNKNOWN ? role : FIELD_IGNORED;
   if (role == FIELD_VALUE)
     return has_word(" value input arg args argument ", field->path) ? role : FIELD_OTHER;
   return role >= FIELD_EXPECTED && role <= FIELD_FOUND ? FIELD_OTHER : role;
+}
+
+/* Of two spellings of one time, a number is likely to be more precise than a date, and a finer unit too. */
+static int coarseness_of(const struct field *time) {
+  return *time->json.data == '"' ? UNIT_S + 1 : (int)(time->name.unit ?: UNIT_US);
 }
 
 static bool precedes(const struct field *field, const struct field *other) {
@@ -154,24 +160,27 @@ static bool precedes(const struct field *field, const struct field *other) {
     return has_word(" f ", field->path) && !has_word(" f ", other->path);
   if (field->role == FIELD_PROCESS)
     return has_word(" process client clientid client_id ", field->path);
-  return field->role != FIELD_CALL && field->role != FIELD_RETURN && spells_zero(other->json) &&
-         !spells_null(field->json);
+  if (field->role >= FIELD_CALL)
+    return coarseness_of(field) < coarseness_of(other);
+  return spells_zero(other->json) && !spells_null(field->json);
 }
 
 static int assign_roles(struct record_reader *reader) {
-  memset(reader->roles, 0, sizeof reader->roles);
+  for (enum field_role role = 0; role < FIELD_ROLES; role++)
+    reader->roles[role] = &no_field;
   for (size_t i = 0; i < reader->fields.count; i++) {
     struct field *field = &reader->fields.all[i];
     field->role = role_in_record(&reader->fields, field);
     if (reader->is_for_program)
       field->role = role_for_program(field);
-    struct field *holder = &reader->roles[field->role];
+    const struct field *holder = reader->roles[field->role];
     if (field->role == FIELD_OTHER || field->role == FIELD_IGNORED || field->role == FIELD_TIME ||
         field->role == FIELD_KEY)
       continue;
     if (!holder->json.data || precedes(field, holder))
-      *holder = *field;
-    else if (!precedes(holder, field) && !text_equal(holder->json, field->json))
+      reader->roles[field->role] = field;
+    else if (field->role != FIELD_DURATION && !precedes(holder, field) &&
+             !text_equal(holder->json, field->json))
       return foreign_defect(
           reader->name, reader->place, reader->error,
           "both \"%s\" and \"%s\" may have the role %s; give one of them another with --member "
@@ -189,39 +198,66 @@ static int missing(const struct record_reader *reader, enum field_role role, con
                         field_role_name(role));
 }
 
-static int read_time(const struct record_reader *reader, enum field_role role, long double *time) {
-  const struct field *field = &reader->roles[role];
-  const struct text number = without_quotes(field->json);
-  char *end;
-  *time = strtold(number.data, &end);
-  if (number.size > 0 && end == number.data + number.size &&
-      (role == FIELD_RETURN ? !isnan(*time) : fabsl(*time) < INT64_MAX))
+static int read_time(const struct record_reader *reader, enum field_role role, struct written_time *time) {
+  const struct field *field = reader->roles[role];
+  *time = time_read(field->json, field->name.unit);
+  time->is_duration = role == FIELD_DURATION;
+  if (time->form != TIME_UNREADABLE && (role != FIELD_CALL || time->form != TIME_NEVER))
     return 0;
-  return foreign_defect(reader->name, reader->place, reader->error,
-                        "the time \"%s\" is %s; write it as a number below 2^63, such as nanoseconds",
-                        excerpt_of(field->path).text, excerpt_of(field->json).text);
+  return foreign_defect(
+      reader->name, reader->place, reader->error,
+      "the time \"%s\" is %s; write it as a number below 2^63, or as in 2025-12-29T09:20:00.125Z",
+      excerpt_of(field->path).text, excerpt_of(field->json).text);
+}
+
+static int missing_call_time(const struct record_reader *reader) {
+  const struct field *time = fields_find(&reader->fields, FIELD_TIME);
+  if (!time || !reader->roles[FIELD_DURATION]->json.data)
+    return missing(reader, FIELD_CALL, "call time");
+  return foreign_defect(
+      reader->name, reader->place, reader->error,
+      "\"%s\" may be the start or the end of the operation; pass --member %s=call or --member %s=return",
+      excerpt_of(time->path).text, shell_word(time->path.data), shell_word(time->path.data));
+}
+
+/* In a file with return times, a record with only a duration is one that timed out. So were all records so
+ * far. */
+static void revoke_durations(struct record_reader *reader) {
+  struct history *history = reader->parser->history;
+  struct event_times *times = &reader->parser->times;
+  for (size_t i = 0; i < history->count; i++) {
+    history->operations[i].outcome = OUTCOME_INFO;
+    *history_change_answer(history, i) = (struct answer){.code = ANSWER_OTHER};
+  }
+  for (size_t i = 0; i < times->count; i++)
+    if (times->all[i].time.is_duration)
+      times->all[i].time = (struct written_time){0};
+  reader->open_line = times->all->line;
+}
+
+/* Recorders write 0 or -1 for a return that never came. */
+static bool never_returns(const struct timed_operation *operation) {
+  const struct written_time *call = &operation->call_time, *end = &operation->return_time;
+  if (!time_has_value(end) || end->is_duration)
+    return !time_has_value(end) || end->whole < 0;
+  return (end->whole == 0 || end->whole == -1) && end->billionths == 0 && end->form != TIME_OF_DAY &&
+         call->whole + (call->billionths > 0) > end->whole;
 }
 
 /* Sets the times, and makes the outcome unknown if the operation never returned. */
 static int read_times(struct record_reader *reader, struct timed_operation *operation) {
-  if (spells_null(reader->roles[FIELD_CALL].json))
-    return missing(reader, FIELD_CALL, "call time");
-  const struct field *call = &reader->roles[FIELD_CALL];
-  if (reader->intervals.operations.size == 0)
-    reader->intervals.unit_ns = field_time_unit_ns(call->path);
-  reader->intervals.has_points |= memchr(call->json.data, '.', call->json.size) != NULL;
-  operation->return_time = INT64_MAX;
-  reader->has_return |= reader->roles[FIELD_RETURN].json.data != NULL;
-  if (read_time(reader, FIELD_CALL, &operation->call_time) != 0 ||
-      (!spells_null(reader->roles[FIELD_RETURN].json) &&
-       read_time(reader, FIELD_RETURN, &operation->return_time) != 0))
+  const bool has_return = reader->roles[FIELD_RETURN]->json.data,
+             counts_back = has_return && !reader->roles[FIELD_CALL]->json.data;
+  if (has_return && !reader->has_return && reader->has_duration)
+    revoke_durations(reader);
+  reader->has_return |= has_return;
+  reader->has_duration |= !reader->has_return && reader->roles[FIELD_DURATION]->json.data;
+  if (read_time(reader, counts_back ? FIELD_DURATION : FIELD_CALL, &operation->call_time) != 0 ||
+      read_time(reader, reader->has_return ? FIELD_RETURN : FIELD_DURATION, &operation->return_time) != 0)
     return ERR_BAD_INPUT;
-  const bool is_early = operation->return_time < operation->call_time;
-  if (is_early && operation->return_time != 0 && operation->return_time != -1)
-    return foreign_defect(
-        reader->name, reader->place, reader->error,
-        "the operation returns before it is called; take both times from one monotonic clock");
-  if (!is_early && operation->return_time < INT64_MAX)
+  if (!time_has_value(&operation->call_time) || (counts_back && never_returns(operation)))
+    return missing_call_time(reader);
+  if (!never_returns(operation))
     return 0;
   if (operation->outcome != OUTCOME_INFO && reader->open_line == 0)
     reader->open_line = reader->place.line;
@@ -239,16 +275,16 @@ static bool marks_unknown(const struct field *field) {
 /* No other built-in model has a function of the model posix. */
 static bool is_posix_error(const struct record_reader *reader, struct text error) {
   return !reader->is_for_program &&
-         model_checks_error(&model_table[MODEL_POSIX], without_quotes(reader->roles[FIELD_F].json), error);
+         model_checks_error(&model_table[MODEL_POSIX], without_quotes(reader->roles[FIELD_F]->json), error);
 }
 
 static int read_outcome(struct record_reader *reader, enum known_function function, enum outcome *outcome) {
-  const struct field *type = &reader->roles[FIELD_TYPE];
-  const struct text error = reader->roles[FIELD_ERROR].json;
+  const struct field *type = reader->roles[FIELD_TYPE];
+  const struct text error = reader->roles[FIELD_ERROR]->json;
   const bool has_error =
       !spells_zero(error) && !has_word(" ok false nil <nil> none null ", without_quotes(error));
   *outcome = OUTCOME_OK;
-  if (marks_unknown(&reader->roles[FIELD_UNKNOWN])) {
+  if (marks_unknown(reader->roles[FIELD_UNKNOWN])) {
     *outcome = OUTCOME_INFO;
   } else if (!spells_null(type->json)) {
     const int named = outcome_named(type->json);
@@ -258,10 +294,11 @@ static int read_outcome(struct record_reader *reader, enum known_function functi
           "the outcome %s is not ok, fail or info; if \"%s\" is not an outcome, pass --member %s=" NAME_IGNORED,
           excerpt_of(type->json).text, excerpt_of(type->path).text, shell_word(type->path.data));
     *outcome = (enum outcome)named;
-  } else if (is_model_error(error) || is_posix_error(reader, error)) {
+  } else if (error.data && (is_model_error(error) || is_posix_error(reader, error))) {
     *outcome = OUTCOME_FAIL;
   } else if (has_error && function_forms[function].result == RESULT_VALUE && spells_absence(error)) {
-    reader->roles[FIELD_FOUND].json = text_of("false");
+    static const struct field not_found = {.json = TEXT("false")};
+    reader->roles[FIELD_FOUND] = &not_found;
   } else if (has_error) {
     *outcome = OUTCOME_INFO;
     reader->error_line = reader->error_line ?: reader->place.line;
@@ -271,7 +308,7 @@ static int read_outcome(struct record_reader *reader, enum known_function functi
 
 /* A plain read or write cannot be refused. If its flag is always false, the recorder does not set it. */
 static void note_plain_success(struct record_reader *reader) {
-  const struct field *success = &reader->roles[FIELD_SUCCESS];
+  const struct field *success = reader->roles[FIELD_SUCCESS];
   if (spells_null(success->json) || success->is_renamed)
     return;
   if (!has_word(" false 0 ", success->json))
@@ -284,101 +321,144 @@ static void note_plain_success(struct record_reader *reader) {
         excerpt_of(success->path).text, shell_word(success->path.data));
 }
 
+/* Returns true if the "value" of a transaction includes what it read, because no other member can have that.
+ */
+static bool has_results_in_steps(const struct record_reader *reader) {
+  const struct field *value = reader->roles[FIELD_VALUE];
+  for (const struct field *field = reader->fields.all; field < reader->fields.all + reader->fields.count;
+       field++)
+    if ((field->role == FIELD_OTHER || field->role == FIELD_RESULT) && strchr("[{", *field->json.data))
+      return false;
+  return !value->name.is_argument && is_transaction(value->json);
+}
+
+/* Sets the argument and the result. The "value" of a function without an argument may be its result. */
+static void find_values(const struct record_reader *reader, enum known_function function,
+                        struct text *argument, struct text *result) {
+  const struct function_form *form = &function_forms[function];
+  *argument = reader->roles[FIELD_VALUE]->json;
+  *result = reader->roles[FIELD_RESULT]->json;
+  if (function == FUNCTION_OTHER) {
+    if (!argument->data && is_transaction(*result))
+      *argument = *result;
+    else if ((spells_null(*result) || spells_acknowledgement(*result)) && has_results_in_steps(reader))
+      *result = *argument;
+  } else if (!form->takes_value) {
+    const bool is_result = form->result != RESULT_OF_WRITE && argument->data && spells_null(*result) &&
+                           !reader->roles[FIELD_VALUE]->name.is_argument;
+    *result = is_result ? *argument : *result;
+    if (is_result || spells_zero(*argument))
+      *argument = (struct text){0};
+  }
+}
+
 static void append_values(struct record_reader *reader, enum known_function function, enum outcome outcome) {
   const struct function_form *form = &function_forms[function];
-  const struct field *roles = reader->roles;
-  struct text argument = roles[FIELD_VALUE].json, result = roles[FIELD_RESULT].json,
-              success = roles[FIELD_SUCCESS].json, found = roles[FIELD_FOUND].json;
-  if (!form->takes_value && function != FUNCTION_OTHER) {
-    const struct text path = roles[FIELD_VALUE].path;
-    const bool is_result = form->result != RESULT_OF_WRITE && argument.data && spells_null(result) &&
-                           !field_is_of_input(path) && !has_word(" input in arg args argument ", path);
-    result = is_result ? argument : result;
-    if (is_result || spells_zero(argument))
-      argument = (struct text){0};
-  }
+  const struct field *const *roles = reader->roles;
+  struct text argument, result, success = roles[FIELD_SUCCESS]->json, found = roles[FIELD_FOUND]->json;
+  find_values(reader, function, &argument, &result);
   /* With positional arguments, the first is the expected value of a cas, but the value of a write. */
-  if (function != FUNCTION_CAS && form->takes_value && roles[FIELD_EXPECTED].is_renamed &&
-      spells_zero(argument) && !spells_zero(roles[FIELD_EXPECTED].json))
-    member_append(&reader->invocation, text_of("value"), roles[FIELD_EXPECTED].json);
+  if (function != FUNCTION_CAS && form->takes_value && roles[FIELD_EXPECTED]->is_renamed &&
+      spells_zero(argument) && !spells_zero(roles[FIELD_EXPECTED]->json))
+    member_append(&reader->invocation, text_of("value"), roles[FIELD_EXPECTED]->json);
   else
-    member_append_argument(&reader->invocation, function, roles[FIELD_EXPECTED].json, argument);
+    member_append_argument(&reader->invocation, function, roles[FIELD_EXPECTED]->json, argument);
   if (outcome != OUTCOME_OK) {
-    member_append(&reader->completion, text_of("error"), roles[FIELD_ERROR].json);
-    /* A failure has no result, so the parser reports one as an unused member. */
-    if (outcome == OUTCOME_FAIL && !roles[FIELD_RESULT].is_renamed && !spells_zero(roles[FIELD_RESULT].json))
-      member_append(&reader->completion, roles[FIELD_RESULT].path, roles[FIELD_RESULT].json);
+    member_append(&reader->completion, text_of("error"), roles[FIELD_ERROR]->json);
+    if (function == FUNCTION_OTHER && is_transaction(result))
+      member_append(&reader->completion, text_of("value"), result);
+    /* Any other failure has no result, so the parser reports one as an unused member. */
+    else if (outcome == OUTCOME_FAIL && !roles[FIELD_RESULT]->is_renamed &&
+             !spells_zero(roles[FIELD_RESULT]->json))
+      member_append(&reader->completion, roles[FIELD_RESULT]->path, roles[FIELD_RESULT]->json);
     return;
   }
 
-  if (has_word(" read get write put append ", form->name)) {
+  if (success.data && has_word(" read get write put append ", form->name)) {
     note_plain_success(reader);
-    success = roles[FIELD_SUCCESS].is_renamed ? success : (struct text){0};
+    success = roles[FIELD_SUCCESS]->is_renamed ? success : (struct text){0};
   } else if (form->result == RESULT_VALUE && !found.data) {
     found = success;
   }
   member_append_result(&reader->completion, function, result_of_members(function, result, success, found),
-                       roles[FIELD_VERSION].json);
+                       roles[FIELD_VERSION]->json);
 }
 
 /* Appends the member that has the role as the "value", or else the whole request or response. */
-static void append_whole(const struct record_reader *reader, enum field_role role,
-                         bool (*is_inside)(struct text path), struct bytes *out) {
+static void append_whole(const struct record_reader *reader, enum field_role role, struct bytes *out) {
   struct bytes object = {0};
-  for (size_t i = 0; i < reader->fields.count && !reader->roles[role].json.data; i++) {
+  for (size_t i = 0; i < reader->fields.count && !reader->roles[role]->json.data; i++) {
     const struct field *field = &reader->fields.all[i];
-    if (is_inside(field->path) && !(field->is_renamed && field->role == FIELD_IGNORED))
+    if ((role == FIELD_VALUE ? field->name.is_of_input : field->name.is_of_output) &&
+        !(field->is_renamed && field->role == FIELD_IGNORED))
       member_append(&object, text_of(strchr(field->path.data, '.') + 1), field->json);
   }
   if (object.size > 0) {
     object.data[0] = '{';
     bytes_append_u8(&object, '}');
   }
-  member_append(out, text_of("value"), object.size > 0 ? text_of_bytes(&object) : reader->roles[role].json);
+  member_append(out, text_of("value"), object.size > 0 ? text_of_bytes(&object) : reader->roles[role]->json);
   bytes_free(&object);
 }
 
 static void append_for_program(struct record_reader *reader, enum outcome outcome) {
-  append_whole(reader, FIELD_VALUE, field_is_of_input, &reader->invocation);
+  append_whole(reader, FIELD_VALUE, &reader->invocation);
   if (outcome == OUTCOME_OK)
-    append_whole(reader, FIELD_RESULT, field_is_of_output, &reader->completion);
+    append_whole(reader, FIELD_RESULT, &reader->completion);
   else
-    member_append(&reader->completion, text_of("error"), reader->roles[FIELD_ERROR].json);
+    member_append(&reader->completion, text_of("error"), reader->roles[FIELD_ERROR]->json);
 }
 
 /* Passes the members without a role on, so that the parser reports them. */
 static void append_others(struct record_reader *reader) {
   for (size_t i = 0; i < reader->fields.count; i++) {
     const struct field *field = &reader->fields.all[i];
-    if (field->role == FIELD_OTHER && !field_is_of_output(field->path))
+    if (field->role == FIELD_OTHER && !field->name.is_of_output)
       member_append(&reader->invocation, field->path, field->json);
-    if (field->role == FIELD_OTHER && !field_is_of_input(field->path))
+    if (field->role == FIELD_OTHER && !field->name.is_of_input)
       member_append(&reader->completion, field->path, field->json);
   }
+}
+
+static bool add_plain(const struct record_reader *reader, enum known_function function,
+                      const struct timed_operation *operation) {
+  const unsigned further = 1u << FIELD_OTHER | 1u << FIELD_ERROR | 1u << FIELD_NODE | 1u << FIELD_EXPECTED |
+                           1u << FIELD_SUCCESS | 1u << FIELD_FOUND | 1u << FIELD_VERSION;
+  struct text key = {0}, argument, result;
+  if (function == FUNCTION_OTHER || operation->outcome != OUTCOME_OK)
+    return false;
+  for (const struct field *field = reader->fields.all; field < reader->fields.all + reader->fields.count;
+       field++) {
+    if ((further >> field->role & 1) || (field->role == FIELD_KEY && key.data))
+      return false;
+    key = field->role == FIELD_KEY ? field->json : key;
+  }
+  find_values(reader, function, &argument, &result);
+  return interval_add_plain(reader->parser, operation, key, argument, result);
 }
 
 static int add_record(struct record_reader *reader) {
   if (assign_roles(reader) != 0)
     return ERR_BAD_INPUT;
-  const struct text name = function_renamed(&reader->options->dialect, reader->roles[FIELD_F].json),
-                    process = reader->roles[FIELD_PROCESS].json;
+  const struct text process = reader->roles[FIELD_PROCESS]->json;
+  struct text name = function_renamed(&reader->options->dialect, reader->roles[FIELD_F]->json);
+  if (!name.data && is_transaction(reader->roles[FIELD_VALUE]->json))
+    name = text_of(TRANSACTION_FUNCTION);
   if (!name.data)
     return missing(reader, FIELD_F, "function");
   if (text_equal(name, text_of(NAME_IGNORED)))
     return 0;
   const enum known_function function = reader->is_for_program ? FUNCTION_OTHER : function_named(name);
-  struct timed_operation operation = {.process = spells_null(process) ? (struct text){0} : process,
-                                      .needs_process =
-                                          function == FUNCTION_ACQUIRE || function == FUNCTION_RELEASE,
-                                      .place = reader->place};
+  struct timed_operation operation = {
+      .process = spells_null(process) ? (struct text){0} : process, .function = name, .place = reader->place};
   if (read_outcome(reader, function, &operation.outcome) != 0 || read_times(reader, &operation) != 0)
     return ERR_BAD_INPUT;
+  if (add_plain(reader, function, &operation))
+    return 0;
   bytes_clear(&reader->invocation);
   bytes_clear(&reader->completion);
-  bytes_append_format(&reader->invocation, ",\"f\":\"%.*s\"", (int)name.size, name.data);
-  bytes_append(&reader->completion, reader->invocation.data, reader->invocation.size);
   member_append_key(&reader->invocation, &reader->fields);
-  member_append(&reader->completion, text_of("node"), reader->roles[FIELD_NODE].json);
+  member_append(&reader->completion, text_of("node"), reader->roles[FIELD_NODE]->json);
   if (reader->is_for_program)
     append_for_program(reader, operation.outcome);
   else
@@ -386,86 +466,80 @@ static int add_record(struct record_reader *reader) {
   append_others(reader);
   operation.invocation = text_of_bytes(&reader->invocation);
   operation.completion = text_of_bytes(&reader->completion);
-  intervals_add(&reader->intervals, operation);
-  return 0;
+  return interval_add(reader->parser, &operation);
 }
 
 /* ---- The file ---- */
 
-/* Adds a record, or copies any other object to `out`, where the parser takes it as a header or skips it. */
-static int add_line(struct record_reader *reader, struct text line, struct foreign *out) {
-  struct fields *fields = &reader->fields;
-  if (!fields_read_repaired(fields, &line, &reader->options->dialect.members, NAMES_OF_RECORDS))
-    return foreign_defect(reader->name, reader->place, reader->error, "the record is not valid JSON");
-  const bool is_timed_call =
-      fields_get(fields, FIELD_F).data && fields_get(fields, FIELD_CALL).data && !is_of_nemesis(fields);
-  if (is_timed_call || has_request(fields) || fields_are_record(fields))
-    return add_record(reader);
-  if (out->lines.size > 0 || !memmem(line.data, line.size, "\"history\"", strlen("\"history\"")))
-    line = text_of("{}");
-  foreign_add_line(out, line, reader->place);
-  return 0;
+struct record_reader *records_open(struct parser *parser, const struct read_options *options) {
+  struct record_reader *reader = xmalloc(sizeof *reader);
+  *reader = (struct record_reader){.name = parser->name,
+                                   .options = options,
+                                   .parser = parser,
+                                   .error = parser->error,
+                                   .is_for_program =
+                                       text_equal(text_of(options->model), text_of(PROGRAM_MODEL_NAME))};
+  bytes_reserve(&reader->completion, 1); /* An empty completion is not an absent one. */
+  interval_begin(parser, ORDER_OF_RECORDS);
+  return reader;
 }
 
-static int finish(struct record_reader *reader, struct foreign *out) {
+/* The parser takes any other object as a header, or skips it. */
+void records_add(struct record_reader *reader, struct text line, struct text_place place) {
+  struct fields *fields = &reader->fields;
+  if (reader->error->code != 0)
+    return;
+  reader->place = place;
+  if (!fields_read_repaired(fields, &line, &reader->options->dialect.members, NAMES_OF_RECORDS))
+    foreign_defect(reader->name, place, reader->error, "the record is not valid JSON");
+  else if (fields_are_record(fields) || has_request(fields) ||
+           (fields_find(fields, FIELD_F) && fields_find(fields, FIELD_CALL) && !is_of_nemesis(fields)))
+    add_record(reader);
+  else if (reader->parser->history->header.data ||
+           !memmem(line.data, line.size, "\"history\"", strlen("\"history\"")))
+    interval_add_other(reader->parser, text_of("{}"), place);
+  else
+    interval_add_other(reader->parser, line, place);
+}
+
+bool records_add_if_plain(struct record_reader *reader, struct text line, struct text_place place) {
+  if (reader->error->code != 0 ||
+      !fields_read(&reader->fields, line, &reader->options->dialect.members, NAMES_OF_RECORDS) ||
+      !fields_are_record(&reader->fields))
+    return false;
+  reader->place = place;
+  add_record(reader);
+  return true;
+}
+
+int records_finish(struct record_reader *reader, struct foreign *foreign) {
   if (reader->has_success && reader->unclear_failure.code != 0)
     return error_set(reader->error, ERR_BAD_INPUT, "%s", reader->unclear_failure.message);
-  if (!reader->has_return)
+  if (!reader->has_return && !reader->has_duration)
     return missing(reader, FIELD_RETURN, "return time");
   if (reader->error_line != 0)
-    warnings_add(&out->warnings,
+    warnings_add(&foreign->warnings,
                  "%s:%" PRIu32
                  ": operations with an error were taken to have an unknown outcome; add a \"type\" of "
                  "ok or fail where it is known",
                  reader->name, reader->error_line);
   if (reader->open_line != 0)
-    warnings_add(&out->warnings,
+    warnings_add(&foreign->warnings,
                  "%s:%" PRIu32 ": operations without a return time have an unknown outcome, so their "
                  "results were not checked; a \"type\" of info confirms that",
                  reader->name, reader->open_line);
-  const struct spare_uses spares = intervals_write(&reader->intervals, out);
-  if (spares.overlap.line != 0)
-    warnings_add(&out->warnings,
-                 "%s:%" PRIu32 ": this operation touches or overlaps another one of its process, and was "
-                 "taken to be concurrent with it; a finer clock would order them",
-                 reader->name, spares.overlap.line);
-  if (spares.needed.line == 0 || model_traits(text_of(reader->options->model))->is_ownerless)
-    return 0;
-  return foreign_defect(
-      reader->name, spares.needed, reader->error,
-      "the holder of the lock is unclear, because this operation has no process or overlaps "
-      "another one of its process; pass --model mutex to check without holders");
+  if (foreign->text_line != 0)
+    warnings_add(&foreign->warnings, "%s:%" PRIu32 ": this line is not an operation and was skipped",
+                 reader->name, foreign->text_line);
+  foreign->text_line = 0;
+  return 0;
 }
 
-int records_translate(const char *name, const struct read_options *options, struct foreign *foreign,
-                      struct error *error) {
-  struct record_reader reader = {.name = name,
-                                 .options = options,
-                                 .error = error,
-                                 .is_for_program =
-                                     text_equal(text_of(options->model), text_of(PROGRAM_MODEL_NAME))};
-  struct foreign out = {
-      .format = FORMAT_RECORDS, .torn_line = foreign->torn_line, .unordered_line = foreign->unordered_line};
-  const struct text_place *places = (const struct text_place *)(const void *)foreign->places.data;
-  int result = 0;
-  for (size_t i = 0, at = 0; at < foreign->lines.size && result == 0; i++) {
-    const char *line = (const char *)foreign->lines.data + at;
-    const size_t size = (size_t)((const char *)memchr(line, '\n', foreign->lines.size - at) - line);
-    reader.place = places[i];
-    result =
-        read_budget_check(options->budget, name, error) ?: add_line(&reader, text_make(line, size), &out);
-    at += size + 1;
-  }
-  if (result == 0 && foreign->lines.size > 0)
-    result = finish(&reader, &out);
-  if (foreign->text_line != 0)
-    warnings_add(&out.warnings, "%s:%" PRIu32 ": this line is not an operation and was skipped", name,
-                 foreign->text_line);
-  foreign_free(foreign);
-  *foreign = out;
-  intervals_free(&reader.intervals);
-  fields_free(&reader.fields);
-  bytes_free(&reader.invocation);
-  bytes_free(&reader.completion);
-  return result;
+void records_close(struct record_reader *reader) {
+  if (!reader)
+    return;
+  fields_free(&reader->fields);
+  bytes_free(&reader->invocation);
+  bytes_free(&reader->completion);
+  free(reader);
 }

@@ -12,15 +12,17 @@
 /* Returns true if an object that was read with NAMES_OF_RECORDS has a call time and a function or request. */
 bool fields_are_record(const struct fields *fields);
 
-/* Examines JSON lines up to the first operation. Returns FORMAT_ETCD or FORMAT_RECORDS if it is a record, and
- * otherwise FORMAT_ANY. */
+/* Examines JSON lines up to the first operation. Returns FORMAT_ETCD or FORMAT_RECORDS if it is a record,
+ * FORMAT_LINES if it is an invocation, and FORMAT_ANY if there is none. */
 enum history_format records_recognise(struct text lines, const struct name_map *members);
-/* Returns true if the first lines of a file show that records_recognise() returns FORMAT_ANY for all of it.
- */
-bool records_are_ruled_out(struct text lines, const struct name_map *members);
 
-/* Replaces the records in `foreign` with invocations and completions that have our names. */
-int records_translate(const char *name, const struct read_options *options, struct foreign *foreign,
-                      struct error *error);
+/* The reader passes each record to the parser at once. The first problem becomes the parser's error, after
+ * which records are ignored. A line must be followed by a sentinel (jscan.h). */
+struct record_reader *records_open(struct parser *parser, const struct read_options *options);
+void records_add(struct record_reader *reader, struct text line, struct text_place place);
+/* Returns false, and does nothing, unless the line is valid JSON and clearly a record. */
+bool records_add_if_plain(struct record_reader *reader, struct text line, struct text_place place);
+int records_finish(struct record_reader *reader, struct foreign *foreign);
+void records_close(struct record_reader *reader); /* Accepts NULL */
 
 #endif

@@ -28,7 +28,7 @@ Test(recorders, unusual_times_are_tolerated) {
       {"\"2024-05-01T10:00:00Z\"", "\"2024-05-01T10:00:01Z\"", "\"10:00\"", "\"\""},
       {"null", "null", "null", "null"},
       {"-1.5", "1e300", "3", "99999999999999999999999"},
-      {"7", "null", "0.5", "[1,{}]"},
+      {"7", "null", "7.5", "[1,{}]"},
       {"NaN", "-Infinity", "1", "2"},
   };
   for (size_t i = 0; i < ARRAY_SIZE(times); i++)
@@ -38,15 +38,6 @@ Test(recorders, unusual_times_are_tolerated) {
         snprintf(members[j], sizeof members[j], "\"time\":%s,\"process\":0", times[i][j]);
       history_free(parse_both(array, (const char *const[4]){members[0], members[1], members[2], members[3]}));
     }
-}
-
-Test(recorders, times_that_are_usable_are_kept) {
-  cr_assert_eq(recorded_time_ns(text_of("1.5")), 1500000000);
-  cr_assert_eq(recorded_time_ns(text_of("1703400000.25")), 1703400000250000000);
-  cr_assert_eq(recorded_time_ns(text_of("1.651553871982E12")), 1651553871982000000);
-  cr_assert_eq(recorded_time_ns(text_of("1.651553871982123E15")), 1651553871982123000);
-  cr_assert_eq(recorded_time_ns(text_of("\"noon\"")), 0);
-  cr_assert_eq(recorded_time_ns(text_of("1e300")), 0);
 }
 
 Test(recorders, non_integer_processes) {

@@ -81,7 +81,7 @@ Test(times, joined_files_are_refused_and_late_threads_are_not) {
     struct error warning = {0}, error = {0};
     random_events(seed, events);
     cr_assert_eq(parse_events(events, (enum times_form)(seed % FORMS), &warning, &error), ERR_BAD_INPUT);
-    cr_assert(strstr(error.message, "comes after time"), "%s", error.message);
+    cr_assert(strstr(error.message, "--merge-by-time"), "%s", error.message);
     qsort(events, EVENTS, sizeof *events, by_logged);
     cr_assert_eq(parse_events(events, (enum times_form)(seed % FORMS), &warning, &error), 0, "seed %d: %s",
                  (int)seed, error.message);
@@ -108,8 +108,9 @@ Test(times, only_usable_times_are_checked) {
       {{"10", "11", "1", "2"}, ERR_BAD_INPUT},
       {{"1", "10", "2", "11"}, ERR_BAD_INPUT}, /* Both lines were written when the response arrived. */
       {{"10", "20", "19", "30"}, 0},
-      {{"10", "11", "1", "nil"}, 0},
-      {{"\"10\"", "\"11\"", "\"01\"", "\"02\""}, 0},
+      {{"10", "11", "1", "nil"}, ERR_BAD_INPUT},
+      {{"\"10\"", "\"11\"", "\"01\"", "\"02\""}, ERR_BAD_INPUT},
+      {{":d", ":c", ":b", ":a"}, 0},
       {{"5", "5", "5", "5"}, 0},
   };
   for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

@@ -236,8 +236,8 @@ Test(consistency, times_are_exact_in_their_unit_or_refused) {
       {RECORDS("_ns", 0.0, 1.0e9, 3.0e9, 4.0e9), NULL},
       {LINES(0, 1000000000, null, 4000000000), "line 3: "},
       {LINES(0, "noon", 3000000000, 4000000000), "line 2: "},
-      {LINES(0, 1, 3, 4.5), "line 4: "},
-      {LINES(7.0e9, 8.0e9, 1.0e10, 1.1e10), "line 3: "},
+      {LINES(0, 1, 3, 4.5), NULL},
+      {LINES(7.0e9, 8.0e9, 1.0e10, 1.1e10), NULL},
   };
   for (size_t i = 0; i < 2 * ARRAY_SIZE(cases); i++) {
     const char *refusal = cases[i / 2].refusal;

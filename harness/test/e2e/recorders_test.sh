@@ -37,6 +37,83 @@ json_has() { # FILE CONDITION
   [ "$("$assay" check --json "$1" 2>/dev/null | jq "$2")" = true ] || fail "$1: not $2"
 }
 
+# ---- Times
+# Each operation is "PROCESS F VALUE START END".
+timed_lines() { # NAME OPERATION…
+  printf '%s\n' "${@:2}" | awk -v name="$1" '{ for (i = 4; i <= 5; i++)
+    printf "{\"%s\":%s,\"process\":%s,\"type\":\"%s\",\"f\":\"%s\",\"value\":%s}\n", name, $i, $1, i == 4 ? "invoke" : "ok", $2, i == 4 && $2 == "read" ? "null" : $3 }' >h
+}
+timed_records() { # START END OPERATION…
+  printf '%s\n' "${@:3}" | awk -v a="$1" -v b="$2" '{ printf "{\"process\":%s,\"f\":\"%s\",\"value\":%s,\"%s\":%s,\"%s\":%s}\n", $1, $2, $3, a, $4, b, $5 }' >h
+}
+# The second log begins shortly before the first one ends.
+timed_lines ts_ms '0 write 1 0 1' '0 read 1 990 991' '1 write 2 980 981'
+needs_flags 1 --merge-by-time
+needs_flags 0 --member ts_ms=ignored
+timed_lines ts_ms '0 write 1 0 1' '0 read 1 990 991' '1 read 1 980 981'
+gives 0 'order of the lines may be wrong'
+timed_lines time '0 write 1 10 11' '0 read 1 30 31' '1 write 2 20 21'
+sed -i -E 's/^."time":(..),/2025-12-29 09:20:\1,000 INFO {/' h
+needs_flags 1 --merge-by-time
+timed_lines time '0 write 1 10 11' '0 read 1 30 31' '1 write 2 20 21'
+sed -i '1~4i {"history":1}' h
+needs_flags 1 --merge-by-time
+timed_lines t '0 write 1 7 7' '1 read 1 3 3' # Threads, not times
+gives 0 valid
+timed_lines time '0 write 1 100 200' '1 read null 900 950'
+gives 1 'staleness needs --time-unit'
+gives 3 'depends on whether the times are' --consistency stale:100ms
+gives 1 invalid --consistency stale:100ms --time-unit ms
+gives 0 valid --consistency stale:100ms --time-unit us
+expect 1 refused "$ASSAY_BIN/assay-verify" h order --consistency stale:100ms
+gives 0 valid --consistency stale:1s
+gives 64 'must be s, ms, us or ns' --time-unit days
+timed_lines time '0 write 1 "2025-12-29T10:20:00+01:00" {"secs":1767000001,"nanos":0}' '1 read null 1767000004000 1767000005.5'
+gives 1 'up to 3 s stale'
+timed_records start_ms end_ns '0 write 1 1 2000000' '1 read null 5 6000000'
+gives 1 'up to 3 ms stale'
+timed_records start_ms duration_ms '0 write 1 1 2' '1 read null 4 1'
+gives 3 'valid if they were rounded'
+echo '{"process":2,"f":"read","value":null,"start_ms":8,"end_ms":9}' >>h
+gives 0 'without a return time'
+timed_records ts_ms took '0 write 1 1 "2ms"' '1 read null 9 "PT0.001S"'
+needs_flags 1 --member ts_ms=call
+timed_records start end '0 write 1 1 2' '1 write 2 NaN 4' '0 read 2 5 6'
+gives 3 'h:2:1: the operation has no call time'
+timed_records start end '0 write 1 "2025-02-30T00:00:00Z" "2025-03-05T00:00:00Z"'
+gives 3 'h:1:1: the time "start"'
+
+# A process keeps its order at equal times, but two processes get none.
+timed_lines time '0 write 1 1 5' '0 read null 5 5'
+gives 1 invalid --merge-by-time
+timed_records start end '0 write 1 1 5' '0 read null 5 5' '1 read null 1 5' '1 read null 5 6'
+gives 1 read-your-writes --consistency ordered-sequential
+tied=('0 write 1 1 5' '0 read 1 5 6' '1 read null 1 5' '1 write 2 5 6' '1 read 1 8 9')
+timed_lines time "${tied[@]}"
+gives 0 'touches or overlaps' --merge-by-time
+timed_records start end "${tied[@]}"
+gives 0 valid --consistency sequential
+gives 3 'may depend on their order' --consistency ordered-sequential
+timed_records start end '0 txn [["append",1,1]] 1 5' '0 txn [["r",1,[]]] 5 6'
+gives 1 invalid --consistency strong-session-serializable
+timed_records start end '0 txn [["append",1,1]] 1 5' '0 txn [["r",1,[]]] 4 6'
+gives 3 'line 2: .*overlaps another of its process' --consistency strong-session-serializable
+
+# Large files of records are read in pieces.
+seq 20000 | awk '{ printf "{\"f\":\"write\",\"value\":%d,\"start\":%d,\"end\":%d}\n", $1, 2 * $1, 2 * $1 + 1 }' >many
+sed -e '7000i restarted' -e '9000i {"f":"read","value":1,"start":50000,"end":50001}' many >h
+gives 1 'h:7000: this line is not an operation'
+sed '9000s/,"end.*//' many >h
+gives 3 'h:9000:1: unterminated'
+sed '9000s/"start":[0-9]*/"start":"soon"/' many | jq -s . >h
+gives 3 'h:53996:3: the time "start"'
+
+# ---- Exports
+expect 0 'check the result with --model cas-register --initial 0' "$assay" export "$examples/register-from-0.jsonl" --model cas-register --output h
+expect 0 'can hide a violation.*--model etcd' "$assay" export "$examples/operations-stale.json" --output h
+expect 0 '' "$assay" export "$examples/operations-stale.json" --format lines --output h
+json_has h '.model == "etcd" and .verdict == "invalid"'
+
 # ---- Forms of transactions
 txn() { echo "{:process $1 :type :invoke :f :txn :value $2} {:process $1 :type :$3 :f :txn :value $4}"; }
 sees_y=$(txn 1 '[[:r :y]]' ok '[[:r :y [1]]]')

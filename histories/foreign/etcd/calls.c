@@ -28,15 +28,15 @@ void etcd_calls_add(struct etcd_calls *calls, const char *f, struct text key, st
   member_append(members, text_of("value"), argument);
   const size_t size = members->size;
   member_append(members, text_of("value"), result.data ? result : text_of("null"));
-  struct timed_operation operation = {.call_time = calls->interval.call_ns,
-                                      .return_time = calls->interval.return_ns,
+  struct timed_operation operation = {.call_time = time_of_integer(calls->interval.call_ns, UNIT_NS),
+                                      .return_time = time_of_integer(calls->interval.return_ns, UNIT_NS),
                                       .process = text_of(process),
                                       .invocation = text_make(members->data, size),
                                       .outcome = calls->interval.unknown ? OUTCOME_INFO : OUTCOME_OK,
                                       .place = calls->place};
   if (!calls->interval.unknown)
     operation.completion = text_make(members->data + size, members->size - size);
-  intervals_add(&calls->intervals, operation);
+  interval_add(calls->parser, &operation);
 }
 
 void etcd_calls_add_list(struct etcd_calls *calls, struct text start, struct text end, struct text found) {
@@ -44,14 +44,7 @@ void etcd_calls_add_list(struct etcd_calls *calls, struct text start, struct tex
   bytes_append(&calls->lists, &list, sizeof list);
 }
 
-void etcd_calls_write(struct etcd_calls *calls, struct foreign *foreign) {
-  bytes_clear(&foreign->lines);
-  bytes_clear(&foreign->places);
-  intervals_write(&calls->intervals, foreign);
-}
-
 void etcd_calls_free(struct etcd_calls *calls) {
-  intervals_free(&calls->intervals);
   bytes_free(&calls->members);
   bytes_free(&calls->changes);
   bytes_free(&calls->lists);

@@ -1,9 +1,9 @@
-/* calls.h: collects the per-key calls of etcd's operations, so that they can be sorted by time at the
- * end. */
+/* calls.h: passes the per-key calls of etcd's operations to the parser, and remembers what absences.c needs.
+ */
 #ifndef ASSAY_HISTORIES_FOREIGN_ETCD_CALLS_H
 #define ASSAY_HISTORIES_FOREIGN_ETCD_CALLS_H
 
-#include "histories/records/intervals.h"
+#include "histories/records/interval.h"
 
 /* The interval in which an operation ran. */
 struct interval {
@@ -26,10 +26,10 @@ struct etcd_list {
   struct text start, end, found;
 };
 
-/* The collected calls. A zeroed struct is valid and empty. Texts point into the file, which must outlive
+/* Texts point into the file, which must outlive
  * it. */
 struct etcd_calls {
-  struct intervals intervals;
+  struct parser *parser;
   struct bytes members; /* Scratch buffer */
   int64_t count;
   struct bytes changes; /* Array of struct etcd_change */
@@ -49,8 +49,6 @@ void etcd_calls_add_list(struct etcd_calls *calls, struct text start, struct tex
 /* Adds a get that returns null for each key that a list implies was absent. */
 void etcd_calls_add_absences(struct etcd_calls *calls);
 
-/* Replaces the lines of `foreign` with the lines of all calls in time order. */
-void etcd_calls_write(struct etcd_calls *calls, struct foreign *foreign);
 void etcd_calls_free(struct etcd_calls *calls);
 
 #endif

@@ -68,6 +68,7 @@ static int add_all(struct etcd *etcd, void (*add)(struct etcd *etcd, const struc
                  ?: read_record(etcd, name, text_make(at, (size_t)(newline - at)), &record, error);
     if (result == 0)
       add(etcd, &record);
+    result = result ?: etcd->calls.parser->error->code;
     at = newline + 1;
   }
   return result;
@@ -86,6 +87,15 @@ static bool mentions(const struct foreign *foreign, const char *name) {
   return foreign->lines.size > 0 && memmem(foreign->lines.data, foreign->lines.size, name, strlen(name));
 }
 
+/* Discards the calls so far. */
+static void begin_calls(struct etcd *etcd, struct parser *parser, const struct read_options *options) {
+  history_free(parser_close(parser));
+  parser_open_as(parser, parser->name, options, parser->error);
+  interval_begin(parser, ORDER_OF_RECORDS);
+  etcd_calls_free(&etcd->calls);
+  etcd->calls = (struct etcd_calls){.parser = parser};
+}
+
 int etcd_translate(const char *name, const struct read_options *options, struct foreign *foreign,
                    struct error *error) {
   const bool is_recent = mentions(foreign, "\"KeysOnly\":") && mentions(foreign, "\"Metadata\":");
@@ -93,20 +103,19 @@ int etcd_translate(const char *name, const struct read_options *options, struct 
                       .records_versions = is_recent || mentions(foreign, "\"Version\":")};
   const bool is_named = model_named(text_of(options->model)) == MODEL_ETCD;
   const char *obstacle = !is_named && (options->model || options->splits_etcd) ? "" : NULL;
+  begin_calls(&etcd, foreign->parser, options);
+  parser_choose_model(foreign->parser, text_of(model_table[MODEL_ETCD].name));
   int result = obstacle ? 0 : add_all(&etcd, etcd_add_whole, name, options->budget, foreign, error);
   if (!obstacle && !is_named)
     obstacle = find_obstacle(&etcd);
   if (result == 0 && obstacle) {
-    etcd_calls_free(&etcd.calls);
-    etcd.calls = (struct etcd_calls){0};
+    begin_calls(&etcd, foreign->parser, options);
     warnings_add(&foreign->warnings, "%s: %s" ETCD_UNCHECKED, name, obstacle);
     result = add_all(&etcd, etcd_add_by_key, name, options->budget, foreign, error);
     if (result == 0)
       etcd_calls_add_absences(&etcd.calls);
   }
-  foreign->model = obstacle ? NULL : model_table[MODEL_ETCD].name;
-  if (result == 0)
-    etcd_calls_write(&etcd.calls, foreign);
+  bytes_free(&foreign->lines);
   etcd_calls_free(&etcd.calls);
   bytes_free(&etcd.value);
   return result;

@@ -8,7 +8,7 @@
 
 #include "histories/foreign/foreign.h"
 
-/* Replaces the lines of `foreign`, one etcd operation each, with events in time order. Returns ERR_BAD_INPUT
+/* Moves the lines of `foreign`, one etcd operation each, to its parser. Returns ERR_BAD_INPUT
  * with the position of a malformed operation. */
 int etcd_translate(const char *name, const struct read_options *options, struct foreign *foreign,
                    struct error *error);

@@ -213,8 +213,8 @@ void etcd_add_whole(struct etcd *etcd, const struct etcd_record *record) {
   if (!append_request(etcd, record))
     return;
   const size_t size = calls->members.size;
-  struct timed_operation operation = {.call_time = calls->interval.call_ns,
-                                      .return_time = calls->interval.return_ns,
+  struct timed_operation operation = {.call_time = time_of_integer(calls->interval.call_ns, UNIT_NS),
+                                      .return_time = time_of_integer(calls->interval.return_ns, UNIT_NS),
                                       .process = record->client,
                                       .place = calls->place};
   if (calls->interval.unknown || (spells_zero(revision) && etcd_is_true(response[ETCD_PERSISTED]))) {
@@ -229,5 +229,5 @@ void etcd_add_whole(struct etcd *etcd, const struct etcd_record *record) {
   }
   operation.invocation = text_make(calls->members.data, size);
   operation.completion = text_make(calls->members.data + size, calls->members.size - size);
-  intervals_add(&calls->intervals, operation);
+  interval_add(calls->parser, &operation);
 }

@@ -1,0 +1,120 @@
+#include "checker/time_doubts.h"
+
+#include <inttypes.h>
+
+struct time_doubts {
+  const struct history *history;
+  history_checker *check;
+  struct check_options options;
+  int64_t deadline_ns;
+  struct check_result *result;
+  struct error *error;
+};
+
+static int refuse(struct time_doubts *doubts, const char *refusal) {
+  check_result_free(doubts->result);
+  return error_set(doubts->error, ERR_BAD_INPUT, "%s", refusal);
+}
+
+/* With `takes_order`, the order of the other reading becomes
+ * the certificate. */
+static int confirm(struct time_doubts *doubts, const struct history *reading, const char *refusal,
+                   bool takes_order) {
+  struct check_result *result = doubts->result, other = {0};
+  struct error ignored;
+  const int64_t left_ns = doubts->deadline_ns - time_monotonic_ns();
+  doubts->options.time_budget_ns = left_ns > 0 ? left_ns : 1;
+  if (result->verdict == VERDICT_UNKNOWN)
+    return 0;
+  if (doubts->check(reading, &doubts->options, &other, &ignored) != 0) {
+    if (reading->sessionless_line !=
+        doubts->history->sessionless_line) /* The level needs the sessions that it lost. */
+      return 0;
+    return refuse(doubts, refusal);
+  }
+  const bool agrees = other.verdict == result->verdict;
+  if (other.verdict == VERDICT_UNKNOWN)
+    warnings_add(&other.warnings, "a second reading of the times stayed undecided: %s", refusal);
+  if (other.verdict == VERDICT_UNKNOWN || (agrees && takes_order)) {
+    other.consistency = result->consistency;
+    other.seconds += result->seconds;
+    check_result_free(result);
+    *result = other;
+    return 0;
+  }
+  check_result_free(&other);
+  return agrees ? 0 : refuse(doubts, refusal);
+}
+
+/* A coarser unit makes every read staler. */
+static int confirm_unit(struct time_doubts *doubts) {
+  const struct history_clock *clock = &doubts->history->clock;
+  const bool is_valid = doubts->result->verdict == VERDICT_VALID;
+  const enum time_unit unit = is_valid ? clock->coarsest : clock->finest;
+  if (doubts->result->consistency.level != CONSISTENCY_STALE || unit == clock->unit)
+    return 0;
+  const struct history reading = history_in_unit(doubts->history, unit);
+  struct error refusal;
+  error_set(&refusal, ERR_BAD_INPUT,
+            "the verdict depends on whether the times are %s or %s; pass --time-unit with s, ms, us or ns",
+            time_unit_name(clock->unit), time_unit_name(unit));
+  return confirm(doubts, &reading, refusal.message, is_valid);
+}
+
+static int confirm_order(struct time_doubts *doubts) {
+  const struct other_times *other = doubts->history->other_times;
+  if (!other || (other->only_widens && doubts->result->verdict != VERDICT_INVALID))
+    return 0;
+  struct history *reading = history_by_other_times(doubts->history);
+  const int status = confirm(doubts, reading, other->refusal, false);
+  history_free(reading);
+  return status;
+}
+
+/* An order that the reader made up can only cause a violation, and not at a level without real time. */
+static int confirm_ties(struct time_doubts *doubts) {
+  const uint32_t line = doubts->history->clock.tied_line;
+  if (line == 0 || doubts->result->verdict != VERDICT_INVALID ||
+      doubts->result->consistency.level != CONSISTENCY_ORDERED_SEQUENTIAL)
+    return 0;
+  const struct history reading =
+      history_at_level(doubts->history, (struct consistency){.level = CONSISTENCY_SEQUENTIAL});
+  struct error refusal;
+  error_set(
+      &refusal, ERR_BAD_INPUT,
+      "line %" PRIu32
+      ": several processes end one operation and begin the next at this time, and a violation may depend on their order; record finer times, or check the levels sequential and writes",
+      line);
+  return confirm(doubts, &reading, refusal.message, false);
+}
+
+static void add_warnings(const struct history *history, struct check_result *result) {
+  const struct history_clock *clock = &history->clock;
+  const bool is_stale = result->consistency.level == CONSISTENCY_STALE;
+  const int64_t span_ns = history_span_ns(history), bound_ns = result->consistency.bound_ns;
+  if (clock_is_doubtful(clock) || (!is_stale && result->weaker.stale_ns == 0))
+    return;
+  if (clock->source == UNIT_ASSUMED || (clock->source == UNIT_OF_DATES && clock->unit == UNIT_US))
+    warnings_add(&result->warnings, "%s", clock_remark(clock).text);
+  if (is_stale && result->verdict == VERDICT_VALID && span_ns > 0 && span_ns <= bound_ns)
+    warnings_add(&result->warnings, "the history spans only %s, so no read can violate %s by its age",
+                 consistency_bound(span_ns).text, consistency_name(result->consistency).text);
+  else if (is_stale && clock->source != UNIT_OF_FORMAT && clock->tick_ns > bound_ns)
+    warnings_add(
+        &result->warnings,
+        "all times are multiples of %s, so a read can seem staler or fresher by that much; record finer times",
+        consistency_bound(clock->tick_ns).text);
+}
+
+int time_doubts_resolve(const struct history *history, history_checker *check,
+                        const struct check_options *options, struct check_result *result,
+                        struct error *error) {
+  const int64_t left_ns = options->time_budget_ns - (int64_t)(result->seconds * (double)NS_PER_S);
+  struct time_doubts doubts = {history, check, *options, time_monotonic_ns() + left_ns, result, error};
+  doubts.options.minimise = doubts.options.surveys = false;
+  doubts.options.weaker_budget_ns = 0;
+  const int status = confirm_unit(&doubts) ?: confirm_order(&doubts) ?: confirm_ties(&doubts);
+  if (status == 0)
+    add_warnings(history, result);
+  return status;
+}
