@@ -16,17 +16,19 @@ static int refuse(struct time_doubts *doubts, const char *refusal) {
   return error_set(doubts->error, ERR_BAD_INPUT, "%s", refusal);
 }
 
-/* With `takes_order`, the order of the other reading becomes
- * the certificate. */
+/* With `takes_evidence`, the result gets the certificate or the counterexample of the other reading. */
 static int confirm(struct time_doubts *doubts, const struct history *reading, const char *refusal,
-                   bool takes_order) {
+                   bool takes_evidence) {
   struct check_result *result = doubts->result, other = {0};
   struct error ignored;
   const int64_t left_ns = doubts->deadline_ns - time_monotonic_ns();
-  doubts->options.time_budget_ns = left_ns > 0 ? left_ns : 1;
+  struct check_options options = doubts->options;
+  options.minimise &= takes_evidence;
+  options.surveys &= takes_evidence;
+  options.time_budget_ns = left_ns > 0 ? left_ns : 1;
   if (result->verdict == VERDICT_UNKNOWN)
     return 0;
-  if (doubts->check(reading, &doubts->options, &other, &ignored) != 0) {
+  if (doubts->check(reading, &options, &other, &ignored) != 0) {
     if (reading->sessionless_line !=
         doubts->history->sessionless_line) /* The level needs the sessions that it lost. */
       return 0;
@@ -35,7 +37,7 @@ static int confirm(struct time_doubts *doubts, const struct history *reading, co
   const bool agrees = other.verdict == result->verdict;
   if (other.verdict == VERDICT_UNKNOWN)
     warnings_add(&other.warnings, "a second reading of the times stayed undecided: %s", refusal);
-  if (other.verdict == VERDICT_UNKNOWN || (agrees && takes_order)) {
+  if (other.verdict == VERDICT_UNKNOWN || (agrees && takes_evidence)) {
     other.consistency = result->consistency;
     other.seconds += result->seconds;
     check_result_free(result);
@@ -85,7 +87,7 @@ static int confirm_ties(struct time_doubts *doubts) {
       "line %" PRIu32
       ": several processes end one operation and begin the next at this time, and a violation may depend on their order; record finer times, or check the levels sequential and writes",
       line);
-  return confirm(doubts, &reading, refusal.message, false);
+  return confirm(doubts, &reading, refusal.message, true);
 }
 
 static void add_warnings(const struct history *history, struct check_result *result) {
@@ -94,7 +96,7 @@ static void add_warnings(const struct history *history, struct check_result *res
   const int64_t span_ns = history_span_ns(history), bound_ns = result->consistency.bound_ns;
   if (clock_is_doubtful(clock) || (!is_stale && result->weaker.stale_ns == 0))
     return;
-  if (clock->source == UNIT_ASSUMED || (clock->source == UNIT_OF_DATES && clock->unit == UNIT_US))
+  if (clock->source == UNIT_ASSUMED || (clock->source == UNIT_OF_DATES && clock->unit != UNIT_NS))
     warnings_add(&result->warnings, "%s", clock_remark(clock).text);
   if (is_stale && result->verdict == VERDICT_VALID && span_ns > 0 && span_ns <= bound_ns)
     warnings_add(&result->warnings, "the history spans only %s, so no read can violate %s by its age",
@@ -111,7 +113,6 @@ int time_doubts_resolve(const struct history *history, history_checker *check,
                         struct error *error) {
   const int64_t left_ns = options->time_budget_ns - (int64_t)(result->seconds * (double)NS_PER_S);
   struct time_doubts doubts = {history, check, *options, time_monotonic_ns() + left_ns, result, error};
-  doubts.options.minimise = doubts.options.surveys = false;
   doubts.options.weaker_budget_ns = 0;
   const int status = confirm_unit(&doubts) ?: confirm_order(&doubts) ?: confirm_ties(&doubts);
   if (status == 0)

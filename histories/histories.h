@@ -239,9 +239,10 @@ struct read_options {
   size_t threads;             /* Number of reader threads; 0 means one per processor if the file is large */
   struct read_budget *budget; /* If it runs out, reading fails with ERR_BUDGET; NULL for no limits */
   struct dialect dialect;
-  enum time_unit time_unit; /* Overrides the header's "time_unit" */
-  bool merges_by_time;      /* Order the lines by their times */
-  bool splits_etcd;         /* Read FORMAT_ETCD key by key, unless `model` is etcd */
+  enum time_unit time_unit;     /* Overrides the header's "time_unit" */
+  enum time_unit duration_unit; /* Of plain durations, if the user named it separately */
+  bool merges_by_time;          /* Order the lines by their times */
+  bool splits_etcd;             /* Read FORMAT_ETCD key by key, unless `model` is etcd */
 };
 
 /* Reads a history in UTF-8 or UTF-16, optionally compressed with gzip or zstd. A `count` of 0 means a valid

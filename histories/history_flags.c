@@ -35,7 +35,7 @@ void history_flags_declare(struct history_flags *history, struct flag *flags) {
       {"missing-is-null", FLAG_BOOL, &history->reading.dialect.conventions.missing_is_null, NULL,
        "the recorder omits a value that is null", 0, 0},
       {"time-unit", FLAG_STRING, &history->time_unit, "UNIT",
-       "the unit of times that are plain numbers: s, ms, us or ns (default: from their names or their size)",
+       "the unit of times that are plain numbers: s, ms, us or ns; s,ms gives durations their own (default: from their names or their size)",
        0, 0},
       {"merge-by-time", FLAG_BOOL, &history->reading.merges_by_time, NULL,
        "order the lines by their times, as for the joined logs of clients that read one clock", 0, 0},
@@ -137,11 +137,22 @@ static int take_command(struct history_flags *history, struct error *error) {
   return 0;
 }
 
+static int take_units(struct history_flags *history, struct error *error) {
+  const char *units = history->time_unit;
+  if (!units)
+    return 0;
+  const char *comma = strchr(units, ',');
+  history->reading.time_unit = time_unit_named(text_make(units, strcspn(units, ",")));
+  history->reading.duration_unit = time_unit_named(text_of(comma ? comma + 1 : NULL));
+  if (history->reading.time_unit != UNIT_NONE && (!comma || history->reading.duration_unit != UNIT_NONE))
+    return 0;
+  return error_set(
+      error, ERR_BAD_INPUT,
+      "--time-unit must be s, ms, us or ns, or two of them for times and durations, as in s,ms; not '%s'",
+      units);
+}
+
 int history_flags_take(struct history_flags *history, struct error *error) {
-  history->reading.time_unit = time_unit_named(text_of(history->time_unit));
-  if (history->time_unit && history->reading.time_unit == UNIT_NONE)
-    return error_set(error, ERR_BAD_INPUT, "--time-unit must be s, ms, us or ns, not '%s'",
-                     history->time_unit);
   if ((history->format && format_parse(history->format, &history->reading.format, error) != 0) ||
       (history->keys && keys_parse(history->keys, &history->reading.keys, error) != 0) ||
       (history->consistency &&
@@ -150,7 +161,8 @@ int history_flags_take(struct history_flags *history, struct error *error) {
       take_value("initial", history->given_initial, &history->json, error) != 0 ||
       take_value("empty", history->empty, &history->empty_json, error) != 0 ||
       take_members(history, error) != 0 || take_functions(history, error) != 0 ||
-      take_returns(history, error) != 0 || take_command(history, error) != 0)
+      take_returns(history, error) != 0 || take_command(history, error) != 0 ||
+      take_units(history, error) != 0)
     return ERR_BAD_INPUT;
   history->reading.dialect.conventions.empty = text_of((const char *)history->empty_json.data);
   history->reading.dialect.folds_case = !history->model_command;

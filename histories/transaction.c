@@ -116,9 +116,34 @@ static const struct operation *find_without_results(const struct history *histor
   return has_results ? NULL : first;
 }
 
+static bool has_no_steps(struct text json) {
+  return !json.data || text_equal(json, text_of("[]"));
+}
+
+/* Returns an info without steps, or NULL. An empty list counts only if the recorder writes it for steps that
+ * come later. */
+static const struct operation *find_unknown_steps(const struct history *history) {
+  const struct operation *first = NULL;
+  bool omits_steps = false;
+  for (const struct operation *at = history->operations; at < history->operations + history->count; at++) {
+    if (!has_no_steps(operation_input(at)) || !operation_is_transaction(at))
+      continue;
+    omits_steps |=
+        !operation_input(at).data || (at->outcome == OUTCOME_OK && !has_no_steps(operation_output(at)));
+    first = !first && at->outcome == OUTCOME_INFO ? at : first;
+  }
+  return omits_steps ? first : NULL;
+}
+
 int history_isolation(const struct history *history, struct consistency *level, struct error *error) {
   *level = history->conventions.consistency;
-  const struct operation *bare = find_without_results(history);
+  const struct operation *bare = find_without_results(history), *unknown = find_unknown_steps(history);
+  if (unknown)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "index %" PRIu64
+        ": this transaction may have taken effect, but its steps are unknown; record them in its invocation or its info",
+        unknown->invoke_index);
   if (bare)
     return error_set(
         error, ERR_BAD_INPUT,
@@ -233,10 +258,6 @@ const char *transaction_parse(struct text json, bool has_results, struct transac
   return NULL;
 }
 
-static bool has_no_steps(struct text json) {
-  return !json.data || (*json.data == '[' && *skip_separators(json.data + 1) == ']');
-}
-
 /* Returns true if `whole` has the appends of `part`, in the same order. */
 static bool has_appends_of(const struct transaction *whole, const struct transaction *part) {
   size_t at = 0;
@@ -299,9 +320,6 @@ int transaction_read(const struct operation *operation, struct transaction *tran
   for (size_t i = 0; !problem && is_ok && !output.data && i < transaction->count; i++)
     if (!transaction->steps[i].is_append)
       problem = "the ok has no \"value\"; it must repeat the steps, with the list that each read returned";
-  if (!input.data && operation->outcome == OUTCOME_INFO)
-    problem =
-        "this transaction may have taken effect, but its steps are unknown; record them in its invocation or its info";
   if (operation->arguments->key.data)
     problem = "a transaction has its keys in its steps; check each \"key\" as a history of its own, or pass "
               "--member key=" NAME_IGNORED;

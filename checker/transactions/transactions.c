@@ -279,6 +279,11 @@ static void conclude(struct transactions_check *check) {
     decide_levels(check);
   for (int rank = 0; rank < TRANSACTION_LEVELS; rank++)
     result->levels[rank] = fails_all ? GUARANTEE_FAILS : check->of_graph[rank];
+  /* Real time implies the order of each process only if its transactions do not overlap. */
+  for (int rank = 0; rank < TRANSACTION_LEVELS && check->graph.lists.history->clock.has_overlaps; rank++)
+    if (result->levels[rank] == GUARANTEE_HOLDS &&
+        consistency_order(consistency_at_rank(rank)) == ORDER_OF_SESSIONS)
+      result->levels[rank] = GUARANTEE_UNDECIDED;
   result->verdict = verdicts[result->levels[consistency_rank(result->consistency)]];
   result->key_count = check->graph.lists.key_count;
   assert((result->verdict == VERDICT_VALID) == (result->linearization != NULL));

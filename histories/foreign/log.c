@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "histories/foreign/edn.h"
+#include "histories/foreign/recorders.h"
 #include "histories/foreign/rows.h"
 #include "histories/foreign/translation.h"
 #include "histories/jscan.h"
@@ -14,16 +15,12 @@
 
 #define PREFIX_MAX 200
 
-/* Ends the line of the operation at `at`. A date in the logger's prefix becomes its member "logged_at". */
+/* Ends the line of the operation at `at`. It gets the time in the logger's prefix. */
 static void end_logged_line(struct translation *translation, const char *at) {
-  struct bytes *lines = &translation->foreign->lines;
   const size_t size = translation_place(translation, at).column - (size_t)1;
-  const struct text prefix = text_make(at - size, size <= PREFIX_MAX ? size : 0),
-                    date = time_find_date(prefix);
-  if (date.data && !memchr(prefix.data, '"', (size_t)(date.data - prefix.data))) {
-    lines->size--;
-    bytes_append_format(lines, ",\"logged_at\":\"%.*s\"}", (int)date.size, date.data);
-  }
+  if (size <= PREFIX_MAX && !memchr(at - size, '}', size))
+    append_logged_time(&translation->foreign->lines, translation->foreign->line_start,
+                       text_make(at - size, size));
   translation_end_line(translation, at);
 }
 

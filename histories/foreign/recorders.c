@@ -41,6 +41,17 @@ int32_t recorded_node(struct history *history, struct text json) {
   return node <= INT32_MAX ? (int32_t)node : -1;
 }
 
+void append_logged_time(struct bytes *out, size_t start, struct text logged) {
+  const struct text time = logged.size > 0 ? time_find(logged) : (struct text){0};
+  if (!time.data || out->size == start || out->data[out->size - 1] != '}')
+    return;
+  const struct text object = text_make(out->data + start, out->size - start);
+  if (!text_begins(object, text_of("{\"")) || text_begins(object, text_of("{\"history\"")))
+    return;
+  out->size--;
+  bytes_append_format(out, ",\"logged_at\":\"%.*s\"}", (int)time.size, time.data);
+}
+
 /* ---- Repairing JSON ---- */
 
 /* Appends the repaired character at `at` inside a string, and returns its end. */

@@ -13,6 +13,10 @@ int64_t recorded_process(struct history *history, struct text name);
  * recorded_other_nodes() true. */
 int32_t recorded_node(struct history *history, struct text json);
 
+/* If `out` ends with an operation's JSON object from `start` on, adds the time in a logger's text as its
+ * member "logged_at". */
+void append_logged_time(struct bytes *out, size_t start, struct text logged);
+
 /* Repairs a line of almost-JSON and appends it. Inside strings, invalid UTF-8 is read as Latin-1, control
  * characters are escaped, and a stray backslash is kept literally. Outside strings, NaN becomes null and
  * infinities become strings. */

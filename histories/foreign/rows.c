@@ -1,5 +1,6 @@
 #include "histories/foreign/rows.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -27,6 +28,8 @@ bool is_missing(struct text cell) {
                                                                                   "<NA>", "\\N", "NaN",
                                                                                   "nan"};
   bool found = false;
+  if (cell.size > strlen("null") || (cell.size > 0 && isdigit((unsigned char)*cell.data)))
+    return false;
   for (size_t i = 0; i < ARRAY_SIZE(words); i++)
     found |= cell.size == strlen(words[i]) && strncasecmp(cell.data, words[i], cell.size) == 0;
   for (size_t i = 0; i < ARRAY_SIZE(exactly); i++)
@@ -43,6 +46,13 @@ static bool opens(struct text cell) {
 static const char *append_cell(struct text cell, struct foreign *foreign) {
   struct bytes *lines = &foreign->lines;
   const size_t before = lines->size;
+  size_t digits = 0;
+  while (digits < cell.size && cell.data[digits] >= '0' && cell.data[digits] <= '9')
+    digits++;
+  if (digits == cell.size && *cell.data != '0') { /* A fast path for most cells */
+    put(lines, cell.data, cell.size);
+    return NULL;
+  }
   if (has_word(" true false ", cell)) /* Python and spreadsheets use capitals. */
     cell = text_of(has_word(" true ", cell) ? "true" : "false");
   struct edn edn = edn_make(cell);

@@ -48,10 +48,11 @@ static const char *take_quoted(const char *at, const char *end, struct cells *ce
 
 /* Reads an unquoted cell. A separator between brackets does not end it. */
 static const char *take_plain(const char *at, const char *end, char separator, struct bytes *cell) {
+  static const int8_t nesting[256] = {['['] = 1, ['{'] = 1, [']'] = -1, ['}'] = -1};
   int depth = 0;
   const char *start = at;
   for (; at < end && *at != '\n' && (*at != separator || depth > 0); at++)
-    depth += (*at == '[' || *at == '{') - (*at == ']' || *at == '}');
+    depth += nesting[(unsigned char)*at];
   bytes_append(cell, start, (size_t)(at - start));
   return at;
 }

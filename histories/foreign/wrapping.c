@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "histories/foreign/recorders.h"
 #include "histories/jscan.h"
 #include "histories/lines/put.h"
 
@@ -61,7 +62,7 @@ static bool is_string(const char *at, const char *end, struct jscan_string *stri
 
 /* Finds the message in a logger's JSON object on the line at `at`, which must end with a newline. Returns
  * false if the line is an operation or anything else. */
-static bool find_message(const char *at, const char *end, struct jscan_string *message) {
+static bool find_message(const char *at, const char *end, struct jscan_string *message, struct text *time) {
   static const char *const names[] = {"log", "MESSAGE", "message", "msg"}, *const others[] = {
                                                                                "process", "type", "history",
                                                                                "Input"};
@@ -76,6 +77,8 @@ static bool find_message(const char *at, const char *end, struct jscan_string *m
     for (size_t i = 0; i < ARRAY_SIZE(others); i++)
       if (jscan_string_is(&key, others[i]))
         return false;
+    if (time && has_word(" time ts timestamp @timestamp asctime ", key.raw))
+      *time = value;
     for (size_t i = 0; i < ARRAY_SIZE(names); i++)
       if (jscan_string_is(&key, names[i]) && *value.data == '"') {
         *message = (struct jscan_string){text_make(value.data + 1, value.size - (size_t)2), true};
@@ -93,17 +96,18 @@ static bool has_messages(struct text beginning) {
   if (newline < end && is_string(at, newline, &message))
     return memchr(at, '\\', beginning.size) != NULL; /* Without a backslash escape, it is a CSV cell. */
   for (; (newline = line_end(at, end)) < end; at = newline + 1)
-    if (find_message(at, newline, &message))
+    if (find_message(at, newline, &message, NULL))
       return true;
   return false;
 }
 
-static void put_message(const struct jscan_string *message, struct bytes *out) {
+static void put_message(const struct jscan_string *message, struct text time, struct bytes *out) {
   char *to = put_room(out, message->raw.size);
   size_t size = jscan_unescape(message, to);
   while (size > 0 && to[size - 1] == '\n')
     size--;
   out->size += size;
+  append_logged_time(out, out->size - size, time);
 }
 
 /* Replaces each record with its message. Other lines are copied unchanged. */
@@ -115,8 +119,9 @@ static void undo_records(struct text text, struct read_budget *budget, struct by
   for (const char *newline; at < end && !read_budget_spent(budget); at = newline + 1) {
     struct jscan_string message;
     newline = line_end(at, end);
-    if (is_string(at, newline, &message) || find_message(at, newline, &message))
-      put_message(&message, out);
+    struct text time = {0};
+    if (is_string(at, newline, &message) || find_message(at, newline, &message, &time))
+      put_message(&message, time, out);
     else
       put(out, at, (size_t)(newline - at));
     if (newline < end)

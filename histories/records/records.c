@@ -3,68 +3,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "histories/foreign/etcd/etcd.h"
 #include "histories/records/interval.h"
 #include "histories/transaction.h"
-
-/* ---- Detection ---- */
-
-static bool is_of_nemesis(const struct fields *fields) {
-  return is_nemesis(without_quotes(fields_get(fields, FIELD_PROCESS)));
-}
-
-static bool is_invocation(const struct fields *fields) {
-  for (size_t i = 0; i < fields->count; i++)
-    if (fields->all[i].role == FIELD_TYPE && has_word(" invoke ", without_quotes(fields->all[i].json)))
-      return true;
-  return false;
-}
-
-static bool has_request(const struct fields *fields) {
-  for (size_t i = 0; i < fields->count; i++) {
-    const struct field *field = &fields->all[i];
-    if (field->name.is_of_input || has_word(" input ", field->path) ||
-        ((field->role == FIELD_F || field->role == FIELD_TYPE) &&
-         function_named(without_quotes(field->json)) != FUNCTION_OTHER))
-      return true;
-  }
-  return false;
-}
-
-bool fields_are_record(const struct fields *fields) {
-  bool has[FIELD_ROLES] = {false};
-  for (size_t i = 0; i < fields->count; i++)
-    has[fields->all[i].role] = true;
-  if (is_of_nemesis(fields))
-    return false;
-  if (has[FIELD_CALL])
-    return ((has[FIELD_RETURN] || has[FIELD_DURATION]) && (has[FIELD_PROCESS] || has[FIELD_VALUE])) ||
-           has_request(fields);
-  return has[FIELD_DURATION] && (has[FIELD_RETURN] || has[FIELD_TIME]) &&
-         (has[FIELD_VALUE] || has[FIELD_RESULT]) && has_request(fields);
-}
-
-enum history_format records_recognise(struct text lines, const struct name_map *members) {
-  enum history_format format = FORMAT_ANY;
-  struct fields fields = {0};
-  struct bytes line = {0};
-  for (size_t at = 0; at < lines.size && format == FORMAT_ANY; at += line.size + 1) {
-    const char *begin = lines.data + at, *newline = memchr(begin, '\n', lines.size - at);
-    bytes_clear(&line);
-    bytes_append(&line, begin, newline ? (size_t)(newline - begin) : lines.size - at);
-    *bytes_reserve(&line, 1) = '\0';
-    fields_read(&fields, text_of_bytes(&line), members, NAMES_OF_RECORDS);
-    if (is_invocation(&fields) && !is_of_nemesis(&fields))
-      format = FORMAT_LINES;
-    else if (etcd_is_operation(text_of_bytes(&line)))
-      format = FORMAT_ETCD;
-    else if (fields_are_record(&fields))
-      format = FORMAT_RECORDS;
-  }
-  bytes_free(&line);
-  fields_free(&fields);
-  return format;
-}
 
 /* ---- The roles of a record's members ---- */
 
@@ -123,7 +63,9 @@ static enum field_role role_in_record(const struct fields *fields, const struct 
   if (field->role == FIELD_KEY && field->name.is_of_output)
     return FIELD_OTHER;
   if (field->role == FIELD_RESULT && *field->json.data == '"' && has_word(" result ", field->path) &&
-      !fields_get(fields, FIELD_TYPE).data && has_word(" ok fail info timeout ", without_quotes(field->json)))
+      !fields_get(fields, FIELD_TYPE).data &&
+      (has_word(" ok fail info timeout ", without_quotes(field->json)) ||
+       (outcome_named(field->json) >= 0 && is_transaction(fields_get(fields, FIELD_VALUE)))))
     return FIELD_TYPE;
   if (field->role == FIELD_KEY && !field->name.is_key &&
       (has_key(fields) || !has_word(" k ", last_name(field->path))))
@@ -200,7 +142,8 @@ static int missing(const struct record_reader *reader, enum field_role role, con
 
 static int read_time(const struct record_reader *reader, enum field_role role, struct written_time *time) {
   const struct field *field = reader->roles[role];
-  *time = time_read(field->json, field->name.unit);
+  const enum time_unit given = role == FIELD_DURATION ? reader->options->duration_unit : UNIT_NONE;
+  *time = time_read(field->json, given ?: field->name.unit);
   time->is_duration = role == FIELD_DURATION;
   if (time->form != TIME_UNREADABLE && (role != FIELD_CALL || time->form != TIME_NEVER))
     return 0;
@@ -302,6 +245,27 @@ static int read_outcome(struct record_reader *reader, enum known_function functi
   } else if (has_error) {
     *outcome = OUTCOME_INFO;
     reader->error_line = reader->error_line ?: reader->place.line;
+  }
+  return 0;
+}
+
+/* A flag that denies a transaction's commit does not tell an abort from a timeout, unless the user gave it
+ * its role. */
+static int read_commit_flag(struct record_reader *reader, enum outcome *outcome) {
+  reader->roles[FIELD_SUCCESS] = &no_field;
+  for (const struct field *flag = reader->fields.all;
+       *outcome == OUTCOME_OK && flag < reader->fields.all + reader->fields.count; flag++) {
+    const bool means_abort = has_word(" aborted abort failed rolled_back ", flag->path),
+               is_flag = flag->role == FIELD_SUCCESS ||
+                         (flag->role == FIELD_OTHER && (means_abort || has_word(" committed ", flag->path)));
+    if (!is_flag || !has_word(means_abort ? " true 1 " : " false 0 ", flag->json))
+      continue;
+    if (!flag->is_renamed)
+      return foreign_defect(
+          reader->name, reader->place, reader->error,
+          "this transaction did not commit; pass --member %s=success if such a one never takes effect, or else record a \"type\" of fail or info",
+          shell_word(flag->path.data));
+    *outcome = OUTCOME_FAIL;
   }
   return 0;
 }
@@ -453,6 +417,9 @@ static int add_record(struct record_reader *reader) {
       .process = spells_null(process) ? (struct text){0} : process, .function = name, .place = reader->place};
   if (read_outcome(reader, function, &operation.outcome) != 0 || read_times(reader, &operation) != 0)
     return ERR_BAD_INPUT;
+  if (function == FUNCTION_OTHER && !reader->is_for_program &&
+      is_transaction(reader->roles[FIELD_VALUE]->json) && read_commit_flag(reader, &operation.outcome) != 0)
+    return ERR_BAD_INPUT;
   if (add_plain(reader, function, &operation))
     return 0;
   bytes_clear(&reader->invocation);
@@ -492,8 +459,7 @@ void records_add(struct record_reader *reader, struct text line, struct text_pla
   reader->place = place;
   if (!fields_read_repaired(fields, &line, &reader->options->dialect.members, NAMES_OF_RECORDS))
     foreign_defect(reader->name, place, reader->error, "the record is not valid JSON");
-  else if (fields_are_record(fields) || has_request(fields) ||
-           (fields_find(fields, FIELD_F) && fields_find(fields, FIELD_CALL) && !is_of_nemesis(fields)))
+  else if (fields_may_be_record(fields))
     add_record(reader);
   else if (reader->parser->history->header.data ||
            !memmem(line.data, line.size, "\"history\"", strlen("\"history\"")))

@@ -9,8 +9,11 @@
 #include "histories/dialect/fields.h"
 #include "histories/foreign/foreign.h"
 
-/* Returns true if an object that was read with NAMES_OF_RECORDS has a call time and a function or request. */
+/* Returns true if an object that was read with NAMES_OF_RECORDS has the times of a record and a function or
+ * request. */
 bool fields_are_record(const struct fields *fields);
+/* Also returns true for one that lacks a part, so that it is reported and not skipped. */
+bool fields_may_be_record(const struct fields *fields);
 
 /* Examines JSON lines up to the first operation. Returns FORMAT_ETCD or FORMAT_RECORDS if it is a record,
  * FORMAT_LINES if it is an invocation, and FORMAT_ANY if there is none. */

@@ -25,6 +25,7 @@ struct history_clock {
   /* If not 0, a line at whose time several processes went on to their next operations. To keep the order of
    * each, the reader made up an order between them, so real time is unreliable. */
   uint32_t tied_line;
+  bool has_overlaps; /* Operations of one process were taken to be concurrent. */
 };
 
 /* Times that would order the events differently. A verdict counts only if it holds with them too. */

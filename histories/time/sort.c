@@ -34,20 +34,23 @@ static struct process_use *use_of(struct event_sorter *sorter, const struct time
                         (uint64_t)event_operation(sorter->times, event)->process);
 }
 
-static void note_sessionless(const struct event_sorter *sorter, uint32_t line) {
-  struct history *history = sorter->times->history;
-  history->sessionless_line = history->sessionless_line ?: line;
-}
-
 /* ---- Sorting ---- */
 
 static void rank_invocation(struct event_sorter *sorter, struct timed_event *event) {
+  struct history *history = sorter->times->history;
   struct operation *operation = event_operation(sorter->times, event);
   struct process_use *use = use_of(sorter, event);
   if (use->is_known && event->time.whole < use->last_ns && use->unsorted_line == 0)
     use->unsorted_line = event->line;
-  if (sorter->times->order == ORDER_OF_MERGED_LINES) /* Several logs may use this number. */
-    note_sessionless(sorter, use->unsorted_line);
+  if (sorter->times->order == ORDER_OF_MERGED_LINES && use->unsorted_line != 0 &&
+      history->sessionless_line == 0) {
+    history->sessionless_line = event->line;
+    warnings_add(
+        &history->warnings,
+        "%s:%" PRIu32
+        ": the time of this process goes back, so another client's log is taken to begin here; if the clock was set back instead, the verdict means nothing",
+        sorter->times->name, event->line);
+  }
   use->is_known = true;
   use->last_ns = operation->invoke_time_ns = event->time.whole;
   operation->complete_time_ns = INT64_MAX;
@@ -176,14 +179,15 @@ static void order_chains(struct event_sorter *sorter, struct timed_event *events
   sort_events(events, count, &sorter->scratch);
 }
 
-/* Records are concurrent when they touch, as in Porcupine, unless the level needs the order of each process.
+/* Records of objects are concurrent when they touch, as in Porcupine, unless the level needs the order of
+ * each process.
  */
 static size_t most_chains(const struct event_times *times) {
   const struct consistency level = times->history->conventions.consistency;
   if (consistency_is_of_transactions(level) ? consistency_order(level) == ORDER_OF_SESSIONS
                                             : consistency_has_sessions(level))
     return SIZE_MAX;
-  return times->order == ORDER_OF_MERGED_LINES;
+  return times->order == ORDER_OF_MERGED_LINES || history_family(times->history) == TRANSACTION_FAMILY;
 }
 
 /* ---- The history in its new order ---- */
@@ -264,13 +268,14 @@ static int assign_spares(struct event_sorter *sorter) {
       if (!of_lock && operation->arguments->kind == OPERATION_CALL &&
           has_word(" acquire release ", operation->arguments->function))
         of_lock = event;
-      note_sessionless(sorter, event->line);
+      times->history->sessionless_line = times->history->sessionless_line ?: event->line;
       if (idle->size > 0)
         memcpy(&operation->process, idle->data + (idle->size -= sizeof next_spare), sizeof next_spare);
       else
         operation->process = next_spare++;
     }
   }
+  times->history->clock.has_overlaps = overlap != NULL;
   if (overlap && times->history->format != FORMAT_ETCD)
     warnings_add(
         &times->history->warnings,

@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <math.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "histories/jscan.h"
 #include "histories/lines/scan.h"
@@ -219,7 +220,7 @@ static bool read_parts(struct text object, struct written_time *time) {
 
 static struct written_time read_any(struct text json, enum time_unit unit) {
   const struct written_time unreadable = {.form = TIME_UNREADABLE};
-  struct written_time time = {.unit = unit};
+  struct written_time time = {.unit = (uint8_t)unit};
   const struct text raw = without_quotes(json);
   char text[SPELLING_MAX + SCAN_SIZE];
   if (spells_null(json) || raw.size == 0)
@@ -246,13 +247,21 @@ struct written_time time_read(struct text json, enum time_unit unit) {
   return is_integer ? time_of_integer((int64_t)number, unit) : read_any(json, unit);
 }
 
-struct text time_find_date(struct text text) {
-  char copy[2 * SPELLING_MAX] = "";
+struct text time_find(struct text text) {
+  char copy[2 * SPELLING_MAX + SCAN_SIZE] = "";
   struct written_time time;
-  memcpy(copy, text.data, text.size < sizeof copy ? text.size : sizeof copy - 1);
+  memcpy(copy, text.data, MIN(text.size, sizeof copy - SCAN_SIZE));
   for (const char *begin = copy; *begin; begin++) {
-    const char *end = begin;
-    if (take_date(&end, &time))
+    const char *date = begin, *of_day = begin, *number = begin, *end = NULL;
+    if (!is_digit(*begin) || (begin > copy && is_digit(begin[-1])))
+      continue;
+    if (take_date(&date, &time))
+      end = date;
+    else if (begin[2] == ':' && begin[5] == ':' && take_time_of_day(&of_day, &time.whole) && *of_day != ':')
+      end = of_day;
+    else if (begin[10] == '.' && take_number(&number, &time) && time.whole > 1000000000)
+      end = number;
+    if (end)
       return text_make(text.data + (begin - copy), (size_t)(end - begin));
   }
   return (struct text){0};

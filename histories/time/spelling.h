@@ -43,12 +43,12 @@ static inline bool time_has_value(const struct written_time *time) {
 }
 
 static inline struct written_time time_of_integer(int64_t number, enum time_unit unit) {
-  return (struct written_time){.whole = number, .form = TIME_NUMBER, .unit = unit};
+  return (struct written_time){.whole = number, .form = TIME_NUMBER, .unit = (uint8_t)unit};
 }
 
 /* Reads a valid JSON value, which may be absent. A plain number gets `unit`. */
 struct written_time time_read(struct text json, enum time_unit unit);
-/* Returns the first date with a time of day in the text, or an absent text. */
-struct text time_find_date(struct text text);
+/* Returns the first date, time of day or Unix time with a fraction in the text, or an absent text. */
+struct text time_find(struct text text);
 
 #endif

@@ -16,6 +16,7 @@
 #define FASTEST_NS 2e4
 #define SLOW_NS 2.5e8
 #define SLOWEST_NS 6e10
+#define THREADS_MAX 1000
 #define SAMPLES 256u
 
 static bool is_plain(const struct written_time *time) {
@@ -104,9 +105,7 @@ static struct time_survey survey_of(const struct event_times *times) {
     survey_time(&survey, time);
     if (sample << shift != position || !is_plain(time) || !event_needs_time(times, event))
       continue;
-    if (time->is_duration)
-      durations[count++] = value_of(time);
-    else if (event_is_invocation(event))
+    if (event_is_invocation(event))
       calls[sample] = time;
     else if (calls[sample])
       durations[count++] = value_of(time) - value_of(calls[sample]);
@@ -129,7 +128,7 @@ static bool are_dates(const struct time_survey *survey) {
   if (survey->date_units == 0 || finest_of(survey->date_units) == UNIT_NONE ||
       survey->dates_ns.most - survey->dates_ns.least > (double)(YEAR_S * NS_PER_S))
     return false;
-  return has_several(survey->date_units) || survey->has_fraction || survey->typical < FASTEST_NS ||
+  return has_several(survey->date_units) ||
          survey->typical * size_of(finest_of(survey->date_units)) < SLOWEST_NS;
 }
 
@@ -137,12 +136,15 @@ static bool are_dates(const struct time_survey *survey) {
  * times are on most invocations that lack another, and behave like a clock. */
 static bool guesses_are_times(const struct event_times *times, const struct time_survey *survey) {
   int64_t balance = 0;
+  bool has_nonzero = false; /* A latency is 0 on every invocation. */
   for (const struct timed_event *event = times->all; event < times->all + times->count; event++)
-    if (event_is_invocation(event))
+    if (event_is_invocation(event)) {
       balance += time_has_value(&event->time) ? event->time.is_guessed : -1;
-  return balance > 0 &&
+      has_nonzero |= value_of(&event->time) != 0;
+    }
+  return balance > 0 && has_nonzero &&
          (!survey->has_plain || survey->typical > 0 || are_dates(survey) ||
-          survey->plain.most - survey->plain.least > (double)times->history->count / 1000 + 1000);
+          survey->plain.most - survey->plain.least > THREADS_MAX);
 }
 
 /* ---- The unit ---- */
@@ -182,6 +184,12 @@ static struct history_clock clock_of_integers(const struct event_times *times,
   const double span = survey->plain.most - survey->plain.least;
   const bool is_defined = times->has_indexes || times->history->header.data;
   struct history_clock clock = certainly(UNIT_NS, is_defined ? UNIT_OF_FORMAT : UNIT_ASSUMED);
+  /* This century as yyyyMMddHHmmssSSS, and in the ticks of Windows and of .NET */
+  static const struct number_range other_dates[] = {
+      {2.01e16, 2.1e16}, {1.29e17, 1.58e17}, {6.33e17, 6.63e17}};
+  for (size_t i = 0; i < ARRAY_SIZE(other_dates) && !is_defined; i++)
+    if (survey->plain.least > other_dates[i].least && survey->plain.most < other_dates[i].most)
+      clock.coarsest = UNIT_MS;
   if (survey->typical >= (is_defined ? FASTEST_NS : 1e6) ||
       (span >= 1e9 && MAX(survey->typical, span / (double)times->count) >= FASTEST_NS))
     return clock;
@@ -226,9 +234,12 @@ static const char *find_mixture(const struct event_times *times, const struct ti
       clock->source == UNIT_STATED || (clock->source == UNIT_OF_DATES && !clock_is_doubtful(clock));
   if (has_several(survey->forms) && (survey->forms & (1u << TIME_OF_DAY | 1u << TIME_LOCAL_DATE)))
     return "some times lack a date or a time zone, so they cannot be compared with the others; write all in one form";
-  if (survey->has_plain ? !is_known && (has_several(survey->forms) || survey->named_units != 0 ||
-                                        survey->has_stated_duration)
-                        : survey->has_plain_duration && times->given_unit == UNIT_NONE)
+  if (survey->has_plain_duration &&
+      (times->given_unit == UNIT_NONE ||
+       (!(survey->date_units & 1u << UNIT_NONE) && (survey->date_units & ~(1u << times->given_unit)))))
+    return "the durations may have another unit than the times; name both with --time-unit, as in s,ms for times in seconds and durations in milliseconds";
+  if (survey->has_plain && !is_known &&
+      (has_several(survey->forms) || survey->named_units != 0 || survey->has_stated_duration))
     return "only some times and durations have a unit; name the unit of the others with --time-unit";
   return NULL;
 }
@@ -258,7 +269,7 @@ static bool convert(struct written_time *time, const struct history_clock *clock
                     const struct time_survey *survey) {
   const int64_t noon_ns = DAY_S / 2 * NS_PER_S;
   if (time->unit == UNIT_NONE && clock->source == UNIT_OF_DATES && has_several(survey->date_units))
-    time->unit = unit_as_date(time->whole);
+    time->unit = (uint8_t)unit_as_date(time->whole);
   time->unit = time->unit ?: (uint8_t)clock->unit;
   if (time->form == TIME_OF_DAY && !time->is_duration && time->whole < noon_ns &&
       survey->of_day_ns.most - survey->of_day_ns.least > 1.9 * (double)noon_ns)
@@ -281,9 +292,10 @@ static int resolve_durations(struct event_times *times) {
     if (!time_has_value(time))
       continue;
     refine_tick(&ticks_ns[time->is_duration], time->whole);
-    if (time->form == TIME_NUMBER || time->is_duration)
-      refine_tick(&ticks_ns[time->is_duration],
-                  time->form == TIME_NUMBER && !time->has_point ? time_unit_ns(time->unit) : NS_PER_MS);
+    if (time->form == TIME_NUMBER && !time->has_point)
+      refine_tick(&ticks_ns[time->is_duration], time_unit_ns(time->unit));
+    else if (time->has_point || time->is_duration || time->whole % NS_PER_S != 0)
+      refine_tick(&ticks_ns[time->is_duration], NS_PER_MS);
     if (time->is_duration && (event_is_invocation(event)
                                   ? __builtin_sub_overflow(event[1].time.whole, time->whole, &time->whole)
                                   : __builtin_add_overflow(event[-1].time.whole, time->whole, &time->whole)))
@@ -330,10 +342,5 @@ int event_times_convert(struct event_times *times) {
       return event_times_defect(times, event,
                                 "this time is too large for its unit; name the right one with --time-unit");
   }
-  if (survey.has_plain_duration && times->given_unit == UNIT_NONE)
-    warnings_add(
-        &times->history->warnings,
-        "%s: the durations were taken to have the unit of the times; --time-unit confirms that, and a name such as duration_ms gives another",
-        times->name);
   return survey.has_plain_duration || survey.has_stated_duration ? resolve_durations(times) : 0;
 }

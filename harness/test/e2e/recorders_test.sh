@@ -52,9 +52,22 @@ needs_flags 1 --merge-by-time
 needs_flags 0 --member ts_ms=ignored
 timed_lines ts_ms '0 write 1 0 1' '0 read 1 990 991' '1 read 1 980 981'
 gives 0 'order of the lines may be wrong'
-timed_lines time '0 write 1 10 11' '0 read 1 30 31' '1 write 2 20 21'
-sed -i -E 's/^."time":(..),/2025-12-29 09:20:\1,000 INFO {/' h
-needs_flags 1 --merge-by-time
+for logger in '"2025-12-29 09:20:\(.t),000 INFO \(.m)"' '"I1229 09:20:\(.t).000123 7 a.go:3] \(.m)"' '"17670000\(.t).5 \(.m)"' \
+  '{log: .m, time: "2025-12-29T09:20:\(.t)Z"}'; do
+  timed_lines time '0 write 1 10 11' '0 read 1 30 31' '1 write 2 20 21'
+  lines "$(jq -rc "{t: .time, m: del(.time) | tojson} | $logger" h)"
+  needs_flags 1 --merge-by-time
+done
+timed_lines time_ms '0 write 1 0 12' '1 read 1 0 3' # Latencies, not times
+gives 0 valid
+for base in 150000 63934365795076; do # Microseconds since a start, and the ticks of .NET
+  timed_lines time "0 write 1 ${base}0000 ${base}1001" "1 read null ${base}5000 ${base}6001"
+  gives 1 'staleness needs --time-unit'
+done
+timed_records start latency '0 write 1 1767000000.010 2.3' '1 read null 1767000000.900 1.9'
+gives 3 'name both'
+gives 3 'name both' --time-unit ms
+gives 1 'up to 890 ms stale' --time-unit s,ms
 timed_lines time '0 write 1 10 11' '0 read 1 30 31' '1 write 2 20 21'
 sed -i '1~4i {"history":1}' h
 needs_flags 1 --merge-by-time
@@ -96,7 +109,13 @@ gives 0 valid --consistency sequential
 gives 3 'may depend on their order' --consistency ordered-sequential
 timed_records start end '0 txn [["append",1,1]] 1 5' '0 txn [["r",1,[]]] 5 6'
 gives 1 invalid --consistency strong-session-serializable
+gives 1 invalid
+timed_records end_ms duration_ms '0 txn [["append",1,1]],"committed":false 3 2' '1 txn [["r",1,[1]]] 9 2'
+needs_flags 1 --member committed=success
+timed_records start end "${tied[@]}" '7 write 3 20 21' '7 read null 22 23'
+gives 1 'process 7' --consistency ordered-sequential
 timed_records start end '0 txn [["append",1,1]] 1 5' '0 txn [["r",1,[]]] 4 6'
+json_has h '.verdict == "valid" and .levels["strong-session-serializable"] == "unknown"'
 gives 3 'line 2: .*overlaps another of its process' --consistency strong-session-serializable
 
 # Large files of records are read in pieces.
@@ -128,6 +147,8 @@ gives 0 valid
 lines "$(txn 0 '[[:append :x 1]]' info '[[:append :y 1]]')" "$sees_y"
 gives 3 'list different appends'
 lines "$(txn 0 nil info nil)" "$sees_y"
+gives 3 'its steps are unknown'
+lines "$(txn 0 '[]' info '[]')" "$(txn 1 '[]' ok '[[:r :y [1]]]')"
 gives 3 'its steps are unknown'
 lines "$(txn 0 '[]' ok '[[:append :y 1]]')" "$(txn 1 '[[:r :y]]' ok '[[:r :y]]')"
 needs_flags 1 --missing-is-null
