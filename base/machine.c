@@ -58,7 +58,7 @@ uint64_t cgroup_memory_limit(const char *membership, const char *mount) {
 }
 
 /* `position` is that of the resource's current use in statm. */
-static uint64_t memory_left(int resource, int position) {
+static uint64_t memory_left(unsigned resource, int position) {
   struct rlimit limit;
   if (getrlimit(resource, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY)
     return UINT64_MAX;

@@ -169,7 +169,7 @@ static bool is_weakest_failure(const struct transactions_check *check, struct co
 static void add_examples(struct transactions_check *check) {
   for (enum flaw_kind kind = next_flaw(check, 0); kind < FLAW_KINDS; kind = next_flaw(check, kind + 1))
     add_example(check, (struct violation){.flaw = kind});
-  for (int i = 0; i < TRANSACTION_LEVELS; i++) {
+  for (unsigned i = 0; i < TRANSACTION_LEVELS; i++) {
     const struct consistency level = consistency_of_transactions(i % ISOLATIONS, i / ISOLATIONS);
     if (implies(check->result->consistency, level) && is_weakest_failure(check, level))
       add_example(check, (struct violation){FLAW_KINDS, level});

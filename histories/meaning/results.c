@@ -138,7 +138,7 @@ static void find_kinds(struct results_survey *survey) {
     if (history->operations[i].outcome == OUTCOME_OK && function_forms[function_at(survey, i)].returns != 0) {
       const struct receipt_call write = call_at(survey, i);
       bool may_be_initial;
-      survey->meaning->readings[i].kind = receipts_add_result(&survey->receipts, &write, &may_be_initial);
+      survey->meaning->readings[i].kind = receipts_add_result(&survey->receipts, &write, &may_be_initial) & 7;
       survey->meaning->readings[i].may_be_initial = may_be_initial;
     }
 }

@@ -146,9 +146,9 @@ Test(isolation, large_histories_have_the_level_of_their_database) {
   for (uint64_t seed = 0; seed < seed_count(100000) / 4000; seed++) {
     struct database database = {.transactions = 3000,
                                 .clients = 5 + 10 * (unsigned)(seed % 3),
-                                .keys = 8 << (seed % 4),
+                                .keys = 8u << (seed % 4),
                                 .most_steps = 4,
-                                .most_appends = 4 << (seed % 3),
+                                .most_appends = 4u << (seed % 3),
                                 .reads = seed % 2 ? 0.5 : 0.2,
                                 .unknown = 0.05};
     check_large(&database, seed, consistency_of_transactions(ISOLATION_SNAPSHOT, seed / 2 % 3),
