@@ -28,12 +28,8 @@ static int confirm(struct time_doubts *doubts, const struct history *reading, co
   options.time_budget_ns = left_ns > 0 ? left_ns : 1;
   if (result->verdict == VERDICT_UNKNOWN)
     return 0;
-  if (doubts->check(reading, &options, &other, &ignored) != 0) {
-    if (reading->sessionless_line !=
-        doubts->history->sessionless_line) /* The level needs the sessions that it lost. */
-      return 0;
+  if (doubts->check(reading, &options, &other, &ignored) != 0)
     return refuse(doubts, refusal);
-  }
   const bool agrees = other.verdict == result->verdict;
   if (other.verdict == VERDICT_UNKNOWN)
     warnings_add(&other.warnings, "a second reading of the times stayed undecided: %s", refusal);
@@ -63,31 +59,45 @@ static int confirm_unit(struct time_doubts *doubts) {
   return confirm(doubts, &reading, refusal.message, is_valid);
 }
 
+/* Of the levels with sessions, only ordered-sequential also depends on the order between processes. */
+static int confirm_without_real_time(struct time_doubts *doubts, const char *refusal) {
+  if (doubts->result->verdict != VERDICT_INVALID ||
+      doubts->result->consistency.level != CONSISTENCY_ORDERED_SEQUENTIAL)
+    return 0;
+  const struct history reading =
+      history_at_level(doubts->history, (struct consistency){.level = CONSISTENCY_SEQUENTIAL});
+  return confirm(doubts, &reading, refusal, true);
+}
+
 static int confirm_order(struct time_doubts *doubts) {
   const struct other_times *other = doubts->history->other_times;
   if (!other || (other->only_widens && doubts->result->verdict != VERDICT_INVALID))
     return 0;
   struct history *reading = history_by_other_times(doubts->history);
-  const int status = confirm(doubts, reading, other->refusal, false);
+  const struct consistency level = doubts->result->consistency;
+  const bool has_sessions = consistency_is_of_transactions(level)
+                                ? consistency_order(level) == ORDER_OF_SESSIONS
+                                : consistency_has_sessions(level);
+  int status = 0;
+  if (!has_sessions || (reading->sessionless_line == 0 && reading->clock.tied_line == 0))
+    status = confirm(doubts, reading, other->refusal, false);
+  else
+    status = confirm_without_real_time(doubts, other->refusal);
   history_free(reading);
   return status;
 }
 
-/* An order that the reader made up can only cause a violation, and not at a level without real time. */
 static int confirm_ties(struct time_doubts *doubts) {
   const uint32_t line = doubts->history->clock.tied_line;
-  if (line == 0 || doubts->result->verdict != VERDICT_INVALID ||
-      doubts->result->consistency.level != CONSISTENCY_ORDERED_SEQUENTIAL)
+  if (line == 0)
     return 0;
-  const struct history reading =
-      history_at_level(doubts->history, (struct consistency){.level = CONSISTENCY_SEQUENTIAL});
   struct error refusal;
   error_set(
       &refusal, ERR_BAD_INPUT,
       "line %" PRIu32
       ": several processes end one operation and begin the next at this time, and a violation may depend on their order; record finer times, or check the levels sequential and writes",
       line);
-  return confirm(doubts, &reading, refusal.message, true);
+  return confirm_without_real_time(doubts, refusal.message);
 }
 
 static void add_warnings(const struct history *history, struct check_result *result) {

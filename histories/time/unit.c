@@ -16,7 +16,6 @@
 #define FASTEST_NS 2e4
 #define SLOW_NS 2.5e8
 #define SLOWEST_NS 6e10
-#define THREADS_MAX 1000
 #define SAMPLES 256u
 
 static bool is_plain(const struct written_time *time) {
@@ -54,7 +53,8 @@ struct time_survey {
   bool has_point, has_fraction,
       has_fine_digits; /* Of plain numbers; the last if one is no multiple of 1000 */
   struct number_range plain, named, dates_ns, of_day_ns;
-  double typical; /* The median duration of an operation, in plain numbers */
+  bool takes_time; /* False if completions only repeat the number of their invocation */
+  double typical;  /* The median duration of an operation, in plain numbers */
 };
 
 static void widen(struct number_range *range, double number) {
@@ -112,6 +112,7 @@ static struct time_survey survey_of(const struct event_times *times) {
   }
   qsort(durations, count, sizeof *durations, compare_double);
   survey.typical = durations[count / 2];
+  survey.takes_time = count > 0 && durations[count - 1] > 0;
   return survey;
 }
 
@@ -142,9 +143,7 @@ static bool guesses_are_times(const struct event_times *times, const struct time
       balance += time_has_value(&event->time) ? event->time.is_guessed : -1;
       has_nonzero |= value_of(&event->time) != 0;
     }
-  return balance > 0 && has_nonzero &&
-         (!survey->has_plain || survey->typical > 0 || are_dates(survey) ||
-          survey->plain.most - survey->plain.least > THREADS_MAX);
+  return balance > 0 && has_nonzero && (!survey->has_plain || survey->takes_time || are_dates(survey));
 }
 
 /* ---- The unit ---- */
@@ -176,6 +175,10 @@ static struct history_clock clock_of_fractions(const struct time_survey *survey,
       largest == UNIT_S && survey->plain.most - survey->plain.least < (survey->typical <= 1 ? 1000 : 100);
   while (!is_brief && clock.finest > UNIT_NS && survey->typical * size_of(clock.finest - 1) >= FASTEST_NS)
     clock.finest--;
+  if (survey->plain.least > 40000 && survey->plain.most < 73000 &&
+      survey->plain.most - survey->plain.least < 0.1)
+    clock.defect =
+        "these may be the days of a spreadsheet; save them as dates, confirm seconds with --time-unit s";
   return clock;
 }
 
@@ -289,7 +292,7 @@ static int resolve_durations(struct event_times *times) {
   int64_t ticks_ns[2] = {NS_PER_S, NS_PER_S}; /* Of the times and of the durations */
   for (struct timed_event *event = times->all; event < times->all + times->count; event++) {
     struct written_time *time = &event->time;
-    if (!time_has_value(time))
+    if (!time_has_value(time) || event->owner == OF_NEMESIS)
       continue;
     refine_tick(&ticks_ns[time->is_duration], time->whole);
     if (time->form == TIME_NUMBER && !time->has_point)
@@ -326,10 +329,11 @@ int event_times_convert(struct event_times *times) {
   if (correct_names(times, &survey))
     survey = survey_of(times);
   *clock = choose_clock(times, &survey);
-  clock->defect = find_mixture(times, &survey);
+  const char *mixture = find_mixture(times, &survey);
+  if (mixture && times->order != ORDER_OF_LINES)
+    return event_times_defect(times, times->all, mixture);
+  clock->defect = mixture ?: clock->defect;
   clock->defect_line = times->all->line;
-  if (clock->defect && times->order != ORDER_OF_LINES)
-    return event_times_defect(times, times->all, clock->defect);
   clock->tick_ns = survey.forms != 0 ? NS_PER_S : 0;
   for (struct timed_event *event = times->all; event < times->all + times->count; event++) {
     if (!time_has_value(&event->time))

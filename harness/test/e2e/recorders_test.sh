@@ -64,6 +64,14 @@ for base in 150000 63934365795076; do # Microseconds since a start, and the tick
   timed_lines time "0 write 1 ${base}0000 ${base}1001" "1 read null ${base}5000 ${base}6001"
   gives 1 'staleness needs --time-unit'
 done
+timed_records start end '0 write 1 46020.38889 46020.38890' '1 read null 46020.38902 46020.38903'
+gives 3 'days of a spreadsheet' --consistency stale:1s
+timed_lines ts '0 write 1 1 1' '0 read 1 5 5' '1 write 2 2 3'
+needs_flags 1 --merge-by-time
+timed_records end_ms dur_ms '0 write 1 1 0' '0 write 2 2 0' '1 read 2 1 0'
+gives 3 'valid if they were rounded' --consistency ordered-sequential
+timed_records end_ms dur_ms '"nemesis" write 1 1 0' '0 read null 2 1'
+gives 0 valid
 timed_records start latency '0 write 1 1767000000.010 2.3' '1 read null 1767000000.900 1.9'
 gives 3 'name both'
 gives 3 'name both' --time-unit ms

@@ -5,7 +5,7 @@
 #include "histories/test/saved.h"
 
 /* Parses the input and returns it as it is written, or an empty buffer if it is refused. */
-static struct bytes read_and_write(const void *data, size_t size) {
+static struct bytes read_and_write(const void *data, size_t size, bool *is_converted) {
   struct history *history;
   struct error error;
   const int result = history_parse("fuzz", data, size, &history, NULL, &error);
@@ -13,6 +13,7 @@ static struct bytes read_and_write(const void *data, size_t size) {
   if (result != 0)
     return (struct bytes){0};
   history->header = (struct text){0}; /* The header would be copied verbatim, including its spacing. */
+  *is_converted |= history->clock.unit > UNIT_NS || history->clock.source != UNIT_OF_FORMAT;
   const struct bytes lines = saved(history);
   history_free(history);
   return lines;
@@ -39,13 +40,14 @@ static struct bytes take_detour(const char *data, size_t size) {
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
-  struct bytes lines = read_and_write(data, size);
-  if (lines.size > 0)
-    check_same(lines, read_and_write(lines.data, lines.size));
+  bool is_converted = false; /* Such times need the header or a flag to be read back. */
+  struct bytes lines = read_and_write(data, size, &is_converted);
+  if (lines.size > 0 && !is_converted)
+    check_same(lines, read_and_write(lines.data, lines.size, &is_converted));
   /* In the columns of a log, a blank changes the name of a process. */
   if (size > 1 && data[0] == '{' && data[1] == '"' && !memmem(data, size, ":invoke", strlen(":invoke"))) {
     struct bytes detour = take_detour((const char *)data, size);
-    check_same(lines, read_and_write(detour.data, detour.size));
+    check_same(lines, read_and_write(detour.data, detour.size, &is_converted));
     bytes_free(&detour);
   }
   bytes_free(&lines);
