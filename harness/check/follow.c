@@ -184,6 +184,8 @@ int follow_command(int argc, char **argv) {
             RECHECK_FILES_MAX, count);
     return EXIT_USAGE;
   }
+  if (memory_budget == 0 && memory_limit() / 2 < UINT64_C(1) << 30)
+    memory_budget = (int64_t)(memory_limit() / 2 + 1);
   const struct stream_options options = {.sources = (size_t)count, .memory_budget = (uint64_t)memory_budget};
   struct follower follower = {.stream = stream_new(&options),
                               .paths = argv + 1,

@@ -52,6 +52,7 @@ needs_flags 1 --merge-by-time
 needs_flags 0 --member ts_ms=ignored
 timed_lines ts_ms '0 write 1 0 1' '0 read 1 990 991' '1 read 1 980 981'
 gives 0 'order of the lines may be wrong'
+expect 0 'h: valid' "$assay" check h --model-command "echo '{\"initial\":0}'; sed -u 's/.*/{\"ok\":true,\"state\":0}/'"
 for logger in '"2025-12-29 09:20:\(.t),000 INFO \(.m)"' '"I1229 09:20:\(.t).000123 7 a.go:3] \(.m)"' '"17670000\(.t).5 \(.m)"' \
   '{log: .m, time: "2025-12-29T09:20:\(.t)Z"}'; do
   timed_lines time '0 write 1 10 11' '0 read 1 30 31' '1 write 2 20 21'
