@@ -2,7 +2,7 @@
  *
  * A file becomes a verdict in five steps.
  *
- * 1. Read (histories/read.c). Every format is translated into JSON lines, from which one parser builds a
+ * 1. Read (histories/read.c). Every format becomes JSON lines or records, from which one parser builds a
  *    struct history: the operations in invocation order, each with its completion.
  * 2. Settle the meaning (histories/meaning/). Other recorders rarely say which model applies, where the keys
  *    are, or what a write returns. That is inferred from the operations alone, before any search.

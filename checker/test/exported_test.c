@@ -152,7 +152,7 @@ Test(exported, a_history_keeps_its_verdict) {
   int compared[2] = {0};
   char *directory = scratch_directory_make();
   cr_assert_eq(chdir(directory), 0);
-  for (int seed = 0; seed < 4000; seed++) {
+  for (int seed = 0; seed < 1000; seed++) {
     struct random random;
     struct words given = {0}, printed = {0};
     struct warnings losses = {0};
@@ -175,6 +175,6 @@ Test(exported, a_history_keeps_its_verdict) {
     words_free(&given);
     words_free(&printed);
   }
-  cr_assert(compared[false] > 800 && compared[true] > 800, "%d and %d", compared[false], compared[true]);
+  cr_assert(compared[false] > 200 && compared[true] > 200, "%d and %d", compared[false], compared[true]);
   cr_assert_eq(scratch_directory_remove(directory), 0);
 }

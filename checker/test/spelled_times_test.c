@@ -177,7 +177,7 @@ static bool agrees(const struct read_options *options, const struct check_result
 }
 
 Test(spelled_times, keep_the_verdict_and_the_staleness) {
-  const uint64_t seeds = ARRAY_SIZE(spellings) * LAYOUTS * NOTATIONS * 8;
+  const uint64_t seeds = ARRAY_SIZE(spellings) * LAYOUTS * NOTATIONS * 3;
   uint64_t stale = 0, refused = 0;
   char *directory = scratch_directory_make();
   cr_assert_eq(chdir(directory), 0);

@@ -153,7 +153,8 @@ int follow_command(int argc, char **argv) {
       {"consistency", FLAG_STRING, &level, "LEVEL",
        "the guarantee: " CONSISTENCY_NAMES " (default linearizable)", 0, 0},
       {"memory-budget", FLAG_SIZE, &memory_budget, "SIZE",
-       "leave parts that need more memory than this to the final check (default 1G)", 1 << 20, 1e15},
+       "leave parts that need more memory than this to the final check (default 1G, or half of the memory if that is less)",
+       1 << 20, 1e15},
   };
   const struct flag_set set = {
       .program = "assay follow",
