@@ -15,7 +15,7 @@
  *                     dependencies, and each isolation level forbids certain cycles in it.
  *    A check that exhausts its budget ends as unknown. If step 2 had to guess, the other plausible readings
  *    are decided too, and the history is refused unless they agree (objects/reading/doubts.h). The same holds
- * for the unit and the order of its times (time_doubts.h).
+ *    for the unit and the order of its times (time_doubts.h).
  * 4. Give evidence. A valid verdict has an order, which assay-verify executes on its own implementation of
  *    the model (verify/). An invalid one has a few operations that contradict each other, an explanation and,
  *    if the history proves one, the name of the anomaly.

@@ -74,12 +74,9 @@ static int confirm_order(struct time_doubts *doubts) {
   if (!other || (other->only_widens && doubts->result->verdict != VERDICT_INVALID))
     return 0;
   struct history *reading = history_by_other_times(doubts->history);
-  const struct consistency level = doubts->result->consistency;
-  const bool has_sessions = consistency_is_of_transactions(level)
-                                ? consistency_order(level) == ORDER_OF_SESSIONS
-                                : consistency_has_sessions(level);
   int status = 0;
-  if (!has_sessions || (reading->sessionless_line == 0 && reading->clock.tied_line == 0))
+  if (!consistency_needs_processes(doubts->result->consistency) ||
+      (reading->sessionless_line == 0 && reading->clock.tied_line == 0))
     status = confirm(doubts, reading, other->refusal, false);
   else
     status = confirm_without_real_time(doubts, other->refusal);

@@ -66,6 +66,12 @@ static inline int consistency_rank(struct consistency consistency) {
 enum isolation consistency_isolation(struct consistency consistency);
 enum transaction_order consistency_order(struct consistency consistency);
 
+/* Returns true for the levels with sessions, both of objects and of transactions. */
+static inline bool consistency_needs_processes(struct consistency level) {
+  return consistency_is_of_transactions(level) ? consistency_order(level) == ORDER_OF_SESSIONS
+                                               : consistency_has_sessions(level);
+}
+
 /* Returns true if a read may miss a write that completed before it began. */
 bool consistency_allows_stale_reads(struct consistency consistency);
 

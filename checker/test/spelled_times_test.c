@@ -158,18 +158,18 @@ static void save(struct spelled_file file, const struct history *history) {
 
 static const struct check_options with_staleness = {.weaker_budget_ns = 600 * NS_PER_S};
 
-/* Returns false if the file is refused, which only a message with the flag `excuse` may do. */
+/* Returns false if the file is refused, which only a message with the flag `advice` may do. */
 static bool agrees(const struct read_options *options, const struct check_result *expected,
-                   const char *excuse, uint64_t seed) {
+                   const char *advice, uint64_t seed) {
   struct history *history = NULL;
   struct check_result result = {0};
   struct error error = {0};
   const int status = history_read_as("h", options, &history, NULL, &error)
                          ?: check_history(history, &with_staleness, &result, &error);
-  cr_assert(status == 0 || (excuse && strstr(error.message, excuse)), "seed %" PRIu64 ": %s", seed,
+  cr_assert(status == 0 || (advice && strstr(error.message, advice)), "seed %" PRIu64 ": %s", seed,
             error.message);
   cr_assert(status != 0 || result.verdict == expected->verdict, "seed %" PRIu64, seed);
-  cr_assert(result.weaker.stale_ns == expected->weaker.stale_ns || (excuse && result.weaker.stale_ns == 0),
+  cr_assert(result.weaker.stale_ns == expected->weaker.stale_ns || (advice && result.weaker.stale_ns == 0),
             "seed %" PRIu64, seed);
   check_result_free(&result);
   history_free(history);

@@ -221,9 +221,9 @@ void foreign_take_line(struct foreign *foreign, struct text_place place) {
   bytes_append(&foreign->places, &place, sizeof place);
   foreign->count++;
   if (foreign->content == FORMAT_ANY)
-    foreign->content =
-        records_recognise(text_make(lines->data + foreign->line_start, lines->size - foreign->line_start),
-                          &foreign->options->dialect.members);
+    foreign->content = records_recognise_line(
+        text_make(lines->data + foreign->line_start, lines->size - foreign->line_start - 1),
+        &foreign->options->dialect.members, &foreign->fields);
   if (foreign->content == FORMAT_RECORDS) {
     const struct text_place *places = (const struct text_place *)(const void *)foreign->places.data;
     foreign->records = foreign->records ?: records_open(foreign->parser, foreign->options);

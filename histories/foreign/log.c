@@ -364,7 +364,7 @@ void translate_record_lines(struct translation *translation) {
       continue;
     }
     foreign->lines.size = foreign->line_start;
-    if (foreign->text_line == 0 && trim(line).size > 0 && !is_fence(at, end))
+    if (foreign->text_line == 0 && !is_ignorable(line))
       foreign->text_line = place.line;
   }
 }

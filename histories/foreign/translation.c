@@ -49,7 +49,7 @@ bool is_fence(const char *line, const char *end) {
   return end - line >= 3 && (memcmp(line, "```", 3) == 0 || memcmp(line, "~~~", 3) == 0);
 }
 
-static bool is_ignorable(struct text line) {
+bool is_ignorable(struct text line) {
   line = trim(line);
   return line.size == 0 || is_fence(line.data, line.data + line.size);
 }

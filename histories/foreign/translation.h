@@ -27,6 +27,7 @@ void translation_end_line(struct translation *translation, const char *at);
 void translation_note_text(struct translation *translation, const char *from, const char *to);
 /* Returns true if the line is a Markdown code fence. */
 bool is_fence(const char *line, const char *end);
+bool is_ignorable(struct text line); /* A fence or a blank line */
 /* Returns ERR_BAD_INPUT with the problem and the line and column of `at`. */
 int translation_defect(struct translation *translation, const char *at, const char *problem,
                        struct error *error);

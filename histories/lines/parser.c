@@ -339,10 +339,8 @@ static bool finish_completion(struct parser *parser, struct parsed_line *line) {
   history_set_hints(parser->history, operation, (struct hints){line->commit, line->term});
   operation->complete_time_ns = line->time.whole;
   operation->complete_index = line->index;
-  if (parser->history->lacks_invocations) {
-    operation->invoke_time_ns = line->time.whole;
+  if (parser->history->lacks_invocations)
     operation->invoke_index = line->index;
-  }
   line->state->phase = line->type == TYPE_INFO ? PROCESS_ENDED : PROCESS_IDLE;
   return true;
 }

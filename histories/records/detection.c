@@ -44,6 +44,16 @@ bool fields_may_be_record(const struct fields *fields) {
          (fields_find(fields, FIELD_F) && fields_find(fields, FIELD_CALL) && !is_of_nemesis(fields));
 }
 
+enum history_format records_recognise_line(struct text line, const struct name_map *members,
+                                           struct fields *fields) {
+  fields_read(fields, line, members, NAMES_OF_RECORDS);
+  if (is_invocation(fields) && !is_of_nemesis(fields))
+    return FORMAT_LINES;
+  if (etcd_is_operation(line))
+    return FORMAT_ETCD;
+  return fields_are_record(fields) ? FORMAT_RECORDS : FORMAT_ANY;
+}
+
 enum history_format records_recognise(struct text lines, const struct name_map *members) {
   enum history_format format = FORMAT_ANY;
   struct fields fields = {0};
@@ -53,13 +63,7 @@ enum history_format records_recognise(struct text lines, const struct name_map *
     bytes_clear(&line);
     bytes_append(&line, begin, newline ? (size_t)(newline - begin) : lines.size - at);
     *bytes_reserve(&line, 1) = '\0';
-    fields_read(&fields, text_of_bytes(&line), members, NAMES_OF_RECORDS);
-    if (is_invocation(&fields) && !is_of_nemesis(&fields))
-      format = FORMAT_LINES;
-    else if (etcd_is_operation(text_of_bytes(&line)))
-      format = FORMAT_ETCD;
-    else if (fields_are_record(&fields))
-      format = FORMAT_RECORDS;
+    format = records_recognise_line(text_of_bytes(&line), members, &fields);
   }
   bytes_free(&line);
   fields_free(&fields);

@@ -18,6 +18,9 @@ bool fields_may_be_record(const struct fields *fields);
 /* Examines JSON lines up to the first operation. Returns FORMAT_ETCD or FORMAT_RECORDS if it is a record,
  * FORMAT_LINES if it is an invocation, and FORMAT_ANY if there is none. */
 enum history_format records_recognise(struct text lines, const struct name_map *members);
+/* The same for one line that a sentinel follows. `fields` is scratch space, and remembers the names. */
+enum history_format records_recognise_line(struct text line, const struct name_map *members,
+                                           struct fields *fields);
 
 /* The reader passes each record to the parser at once. The first problem becomes the parser's error, after
  * which records are ignored. A line must be followed by a sentinel (jscan.h). */

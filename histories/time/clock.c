@@ -35,7 +35,7 @@ int history_check_timed(const struct history *history, struct error *error) {
 struct history history_in_unit(const struct history *history, enum time_unit unit) {
   struct history same = *history;
   struct consistency *level = &same.conventions.consistency;
-  /* A user who asks for such a bound agrees that the file has the fine times which its format defines. */
+  /* A bound below 1 ms makes sense only with the nanoseconds that the format defines. */
   const bool confirms_unit = history->clock.source == UNIT_OF_FORMAT && level->bound_ns < NS_PER_MS;
   if (level->level != CONSISTENCY_STALE || unit == history->clock.unit || confirms_unit)
     return same;

@@ -12,12 +12,12 @@
 #include "histories/time/event_times.h"
 
 /* The order of events with the same time. It is kept in `billionths`, which the conversion has used up. */
-enum { RANK_EARLY_COMPLETION, RANK_INVOCATION, RANK_CHAIN, RANK_COMPLETION = INT32_MAX };
+enum { RANK_EARLY_COMPLETION, RANK_INVOCATION, RANK_CHAIN, RANK_COMPLETION };
 
 struct process_use {
   uint64_t process;
-  int64_t last_ns;        /* Of its last invocation in the file */
-  uint32_t unsorted_line; /* The line of one that is earlier than the previous one, or 0 */
+  int64_t last_ns;  /* Of its last invocation in the file */
+  bool is_unsorted; /* One was earlier than the previous one. */
   bool is_known, is_busy;
 };
 
@@ -40,10 +40,8 @@ static void rank_invocation(struct event_sorter *sorter, struct timed_event *eve
   struct history *history = sorter->times->history;
   struct operation *operation = event_operation(sorter->times, event);
   struct process_use *use = use_of(sorter, event);
-  if (use->is_known && event->time.whole < use->last_ns && use->unsorted_line == 0)
-    use->unsorted_line = event->line;
-  if (sorter->times->order == ORDER_OF_MERGED_LINES && use->unsorted_line != 0 &&
-      history->sessionless_line == 0) {
+  use->is_unsorted |= use->is_known && event->time.whole < use->last_ns;
+  if (sorter->times->order == ORDER_OF_MERGED_LINES && use->is_unsorted && history->sessionless_line == 0) {
     history->sessionless_line = event->line;
     warnings_add(
         &history->warnings,
@@ -157,7 +155,7 @@ static bool is_chain(struct event_sorter *sorter, const struct timed_event *begi
     instant += !event_is_invocation(event);
     goes_on |= event[-1].time.billionths == RANK_COMPLETION;
   }
-  return goes_on && (instant <= 1 || use_of(sorter, begin)->unsorted_line == 0);
+  return goes_on && (instant <= 1 || !use_of(sorter, begin)->is_unsorted);
 }
 
 /* Reorders the events of one time. */
@@ -183,9 +181,7 @@ static void order_chains(struct event_sorter *sorter, struct timed_event *events
  * each process.
  */
 static size_t most_chains(const struct event_times *times) {
-  const struct consistency level = times->history->conventions.consistency;
-  if (consistency_is_of_transactions(level) ? consistency_order(level) == ORDER_OF_SESSIONS
-                                            : consistency_has_sessions(level))
+  if (consistency_needs_processes(times->history->conventions.consistency))
     return SIZE_MAX;
   return times->order == ORDER_OF_MERGED_LINES || history_family(times->history) == TRANSACTION_FAMILY;
 }
