@@ -158,6 +158,11 @@ static bool is_chain(struct event_sorter *sorter, const struct timed_event *begi
   return goes_on && (instant <= 1 || !use_of(sorter, begin)->is_unsorted);
 }
 
+static int compare_owners(const void *a, const void *b) {
+  const struct timed_event *x = a, *y = b;
+  return COMPARE(x->owner, y->owner);
+}
+
 /* Reorders the events of one time. */
 static void order_chains(struct event_sorter *sorter, struct timed_event *events, size_t count) {
   struct history_clock *clock = &sorter->times->history->clock;
@@ -174,6 +179,8 @@ static void order_chains(struct event_sorter *sorter, struct timed_event *events
     for (size_t i = begin; i < end; i++)
       events[i].time.billionths = RANK_CHAIN;
   }
+  if (chains == 0) /* Keep the order of the file, because certificates name the indexes. */
+    qsort(events, count, sizeof *events, compare_owners);
   sort_events(events, count, &sorter->scratch);
 }
 

@@ -105,6 +105,9 @@ gives 3 'h:2:1: the operation has no call time'
 timed_records start end '0 write 1 "2025-02-30T00:00:00Z" "2025-03-05T00:00:00Z"'
 gives 3 'h:1:1: the time "start"'
 
+timed_records start end '1 write 1 1 5' '0 read 7 1 5'
+gives 1 'index 1  read' --consistency sequential
+
 # A process keeps its order at equal times, but two processes get none.
 timed_lines time '0 write 1 1 5' '0 read null 5 5'
 gives 1 invalid --merge-by-time
