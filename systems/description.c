@@ -578,10 +578,10 @@ static int read_file(const char *path, struct system_description *system, struct
 void system_free(struct system_description *system) {
   if (!system)
     return;
-  char *const texts[] = {system->name,       system->directory, system->start,      system->join,
-                         system->peer,       system->between,   system->setup,      system->client,
-                         system->model,      system->snapshots, system->faults,     system->corrupt,
-                         system->log_errors, system->bootstrap, system->consistency};
+  char *const texts[] = {system->name,       system->directory, system->start,       system->join,
+                         system->peer,       system->between,   system->setup,       system->client,
+                         system->model,      system->snapshots, system->faults,      system->corrupt,
+                         system->log_errors, system->bootstrap, system->consistency, system->probe};
   for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
     free(texts[i]);
   for (struct system_role *role = system->roles; role < system->roles + system->role_count; role++) {

@@ -36,9 +36,11 @@ struct system_description {
   size_t role_count;
   char *setup; /* command to run once after all nodes have started, or NULL */
   char *client;
-  char *model;     /* e.g. "register" */
-  int64_t clients; /* maximum number of logical clients per `client` process */
-  char *snapshots; /* extra node arguments that cause frequent snapshots, or NULL */
+  char *probe; /* for the built-in S3 client, the command that tries the store's features; otherwise NULL */
+  bool has_uploads; /* the client writes some values as multipart uploads (base/operations/bodies.h) */
+  char *model;      /* e.g. "register" */
+  int64_t clients;  /* maximum number of logical clients per `client` process */
+  char *snapshots;  /* extra node arguments that cause frequent snapshots, or NULL */
   /* Names of the environment variables that configure the system. A run records their values. */
   struct words variables;
   int64_t nodes;          /* default number of nodes */

@@ -6,7 +6,14 @@
 
 /* A store that Assay starts has fixed credentials, so that the user's own are never sent to it. */
 #define LOCAL_S3                                                                                             \
-  "unset AWS_SESSION_TOKEN; export AWS_ACCESS_KEY_ID=assay AWS_SECRET_ACCESS_KEY=assay-test AWS_REGION=us-east-1; "
+  "unset AWS_SESSION_TOKEN S3_HEADERS; export AWS_ACCESS_KEY_ID=assay AWS_SECRET_ACCESS_KEY=assay-test AWS_REGION=us-east-1; "
+
+static char *s3_command(const char *action, const char *url) {
+  struct bytes command = {0};
+  bytes_append_format(&command, "%sexec \"$ASSAY-s3\" %s %s $RUN", *url ? "" : LOCAL_S3, action,
+                      *url ? url : "http://$HOST:$PORT/assay");
+  return (char *)command.data;
+}
 
 int use_builtin_s3(const struct description_source *source, int line, struct system_description *system,
                    const char *url) {
@@ -22,11 +29,11 @@ int use_builtin_s3(const struct description_source *source, int line, struct sys
   if (!*url && !system->setup)
     system->setup =
         xstrdup(LOCAL_S3 "for node in $NODES; do \"$ASSAY-s3\" setup http://$node/assay $RUN || exit; done");
-  struct bytes command = {0};
-  bytes_append_format(&command, "%sexec \"$ASSAY-s3\" client %s $RUN", *url ? "" : LOCAL_S3,
-                      *url ? url : "http://$HOST:$PORT/assay");
-  free(system->client);
-  system->client = (char *)command.data;
+  char *client = s3_command("client", url);
+  system->probe = s3_command("probe", url);
+  system->has_uploads = strcmp(getenv("S3_BODIES") ?: "", "small") != 0;
+  free(system->client); /* `url` points into it. */
+  system->client = client;
   return 0;
 }
 

@@ -174,6 +174,7 @@ static void note_first_answer(struct adapter_program *program) {
 struct parsed_response {
   struct jscan_string type;
   struct text value, error, node; /* JSON text; absent if the member is missing or null. */
+  struct text paged, fatal;       /* Likewise. They count only from the built-in S3 client. */
   int64_t client;                 /* -1 if the member is missing. */
 };
 
@@ -191,6 +192,10 @@ static bool read_answer(const char *line, struct parsed_response *response) {
       text = &response->error;
     else if (jscan_string_is(&member, "node"))
       text = &response->node;
+    else if (jscan_string_is(&member, "paged"))
+      text = &response->paged;
+    else if (jscan_string_is(&member, "fatal"))
+      text = &response->fatal;
     const char first = jscan_peek(&json);
     if (jscan_string_is(&member, "type") && first == '"')
       jscan_take_string(&json, &response->type);
@@ -290,6 +295,13 @@ static void note_served(const struct adapter_program *program, bool served, cons
   fprintf(stderr, "no ok yet: the client of n%zu answered %.200s\n", program->node + 1, shown(line));
 }
 
+static void take_s3_members(const struct adapter_options *options, const struct parsed_response *response) {
+  if (response->paged.data && options->paged_listings)
+    ++*options->paged_listings;
+  if (response->fatal.data && options->fatal)
+    options->fatal(options->context, without_quotes(response->fatal));
+}
+
 static void on_line(struct child *child, const char *line) {
   struct adapter_program *program = child->context;
   struct adapter *adapter = program->adapter;
@@ -302,6 +314,8 @@ static void on_line(struct child *child, const char *line) {
   if (!wrong) {
     program->restart_delay_ns = RESTART_DELAY_NS;
     note_served(program, jscan_string_is(&response.type, "ok"), line);
+    if (adapter->options.system->probe)
+      take_s3_members(&adapter->options, &response);
     return;
   }
   char why[600];

@@ -33,7 +33,10 @@ struct adapter_options {
   /* Called once, from the loop, if a program cannot be started or sends an invalid response. None of its
    * responses can then be trusted. May be NULL. */
   void (*broken)(void *context, const char *why);
+  /* Called if the built-in S3 client cannot go on, through no fault of the store. May be NULL. */
+  void (*fatal)(void *context, struct text why);
   void *context;
+  uint64_t *paged_listings; /* Counts that client's listings of several pages. May be NULL. */
 };
 
 /* Starts the programs. */

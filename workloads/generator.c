@@ -8,6 +8,7 @@
 #include "histories/transaction.h"
 #include "workloads/final/cold.h"
 #include "workloads/objects/long_lived.h"
+#include "workloads/objects/objects.h"
 
 #define OPERATIONS_PER_SET_DEFAULT 2000
 #define READER_EVERY 4
@@ -107,6 +108,8 @@ int generator_new(const struct generator_options *options, struct generator **ge
   /* Mix in the shard, because all shards of a run have the same seed. */
   random_seed(&made->random, options->seed ^ (options->shard + 1) * UINT64_C(0x9E3779B97F4A7C15));
   made->cold_random = made->random;
+  if (workload == &workload_s3.workload && !options->has_uploads)
+    s3_leave_out("multipart", &made->unsupported);
   for (const char *const *list = options->leave_out; list && *list; list++) {
     if (leave_out_names(made, options->model != NULL, *list, error) != 0) {
       generator_free(made);
@@ -198,6 +201,10 @@ uint64_t draw_number(struct draw *draw) {
   struct generator *generator = draw->generator;
   const uint64_t shards = generator->options.shard_count ? generator->options.shard_count : 1;
   return ++generator->numbers * shards + generator->options.shard;
+}
+
+const char *draw_unused_key(struct draw *draw) {
+  return cold_take_key(&draw->generator->cold, draw->generator);
 }
 
 /* -- Generating operations ------------------------------------------------------------------------------- */
@@ -454,8 +461,10 @@ void generator_next_against(struct generator *generator, size_t client, const st
   const unsigned unknowns_max = generator->workload->unknowns_per_set;
   const uint64_t length = generator->options.operations_per_set ?: set->usual_length ?: generator->workload->operations_per_set ?: OPERATIONS_PER_SET_DEFAULT;
   if (!reader && (set->drawn++ == length || (unknowns_max > 0 && set->unknowns >= unknowns_max))) {
+    const uint64_t turns = set->turn.number;
     begin_set(generator, client / GROUP_SIZE, set->number + 1);
     set->drawn = 1;
+    set->turn.number = turns;
   }
   if (++set->operations > generator->largest_set)
     generator->largest_set = set->operations;
@@ -492,6 +501,7 @@ void generator_next_with_long_lived(struct generator *generator, size_t client, 
     return;
   struct draw draw = draw_for(generator, client, &generator->long_lived.set, arguments);
   draw.random = &generator->cold_random;
+  draw.is_long_lived = true;
   draw.note->is_long_lived = long_lived_redraw(&generator->long_lived, &draw, now_ns);
   if (draw.note->is_long_lived && !generator_only_reads(generator->workload, client))
     generator->groups[client / GROUP_SIZE].drawn--;

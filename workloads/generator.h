@@ -41,6 +41,12 @@ struct setup_step {
   const char *path;         /* Path relative to the set's top directory. */
 };
 
+/* A group's place in the sequence of s3.c. It outlasts the group's sets. */
+struct turn {
+  uint64_t number; /* Counts from 1 */
+  uint64_t operations_left, writes;
+};
+
 struct working_set {
   /* `number` is the set's sequence number within its group, from 0. `drawn` counts the operations towards the
    * group's switch to a new set. */
@@ -58,12 +64,14 @@ struct working_set {
   int parents[OBJECTS_MAX];       /* For the moves workload: the believed parent of each directory. */
   struct known_block blocks[BLOCKS_KEPT];
   size_t block_count;
-  uint64_t lengths[OBJECTS_MAX];         /* Believed total length of each file's blocks. */
-  char keys[KEYS_PER_SET][KEY_CAPACITY]; /* For calls: the key of each object, as JSON. */
+  uint64_t lengths[OBJECTS_MAX]; /* Believed total length of each file's blocks. */
+  /* For calls: the key of each object, as JSON. Only s3.c uses the second half. */
+  char keys[2 * KEYS_PER_SET][KEY_CAPACITY];
   int last_written; /* The object of the last successful write, or -1 if its key has been frozen. */
   char frozen_key[KEY_CAPACITY]; /* A former key that is still read but never written, or "". */
   unsigned unknowns;             /* Number of writes of unknown outcome. */
   int listings[KEYS_PER_SET], replacements[KEYS_PER_SET]; /* See posix.c. */
+  struct turn turn;
 };
 
 /* Per-client state about the last generated operation, used to interpret its response. */
@@ -89,7 +97,8 @@ struct drawn_text {
 struct draw {
   struct generator *generator;
   const struct workload *workload;
-  unsigned unsupported; /* Bit set of the model's functions that the system does not support, by index. */
+  /* Bit set of the model's functions that the system does not support, by index. Higher bits are variants. */
+  unsigned unsupported;
   struct random *random;
   struct working_set *set;
   struct note *note;
@@ -97,6 +106,7 @@ struct draw {
   struct drawn_text *text;
   size_t client;
   bool only_reads;
+  bool is_long_lived;              /* `set` is the long-lived one. */
   const struct arguments *against; /* The operation to race with, or NULL. */
 };
 
@@ -136,6 +146,9 @@ bool generator_only_reads(const struct workload *workload, size_t client);
 
 /* Returns a number that is unique within the run. */
 uint64_t draw_number(struct draw *draw);
+
+/* Returns an unused key that the final read will cover. It is valid until the next call. */
+const char *draw_unused_key(struct draw *draw);
 
 const struct workload *generator_workload(const struct generator *generator);
 

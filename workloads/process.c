@@ -231,6 +231,7 @@ int client_run(const struct client_options *options) {
       .workload = options->workload,
       .model = model_of_calls(options),
       .leave_out = options->leave_out,
+      .has_uploads = options->system && options->system->has_uploads,
       .seed = options->seed,
       .shard = (uint64_t)options->shard,
       .shard_count = (uint64_t)options->shard_count,

@@ -89,7 +89,7 @@ struct client_process {
   int64_t start_ns, last_event_ns;
   uint64_t started; /* Number of operations started. `busy` of them have not completed yet. */
   size_t busy;
-  uint64_t ok, fail, info;
+  uint64_t ok, fail, info, paged_listings;
   int64_t last_ok_ns;
   int64_t writes_ok, last_write_ns, last_refused_write_ns;
   bool load_ended;

@@ -64,6 +64,12 @@ static void on_broken(void *context, const char *why) {
   process_fail(context, EXIT_HARNESS, &error);
 }
 
+static void on_fatal(void *context, struct text why) {
+  struct error error = {0};
+  error_set(&error, ERR_UNAVAILABLE, "%.*s", (int)why.size, why.data);
+  process_fail(context, EXIT_HARNESS, &error);
+}
+
 static int open_adapter(struct client_process *process, size_t clients, size_t first_node,
                         struct adapter **adapter, struct error *error) {
   const struct client_options *options = process->options;
@@ -74,7 +80,9 @@ static int open_adapter(struct client_process *process, size_t clients, size_t f
                                          .preferred = first_node,
                                          .timeout_ns = request_timeout_ns(options),
                                          .broken = on_broken,
-                                         .context = process};
+                                         .fatal = on_fatal,
+                                         .context = process,
+                                         .paged_listings = &process->paged_listings};
   return adapter_open(&process->loop, &wanted, adapter, error);
 }
 

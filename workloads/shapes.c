@@ -23,7 +23,8 @@ void shapes_add_calls(struct shapes *shapes, unsigned unsupported) {
     for (size_t k = 0; function->variants && function->variants[k].phrase; k++) {
       shape = function->variants[k];
       shape.form = 1u << i | 1u << (MODEL_FUNCTIONS_MAX + k);
-      add(shapes, shape);
+      if (!(unsupported & shape.omitted_by))
+        add(shapes, shape);
     }
   }
 }
@@ -50,6 +51,13 @@ static uint32_t workload_form(const struct workload *workload, const struct argu
       &CONTAINER_OF(workload, struct object_workload, workload)->functions[index];
   const unsigned variants = function->variants ? function->variants_of(request->value) : 0;
   return 1u << index | variants << MODEL_FUNCTIONS_MAX;
+}
+
+uint32_t shape_named(const struct shapes *shapes, const char *name) {
+  for (size_t i = 0; i < shapes->count; i++)
+    if (strcmp(shapes->all[i].name, name) == 0)
+      return 1u << i;
+  return 0;
 }
 
 uint32_t shapes_of(const struct shapes *shapes, const struct arguments *request) {

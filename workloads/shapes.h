@@ -23,6 +23,7 @@ struct shape {
   uint32_t form;      /* The features that a request must have; see workload_form(). */
   enum shape_need need;
   bool is_conditional; /* Races should also make some of these requests fail. */
+  unsigned omitted_by; /* For a variant that --leave-out accepts, its bit in `unsupported` of struct draw */
 };
 
 struct shapes {
@@ -33,6 +34,9 @@ struct shapes {
 
 /* Lists the shapes that the generator has not left out. They outlive it. */
 void generator_shapes(const struct generator *generator, struct shapes *shapes);
+
+/* Returns the bit of the shape with this name, or 0 if it is left out. */
+uint32_t shape_named(const struct shapes *shapes, const char *name);
 
 /* Returns the bit set of the shapes of a request. */
 uint32_t shapes_of(const struct shapes *shapes, const struct arguments *request);

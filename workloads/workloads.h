@@ -22,6 +22,7 @@ struct generator_options {
   /* Functions, operations and options that are never generated: a NULL-terminated array of lists such as
    * "list,mkdir:parents". May be NULL. */
   const char *const *leave_out;
+  bool has_uploads; /* See struct system_description. */
   uint64_t seed;
   /* Index of this generator within the run. Each generator has its own working sets, unless `shared` is
    * true. */

@@ -59,7 +59,7 @@ int guard_start(const struct settings *settings, struct guard *guard, struct err
   const bool has_spoken = TEMP_FAILURE_RETRY(read(guard->socket, line, sizeof line - 1)) > 0;
   line[strcspn(line, "\n")] = '\0';
   if (strncmp(line, READY, strlen(READY)) == 0) {
-    fprintf(settings->json ? stderr : stdout, "working below %s, which is removed afterwards\n",
+    fprintf(settings->json ? stderr : stdout, "working below %s, which Assay will try to remove afterwards\n",
             line + strlen(READY));
     return 0;
   }

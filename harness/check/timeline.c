@@ -200,6 +200,10 @@ static void take(struct timeline *timeline, json_t *event) {
     take_liveness(timeline, event, time_ns);
   else if (strcmp(kind, "final-read") == 0)
     take_final_read(&timeline->final_read, event);
+  else if (strcmp(kind, "probe") == 0 && !timeline->probe)
+    timeline->probe = json_incref(event);
+  else if (strcmp(kind, "done") == 0)
+    timeline->paged_listings += document_integer(event, "paged_listings", 0);
   else if (strcmp(kind, "data-read") == 0)
     take_data_read(&timeline->data, event);
   else if (strcmp(kind, "data-lost") == 0 && timeline->data.loss[0] == '\0')
@@ -345,6 +349,7 @@ void timeline_free(struct timeline *timeline) {
   json_decref(timeline->violation);
   json_decref(timeline->notices);
   json_decref(timeline->not_live);
+  json_decref(timeline->probe);
   json_decref(timeline->unavailable);
   *timeline = (struct timeline){0};
 }

@@ -100,6 +100,8 @@ struct timeline {
   json_t *not_live;     /* The event that names the nodes that did not recover, or NULL */
   struct timeline_final_read final_read;
   struct timeline_data data;
+  json_t *probe; /* The event of harness/features/probe.h, or NULL */
+  int64_t paged_listings;
   char duplicate_id[300]; /* Describes an id that the system issued twice, or is empty */
   int64_t interrupted_ns; /* Time at which the user interrupted the run, or 0 */
   /* A message that describes how the nodes disagree on the cluster's membership; empty if no disagreement was

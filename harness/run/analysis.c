@@ -146,6 +146,7 @@ static int analyse(const struct recorded_run *recorded) {
   if (analysis.history) {
     check_availability(&analysis);
     check(&analysis);
+    verdict_check_credentials(&analysis.evidence, &analysis.error);
   }
   find_crashes(&analysis);
   if (analysis.evidence.check)

@@ -281,6 +281,7 @@ static int find_shapes(const struct system_description *system, const char *work
   const struct generator_options options = {.workload = workload,
                                             .model = system && !system->file_system ? system->model : NULL,
                                             .leave_out = leave_out,
+                                            .has_uploads = system && system->has_uploads,
                                             .seed = 1,
                                             .shard_count = 1};
   const int status = generator_new(&options, &generator, error);

@@ -6,6 +6,7 @@
 #include "harness/check/explanation.h"
 #include "harness/check/timeline.h"
 #include "harness/document.h"
+#include "harness/features/features.h"
 #include "harness/situations/situations.h"
 #include "harness/terminal.h"
 
@@ -309,6 +310,7 @@ static void print_details(FILE *out, const json_t *result) {
   print_final_read(out, result);
   print_crashes(out, result);
   print_availability(out, result);
+  features_print(out, json_object_get(result, "features"));
   print_places(out, result);
 }
 

@@ -7,6 +7,7 @@
 #include "harness/cluster/owner.h"
 #include "harness/commands.h"
 #include "harness/document.h"
+#include "harness/features/probe.h"
 #include "harness/run/runner_commands.h"
 #include "harness/runner/internal.h"
 #include "harness/store/store.h"
@@ -96,8 +97,6 @@ static void handle_node(struct runner *runner, const json_t *event) {
   free(description);
 }
 
-static void start_clients(struct runner *runner);
-
 static void handle_replicas(struct runner *runner) {
   if (runner->phase == COMPARING)
     runner_enter(runner, ENDING);
@@ -137,7 +136,7 @@ static void on_nemesis_line(struct child *child, const char *text) {
   } else if (strcmp(kind, "ready") == 0) {
     runner->cluster_ready = true;
     if (runner->phase == STARTING)
-      start_clients(runner);
+      runner_start_probe(runner);
   } else if (strcmp(kind, "notice") == 0)
     live_print(&runner->live, "%s", shown(document_string(event, "message", "")));
   else if (strcmp(kind, "primary") == 0)
@@ -163,7 +162,7 @@ static void on_nemesis_line(struct child *child, const char *text) {
   runner_advance(runner);
 }
 
-static void fail_on_exit(struct runner *runner, const struct child *child) {
+void runner_fail_on_exit(struct runner *runner, const struct child *child) {
   char how[128], path[4096 + 64];
   if (runner->interrupted && child->killed)
     return;
@@ -180,7 +179,7 @@ static void on_nemesis_ended(struct child *child) {
   struct runner *runner = child->context;
   const int expected = runner->plan->outcome->refused ? EXIT_UNKNOWN : 0;
   if (runner->phase < ENDING || child->exit_status != expected || child->term_signal != 0)
-    fail_on_exit(runner, child);
+    runner_fail_on_exit(runner, child);
   runner_advance(runner);
 }
 
@@ -293,7 +292,7 @@ static void on_client_ended(struct child *child) {
   if (--runner->clients_running == 0 && runner->follower.running)
     child_close_input(&runner->follower);
   if (runner->phase < DRAINING || child->exit_status != 0 || child->term_signal != 0)
-    fail_on_exit(runner, child);
+    runner_fail_on_exit(runner, child);
   runner_advance(runner);
 }
 
@@ -319,7 +318,7 @@ static void on_data_client_ended(struct child *child) {
   runner->data_clients_running--;
   const bool killed = child->killed && child->term_signal == SIGKILL;
   if (!killed && (runner->phase < READING || child->exit_status != 0 || child->term_signal != 0))
-    fail_on_exit(runner, child);
+    runner_fail_on_exit(runner, child);
   runner_advance(runner);
 }
 
@@ -350,14 +349,13 @@ static void on_follower_line(struct child *child, const char *text) {
 static void on_follower_ended(struct child *child) {
   struct runner *runner = child->context;
   if (child->exit_status != 0 || (child->term_signal != 0 && runner->phase < ENDING))
-    fail_on_exit(runner, child);
+    runner_fail_on_exit(runner, child);
   runner_advance(runner);
 }
 
 /* -- Starting the child processes ------------------------------------------------------------------------ */
 
-/* Starts a child. Increments *running, unless it is NULL, if the child's `ended` callback will be called. */
-static void start(struct runner *runner, struct child *child, struct words *words, size_t *running) {
+void runner_start_child(struct runner *runner, struct child *child, struct words *words, size_t *running) {
   char log[4096 + 64];
   struct error error = {0};
   snprintf(log, sizeof log, "%s/logs/%s.log", runner->plan->run, child->name);
@@ -375,7 +373,7 @@ void runner_start_nemesis(struct runner *runner) {
       .name = "nemesis", .context = runner, .line = on_nemesis_line, .ended = on_nemesis_ended};
   struct words words = {0};
   command_of_nemesis(&words, runner->plan);
-  start(runner, child, &words, NULL);
+  runner_start_child(runner, child, &words, NULL);
 }
 
 static void start_client(struct runner *runner, size_t index) {
@@ -385,7 +383,8 @@ static void start_client(struct runner *runner, size_t index) {
   snprintf(client->child.name, sizeof client->child.name, "client-%zu", index);
   struct words words = {0};
   command_of_client(&words, runner->plan, runner->addresses, index);
-  start(runner, &client->child, &words, &runner->clients_running);
+  probe_add_client_flags(runner->probed, &words);
+  runner_start_child(runner, &client->child, &words, &runner->clients_running);
 }
 
 static void start_data_client(struct runner *runner) {
@@ -395,7 +394,7 @@ static void start_data_client(struct runner *runner) {
   snprintf(child->name, sizeof child->name, "data-%zu", index);
   struct words words = {0};
   command_of_data_client(&words, runner->plan, runner->addresses, index);
-  start(runner, child, &words, &runner->data_clients_running);
+  runner_start_child(runner, child, &words, &runner->data_clients_running);
 }
 
 static void start_follower(struct runner *runner) {
@@ -404,10 +403,10 @@ static void start_follower(struct runner *runner) {
       .name = "follow", .context = runner, .line = on_follower_line, .ended = on_follower_ended};
   struct words words = {0};
   command_of_follower(&words, runner->plan);
-  start(runner, child, &words, NULL);
+  runner_start_child(runner, child, &words, NULL);
 }
 
-static void start_clients(struct runner *runner) {
+void runner_start_clients(struct runner *runner) {
   runner->clients_began_ns = time_monotonic_ns();
   for (size_t i = 0; i < json_array_size(runner->addresses); i++) {
     const json_t *node = json_array_get(runner->addresses, i);

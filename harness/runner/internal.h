@@ -44,6 +44,8 @@ struct runner {
   uv_timer_t tick, deadline;
   uv_signal_t interrupt, terminate;
   struct child nemesis;
+  struct child probe;
+  json_t *probed;        /* its event, or NULL */
   struct child follower; /* the online checker, with --online */
   struct runner_client clients[CLIENT_PROCESSES_MAX];
   size_t client_count, clients_running;
@@ -89,6 +91,18 @@ void runner_await_clocks(struct runner *runner);
 /* Sends a line to every client process; see client_run(). */
 void runner_send_clients(struct runner *runner, const char *line);
 
+/* Restarts the deadline of the starting phase, with additional time. */
+void runner_extend_start(struct runner *runner, int64_t extra_ns);
+
+/* Starts a child, and frees `words`. Increments *running, unless it is NULL, if the child's `ended` callback
+ * will be called. */
+void runner_start_child(struct runner *runner, struct child *child, struct words *words, size_t *running);
+void runner_fail_on_exit(struct runner *runner, const struct child *child);
+
 void runner_start_nemesis(struct runner *runner);
+void runner_start_clients(struct runner *runner);
+
+/* probing.c: runs the system's probe, if it has one, and then starts the clients. */
+void runner_start_probe(struct runner *runner);
 
 #endif

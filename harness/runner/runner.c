@@ -90,7 +90,7 @@ void runner_note_stall(void *context, const char *of, int64_t from_ns, int64_t t
 
 static void finish(struct runner *runner) {
   if (runner->clients_running > 0 || runner->data_clients_running > 0 || runner->nemesis.running ||
-      runner->follower.running || runner->finished)
+      runner->follower.running || runner->probe.running || runner->finished)
     return;
   runner->finished = true;
   watch_stop(&runner->watch);
@@ -111,6 +111,11 @@ static int64_t ready_timeout_ns(const struct runner *runner) {
   if (!settings->cluster.system->ours)
     return supervisor_setup_limit_ns(settings->cluster.system) + 2 * settings->live_within_ns;
   return settings->cluster.provider == PROVIDER_SSH ? HOSTS_READY_TIMEOUT_NS : READY_TIMEOUT_NS;
+}
+
+void runner_extend_start(struct runner *runner, int64_t extra_ns) {
+  assert(runner->phase == STARTING);
+  set_deadline(runner, ready_timeout_ns(runner) + extra_ns);
 }
 
 static bool all_clients_ready(const struct runner *runner) {
@@ -339,6 +344,7 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
       child_close_input(&runner->clients[i].child);
     for (size_t i = 0; i < runner->data_client_count; i++)
       child_kill(&runner->data_clients[i]);
+    child_kill(&runner->probe);
     set_deadline(runner, drain_time_ns(runner));
     break;
   case COMPARING:
@@ -601,6 +607,7 @@ int runner_main(void *context) {
   fclose(runner.events);
   live_record_end(runner.progress);
   json_decref(runner.addresses);
+  json_decref(runner.probed);
   if (was_a_child_killed(&runner))
     return SANDBOX_KILLED;
   return runner.failed ? EXIT_HARNESS : 0;

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "harness/document.h"
+#include "harness/features/features.h"
 #include "harness/live.h"
 #include "harness/replay/rerun.h"
 #include "harness/run/summary.h"
@@ -33,9 +34,9 @@ struct series {
   const struct settings *settings;
   FILE *out; /* for human-readable text */
   uint64_t total, done, counts[RUN_CLASSES];
-  json_t *runs;            /* the member "runs" of the summary */
-  json_t *situations;      /* the sums over all runs */
-  json_t *printed_notices; /* set of the messages printed so far, as object keys */
+  json_t *runs;                  /* the member "runs" of the summary */
+  json_t *situations, *features; /* the sums over all runs */
+  json_t *printed_notices;       /* set of the messages printed so far, as object keys */
   bool interrupted;
   const char *stop_reason; /* why no further run starts; NULL while the series continues */
 };
@@ -195,6 +196,7 @@ static void run_next(struct series *series) {
   live_close(&live);
   series->done++;
   situations_add_up(series->situations, json_object_get(result, "situations"));
+  features_add_up(series->features, json_object_get(result, "features"));
   series->counts[class_of(result)]++;
   json_array_append_new(series->runs, json_pack("{s:I, s:s?, s:s, s:s, s:s}", "seed", (json_int_t)one.seed,
                                                 "verdict", document_string(result, "verdict", NULL),
@@ -259,6 +261,7 @@ static void print_summary(const struct series *series, const char *sentence) {
       fprintf(series->out, "  run      %s\n", shown(directory));
     fprintf(series->out, "  again    %s\n", document_string(run, "command", ""));
   }
+  features_print(series->out, series->features);
   fprintf(series->out, "\n%s\n", sentence);
   fflush(series->out);
 }
@@ -273,6 +276,8 @@ static json_t *summary_json(const struct series *series, const char *sentence) {
   document_set(summary, "not_run", series->total - series->done);
   json_object_set_new(summary, "interrupted", json_boolean(series->interrupted));
   json_object_set(summary, "situations", series->situations);
+  if (json_array_size(series->features) > 0)
+    json_object_set(summary, "features", series->features);
   json_object_set(summary, "runs", series->runs);
   return summary;
 }
@@ -299,6 +304,7 @@ int series_run(const struct settings *settings) {
                           .total = settings->last_seed - settings->first_seed + 1,
                           .runs = json_array(),
                           .situations = json_array(),
+                          .features = json_array(),
                           .printed_notices = json_object()};
   stops_catch();
   while (series.done < series.total && !series.stop_reason)
@@ -313,6 +319,7 @@ int series_run(const struct settings *settings) {
   free(sentence);
   json_decref(series.runs);
   json_decref(series.situations);
+  json_decref(series.features);
   json_decref(series.printed_notices);
   return classes[worst_class(&series)].exit_code;
 }

@@ -31,8 +31,8 @@ typedef void situation_counter(struct census *census);
 
 /* load.c */
 situation_counter count_operations, count_writes, count_exposed_writes, count_checked, count_shapes,
-    count_shared_keys, count_overlaps, count_second_writes, count_shared_writes, count_shared_reads,
-    count_data_reads, count_replicated_reads, count_final_read, count_file_data;
+    count_paged_listings, count_shared_keys, count_overlaps, count_second_writes, count_shared_writes,
+    count_shared_reads, count_data_reads, count_replicated_reads, count_final_read, count_file_data;
 
 /* faults.c */
 situation_counter count_faults, count_required_faults, count_failovers, count_fault_reads, count_fault_writes,

@@ -1,6 +1,7 @@
 /* load.c: counts the situations of the load and of the final read. */
 #include <string.h>
 
+#include "harness/features/probe.h"
 #include "harness/situations/internal.h"
 
 /* With this many chances and successful writes, a correct system practically always reaches a situation. */
@@ -70,6 +71,26 @@ static bool is_shape_essential(const struct census *census, const struct shape *
   }
 }
 
+/* Adds the row if the probe knows why it was missed. A store may refuse an optional feature, but not fail at
+ * it. */
+static void add_probed(struct census *census, int64_t count, bool is_optional) {
+  struct probe_finding finding;
+  for (size_t i = 0; count == 0 && probe_finding(census->evidence->timeline->probe, i, &finding); i++) {
+    const bool is_own = strcmp(finding.shape, census->name) == 0;
+    const bool is_essential = is_own && (!is_optional || finding.result == PROBE_FAILED);
+    if (finding.result != PROBE_WORKS && (is_own || strstr(census->name, finding.leave_out)))
+      census_add(census, (struct situation_row){0, 1, is_essential}, "%s%s%s", finding.message,
+                 is_essential ? "; to accept that, use --leave-out " : "",
+                 is_essential ? finding.leave_out : "");
+  }
+}
+
+void count_paged_listings(struct census *census) {
+  const int64_t count = census->evidence->timeline->paged_listings;
+  add_probed(census, count, true);
+  census_add(census, (struct situation_row){count, 1}, "no listing of several pages succeeded");
+}
+
 void count_shapes(struct census *census) {
   const struct traffic *traffic = census->evidence->traffic;
   const struct shape_counts *function = traffic->of_shape;
@@ -85,6 +106,7 @@ void count_shapes(struct census *census) {
     own.name = shape->name;
     own.description = description;
     const struct situation_row row = {counts->ok, 1, is_shape_essential(census, shape, counts, function)};
+    add_probed(&own, counts->ok, !shape->is_conditional);
     if (counts->unsupported > 0 && !row.is_essential)
       census_add(&own, row, "%s is unsupported", shape->name);
     else if (counts->sent == counts->final_ok)

@@ -8,7 +8,7 @@
 #include "harness/verdict/requested.h"
 
 /* What the settings must allow for a situation to apply. */
-enum { FAULTS = 1, NODES = 2, CLIENTS = 4, DATA = 8, OBJECTS = 16, FILE_DATA = 32 };
+enum { FAULTS = 1, NODES = 2, CLIENTS = 4, DATA = 8, OBJECTS = 16, FILE_DATA = 32, LISTINGS = 64 };
 
 /* What may follow the name and a colon. */
 enum part { NO_PART, NODE_PART, FAULT_PART };
@@ -23,6 +23,7 @@ static const struct situation {
     {"operations", "successful operations", count_operations},
     {"failover", "changes of the leader during a fault", count_failovers, FAULTS | NODES, FAULT_PART},
     {NULL, NULL, count_shapes}, /* The workload names these. */
+    {"list:pages", "successful listings of several pages", count_paged_listings, LISTINGS},
     {"data-read", "reads that returned data during the load", count_data_reads, DATA, NODE_PART},
     {"fault", "faults that took effect", count_faults, FAULTS, FAULT_PART},
     {"required-faults", "faults that took effect, out of those and the required ones", count_required_faults,
@@ -48,6 +49,13 @@ static int64_t serving_nodes(const struct settings *settings) {
   return (int64_t)system_serving_nodes(settings->cluster.system, (size_t)settings->cluster.nodes);
 }
 
+static bool lists_pages(const struct settings *settings) {
+  struct shapes shapes = {0};
+  if (settings->cluster.system->probe)
+    settings_shapes(settings, &shapes);
+  return shape_named(&shapes, "list") != 0;
+}
+
 /* Returns why the settings rule the situation out, or NULL. */
 static const char *obstacle_to(const struct situation *situation, const struct settings *settings) {
   const struct system_description *system = settings->cluster.system;
@@ -62,6 +70,7 @@ static const char *obstacle_to(const struct situation *situation, const struct s
       {DATA, model_traits(text_of(system->model))->kind == OBJECT_LOCK, "locks store no data"},
       {OBJECTS, system->file_system, "it is not counted for the model fs"},
       {FILE_DATA, !settings_writes_data(settings), "only the workload data writes file data"},
+      {LISTINGS, !lists_pages(settings), "only the function list of the built-in S3 client has pages"},
   };
   for (size_t i = 0; i < ARRAY_SIZE(obstacles); i++)
     if ((situation->needs & obstacles[i].need) && obstacles[i].is_lacking)
@@ -140,7 +149,7 @@ json_t *situations_count(const struct run_evidence *evidence) {
 static bool is_row_of(const struct situation *situation, const char *name, const struct settings *settings) {
   if (!situation->name || !situation_is_within(name, situation->name))
     return false;
-  const char *colon = strchr(name, ':');
+  const char *colon = strchr(name + strlen(situation->name), ':');
   if (!colon)
     return true;
   if (situation->part == NODE_PART)

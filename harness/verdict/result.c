@@ -5,6 +5,7 @@
 #include "harness/check/checked.h"
 #include "harness/check/explanation.h"
 #include "harness/document.h"
+#include "harness/features/features.h"
 #include "harness/report/tables/errors.h"
 #include "harness/situations/situations.h"
 #include "harness/verdict/internal.h"
@@ -131,7 +132,7 @@ static const char *liveness_name(const struct run_evidence *evidence) {
 
 static const char *violation_name(enum violation violation) {
   static const char *const names[] = {NULL,    "history", "replicas",   "members", "liveness", "calm",
-                                      "crash", "log",     "final-read", "ids",     "data"};
+                                      "crash", "log",     "final-read", "ids",     "data",     "probe"};
   return names[violation];
 }
 
@@ -243,6 +244,11 @@ json_t *verdict_result(const struct run_evidence *evidence) {
   add_check(result, evidence);
   add_findings(result, evidence);
   json_object_set_new(result, "situations", situations);
+  json_t *features =
+      features_decide(evidence, situations,
+                      harness_failure(evidence) || was_interrupted(evidence) || evidence->timeline->not_live);
+  if (features)
+    json_object_set_new(result, "features", features);
   json_object_set_new(result, "errors", errors_commonest(evidence->history));
   if (evidence->availability)
     json_object_set(result, "calm", evidence->availability);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "harness/document.h"
+#include "harness/features/probe.h"
 #include "harness/situations/situations.h"
 #include "harness/verdict/internal.h"
 #include "harness/verdict/requested.h"
@@ -52,6 +53,14 @@ void append_history_verdict(const struct run_evidence *evidence, struct decision
               consistency_phrase(evidence->settings->consistency).text, faults);
 }
 
+static void append_probe(const struct run_evidence *evidence, struct decision *decision) {
+  struct bytes text = {0};
+  probe_append_findings(evidence->timeline->probe, &text);
+  if (text.size > 0)
+    append_text(decision, " %.*s", (int)text.size - 1, (const char *)text.data);
+  bytes_free(&text);
+}
+
 static void decide_invalid(const struct run_evidence *evidence, struct decision *decision) {
   const struct check_result *check = evidence->check;
   char count[COUNT_TEXT_SIZE], faults[300];
@@ -69,6 +78,23 @@ static void decide_invalid(const struct run_evidence *evidence, struct decision 
   if (check->weaker.findings)
     append_text(decision, " %s", check->weaker.findings);
   append_losses(evidence, decision);
+  append_probe(evidence, decision);
+  if (harness_failure(evidence))
+    append_text(decision, " In addition, %s", harness_failure(evidence));
+}
+
+/* Another violation, such as a crash, keeps the headline. */
+static void decide_probed(const struct run_evidence *evidence, struct decision *decision) {
+  if (evidence->check && !harness_failure(evidence) && decide_findings(evidence, decision)) {
+    append_probe(evidence, decision);
+    return;
+  }
+  conclude(decision, VERDICT_INVALID, VIOLATION_PROBE);
+  append_text(decision, "Not %s, even without concurrency.",
+              consistency_phrase(evidence->settings->consistency).text);
+  append_probe(evidence, decision);
+  if (evidence->check && evidence->check->verdict == VERDICT_VALID)
+    append_text(decision, " The load showed no other violation.");
   if (harness_failure(evidence))
     append_text(decision, " In addition, %s", harness_failure(evidence));
 }
@@ -232,6 +258,8 @@ void verdict_decide(const struct run_evidence *evidence, const json_t *situation
   const bool interrupted = was_interrupted(evidence);
   if (check && check->verdict == VERDICT_INVALID) {
     decide_invalid(evidence, decision);
+  } else if (probe_has_violation(evidence->timeline->probe)) {
+    decide_probed(evidence, decision);
   } else if (harness_failure(evidence) || (!check && !interrupted)) {
     decide_failed(evidence, decision);
     return;

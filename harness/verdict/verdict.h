@@ -1,10 +1,10 @@
 /* verdict.h: decides the verdict of a run and builds its result.json. docs/reference/verdicts-and-results.md
  * defines both.
  *
- * The first of these conditions that applies decides the verdict: the history is not linearizable; the
- * harness failed; the cluster was not started because a required fault is unavailable; there is a violation
- * outside the history (findings.c); the checker ran out of budget or the run was interrupted; the run missed
- * an essential situation (harness/situations/). */
+ * The first of these conditions that applies decides the verdict: the history is not linearizable; the probe
+ * of an S3 store found a violation; the harness failed; the cluster was not started because a required fault
+ * is unavailable; there is a violation outside the history (findings.c); the checker ran out of budget or the
+ * run was interrupted; the run missed an essential situation (harness/situations/). */
 #ifndef ASSAY_HARNESS_VERDICT_VERDICT_H
 #define ASSAY_HARNESS_VERDICT_VERDICT_H
 
@@ -28,7 +28,8 @@ enum violation {
   VIOLATION_LOG,
   VIOLATION_FINAL_READ,
   VIOLATION_IDS,
-  VIOLATION_DATA
+  VIOLATION_DATA,
+  VIOLATION_PROBE
 };
 
 struct run_evidence {
@@ -56,6 +57,9 @@ struct decision {
   enum violation violation;
   char sentence[4000];
 };
+
+/* Returns an error if the history ends with an S3 store refusing the credentials. */
+int verdict_check_credentials(const struct run_evidence *evidence, struct error *error);
 
 /* `situations` is from situations_count(). */
 void verdict_decide(const struct run_evidence *evidence, const json_t *situations, struct decision *decision);

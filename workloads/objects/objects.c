@@ -15,7 +15,6 @@
 
 #include "workloads/objects/objects.h"
 
-#define CHAIN_BASE 10
 /* Equal adds of unknown outcome are interchangeable, so few amounts keep the check of a counter fast. */
 #define AMOUNT_MAX 2
 
@@ -33,8 +32,6 @@ static unsigned reads_of(const struct workload *workload, const struct call_func
 
 static bool can_take(const struct working_set *set, int object, enum takes takes) {
   const uint64_t known = set->versions[object], chain_max = object == 0 ? 2 : 1;
-  if (takes == KNOWN_OR_NULL_AND_NEW)
-    return known % CHAIN_BASE < chain_max;
   return takes < KNOWN_VALUE || (known != 0 && (takes == KNOWN_VALUE || known % CHAIN_BASE < chain_max));
 }
 
@@ -44,8 +41,7 @@ const struct call_function *draw_function(const struct draw *draw, const struct 
   size_t count = 0;
   const unsigned reads = draw->only_reads ? reads_of(draw->workload, all) & ~draw->unsupported : 0;
   for (int i = 0; all[i].name; i++)
-    if ((reads ?: ~draw->unsupported) >> i & 1 && can_take(draw->set, object, all[i].takes) &&
-        (!all[i].is_for_last_key || object == KEYS_PER_SET - 1))
+    if ((reads ?: ~draw->unsupported) >> i & 1 && can_take(draw->set, object, all[i].takes))
       weights[count++] = (struct weight){(enum operation_kind)i, all[i].weight};
   return &all[count > 0 ? (int)draw_kind(draw->random, weights, count) : 0];
 }
@@ -75,7 +71,7 @@ void objects_begin_keys(struct working_set *set) {
   }
 }
 
-static void draw_on(struct draw *draw, int object, const char *function) {
+void draw_on(struct draw *draw, int object, const char *function) {
   draw->note->object = object;
   *draw->arguments = (struct arguments){
       .kind = OPERATION_CALL, .function = text_of(function), .key = text_of(draw->set->keys[object])};
@@ -89,7 +85,6 @@ static uint64_t draw_argument(struct draw *draw, enum takes takes, uint64_t know
     return 1 + random_below(draw->random, AMOUNT_MAX);
   case CHAIN_START:
     return draw_number(draw) * CHAIN_BASE;
-  case KNOWN_OR_NULL_AND_NEW:
   case KNOWN_AND_NEW:
     return draw_number(draw) * CHAIN_BASE + known % CHAIN_BASE + 1;
   default:
@@ -105,12 +100,8 @@ static void draw_call_of(struct draw *draw, const struct call_function *function
   if (function->takes == NOTHING)
     return;
   const unsigned long long new = draw_argument(draw, function->takes, known);
-  /* A delete does not reset `known`, so both kinds of condition meet both missing and present keys. */
-  const bool may_create = function->takes == KNOWN_OR_NULL_AND_NEW;
   int size;
-  if (may_create && (known == 0 || random_chance(draw->random, object == KEYS_PER_SET - 1 ? 0.7 : 0.1)))
-    size = snprintf(text->value, sizeof text->value, "[null,%llu]", new - new % CHAIN_BASE);
-  else if (may_create || function->takes == KNOWN_AND_NEW || function->takes == VERSION_AND_NEW)
+  if (function->takes == KNOWN_AND_NEW || function->takes == VERSION_AND_NEW)
     size = snprintf(text->value, sizeof text->value, "[%llu,%llu]", (unsigned long long)known, new);
   else
     size = snprintf(text->value, sizeof text->value, "%llu", new);
@@ -122,6 +113,8 @@ void draw_plain_write(struct draw *draw, int object) {
     posix_draw_write(draw, object);
   else if (draw->workload == &workload_lists.workload)
     lists_draw_append(draw, object);
+  else if (draw->workload == &workload_s3.workload)
+    s3_draw_put(draw, object);
   else
     draw_call_of(draw, &CONTAINER_OF(draw->workload, struct object_workload, workload)->functions[0], object);
 }
@@ -132,14 +125,16 @@ static void draw_call(struct draw *draw) {
   const struct call_function *function = draw_function(draw, objects->functions, object);
   draw_call_of(draw, function, object);
   if (draw->set->frozen_key[0] != '\0' &&
-      reads_of(draw->workload, objects->functions) >> (function - objects->functions) & 1 &&
-      random_below(draw->random, KEYS_PER_SET + 1) == 0)
+      reads_of(draw->workload, objects->functions) >> (function - objects->functions) & 1)
+    draw_frozen_key(draw);
+}
+
+void draw_frozen_key(struct draw *draw) {
+  if (draw->set->frozen_key[0] != '\0' && random_below(draw->random, KEYS_PER_SET + 1) == 0)
     draw->arguments->key = text_of(draw->set->frozen_key);
 }
 
-/* Returns the last number in a value such as "[17,18]" or "18", which is the object's value after the
- * call. */
-static uint64_t last_number(struct text value) {
+uint64_t objects_last_number(struct text value) {
   uint64_t number = 0;
   for (size_t i = 0; value.data && i < value.size; i++)
     if (value.data[i] >= '0' && value.data[i] <= '9')
@@ -148,13 +143,13 @@ static uint64_t last_number(struct text value) {
   return number;
 }
 
-static void learn_call(struct working_set *set, const struct note *note, const struct arguments *arguments,
-                       enum outcome outcome, const struct answer *answer) {
+void learn_call(struct working_set *set, const struct note *note, const struct arguments *arguments,
+                enum outcome outcome, const struct answer *answer) {
   if (outcome != OUTCOME_OK || !text_equal(arguments->key, text_of(set->keys[note->object])))
     return;
   if (workload_is_write(arguments))
     set->last_written = note->object;
-  const uint64_t seen = last_number(arguments->value.data ? arguments->value : answer->value);
+  const uint64_t seen = objects_last_number(arguments->value.data ? arguments->value : answer->value);
   if (seen != 0)
     set->versions[note->object] = seen;
 }
@@ -169,7 +164,7 @@ static void learn_version(struct working_set *set, const struct note *note, cons
   const char *comma = pair.data ? memchr(pair.data, ',', pair.size) : NULL;
   uint64_t *version = &set->versions[note->object];
   if (comma)
-    *version = last_number(text_make(pair.data, (size_t)(comma - pair.data))) + writes;
+    *version = objects_last_number(text_make(pair.data, (size_t)(comma - pair.data))) + writes;
   else
     *version = writes ? *version + 1 : 0;
   if (writes)
@@ -198,18 +193,13 @@ void learn_locks(struct note *note, const struct arguments *call, enum outcome o
 
 /* -- The models ------------------------------------------------------------------------------------------ */
 
-static const struct shape s3_variants[] = {
-    {"cas:swap", "cas that expects a value (If-Match)", .need = SHAPE_NEEDS_OK, .is_conditional = true},
-    {"cas:create", "cas that expects null (If-None-Match)", .need = SHAPE_NEEDS_RESULT,
-     .is_conditional = true},
-    {.phrase = NULL}};
 static const struct shape versioned_variants[] = {
     {"cas:swap", "cas that expects a version above 0", .need = SHAPE_NEEDS_OK_IF_BUSY},
     {"cas:create", "cas that expects version 0"},
     {.phrase = NULL}};
 
 static unsigned cas_variants_of(struct text pair) {
-  const bool creates = text_begins(pair, text_of("[null,")) || text_begins(pair, text_of("[0,"));
+  const bool creates = text_begins(pair, text_of("[0,"));
   return 1u << creates;
 }
 
@@ -227,13 +217,6 @@ static const struct object_workload objects[] = {
     {OBJECTS("key-value", "put, get, delete and exists"), .overwrites = true,
      .functions =
          {{"put", 40, NEW_VALUE}, {"get", 40, NOTHING}, {"delete", 10, NOTHING}, {"exists", 10, NOTHING}}},
-    {OBJECTS("s3", "put, cas, get, head, list and delete"), .overwrites = true,
-     .functions = {{"put", 25, CHAIN_START},
-                   {"cas", 45, KNOWN_OR_NULL_AND_NEW, .variants = s3_variants, cas_variants_of},
-                   {"get", 12, NOTHING},
-                   {"head", 6, NOTHING},
-                   {"list", 30, NOTHING},
-                   {"delete", 40, NOTHING, .is_for_last_key = true}}},
     {OBJECTS("set", "add, contains and read"),
      .functions = {{"add", 50, NEW_VALUE}, {"contains", 40, KNOWN_VALUE}, {"read", 10, NOTHING}}},
     {OBJECTS("queue", "enqueue and dequeue"),
@@ -262,6 +245,8 @@ const struct workload *workload_of_model(const char *model) {
   for (size_t i = 0; i < ARRAY_SIZE(objects); i++)
     if (strcmp(objects[i].workload.description.name, model) == 0)
       return &objects[i].workload;
+  if (model_named(text_of(model)) == MODEL_S3)
+    return &workload_s3.workload;
   if (model_traits(text_of(model))->family == TRANSACTION_FAMILY)
     return &workload_lists.workload;
   return model_traits(text_of(model))->kind == OBJECT_DIRECTORY ? &workload_posix.workload : NULL;
@@ -288,7 +273,7 @@ bool workload_is_exhausted(const struct workload *workload, unsigned unsupported
   size_t count = 0;
   while (asked->functions[count].name)
     count++;
-  return unsupported == (1u << count) - 1;
+  return (~unsupported & ((1u << count) - 1)) == 0;
 }
 
 /* The plain write must remain because cold data uses it, and one function that returns data because the final
@@ -297,9 +282,13 @@ int workload_leave_out(const struct workload *workload, const char *function, un
                        struct error *error) {
   const struct call_function *all = CONTAINER_OF(workload, struct object_workload, workload)->functions;
   const int index = workload_function(workload, text_of(function));
+  const bool is_s3 = workload == &workload_s3.workload;
+  if (is_s3 && s3_leave_out(function, unsupported))
+    return 0;
   if (index < 0)
-    return error_set(error, ERR_BAD_INPUT, "--leave-out: unknown function '%.60s'; the model %s has %s",
-                     shown(function), workload->description.name, workload->description.summary);
+    return error_set(error, ERR_BAD_INPUT, "--leave-out: unknown function '%.60s'; the model %s has %s%s",
+                     shown(function), workload->description.name, workload->description.summary,
+                     is_s3 ? ", and the variants " S3_VARIANTS : "");
   *unsupported |= 1u << index;
   bool can_read = false;
   for (int i = 0; all[i].name; i++)

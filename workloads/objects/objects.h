@@ -4,23 +4,14 @@
 
 #include "workloads/generator.h"
 
-enum takes {
-  NOTHING,
-  NEW_VALUE,
-  CHAIN_START,
-  AMOUNT,
-  VERSION_AND_NEW,
-  KNOWN_OR_NULL_AND_NEW,
-  KNOWN_VALUE,
-  KNOWN_AND_NEW
-};
+#define CHAIN_BASE 10 /* See objects.c. */
+
+enum takes { NOTHING, NEW_VALUE, CHAIN_START, AMOUNT, VERSION_AND_NEW, KNOWN_VALUE, KNOWN_AND_NEW };
 
 struct call_function {
   const char *name;
   unsigned weight;
   enum takes takes;
-  /* It is used on only one key of a set. A concurrent delete would excuse a read that misses an object. */
-  bool is_for_last_key;
   bool is_conditional;                           /* See struct shape. */
   const struct shape *variants;                  /* Without their `form`. NULL, or ends with a NULL phrase. */
   unsigned (*variants_of)(struct text argument); /* Returns a bit set of indexes into `variants`. */
@@ -41,6 +32,27 @@ const struct call_function *draw_function(const struct draw *draw, const struct 
 struct text objects_key(const char *top, int object, struct drawn_text *text);
 /* Gives a new set its keys. */
 void objects_begin_keys(struct working_set *set);
+
+/* Begins a call on an object of the set. */
+void draw_on(struct draw *draw, int object, const char *function);
+/* Sometimes moves the read that was drawn to the set's frozen key. */
+void draw_frozen_key(struct draw *draw);
+/* Remembers the last value that a response has shown for each key. */
+void learn_call(struct working_set *set, const struct note *note, const struct arguments *arguments,
+                enum outcome outcome, const struct answer *answer);
+/* Returns the last number in a value such as "[17,18]" or "18", which is the object's value after the call.
+ */
+uint64_t objects_last_number(struct text value);
+
+/* ---- s3.c ---- */
+
+extern const struct object_workload workload_s3;
+
+#define S3_VARIANTS "cas:swap, cas:create, multipart, cas:multipart and put:parts"
+/* Adds one of these variants to the bit set. Returns false for another name. */
+bool s3_leave_out(const char *name, unsigned *unsupported);
+/* Implements draw_plain_write(). */
+void s3_draw_put(struct draw *draw, int object);
 
 /* ---- lists.c ---- */
 

@@ -4,6 +4,7 @@
 
 #include "harness/check/explanation.h"
 #include "harness/document.h"
+#include "harness/features/features.h"
 #include "harness/report/html.h"
 #include "harness/situations/situations.h"
 
@@ -112,6 +113,10 @@ void findings_append_coverage(struct bytes *page, const json_t *result) {
   const json_t *situations = json_object_get(result, "situations");
   if (json_array_size(situations) == 0)
     return;
+  if (json_object_get(result, "features")) {
+    html_raw(page, "<h2 id=\"features\">Features</h2>\n");
+    html_table(page, feature_columns, ARRAY_SIZE(feature_columns), json_object_get(result, "features"));
+  }
   html_raw(page, "<h2 id=\"situations\">Situations</h2>\n");
   html_table(page, situation_columns, ARRAY_SIZE(situation_columns), situations);
 }

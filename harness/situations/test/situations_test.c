@@ -2,6 +2,7 @@
 #include <criterion/criterion.h>
 #include <stdlib.h>
 
+#include "harness/features/features.h"
 #include "harness/situations/situations.h"
 #include "harness/situations/test/objects.h"
 #include "workloads/test/file_system.h"
@@ -17,6 +18,8 @@ struct scenario {
   bool is_serial, has_idle_node;
   int64_t lag_ns; /* Of n2, which serves the clients that only read */
   bool lacks_long_lived_keys;
+  const char *faulty[2]; /* Some requests with these shapes succeed without any effect or result. */
+  uint64_t seed;
 };
 
 struct bench {
@@ -35,6 +38,7 @@ struct bench {
 static void configure(struct bench *bench, struct scenario scenario) {
   *bench = (struct bench){scenario, *system_own()};
   bench->system.ours = false;
+  bench->system.has_uploads = true;
   bench->system.model = (char *)(scenario.model ?: "fs");
   bench->system.file_system = !scenario.model;
   bench->settings =
@@ -69,6 +73,13 @@ static bool is_refused(struct bench *bench, size_t client, const struct argument
   return exists;
 }
 
+static bool is_faulty(const struct bench *bench, size_t position, const struct arguments *request) {
+  const struct shapes *shapes = &bench->traffic.shapes;
+  const char *const *names = bench->scenario.faulty;
+  const uint32_t faulty = shape_named(shapes, names[0] ?: "") | shape_named(shapes, names[1] ?: "");
+  return (shapes_of(shapes, request) & faulty) && checksum(&position, sizeof position) % 2 == 0;
+}
+
 static void replicate(struct bench *bench) {
   for (const struct operation *at = &bench->history->operations[bench->replicated];
        at->invoke_time_ns < bench->now_ns - bench->scenario.lag_ns; at++, bench->replicated++) {
@@ -92,6 +103,8 @@ static void complete(struct bench *bench, size_t position) {
     if (request.kind == OPERATION_CALL)
       cr_assert_gt(asprintf(&text, "\"request %zu was refused\"", position), 0);
     answer.value = text_of(text);
+  } else if (is_faulty(bench, position, &request)) {
+    answer.code = ANSWER_OK;
   } else if (request.kind == OPERATION_CALL) {
     json_t *result;
     const char *error =
@@ -132,7 +145,8 @@ static json_t *analyse(struct bench *bench) {
   traffic_count(bench->history, &timeline, &bench->traffic);
   cr_assert_eq(check_history(bench->history, &(struct check_options){0}, &check, &error), 0, "%s",
                error.message);
-  cr_assert_eq(check.verdict, VERDICT_VALID, "%s: %s", bench->system.model, check.explanation);
+  cr_assert_eq(check.verdict, bench->scenario.faulty[0] ? VERDICT_INVALID : VERDICT_VALID, "%s: %s",
+               bench->system.model, check.explanation);
   json_t *result = verdict_result(&(struct run_evidence){
       &bench->settings, "run", "assay run", &(struct runner_outcome){.ending = RUNNER_FINISHED}, &timeline,
       bench->history, &statistics, &strength, &bench->traffic, &check});
@@ -145,8 +159,12 @@ static json_t *analyse(struct bench *bench) {
 static json_t *run(struct scenario scenario) {
   struct bench bench;
   configure(&bench, scenario);
-  const struct generator_options options = {scenario.workload, scenario.model, bench.settings.leave_out.items,
-                                            .seed = 1, .operations_per_set = scenario.lag_ns > 0 ? 50 : 0};
+  const struct generator_options options = {scenario.workload,
+                                            scenario.model,
+                                            bench.settings.leave_out.items,
+                                            .has_uploads = true,
+                                            .seed = 1 + scenario.seed,
+                                            .operations_per_set = scenario.lag_ns > 0 ? 50 : 0};
   cr_assert_eq(generator_new(&options, &bench.generator, NULL), 0);
   json_t *objects = json_pack("[{}, {}, {}]");
   json_unpack(objects, "[ooo]", &bench.stores[0], &bench.stores[1], &bench.written);
@@ -207,6 +225,8 @@ Test(situations, a_file_system_that_refuses_one_shape_never_passes_in_silence) {
 
 Test(situations, a_shape_that_was_left_out_is_not_missed) {
   expect((struct scenario){"s3", .leave_out = "cas,list"}, "valid", NULL);
+  expect((struct scenario){"s3", .leave_out = "cas:swap,multipart"}, "valid", NULL);
+  expect((struct scenario){"s3", .leave_out = "cas:swap,cas:create,put:parts"}, "valid", NULL);
   expect((struct scenario){.workload = "mixed", .leave_out = "parents,set"}, "valid", NULL);
 }
 
@@ -282,4 +302,56 @@ Test(situations, require_refuses_names_that_the_run_cannot_reach) {
                  cases[i][0]);
     cr_expect(strstr(error.message, cases[i][1] ?: ""), "%s", error.message);
   }
+}
+
+/* Expects the first letter of each row's result. */
+static void expect_rows(const json_t *rows, const char *expected) {
+  char found[8] = "";
+  for (size_t i = 0; i < json_array_size(rows); i++)
+    found[i] = *document_string(json_array_get(rows, i), "result", "?");
+  cr_expect_str_eq(found, expected, "%s instead of %s", found, expected);
+}
+
+static void expect_features(struct scenario scenario, const char *expected) {
+  json_t *result = run(scenario);
+  expect_rows(json_object_get(result, "features"), expected);
+  json_decref(result);
+}
+
+Test(features, any_one_or_two_defects_violate_only_their_own_rows) {
+  static const char *const shapes[] = {NULL, "delete", "list", "cas:swap", "cas:create", "put:multipart"};
+  for (size_t first = 1; first < ARRAY_SIZE(shapes); first++)
+    for (size_t second = first; second < ARRAY_SIZE(shapes); second++) {
+      char expected[] = "hhhhhh";
+      expected[first] = expected[second] = 'v';
+      expect_features(
+          (struct scenario){"s3", .faulty = {shapes[first], shapes[second]}, .seed = 6 * first + second},
+          expected);
+    }
+}
+
+Test(features, wrong_reads_do_not_blame_conditions_or_listings) {
+  expect_features((struct scenario){"s3", .leave_out = "delete,multipart", .faulty = {"get"}}, "vnhhhn");
+  expect_features((struct scenario){"s3", .leave_out = "delete,multipart", .faulty = {"get", "cas:swap"}},
+                  "vnhvhn");
+}
+
+Test(features, the_rows_are_decided_at_the_level_of_the_run) {
+  expect_features((struct scenario){"s3", .consistency = "stale:1ms", .faulty = {"list"}}, "hhvhhh");
+  expect_features((struct scenario){"s3", .consistency = "sequential", .faulty = {"cas:swap"}}, "hhhvhh");
+  expect_features((struct scenario){"s3", .consistency = "writes", .faulty = {"cas:create"}}, "hhnhvh");
+  expect_features((struct scenario){"s3", .consistency = "stale:9s", .lag_ns = NS_PER_S}, "hhhhhh");
+}
+
+Test(features, a_series_keeps_every_violation_and_what_any_run_exercised) {
+  static const struct scenario runs[] = {{"s3", .leave_out = "cas,list", .faulty = {"delete"}},
+                                         {"s3", .leave_out = "cas:swap,multipart"}};
+  json_t *total = json_array();
+  for (size_t i = 0; i < ARRAY_SIZE(runs); i++) {
+    json_t *result = run(runs[i]);
+    features_add_up(total, json_object_get(result, "features"));
+    json_decref(result);
+  }
+  expect_rows(total, "hvhnhh");
+  json_decref(total);
 }

@@ -3,31 +3,6 @@
 #include <stdlib.h>
 
 #include "systems/clients/s3/body.h"
-#include "systems/clients/s3/etags.h"
-
-#define PROBE "probe"
-#define ATTEMPTS 3
-#define TIMEOUT_NS (10 * NS_PER_S) /* For all attempts together */
-
-bool s3_is_busy(const struct s3_response *response) {
-  return response->status == 429 || (response->status >= 500 && response->status != 501);
-}
-
-bool s3_send_with_retries(struct s3_connection *connection, const struct s3_request *request) {
-  const struct s3_response *response = &connection->response;
-  connection->deadline_ns = time_monotonic_ns() + TIMEOUT_NS;
-  for (int attempt = 1; !s3_send(connection, request); attempt++)
-    if (attempt == ATTEMPTS || (!s3_is_busy(response) && strcmp(response->error, "connection-lost") != 0))
-      return false;
-  return true;
-}
-
-const json_t *s3_list_prefix(struct s3_connection *connection) {
-  s3_send_with_retries(
-      connection,
-      &(struct s3_request){"GET", .query = {{"list-type", "2"}, {"prefix", connection->endpoint->prefix}}});
-  return s3_result(&connection->response, "ListBucketResult");
-}
 
 static const char *fix_for(const struct s3_connection *connection) {
   static const struct {
@@ -49,14 +24,18 @@ static const char *fix_for(const struct s3_connection *connection) {
       return fixes[i].fix;
   if (response->transfer == CURLE_PEER_FAILED_VERIFICATION || response->transfer == CURLE_SSL_CACERT_BADFILE)
     return "check the host name, or set AWS_CA_BUNDLE to a file with the server's CA";
+  if (response->proxy_status >= 300 || response->transfer == CURLE_COULDNT_RESOLVE_PROXY)
+    return "check the proxy and its credentials in https_proxy, or add the host to no_proxy";
   if (response->status == 0)
     return "check the URL's scheme, host and port, and that the server runs";
   if (response->status / 100 == 3)
-    return "Assay follows no redirect, so use the endpoint and AWS_REGION of the bucket's region";
+    return "Assay follows no redirect, so use the endpoint of the bucket's region";
   if (response->status == 401 || response->status == 403)
     return connection->endpoint->key_id
-               ? "check that the credentials may list, put, get and delete objects there"
+               ? "check the permissions in docs/how-to/s3.md, and whether the bucket's policy needs S3_HEADERS"
                : "set the credentials in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; profiles are not read";
+  if (response->status == 501)
+    return "the server lacks this part of the S3 API";
   return s3_is_busy(response) ? "see the server's log"
                               : "check that the URL is that of a bucket in an S3 API";
 }
@@ -64,8 +43,11 @@ static const char *fix_for(const struct s3_connection *connection) {
 int s3_explain(const struct s3_connection *connection, const char *what, struct error *error) {
   const struct s3_response *response = &connection->response;
   const struct s3_endpoint *endpoint = connection->endpoint;
-  char cause[160];
-  if (response->status != 0)
+  char cause[200];
+  if (response->status != 0 && connection->region[0] != '\0')
+    snprintf(cause, sizeof cause, "%s (HTTP %ld, region %s)", response->error, response->status,
+             connection->region);
+  else if (response->status != 0)
     snprintf(cause, sizeof cause, "%s (HTTP %ld)", response->error, response->status);
   else
     snprintf(cause, sizeof cause, "%s",
@@ -76,7 +58,10 @@ int s3_explain(const struct s3_connection *connection, const char *what, struct 
 }
 
 int s3_check_fresh(struct s3_connection *connection, struct error *error) {
-  const json_t *page = s3_list_prefix(connection);
+  s3_send_with_retries(
+      connection,
+      &(struct s3_request){"GET", .query = {{"list-type", "2"}, {"prefix", connection->endpoint->prefix}}});
+  const json_t *page = s3_result(&connection->response, "ListBucketResult");
   if (!page)
     return s3_explain(connection, "list objects", error);
   if (s3_listed_key(connection->endpoint, xml_child(page, "Contents", 0)))
@@ -90,63 +75,71 @@ int s3_check_fresh(struct s3_connection *connection, struct error *error) {
   return s3_explain(connection, "list objects", error);
 }
 
-/* Wrong results are left to the load, which records them. */
-static void try_feature(struct s3_connection *connection, const char *feature,
-                        const struct s3_request *request) {
-  const struct s3_response *response = &connection->response;
-  s3_send_with_retries(connection, request);
-  if (response->status == 400 || response->status == 403 || response->status == 405 ||
-      response->status == 501)
-    fprintf(stderr, "assay-s3: warning: the server refuses %s (%s), so a run cannot test that\n", feature,
-            response->error);
-}
-
-static void try_multipart(struct s3_connection *connection) {
-  try_feature(connection, "multipart uploads", &(struct s3_request){"POST", PROBE, {{"uploads", ""}}});
-  char *id = xstrdup(xml_text(s3_result(&connection->response, "InitiateMultipartUploadResult"), "UploadId"));
-  if (id[0] != '\0')
-    s3_send_with_retries(connection, &(struct s3_request){"DELETE", PROBE, {{"uploadId", id}}});
-  free(id);
-}
-
-static bool is_permitted(struct s3_connection *connection, const char *method) {
-  return s3_send_with_retries(connection, &(struct s3_request){method, PROBE}) ||
-         strcmp(connection->response.error, "NoSuchKey") == 0;
-}
-
-/* A run could pass although every transfer of a large body fails. */
-static int check_large_body(struct s3_connection *connection, struct error *error) {
-  static char zeros[S3_LARGE_SIZE];
-  if (s3_send_with_retries(connection,
-                           &(struct s3_request){"PUT", PROBE, .body = text_make(zeros, sizeof zeros)}) &&
-      is_permitted(connection, "GET"))
+int s3_check_retention(struct s3_connection *connection, struct error *error) {
+  s3_send_with_retries(connection, &(struct s3_request){"GET", .query = {{"object-lock", ""}}});
+  const json_t *rule = xml_child(s3_result(&connection->response, "ObjectLockConfiguration"), "Rule", 0);
+  if (*xml_text(xml_child(rule, "DefaultRetention", 0), "Mode") == '\0')
     return 0;
+  return error_set(
+      error, ERR_BAD_INPUT,
+      "%s%s has Object Lock with a default retention, so the test data could not be deleted; nothing was written; use a bucket without a default retention",
+      connection->endpoint->host, connection->endpoint->bucket);
+}
+
+static bool is_permitted(struct s3_connection *connection, const struct s3_request *request) {
+  return s3_send_with_retries(connection, request) || strcmp(connection->response.error, "NoSuchKey") == 0 ||
+         strcmp(connection->response.error, "NoSuchVersion") == 0;
+}
+
+/* Deletes a version, or else the object and the delete marker that this leaves. */
+static int delete_for_good(struct s3_connection *connection, const char *key, const char *version,
+                           struct error *error) {
+  const struct s3_response *response = &connection->response;
+  char *id = version ? xstrdup(version) : NULL;
+  const bool is_deleted = is_permitted(connection, &(struct s3_request){"DELETE", key, {{"versionId", id}}});
+  free(id);
+  if (is_deleted)
+    return !version && s3_version_id(response)
+               ? delete_for_good(connection, key, s3_version_id(response), error)
+               : 0;
+  if (!version || response->status == 0 || s3_is_busy(response) || s3_has_expired(response))
+    return s3_explain(connection, "delete an object", error);
+  return error_set(
+      error, ERR_BAD_INPUT,
+      "cannot delete a version in %s%s: %s (HTTP %ld), so the test data would remain; use a bucket without Object Lock retention, and allow s3:DeleteObjectVersion",
+      connection->endpoint->host, connection->endpoint->bucket, response->error, response->status);
+}
+
+static int try_object(struct s3_connection *connection, const char *key, size_t size, bool *has_version,
+                      struct error *error) {
+  static char zeros[S3_LARGE_SIZE];
+  assert(size <= sizeof zeros);
+  if (!s3_send_with_retries(connection, &(struct s3_request){"PUT", key, .body = text_make(zeros, size)}))
+    return s3_explain(connection, "put an object", error);
+  *has_version = s3_version_id(&connection->response) != NULL;
+  char *version = *has_version ? xstrdup(s3_version_id(&connection->response)) : NULL;
+  const int status = is_permitted(connection, &(struct s3_request){"GET", key})
+                         ? delete_for_good(connection, key, version, error)
+                         : s3_explain(connection, "get an object", error);
+  free(version);
+  return status;
+}
+
+/* Each step has its own key, because some stores allow one write per second and key. */
+int s3_check_access(struct s3_connection *connection, bool has_mixed_bodies, bool *may_have_versions,
+                    struct error *error) {
+  /* Write nothing that could not be removed. */
+  const int status = delete_for_good(connection, "probe", NULL, error)
+                         ?: try_object(connection, "probe-small", 1, may_have_versions, error);
+  /* A run could pass although every transfer of a large body fails. */
+  if (status != 0 || !has_mixed_bodies ||
+      try_object(connection, "probe-large", S3_LARGE_SIZE, may_have_versions, error) == 0)
+    return status;
+  if (s3_has_expired(&connection->response))
+    return error->code;
   return error_set(
       error, ERR_UNAVAILABLE,
       "cannot put and get an object of %d KiB in %s%s: %s; S3_BODIES=small tests only small objects",
       S3_LARGE_SIZE >> 10, connection->endpoint->host, connection->endpoint->bucket,
       connection->response.error);
-}
-
-int s3_check_access(struct s3_connection *connection, bool has_mixed_bodies, struct error *error) {
-  struct s3_request put = {"PUT", PROBE, .body = TEXT(PROBE)};
-  if (!is_permitted(connection, "DELETE")) /* Write nothing that could not be removed. */
-    return s3_explain(connection, "delete an object", error);
-  if (!s3_send_with_retries(connection, &put))
-    return s3_explain(connection, "put an object", error);
-  const struct etag etag = etag_parse(s3_header(&connection->response, "etag"));
-  if (!is_permitted(connection, "GET"))
-    return s3_explain(connection, "get an object", error);
-  put.headers[0] = (struct s3_pair){"if-match", etag.text};
-  if (etag.text[0] != '\0')
-    try_feature(connection, "If-Match", &put);
-  else
-    fprintf(stderr,
-            "assay-s3: warning: the server returned no strong ETag, so a run may not test If-Match\n");
-  put.headers[0] = (struct s3_pair){"if-none-match", "*"};
-  try_feature(connection, "If-None-Match", &put);
-  if (!has_mixed_bodies)
-    return 0;
-  try_multipart(connection);
-  return check_large_body(connection, error);
 }

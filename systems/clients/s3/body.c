@@ -7,15 +7,13 @@
 #define SMALL_SIZE 32
 
 struct body_shape body_shape(int64_t value, bool is_mixed) {
-  struct random random;
-  random_seed(&random, (uint64_t)value);
-  const uint64_t per_mille = random_below(&random, 1000);
-  const size_t small = SMALL_SIZE + random_below(&random, SMALL_SIZE);
-  if (!is_mixed || per_mille >= 80)
-    return (struct body_shape){small, false};
-  if (per_mille >= 40)
-    return (struct body_shape){S3_LARGE_SIZE + small, false};
-  return (struct body_shape){per_mille >= 5 ? small : S3_PART_SIZE + small, true};
+  const enum body_kind kind = is_mixed ? body_kind_of(value) : BODY_SMALL;
+  size_t size = SMALL_SIZE + checksum(&value, sizeof value) % SMALL_SIZE;
+  if (kind == BODY_LARGE)
+    size += S3_LARGE_SIZE;
+  if (kind == BODY_TWO_PARTS)
+    size += S3_PART_SIZE;
+  return (struct body_shape){size, (kind & BODIES_MULTIPART) != 0};
 }
 
 struct bytes body_make(int64_t value, bool is_mixed) {

@@ -3,7 +3,7 @@
 #ifndef ASSAY_SYSTEMS_CLIENTS_S3_BODY_H
 #define ASSAY_SYSTEMS_CLIENTS_S3_BODY_H
 
-#include "base/base.h"
+#include "base/operations/bodies.h"
 
 #define S3_LARGE_SIZE (300 << 10) /* More than MinIO keeps inline with the metadata on four drives */
 #define S3_PART_SIZE (5 << 20)    /* The minimum for every part but the last */

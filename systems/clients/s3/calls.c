@@ -5,9 +5,11 @@
 
 #include "systems/clients/s3/body.h"
 #include "systems/clients/s3/etags.h"
+#include "systems/clients/s3/retries.h"
+#include "systems/clients/s3/signature.h"
 
 #define VALUE_HEADER "x-amz-meta-assay"
-#define UNMATCHED_ETAG "\"00000000000000000000000000000000\""
+#define BYTES_SHOWN 32
 #define PAGES_MAX 32
 
 /* ---- Outcomes ---- */
@@ -28,8 +30,8 @@ static bool has_error(const struct s3_response *response, const char *error) {
 /* Most errors, even some below 500, can follow a write that reached some replicas. */
 static bool had_no_effect(const struct s3_response *response) {
   const long status = response->status;
-  return !response->was_sent || status == 301 || status == 307 || status == 401 || status == 403 ||
-         status == 405 || status == 409 || status == 413 || status == 501;
+  return !response->was_sent || s3_has_expired(response) || status == 301 || status == 307 || status == 401 ||
+         status == 403 || status == 405 || status == 409 || status == 413 || status == 501;
 }
 
 static json_t *outcome_of_write(const struct s3_response *response, struct s3_pair condition) {
@@ -44,10 +46,33 @@ static json_t *outcome_of_write(const struct s3_response *response, struct s3_pa
 
 /* ---- Reads. A string as the result is a violation, because workloads write only integers. ---- */
 
-static json_t *get(struct s3_client *client, const char *key) {
+/* The object is removed after the run, so this is all the evidence that remains. */
+static json_t *describe_corrupt_body(const struct s3_response *response) {
+  static const struct s3_pair headers[] = {{"x-amz-request-id", "request id"}, {"etag", "ETag"}};
+  struct bytes text = {0};
+  bytes_append_format(&text, "corrupt body of %zu bytes", response->body.size);
+  for (size_t i = 0; i < ARRAY_SIZE(headers); i++) {
+    const char *given = s3_header(response, headers[i].name);
+    char value[80];
+    given += given[0] == '"';
+    snprintf(value, sizeof value, "%.*s", (int)strcspn(given, "\""), given);
+    bytes_append_format(&text, ", %s ", headers[i].value);
+    s3_append_encoded(&text, value[0] != '\0' ? value : "none", "/+=:");
+  }
+  for (size_t i = 0; i < response->body.size && i < BYTES_SHOWN; i++) {
+    const uint8_t byte = response->body.data[i];
+    bytes_append_format(&text, "%s", i == 0 ? ", begins " : "");
+    bytes_append_format(&text, byte >= ' ' && byte <= '~' && !strchr("%\"\\", byte) ? "%c" : "%%%02X", byte);
+  }
+  json_t *description = json_string((const char *)text.data);
+  bytes_free(&text);
+  return description;
+}
+
+json_t *s3_get(struct s3_client *client, const char *key) {
   const struct s3_response *response = &client->connection.response;
   int64_t value;
-  if (!s3_send(&client->connection, &(struct s3_request){"GET", key}))
+  if (!client->send(&client->connection, &(struct s3_request){"GET", key}))
     return has_error(response, "NoSuchKey") ? ok(json_null()) : fail(response->error);
   if (body_value(text_of_bytes(&response->body), client->has_mixed_bodies, &value)) {
     etags_learn(key, value, s3_header(response, "etag"));
@@ -56,18 +81,22 @@ static json_t *get(struct s3_client *client, const char *key) {
   /* Without either header, a broken connection looks like the end of the body. */
   if (!*s3_header(response, "content-length") && !*s3_header(response, "transfer-encoding"))
     return fail("connection-lost");
-  return ok(json_sprintf("corrupt body of %zu bytes", response->body.size));
+  return ok(describe_corrupt_body(response));
 }
 
-static json_t *head(struct s3_client *client, const char *key) {
+json_t *s3_head(struct s3_client *client, const char *key) {
   const struct s3_response *response = &client->connection.response;
-  const bool found = s3_send(&client->connection, &(struct s3_request){"HEAD", key});
+  const bool found = client->send(&client->connection, &(struct s3_request){"HEAD", key});
   if (has_error(response, "NoSuchKey") || (has_error(response, "http-404") && !response->is_foreign))
     return ok(json_null());
   if (!found)
     return fail(response->error);
   const char *digits = s3_header(response, VALUE_HEADER);
-  return ok(digits[0] != '\0' ? json_integer(strtoll(digits, NULL, 10)) : json_true());
+  if (digits[0] == '\0')
+    return ok(json_true());
+  const int64_t value = strtoll(digits, NULL, 10);
+  etags_learn_for_conditions(key, value, s3_header(response, "etag"));
+  return ok(json_integer(value));
 }
 
 static json_t *listed_value(const char *key, const json_t *entry) {
@@ -76,44 +105,58 @@ static json_t *listed_value(const char *key, const json_t *entry) {
 }
 
 /* Appends what each entry for the key shows. Returns NULL after the last page, or else an error. */
-static const char *read_pages(struct s3_client *client, const char *start, const char *key, json_t *values) {
-  static const char *const page_sizes[] = {NULL, "2", NULL, "1", NULL};
-  const unsigned turn = client->listings++;
-  const char *token = NULL;
-  for (int pages = 0; pages < PAGES_MAX; pages++) {
-    const json_t *page = s3_list(&client->connection, start, turn % 2 ? "/" : NULL,
-                                 page_sizes[turn % ARRAY_SIZE(page_sizes)], token),
-                 *entry;
+static const char *read_pages(struct s3_client *client, struct s3_request request, const char *key,
+                              json_t *values, int *pages) {
+  struct s3_response *response = &client->connection.response;
+  for (*pages = 1; *pages <= PAGES_MAX; ++*pages) {
+    json_t *previous = json_incref(response->document); /* It holds the token. */
+    client->send(&client->connection, &request);
+    json_decref(previous);
+    const json_t *page = s3_result(response, "ListBucketResult"), *entry;
     if (!page)
-      return client->connection.response.error;
+      return response->error;
     for (size_t i = 0; (entry = xml_child(page, "Contents", i)); i++)
       if (strcmp(s3_listed_key(client->connection.endpoint, entry) ?: "", key) == 0)
         json_array_append_new(values, listed_value(key, entry));
-    token = xml_text(page, "NextContinuationToken");
-    if (strcmp(xml_text(page, "IsTruncated"), "false") == 0)
+    request.query[0].value = xml_text(page, "NextContinuationToken");
+    if (strcmp(xml_text(page, "IsTruncated"), "false") == 0 || json_array_size(values) > 1)
       return NULL;
-    if (token[0] == '\0')
+    if (request.query[0].value[0] == '\0')
       return "malformed-response";
   }
   return "endless-listing";
 }
 
-/* Lists the key's working set, whose names differ only after the last dash. */
-static json_t *list(struct s3_client *client, const char *key) {
-  char *start = xstrdup(key), *dash = strrchr(start, '-');
-  if (dash)
-    dash[1] = '\0';
+json_t *s3_list(struct s3_client *client, const char *key, const char *delimiter, const char *page_size) {
+  const char *dash = strrchr(key, '-');
+  struct bytes prefix = {0};
+  bytes_append_format(&prefix, "%s%.*s", client->connection.endpoint->prefix,
+                      dash ? (int)(dash + 1 - key) : -1, key);
+  const struct s3_request request = {"GET", .query = {{"continuation-token", NULL},
+                                                      {"delimiter", delimiter},
+                                                      {"list-type", "2"},
+                                                      {"max-keys", page_size},
+                                                      {"prefix", (const char *)prefix.data}}};
   json_t *values = json_array(), *result;
-  const char *error = read_pages(client, start, key, values);
+  int pages;
+  const char *error = read_pages(client, request, key, values, &pages);
   if (error)
     result = fail(error);
   else if (json_array_size(values) > 1)
     result = ok(json_sprintf("listed %zu times", json_array_size(values)));
   else
     result = ok(json_incref(json_array_get(values, 0)) ?: json_null());
+  if (!error && pages > 1)
+    json_object_set_new(result, "paged", json_true());
   json_decref(values);
-  free(start);
+  bytes_free(&prefix);
   return result;
+}
+
+static json_t *list(struct s3_client *client, const char *key) {
+  static const char *const page_sizes[] = {NULL, "2", NULL, "1", NULL};
+  const unsigned turn = client->listings++;
+  return s3_list(client, key, turn % 2 ? "/" : NULL, page_sizes[turn % ARRAY_SIZE(page_sizes)]);
 }
 
 static json_t *exists(struct s3_client *client, const char *key) {
@@ -133,28 +176,30 @@ struct upload {
   struct s3_pair metadata, condition;
 };
 
-static json_t *put_whole(struct s3_connection *connection, const struct upload *upload) {
-  if (s3_send(connection,
-              &(struct s3_request){"PUT", upload->key, .headers = {upload->metadata, upload->condition},
-                                   .body = upload->body}))
+static json_t *put_whole(struct s3_client *client, const struct upload *upload) {
+  struct s3_connection *connection = &client->connection;
+  if (client->send(connection,
+                   &(struct s3_request){"PUT", upload->key, .headers = {upload->metadata, upload->condition},
+                                        .body = upload->body}))
     etags_learn(upload->key, upload->value, s3_header(&connection->response, "etag"));
   return outcome_of_write(&connection->response, upload->condition);
 }
 
 /* Appends the document that completes the upload to `parts`. */
-static bool send_parts(struct s3_connection *connection, const struct upload *upload, const char *id,
+static bool send_parts(struct s3_client *client, const struct upload *upload, const char *id,
                        struct bytes *parts) {
+  struct s3_connection *connection = &client->connection;
   bytes_append_format(parts, "<CompleteMultipartUpload xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">");
   for (size_t at = 0; at < upload->body.size; at += S3_PART_SIZE) {
     const size_t left = upload->body.size - at;
     char number[24];
     snprintf(number, sizeof number, "%zu", at / S3_PART_SIZE + 1);
-    if (!s3_send(connection,
-                 &(struct s3_request){
-                     "PUT",
-                     upload->key,
-                     {{"partNumber", number}, {"uploadId", id}},
-                     .body = text_make(upload->body.data + at, left < S3_PART_SIZE ? left : S3_PART_SIZE)}))
+    if (!client->send(connection,
+                      &(struct s3_request){"PUT",
+                                           upload->key,
+                                           {{"partNumber", number}, {"uploadId", id}},
+                                           .body = text_make(upload->body.data + at,
+                                                             left < S3_PART_SIZE ? left : S3_PART_SIZE)}))
       return false;
     bytes_append_format(parts, "<Part><PartNumber>%s</PartNumber><ETag>%s</ETag></Part>", number,
                         etag_parse(s3_header(&connection->response, "etag")).text);
@@ -163,42 +208,61 @@ static bool send_parts(struct s3_connection *connection, const struct upload *up
   return true;
 }
 
-static json_t *complete_upload(struct s3_connection *connection, const struct upload *upload, const char *id,
+static json_t *complete_upload(struct s3_client *client, const struct upload *upload, const char *id,
                                struct text parts) {
-  s3_send(connection,
-          &(struct s3_request){"POST", upload->key, {{"uploadId", id}}, {upload->condition}, parts});
+  struct s3_connection *connection = &client->connection;
+  client->send(connection,
+               &(struct s3_request){"POST", upload->key, {{"uploadId", id}}, {upload->condition}, parts});
   etags_learn(upload->key, upload->value,
               xml_text(s3_result(&connection->response, "CompleteMultipartUploadResult"), "ETag"));
   return outcome_of_write(&connection->response, upload->condition);
 }
 
 /* Only the completion changes the object, so every earlier error is a fail. */
-static json_t *put_in_parts(struct s3_connection *connection, const struct upload *upload) {
+static json_t *put_in_parts(struct s3_client *client, const struct upload *upload) {
+  struct s3_connection *connection = &client->connection;
   struct s3_response *response = &connection->response;
-  s3_send(connection, &(struct s3_request){"POST", upload->key, {{"uploads", ""}}, {upload->metadata}});
+  client->send(connection, &(struct s3_request){"POST", upload->key, {{"uploads", ""}}, {upload->metadata}});
   const char *given = xml_text(s3_result(response, "InitiateMultipartUploadResult"), "UploadId");
   if (given[0] == '\0')
     return fail(has_error(response, "") ? "malformed-response" : response->error);
   char *id = xstrdup(given);
   struct bytes parts = {0};
-  json_t *result = send_parts(connection, upload, id, &parts)
-                       ? complete_upload(connection, upload, id, text_of_bytes(&parts))
+  json_t *result = send_parts(client, upload, id, &parts)
+                       ? complete_upload(client, upload, id, text_of_bytes(&parts))
                        : fail(response->error);
-  if (strcmp(json_string_value(json_object_get(result, "type")), "fail") == 0)
-    s3_send(connection, &(struct s3_request){"DELETE", upload->key, {{"uploadId", id}}});
+  if (!has_error(response, "")) {
+    assert(!client->upload_id);
+    client->upload_key = xstrdup(upload->key);
+    client->upload_id = xstrdup(id);
+  }
   bytes_free(&parts);
   free(id);
   return result;
 }
 
-static json_t *put(struct s3_client *client, const char *key, int64_t value, struct s3_pair condition) {
+bool s3_abort_upload(struct s3_client *client) {
+  const struct s3_request request = {"DELETE", client->upload_key, {{"uploadId", client->upload_id}}};
+  const bool is_gone = !client->upload_id || s3_send_with_retries(&client->connection, &request) ||
+                       client->connection.response.status == 404;
+  free(client->upload_key);
+  free(client->upload_id);
+  client->upload_key = client->upload_id = NULL;
+  return is_gone;
+}
+
+json_t *s3_put(struct s3_client *client, const char *key, int64_t value, struct s3_pair condition) {
+  char bare[S3_ETAG_SIZE];
+  if (client->has_bare_etags && condition.value && condition.value[0] == '"') {
+    snprintf(bare, sizeof bare, "%.*s", (int)strlen(condition.value) - 2, condition.value + 1);
+    condition.value = bare;
+  }
   char digits[24];
   snprintf(digits, sizeof digits, "%" PRId64, value);
   struct bytes body = body_make(value, client->has_mixed_bodies);
   const struct upload upload = {key, value, text_of_bytes(&body), {VALUE_HEADER, digits}, condition};
-  json_t *result = body_shape(value, client->has_mixed_bodies).is_multipart
-                       ? put_in_parts(&client->connection, &upload)
-                       : put_whole(&client->connection, &upload);
+  json_t *result = body_shape(value, client->has_mixed_bodies).is_multipart ? put_in_parts(client, &upload)
+                                                                            : put_whole(client, &upload);
   bytes_free(&body);
   return result;
 }
@@ -206,10 +270,10 @@ static json_t *put(struct s3_client *client, const char *key, int64_t value, str
 /* Reads the object to learn the ETag of a value that another process wrote. If it finds another value, that
  * justifies a mismatch, so any wrong ETag will do. */
 static struct etag fetch_etag(struct s3_client *client, const char *key, const json_t *expected) {
-  json_t *result = get(client, key);
+  json_t *result = s3_get(client, key);
   const json_t *found = json_object_get(result, "value");
   const char *etag =
-      json_equal(found, expected) ? s3_header(&client->connection.response, "etag") : UNMATCHED_ETAG;
+      json_equal(found, expected) ? s3_header(&client->connection.response, "etag") : S3_UNMATCHED_ETAG;
   const bool was_read = json_is_integer(found) || json_is_null(found);
   json_decref(result);
   return etag_parse(was_read ? etag : "");
@@ -218,18 +282,18 @@ static struct etag fetch_etag(struct s3_client *client, const char *key, const j
 static json_t *cas(struct s3_client *client, const char *key, const json_t *expected, int64_t value) {
   const struct s3_response *response = &client->connection.response;
   if (json_is_null(expected))
-    return put(client, key, value, (struct s3_pair){"if-none-match", "*"});
+    return s3_put(client, key, value, (struct s3_pair){"if-none-match", "*"});
   struct etag etag = etags_of_value(key, json_integer_value(expected));
   if (etag.text[0] == '\0')
     etag = fetch_etag(client, key, expected);
   if (etag.text[0] == '\0')
     return fail(has_error(response, "") ? "no-etag" : response->error);
-  return put(client, key, value, (struct s3_pair){"if-match", etag.text});
+  return s3_put(client, key, value, (struct s3_pair){"if-match", etag.text});
 }
 
 static json_t *delete_key(struct s3_client *client, const char *key) {
   const struct s3_response *response = &client->connection.response;
-  s3_send(&client->connection, &(struct s3_request){"DELETE", key});
+  client->send(&client->connection, &(struct s3_request){"DELETE", key});
   return has_error(response, "NoSuchKey") ? ok(NULL) : outcome_of_write(response, (struct s3_pair){0});
 }
 
@@ -239,8 +303,8 @@ json_t *s3_call(struct s3_client *client, const json_t *request) {
   static const struct {
     const char *name;
     json_t *(*execute)(struct s3_client *client, const char *key);
-  } without_value[] = {{"get", get},   {"read", get},      {"head", head},
-                       {"list", list}, {"exists", exists}, {"delete", delete_key}};
+  } without_value[] = {{"get", s3_get}, {"read", s3_get},   {"head", s3_head},
+                       {"list", list},  {"exists", exists}, {"delete", delete_key}};
   const char *function = json_string_value(json_object_get(request, "f")) ?: "",
              *key = json_string_value(json_object_get(request, "key")) ?: "";
   const json_t *value = json_object_get(request, "value"), *expected = json_array_get(value, 0),
@@ -251,7 +315,7 @@ json_t *s3_call(struct s3_client *client, const json_t *request) {
     if (strcmp(function, without_value[i].name) == 0)
       return without_value[i].execute(client, key);
   if (strcmp(function, "put") == 0 || strcmp(function, "write") == 0)
-    return json_is_integer(value) ? put(client, key, json_integer_value(value), (struct s3_pair){0})
+    return json_is_integer(value) ? s3_put(client, key, json_integer_value(value), (struct s3_pair){0})
                                   : fail("bad-value");
   if (strcmp(function, "cas") == 0)
     return (json_is_null(expected) || json_is_integer(expected)) && json_is_integer(new)

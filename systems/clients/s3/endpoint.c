@@ -5,6 +5,8 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "systems/clients/s3/headers.h"
+
 #define DIGITS "0123456789"
 #define NAME_CHARACTERS DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_."
 #define URL_SIZE_MAX 280
@@ -72,7 +74,8 @@ static int take_variables(struct s3_endpoint *endpoint, struct error *error) {
     const char *name, **target;
   } variables[] = {{"AWS_ACCESS_KEY_ID", &endpoint->key_id}, {"AWS_SECRET_ACCESS_KEY", &endpoint->secret},
                    {"AWS_SESSION_TOKEN", &endpoint->token},  {"AWS_DEFAULT_REGION", &endpoint->region},
-                   {"AWS_REGION", &endpoint->region},        {"AWS_CA_BUNDLE", &endpoint->ca_bundle}};
+                   {"AWS_REGION", &endpoint->region},        {S3_REGION_VARIABLE, &endpoint->region},
+                   {"AWS_CA_BUNDLE", &endpoint->ca_bundle}};
   for (size_t i = 0; i < ARRAY_SIZE(variables); i++) {
     const char *value = getenv(variables[i].name);
     if (!value || value[0] == '\0')
@@ -89,7 +92,7 @@ static int take_variables(struct s3_endpoint *endpoint, struct error *error) {
   if (!endpoint->key_id != !endpoint->secret)
     return error_set(error, ERR_BAD_INPUT,
                      "only one of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY is set; set both");
-  return 0;
+  return s3_headers_parse(getenv("S3_HEADERS") ?: "", &endpoint->headers, error);
 }
 
 int s3_endpoint_make(const char *url, const char *run, struct s3_endpoint *endpoint, struct error *error) {

@@ -43,13 +43,23 @@ static struct known_etag copy_of(const struct known_etag *slot) {
   return copy;
 }
 
-void etags_learn(const char *key, int64_t value, const char *etag) {
-  const struct known_etag entry = entry_of(key, value, etag);
-  if (entry.etag.text[0] == '\0')
+static void store(struct known_etag *slot, const struct known_etag *entry) {
+  if (entry->etag.text[0] == '\0')
     return;
   pthread_mutex_lock(&lock);
-  *value_slot(&entry) = *etag_slot(&entry) = entry;
+  *slot = *entry;
   pthread_mutex_unlock(&lock);
+}
+
+void etags_learn(const char *key, int64_t value, const char *etag) {
+  const struct known_etag entry = entry_of(key, value, etag);
+  store(value_slot(&entry), &entry);
+  store(etag_slot(&entry), &entry);
+}
+
+void etags_learn_for_conditions(const char *key, int64_t value, const char *etag) {
+  const struct known_etag entry = entry_of(key, value, etag);
+  store(value_slot(&entry), &entry);
 }
 
 struct etag etags_of_value(const char *key, int64_t value) {

@@ -13,6 +13,8 @@ struct etag {
 struct etag etag_parse(const char *text);
 
 void etags_learn(const char *key, int64_t value, const char *etag);
+/* Like etags_learn(), but without an effect on etags_find_value(). */
+void etags_learn_for_conditions(const char *key, int64_t value, const char *etag);
 struct etag etags_of_value(const char *key, int64_t value);
 bool etags_find_value(const char *key, const char *etag, int64_t *value);
 

@@ -4,6 +4,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
+#include "systems/clients/s3/headers.h"
 #include "systems/clients/s3/signature.h"
 
 #define BODY_SIZE_MAX (64 << 20)
@@ -72,10 +73,25 @@ static void name_error(struct s3_response *response) {
 const json_t *s3_result(struct s3_response *response, const char *name) {
   if (response->error[0] != '\0')
     return NULL;
-  const json_t *result = xml_child(response->document, name, 0);
+  char stem[64];
+  snprintf(stem, sizeof stem, "%s", name);
+  char *suffix = strstr(stem, "Result");
+  if (suffix)
+    *suffix = '\0';
+  const json_t *result = xml_child(response->document, name, 0) ?: xml_child(response->document, stem, 0);
   if (!result)
     snprintf(response->error, sizeof response->error, "malformed-response");
   return result;
+}
+
+bool s3_has_expired(const struct s3_response *response) {
+  return response->status >= 400 && (strcmp(response->error, "ExpiredToken") == 0 ||
+                                     strcmp(response->error, "TokenRefreshRequired") == 0);
+}
+
+const char *s3_version_id(const struct s3_response *response) {
+  const char *id = s3_header(response, "x-amz-version-id");
+  return id[0] != '\0' && strcmp(id, "null") != 0 ? id : NULL;
 }
 
 static void free_response(struct s3_response *response) {
@@ -141,26 +157,35 @@ static char *query_of(const struct s3_pair *pairs) {
   return (char *)query.data;
 }
 
+const char *s3_region(const struct s3_connection *connection) {
+  return connection->region[0] != '\0' ? connection->region : connection->endpoint->region;
+}
+
 static bool has_body(const struct s3_request *request) {
   return strcmp(request->method, "PUT") == 0 || strcmp(request->method, "POST") == 0;
 }
 
 /* Returns the list of headers, which must outlive the transfer. */
-static struct curl_slist *set_request(CURL *curl, const struct s3_endpoint *endpoint,
+static struct curl_slist *set_request(const struct s3_connection *connection,
                                       const struct s3_request *request) {
+  const struct s3_endpoint *endpoint = connection->endpoint;
+  CURL *curl = connection->curl;
   char *path = path_of(endpoint, request->key), *query = query_of(request->query);
   struct words headers = {0};
   words_add(&headers, "host:%s", endpoint->host);
   for (size_t i = 0; i < ARRAY_SIZE(request->headers); i++)
     if (request->headers[i].value)
       words_add(&headers, "%s:%s", request->headers[i].name, request->headers[i].value);
+  for (size_t i = 0; i < endpoint->headers.count; i++)
+    if (s3_header_applies(endpoint->headers.items[i], request))
+      words_add(&headers, "%s", endpoint->headers.items[i]);
   if (has_body(request)) {
     words_add(&headers, "content-type:application/octet-stream");
     curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE, (long)request->body.size);
     curl_easy_setopt(curl, CURLOPT_POSTFIELDS, request->body.data ?: "");
   }
   if (endpoint->key_id)
-    s3_sign(endpoint, request->method, path, query, request->body, &headers);
+    s3_sign(endpoint, s3_region(connection), request->method, path, query, request->body, &headers);
   struct curl_slist *list = curl_slist_append(NULL, "Expect:");
   for (size_t i = 0; i < headers.count; i++)
     list = curl_slist_append(list, headers.items[i]);
@@ -184,10 +209,11 @@ bool s3_send(struct s3_connection *connection, const struct s3_request *request)
   CURL *curl = connection->curl = connection->curl ?: curl_easy_init();
   const long left_ms = (long)((connection->deadline_ns - time_monotonic_ns()) / NS_PER_MS);
   set_common_options(curl, connection->endpoint, &response);
-  struct curl_slist *headers = set_request(curl, connection->endpoint, request);
+  struct curl_slist *headers = set_request(connection, request);
   if (left_ms > 0) {
     curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, left_ms);
     response.transfer = curl_easy_perform(curl);
+    curl_easy_getinfo(curl, CURLINFO_HTTP_CONNECTCODE, &response.proxy_status);
   }
   if (response.transfer == CURLE_OK) {
     assert(response.was_sent);
@@ -210,21 +236,6 @@ void s3_close(struct s3_connection *connection) {
   curl_easy_cleanup(connection->curl);
   connection->curl = NULL;
   free_response(&connection->response);
-}
-
-/* ---- Listings ---- */
-
-const json_t *s3_list(struct s3_connection *connection, const char *start, const char *delimiter,
-                      const char *page_size, const char *token) {
-  struct bytes prefix = {0};
-  bytes_append_format(&prefix, "%s%s", connection->endpoint->prefix, start);
-  s3_send(connection, &(struct s3_request){"GET", .query = {{"continuation-token", token},
-                                                            {"delimiter", delimiter},
-                                                            {"list-type", "2"},
-                                                            {"max-keys", page_size},
-                                                            {"prefix", (const char *)prefix.data}}});
-  bytes_free(&prefix);
-  return s3_result(&connection->response, "ListBucketResult");
 }
 
 const char *s3_listed_key(const struct s3_endpoint *endpoint, const json_t *entry) {

@@ -28,7 +28,8 @@ struct s3_response {
   /* It lacks the request id that earlier responses had, so it comes from something in front of the store. */
   bool is_foreign;
   CURLcode transfer;
-  long status; /* 0 without a complete response */
+  long proxy_status; /* Of the request for a tunnel, or 0 */
+  long status;       /* 0 without a complete response */
   /* S3's error code, or a word such as "timeout" or "http-502"; "" for a success. The server's message is
    * never used, because it may repeat credentials. */
   char error[64];
@@ -39,8 +40,10 @@ struct s3_response {
 
 struct s3_connection {
   const struct s3_endpoint *endpoint;
-  int64_t deadline_ns; /* For all following requests */
-  CURL *curl;          /* NULL while closed */
+  char region[64];         /* The region that the server has named, or "" for the endpoint's */
+  int64_t deadline_ns;     /* For all following requests */
+  int64_t last_attempt_ns; /* If not 0, s3_send_with_retries() sends nothing after this time. */
+  CURL *curl;              /* NULL while closed */
   struct s3_response response;
 };
 
@@ -48,17 +51,21 @@ struct s3_connection {
 bool s3_send(struct s3_connection *connection, const struct s3_request *request);
 void s3_close(struct s3_connection *connection);
 
+/* Returns the region for signatures. */
+const char *s3_region(const struct s3_connection *connection);
+
 /* Returns the value of a header, or "". */
 const char *s3_header(const struct s3_response *response, const char *name);
 
-/* Returns the root element of a successful response. If it is not `name`, turns the response into a failure.
- * Returns NULL for a failure. */
+/* Returns the root element of a successful response. Some servers omit "Result" from its `name`. If it has
+ * another name, turns the response into a failure. Returns NULL for a failure. */
 const json_t *s3_result(struct s3_response *response, const char *name);
 
-/* Requests one page of the keys that begin with the run's prefix and `start`. The other strings may be NULL.
- * Returns the result element, or NULL. */
-const json_t *s3_list(struct s3_connection *connection, const char *start, const char *delimiter,
-                      const char *page_size, const char *token);
+/* Returns true if the server reports that temporary credentials have expired. */
+bool s3_has_expired(const struct s3_response *response);
+
+/* Returns the id of the version or delete marker that a write has created, or NULL. */
+const char *s3_version_id(const struct s3_response *response);
 
 /* Returns the key of a listed entry relative to the prefix, or NULL if it is outside. */
 const char *s3_listed_key(const struct s3_endpoint *endpoint, const json_t *entry);

@@ -6,6 +6,7 @@
 
 #include "base/version.h"
 #include "systems/clients/s3/access.h"
+#include "systems/clients/s3/probe.h"
 #include "systems/clients/s3/removal.h"
 #include "systems/clients/s3/serve.h"
 
@@ -25,12 +26,21 @@ static int set_up(struct job *job, struct error *error) {
   if (!s3_send_with_retries(&job->connection, &(struct s3_request){.method = "PUT"}) &&
       job->connection.response.status != 409)
     return s3_explain(&job->connection, "create the bucket", error);
-  return s3_check_access(&job->connection, job->has_mixed_bodies, error);
+  return s3_check_access(&job->connection, job->has_mixed_bodies, &(bool){true}, error);
+}
+
+static int probe(struct job *job, struct error *error) {
+  json_t *event = s3_probe(job->connection.endpoint, job->has_mixed_bodies, getenv("ASSAY_SHAPES") ?: "");
+  (void)error;
+  json_dumpf(event, stdout, JSON_COMPACT);
+  putchar('\n');
+  json_decref(event);
+  return 0;
 }
 
 static int remove_prefix(struct job *job, struct error *error) {
   const struct s3_endpoint *endpoint = job->connection.endpoint;
-  const int status = s3_remove_prefix(&job->connection, error);
+  const int status = s3_remove_prefix(&job->connection, (struct s3_contents){true, true}, error);
   if (status == 0)
     printf("%s%s/%s is empty\n", endpoint->host, endpoint->bucket, endpoint->prefix);
   return status;
@@ -39,13 +49,17 @@ static int remove_prefix(struct job *job, struct error *error) {
 /* The other side is harness/attach/guard.c. */
 static int guard(struct job *job, struct error *error) {
   const struct s3_endpoint *endpoint = job->connection.endpoint;
-  int status = s3_check_fresh(&job->connection, error);
+  int status = s3_check_fresh(&job->connection, error) ?: s3_check_retention(&job->connection, error);
   if (status != 0)
     return status;
   signal(SIGINT, SIG_IGN);
   signal(SIGTERM, SIG_IGN);
   signal(SIGHUP, SIG_IGN);
-  status = s3_check_access(&job->connection, job->has_mixed_bodies, error);
+  struct s3_contents contents = {.may_have_versions = true};
+  status = s3_check_access(&job->connection, job->has_mixed_bodies, &contents.may_have_versions, error);
+  contents.may_have_uploads = status == 0 && job->has_mixed_bodies;
+  if (s3_has_expired(&job->connection.response)) /* They were right at first. */
+    status = ERR_UNAVAILABLE;
   s3_close(&job->connection);
   if (status == 0) {
     printf("ready %s%s/%s\n", endpoint->host, endpoint->bucket, endpoint->prefix);
@@ -53,9 +67,11 @@ static int guard(struct job *job, struct error *error) {
     getchar();
   }
   struct error cause;
-  if (s3_remove_prefix(&job->connection, &cause) != 0)
-    fprintf(stderr, "assay-s3: warning: %s was not removed: %s\nto remove it later: assay-s3 remove %s %s\n",
-            endpoint->prefix, cause.message, shell_word(job->url), job->run);
+  if (s3_remove_prefix(&job->connection, contents, &cause) != 0)
+    fprintf(
+        stderr,
+        "assay-s3: warning: test data may remain below %s: %s\nto remove it later: assay-s3 remove %s %s\n",
+        endpoint->prefix, cause.message, shell_word(job->url), job->run);
   return status;
 }
 
@@ -63,12 +79,13 @@ static int run(const char *action, const char *url, const char *number, struct e
   static const struct {
     const char *name;
     int (*run)(struct job *job, struct error *error);
-  } actions[] = {{"client", serve}, {"setup", set_up}, {"remove", remove_prefix}, {"guard", guard}};
+  } actions[] = {
+      {"client", serve}, {"setup", set_up}, {"remove", remove_prefix}, {"guard", guard}, {"probe", probe}};
   size_t chosen = 0;
   while (chosen < ARRAY_SIZE(actions) && strcmp(action, actions[chosen].name) != 0)
     chosen++;
   if (chosen == ARRAY_SIZE(actions))
-    return error_set(error, ERR_BAD_INPUT, "the action must be remove, client, setup or guard");
+    return error_set(error, ERR_BAD_INPUT, "the action must be remove, client, setup, probe or guard");
   const char *bodies = getenv("S3_BODIES") ?: "";
   if (bodies[0] != '\0' && strcmp(bodies, "mixed") != 0 && strcmp(bodies, "small") != 0)
     return error_set(error, ERR_BAD_INPUT, "S3_BODIES must be mixed or small, not '%.40s'", shown(bodies));
@@ -76,6 +93,7 @@ static int run(const char *action, const char *url, const char *number, struct e
   struct job job = {url, number, strcmp(bodies, "small") != 0, {.endpoint = &endpoint}};
   const int status = s3_endpoint_make(url, number, &endpoint, error) ?: actions[chosen].run(&job, error);
   s3_close(&job.connection);
+  words_free(&endpoint.headers);
   return status;
 }
 
@@ -87,7 +105,8 @@ int main(int argc, char **argv) {
       .summary =
           "Works below the prefix assay-NUMBER/ of an S3 bucket (docs/how-to/s3.md).\n"
           "The action remove deletes what a run has left there. assay run uses the others: client executes\n"
-          "requests, setup creates the bucket, and guard checks access and removes the prefix when its input ends.\n"
+          "requests, setup creates the bucket, probe tries each feature, and guard checks access and\n"
+          "removes the prefix when its input ends.\n"
           "Exit codes: 0 success, 3 the server failed, 64 usage error or the server refused.",
       .positional = "ACTION URL NUMBER"};
   int count;

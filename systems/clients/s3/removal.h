@@ -4,8 +4,13 @@
 
 #include "systems/clients/s3/http.h"
 
-/* Removes unfinished uploads, objects and their old versions. Unlike the load, it repeats failed requests. It
- * gives up after a few rounds without progress. */
-int s3_remove_prefix(struct s3_connection *connection, struct error *error);
+/* What the prefix may hold besides objects. */
+struct s3_contents {
+  bool may_have_uploads, may_have_versions;
+};
+
+/* Removes unfinished uploads, objects and their old versions. Returns 0 only if listings have shown that none
+ * is left. It gives up after a few rounds without progress. */
+int s3_remove_prefix(struct s3_connection *connection, struct s3_contents contents, struct error *error);
 
 #endif

@@ -40,6 +40,11 @@ static void respond(struct s3_client *client, const char *line) {
   const char *error = json_string_value(json_object_get(response, "error"));
   if (error && strcmp(error, "mismatch") != 0 && strcmp(error, "timeout") != 0)
     usleep(ERROR_PAUSE_US);
+  if (s3_has_expired(&client->connection.response))
+    json_object_set_new(
+        response, "fatal",
+        json_sprintf("the credentials have expired (%s); renew AWS_SESSION_TOKEN, or use a shorter --time",
+                     client->connection.response.error));
   if (number)
     json_object_set(response, "client", number);
   char *text = json_dumps(response, JSON_COMPACT);
@@ -63,6 +68,7 @@ static void *serve_requests(void *context) {
     if (--server->idle_threads == 0)
       add_thread(server, &helpers);
     respond(&client, line);
+    s3_abort_upload(&client); /* The response must not wait for this. */
   }
   for (size_t i = 0; i < helpers.count; i++)
     pthread_join(helpers.all[i], NULL);
@@ -74,9 +80,11 @@ static void *serve_requests(void *context) {
 
 void s3_serve(const struct s3_endpoint *endpoint, bool has_mixed_bodies) {
   const double seconds = strtod(getenv("TIMEOUT") ?: "0", NULL);
-  struct server server = {
-      .unused_client = {.connection.endpoint = endpoint, .has_mixed_bodies = has_mixed_bodies},
-      .timeout_ns =
-          (int64_t)((seconds > 0 ? seconds : DEFAULT_TIMEOUT_SECONDS) * TIMEOUT_SHARE * (double)NS_PER_S)};
+  struct server server = {.unused_client = {{endpoint},
+                                            s3_send,
+                                            has_mixed_bodies,
+                                            .has_bare_etags = getenv(S3_BARE_ETAGS_VARIABLE) != NULL},
+                          .timeout_ns = (int64_t)((seconds > 0 ? seconds : DEFAULT_TIMEOUT_SECONDS) *
+                                                  TIMEOUT_SHARE * (double)NS_PER_S)};
   serve_requests(&server);
 }

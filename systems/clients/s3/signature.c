@@ -31,8 +31,9 @@ static struct hex hash_of(struct text text) {
 }
 
 /* Each step's HMAC is the key of the next. */
-static struct hex signature_of(const struct s3_endpoint *endpoint, const char *day, const char *message) {
-  const char *const steps[] = {day, endpoint->region, "s3", "aws4_request", message};
+static struct hex signature_of(const struct s3_endpoint *endpoint, const char *region, const char *day,
+                               const char *message) {
+  const char *const steps[] = {day, region, "s3", "aws4_request", message};
   unsigned char digest[SHA256_DIGEST_LENGTH];
   struct bytes key = {0};
   bytes_append_format(&key, "AWS4%s", endpoint->secret);
@@ -51,8 +52,8 @@ static int by_name(const void *first, const void *second) {
   return bytes_order(a, strcspn(a, ":"), b, strcspn(b, ":"));
 }
 
-void s3_sign(const struct s3_endpoint *endpoint, const char *method, const char *path, const char *query,
-             struct text body, struct words *headers) {
+void s3_sign(const struct s3_endpoint *endpoint, const char *region, const char *method, const char *path,
+             const char *query, struct text body, struct words *headers) {
   assert(endpoint->key_id && endpoint->secret);
   char day[16], instant[32];
   struct tm utc;
@@ -74,12 +75,12 @@ void s3_sign(const struct s3_endpoint *endpoint, const char *method, const char 
     bytes_append_format(&names, "%s%.*s", i > 0 ? ";" : "", (int)strcspn(header, ":"), header);
   }
   bytes_append_format(&canonical, "\n%s\n%s", (const char *)names.data, payload.text);
-  bytes_append_format(&scope, "%s/%s/s3/aws4_request", day, endpoint->region);
+  bytes_append_format(&scope, "%s/%s/s3/aws4_request", day, region);
   bytes_append_format(&message, ALGORITHM "\n%s\n%s\n%s", instant, (const char *)scope.data,
                       hash_of(text_of_bytes(&canonical)).text);
   words_add(headers, "authorization:" ALGORITHM " Credential=%s/%s, SignedHeaders=%s, Signature=%s",
             endpoint->key_id, (const char *)scope.data, (const char *)names.data,
-            signature_of(endpoint, day, (const char *)message.data).text);
+            signature_of(endpoint, region, day, (const char *)message.data).text);
   bytes_free(&canonical);
   bytes_free(&names);
   bytes_free(&scope);

@@ -11,7 +11,7 @@ void s3_append_encoded(struct bytes *out, const char *text, const char *kept);
 
 /* Signs a request and adds the headers for that. `headers` are "name:value" with lowercase names. `path` and
  * `query` are encoded, and the parameters are sorted. */
-void s3_sign(const struct s3_endpoint *endpoint, const char *method, const char *path, const char *query,
-             struct text body, struct words *headers);
+void s3_sign(const struct s3_endpoint *endpoint, const char *region, const char *method, const char *path,
+             const char *query, struct text body, struct words *headers);
 
 #endif

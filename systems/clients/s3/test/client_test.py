@@ -5,7 +5,7 @@ import os
 import subprocess
 import unittest
 
-from store import CREDENTIALS, Store, document, error
+from store import CREDENTIALS, Store, document, error, is_completion, refusing
 
 OK, MISMATCH = {"type": "ok"}, {"type": "fail", "error": "mismatch"}
 
@@ -40,7 +40,22 @@ class ClientTest(unittest.TestCase):
             self.assertEqual(call(("get", "head", "list")[value % 3])["value"], value)
             sizes.add(len(self.store.objects["assay-7/k-1"][0]) >> 10)
         self.assertEqual(sizes, {0, 300, 5 << 10})
-        self.assertEqual(self.store.uploads, {})
+        self.store.wait_until(lambda: not self.store.uploads)
+
+    def test_an_upload_is_aborted_after_a_timeout_and_after_an_unknown_completion(self):
+        def stall_parts(request):
+            if "partNumber" in request.query:
+                self.store.lock.wait(60)
+        call = self.start_client("mixed", timeout="3")
+        for self.store.intercept, outcome in (stall_parts, "fail"), (refusing(is_completion, 500, "InternalError"), "info"):
+            self.assertEqual(next(reply for value in range(100) if (reply := call("put", value)) != OK)["type"], outcome)
+            self.store.wait_until(lambda: not self.store.uploads)
+
+    def test_if_match_uses_the_etag_of_a_head(self):
+        self.call("put", 1)
+        self.store.intercept = lambda request: request.command == "HEAD" and (200, "", {"ETag": '"x"', "X-Amz-Meta-Assay": 1})
+        self.call("head")
+        self.assertEqual(self.call("cas", [1, 2]), MISMATCH)
 
     def test_a_request_is_not_repeated_when_a_reused_connection_closes(self):
         self.store.override = lambda request, response: None if request.command == "PUT" else response
@@ -90,7 +105,10 @@ class ClientTest(unittest.TestCase):
         body = self.store.objects["assay-7/k-1"][0]
         for wrong in b"", body[:-1], body + b"x", body[:-1] + bytes([body[-1] ^ 1]):
             self.respond((200, wrong, {}))
-            self.assertEqual(self.call("get")["value"], f"corrupt body of {len(wrong)} bytes")
+            self.assertRegex(self.call("get")["value"], f"^corrupt body of {len(wrong)} bytes,")
+        self.respond((200, b'a\0"\xff' + b"b" * 99, {"ETag": '"e\x1b"', "X-Amz-Request-Id": "R7"}))
+        self.assertEqual(self.call("get")["value"],
+                         "corrupt body of 103 bytes, request id R7, ETag e%1B, begins a%00%22%FF" + "b" * 28)
         for length in len(body), None:
             self.respond((200, body[:-1], {"Content-Length": length, "Connection": "close"}))
             self.assertEqual(self.call("get")["type"], "fail")

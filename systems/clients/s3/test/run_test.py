@@ -9,7 +9,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from store import CREDENTIALS, Store, error
+from store import CREDENTIALS, Store, error, is_completion, only_bare_etags, refusing, without
 
 BIN = os.environ["ASSAY_BIN"]
 ENVIRONMENT = {**{name: value for name, value in os.environ.items() if not name.startswith(("AWS_", "S3_"))}, **CREDENTIALS}
@@ -41,6 +41,12 @@ class RunTest(unittest.TestCase):
         for secret in CREDENTIALS.values():
             self.assertFalse(any(secret.encode() in text for text in written), secret)
         return messages
+
+    def result(self):
+        return json.loads((self.runs / "latest/result.json").read_text())
+
+    def features(self):
+        return {row["name"]: row["result"] for row in self.result()["features"]}
 
     def assert_clean(self):
         self.assertEqual((self.store.objects, self.store.uploads, self.store.versions), (FOREIGN, {}, set()))
@@ -74,31 +80,51 @@ class RunTest(unittest.TestCase):
         self.store.override = lambda request, response: (200, b"", {}) if isinstance(response[1], bytes) else response
         self.assertIn("corrupt body", self.finish(self.start(*SHORT), 1))
 
-    def test_a_store_without_conditions_does_not_pass(self):
-        self.store.put = lambda request, *rest: (
-            error(501, "NotImplemented") if "match" in str(request.headers) else Store.put(self.store, request, *rest))
-        self.assertRegex(self.finish(self.start(*SHORT), 2),
-                         "(?s)refuses If-Match.*refuses If-None-Match.*no cas operation succeeded")
-        self.finish(self.start(*SHORT, "--leave-out=cas"), 0)
-
     def test_a_store_that_refuses_a_condition_does_not_pass(self):
         for header in "If-Match", "If-None-Match":
-            self.store.put = lambda request, *rest: (
-                error(501, "NotImplemented") if header in request.headers else Store.put(self.store, request, *rest))
-            self.assertRegex(self.finish(self.start(*SHORT), 2), f"(?s)refuses {header}.*Vacuous: no cas")
-        self.finish(self.start(*SHORT, "--leave-out=cas"), 0)
+            self.store.intercept = refusing(lambda request, header=header: header in request.headers, 501, "NotImplemented")
+            self.finish(self.start(*SHORT), 2)
+            self.assertEqual(self.features()[header], "unsupported")
+
+    def test_an_ignored_condition_fails_the_run_unless_it_is_left_out(self):
+        self.store.intercept = without("If-Match")
+        self.assertIn("ignores If-Match. To accept that, use --leave-out cas:swap.", self.finish(self.start(*SHORT), 1))
+        self.assertEqual((self.result()["violation"], self.result()["history_verdict"]), ("probe", "valid"))
+        self.assertEqual((self.features()["If-Match"], self.features()["put and get"]), ("ignored", "holds"))
+        self.finish(self.start(*SHORT, "--leave-out=cas:swap"), 0)
+        self.assertEqual(self.features()["If-Match"], "not exercised")
+
+    def test_uploads_that_never_complete_do_not_pass(self):
+        self.store.intercept = refusing(is_completion, 400, "InvalidPart")
+        self.finish(self.start(*SHORT), 2)
+        self.assertEqual(self.features()["multipart"], "not exercised")
+        self.assert_clean()
+
+    def test_the_clients_use_the_region_and_the_etags_that_the_probe_found(self):
+        self.store.region, self.store.intercept = "eu-west-1", only_bare_etags
+        self.store.override = lambda _, response: (*response[:2], {**response[2], "X-Amz-Bucket-Region": "eu-west-1"})
+        self.finish(self.start(*SHORT), 0)
+        self.assert_clean()
+
+    def test_credentials_that_expire_during_the_load_give_no_verdict(self):
+        for refusal, flags in ((400, "ExpiredToken"), ["--time=1h"]), ((403, "InvalidAccessKeyId"), [*SHORT, "--live-within=1s"]):
+            self.store.requests.clear()
+            self.store.intercept = refusing(lambda _: sum("/k" in key for _, key, _ in self.store.requests) > 16, *refusal)
+            self.assertIn("may remain", self.finish(self.start(*flags), 3))
+            self.assertIn("credentials", self.result()["error"])
+            self.assertNotIn("holds", self.features().values())
 
     def test_the_prefix_is_removed_after_a_signal(self):
         self.store.defect = "ignores prefix"
         for number, code in (signal.SIGINT, 2), (signal.SIGTERM, 2), (signal.SIGHUP, 2), (signal.SIGKILL, -9):
             run = self.start("--time=100s")
-            self.store.wait_until(lambda: len(self.store.versions) > 20)
+            self.store.wait_until(lambda: len(self.store.versions) > 30)
             os.killpg(run.pid, number)
             self.finish(run, code)
             self.assert_clean()
 
     def test_a_failed_removal_prints_the_command_that_completes_it(self):
-        self.store.override = lambda request, response: error(503, "SlowDown") if "versions" in request.query else response
+        self.store.override = lambda request, response: error(403, "AccessDenied") if "versions" in request.query else response
         command = shlex.split(self.finish(self.start(*SHORT), 0).partition("to remove it later:")[2])
         self.assertTrue(self.store.versions)
         self.store.override = lambda request, response: response

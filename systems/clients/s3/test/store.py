@@ -4,6 +4,7 @@ import hashlib
 import hmac
 import itertools
 import re
+import sys
 import threading
 import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -21,6 +22,28 @@ def document(root, content):
     return 200, f' \n<?xml version="1.0"?><{root} xmlns="s3">{content}</{root}>', {}
 
 
+def without(*headers, method=None):
+    """Returns an `intercept` that makes the store ignore these headers."""
+    def intercept(request):
+        for header in headers if method in (None, request.command) else ():
+            del request.headers[header]
+    return intercept
+
+
+def refusing(condition, status=403, code="AccessDenied"):
+    """Returns an `intercept` that refuses the requests for which the condition is true."""
+    return lambda request: error(status, code) if condition(request) else None
+
+
+def only_bare_etags(request):
+    if "If-Match" in request.headers:
+        request.headers.replace_header("If-Match", f'"{request.headers["If-Match"]}"')
+
+
+def is_completion(request):
+    return request.command == "POST" and "uploadId" in request.query
+
+
 class Store(ThreadingHTTPServer):
     request_queue_size = 128
 
@@ -31,15 +54,25 @@ class Store(ThreadingHTTPServer):
         self.lock = threading.Condition()
         self.numbers = itertools.count(1)
         self.objects, self.uploads, self.versions, self.requests = {}, {}, set(), []
+        self.region = "us-east-1"
+        self.intercept = lambda request: None  # A response replaces the execution.
         self.override = lambda request, response: response  # None closes the connection.
         threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
+
+    def handle_error(self, request, client_address):
+        if not isinstance(sys.exc_info()[1], ConnectionError):
+            super().handle_error(request, client_address)
 
     def yield_to_others(self, defect):
         if self.defect == defect:
             self.lock.wait(0.03)
 
     def list(self, query):
-        prefix = "" if self.defect == "ignores prefix" else query["prefix"]
+        if "object-lock" in query:
+            return error(404, "ObjectLockConfigurationNotFoundError")
+        if "versioning" in query:
+            return document("VersioningConfiguration", "<Status>Enabled</Status>")
+        prefix = "" if self.defect == "ignores prefix" else query.get("prefix", "")
         if "uploads" in query:
             return document("ListMultipartUploadsResult", "".join(
                 f"<Upload><Key>{key}</Key><UploadId>{number}</UploadId></Upload>"
@@ -70,7 +103,7 @@ class Store(ThreadingHTTPServer):
         if "If-None-Match" in headers:
             self.yield_to_others("racy If-None-Match")
         number = str(next(self.numbers))
-        self.objects[key] = body, {"ETag": f'"e{number}"', "X-Amz-Meta-Assay": metadata}
+        self.objects[key] = body, {"ETag": f'"e{number}"', "X-Amz-Meta-Assay": metadata, "X-Amz-Version-Id": number}
         self.versions.add((key, number, "Version"))
         if request.command == "POST":
             del self.uploads[key, request.query["uploadId"]]
@@ -82,6 +115,8 @@ class Store(ThreadingHTTPServer):
         if "uploads" in request.query:
             self.uploads[name] = [request.headers["x-amz-meta-assay"]]
             return document("InitiateMultipartUploadResult", f"<UploadId>{name[1]}</UploadId>")
+        if name not in self.uploads:
+            return error(404, "NoSuchUpload")
         if request.command == "PUT":
             self.uploads[name].append(request.body)
             return 200, "", {"ETag": '"part"'}
@@ -134,7 +169,7 @@ class Handler(BaseHTTPRequestHandler):
             self.headers["Authorization"]).groups()
         if key_id != CREDENTIALS["AWS_ACCESS_KEY_ID"]:
             return error(403, "InvalidAccessKeyId")
-        if "/us-east-1/" not in scope:
+        if f"/{self.server.region}/" not in scope:
             return error(400, "AuthorizationHeaderMalformed")
         canonical = "\n".join([
             self.command, quote(path), "&".join(f"{name}={quote(value, '')}" for name, value in sorted(self.query.items())),
@@ -153,7 +188,8 @@ class Handler(BaseHTTPRequestHandler):
         self.body = self.rfile.read(int(self.headers["Content-Length"] or 0))
         with self.server.lock:
             self.server.requests.append((self.command, self.key, self.query))
-            response = self.server.override(self, self.authenticate(unquote(path)) or self.server.execute(self))
+            response = self.authenticate(unquote(path)) or self.server.intercept(self) or self.server.execute(self)
+            response = self.server.override(self, response)
         if response is None:
             self.close_connection = True
             return

@@ -1,0 +1,20 @@
+/* features.h: the table of the guarantees that an S3 store keeps (docs/how-to/s3.md). */
+#ifndef ASSAY_HARNESS_FEATURES_FEATURES_H
+#define ASSAY_HARNESS_FEATURES_FEATURES_H
+
+#include "harness/table.h"
+#include "harness/verdict/verdict.h"
+
+/* Returns the member "features" of result.json, or NULL unless a history of the model s3 was checked. */
+json_t *features_decide(const struct run_evidence *evidence, const json_t *situations, bool has_ended_early);
+
+/* Merges the rows of one run into those of a series. The worse result prevails, but "holds" over "not
+ * exercised". */
+void features_add_up(json_t *total, const json_t *rows);
+
+/* Prints the examples of the violations, and then the table. Prints nothing without rows. */
+void features_print(FILE *out, const json_t *rows);
+
+extern const struct table_column feature_columns[4];
+
+#endif
