@@ -34,13 +34,14 @@ static const struct mix turns[] = {
     {32, 1, NO_SWAP | 1 << CAS, BODIES_WHOLE, {[PUT] = 1, [SWAP] = 12, [GET] = 2, [HEAD] = 1}},
     {48, 4, 1 << DELETE, BODIES_WHOLE, {[PUT] = 3, [DELETE] = 12, [GET] = 3, [HEAD] = 1, [LIST] = 2}},
     {48, 4, 0, BODIES_WHOLE, {[PUT] = 4, [GET] = 3, [HEAD] = 1, [LIST] = 2}},
-    {16, 2, NO_UPLOAD, BODIES_MULTIPART, {[PUT] = 5, [GET] = 3, [HEAD] = 1, [LIST] = 1}},
+    {48, 4, NO_UPLOAD, BODIES_MULTIPART, {[PUT] = 6, [GET] = 2, [HEAD] = 2, [LIST] = 1}},
     {16, 1, 0, BODIES_WHOLE, {[PUT] = 6, [GET] = 3, [HEAD] = 1}},
     {24, 1, 1 << LIST, BODIES_WHOLE, {[PUT] = 1, [LIST] = 1}},
     {8, 1, NO_CREATE | 1 << CAS, BODIES_WHOLE, {[CREATE] = 9, [GET] = 1}},
     {24, 1, NO_SWAP | 1 << CAS | 1 << DELETE, BODIES_WHOLE, {[PUT] = 2, [SWAP] = 6, [DELETE] = 2, [GET] = 1}},
     {16, 1, NO_CREATE | 1 << CAS | 1 << DELETE, BODIES_WHOLE, {[CREATE] = 3, [DELETE] = 3, [GET] = 1}},
     {8, 1, 0, BODIES_WHOLE, {[PUT] = 1}},
+    {24, 1, NO_CONDITIONAL_UPLOAD | 1 << CAS, BODY_ONE_PART, {[CREATE] = 2, [SWAP] = 12, [GET] = 1}},
     {96, 4, 0, BODIES_ALL, {[PUT] = 25, [SWAP] = 40, [CREATE] = 5, [GET] = 12, [HEAD] = 6, [LIST] = 30}},
 };
 static const struct mix *const mixed = &turns[ARRAY_SIZE(turns) - 1];
