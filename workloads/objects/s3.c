@@ -22,7 +22,8 @@ enum {
 };
 
 struct mix {
-  unsigned operations, keys;
+  unsigned operations; /* Of the clients that write. Fast readers would leave them no time. */
+  unsigned keys;
   unsigned omitted_by;
   unsigned bodies;
   unsigned weights[KINDS];
@@ -30,19 +31,19 @@ struct mix {
 
 /* On one key, requests race. On four, most writes are read before another could hide their loss. */
 static const struct mix turns[] = {
-    {8, 1, NO_CREATE | 1 << CAS, BODIES_WHOLE, {[CREATE] = 9, [GET] = 1}},
-    {32, 1, NO_SWAP | 1 << CAS, BODIES_WHOLE, {[PUT] = 1, [SWAP] = 12, [GET] = 2, [HEAD] = 1}},
-    {48, 4, 1 << DELETE, BODIES_WHOLE, {[PUT] = 3, [DELETE] = 12, [GET] = 3, [HEAD] = 1, [LIST] = 2}},
-    {48, 4, 0, BODIES_WHOLE, {[PUT] = 4, [GET] = 3, [HEAD] = 1, [LIST] = 2}},
-    {48, 4, NO_UPLOAD, BODIES_MULTIPART, {[PUT] = 6, [GET] = 2, [HEAD] = 2, [LIST] = 1}},
-    {16, 1, 0, BODIES_WHOLE, {[PUT] = 6, [GET] = 3, [HEAD] = 1}},
-    {24, 1, 1 << LIST, BODIES_WHOLE, {[PUT] = 1, [LIST] = 1}},
-    {8, 1, NO_CREATE | 1 << CAS, BODIES_WHOLE, {[CREATE] = 9, [GET] = 1}},
-    {24, 1, NO_SWAP | 1 << CAS | 1 << DELETE, BODIES_WHOLE, {[PUT] = 2, [SWAP] = 6, [DELETE] = 2, [GET] = 1}},
-    {16, 1, NO_CREATE | 1 << CAS | 1 << DELETE, BODIES_WHOLE, {[CREATE] = 3, [DELETE] = 3, [GET] = 1}},
-    {8, 1, 0, BODIES_WHOLE, {[PUT] = 1}},
-    {24, 1, NO_CONDITIONAL_UPLOAD | 1 << CAS, BODY_ONE_PART, {[CREATE] = 2, [SWAP] = 12, [GET] = 1}},
-    {96, 4, 0, BODIES_ALL, {[PUT] = 25, [SWAP] = 40, [CREATE] = 5, [GET] = 12, [HEAD] = 6, [LIST] = 30}},
+    {6, 1, NO_CREATE | 1 << CAS, BODIES_WHOLE, {[CREATE] = 9, [GET] = 1}},
+    {24, 1, NO_SWAP | 1 << CAS, BODIES_WHOLE, {[PUT] = 1, [SWAP] = 12, [GET] = 2, [HEAD] = 1}},
+    {36, 4, 1 << DELETE, BODIES_WHOLE, {[PUT] = 3, [DELETE] = 12, [GET] = 3, [HEAD] = 1, [LIST] = 2}},
+    {36, 4, 0, BODIES_WHOLE, {[PUT] = 4, [GET] = 3, [HEAD] = 1, [LIST] = 2}},
+    {36, 4, NO_UPLOAD, BODIES_MULTIPART, {[PUT] = 6, [GET] = 2, [HEAD] = 2, [LIST] = 1}},
+    {12, 1, 0, BODIES_WHOLE, {[PUT] = 6, [GET] = 3, [HEAD] = 1}},
+    {18, 1, 1 << LIST, BODIES_WHOLE, {[PUT] = 1, [LIST] = 1}},
+    {6, 1, NO_CREATE | 1 << CAS, BODIES_WHOLE, {[CREATE] = 9, [GET] = 1}},
+    {18, 1, NO_SWAP | 1 << CAS | 1 << DELETE, BODIES_WHOLE, {[PUT] = 2, [SWAP] = 6, [DELETE] = 2, [GET] = 1}},
+    {12, 1, NO_CREATE | 1 << CAS | 1 << DELETE, BODIES_WHOLE, {[CREATE] = 3, [DELETE] = 3, [GET] = 1}},
+    {6, 1, 0, BODIES_WHOLE, {[PUT] = 1}},
+    {18, 1, NO_CONDITIONAL_UPLOAD | 1 << CAS, BODY_ONE_PART, {[CREATE] = 2, [SWAP] = 12, [GET] = 1}},
+    {72, 4, 0, BODIES_ALL, {[PUT] = 25, [SWAP] = 40, [CREATE] = 5, [GET] = 12, [HEAD] = 6, [LIST] = 30}},
 };
 static const struct mix *const mixed = &turns[ARRAY_SIZE(turns) - 1];
 /* Only one mixed key is deleted, because a concurrent delete can explain a read that misses an object. */
@@ -129,7 +130,7 @@ static const struct mix *continue_turn(struct draw *draw) {
       set->versions[OWN_KEYS + i] = 0;
     }
   }
-  turn->operations_left--;
+  turn->operations_left -= !draw->only_reads;
   return mix_of(turn);
 }
 
