@@ -1,5 +1,5 @@
 # The built-in S3 client.
-add_executable(assay-s3 access.c body.c calls.c endpoint.c etags.c headers.c http.c main.c probe.c removal.c retries.c
+add_executable(assay-s3 bucket/access.c body.c calls.c endpoint.c etags.c headers.c http.c main.c bucket/probe.c bucket/removal.c retries.c
   serve.c signature.c xml.c)
 target_link_libraries(assay-s3 PRIVATE assay-version assay-base PkgConfig::libcurl PkgConfig::expat PkgConfig::jansson
   PkgConfig::openssl Threads::Threads)

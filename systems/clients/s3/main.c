@@ -5,9 +5,9 @@
 #include <unistd.h>
 
 #include "base/version.h"
-#include "systems/clients/s3/access.h"
-#include "systems/clients/s3/probe.h"
-#include "systems/clients/s3/removal.h"
+#include "systems/clients/s3/bucket/access.h"
+#include "systems/clients/s3/bucket/probe.h"
+#include "systems/clients/s3/bucket/removal.h"
 #include "systems/clients/s3/serve.h"
 
 struct job {

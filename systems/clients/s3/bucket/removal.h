@@ -1,6 +1,6 @@
 /* removal.h: removes everything below the prefix of a run. */
-#ifndef ASSAY_SYSTEMS_CLIENTS_S3_REMOVAL_H
-#define ASSAY_SYSTEMS_CLIENTS_S3_REMOVAL_H
+#ifndef ASSAY_SYSTEMS_CLIENTS_S3_BUCKET_REMOVAL_H
+#define ASSAY_SYSTEMS_CLIENTS_S3_BUCKET_REMOVAL_H
 
 #include "systems/clients/s3/http.h"
 

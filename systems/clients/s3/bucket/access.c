@@ -1,4 +1,4 @@
-#include "systems/clients/s3/access.h"
+#include "systems/clients/s3/bucket/access.h"
 
 #include <stdlib.h>
 

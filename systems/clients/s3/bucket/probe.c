@@ -1,11 +1,11 @@
 /* probe.c: see probe.h. Requests may be repeated here, and reads may be stale at the weaker levels. The probe
  * therefore decides only what neither can explain, and leaves the rest to the load and its checker. */
-#include "systems/clients/s3/probe.h"
+#include "systems/clients/s3/bucket/probe.h"
 
 #include <stdarg.h>
 
-#include "systems/clients/s3/access.h"
 #include "systems/clients/s3/body.h"
+#include "systems/clients/s3/bucket/access.h"
 #include "systems/clients/s3/calls.h"
 #include "systems/clients/s3/etags.h"
 

@@ -1,11 +1,11 @@
-#include "systems/clients/s3/removal.h"
+#include "systems/clients/s3/bucket/removal.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "systems/clients/s3/access.h"
+#include "systems/clients/s3/bucket/access.h"
 
 #define THREADS 8
 #define PAUSE_US (250 * 1000)

@@ -1,7 +1,7 @@
 /* access.h: finds out before a run whether an endpoint can be used, and says why not. The functions return
  * ERR_BAD_INPUT if the server refuses, and ERR_UNAVAILABLE if it fails or does not respond. */
-#ifndef ASSAY_SYSTEMS_CLIENTS_S3_ACCESS_H
-#define ASSAY_SYSTEMS_CLIENTS_S3_ACCESS_H
+#ifndef ASSAY_SYSTEMS_CLIENTS_S3_BUCKET_ACCESS_H
+#define ASSAY_SYSTEMS_CLIENTS_S3_BUCKET_ACCESS_H
 
 #include "systems/clients/s3/retries.h"
 

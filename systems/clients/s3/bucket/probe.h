@@ -1,7 +1,7 @@
 /* probe.h: tries each feature of a store once, without concurrency, before the load. A store that ignores a
  * condition would otherwise fail on every key, for what looks like a race. */
-#ifndef ASSAY_SYSTEMS_CLIENTS_S3_PROBE_H
-#define ASSAY_SYSTEMS_CLIENTS_S3_PROBE_H
+#ifndef ASSAY_SYSTEMS_CLIENTS_S3_BUCKET_PROBE_H
+#define ASSAY_SYSTEMS_CLIENTS_S3_BUCKET_PROBE_H
 
 #include "systems/clients/s3/endpoint.h"
 #include "systems/clients/s3/xml.h"
