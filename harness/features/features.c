@@ -12,7 +12,7 @@ static const char *const state_names[] = {"not exercised", "holds", "unsupported
 static const struct feature_entry {
   const char *name, *needed[3], *optional;
 } entries[FEATURES] = {
-    [FEATURE_PUT] = {"put and get", {"put", "get", "data-read"}},
+    [FEATURE_PUT] = {"put and get", {"put", "get", "data-read"}, "head"},
     [FEATURE_DELETE] = {"delete", {"delete"}},
     [FEATURE_LIST] = {"listing", {"list"}, "list:pages"},
     [FEATURE_SWAP] = {"If-Match", {"cas:swap", "cas:swap:refused"}},

@@ -99,7 +99,7 @@ static void assign_kind(struct assignment *assignment, enum feature feature, uns
     return;
   }
   found->shared &= class;
-  add_kind(found->kinds, kind->anomaly ?: "violation", kind->count, kind->explanation ?: "");
+  add_kind(found->kinds, kind->anomaly ?: "unnamed violation", kind->count, kind->explanation ?: "");
 }
 
 /* At the weaker levels, only this finds a loss. */

@@ -42,7 +42,8 @@ static const struct mix turns[] = {
     {18, 1, NO_SWAP | 1 << CAS | 1 << DELETE, BODIES_WHOLE, {[PUT] = 2, [SWAP] = 6, [DELETE] = 2, [GET] = 1}},
     {12, 1, NO_CREATE | 1 << CAS | 1 << DELETE, BODIES_WHOLE, {[CREATE] = 3, [DELETE] = 3, [GET] = 1}},
     {6, 1, 0, BODIES_WHOLE, {[PUT] = 1}},
-    {18, 1, NO_CONDITIONAL_UPLOAD | 1 << CAS, BODY_ONE_PART, {[CREATE] = 2, [SWAP] = 12, [GET] = 1}},
+    {6, 1, NO_CONDITIONAL_UPLOAD | NO_CREATE | 1 << CAS, BODY_ONE_PART, {[CREATE] = 1}},
+    {18, 1, NO_CONDITIONAL_UPLOAD | NO_SWAP | 1 << CAS, BODY_ONE_PART, {[PUT] = 1, [SWAP] = 24, [GET] = 2}},
     {72, 4, 0, BODIES_ALL, {[PUT] = 25, [SWAP] = 40, [CREATE] = 5, [GET] = 12, [HEAD] = 6, [LIST] = 30}},
 };
 static const struct mix *const mixed = &turns[ARRAY_SIZE(turns) - 1];

@@ -75,6 +75,10 @@ json_t *s3_get(struct s3_client *client, const char *key) {
   if (!client->send(&client->connection, &(struct s3_request){"GET", key}))
     return has_error(response, "NoSuchKey") ? ok(json_null()) : fail(response->error);
   if (body_value(text_of_bytes(&response->body), client->has_mixed_bodies, &value)) {
+    const char *digits = s3_header(response, VALUE_HEADER);
+    if (digits[0] != '\0' && strtoll(digits, NULL, 10) != value)
+      return ok(
+          json_sprintf("body of %" PRId64 " with the metadata of %lld", value, strtoll(digits, NULL, 10)));
     etags_learn(key, value, s3_header(response, "etag"));
     return ok(json_integer(value));
   }
@@ -95,6 +99,10 @@ json_t *s3_head(struct s3_client *client, const char *key) {
   if (digits[0] == '\0')
     return ok(json_true());
   const int64_t value = strtoll(digits, NULL, 10);
+  const char *size = s3_header(response, "content-length");
+  if (size[0] != '\0' && strtoull(size, NULL, 10) != body_shape(value, client->has_mixed_bodies).size)
+    return ok(
+        json_sprintf("metadata of %" PRId64 " with the wrong size %llu", value, strtoull(size, NULL, 10)));
   etags_learn_for_conditions(key, value, s3_header(response, "etag"));
   return ok(json_integer(value));
 }
@@ -102,6 +110,14 @@ json_t *s3_head(struct s3_client *client, const char *key) {
 static json_t *listed_value(const char *key, const json_t *entry) {
   int64_t value;
   return etags_find_value(key, xml_text(entry, "ETag"), &value) ? json_integer(value) : json_true();
+}
+
+/* The keys of a set differ only in the number after their last dash. */
+static bool is_unknown_key(const char *key, const char *listed) {
+  const char *dash = strrchr(key, '-');
+  const size_t size = dash ? (size_t)(dash + 1 - key) : 0;
+  return dash && strncmp(key, listed, size) == 0 &&
+         listed[size + strspn(listed + size, "0123456789")] != '\0';
 }
 
 /* Appends what each entry for the key shows. Returns NULL after the last page, or else an error. */
@@ -115,9 +131,16 @@ static const char *read_pages(struct s3_client *client, struct s3_request reques
     const json_t *page = s3_result(response, "ListBucketResult"), *entry;
     if (!page)
       return response->error;
-    for (size_t i = 0; (entry = xml_child(page, "Contents", i)); i++)
-      if (strcmp(s3_listed_key(client->connection.endpoint, entry) ?: "", key) == 0)
+    for (size_t i = 0; (entry = xml_child(page, "Contents", i)); i++) {
+      const char *listed = s3_listed_key(client->connection.endpoint, entry) ?: "";
+      if (strcmp(listed, key) == 0) {
         json_array_append_new(values, listed_value(key, entry));
+      } else if (is_unknown_key(key, listed)) {
+        json_array_clear(values);
+        json_array_append_new(values, json_sprintf("listed beside the unknown key %s", listed));
+        return NULL;
+      }
+    }
     request.query[0].value = xml_text(page, "NextContinuationToken");
     if (strcmp(xml_text(page, "IsTruncated"), "false") == 0 || json_array_size(values) > 1)
       return NULL;

@@ -58,7 +58,8 @@ static int guard(struct job *job, struct error *error) {
   struct s3_contents contents = {.may_have_versions = true};
   status = s3_check_access(&job->connection, job->has_mixed_bodies, &contents.may_have_versions, error);
   contents.may_have_uploads = status == 0 && job->has_mixed_bodies;
-  if (s3_has_expired(&job->connection.response)) /* They were right at first. */
+  contents.has_marker = status == 0 && s3_put_marker(&job->connection);
+  if (status != 0 && s3_has_expired(&job->connection.response)) /* They were right at first. */
     status = ERR_UNAVAILABLE;
   s3_close(&job->connection);
   if (status == 0) {

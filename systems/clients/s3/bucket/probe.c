@@ -176,7 +176,7 @@ static void try_pages(struct probe *probe, struct trial *trial) {
   if (!succeeds(probe, s3_list(&probe->client, key, NULL, "1")))
     conclude_failure(probe, trial);
   else if (*text_in_reply(probe, "value"))
-    conclude(trial, "violated", "a listing of several pages repeats a key");
+    conclude(trial, "violated", "in a listing of several pages, a key was %s", text_in_reply(probe, "value"));
 }
 
 /* ---- The sequence ---- */
@@ -194,7 +194,7 @@ static bool run_trial(struct probe *probe, struct trial trial) {
   }
   json_array_append_new(probe->findings,
                         json_pack("{s:s, s:s, s:s, s:s}", "shape", trial.shape, "result", trial.result,
-                                  "message", trial.message, "leave_out", trial.leave_out));
+                                  "message", as_utf8(trial.message), "leave_out", trial.leave_out));
   return strcmp(trial.result, "works") == 0;
 }
 

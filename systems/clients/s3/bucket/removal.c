@@ -11,6 +11,7 @@
 #define PAUSE_US (250 * 1000)
 #define GIVE_UP_NS (8 * NS_PER_S)
 #define REFUSED_NS NS_PER_S /* Replaces GIVE_UP_NS if the server refuses */
+#define MARKER "probe-marker"
 #define PAGES_MAX 100
 
 /* A kind of thing that a bucket can list. */
@@ -219,6 +220,18 @@ static int remove_versions(struct s3_connection *connection, bool may_have_versi
   return response->status == 501 || (versioning && *xml_text(versioning, "Status") == '\0') ? 0 : status;
 }
 
+bool s3_put_marker(struct s3_connection *connection) {
+  return s3_send_with_retries(connection, &(struct s3_request){"PUT", MARKER, .body = TEXT(MARKER)});
+}
+
+static int check_marker(struct s3_connection *connection, struct error *error) {
+  if (!s3_send_with_retries(connection, &(struct s3_request){"HEAD", MARKER}))
+    return 0;
+  s3_send_with_retries(connection, &(struct s3_request){"DELETE", MARKER});
+  return error_set(error, ERR_UNAVAILABLE,
+                   "the server lists no objects but still returns one; the run's history names the keys");
+}
+
 static void add_cause(int status, const struct error *cause, struct error *error) {
   const struct error earlier = *error;
   if (status != 0)
@@ -235,6 +248,8 @@ int s3_remove_prefix(struct s3_connection *connection, struct s3_contents conten
   if (status != 0 && connection->response.error[0] != '\0') /* The server or the access to it is gone. */
     return error_set(error, status, "%s", cause.message);
   add_cause(status, &cause, error);
+  if (status == 0 && contents.has_marker)
+    add_cause(check_marker(connection, &cause), &cause, error);
   const int of_versions = remove_versions(connection, contents.may_have_versions, &cause);
   add_cause(of_versions, &cause, error);
   if (status == 0 && of_versions == 0) { /* A store with real directories keeps the empty one. */

@@ -53,7 +53,7 @@ class ClientTest(unittest.TestCase):
 
     def test_if_match_uses_the_etag_of_a_head(self):
         self.call("put", 1)
-        self.store.intercept = lambda request: request.command == "HEAD" and (200, "", {"ETag": '"x"', "X-Amz-Meta-Assay": 1})
+        self.store.override = lambda _, response: (*response[:2], {**response[2], "ETag": '"x"'})
         self.call("head")
         self.assertEqual(self.call("cas", [1, 2]), MISMATCH)
 
@@ -112,6 +112,15 @@ class ClientTest(unittest.TestCase):
         for length in len(body), None:
             self.respond((200, body[:-1], {"Content-Length": length, "Connection": "close"}))
             self.assertEqual(self.call("get")["type"], "fail")
+
+    def test_wrong_metadata_sizes_and_keys_are_results(self):
+        self.call("put", 1)
+        body, headers = self.store.objects["assay-7/k-1.tmp"] = self.store.objects["assay-7/k-1"]
+        self.assertEqual(self.call("list")["value"], "listed beside the unknown key k-1.tmp")
+        self.respond((200, body, {"X-Amz-Meta-Assay": 2}))
+        self.assertEqual(self.call("get")["value"], "body of 1 with the metadata of 2")
+        self.respond((200, b"", headers))
+        self.assertEqual(self.call("head")["value"], "metadata of 1 with the wrong size 0")
 
     def test_listings_read_every_page(self):
         for number in range(4):

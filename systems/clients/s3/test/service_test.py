@@ -100,6 +100,10 @@ class ServiceTest(unittest.TestCase):
             self.assertNotIn("empty", self.act("remove", 64))
             self.assertEqual(self.store.uploads, {})
 
+    def test_a_listing_that_omits_objects_is_not_trusted(self):
+        self.store.intercept = lambda request: "list-type" in request.query and document("ListBucketResult", "")
+        self.assertIn("lists no objects but still returns one", self.act("guard"))
+
     def test_a_bucket_without_versions_need_not_list_them(self):
         self.store.intercept = refusing(lambda request: {"versions", "versioning"} & set(request.query))
         self.store.override = lambda _, response: (*response[:2], {})
