@@ -41,7 +41,7 @@ struct setup_step {
   const char *path;         /* Path relative to the set's top directory. */
 };
 
-/* A group's place in the sequence of s3.c. It outlasts the group's sets. */
+/* The current turn of a group of S3 clients (objects/s3.c). `number` is kept when the working set changes. */
 struct turn {
   uint64_t number; /* Counts from 1 */
   uint64_t operations_left, writes;

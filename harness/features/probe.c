@@ -39,14 +39,14 @@ void probe_append_findings(const json_t *event, struct bytes *text) {
   for (size_t i = 0; probe_finding(event, i, &finding); i++) {
     assert(finding.message[0] != '\0');
     if (finding.result == PROBE_FAILED || finding.result >= PROBE_IGNORED)
-      bytes_append_format(text, "%c%s. ", toupper((unsigned char)finding.message[0]), finding.message + 1);
+      bytes_append_format(text, " %c%s.", toupper((unsigned char)finding.message[0]), finding.message + 1);
     if (finding.result >= PROBE_IGNORED &&
         !(names.data && strstr((const char *)names.data, finding.leave_out)))
       bytes_append_format(&names, "%s%s", names.size > 0 ? "," : "", finding.leave_out);
   }
   if (names.data)
     bytes_append_format(
-        text, "To accept that, use --leave-out %s. ",
+        text, " To accept that, use --leave-out %s.",
         strcmp((const char *)names.data, "cas:swap,cas:create") == 0 ? "cas" : (const char *)names.data);
   bytes_free(&names);
 }

@@ -36,7 +36,7 @@ void probe_add_client_flags(const json_t *event, struct words *words);
 
 bool probe_has_violation(const json_t *event);
 
-/* Appends a sentence and a space for each violation and failure, and then the flag that avoids the
+/* Appends a space and a sentence for each violation and failure, and then the flag that avoids the
  * violations. */
 void probe_append_findings(const json_t *event, struct bytes *text);
 

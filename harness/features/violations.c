@@ -107,8 +107,7 @@ static bool has_losses(struct assignment *assignment, const struct history *part
                        bool is_explained) {
   struct feature_violations *found = &assignment->found[feature];
   json_t *losses = losses_count(part, assignment->evidence->timeline->final_read.began_ns);
-  const int64_t lost = document_integer(losses, "lost", 0),
-                wrong = lost + document_integer(losses, "unexpected", 0);
+  const int64_t lost = document_integer(losses, "lost", 0), wrong = losses_violations(losses);
   json_decref(losses);
   found->lost += lost;
   if (wrong > 0 && !is_explained) {
@@ -165,8 +164,7 @@ static void check_class(struct assignment *assignment, unsigned class) {
 void violations_assign(const struct run_evidence *evidence, struct feature_violations found[FEATURES]) {
   for (size_t feature = 0; feature < FEATURES; feature++)
     found[feature] = (struct feature_violations){json_array(), .shared = ~0u};
-  if (evidence->check->verdict == VERDICT_VALID && document_integer(evidence->losses, "lost", 0) == 0 &&
-      document_integer(evidence->losses, "unexpected", 0) == 0)
+  if (evidence->check->verdict == VERDICT_VALID && losses_violations(evidence->losses) == 0)
     return;
   const size_t count = evidence->history->count;
   struct assignment assignment = {evidence, found, .features = xmalloc(count + 1),

@@ -70,7 +70,8 @@ static const char *obstacle_to(const struct situation *situation, const struct s
       {DATA, model_traits(text_of(system->model))->kind == OBJECT_LOCK, "locks store no data"},
       {OBJECTS, system->file_system, "it is not counted for the model fs"},
       {FILE_DATA, !settings_writes_data(settings), "only the workload data writes file data"},
-      {LISTINGS, !lists_pages(settings), "only the function list of the built-in S3 client has pages"},
+      {LISTINGS, (situation->needs & LISTINGS) && !lists_pages(settings),
+       "only the function list of the built-in S3 client has pages"},
   };
   for (size_t i = 0; i < ARRAY_SIZE(obstacles); i++)
     if ((situation->needs & obstacles[i].need) && obstacles[i].is_lacking)

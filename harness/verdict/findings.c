@@ -6,6 +6,7 @@
 
 #include "harness/availability/bounds.h"
 #include "harness/document.h"
+#include "harness/run/losses/losses.h"
 #include "harness/store/store.h"
 #include "harness/verdict/crashes.h"
 #include "harness/verdict/internal.h"
@@ -171,8 +172,7 @@ static void decide_log_error(const json_t *match, struct decision *decision) {
 }
 
 static bool has_losses(const struct run_evidence *evidence) {
-  return document_integer(evidence->losses, "lost", 0) > 0 ||
-         document_integer(evidence->losses, "unexpected", 0) > 0;
+  return losses_violations(evidence->losses) > 0;
 }
 
 void append_losses(const struct run_evidence *evidence, struct decision *decision) {

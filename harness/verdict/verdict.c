@@ -57,7 +57,7 @@ static void append_probe(const struct run_evidence *evidence, struct decision *d
   struct bytes text = {0};
   probe_append_findings(evidence->timeline->probe, &text);
   if (text.size > 0)
-    append_text(decision, " %.*s", (int)text.size - 1, (const char *)text.data);
+    append_text(decision, "%s", (const char *)text.data);
   bytes_free(&text);
 }
 

@@ -420,3 +420,8 @@ json_t *losses_count(const struct history *history, int64_t final_read_began_ns)
   history_free(losses.texts);
   return result;
 }
+
+int64_t losses_violations(const json_t *losses) {
+  return json_integer_value(json_object_get(losses, "lost")) +
+         json_integer_value(json_object_get(losses, "unexpected"));
+}

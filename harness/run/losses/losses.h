@@ -19,4 +19,7 @@
  * `final_read_began_ns` is on the history's clock; 0 means that there was no final read. */
 json_t *losses_count(const struct history *history, int64_t final_read_began_ns);
 
+/* Returns the number of lost and unexpected items, each of which is a violation. Accepts NULL. */
+int64_t losses_violations(const json_t *losses);
+
 #endif

@@ -125,9 +125,7 @@ static const char *read_pages(struct s3_client *client, struct s3_request reques
                               json_t *values, int *pages) {
   struct s3_response *response = &client->connection.response;
   for (*pages = 1; *pages <= PAGES_MAX; ++*pages) {
-    json_t *previous = json_incref(response->document); /* It holds the token. */
     client->send(&client->connection, &request);
-    json_decref(previous);
     const json_t *page = s3_result(response, "ListBucketResult"), *entry;
     if (!page)
       return response->error;

@@ -37,7 +37,7 @@ static int64_t pause_ns(const struct s3_response *response, int64_t elapsed_ns) 
   return least_ns + (int64_t)(random_seed_from_system() % (uint64_t)(least_ns / 8));
 }
 
-bool s3_send_with_retries(struct s3_connection *connection, const struct s3_request *request) {
+static bool send_attempts(struct s3_connection *connection, const struct s3_request *request) {
   const struct s3_response *response = &connection->response;
   const int64_t began_ns = time_monotonic_ns();
   for (int failures = 0;;) {
@@ -54,4 +54,14 @@ bool s3_send_with_retries(struct s3_connection *connection, const struct s3_requ
       return false;
     usleep((useconds_t)(wait_ns / 1000));
   }
+}
+
+bool s3_send_with_retries(struct s3_connection *connection, const struct s3_request *request) {
+  /* Every attempt reads the request, which may point into these. */
+  json_t *headers = json_incref(connection->response.headers),
+         *document = json_incref(connection->response.document);
+  const bool has_succeeded = send_attempts(connection, request);
+  json_decref(headers);
+  json_decref(document);
+  return has_succeeded;
 }

@@ -8,7 +8,7 @@
 bool s3_is_busy(const struct s3_response *response);
 
 /* Like s3_send(), but sets its own deadline, backs off while the server is busy, and adopts the region that
- * an error names. The request must not point into the previous response. */
+ * an error names. The request may point into the headers and the document of the previous response. */
 bool s3_send_with_retries(struct s3_connection *connection, const struct s3_request *request);
 
 #endif

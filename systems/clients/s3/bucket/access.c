@@ -95,10 +95,7 @@ static bool is_permitted(struct s3_connection *connection, const struct s3_reque
 static int delete_for_good(struct s3_connection *connection, const char *key, const char *version,
                            struct error *error) {
   const struct s3_response *response = &connection->response;
-  char *id = version ? xstrdup(version) : NULL;
-  const bool is_deleted = is_permitted(connection, &(struct s3_request){"DELETE", key, {{"versionId", id}}});
-  free(id);
-  if (is_deleted)
+  if (is_permitted(connection, &(struct s3_request){"DELETE", key, {{"versionId", version}}}))
     return !version && s3_version_id(response)
                ? delete_for_good(connection, key, s3_version_id(response), error)
                : 0;

@@ -100,7 +100,6 @@ static void delete_in_parallel(struct batch *batch) {
 static const json_t *list_page(struct s3_connection *connection, const struct leftover *kind,
                                const json_t *previous) {
   struct s3_request request = {.method = "GET"};
-  json_t *kept = json_incref(connection->response.document);
   for (size_t i = 0; kind->query[i].name; i++) {
     const char *value = kind->query[i].value;
     if (value == own_prefix)
@@ -110,7 +109,6 @@ static const json_t *list_page(struct s3_connection *connection, const struct le
     request.query[i] = (struct s3_pair){kind->query[i].name, value};
   }
   s3_send_with_retries(connection, &request);
-  json_decref(kept);
   return s3_result(&connection->response, kind->root);
 }
 
