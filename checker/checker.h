@@ -177,12 +177,21 @@ struct anomaly_title {
 /* Returns both names of a violation, as in "write skew (G2-item)". `phenomenon` may be NULL. */
 struct anomaly_title anomaly_title(const char *anomaly, const char *phenomenon);
 
+/* Returns true if the name, which may be NULL, says that acknowledged data is gone. */
+bool anomaly_is_loss(const char *anomaly);
+
 /* Checks a history. The history is not modified and may be freed before the result. Returns 0 for every
  * verdict, and an error only if the history cannot be checked at all, for example because its model is
  * unknown or its verdict depends on how it is read. */
 int check_history(const struct history *history, const struct check_options *options,
                   struct check_result *result, struct error *error);
 void check_result_free(struct check_result *result);
+
+/* Replaces the text on the other levels with a copy of `findings`. */
+void check_result_set_findings(struct check_result *result, const char *findings);
+/* A history alone cannot refute that a write would have appeared after its end, but no level means to allow
+ * that. */
+#define NO_LEVEL_FOR_LOSS "No weaker guarantee allows a loss."
 
 /* An explanation begins with these words if it gives no reason. */
 #define NO_SHORT_REASON "no short reason was confirmed on the whole history"

@@ -24,6 +24,17 @@ const char *method_words(const char *method) {
   return method != NULL && strcmp(method, "direct") == 0 ? "without a search" : "by search";
 }
 
+void check_result_set_findings(struct check_result *result, const char *findings) {
+  struct bytes sentence = {0};
+  if (result->verdict == VERDICT_INVALID)
+    bytes_append_format(&sentence, "Not %s. ", consistency_phrase(result->consistency).text);
+  bytes_append_format(&sentence, "%s", findings);
+  free(result->weaker.sentence);
+  free(result->weaker.findings);
+  result->weaker.sentence = (char *)sentence.data;
+  result->weaker.findings = xstrdup(findings);
+}
+
 void check_result_free(struct check_result *result) {
   free(result->linearization);
   free(result->steps);

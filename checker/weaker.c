@@ -5,6 +5,7 @@
 
 #include "checker/anomaly/anomaly.h"
 #include "checker/anomaly/nodes.h"
+#include "checker/anomaly/survey.h"
 
 /* The candidate bounds have two significant digits: 10 ns, 11 ns, … 99 ns, 100 ns, 110 ns and so on, up to
  * 86,000 s. */
@@ -68,18 +69,72 @@ static void find_staleness(struct weakening *weakening, struct weaker *weaker) {
     weaker->stale = GUARANTEE_FAILS;
 }
 
-/* A lost write looks like one that stays invisible until the history ends. */
-static bool may_have_lost(const struct history *history, const char *anomaly) {
-  return strcmp(anomaly, anomaly_name(ANOMALY_LOST_WRITE)) == 0 ||
-         (strcmp(anomaly, anomaly_name(ANOMALY_STALE_READ)) != 0 &&
-          nodes_crashed_between(history, INT64_MIN, INT64_MAX));
+/* Checks with a counterexample, for the rest of the time. Returns true if it finds one. */
+static bool find_violation(const struct weakening *weakening, struct consistency level, bool surveys,
+                           struct check_result *found) {
+  const struct history history = history_at_level(weakening->history, level);
+  struct check_options options = weakening->options;
+  struct error error;
+  options.minimise = true;
+  options.surveys = surveys;
+  options.time_budget_ns = options.minimise_time_ns = weakening->deadline_ns - time_monotonic_ns();
+  *found = (struct check_result){0};
+  return options.time_budget_ns > 0 && weakening->check(&history, &options, found, &error) == 0 &&
+         found->verdict == VERDICT_INVALID;
 }
 
-static void append_staleness(struct bytes *text, const struct weaker *weaker, bool is_lost) {
+/* A lost write looks like one that stays invisible until the history ends, so a bound that is a large part of
+ * the history is a reason to look at the other keys. */
+static bool has_lost_write(const struct weakening *weakening, const struct check_result *result) {
+  const char *name = anomaly_name(ANOMALY_LOST_WRITE);
+  if (anomaly_is_loss(result->anomaly) || survey_find(&result->survey, name, NULL))
+    return true;
+  if (!result->anomaly || result->survey.count > 0 ||
+      result->weaker.stale_ns <= history_span_ns(weakening->history) / 4)
+    return false;
+  struct check_result all;
+  const bool is_lost =
+      find_violation(weakening, result->consistency, true, &all) && survey_find(&all.survey, name, NULL);
+  check_result_free(&all);
+  return is_lost;
+}
+
+static bool blames_read(const struct check_result *result) {
+  for (size_t i = 0; result->roles && i < result->counterexample->count; i++)
+    if (result->roles[i] == REASON_CONTRADICTED) {
+      const struct operation *blamed = &result->counterexample->operations[i];
+      return blamed->outcome == OUTCOME_FAIL || function_answers(blamed->arguments->function);
+    }
+  return false;
+}
+
+/* On a mount, a wrong read is usually a harmless cache. A wrong write never is. */
+static void show_writes_first(const struct weakening *weakening, struct check_result *result) {
+  struct check_result writes;
+  if (find_violation(weakening, (struct consistency){.level = CONSISTENCY_WRITES}, false, &writes)) {
+    struct bytes text = {0};
+    bytes_append_format(&text, "%s\nThis violation needs no reads. There is also one that does: %.*s.",
+                        writes.explanation, (int)strcspn(result->explanation, "\n"), result->explanation);
+    free(result->explanation);
+    result->explanation = (char *)text.data;
+    result->anomaly = writes.anomaly;
+    history_free(result->counterexample);
+    free(result->roles);
+    result->counterexample = writes.counterexample;
+    result->roles = writes.roles;
+    writes.counterexample = NULL;
+    writes.roles = NULL;
+    if (result->survey.count > 0)
+      survey_put_first(&result->survey, result);
+  }
+  check_result_free(&writes);
+}
+
+static void append_staleness(struct bytes *text, const struct weaker *weaker, bool may_be_lost) {
   if (weaker->stale == GUARANTEE_HOLDS)
     bytes_append_format(text, "; reads were %s %s stale%s", weaker->is_least ? "up to" : "at most",
                         consistency_bound(weaker->stale_ns).text,
-                        is_lost ? ", or a write was lost for good" : "");
+                        may_be_lost ? ", or a write was lost for good" : "");
   else if (weaker->stale == GUARANTEE_FAILS)
     bytes_append_format(text, ", but no staleness explains the reads");
   else if (weaker->exceeded_ns > 0)
@@ -94,10 +149,14 @@ static char *describe(const struct history *history, const struct check_result *
   const struct weaker *weaker = &result->weaker;
   struct bytes text = {0};
   if (weaker->writes == GUARANTEE_FAILS) {
-    bytes_append_format(&text, "The writes alone are not linearizable either");
+    bytes_append_format(&text, "The writes alone are not linearizable either%s",
+                        result->counterexample && history_family(history) == OBJECT_FAMILY &&
+                                blames_read(result)
+                            ? "; assay check --consistency writes shows why"
+                            : "");
   } else if (weaker->writes == GUARANTEE_HOLDS) {
     bytes_append_format(&text, "Writes are%s", is_elliptical ? "" : " linearizable");
-    append_staleness(&text, weaker, may_have_lost(history, result->anomaly ?: ""));
+    append_staleness(&text, weaker, nodes_crashed_between(history, INT64_MIN, INT64_MAX));
     if (history_is_timed(history) && !history->clock.defect && clock_is_doubtful(&history->clock))
       bytes_append_format(&text, "; their staleness needs --time-unit");
   }
@@ -132,6 +191,17 @@ void weaker_find(const struct history *history, history_checker *check, const st
                            : try_level(&weakening, CONSISTENCY_SEQUENTIAL, 0);
   if (weaker->writes == GUARANTEE_UNDECIDED && weaker->sequential != GUARANTEE_HOLDS)
     return;
+  if (options->minimise && weaker->writes == GUARANTEE_FAILS &&
+      model_named(text_of(result->model)) == MODEL_POSIX && blames_read(result))
+    show_writes_first(&weakening, result);
+  if ((weaker->writes == GUARANTEE_HOLDS || weaker->sequential == GUARANTEE_HOLDS) &&
+      has_lost_write(&weakening, result)) {
+    check_result_set_findings(
+        result, anomaly_is_loss(result->anomaly)
+                    ? NO_LEVEL_FOR_LOSS
+                    : "There is also a lost write, which assay check --all shows. " NO_LEVEL_FOR_LOSS);
+    return;
+  }
   struct bytes sentence = {0};
   char *rest = describe(history, result, !consistency_is_weak(result->consistency));
   bytes_append_format(&sentence, "Not %s. %s", consistency_phrase(result->consistency).text, rest);

@@ -13,6 +13,7 @@ const char *anomaly_name(enum anomaly anomaly) {
       [ANOMALY_NON_MONOTONIC_READ] = "non-monotonic read",
       [ANOMALY_OWN_WRITE_UNSEEN] = "read-your-writes violation",
       [ANOMALY_LOST_WRITE] = "lost write",
+      [ANOMALY_LOST_APPEND] = "lost append",
       [ANOMALY_LOST_UPDATE] = "lost update",
       [ANOMALY_DIRTY_READ] = "dirty read",
       [ANOMALY_UNWRITTEN_VALUE] = "read of a value that was never written",
@@ -31,6 +32,14 @@ const char *anomaly_name(enum anomaly anomaly) {
       [ANOMALY_DOUBLE_DELETE] = "double delete",
   };
   return names[anomaly];
+}
+
+bool anomaly_is_loss(const char *anomaly) {
+  static const enum anomaly losses[] = {ANOMALY_LOST_WRITE, ANOMALY_LOST_ITEM, ANOMALY_LOST_APPEND};
+  for (size_t i = 0; anomaly && i < ARRAY_SIZE(losses); i++)
+    if (strcmp(anomaly, anomaly_name(losses[i])) == 0)
+      return true;
+  return false;
 }
 
 struct anomaly_title anomaly_title(const char *anomaly, const char *phenomenon) {

@@ -3,29 +3,43 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct anomaly_kind *survey_find(const struct survey *survey, const char *anomaly) {
+struct anomaly_kind *survey_find(const struct survey *survey, const char *anomaly, const char *phenomenon) {
   for (uint32_t i = 0; i < survey->count; i++)
-    if (strcmp(survey->kinds[i].anomaly ?: "", anomaly ?: "") == 0)
+    if (strcmp(survey->kinds[i].anomaly ?: "", anomaly ?: "") == 0 &&
+        strcmp(survey->kinds[i].phenomenon ?: "", phenomenon ?: "") == 0)
       return &survey->kinds[i];
   return NULL;
 }
 
-void survey_add(struct survey *survey, const struct check_result *found, uint32_t count) {
-  struct anomaly_kind *kind = survey_find(survey, found->anomaly);
-  if (kind && strcmp(kind->phenomenon ?: "", found->phenomenon ?: "") == 0) {
-    kind->count += count;
-    return;
-  }
+static void set_example(struct anomaly_kind *kind, const struct check_result *found) {
   assert(found->counterexample && found->explanation);
   bool *all = memset(xmalloc(found->counterexample->count), true, found->counterexample->count);
-  survey->kinds = xrealloc(survey->kinds, (survey->count + (size_t)1) * sizeof *survey->kinds);
-  survey->kinds[survey->count++] =
-      (struct anomaly_kind){.anomaly = found->anomaly,
-                            .phenomenon = found->phenomenon,
-                            .count = count,
-                            .counterexample = history_subset(found->counterexample, all, NULL),
-                            .explanation = xstrdup(found->explanation)};
+  history_free(kind->counterexample);
+  free(kind->explanation);
+  kind->counterexample = history_subset(found->counterexample, all, NULL);
+  kind->explanation = xstrdup(found->explanation);
   free(all);
+}
+
+struct anomaly_kind *survey_add(struct survey *survey, const struct check_result *found, uint32_t count) {
+  struct anomaly_kind *kind = survey_find(survey, found->anomaly, found->phenomenon);
+  if (!kind) {
+    survey->kinds = xrealloc(survey->kinds, (survey->count + (size_t)1) * sizeof *survey->kinds);
+    kind = &survey->kinds[survey->count++];
+    *kind = (struct anomaly_kind){.anomaly = found->anomaly, .phenomenon = found->phenomenon};
+    set_example(kind, found);
+  }
+  kind->count += count;
+  return kind;
+}
+
+void survey_put_first(struct survey *survey, const struct check_result *found) {
+  struct anomaly_kind *kind = survey_add(survey, found, 0);
+  kind->count = kind->count ?: 1;
+  set_example(kind, found);
+  const struct anomaly_kind first = *kind;
+  *kind = survey->kinds[0];
+  survey->kinds[0] = first;
 }
 
 /* Gives each pending part an equal share of the remaining time, and keeps those that stay undecided. */

@@ -18,10 +18,12 @@ struct survey_parts {
 void survey_make(const struct survey_parts *parts, int64_t deadline_ns, struct check_result *result);
 
 /* Counts the violation of an invalid result `count` times, and copies its example if it is the first. */
-void survey_add(struct survey *survey, const struct check_result *found, uint32_t count);
+struct anomaly_kind *survey_add(struct survey *survey, const struct check_result *found, uint32_t count);
+/* Makes the violation the example of its kind, and that kind the first. */
+void survey_put_first(struct survey *survey, const struct check_result *found);
 
-/* Returns the entry for a result's `anomaly`, or NULL. */
-struct anomaly_kind *survey_find(const struct survey *survey, const char *anomaly);
+/* Returns the entry for a result's names, or NULL. */
+struct anomaly_kind *survey_find(const struct survey *survey, const char *anomaly, const char *phenomenon);
 
 void survey_free(struct survey *survey);
 

@@ -137,8 +137,9 @@ int rewrite_and_check(const struct history *history, const bool *observes, histo
                       const struct check_options *options, struct check_result *result, struct error *error) {
   const enum consistency_level level = history->conventions.consistency.level;
   assert(level == CONSISTENCY_STALE || level == CONSISTENCY_WRITES);
-  struct rewriting rewriting = {.original = history,
-                                .view = history_at_level(history, (struct consistency){0})};
+  /* The view keeps the bound only for explanations. */
+  const struct consistency plain = {.bound_ns = history->conventions.consistency.bound_ns};
+  struct rewriting rewriting = {.original = history, .view = history_at_level(history, plain)};
   const size_t capacity = history->count + 1;
   rewriting.view.count = rewriting.view.event_count = 0;
   rewriting.view.operations = region_take(&rewriting.memory, capacity * sizeof *history->operations);

@@ -198,7 +198,7 @@ static void explain_real_time(struct calls_check *check, const struct survey *su
     initial = INITIAL_KNOWN;
   check->result->anomaly =
       anomaly_name(minimises ? naming_apply(&check->objects, part, initial, &reason) : ANOMALY_NONE);
-  if (survey_find(survey, check->result->anomaly)) {
+  if (survey_find(survey, check->result->anomaly, NULL)) {
     reason_free(&reason);
     return;
   }

@@ -14,6 +14,7 @@
 #define EARLIER_CHANGES_MAX 4u /* Changes before the culprit's invocation that a window may include */
 #define ORIGIN_CHANGES_MAX 12u /* Replaces that limit for showing the write that the culprit read */
 #define UNKNOWN_MAX 3u         /* Calls of unknown outcome that are shown although the order omits them */
+#define WIDENED_MAX 16u        /* A window with this many calls does not grow a second time */
 #define LOOK_BACK 2000u        /* Positions before its invocation at which the culprit is tried */
 
 struct window {
@@ -208,6 +209,38 @@ static void choose_calls(struct window *window) {
     drop_unrelated(window);
 }
 
+/* Returns true if the call was in progress during a kept one that uses the same part of the state. */
+static bool races_with_kept(const struct window *window, uint32_t call) {
+  const struct reason *reason = window->reason;
+  const struct operation *own = reason_operation(reason, call);
+  for (uint32_t i = window->past.given; own && i < window->past.count; i++)
+    if (window->keep[i] && reason_operation(reason, i)->invoke_event < own->complete_event &&
+        reason->model->overlap(&window->past.calls[call], &window->past.calls[i]))
+      return true;
+  return false;
+}
+
+static uint32_t count_kept(const struct window *window) {
+  uint32_t count = 0;
+  for (uint32_t i = 0; i < window->past.count; i++)
+    count += window->keep[i];
+  return count;
+}
+
+/* The order of two concurrent changes is only one of several, so the window must not begin between them: the
+ * first may be the faulty one. Returns false if the window does not. */
+static bool widen(struct window *window) {
+  for (uint32_t i = window->first > LOOK_BACK ? window->first - LOOK_BACK : 0; i < window->first; i++)
+    if (is_change(window, i) && races_with_kept(window, window->order.calls[i])) {
+      window->first = i;
+      bytes_clear(&window->reason->initial);
+      write_first_state(window);
+      choose_calls(window);
+      return true;
+    }
+  return false;
+}
+
 /* ---- The sentence ---- */
 
 /* Applies a concurrent change, unless that makes the culprit outdated. Returns false if there is none. */
@@ -297,6 +330,8 @@ bool explain_by_window(struct reason *reason, int64_t deadline_ns) {
   find_positions(&window);
   write_first_state(&window);
   choose_calls(&window);
+  while (reason->model->overlap && widen(&window) && count_kept(&window) < WIDENED_MAX)
+    continue;
   describe(&window);
   free(window.reads);
   free(window.keep);

@@ -7,6 +7,7 @@
 #include "checker/objects/posix/posix.h"
 
 #define MOVES_SHOWN 4u
+#define ENTRIES_SHOWN 6u
 
 struct trace {
   struct reason *reason;
@@ -15,6 +16,10 @@ struct trace {
   uint32_t place;  /* The name of that file, or ABSENT */
   uint32_t moves;
   uint32_t name_changer, target_changer; /* The last calls that changed the culprit's names, or NO_CALL */
+  bool may_be_stale;
+  const struct call *calls;
+  const uint32_t *later; /* The calls of the order that the culprit may precede */
+  uint32_t later_count;
 };
 
 /* Empty files cannot be told apart, so they have no origin. */
@@ -78,36 +83,59 @@ static void follow_change(struct trace *trace, uint32_t at) {
   }
 }
 
-static void describe_name(struct reason *reason, const struct object_state *state, uint32_t name,
-                          uint32_t changer) {
-  const uint32_t entry = posix_entry(state, name);
-  reason_value(reason, name);
+static void describe_entry(struct reason *reason, uint32_t entry, uint32_t changer) {
   if (entry == ABSENT || entry == DIRECTORY) {
-    reason_append(reason, entry == ABSENT ? " is absent" : " is a directory");
-  } else if (atoms_text(state->atoms, entry).size == 0) {
-    reason_append(reason, " is an empty file");
+    reason_append(reason, entry == ABSENT ? " absent" : " a directory");
+  } else if (atoms_text(reason->part->atoms, entry).size == 0) {
+    reason_append(reason, " an empty file");
   } else {
-    reason_append(reason, " is the file ");
+    reason_append(reason, " the file ");
     reason_value(reason, entry);
   }
-  if (changer == NO_CALL)
-    reason_append(reason, " from the start");
-  else
+  if (changer != NO_CALL)
     mention(reason, " after ", changer);
 }
 
-static void describe_state(const struct trace *trace, const struct object_state *state) {
+/* At the level `stale`, the culprit may see any state since its earlier invocation, so this lists them all.
+ */
+static void describe_name(const struct trace *trace, struct object_state *state, uint32_t name,
+                          uint32_t changer) {
+  struct reason *reason = trace->reason;
+  uint32_t entry = posix_entry(state, name), changes = 0;
+  reason_value(reason, name);
+  reason_append(reason, " is");
+  describe_entry(reason, entry, trace->may_be_stale ? NO_CALL : changer);
+  if (changer == NO_CALL && !trace->may_be_stale)
+    reason_append(reason, " from the start");
+  for (uint32_t i = 0; trace->may_be_stale && i < trace->later_count; i++) {
+    const bool fits = reason->model->apply(state, &trace->calls[trace->later[i]]);
+    assert(fits);
+    if (posix_entry(state, name) != entry && changes++ < ENTRIES_SHOWN) {
+      reason_append(reason, ", then");
+      describe_entry(reason, posix_entry(state, name), trace->later[i]);
+    }
+    entry = posix_entry(state, name);
+  }
+  if (changes > ENTRIES_SHOWN)
+    reason_append(reason, ", and so on (%" PRIu32 " changes)", changes);
+  state_roll_back(state, 0);
+}
+
+static void describe_state(const struct trace *trace, struct object_state *state) {
   struct reason *reason = trace->reason;
   const struct call *culprit = trace->culprit;
   const struct function *function = &reason->model->entry->functions[culprit->function];
   const unsigned errors = posix_errors(state, culprit);
-  reason_append(reason, "\nIn one order of the earlier operations, ");
-  describe_name(reason, state, culprit->posix.name, trace->name_changer);
+  reason_append(reason, "\nIn one order of the earlier operations, %s",
+                trace->may_be_stale ? "within the bound " : "");
+  describe_name(trace, state, culprit->posix.name, trace->name_changer);
   if (culprit->posix.target != culprit->posix.name) {
-    reason_append(reason, " and ");
-    describe_name(reason, state, culprit->posix.target, trace->target_changer);
+    reason_append(reason, trace->may_be_stale ? "; " : " and ");
+    describe_name(trace, state, culprit->posix.target, trace->target_changer);
   }
-  if (errors != 0)
+  if (trace->may_be_stale)
+    reason_append(reason, "; no moment gives this result");
+  else if (errors != 0)
     reason_append(reason, ", so the %s must fail with %s", function->name,
                   function->errors[__builtin_ctz(errors)]);
   else if (culprit->outcome == OUTCOME_FAIL)
@@ -146,6 +174,11 @@ void posix_trace(struct reason *reason, uint32_t culprit, const struct order *or
                         .name_changer = NO_CALL, .target_changer = NO_CALL};
   struct object_calls past = calls_before(reason->part, trace.culprit->complete);
   struct object_state state = state_make(reason->model, &past, NULL);
+  trace.may_be_stale =
+      reason->history->conventions.consistency.bound_ns > 0 && trace.culprit->effect == EFFECT_NONE;
+  trace.calls = past.calls;
+  trace.later = order->calls + earliest;
+  trace.later_count = order->count - earliest;
   if (trace.origin != NO_CALL)
     describe_origin(&trace);
   for (uint32_t i = 0; i < earliest; i++) {
