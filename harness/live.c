@@ -38,6 +38,8 @@ static size_t add_shortened(struct bytes *line, size_t room, const char *text) {
 static void describe_primary(const struct live_status *facts, bool narrow, char *out, size_t size) {
   if (facts->omits_primary)
     *out = '\0';
+  else if (facts->primary && facts->term == 0)
+    snprintf(out, size, "primary %s", facts->primary);
   else if (facts->primary)
     snprintf(out, size, "%s%s term %llu", narrow ? "" : "primary ", facts->primary,
              (unsigned long long)facts->term);

@@ -107,6 +107,13 @@ static void emit_role(struct owner *owner, size_t node, const struct node_status
   *last = (struct reported_role){status->role, status->term, time_monotonic_ns()};
 }
 
+static void on_role(void *context, size_t node, const char *role, int64_t before_ns) {
+  struct owner *owner = context;
+  emit(owner,
+       json_pack("{s:s, s:s, s:s, s:I}", "event", "role", "node", cluster_node_name(owner->cluster, node),
+                 "role", role, "before_ns", (json_int_t)before_ns));
+}
+
 static void on_status(void *context, size_t node, const struct node_status *status) {
   struct owner *owner = context;
   emit_role(owner, node, status);
@@ -410,6 +417,7 @@ static int start_supervisor(struct owner *owner, struct error *error) {
                                              .cluster = owner->cluster,
                                              .nemesis = owner->nemesis,
                                              .prepared = on_prepared,
+                                             .role = on_role,
                                              .primary = on_primary,
                                              .context = owner};
   if (status == 0)

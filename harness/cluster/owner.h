@@ -18,7 +18,10 @@
  *   {"event": "healed", "ok", "message"}        result of owner_heal()
  *   {"event": "replicas", "comparable", "equal", "nodes"}     result of owner_compare()
  *   {"event": "error", "message"}               the harness has failed
- *   {"event": "ended"}                          everything has stopped */
+ *   {"event": "ended"}                          everything has stopped
+ *
+ * Only the reference master reports terms. For other systems, "role" has no "term", and that of "primary"
+ * counts the elections. */
 #ifndef ASSAY_HARNESS_CLUSTER_OWNER_H
 #define ASSAY_HARNESS_CLUSTER_OWNER_H
 

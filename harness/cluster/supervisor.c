@@ -24,6 +24,7 @@ struct polled_node {
   struct supervisor *supervisor;
   size_t index;
   bool polling;
+  int64_t query_ns, previous_query_ns; /* when the last two queries were sent */
   struct node_facts facts;
 };
 
@@ -146,7 +147,11 @@ static void on_primary_reply(void *context, const struct reply *reply) {
   struct supervisor *supervisor = node->supervisor;
   const bool known = reply->outcome == OUTCOME_OK,
              primary = known && text_equal(reply->answer.value, text_of("true"));
+  const char *role = primary ? "primary" : "standby";
   node->polling = false;
+  if (supervisor->options.role && (known != node->facts.known || (known && primary != node->facts.primary)))
+    supervisor->options.role(supervisor->options.context, node->index, known ? role : "unknown",
+                             node->previous_query_ns);
   /* Start a new term only if the node's last response was "not primary". A period without responses does not
    * count as a change. */
   if (primary && !node->facts.primary)
@@ -167,6 +172,8 @@ static void poll_nodes(struct supervisor *supervisor) {
     if (node->polling)
       continue;
     node->polling = true;
+    node->previous_query_ns = node->query_ns;
+    node->query_ns = time_monotonic_ns();
     adapter_submit(supervisor->adapter, i, &request, on_primary_reply, node);
   }
 }

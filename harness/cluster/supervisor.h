@@ -25,6 +25,9 @@ struct supervisor_options {
    * the number of times that any node has become the primary. Called only for systems that report their
    * primary. */
   void (*primary)(void *context, int node, uint64_t term);
+  /* Called when a node's answer to the query `primary` changes; may be NULL. `role` is "primary", "standby"
+   * or "unknown". The node still had its previous role at `before_ns`. */
+  void (*role)(void *context, size_t node, const char *role, int64_t before_ns);
   void *context;
 };
 

@@ -113,7 +113,8 @@ static void handle_healed(struct runner *runner, const json_t *event) {
 
 static void handle_primary(struct runner *runner, const json_t *event) {
   snprintf(runner->primary, sizeof runner->primary, "%s", document_string(event, "node", ""));
-  runner->term = (uint64_t)document_integer(event, "term", 0);
+  if (runner->plan->settings->cluster.system->ours)
+    runner->term = (uint64_t)document_integer(event, "term", 0);
 }
 
 static void on_nemesis_line(struct child *child, const char *text) {
@@ -147,7 +148,7 @@ static void on_nemesis_line(struct child *child, const char *text) {
     handle_fault(runner, event);
   else if (strcmp(kind, "node") == 0 || strcmp(kind, "worker") == 0)
     handle_node(runner, event);
-  else if (strcmp(kind, "role") == 0)
+  else if (strcmp(kind, "role") == 0 && runner->plan->settings->cluster.system->ours)
     recovery_note_reachable(&runner->recovery, document_string(event, "node", ""),
                             strcmp(document_string(event, "role", ""), "unreachable") != 0);
   else if (strcmp(kind, "healed") == 0)

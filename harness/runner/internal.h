@@ -70,6 +70,7 @@ struct runner {
   struct listening listening;
   int64_t totals[RATE_WINDOW];
   size_t ticks;
+  int64_t log_bytes; /* the total size of the nodes' logs, as last recorded */
   json_t *addresses;
 };
 
@@ -101,6 +102,10 @@ void runner_fail_on_exit(struct runner *runner, const struct child *child);
 
 void runner_start_nemesis(struct runner *runner);
 void runner_start_clients(struct runner *runner);
+
+/* marks.c: records what relates the run's clock to the nodes' logs. */
+void runner_note_wall_clock(struct runner *runner);
+void runner_note_log_sizes(struct runner *runner);
 
 /* probing.c: runs the system's probe, if it has one, and then starts the clients. */
 void runner_start_probe(struct runner *runner);

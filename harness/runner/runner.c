@@ -288,6 +288,9 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
   runner->phase = phase;
   const int64_t now_ns = time_monotonic_ns();
   runner_note(runner, json_pack("{s:s, s:s}", "event", "phase", "phase", phase_names[phase]));
+  if (phase == RUNNING)
+    runner_note_wall_clock(runner);
+  runner_note_log_sizes(runner);
   if (runner->phase != phase)
     return;
   switch (phase) {
@@ -531,6 +534,7 @@ static void on_tick(uv_timer_t *timer) {
     live_show(&runner->live, &status);
   if (runner->ticks % RATE_WINDOW == 1)
     live_record(runner->progress, &status);
+  runner_note_log_sizes(runner);
 }
 
 static void on_signal(uv_signal_t *handle, int number) {

@@ -26,6 +26,8 @@
 
 /* The name of a run's history, without PACKED_SUFFIX. */
 #define STORE_HISTORY "history.jsonl"
+/* The sizes of the nodes' logs over time. */
+#define STORE_LOG_SIZES "logs/sizes.jsonl"
 
 /* Returns true if a test's name is usable as a directory name: it has 1 to 100 letters, digits, '.', '_' and
  * '-', does not start with a dot, and is not "latest" or "cluster". */
