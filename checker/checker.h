@@ -102,6 +102,7 @@ struct weaker {
   enum guarantee writes, stale, ordered_sequential, sequential; /* `stale` refers to any bound */
   int64_t stale_ns, exceeded_ns; /* the least bound that held and the greatest that failed; 0 for none */
   bool is_least;                 /* `stale_ns` is the least possible bound, rounded up to two digits */
+  bool has_loss;                 /* Acknowledged data is gone, so the text names no level */
   /* The text with and without the verdict before it; NULL if there is nothing to report. Owned. */
   char *sentence, *findings;
 };
@@ -177,8 +178,10 @@ struct anomaly_title {
 /* Returns both names of a violation, as in "write skew (G2-item)". `phenomenon` may be NULL. */
 struct anomaly_title anomaly_title(const char *anomaly, const char *phenomenon);
 
-/* Returns true if the name, which may be NULL, says that acknowledged data is gone. */
+/* Return true if the name, which may be NULL, says that acknowledged data is gone, or only that a read missed
+ * it. */
 bool anomaly_is_loss(const char *anomaly);
+bool anomaly_is_staleness(const char *anomaly);
 
 /* Checks a history. The history is not modified and may be freed before the result. Returns 0 for every
  * verdict, and an error only if the history cannot be checked at all, for example because its model is

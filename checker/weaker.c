@@ -83,11 +83,20 @@ static bool find_violation(const struct weakening *weakening, struct consistency
          found->verdict == VERDICT_INVALID;
 }
 
+/* One miss in the very last operation is as likely to be a delay. */
+static bool ends_with_first_miss(const struct history *history, const struct history *counterexample) {
+  return counterexample->operations[counterexample->count - 1].invoke_index ==
+             history->operations[history->count - 1].invoke_index &&
+         !nodes_crashed_between(history, INT64_MIN, INT64_MAX);
+}
+
 /* A lost write looks like one that stays invisible until the history ends, so a bound that is a large part of
  * the history is a reason to look at the other keys. */
 static bool has_lost_write(const struct weakening *weakening, const struct check_result *result) {
   const char *name = anomaly_name(ANOMALY_LOST_WRITE);
-  if (anomaly_is_loss(result->anomaly) || survey_find(&result->survey, name, NULL))
+  if (anomaly_is_loss(result->anomaly))
+    return !ends_with_first_miss(weakening->history, result->counterexample);
+  if (survey_find(&result->survey, name, NULL))
     return true;
   if (!result->anomaly || result->survey.count > 0 ||
       result->weaker.stale_ns <= history_span_ns(weakening->history) / 4)
@@ -156,7 +165,9 @@ static char *describe(const struct history *history, const struct check_result *
                             : "");
   } else if (weaker->writes == GUARANTEE_HOLDS) {
     bytes_append_format(&text, "Writes are%s", is_elliptical ? "" : " linearizable");
-    append_staleness(&text, weaker, nodes_crashed_between(history, INT64_MIN, INT64_MAX));
+    append_staleness(&text, weaker,
+                     anomaly_is_loss(result->anomaly) ||
+                         nodes_crashed_between(history, INT64_MIN, INT64_MAX));
     if (history_is_timed(history) && !history->clock.defect && clock_is_doubtful(&history->clock))
       bytes_append_format(&text, "; their staleness needs --time-unit");
   }
@@ -196,6 +207,7 @@ void weaker_find(const struct history *history, history_checker *check, const st
     show_writes_first(&weakening, result);
   if ((weaker->writes == GUARANTEE_HOLDS || weaker->sequential == GUARANTEE_HOLDS) &&
       has_lost_write(&weakening, result)) {
+    weaker->has_loss = true;
     check_result_set_findings(
         result, anomaly_is_loss(result->anomaly)
                     ? NO_LEVEL_FOR_LOSS

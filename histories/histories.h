@@ -338,6 +338,13 @@ bool operation_observes_state(const struct operation *operation);
 void operation_print(const struct operation *operation, char *out, size_t size);
 void result_print(const struct operation *operation, char *out,
                   size_t size); /* Formats only the result, which operation_print() puts after the arrow */
+struct operation_label {
+  char text[24];
+};
+/* Returns the name of the operation at a position of a counterexample: "[1]" for the first, or "T1" for a
+ * transaction, where brackets mean a list. */
+struct operation_label operation_label(bool is_transaction, size_t position);
+struct operation_label history_label(const struct history *counterexample, size_t position);
 /* Appends a line such as "  [1] index 6  enqueue 5 -> ok 5" for each of the first `most` operations. If there
  * are more, appends their number followed by `more`, a hint on where to find them. */
 void history_print(const struct history *history, size_t most, const char *more, struct bytes *out);

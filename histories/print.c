@@ -267,12 +267,22 @@ void operation_print(const struct operation *operation, char *out, size_t size) 
   copy_out(&text, out, size);
 }
 
+struct operation_label operation_label(bool is_transaction, size_t position) {
+  struct operation_label label;
+  snprintf(label.text, sizeof label.text, is_transaction ? "T%zu" : "[%zu]", position + 1);
+  return label;
+}
+
+struct operation_label history_label(const struct history *counterexample, size_t position) {
+  return operation_label(model_named(counterexample->model) == MODEL_LIST_APPEND, position);
+}
+
 void history_print(const struct history *history, size_t most, const char *more, struct bytes *out) {
   for (size_t i = 0; i < history->count && i < most; i++) {
     char text[600];
     operation_print(&history->operations[i], text, sizeof text);
-    bytes_append_format(out, "  [%zu] index %" PRIu64 "  %s\n", i + 1, history->operations[i].invoke_index,
-                        text);
+    bytes_append_format(out, "  %s index %" PRIu64 "  %s\n", history_label(history, i).text,
+                        history->operations[i].invoke_index, text);
   }
   if (history->count > most)
     bytes_append_format(out, "  … and %zu more%s\n", history->count - most, more);

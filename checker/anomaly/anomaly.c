@@ -34,12 +34,18 @@ const char *anomaly_name(enum anomaly anomaly) {
   return names[anomaly];
 }
 
+static bool is_named(const char *name, enum anomaly anomaly) {
+  return name && strcmp(name, anomaly_name(anomaly)) == 0;
+}
+
 bool anomaly_is_loss(const char *anomaly) {
-  static const enum anomaly losses[] = {ANOMALY_LOST_WRITE, ANOMALY_LOST_ITEM, ANOMALY_LOST_APPEND};
-  for (size_t i = 0; anomaly && i < ARRAY_SIZE(losses); i++)
-    if (strcmp(anomaly, anomaly_name(losses[i])) == 0)
-      return true;
-  return false;
+  return is_named(anomaly, ANOMALY_LOST_WRITE) || is_named(anomaly, ANOMALY_LOST_ITEM) ||
+         is_named(anomaly, ANOMALY_LOST_APPEND);
+}
+
+bool anomaly_is_staleness(const char *anomaly) {
+  return is_named(anomaly, ANOMALY_STALE_READ) || is_named(anomaly, ANOMALY_NON_MONOTONIC_READ) ||
+         is_named(anomaly, ANOMALY_OWN_WRITE_UNSEEN);
 }
 
 struct anomaly_title anomaly_title(const char *anomaly, const char *phenomenon) {

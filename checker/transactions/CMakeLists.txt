@@ -1,5 +1,6 @@
-target_sources(assay-check PRIVATE cycles.c example.c graph.c lists.c snapshots.c transactions.c words.c)
+target_sources(assay-check PRIVATE census.c cycles.c example.c graph.c lists.c shape.c snapshots.c transactions.c words.c)
 
 assay_test(checker-isolation test/isolation_test.c test/database.c test/orders.c LINK assay-check assay-verify-core)
 assay_test(checker-transactions test/transactions_test.c LINK assay-check assay-verify-core)
 assay_test(checker-snapshots test/snapshots_test.c LINK assay-check assay-verify-core)
+assay_test(checker-transaction-names test/names_test.c test/database.c LINK assay-check)

@@ -1,7 +1,7 @@
-/* cycles.c: sorts a view of the graph topologically, or finds a short cycle in it. */
+/* cycles.c: sorts a view of the graph topologically, or finds short cycles in it. */
 #include <string.h>
 
-#include "checker/transactions/graph.h"
+#include "checker/transactions/shape.h"
 
 /* ---- Tarjan's algorithm (1972), along the predecessors and without recursion ---- */
 
@@ -111,8 +111,10 @@ struct reached {
 struct cycle_search {
   const struct view *view;
   const uint32_t *component;
-  bool wants_single; /* Accept only cycles that begin with their only EDGE_RW */
-  uint32_t *root_of; /* For each vertex: 1 + the root that last reached it */
+  bool wants_single;               /* Accept only cycles that begin with their only EDGE_RW */
+  const struct cycle_query *query; /* May be NULL */
+  uint32_t first_slot;             /* With a query: the slot of the root that the cycle must use */
+  uint32_t *reached_in, searches;  /* For each vertex: the number of the last search that reached it */
   struct reached *queue;
   uint32_t count, capacity, most_depth;
   int64_t budget;
@@ -120,7 +122,24 @@ struct cycle_search {
   uint32_t best_weight;
 };
 
+static bool fits_query(const struct cycle_search *search, const struct reached *from, uint32_t slot) {
+  const struct view *view = search->view;
+  const struct cycle_query *query = search->query;
+  if (from->depth == 0)
+    return slot == search->first_slot;
+  if (slot == view_last_slot(view, from->vertex))
+    return true;
+  const struct edge *edge = view_edge(view, slot), *first = view_edge(view, search->first_slot);
+  if (!(query->others >> edge->kind & 1) || (query->rank && query->rank[edge->from] < query->rank[first->to]))
+    return false;
+  return query->keeps_key
+             ? view->graph->lists.steps[edge->step].key == view->graph->lists.steps[first->step].key
+             : !query->is_taken[edge - view->graph->edges];
+}
+
 static bool may_follow(const struct cycle_search *search, const struct reached *from, uint32_t slot) {
+  if (search->query)
+    return fits_query(search, from, slot);
   const bool is_rw =
       slot < view_last_slot(search->view, from->vertex) && view_edge(search->view, slot)->kind == EDGE_RW;
   return !search->wants_single || is_rw == (from->depth == 0);
@@ -130,6 +149,7 @@ static bool may_follow(const struct cycle_search *search, const struct reached *
 static bool search_from(struct cycle_search *search, uint32_t root) {
   const struct view *view = search->view;
   search->count = 0;
+  search->searches++;
   ARRAY_MAKE_ROOM(search->queue, search->count, search->capacity);
   search->queue[search->count++] = (struct reached){.vertex = root};
   for (uint32_t head = 0; head < search->count && search->queue[head].depth < search->most_depth; head++) {
@@ -139,9 +159,9 @@ static bool search_from(struct cycle_search *search, uint32_t root) {
       const uint32_t vertex = view_predecessor(view, from.vertex, slot);
       search->budget--;
       if (vertex == NONE || search->component[vertex] != search->component[root] ||
-          search->root_of[vertex] == root + 1 || !may_follow(search, &from, slot))
+          search->reached_in[vertex] == search->searches || !may_follow(search, &from, slot))
         continue;
-      search->root_of[vertex] = root + 1;
+      search->reached_in[vertex] = search->searches;
       ARRAY_MAKE_ROOM(search->queue, search->count, search->capacity);
       search->queue[search->count++] = (struct reached){vertex, slot, head, from.depth + 1};
       if (vertex == root)
@@ -175,25 +195,18 @@ static void trace(const struct cycle_search *search, struct cycle *cycle) {
     cycle->edges[cycle->count - 1].to = first_target;
 }
 
-/* Returns true if one edge can stand for two: lists, sessions and time are transitive. */
-static bool is_joinable(const struct list_step *steps, const struct edge *first, const struct edge *second) {
-  if (first->kind > EDGE_RW || second->kind > EDGE_RW)
-    return first->kind == second->kind;
-  return steps[first->step].key == steps[second->step].key && first->kind != EDGE_WR &&
-         (second->kind == EDGE_WW || (first->kind == EDGE_WW && second->kind == EDGE_WR));
-}
-
 /* Returns the number of transactions that the cycle needs. */
 static uint32_t weigh(const struct dependencies *graph, const struct cycle *cycle) {
   uint32_t weight = 0;
   for (uint32_t i = 0; i < cycle->count; i++)
-    weight += !is_joinable(graph->lists.steps, &cycle->edges[i], &cycle->edges[(i + 1) % cycle->count]);
+    weight +=
+        !edges_are_joinable(graph->lists.steps, &cycle->edges[i], &cycle->edges[(i + 1) % cycle->count]);
   return weight;
 }
 
 static void search_all(struct cycle_search *search) {
   const struct view *view = search->view;
-  search->root_of = xcalloc(view->vertex_count, sizeof *search->root_of);
+  search->reached_in = xcalloc(view->vertex_count, sizeof *search->reached_in);
   search->budget = BASE_BUDGET + 2 * (int64_t)view->graph->edge_count;
   for (uint32_t root = view->split;
        root < view->vertex_count && search->best_weight > 2 && search->budget > 0; root += 1 + view->split) {
@@ -209,7 +222,7 @@ static void search_all(struct cycle_search *search) {
     search->best_weight = weight;
     search->most_depth = search->queue[search->count - 1].depth + DEPTH_SLACK;
   }
-  free(search->root_of);
+  free(search->reached_in);
 }
 
 struct cycle view_find_cycle(const struct view *view, const struct sorting *sorting) {
@@ -225,4 +238,41 @@ struct cycle view_find_cycle(const struct view *view, const struct sorting *sort
   free(search.queue);
   free(search.current.edges);
   return search.best;
+}
+
+static void take_cycle(struct cycle_search *search) {
+  const struct view *view = search->view;
+  const struct cycle_query *query = search->query;
+  for (const struct reached *at = &search->queue[search->count - 1]; at->depth > 0;
+       at = &search->queue[at->successor])
+    if (at->slot != view_last_slot(view, search->queue[at->successor].vertex) &&
+        (query->first >> view_edge(view, at->slot)->kind & 1))
+      query->is_taken[view_edge(view, at->slot) - view->graph->edges] = true;
+  trace(search, &search->current);
+  query->found(query->context, &search->current);
+}
+
+void view_find_cycles(const struct view *view, const struct sorting *sorting,
+                      const struct cycle_query *query) {
+  assert(!query->rank || !view->split);
+  struct cycle_search search = {.view = view,
+                                .component = sorting->component,
+                                .query = query,
+                                .most_depth = query->most_depth,
+                                .reached_in = xcalloc(view->vertex_count, sizeof(uint32_t))};
+  for (uint32_t root = 0; root < view->vertex_count; root++) {
+    if (sorting->component[root] == NONE || sorting->component[root] == 0)
+      continue;
+    for (search.first_slot = view_first_slot(view, root); search.first_slot < view_last_slot(view, root);
+         search.first_slot++) {
+      const struct edge *edge = view_edge(view, search.first_slot);
+      if ((query->first >> edge->kind & 1) &&
+          (query->keeps_key || !query->is_taken[edge - view->graph->edges]) &&
+          time_monotonic_ns() < query->deadline_ns && search_from(&search, root))
+        take_cycle(&search);
+    }
+  }
+  free(search.reached_in);
+  free(search.queue);
+  free(search.current.edges);
 }

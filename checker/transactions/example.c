@@ -80,9 +80,9 @@ static void involve_step(const struct lists *lists, uint32_t step, struct instan
   instance->keys[lists->steps[step].key] = true;
 }
 
-/* Returns the number of instances. */
-static uint32_t find_instance(const struct dependencies *graph, struct violation violation,
-                              struct instance *instance) {
+/* The violation is a flaw, or one of snapshot isolation without a cycle. */
+static void find_instance(const struct dependencies *graph, struct violation violation,
+                          struct instance *instance) {
   if (violation.flaw < FLAW_KINDS) {
     const struct flaw *flaw = &graph->lists.flaws[violation.flaw];
     assert(flaw->count > 0);
@@ -90,24 +90,14 @@ static uint32_t find_instance(const struct dependencies *graph, struct violation
     involve_step(&graph->lists, flaw->append, instance);
     involve_step(&graph->lists, flaw->other_read, instance);
     involve_step(&graph->lists, flaw->other_append, instance);
-    return flaw->count;
+    return;
   }
   const struct view view = view_of(graph, violation.level);
   struct sorting sorting = view_sort(&view);
-  const uint32_t count = sorting.cyclic_count;
-  if (count > 0) {
-    const struct cycle cycle = view_find_cycle(&view, &sorting);
-    for (const struct edge *edge = cycle.edges; edge < cycle.edges + cycle.count; edge++) {
-      instance->transactions[edge->from] = true;
-      involve_step(&graph->lists, edge->kind <= EDGE_RW ? edge->step : NONE, instance);
-    }
-    free(cycle.edges);
-  } else { /* This search has ended before, so it needs no deadline. */
-    snapshots_separate(&view, &sorting, INT64_MAX, instance->transactions);
-    memset(instance->keys, true, graph->lists.key_count);
-  }
+  /* This search has ended before, so it needs no deadline. */
+  snapshots_separate(&view, &sorting, INT64_MAX, instance->transactions);
+  memset(instance->keys, true, graph->lists.key_count);
   sorting_free(&sorting);
-  return count > 0 ? count : 1;
 }
 
 /* Keeps the instance, and the reads that show that its transactions committed and where its appends are. */
@@ -145,7 +135,7 @@ static bool has_violation(const struct history *history, struct violation violat
   struct dependencies graph;
   bool has_it = dependencies_make(history, &graph, NULL) == 0;
   if (has_it && violation.flaw < FLAW_KINDS) {
-    has_it = graph.lists.flaws[violation.flaw].count > 0;
+    has_it = lists_flaw(&graph.lists, violation.flaw)->count > 0;
   } else if (has_it) {
     struct sorting sorting;
     has_it = dependencies_decide(&graph, violation.level, deadline_ns - time_monotonic_ns(), &sorting) ==
@@ -203,24 +193,158 @@ static struct history *reduce(struct history *cut, struct violation violation, b
   return smaller;
 }
 
-uint32_t example_make(struct dependencies *graph, struct violation violation, int64_t deadline_ns,
-                      struct check_result *result) {
+static struct history *cut_instance(struct dependencies *graph, struct violation violation,
+                                    int64_t deadline_ns) {
   struct instance instance = {xcalloc(graph->lists.history->count, sizeof(bool)),
                               xcalloc(graph->lists.key_count, sizeof(bool))};
-  const uint32_t count = find_instance(graph, violation, &instance);
+  find_instance(graph, violation, &instance);
   bool *keep = keep_with_witnesses(&graph->lists, &instance);
+  if (violation.flaw == FLAW_ROLLBACK ||
+      violation.flaw == FLAW_UNCOMMITTED_READ) { /* The name is about these steps. */
+    const struct flaw *flaw = &graph->lists.flaws[violation.flaw];
+    memset(keep, false, graph->lists.step_count);
+    keep[flaw->read] = keep[flaw->append] = keep[flaw->other_read] = keep[flaw->other_append] = true;
+  }
   struct history *cut = make_cut(&graph->lists, keep);
   free(instance.transactions);
   free(instance.keys);
   free(keep);
-  cut = reduce(reduce(cut, violation, true, deadline_ns), violation, false, deadline_ns);
+  return reduce(reduce(cut, violation, true, deadline_ns), violation, false, deadline_ns);
+}
+
+/* ---- Cycles. Their steps are known, and dropping more could leave another kind of violation. ---- */
+
+static bool has_kept_step(const struct lists *lists, const bool *keep, uint32_t transaction) {
+  return memchr(keep + lists->first_step[transaction], true,
+                lists->first_step[transaction + 1] - lists->first_step[transaction]) != NULL;
+}
+
+/* Returns a read that shows the append, if possible one that is kept or whose transaction is. */
+static uint32_t find_witness(const struct lists *lists, const bool *keep, uint32_t append) {
+  const struct list_step *shown = &lists->steps[append];
+  const struct groups *groups = &lists->steps_of_key;
+  uint32_t best = NONE;
+  for (uint32_t i = groups->first[shown->key]; i < groups->first[shown->key + 1]; i++) {
+    const uint32_t read = groups->items[i];
+    if (lists->steps[read].is_append || lists->steps[read].position <= shown->position)
+      continue;
+    if (keep[read])
+      return read;
+    if (best == NONE || has_kept_step(lists, keep, lists->steps[read].transaction))
+      best = read;
+  }
+  return best;
+}
+
+/* Keeps a read that shows that a transaction of unknown outcome has committed. */
+static void keep_commit(const struct lists *lists, uint32_t transaction, bool *keep) {
+  const uint32_t first = lists->first_step[transaction], end = lists->first_step[transaction + 1];
+  uint32_t best = NONE;
+  for (uint32_t i = first; i < end; i++) {
+    const uint32_t read = keep[i] && lists->steps[i].is_append ? find_witness(lists, keep, i) : NONE;
+    if (read != NONE && (best == NONE || keep[read]))
+      best = read;
+  }
+  for (uint32_t i = first; best == NONE && i < end; i++)
+    keep[i] |=
+        lists->steps[i].is_append && lists->steps[i].key == lists->steps[lists->seen_by[transaction]].key;
+  keep[best == NONE ? lists->seen_by[transaction] : best] = true;
+}
+
+static bool *keep_cycle(const struct lists *lists, const struct cycle *cycle) {
+  bool *keep = xcalloc(lists->step_count + (size_t)1, sizeof *keep);
+  const struct edge *const end = cycle->edges + cycle->count;
+  for (const struct edge *edge = cycle->edges; edge < end; edge++)
+    if (edge->kind <= EDGE_RW) {
+      const uint32_t append = lists_first_append(lists, edge->kind == EDGE_RW ? edge->to : edge->from,
+                                                 lists->steps[edge->step].key);
+      assert(append != NONE);
+      keep[edge->step] = keep[append] = true;
+    }
+  for (const struct edge *edge = cycle->edges; edge < end; edge++)
+    if (edge->kind == EDGE_WW) {
+      const uint32_t read = find_witness(lists, keep, edge->step);
+      keep[read != NONE ? read
+                        : find_witness(lists, keep,
+                                       lists_first_append(lists, edge->from, lists->steps[edge->step].key))] =
+          true;
+    }
+  for (const struct edge *edge = cycle->edges; edge < end; edge++)
+    if (lists->history->operations[edge->from].outcome == OUTCOME_INFO)
+      keep_commit(lists, edge->from, keep);
+  return keep;
+}
+
+/* Returns the cycle with the numbers that its steps and transactions have in the cut. */
+static struct cycle renumber(const struct lists *lists, const bool *keep, const struct lists *cut,
+                             const struct cycle *cycle) {
+  uint32_t *kept_before = xcalloc(lists->step_count + (size_t)1, sizeof *kept_before);
+  for (uint32_t i = 0; i < lists->step_count; i++)
+    kept_before[i + 1] = kept_before[i] + keep[i];
+  const struct cycle copy = {xmalloc(cycle->count * sizeof *cycle->edges), cycle->count, cycle->count};
+  for (uint32_t i = 0; i < cycle->count; i++) {
+    const struct edge *edge = &cycle->edges[i];
+    assert(has_kept_step(lists, keep, edge->from));
+    copy.edges[i] = (struct edge){cut->steps[kept_before[lists->first_step[edge->from]]].transaction,
+                                  cut->steps[kept_before[lists->first_step[edge->to]]].transaction,
+                                  kept_before[edge->step] & ((1u << STEP_BITS) - 1), edge->kind};
+  }
+  free(kept_before);
+  return copy;
+}
+
+/* ---- The example ---- */
+
+/* Makes the cut the counterexample, and returns its graph. */
+static struct dependencies adopt(struct history *cut, struct check_result *result) {
+  struct dependencies graph;
   cut->model = text_of(model_table[MODEL_LIST_APPEND].name);
   cut->header = (struct text){0};
   cut->conventions.consistency = result->consistency;
   result->counterexample = cut;
-  struct dependencies small;
-  dependencies_make(cut, &small, NULL);
-  example_describe(&small, violation, result);
+  dependencies_make(cut, &graph, NULL);
+  return graph;
+}
+
+void example_of_cycle(struct dependencies *graph, const struct cycle *cycle, struct check_result *result) {
+  bool *keep = keep_cycle(&graph->lists, cycle);
+  struct dependencies small = adopt(make_cut(&graph->lists, keep), result);
+  const struct cycle own = renumber(&graph->lists, keep, &small.lists, cycle);
+  example_describe_cycle(&small, &own, false, result);
+  free(own.edges);
+  free(keep);
   dependencies_free(&small);
-  return count;
+}
+
+/* Returns a shortened cycle, or an empty one. */
+static struct cycle find_cycle(const struct dependencies *graph, struct consistency level) {
+  const struct view view = view_of(graph, level);
+  struct sorting sorting = view_sort(&view);
+  struct cycle cycle = {0};
+  if (sorting.cyclic_count > 0) {
+    cycle = view_find_cycle(&view, &sorting);
+    cycle_shorten(&graph->lists, &cycle);
+  }
+  sorting_free(&sorting);
+  return cycle;
+}
+
+void example_make(struct dependencies *graph, struct violation violation, int64_t deadline_ns,
+                  struct check_result *result) {
+  struct cycle cycle = violation.flaw == FLAW_KINDS ? find_cycle(graph, violation.level) : (struct cycle){0};
+  if (cycle.count > 0) {
+    example_of_cycle(graph, &cycle, result);
+    free(cycle.edges);
+    return;
+  }
+  struct dependencies small = adopt(cut_instance(graph, violation, deadline_ns), result);
+  if (violation.flaw < FLAW_KINDS) {
+    example_describe_flaw(&small.lists, violation.flaw, result);
+  } else { /* Whatever violates snapshot isolation is not serializable. */
+    cycle = find_cycle(
+        &small, consistency_of_transactions(ISOLATION_SERIALIZABLE, consistency_order(violation.level)));
+    example_describe_cycle(&small, &cycle, true, result);
+  }
+  free(cycle.edges);
+  dependencies_free(&small);
 }

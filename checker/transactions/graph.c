@@ -191,9 +191,13 @@ static void find_losses(struct key_order *order, uint32_t seen_length) {
     const uint32_t append = order->graph->unseen[i];
     const struct operation *lost = &history->operations[order->lists->steps[append].transaction];
     if (lost->outcome == OUTCOME_OK && history_records_order(history, ORDER_OF_TIME) &&
-        lost->complete_event < history->operations[order->lists->steps[latest].transaction].invoke_event)
+        lost->complete_event < history->operations[order->lists->steps[latest].transaction].invoke_event) {
+      if (!order->graph->is_lost)
+        order->graph->is_lost = xcalloc(order->lists->step_count, sizeof(bool));
+      order->graph->is_lost[append] = true;
       lists_add_flaw(order->lists, FLAW_LOST_APPEND,
                      (struct flaw){0, order->key->longest, append, NONE, latest, {0}});
+    }
   }
 }
 
@@ -301,6 +305,7 @@ void dependencies_free(struct dependencies *graph) {
   lists_free(&graph->lists);
   free(graph->edges);
   free(graph->unseen);
+  free(graph->is_lost);
   groups_free(&graph->incoming);
 }
 

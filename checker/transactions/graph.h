@@ -15,6 +15,7 @@ enum edge_kind {
   EDGE_SESSION, /* The source's process invoked the target afterwards */
   EDGE_TIME,    /* The source completed before the target was invoked */
   EDGE_UNSEEN,  /* Continues an EDGE_RW from the end of a list to an append that no read shows */
+  EDGE_REMOVED, /* Belongs to no view */
 };
 
 struct edge {
@@ -32,6 +33,7 @@ struct dependencies {
    */
   uint32_t *unseen;
   uint32_t unseen_count, unseen_capacity;
+  bool *is_lost; /* For each step: true if it counts as a FLAW_LOST_APPEND; NULL if none does */
 };
 
 /* Fails like lists_read(). Broken keys get no edges. Free `graph` in any case. */
@@ -99,6 +101,24 @@ struct cycle {
 /* Returns a short cycle, if possible one with a single EDGE_RW. There must be one. The caller frees `edges`.
  */
 struct cycle view_find_cycle(const struct view *view, const struct sorting *sorting);
+
+/* The cycles to look for. Each goes through an edge of the kinds `first`, and otherwise through those of
+ * `others`. */
+struct cycle_query {
+  unsigned first, others; /* Bit sets of enum edge_kind */
+  bool keeps_key;         /* All edges concern one key */
+  uint32_t most_depth;
+  const uint32_t *rank; /* For each vertex: its position in a topological order of `others`; may be NULL */
+  bool *is_taken; /* For each edge: set if it has a kind of `first` and lies on a cycle that was found */
+  int64_t deadline_ns;
+  void (*found)(void *context, struct cycle *cycle);
+  void *context;
+};
+
+/* Reports the shortest cycle through each edge in turn. Unless they keep their key, no two share a taken
+ * edge. */
+void view_find_cycles(const struct view *view, const struct sorting *sorting,
+                      const struct cycle_query *query);
 
 /* Decides a level, without regard to the flaws. If it holds, `sorting` is an order for it. The budget is only
  * for the search of snapshot isolation. Free `sorting` in any case. */

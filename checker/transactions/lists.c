@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "checker/anomaly/nodes.h"
 #include "checker/common/records.h"
 #include "histories/canonical.h"
 #include "histories/jscan.h"
@@ -10,6 +11,8 @@
 /* An integer of at most this many digits is its own number. Other values are numbered from SMALL_END. */
 #define SMALL_DIGITS 9
 #define SMALL_END 1000000000u
+/* Fewer reads than this may all have gone to one side of a partition. */
+#define CONFIRMING_READS 5u
 
 /* ---- Keys and elements ---- */
 
@@ -66,6 +69,13 @@ uint32_t lists_find_append(const struct lists *lists, uint32_t key, uint32_t ele
   const uint32_t count = groups_count(&lists->appends_of_key, key),
                  at = COUNT_WHILE(i, count, lists->steps[appends[i]].value < element);
   return at < count && lists->steps[appends[at]].value == element ? appends[at] : NONE;
+}
+
+uint32_t lists_first_append(const struct lists *lists, uint32_t transaction, uint32_t key) {
+  for (uint32_t i = lists->first_step[transaction]; i < lists->first_step[transaction + 1]; i++)
+    if (lists->steps[i].is_append && lists->steps[i].key == key)
+      return i;
+  return NONE;
 }
 
 struct step_words lists_step_words(const struct lists *lists, uint32_t step) {
@@ -156,10 +166,21 @@ void lists_add_flaw(struct lists *lists, enum flaw_kind kind, struct flaw flaw) 
   lists->flaws[kind].count++;
 }
 
+const struct flaw *lists_flaw(const struct lists *lists, enum flaw_kind kind) {
+  const bool diverges = kind >= FLAW_ROLLBACK && kind <= FLAW_UNCOMMITTED_READ;
+  for (enum flaw_kind other = FLAW_ROLLBACK;
+       diverges && lists->flaws[kind].count == 0 && other <= FLAW_UNCOMMITTED_READ; other++)
+    kind = other;
+  return &lists->flaws[kind];
+}
+
 /* The longest list that the reads of one key have shown so far. */
 struct longest_list {
   uint32_t *elements, *appends; /* An element that was never appended has NONE as its append */
   uint32_t count, capacity;
+  struct flaw
+      divergence;    /* The first; its `count` is the number of reads that differ from the longest list */
+  bool has_returned; /* That read or a later one shows an element that it had replaced */
 };
 
 static void break_key(struct lists *lists, enum flaw_kind kind, struct flaw flaw) {
@@ -198,14 +219,51 @@ static void extend(struct lists *lists, struct longest_list *longest, uint32_t r
   lists->keys[lists->steps[read].key].longest = read;
 }
 
+/* Notes that a read shows the append. */
+static void note_return(const struct lists *lists, struct longest_list *longest, uint32_t append) {
+  longest->has_returned |=
+      longest->divergence.count > 0 && append != NONE && lists->steps[append].position != NONE &&
+      lists->steps[append].position >= lists->steps[longest->divergence.other_append].position;
+}
+
 /* Handles the rest of a read whose current element differs from the one that the longest list has there. */
-static void diverge(struct lists *lists, uint32_t read, struct list_elements *element, uint32_t expected) {
+static void diverge(struct lists *lists, struct longest_list *longest, uint32_t read,
+                    struct list_elements *element, uint32_t expected) {
   const uint32_t append = observe(lists, read, element);
-  if (append != NONE && expected != NONE)
-    break_key(lists, FLAW_DIVERGENCE,
-              (struct flaw){0, read, append, lists->keys[lists->steps[read].key].longest, expected, {0}});
+  if (append != NONE && expected != NONE && longest->divergence.count++ == 0)
+    longest->divergence =
+        (struct flaw){1, read, append, lists->keys[lists->steps[read].key].longest, expected, {0}};
+  note_return(lists, longest, append);
   while (lists_next_element(lists, element))
-    observe(lists, read, element);
+    note_return(lists, longest, observe(lists, read, element));
+}
+
+static const struct operation *operation_of(const struct lists *lists, uint32_t step) {
+  return &lists->history->operations[lists->steps[step].transaction];
+}
+
+/* Returns true if the second list has replaced the first, rather than existing beside it. */
+static bool is_rolled_back(const struct lists *lists, const struct longest_list *longest) {
+  const struct operation *before = operation_of(lists, longest->divergence.other_read),
+                         *after = operation_of(lists, longest->divergence.read);
+  if (longest->has_returned || lists->keys[lists->steps[longest->divergence.read].key].is_broken ||
+      !history_records_order(lists->history, ORDER_OF_TIME) || before->complete_event > after->invoke_event)
+    return false;
+  return (after->node >= 0 && after->node == before->node) || longest->divergence.count >= CONFIRMING_READS ||
+         nodes_crashed_between(lists->history, before->invoke_time_ns, after->complete_time_ns);
+}
+
+static void add_divergence(struct lists *lists, const struct longest_list *longest) {
+  struct flaw flaw = longest->divergence;
+  enum flaw_kind kind = is_rolled_back(lists, longest) ? FLAW_UNCOMMITTED_READ : FLAW_DIVERGENCE;
+  flaw.count = 0;
+  for (uint32_t at = lists->steps[flaw.other_append].position;
+       kind == FLAW_UNCOMMITTED_READ && at < longest->count; at++)
+    if (operation_of(lists, longest->appends[at])->outcome == OUTCOME_OK) {
+      flaw.other_append = longest->appends[at];
+      kind = FLAW_ROLLBACK;
+    }
+  break_key(lists, kind, flaw);
 }
 
 static void compare_read(struct lists *lists, struct longest_list *longest, uint32_t read) {
@@ -215,9 +273,11 @@ static void compare_read(struct lists *lists, struct longest_list *longest, uint
     if (length == longest->count) {
       extend(lists, longest, read, &element);
     } else if (longest->elements[length] != element.number) {
-      diverge(lists, read, &element, longest->appends[length]);
+      diverge(lists, longest, read, &element, longest->appends[length]);
       break;
     }
+  if (length > 0)
+    note_return(lists, longest, longest->appends[length - 1]);
   lists->steps[read].position = length;
 }
 
@@ -237,10 +297,13 @@ int lists_read(const struct history *history, struct lists *lists, struct error 
   for (uint32_t key = 0; key < lists->key_count && status == 0; key++) {
     status = sort_appends(lists, key, error);
     lists->keys[key] = (struct list_key){.longest = NONE};
-    longest.count = 0;
+    longest.count = longest.divergence.count = 0;
+    longest.has_returned = false;
     for (uint32_t i = groups->first[key]; i < groups->first[key + 1]; i++)
       if (!lists->steps[groups->items[i]].is_append)
         compare_read(lists, &longest, groups->items[i]);
+    if (longest.divergence.count > 0)
+      add_divergence(lists, &longest);
   }
   free(longest.elements);
   free(longest.appends);

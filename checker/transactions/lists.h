@@ -32,7 +32,11 @@ enum flaw_kind {
   FLAW_REORDERED,
   FLAW_INTERMEDIATE_READ,
   FLAW_INTERLEAVED,
+  /* Two reads diverge. In the first and the last of these three, the earlier list never returns: it had an
+     acknowledged append, or only some of unknown outcome. */
+  FLAW_ROLLBACK,
   FLAW_DIVERGENCE,
+  FLAW_UNCOMMITTED_READ,
   FLAW_LOST_APPEND, /* Refutes the levels that respect real time */
   FLAW_KINDS
 };
@@ -70,6 +74,13 @@ void lists_free(struct lists *lists);
 
 /* Counts a flaw, and keeps it if it is the first of its kind. */
 void lists_add_flaw(struct lists *lists, enum flaw_kind kind, struct flaw flaw);
+
+/* Returns the flaw of a kind. A cut has less evidence than its history, so any divergence stands for the
+ * others. */
+const struct flaw *lists_flaw(const struct lists *lists, enum flaw_kind kind);
+
+/* Returns the first append of a transaction to a key, or NONE. */
+uint32_t lists_first_append(const struct lists *lists, uint32_t transaction, uint32_t key);
 
 /* Returns true for an ok, and for a transaction of unknown outcome that some read shows. Any other one can be
  * assumed to have had no effect. */

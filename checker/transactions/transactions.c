@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "checker/anomaly/survey.h"
+#include "checker/transactions/census.h"
 #include "checker/transactions/example.h"
 
 #define REDUCTION_TIME_NS (2 * NS_PER_S)
@@ -118,7 +119,8 @@ static void find_strongest(struct check_result *result) {
   }
 }
 
-static void describe_levels(const struct history *history, struct check_result *result) {
+static void describe_levels(const struct lists *lists, struct check_result *result) {
+  const struct history *history = lists->history;
   unsigned undecided = 0;
   for (int rank = 0; rank < TRANSACTION_LEVELS; rank++)
     if (result->levels[rank] == GUARANTEE_UNDECIDED &&
@@ -126,17 +128,23 @@ static void describe_levels(const struct history *history, struct check_result *
       undecided |= 1u << rank;
   if (result->verdict == VERDICT_VALID && consistency_rank(result->consistency) == TRANSACTION_LEVELS - 1)
     return;
-  struct bytes findings = {0}, sentence = {0};
+  result->weaker.has_loss = lists->flaws[FLAW_LOST_APPEND].count + lists->flaws[FLAW_ROLLBACK].count > 0;
+  if (result->weaker.has_loss && result->strongest_levels != 0) {
+    check_result_set_findings(
+        result, "An acknowledged append is missing from all later reads, so no other level is named.");
+    return;
+  }
+  struct bytes findings = {0};
   if (result->strongest_levels == 0)
     bytes_append_format(&findings, "No level holds, not even read-committed.");
   append_levels(&findings, "The strongest level that holds is", "The strongest levels that hold are",
                 result->strongest_levels);
   append_levels(&findings, "Undecided:", "Undecided:", undecided);
-  if (result->verdict == VERDICT_INVALID)
-    bytes_append_format(&sentence, "Not %s. ", consistency_phrase(result->consistency).text);
-  bytes_append_format(&sentence, "%s", (const char *)findings.data);
-  result->weaker.findings = (char *)findings.data;
-  result->weaker.sentence = (char *)sentence.data;
+  if (result->verdict == VERDICT_VALID &&
+      result->strongest_levels != 1u << consistency_rank(result->consistency))
+    bytes_append_format(&findings, " That describes this history, not what the system guarantees.");
+  check_result_set_findings(result, (const char *)findings.data);
+  bytes_free(&findings);
 }
 
 /* ---- Examples ---- */
@@ -149,13 +157,31 @@ static void add_example(struct transactions_check *check, struct violation viola
     return;
   const int64_t deadline_ns =
       options->minimise ? time_monotonic_ns() + (options->minimise_time_ns ?: REDUCTION_TIME_NS) : 0;
-  const uint32_t count = example_make(&check->graph, violation, deadline_ns, example);
+  example_make(&check->graph, violation, deadline_ns, example);
   if (example == result && violation.flaw == FLAW_KINDS &&
       check->graph.lists.flaws[FLAW_LOST_APPEND].count > 0)
     example_mention_losses(&check->graph.lists, result);
   if (options->surveys)
-    survey_add(&result->survey, example, count);
+    survey_add(&result->survey, example,
+               violation.flaw < FLAW_KINDS ? check->graph.lists.flaws[violation.flaw].count : 0);
   check_result_free(&other);
+}
+
+static void count_cycles(struct transactions_check *check) {
+  struct survey *survey = &check->result->survey;
+  struct cycle_census census =
+      cycle_census_take(&check->graph, check->result->consistency, check->deadline_ns);
+  for (uint32_t i = 0; i < census.count; i++) {
+    struct check_result example = {.consistency = check->result->consistency};
+    example_of_cycle(&check->graph, &census.kinds[i].example, &example);
+    survey_add(survey, &example, census.kinds[i].count);
+    check_result_free(&example);
+  }
+  for (uint32_t i = 0; i < survey->count;
+       i++) /* The census may have preferred another cycle to an example. */
+    survey->kinds[i].count = survey->kinds[i].count ?: 1;
+  survey->undecided = !census.is_complete;
+  cycle_census_free(&census);
 }
 
 static bool is_weakest_failure(const struct transactions_check *check, struct consistency level) {
@@ -165,16 +191,30 @@ static bool is_weakest_failure(const struct transactions_check *check, struct co
   return check->of_graph[consistency_rank(level)] == GUARANTEE_FAILS;
 }
 
+/* The census finds the other violations of a level. */
+static bool needs_example(const struct transactions_check *check, struct consistency level) {
+  if (!check->result->counterexample || !check->options->surveys)
+    return !check->result->counterexample;
+  const struct view view = view_of(&check->graph, level);
+  struct sorting sorting = view_sort(&view);
+  const bool has_cycle = sorting.cyclic_count > 0;
+  sorting_free(&sorting);
+  return !has_cycle;
+}
+
 /* A violation of a weaker level says more, and one that needs no clock is easier to trust. */
 static void add_examples(struct transactions_check *check) {
   for (enum flaw_kind kind = next_flaw(check, 0); kind < FLAW_KINDS; kind = next_flaw(check, kind + 1))
     add_example(check, (struct violation){.flaw = kind});
   for (unsigned i = 0; i < TRANSACTION_LEVELS; i++) {
     const struct consistency level = consistency_of_transactions(i % ISOLATIONS, i / ISOLATIONS);
-    if (implies(check->result->consistency, level) && is_weakest_failure(check, level))
+    if (implies(check->result->consistency, level) && is_weakest_failure(check, level) &&
+        needs_example(check, level))
       add_example(check, (struct violation){FLAW_KINDS, level});
   }
   assert(check->result->counterexample);
+  if (check->options->surveys)
+    count_cycles(check);
 }
 
 /* ---- The check ---- */
@@ -293,7 +333,7 @@ static void conclude(struct transactions_check *check) {
                 "after its last append, or raise --time-budget");
   find_strongest(result);
   if (check->options->weaker_budget_ns > 0)
-    describe_levels(check->graph.lists.history, result);
+    describe_levels(&check->graph.lists, result);
   add_warnings(&check->graph.lists, result);
 }
 

@@ -83,6 +83,33 @@ Test(flaws, get_no_false_name) {
                 shares[0].invalid);
 }
 
+Test(flaws, get_no_false_sentence_about_levels) {
+  unsigned bounds = 0, losses = 0;
+  for (uint64_t seed = 0; seed < 600; seed++) {
+    const struct defective_store store = {
+        .seed = seed, .model = seed % STORE_QUEUE, .flaw = seed % 2 ? FLAW_LAG : FLAW_LOST_WRITE, .key = 1};
+    struct history *history = history_new();
+    defective_run(&store, history);
+    struct check_result result =
+        checked(history, (struct check_options){.minimise = true, .weaker_budget_ns = 60 * NS_PER_S});
+    const char *text = result.weaker.findings ?: "";
+    const bool claims_level = strstr(text, "Writes are") || strstr(text, "sequential");
+    if (store.flaw == FLAW_LAG) {
+      cr_expect(!strstr(text, "los"), "seed %" PRIu64 ": %s", seed, text);
+      bounds += claims_level;
+    } else if (anomaly_is_loss(result.anomaly)) {
+      const struct history *shown = result.counterexample;
+      const bool is_last = shown->operations[shown->count - 1].invoke_index ==
+                           history->operations[history->count - 1].invoke_index;
+      cr_expect(!claims_level || is_last, "seed %" PRIu64 ": %s", seed, text);
+      losses += result.weaker.has_loss;
+    }
+    check_result_free(&result);
+    history_free(history);
+  }
+  cr_expect(bounds > 100 && losses > 20, "%u, %u", bounds, losses);
+}
+
 #define STORES 6
 
 /* Returns the number of stores whose history alone is invalid with this name. */

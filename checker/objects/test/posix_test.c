@@ -205,3 +205,41 @@ Test(posix, an_errno_in_a_record_is_a_failure_only_in_this_model) {
   history_free(ours);
   history_free(other);
 }
+
+#define AT(ms, process, type, f, value)                                                                      \
+  "{:time " #ms "000000 :process " #process " :type :" type " :f :" f " :value " value "}\n"
+#define DONE(ms, f, value, result) AT(ms, 1, "invoke", f, value) AT(ms, 1, "ok", f, result)
+
+Test(posix, the_explanation_shows_the_cause) {
+  static const struct {
+    const char *history, *words;
+    size_t count;
+    int64_t bound_ns;
+  } cases[] = {
+      /* The only order puts the replace first, but it has destroyed the directory. */
+      {DONE(1, "create", ":y", "nil") AT(2, 2, "invoke", "replace", "[:x 1]")
+           DONE(3, "replace", "[:x 2]", "nil") DONE(4, "unlink", ":x", "nil") DONE(5, "mkdir", ":x", "nil")
+               AT(6, 2, "ok", "replace", "[:x 1]") DONE(7, "lstat", ":x", ":file"),
+       "replace [\"x\",1] (index 2)", 5},
+      {DONE(1, "replace", "[:y 1]", "nil") DONE(2, "replace", "[:y 2]", "nil") DONE(3, "readfile", ":y", "1")
+           DONE(4, "mkdir", ":x", "nil") DONE(5, "mkdir", ":x", "nil"),
+       "needs no reads. There is also one that does: readfile", 2},
+      {DONE(1, "replace", "[:x 1]", "nil") DONE(2, "rename", "[:x :y]", "nil") DONE(3, "readfile", ":y", "7"),
+       "within the bound \"y\" is absent, then the file 1 after rename (index 2); no moment", 3, NS_PER_S},
+  };
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    struct history *history = parsed(cases[i].history);
+    history->model = text_of("posix");
+    if (cases[i].bound_ns > 0)
+      history->conventions.consistency = (struct consistency){CONSISTENCY_STALE, cases[i].bound_ns};
+    struct check_result result =
+        checked(history,
+                (struct check_options){.minimise = true, .surveys = true, .weaker_budget_ns = 60 * NS_PER_S});
+    cr_assert(strstr(result.explanation, cases[i].words), "case %zu: %s", i, result.explanation);
+    cr_expect_eq(result.counterexample->count, cases[i].count, "case %zu", i);
+    cr_expect(cases[i].bound_ns > 0 || strcmp(result.survey.kinds[0].explanation, result.explanation) == 0,
+              "case %zu", i);
+    check_result_free(&result);
+    history_free(history);
+  }
+}

@@ -108,6 +108,12 @@ static void execute(struct simulation *simulation, struct client *client) {
   bytes_append_u8(&client->result, ']');
 }
 
+static void roll_back(struct simulation *simulation) {
+  for (struct list *list = simulation->lists; list < simulation->lists + simulation->next_key; list++)
+    while (list->count > 0 && list->commits[list->count - 1] + 10 > simulation->commits)
+      list->count--;
+}
+
 static void commit(struct simulation *simulation, struct client *client) {
   client->has_failed = false;
   for (unsigned i = 0; i < client->step_count; i++) {
@@ -118,6 +124,10 @@ static void commit(struct simulation *simulation, struct client *client) {
   client->has_failed &= !chance(simulation, simulation->database->no_abort);
   if (client->has_failed && !chance(simulation, simulation->database->nonsense))
     return;
+  if (simulation->database->dropped > 0 && chance(simulation, simulation->database->dropped))
+    return;
+  if (simulation->database->rollback > 0 && chance(simulation, simulation->database->rollback))
+    roll_back(simulation);
   simulation->commits++;
   for (unsigned i = 0; i < client->step_count; i++) {
     struct list *list = &simulation->lists[client->steps[i].key];
@@ -132,6 +142,7 @@ static void answer(struct simulation *simulation, struct client *client, enum ou
   if (outcome == OUTCOME_OK)
     result = (struct answer){.code = ANSWER_OK, .value = text_of_bytes(&client->result)};
   history_complete(simulation->history, client->position, outcome, &result, 0);
+  simulation->history->operations[client->position].node = 1;
   client->has_answered = true;
 }
 

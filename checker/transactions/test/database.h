@@ -16,6 +16,8 @@ struct database {
   double any_version;                /* A read returns any committed list */
   double no_abort;                   /* A conflict is ignored */
   double nonsense;                   /* A list is damaged, or a failed transaction commits */
+  double dropped;                    /* A commit is acknowledged and has no effect */
+  double rollback;                   /* A commit first undoes the last ten */
 };
 
 struct history *database_run(const struct database *database, uint64_t seed);

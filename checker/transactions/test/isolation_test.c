@@ -58,6 +58,7 @@ static unsigned compare_with_all_orders(const struct database *database, uint64_
     REQUIRE(accepts(history, &result), history, seed);
   else
     REQUIRE(result.anomaly && !some_order_explains(result.counterexample, result.consistency), history, seed);
+  REQUIRE(result.survey.undecided == 0, history, seed);
   for (uint32_t i = 1; i < result.survey.count; i++)
     REQUIRE(!some_order_explains(result.survey.kinds[i].counterexample, result.consistency), history, seed);
   check_result_free(&result);

@@ -11,6 +11,7 @@
 #define OK(process, steps) BEGIN(process, steps) END(process, steps)
 #define FAIL(process, steps) BEGIN(process, steps) EVENT(process, "fail", steps)
 #define INFO(process, steps) BEGIN(process, steps) EVENT(process, "info", steps)
+#define KILL "{:process :nemesis :type :info :f :kill}\n"
 #define A(key, element) "[:append " #key " " #element "]"
 #define R(key, elements) "[:r " #key " [" #elements "]]"
 
@@ -28,45 +29,62 @@ Test(transactions, anomalies_have_their_names) {
     const char *title, *levels, *lines, *words;
     size_t count;
   } cases[] = {
-      {"dirty read (G1a)", "nnnnnnnnn", FAIL(1, A(x, 1)) OK(2, R(x, 1)), "but [1], which appended it, failed",
+      {"dirty read (G1a)", "nnnnnnnnn", FAIL(1, A(x, 1)) OK(2, R(x, 1)), "but T1, which appended it, failed",
        2},
-      {"intermediate read (G1b)", "nnnnnnnnn", OK(1, A(1, 1) A(1, 2)) OK(2, R(1, 1)), "up to 1, which is not",
-       2},
+      {"intermediate read (G1b)", "nnnnnnnnn", OK(1, A(1, 1) A(1, 2)) OK(2, R(1, 1)),
+       "ends with 1, which is not", 2},
       {"read of a value that was never written (garbage-read)", "nnnnnnnnn", OK(1, A(2, 7)) OK(2, R(1, 7)),
-       "key 1 with 7", 1},
+       "key 1 and saw 7", 1},
       {"duplicate write (duplicate-elements)", "nnnnnnnnn", OK(1, A(1, 1)) OK(2, R(1, 1 1)), "1 twice", 2},
-      {"own append unseen (internal)", "nnnnnnnnn", OK(1, A(1, 1) R(1, )), "without 1", 1},
+      {"own append unseen (internal)", "nnnnnnnnn", OK(1, A(1, 1) R(1, )), "did not see 1", 1},
       {"read of a future write (future-read)", "nnnnnnnnn", OK(1, R(1, 1) A(1, 1)), "only afterwards", 1},
       {"appends out of order", "nnnnnnnnn", OK(1, A(1, 1) A(1, 2)) OK(2, R(1, 2 1)), "no 1 before 2", 2},
       {"dirty write (G0)", "nnnnnnnnn", OK(1, A(1, 1) A(1, 2)) OK(2, A(1, 3)) OK(3, R(1, 1 3 2)),
-       "3 of [2] directly after 1", 3},
+       "3, which T2 appended, directly after 1", 3},
       {"dirty write (G0)", "nnnnnnnnn",
        OK(1, A(1, 1) A(2, 1)) OK(2, A(1, 2) A(2, 2)) OK(3, R(1, 1 2) R(2, 2 1)),
-       "[2] precedes [1] because [3] read key 2 with 2 of [2] b", 3},
+       "\nT2 precedes T1 because T1 appended 1 to key 2 after T2 appended 2: T3 saw them in that order.\n",
+       3},
       {"diverging lists (incompatible-order)", "nnnnnnnnn", OK(1, A(1, 1) R(1, 1)) OK(2, A(1, 2) R(1, 2)),
-       "2 where [1] read 1", 2},
+       "2 where T1 saw 1", 2},
       {"circular information flow (G1c)", "nnnnnnnnn", OK(1, A(1, 1) R(2, 1)) OK(2, A(2, 1) R(1, 1)),
-       "with 1 of [2]", 2},
+       "saw 1, which T2 appended", 2},
       {"lost update (G-single)", "yyynnnnnn", OK(1, R(1, ) A(1, 1)) OK(2, R(1, ) A(1, 2)),
        "both appended to key 1", 2},
       {"write conflict (G-single)", "yyynnnnnn", OK(1, R(1, ) A(2, 1) A(3, 1)) OK(2, R(2, ) A(1, 1) A(3, 2)),
        "both appended to key 3", 2},
       {"fractured read (G-single)", "yyynnnnnn", OK(1, A(1, 1) A(2, 1)) OK(2, R(1, 1) R(2, )),
-       "key 2 without 1 of [1]", 2},
+       "key 2 and did not see 1, which T1 appended", 2},
       {"non-repeatable read (G-single)", "yyynnnnnn", OK(1, A(1, 1)) OK(2, R(1, ) R(1, 1)),
-       "key 1 with 1 of [1]", 2},
+       "key 1 and saw 1, which T1 appended", 2},
       {"long fork (G-nonadjacent)", "yyynnnnnn",
-       OK(1, A(1, 1)) OK(2, A(2, 1)) OK(3, R(1, 1) R(2, )) OK(4, R(1, ) R(2, 1)), "[4] precedes [1]", 4},
+       OK(1, A(1, 1)) OK(2, A(2, 1)) OK(3, R(1, 1) R(2, )) OK(4, R(1, ) R(2, 1)), "T4 precedes T1", 4},
+      {"long fork (G-nonadjacent)", "yyynnnnnn",
+       OK(1, A(x, 1)) OK(2, R(x, ) A(y, 1)) OK(3, R(x, 1) R(y, )) OK(4, A(y, 2) R(x, )) OK(5, R(y, 1 2)),
+       "T5 saw them", 5},
+      {"anti-dependency cycle (G-nonadjacent)", "yynnnnnnn",
+       OK(1, R(a, ) A(d, 2)) OK(2, A(a, 1) A(b, 1)) OK(3, A(b, 2) R(c, )) OK(4, A(c, 1) A(d, 1))
+           OK(5, R(b, 1 2) R(d, 1 2)),
+       "T1 -> T2 -> T3 -> T4 -> T1", 5},
+      {"lost append (incompatible-order)", "nnnnnnnnn",
+       INFO(9, A(1, 9)) OK(1, A(1, 1)) OK(1, R(1, 9 1)) KILL OK(2, A(1, 2) R(1, 2)),
+       "saw 2 but not 1, which T2 had seen before; T1 appended it and was ack", 3},
+      {"dirty read (incompatible-order)", "nnnnnnnnn",
+       INFO(9, A(1, 1)) OK(1, R(1, 1)) KILL OK(2, A(1, 2) R(1, 2)), "unknown outcome", 3},
+      {"diverging lists (incompatible-order)", "nnnnnnnnn",
+       OK(1, A(1, 1) R(1, 1)) KILL OK(2, A(1, 2) R(1, 2)) OK(1, R(1, 1)), "only grow", 2},
+      {"diverging lists (incompatible-order)", "nnnnnnnnn",
+       OK(1, A(1, 1) R(1, 1)) KILL OK(2, A(1, 2) R(1, 2 1)), "only grow", 2},
       {"write skew (G2-item)", "yyyyynnnn",
-       OK(1, R(1, ) A(2, 1)) OK(3, A(5, 1)) OK(2, R(5, 1) R(2, ) A(1, 1)), "[1] read key 1 without 1 of [2]",
-       2},
+       OK(1, R(1, ) A(2, 1)) OK(3, A(5, 1)) OK(2, R(5, 1) R(2, ) A(1, 1)),
+       "T1 read key 1 and did not see 1, which T2 appended", 2},
       {"stale read (G-single-realtime)", "yyyyynyyn", OK(1, A(1, 1)) OK(2, R(1, )),
-       "[1] completed before [2] began", 2},
+       "T1 completed before T2 began", 2},
       {"read-your-writes violation (G-single-process)", "yyyynnynn",
        OK(1, A(1, 1)) FAIL(1, A(2, 1)) OK(1, R(1, )), "one process ran", 2},
       {"non-monotonic read (G-single-realtime)", "yyyyynyyn", INFO(1, A(1, 1)) OK(2, R(1, 1)) OK(3, R(1, )),
-       "[3] precedes [1]", 3},
-      {"lost append (G0-realtime)", "yynyynyyn", OK(1, A(1, 1)) OK(2, A(1, 2)) OK(3, R(1, 2)), "without 1",
+       "T3 precedes T1", 3},
+      {"lost append (G0-realtime)", "yynyynyyn", OK(1, A(1, 1)) OK(2, A(1, 2)) OK(3, R(1, 2)), "but not 1",
        3},
       {NULL, "yyyyyyyyy", OK(1, "[:append #{2 1} #{3}] [:r #{1 2} [#{3}]]")},
       {NULL, "yyyyyyyyy", INFO(1, "[:r 1 #{7}]" A(1, 1))},
@@ -97,7 +115,8 @@ Test(transactions, the_strongest_levels_are_reported) {
   struct check_result result = checked(history, thorough);
   cr_assert_eq(result.verdict, VERDICT_VALID);
   cr_assert_str_eq(result.weaker.findings,
-                   "The strongest levels that hold are strong-session-serializable, strong-read-committed.");
+                   "The strongest levels that hold are strong-session-serializable, strong-read-committed. "
+                   "That describes this history, not what the system guarantees.");
   check_result_free(&result);
   history_free(history);
 }
