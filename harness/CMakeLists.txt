@@ -38,7 +38,8 @@ add_library(assay-harness STATIC
   store/store.c store/find.c store/recover.c store/parts.c store/list.c store/prune.c store/compress.c store/excerpt.c store/pack.c store/pack_readme.c
   store/whole.c
   store/origin.c store/pack_list.c store/private.c replay/recipe.c
-  check/explanation.c check/explanation_text.c check/leaderships.c check/timeline.c check/anomalies.c check/check.c check/checked.c check/check_flags.c check/explain.c
+  check/explanation.c check/explanation_events.c check/explanation_text.c check/split_brain.c
+  check/leaderships.c check/timeline.c check/anomalies.c check/check.c check/checked.c check/check_flags.c check/explain.c
   check/export.c check/follow.c check/model_process.c check/recheck.c
   replay/recorded_schedule.c replay/rerun.c replay/replay.c replay/shrink.c
   compare/compare.c compare/gaps.c system/system.c system/try.c system/try_files.c
@@ -53,7 +54,7 @@ add_library(assay-harness STATIC
   bench/histogram.c bench/machine.c bench/work.c bench/peers/assay.c bench/peers/etcd.c bench/peers/peer.c bench/peers/wire.c
   bench/peers/zookeeper.c
   report/command.c report/report.c report/page.c report/counterexample.c report/lifelines.c report/html.c report/history_page.c
-  report/aliases.c report/cycle.c report/tables/errors.c report/tables/findings.c
+  report/aliases.c report/cycle.c report/logs/excerpts.c report/logs/section.c report/tables/errors.c report/tables/findings.c
   report/explorer.c report/blocks.c report/order.c report/circumstances.c ${assets})
 add_subdirectory(attach)
 add_subdirectory(run)

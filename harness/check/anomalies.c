@@ -18,7 +18,7 @@ static void append_example(struct bytes *text, const struct history *counterexam
 static void append_share(struct bytes *text, const struct check_result *result, uint32_t count) {
   char some[COUNT_TEXT_SIZE], all[COUNT_TEXT_SIZE];
   if (result->survey.parts == 0) {
-    bytes_append_format(text, "%s or more", count_text(count, some));
+    bytes_append_format(text, "%s found", count_text(count, some));
     return;
   }
   bytes_append_format(text, "%s of %s %s%s", count_text(count, some), count_text(result->survey.parts, all),
@@ -38,7 +38,9 @@ void anomalies_append(struct bytes *text, const struct check_result *result) {
     bytes_append_u8(text, '\n');
     append_example(text, kind->counterexample, kind->explanation);
   }
-  if (survey->undecided > 0) {
+  if (survey->undecided > 0 && survey->parts == 0) {
+    bytes_append_format(text, "\nThe time ran out, so the list may be incomplete; raise --time-budget\n");
+  } else if (survey->undecided > 0) {
     bytes_append_format(text, "\nundecided: ");
     append_share(text, result, survey->undecided);
     bytes_append_format(text, ", so the list may be incomplete; raise --time-budget or --memory-budget\n");

@@ -8,6 +8,7 @@
 
 #include "harness/check/model_process.h"
 #include "harness/document.h"
+#include "harness/run/losses/losses.h"
 #include "harness/store/store.h"
 #include "harness/store/whole.h"
 
@@ -203,6 +204,29 @@ void checked_give_up(struct checked *checked, const struct check_flags *flags, c
                             .explanation = xstrdup(reason)};
 }
 
+/* Returns result.json if `path` is the history of a stored run, or NULL. */
+static json_t *read_run_result(const char *path) {
+  const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
+  if (strcmp(name, STORE_HISTORY) != 0 && strcmp(name, STORE_HISTORY PACKED_SUFFIX) != 0)
+    return NULL;
+  char *result_path = checked_sibling_path(path, "result.json");
+  json_t *result = file_exists(result_path) ? document_read(result_path, NULL) : NULL;
+  free(result_path);
+  return result;
+}
+
+/* A history does not say which of its reads were final. */
+static void take_final_read(struct checked *checked) {
+  json_t *run = read_run_result(checked->path);
+  const json_t *losses = json_object_get(run, "final_read");
+  checked->loss = losses_title(losses);
+  if (checked->result.verdict == VERDICT_INVALID)
+    losses_correct_levels(losses, &checked->result);
+  else if (checked->loss && checked->result.weaker.findings)
+    check_result_set_findings(&checked->result, "The run's final read lacks acknowledged data.");
+  json_decref(run);
+}
+
 int checked_read(const char *program, const char *path, const struct check_flags *flags,
                  struct checked *checked, struct error *error) {
   const int64_t began_ns = time_monotonic_ns();
@@ -221,6 +245,7 @@ int checked_read(const char *program, const char *path, const struct check_flags
   if (status == 0) {
     demand_answers(checked->history, &checked->result);
     store_demand_whole(path, checked->history, &checked->result);
+    take_final_read(checked);
   }
   return status;
 }
@@ -254,7 +279,8 @@ void checked_print_good(const struct checked *checked) {
     printf("%s is %s: no violation was found%s\n", shown(checked->path),
            consistency_phrase(checked->result.consistency).text, (const char *)basis.data);
   else
-    printf("%s: no violation was found: %s\n", shown(checked->path), checked->result.explanation);
+    printf("%s: the verdict is %s: %s\n", shown(checked->path), verdict_name(checked->result.verdict),
+           checked->result.explanation);
   bytes_free(&basis);
 }
 
@@ -276,11 +302,7 @@ static const char *without_verdict(const char *sentence, const char *verdict) {
 }
 
 json_t *checked_run_objection(const char *path) {
-  const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
-  if (strcmp(name, STORE_HISTORY) != 0 && strcmp(name, STORE_HISTORY PACKED_SUFFIX) != 0)
-    return NULL;
-  char *result_path = checked_sibling_path(path, "result.json");
-  json_t *result = file_exists(result_path) ? document_read(result_path, NULL) : NULL, *objection = NULL;
+  json_t *result = read_run_result(path), *objection = NULL;
   const char *verdict = document_string(result, "verdict", "valid"),
              *sentence = document_string(result, "sentence", "");
   if (json_is_null(json_object_get(result, "verdict")))
@@ -290,7 +312,6 @@ json_t *checked_run_objection(const char *path) {
     objection = json_pack("{s:s, s:s+++}", "verdict", verdict, "sentence", "But the run itself is ", verdict,
                           ": ", without_verdict(sentence, verdict));
   json_decref(result);
-  free(result_path);
   return objection;
 }
 

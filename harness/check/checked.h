@@ -10,6 +10,7 @@ struct checked {
   char *path;
   struct history *history;
   struct check_result result; /* The verdict; a counterexample in it is minimised */
+  const char *loss;           /* For the history of a run: losses_title() of its final read */
   double read_seconds;
   bool is_unread; /* A budget ran out while reading, so the verdict is unknown and `history` is empty */
 };
@@ -53,7 +54,7 @@ void etcd_client_files_add(struct etcd_client_files *clients, const char *path,
  * several. Frees the contents of `clients`. */
 void etcd_client_files_end(struct etcd_client_files *clients, const char *program);
 
-/* Prints that no violation was found, for any verdict other than invalid. Unless the verdict is valid, the
+/* Prints any verdict other than invalid. Unless the verdict is valid, the
  * explanation follows. */
 void checked_print_good(const struct checked *checked);
 

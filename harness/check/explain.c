@@ -10,6 +10,7 @@
 #include "harness/check/explanation.h"
 #include "harness/commands.h"
 #include "harness/document.h"
+#include "harness/run/losses/losses.h"
 #include "harness/store/store.h"
 #include "histories/recorded.h"
 
@@ -48,7 +49,7 @@ static void surroundings_read(const char *history_path, struct surroundings *aro
 /* Prints a line such as "process 7 at n2 (term 4), 12.041 s to 12.044 s, commit index 133087", omitting what
  * is unknown. */
 static void print_circumstances(const struct history *history, const struct operation *operation,
-                                int64_t zero_ns, bool timed) {
+                                const struct timeline *timeline, int64_t zero_ns, bool timed) {
   char time[EXPLANATION_TIME_SIZE], process[PROCESS_TEXT_SIZE];
   printf("      process %s", recorded_process_text(history, operation->process, process));
   if (operation->node >= 0)
@@ -60,6 +61,11 @@ static void print_circumstances(const struct history *history, const struct oper
                                     operation->complete_time_ns - zero_ns, time));
   else if (timed)
     printf(", from %s on", explanation_time(operation->invoke_time_ns - zero_ns, time));
+  const struct wall_time wall =
+      explanation_wall_time(timeline, operation->complete_event != NO_EVENT ? operation->complete_time_ns
+                                                                            : operation->invoke_time_ns);
+  if (timed && wall.full[0])
+    printf(" (%s)", wall.full);
   if (operation_commit(operation) != 0)
     printf(", commit index %" PRIu64, operation_commit(operation));
   putchar('\n');
@@ -71,7 +77,7 @@ static json_t *make_explanation(const struct checked *checked, const struct surr
   const struct explanation_source source = {.history = checked->history,
                                             .counterexample = checked->result.counterexample,
                                             .roles = checked->result.roles,
-                                            .anomaly = checked->result.anomaly,
+                                            .anomaly = losses_anomaly(&checked->result),
                                             .timeline = around->known ? &around->timeline : NULL,
                                             .primary_reads = around->primary_reads};
   return history_is_timed(checked->history) ? explanation_make(&source) : NULL;
@@ -92,11 +98,12 @@ static void print_reason(const struct checked *checked, const struct surrounding
     printf("\n%s.\n", shown(document_string(explanation, "sentence", "")));
   /* Add no full stop to an explanation of two lines: its second line ends with a flag to copy. */
   printf("\n%s%s\n", checked->result.explanation, strchr(checked->result.explanation, '\n') ? "" : ".");
-  if (checked->result.weaker.findings)
+  if (checked->result.weaker.findings &&
+      (checked->result.weaker.has_loss || !explanation_has_two_writers(explanation)))
     puts(checked->result.weaker.findings);
   if (explanation)
     putchar('\n');
-  explanation_print_events(stdout, explanation);
+  explanation_print_events(stdout, explanation, checked->result.counterexample);
   json_decref(explanation);
 }
 
@@ -105,8 +112,10 @@ static void print_counterexample(const struct checked *checked, const struct sur
   const int64_t zero_ns = explanation_zero_ns(checked->history, around->known ? &around->timeline : NULL);
   const bool timed = history_is_timed(checked->history);
   char count[COUNT_TEXT_SIZE];
+  if (checked->loss)
+    printf("%s. ", checked->loss);
   printf("%s is not %s: ", shown(checked->path), consistency_phrase(checked->result.consistency).text);
-  if (checked->result.anomaly)
+  if (losses_anomaly(&checked->result))
     printf("%s; ", anomaly_title(checked->result.anomaly, checked->result.phenomenon).text);
   if (checked->history->count == 1)
     printf("its only operation is a violation.\n\n");
@@ -119,8 +128,9 @@ static void print_counterexample(const struct checked *checked, const struct sur
     const struct operation *operation = &counterexample->operations[i];
     char text[2000];
     operation_print(operation, text, sizeof text);
-    printf("  [%zu] index %" PRIu64 "  %s\n", i + 1, operation->invoke_index, text);
-    print_circumstances(counterexample, operation, zero_ns, timed);
+    printf("  %s index %" PRIu64 "  %s\n", history_label(counterexample, i).text, operation->invoke_index,
+           text);
+    print_circumstances(counterexample, operation, &around->timeline, zero_ns, timed);
   }
   if (counterexample->count > SHOWN_MAX)
     printf("  … and %zu more; assay shrink writes them\n", counterexample->count - SHOWN_MAX);
@@ -140,7 +150,7 @@ static void print_other_violation(const char *history_path) {
            shown_lines(document_string(result, "sentence", "")));
   if (explanation) {
     printf("\n%s.\n\n", shown(document_string(explanation, "sentence", "")));
-    explanation_print_events(stdout, explanation);
+    explanation_print_events(stdout, explanation, NULL);
   }
   json_decref(result);
   free(result_path);

@@ -5,32 +5,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/check/leaderships.h"
+#include "harness/check/explanation_context.h"
 #include "harness/document.h"
 
 #define OPERATIONS_MAX 30 /* Maximum number of a counterexample's operations that are shown */
-#define AROUND_MAX 40     /* Maximum number of faults and elections shown */
 #define OPERATION_TEXT_SIZE 100
 #define CLAUSES_MAX 4 /* Maximum number of clauses in a sentence */
-
-struct explanation_context {
-  const struct explanation_source *source;
-  struct leaderships leaderships;
-  int64_t zero_ns;
-  int64_t from_ns, to_ns; /* The counterexample's first invocation and last completion */
-  size_t count; /* Number of the counterexample's operations that are shown, at most OPERATIONS_MAX */
-  /* Position in the counterexample of the operation whose result is wrong; 0 if the roles are not given */
-  size_t contradicted;
-};
 
 int64_t explanation_zero_ns(const struct history *history, const struct timeline *timeline) {
   if (timeline && timeline->load_began_ns != 0)
     return timeline->load_began_ns;
   return history && history->count > 0 ? history->operations[0].invoke_time_ns : 0;
-}
-
-static const struct operation *operation_at(const struct explanation_context *context, size_t i) {
-  return &context->source->counterexample->operations[i];
 }
 
 /* Returns the k-th operation to examine: the contradicted one first, then the others. */
@@ -360,9 +345,10 @@ static void append_answers(struct bytes *text, const struct explanation_context 
     append(text, "%s", clauses > 0 ? "; " : "");
     append_node(text, context, first->node, since_ns, last->complete_time_ns);
     append(text, " answered ");
-    append(text, "[%zu]", answers[i] + 1);
+    append(text, "%s", history_label(context->source->counterexample, answers[i]).text);
     for (size_t k = i + 1; k < end; k++)
-      append(text, "%s[%zu]", k + 1 == end ? " and " : ", ", answers[k] + 1);
+      append(text, "%s%s", k + 1 == end ? " and " : ", ",
+             history_label(context->source->counterexample, answers[k]).text);
     append_time(text, context, last == first ? " at " : " from ", first->complete_time_ns);
     if (last != first)
       append_time(text, context, " to ", last->complete_time_ns);
@@ -373,25 +359,48 @@ static void append_answers(struct bytes *text, const struct explanation_context 
     append(text, "; %zu more answer%s followed", count - end, count - end == 1 ? "" : "s");
 }
 
-/* Appends the first CLAUSES_MAX faults that were active during the counterexample, and the number of the
+static void append_targeted(struct bytes *text, const char *before, const struct timeline_fault *fault) {
+  append(text, "%s%s%s%s", before, fault->name, fault->targets[0] ? " " : "", fault->targets);
+}
+
+/* Appends the last CLAUSES_MAX faults that were active during the counterexample, and the number of the
  * others. This includes faults on nodes that did not answer, which may matter too. */
 static void append_active_faults(struct bytes *text, const struct explanation_context *context) {
   const struct timeline *timeline = context->source->timeline;
+  const struct timeline_fault *found[CLAUSES_MAX];
+  const char *before = ". Faults during these operations: ";
   size_t count = 0;
-  for (size_t i = 0; timeline && i < timeline->fault_count; i++) {
-    const struct timeline_fault *fault = &timeline->faults[i];
-    if (!timeline_fault_was_on(fault, context->from_ns, context->to_ns))
-      continue;
-    if (count++ < CLAUSES_MAX) {
-      append(text, "%s%s%s%s", count == 1 ? ". Faults during these operations: " : ", ", fault->name,
-             fault->targets[0] ? " " : "", fault->targets);
-      append_time(text, context, " at ", fault->installed_ns);
-    }
+  for (size_t i = timeline ? timeline->fault_count : 0; i-- > 0;)
+    if (timeline_fault_was_on(&timeline->faults[i], context->from_ns, context->to_ns) &&
+        count++ < CLAUSES_MAX)
+      found[count - 1] = &timeline->faults[i];
+  for (size_t i = count < CLAUSES_MAX ? count : CLAUSES_MAX; i-- > 0; before = ", ") {
+    append_targeted(text, before, found[i]);
+    append_time(text, context, " at ", found[i]->installed_ns);
   }
   if (count > CLAUSES_MAX)
-    append(text, " and %zu more", count - CLAUSES_MAX);
-  if (timeline && count == 0)
-    append(text, ". No fault was active during these operations");
+    append(text, " and %zu earlier", count - CLAUSES_MAX);
+  if (timeline && !context->last_fault)
+    append(text, ". No fault was active during these operations, or before");
+}
+
+/* The damage of a fault often shows only after it has ended. */
+static void describe_last_fault(json_t *explanation, struct bytes *text,
+                                const struct explanation_context *context) {
+  const struct timeline_fault *fault = context->last_fault;
+  if (!fault)
+    return;
+  json_t *object = json_pack("{s:o}", "fault", document_text(fault->name));
+  set_time(object, context, "from_ns", fault->installed_ns);
+  if (fault->healed_ns != 0)
+    set_time(object, context, "to_ns", fault->healed_ns);
+  json_object_set_new(explanation, "last_fault", object);
+  if (memmem(text->data, text->size, fault->name, strlen(fault->name)))
+    return;
+  append_targeted(text, ". The last fault was ", fault);
+  append_time(text, context, fault->healed_ns != 0 ? ", from " : ", since ", fault->installed_ns);
+  if (fault->healed_ns != 0)
+    append_time(text, context, " to ", fault->healed_ns);
 }
 
 /* Returns the position of the operation that `wrong` conflicts with, or -1. The candidates are the responses
@@ -415,7 +424,7 @@ static ptrdiff_t answer_before(const struct explanation_context *context, const 
 static void append_answer(struct bytes *text, const struct explanation_context *context, size_t number) {
   char operation[OPERATION_TEXT_SIZE];
   operation_print(operation_at(context, number), operation, sizeof operation);
-  append(text, " answered [%zu] (%s)", number + 1, operation);
+  append(text, " answered %s (%s)", history_label(context->source->counterexample, number).text, operation);
   append_time(text, context, " at ", operation_at(context, number)->complete_time_ns);
 }
 
@@ -441,9 +450,47 @@ static bool append_contradicted(struct bytes *text, const struct explanation_con
   return true;
 }
 
+/* Begins the sentence with a split brain of a system that reports no terms. */
+static bool describe_two_primaries(json_t *explanation, struct bytes *text,
+                                   struct explanation_context *context) {
+  const struct explanation_source *source = context->source;
+  const struct operation *wrong =
+      operation_at(context, source->roles ? context->contradicted : context->count - 1);
+  const ptrdiff_t before = source->roles ? answer_before(context, wrong) : -1;
+  const int64_t since_ns =
+      before < 0 ? context->from_ns : operation_at(context, (size_t)before)->invoke_time_ns;
+  if (!source->history || !source->timeline || !source->timeline->counts_terms ||
+      operation_term(wrong) != 0 ||
+      !split_brain_find(source->history, source->timeline, source->counterexample, since_ns, wrong,
+                        &context->split))
+    return false;
+  const struct serving_primary *both = context->split.primaries;
+  json_t *primaries = json_array();
+  append(text, "split brain: n%" PRId32 " and n%" PRId32 " both served as primary", both[0].node,
+         both[1].node);
+  append_time(text, context, " from ", context->split.from_ns);
+  append_time(text, context, " to ", context->split.to_ns);
+  append(text, ", and acknowledged %" PRId64 " and %" PRId64 " writes in that time. ", both[0].writes,
+         both[1].writes);
+  for (size_t i = 0; i < ARRAY_SIZE(context->split.primaries); i++) {
+    json_t *primary =
+        json_pack("{s:i, s:I}", "node", (int)both[i].node, "writes", (json_int_t)both[i].writes);
+    set_time(primary, context, "since_ns", both[i].since_ns);
+    json_array_append_new(primaries, primary);
+  }
+  json_object_set_new(explanation, "primaries", primaries);
+  return true;
+}
+
+bool explanation_has_two_writers(const json_t *explanation) {
+  const json_t *both = json_object_get(explanation, "primaries");
+  return document_integer(json_array_get(both, 0), "writes", 0) > 0 &&
+         document_integer(json_array_get(both, 1), "writes", 0) > 0;
+}
+
 static void describe_answers(json_t *explanation, struct bytes *text,
                              const struct explanation_context *context) {
-  if (context->source->anomaly)
+  if (context->source->anomaly && text->size == 0)
     append(text, "%s: ", context->source->anomaly);
   if (!append_contradicted(text, context))
     append_answers(text, context);
@@ -470,7 +517,7 @@ static bool describe_elections(json_t *explanation, struct bytes *text, struct e
   const struct leaderships *leaderships = &context->leaderships;
   for (size_t i = 0; i + 1 < leaderships->count; i++) {
     const struct leadership *first = &leaderships->items[i], *second = &leaderships->items[i + 1];
-    if (first->term != second->term)
+    if (first->term == 0 || first->term != second->term)
       continue;
     if (first->since_ns > second->since_ns) {
       const struct leadership *later = first;
@@ -491,115 +538,6 @@ static bool describe_elections(json_t *explanation, struct bytes *text, struct e
     return true;
   }
   return false;
-}
-
-/* ---- Events ---- */
-
-struct explanation_event {
-  int64_t time_ns;
-  size_t number; /* Insertion order, which breaks ties between simultaneous events */
-  json_t *object;
-};
-
-struct events {
-  struct explanation_event *items;
-  size_t count, capacity;
-};
-
-static json_t *add(struct events *events, const struct explanation_context *context, int64_t time_ns,
-                   const char *event, int32_t node, uint64_t term, const char *text) {
-  json_t *object = json_pack("{s:I, s:s}", "at_ns", (json_int_t)(time_ns - context->zero_ns), "event", event);
-  if (node >= 0)
-    json_object_set_new(object, "node", json_integer(node));
-  if (term != 0)
-    json_object_set_new(object, "term", json_integer((json_int_t)term));
-  json_object_set_new(object, "text", document_text(text));
-  ARRAY_MAKE_ROOM(events->items, events->count, events->capacity);
-  events->items[events->count] = (struct explanation_event){time_ns, events->count, object};
-  events->count++;
-  return object;
-}
-
-static void add_faults(struct events *events, const struct explanation_context *context) {
-  const struct timeline *timeline = context->source->timeline;
-  for (size_t i = 0; timeline && i < timeline->fault_count; i++) {
-    const struct timeline_fault *fault = &timeline->faults[i];
-    char text[sizeof fault->name + sizeof fault->targets + 1];
-    if (!timeline_fault_was_on(fault, context->from_ns, context->to_ns))
-      continue;
-    snprintf(text, sizeof text, "%s%s%s", fault->name, fault->targets[0] ? " " : "", fault->targets);
-    add(events, context, fault->installed_ns, "fault", -1, 0, text);
-    if (fault->healed_ns != 0 && fault->healed_ns <= context->to_ns)
-      add(events, context, fault->healed_ns, "healed", -1, 0, text);
-  }
-}
-
-/* Adds the changes of primary during the counterexample, and the last change before it. */
-static void add_primaries(struct events *events, const struct explanation_context *context) {
-  const struct timeline *timeline = context->source->timeline;
-  for (size_t i = 0; timeline && i < timeline->primary_count; i++) {
-    const struct timeline_primary *primary = &timeline->primaries[i];
-    const bool past =
-        i + 1 < timeline->primary_count && timeline->primaries[i + 1].time_ns <= context->from_ns;
-    char text[80];
-    if (past || primary->time_ns > context->to_ns)
-      continue;
-    if (primary->node[0])
-      snprintf(text, sizeof text, "%s is primary of term %" PRIu64, primary->node, primary->term);
-    else
-      snprintf(text, sizeof text, "no primary is known");
-    add(events, context, primary->time_ns, "primary", leaderships_node(primary->node),
-        primary->node[0] ? primary->term : 0, text);
-  }
-}
-
-static void add_operations(struct events *events, const struct explanation_context *context) {
-  for (size_t i = 0; i < context->count; i++) {
-    const struct operation *operation = operation_at(context, i);
-    char text[600];
-    operation_print(operation, text, sizeof text);
-    for (int answered = 0; answered <= (operation->complete_event != NO_EVENT); answered++) {
-      json_t *added = add(events, context, answered ? operation->complete_time_ns : operation->invoke_time_ns,
-                          answered ? "answer" : "invoke", operation->node,
-                          answered ? operation_term(operation) : 0, text);
-      json_object_set_new(added, "operation", json_integer((json_int_t)i + 1));
-      json_object_set_new(added, "process", json_integer(operation->process));
-    }
-  }
-}
-
-static int compare_times(const void *a, const void *b) {
-  const struct explanation_event *first = a, *second = b;
-  return COMPARE(first->time_ns, second->time_ns) ?: COMPARE(first->number, second->number);
-}
-
-/* Drops the oldest events until at most `limit` remain. Returns the number dropped. */
-static size_t drop_oldest(struct events *events, size_t limit) {
-  const size_t gone = events->count > limit ? events->count - limit : 0;
-  if (events->count > 0)
-    qsort(events->items, events->count, sizeof *events->items, compare_times);
-  for (size_t i = 0; i < gone; i++)
-    json_decref(events->items[i].object);
-  if (gone > 0)
-    memmove(events->items, events->items + gone, limit * sizeof *events->items);
-  events->count -= gone;
-  return gone;
-}
-
-static void set_events(json_t *explanation, const struct explanation_context *context) {
-  struct events events = {0};
-  add_faults(&events, context);
-  add_primaries(&events, context);
-  const size_t left_out = drop_oldest(&events, AROUND_MAX);
-  add_operations(&events, context);
-  if (events.count > 0)
-    qsort(events.items, events.count, sizeof *events.items, compare_times);
-  json_t *array = json_array();
-  for (size_t i = 0; i < events.count; i++)
-    json_array_append_new(array, events.items[i].object);
-  free(events.items);
-  json_object_set_new(explanation, "events", array);
-  json_object_set_new(explanation, "left_out", json_integer((json_int_t)left_out));
 }
 
 /* ---- Entry points ---- */
@@ -623,6 +561,7 @@ static void describe_counterexample(json_t *explanation, struct bytes *text,
       context->contradicted = i;
   if (end_ns(operation_at(context, context->contradicted)) > context->to_ns)
     context->to_ns = end_ns(operation_at(context, context->contradicted));
+  context->last_fault = source->timeline ? timeline_last_fault(source->timeline, context->to_ns) : NULL;
   const char *kind = "other";
   if (describe_split_brain(explanation, text, context))
     kind = "split-brain";
@@ -630,9 +569,13 @@ static void describe_counterexample(json_t *explanation, struct bytes *text,
     kind = "lost-write";
   else if (describe_stale_read(explanation, text, context))
     kind = "stale-read";
-  json_object_set_new(explanation, "kind", json_string(kind));
-  if (text->size == 0)
+  if (text->size == 0) {
+    if (describe_two_primaries(explanation, text, context))
+      kind = "split-brain";
     describe_answers(explanation, text, context);
+  }
+  json_object_set_new(explanation, "kind", json_string(kind));
+  describe_last_fault(explanation, text, context);
 }
 
 json_t *explanation_make(const struct explanation_source *source) {
@@ -656,7 +599,7 @@ json_t *explanation_make(const struct explanation_source *source) {
   if (explanation) {
     bytes_append_u8(&text, 0);
     json_object_set_new(explanation, "sentence", document_text((const char *)text.data));
-    set_events(explanation, &context);
+    explanation_set_events(explanation, &context);
   }
   bytes_free(&text);
   leaderships_free(&context.leaderships);

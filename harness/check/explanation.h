@@ -31,13 +31,25 @@ int64_t explanation_zero_ns(const struct history *history, const struct timeline
  * same term. */
 json_t *explanation_make(const struct explanation_source *source);
 
-/* Prints the events of an explanation, one per line. `explanation` may be NULL. */
-void explanation_print_events(FILE *out, const json_t *explanation);
+/* Returns true if the explanation, which may be NULL, shows that two primaries acknowledged writes side by
+ * side. */
+bool explanation_has_two_writers(const json_t *explanation);
+
+/* Prints the events of an explanation, one per line. `explanation` and `counterexample` may be NULL. */
+void explanation_print_events(FILE *out, const json_t *explanation, const struct history *counterexample);
 
 /* explanation_time() formats a time such as "4.703 s" into `out`, and returns `out`. Times below 10 ms get
  * more precision. */
 #define EXPLANATION_TIME_SIZE 64
 const char *explanation_time(int64_t at_ns, char out[EXPLANATION_TIME_SIZE]);
+
+struct wall_time {
+  char full[80];   /* As in RFC 3339, in the time zone of the run */
+  char of_day[40]; /* Such as "06:48:47.744" */
+};
+/* Returns a time of the history on the wall clock. Both texts are empty if that is unknown, or `timeline` is
+ * NULL. */
+struct wall_time explanation_wall_time(const struct timeline *timeline, int64_t time_ns);
 
 /* Formats "n2, term 4", or "n2" if the term is 0, into `out`. Returns `out`. */
 const char *explanation_place(int64_t node, uint64_t term, char out[EXPLANATION_TIME_SIZE]);

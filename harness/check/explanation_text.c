@@ -1,7 +1,9 @@
 /* explanation_text.c: formats the times, nodes and events of an explanation as text. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "harness/check/explanation.h"
 #include "harness/document.h"
@@ -10,7 +12,8 @@ const char *explanation_time(int64_t at_ns, char out[EXPLANATION_TIME_SIZE]) {
   if (at_ns > 0 && at_ns < 10 * NS_PER_MS)
     duration_text(at_ns, out);
   else
-    snprintf(out, EXPLANATION_TIME_SIZE, "%.3f s", (double)at_ns / 1e9);
+    snprintf(out, EXPLANATION_TIME_SIZE, "%.3f s",
+             at_ns < 0 && at_ns > -NS_PER_MS / 2 ? 0 : (double)at_ns / 1e9);
   return out;
 }
 
@@ -24,6 +27,28 @@ const char *explanation_span(int64_t from_ns, int64_t to_ns, char out[EXPLANATIO
   return out;
 }
 
+struct wall_time explanation_wall_time(const struct timeline *timeline, int64_t time_ns) {
+  struct wall_time wall = {"", ""};
+  if (!timeline || timeline->wall_clock.unix_ns == 0)
+    return wall;
+  const int offset = (int)timeline->wall_clock.utc_offset_seconds;
+  const int64_t unix_ms =
+      (int64_t)(((__int128_t)time_ns - timeline->wall_clock.time_ns + timeline->wall_clock.unix_ns) /
+                NS_PER_MS);
+  const time_t seconds = unix_ms / 1000 + offset;
+  struct tm local;
+  char date[16], zone[16] = "Z";
+  if (unix_ms < 0 || !gmtime_r(&seconds, &local) || strftime(date, sizeof date, "%F", &local) == 0)
+    return wall;
+  if (offset != 0)
+    snprintf(zone, sizeof zone, "%c%02d:%02d", offset < 0 ? '-' : '+', abs(offset) / 3600,
+             abs(offset) / 60 % 60);
+  snprintf(wall.of_day, sizeof wall.of_day, "%02d:%02d:%02d.%03d", local.tm_hour, local.tm_min, local.tm_sec,
+           (int)(unix_ms % 1000));
+  snprintf(wall.full, sizeof wall.full, "%sT%s%s", date, wall.of_day, zone);
+  return wall;
+}
+
 const char *explanation_place(int64_t node, uint64_t term, char out[EXPLANATION_TIME_SIZE]) {
   const int used = snprintf(out, EXPLANATION_TIME_SIZE, "n%" PRId64, node);
   if (term != 0)
@@ -31,7 +56,7 @@ const char *explanation_place(int64_t node, uint64_t term, char out[EXPLANATION_
   return out;
 }
 
-void explanation_print_events(FILE *out, const json_t *explanation) {
+void explanation_print_events(FILE *out, const json_t *explanation, const struct history *counterexample) {
   size_t i;
   const json_t *event;
   const int64_t left_out = document_integer(explanation, "left_out", 0);
@@ -44,9 +69,14 @@ void explanation_print_events(FILE *out, const json_t *explanation) {
     const int64_t node = document_integer(event, "node", -1), term = document_integer(event, "term", 0);
     if (strcmp(kind, "invoke") == 0)
       continue;
-    fprintf(out, "%12s  %-8s", explanation_time(document_integer(event, "at_ns", 0), time), shown(kind));
-    if (strcmp(kind, "answer") == 0)
-      fprintf(out, "[%" PRId64 "] ", document_integer(event, "operation", 0));
+    const char *wall = strchr(document_string(event, "wall_time", ""), 'T');
+    fprintf(out, "%12s  ", explanation_time(document_integer(event, "at_ns", 0), time));
+    if (wall)
+      fprintf(out, "%s  ", shown(wall + 1));
+    fprintf(out, "%-8s", shown(kind));
+    if (counterexample && strcmp(kind, "answer") == 0)
+      fprintf(out, "%s ",
+              history_label(counterexample, (size_t)document_integer(event, "operation", 1) - 1).text);
     fprintf(out, "%s", shown(document_string(event, "text", "")));
     if (strcmp(kind, "answer") == 0 && node >= 0)
       fprintf(out, "  (%s)", explanation_place(node, (uint64_t)term, time));

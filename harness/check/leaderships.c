@@ -35,7 +35,7 @@ static void join(struct leadership *leadership, const struct leadership *other) 
  * merged at once. */
 static void note(struct leaderships *leaderships, struct leadership leadership) {
   struct leadership *last = leaderships->count > 0 ? &leaderships->items[leaderships->count - 1] : NULL;
-  if (last && last->term == leadership.term && last->node == leadership.node &&
+  if (last && last->term != 0 && last->term == leadership.term && last->node == leadership.node &&
       last->elected == leadership.elected) {
     join(last, &leadership);
     return;
@@ -57,7 +57,8 @@ static void merge(struct leaderships *leaderships) {
     qsort(leaderships->items, leaderships->count, sizeof *leaderships->items, compare);
   for (size_t i = 0; i < leaderships->count; i++) {
     struct leadership *last = kept > 0 ? &leaderships->items[kept - 1] : NULL;
-    if (last && last->term == leaderships->items[i].term && last->node == leaderships->items[i].node)
+    if (last && last->term != 0 && last->term == leaderships->items[i].term &&
+        last->node == leaderships->items[i].node)
       join(last, &leaderships->items[i]);
     else
       leaderships->items[kept++] = leaderships->items[i];
@@ -70,13 +71,14 @@ static void note_timeline(struct leaderships *leaderships, const struct timeline
     const struct timeline_primary *primary = &timeline->primaries[i];
     const int32_t node = leaderships_node(primary->node);
     const int64_t until_ns = i + 1 < timeline->primary_count ? timeline->primaries[i + 1].time_ns : INT64_MAX;
-    if (node >= 0 && primary->term != 0)
-      note(leaderships, (struct leadership){primary->term, node, primary->time_ns, until_ns, true, 0});
+    const uint64_t term = timeline_term(timeline, primary);
+    if (node >= 0 && (term != 0 || timeline->leadership_count == 0))
+      note(leaderships, (struct leadership){term, node, primary->time_ns, until_ns, true, 0});
   }
   for (size_t i = 0; i < timeline->leadership_count; i++) {
     const struct timeline_leadership *reported = &timeline->leaderships[i];
     const int32_t node = leaderships_node(reported->node);
-    if (node >= 0 && reported->term != 0)
+    if (node >= 0)
       note(leaderships, (struct leadership){reported->term, node, reported->from_ns,
                                             reported->last_ns != 0 ? reported->last_ns : INT64_MAX, true, 0});
   }

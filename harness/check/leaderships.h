@@ -8,7 +8,7 @@
 #include "histories/histories.h"
 
 struct leadership {
-  uint64_t term;
+  uint64_t term; /* 0 if the system reports none; a node can have several such leaderships */
   int32_t node;
   /* Times of the first and the last evidence; `last_ns` is INT64_MAX if the node was still primary at the end
    * of the run */

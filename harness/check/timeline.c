@@ -7,6 +7,8 @@
 
 #include "harness/document.h"
 
+#define SECONDS_PER_DAY 86400
+
 static void join_targets(const json_t *event, char *out, size_t size) {
   size_t used = 0, i;
   const json_t *target;
@@ -78,6 +80,8 @@ static void take_primary(struct timeline *timeline, const json_t *event, int64_t
   struct timeline_primary primary = {.time_ns = time_ns,
                                      .term = (uint64_t)document_integer(event, "term", 0)};
   snprintf(primary.node, sizeof primary.node, "%s", document_string(event, "node", ""));
+  /* A count begins at 1. Runs of the master by 6991645 have no roles, but their first term is higher. */
+  timeline->counts_terms &= timeline->primary_count > 0 || primary.term <= 1;
   timeline->primaries = xrealloc(timeline->primaries, (timeline->primary_count + 1) * sizeof primary);
   timeline->primaries[timeline->primary_count++] = primary;
 }
@@ -86,6 +90,7 @@ static void take_role(struct timeline *timeline, const json_t *event, int64_t ti
   struct timeline_leadership leadership = {.from_ns = time_ns,
                                            .term = (uint64_t)document_integer(event, "term", 0)};
   snprintf(leadership.node, sizeof leadership.node, "%s", document_string(event, "node", ""));
+  timeline->counts_terms &= leadership.term == 0;
   for (size_t i = timeline->leadership_count; i-- > 0;) {
     struct timeline_leadership *open = &timeline->leaderships[i];
     if (open->gone_ns != 0 || strcmp(open->node, leadership.node) != 0)
@@ -99,6 +104,13 @@ static void take_role(struct timeline *timeline, const json_t *event, int64_t ti
   timeline->leaderships =
       xrealloc(timeline->leaderships, (timeline->leadership_count + 1) * sizeof leadership);
   timeline->leaderships[timeline->leadership_count++] = leadership;
+}
+
+static void take_wall_clock(struct timeline *timeline, const json_t *event, int64_t time_ns) {
+  timeline->wall_clock.time_ns = time_ns;
+  timeline->wall_clock.unix_ns = document_integer(event, "unix_ns", 0);
+  timeline->wall_clock.utc_offset_seconds =
+      document_integer(event, "utc_offset_seconds", 0) % SECONDS_PER_DAY;
 }
 
 static void take_stall(struct timeline *timeline, const json_t *event, int64_t time_ns) {
@@ -186,6 +198,8 @@ static void take(struct timeline *timeline, json_t *event) {
     take_primary(timeline, event, time_ns);
   else if (strcmp(kind, "role") == 0)
     take_role(timeline, event, time_ns);
+  else if (strcmp(kind, "wall-clock") == 0)
+    take_wall_clock(timeline, event, time_ns);
   else if (strcmp(kind, "stall") == 0)
     take_stall(timeline, event, time_ns);
   else if (strcmp(kind, "one-node") == 0)
@@ -255,6 +269,24 @@ bool timeline_fault_was_on(const struct timeline_fault *fault, int64_t from_ns, 
          (fault->healed_ns == 0 || fault->healed_ns >= from_ns);
 }
 
+const char *timeline_primary_at(const struct timeline *timeline, int64_t at_ns) {
+  const char *name = "";
+  for (size_t i = 0; i < timeline->primary_count && timeline->primaries[i].time_ns <= at_ns; i++)
+    name = timeline->primaries[i].node;
+  return name;
+}
+
+const struct timeline_fault *timeline_last_fault(const struct timeline *timeline, int64_t by_ns) {
+  const struct timeline_fault *last = NULL;
+  int64_t since_ns = INT64_MIN;
+  for (size_t i = 0; i < timeline->fault_count; i++)
+    if (timeline_fault_was_on(&timeline->faults[i], since_ns, by_ns)) {
+      last = &timeline->faults[i];
+      since_ns = last->healed_ns != 0 && last->healed_ns < by_ns ? last->healed_ns : by_ns;
+    }
+  return last;
+}
+
 static bool names(const json_t *nodes, const char *name) {
   size_t i;
   const json_t *node;
@@ -312,7 +344,7 @@ const char *timeline_fault_effect(const struct timeline *timeline, const struct 
 
 int timeline_read(const char *path, struct timeline *timeline, struct error *error) {
   struct bytes content = {0};
-  *timeline = (struct timeline){0};
+  *timeline = (struct timeline){.counts_terms = true};
   const int status = file_read(path, &content, error);
   if (status != 0) {
     bytes_free(&content);

@@ -27,10 +27,11 @@ struct timeline_fault {
 struct timeline_primary {
   int64_t time_ns;
   char node[16]; /* Name of the primary from `time_ns` on; empty if no primary was observed */
-  uint64_t term;
+  uint64_t term; /* With `counts_terms`, only a count of the elections; see timeline_term() */
 };
 
-/* An interval in which a node reported being primary of a term. Intervals of different nodes may overlap. */
+/* An interval in which a node reported being primary of a term, which is 0 if it has none. Intervals of
+ * different nodes may overlap. */
 struct timeline_leadership {
   char node[16];
   uint64_t term;
@@ -82,6 +83,11 @@ struct timeline {
   size_t primary_count;
   struct timeline_leadership *leaderships; /* Sorted by start; empty if the run recorded no roles */
   size_t leadership_count;
+  bool counts_terms; /* No node reported a term of its own */
+  struct {
+    int64_t time_ns, unix_ns; /* One moment on both clocks; 0 if the run did not record it */
+    int64_t utc_offset_seconds;
+  } wall_clock;
   struct timeline_stall *stalls;
   size_t stall_count;
   struct timeline_client *one_node_clients;
@@ -127,6 +133,18 @@ struct timeline {
 static inline bool timeline_fault_counts(const struct timeline_fault *fault) {
   return !fault->skipped && !fault->idle;
 }
+
+/* Returns the term as the system knows it, or 0. */
+static inline uint64_t timeline_term(const struct timeline *timeline,
+                                     const struct timeline_primary *primary) {
+  return timeline->counts_terms ? 0 : primary->term;
+}
+
+/* Returns the name of the primary at a time, or "". */
+const char *timeline_primary_at(const struct timeline *timeline, int64_t at_ns);
+
+/* Returns the fault that was active last at or before the time, or NULL. Of several, it is the newest. */
+const struct timeline_fault *timeline_last_fault(const struct timeline *timeline, int64_t by_ns);
 
 /* Returns true if the fault was active at some time between the two times. */
 bool timeline_fault_was_on(const struct timeline_fault *fault, int64_t from_ns, int64_t to_ns);

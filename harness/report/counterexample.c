@@ -101,7 +101,10 @@ static void append_primary(struct bytes *page, const struct counterexample_view 
   char text[80];
   if (!node[0] || from_ns > view->times[view->count - 1] || (to_ns != 0 && to_ns < view->times[0]))
     return;
-  snprintf(text, sizeof text, "%s primary of term %" PRIu64, node, term);
+  if (term != 0)
+    snprintf(text, sizeof text, "%s primary of term %" PRIu64, node, term);
+  else
+    snprintf(text, sizeof text, "%s primary", node);
   append_circumstance(page, view, "primary", text, from_ns, to_ns);
 }
 
@@ -113,16 +116,17 @@ static void append_primaries(struct bytes *page, const struct counterexample_vie
   }
   for (size_t i = 0; i < timeline->primary_count && timeline->leadership_count == 0; i++) {
     const struct timeline_primary *primary = &timeline->primaries[i];
-    append_primary(page, view, primary->node, primary->term, primary->time_ns,
+    append_primary(page, view, primary->node, timeline_term(timeline, primary), primary->time_ns,
                    i + 1 < timeline->primary_count ? timeline->primaries[i + 1].time_ns : 0);
   }
 }
 
 static void append_faults(struct bytes *page, const struct counterexample_view *view) {
+  const struct timeline_fault *last = timeline_last_fault(view->timeline, view->times[view->count - 1]);
   for (size_t i = 0; i < view->timeline->fault_count; i++) {
     const struct timeline_fault *fault = &view->timeline->faults[i];
     char text[sizeof fault->name + sizeof fault->targets + 1], class[40];
-    if (!timeline_fault_was_on(fault, view->times[0], view->times[view->count - 1]))
+    if (fault != last && !timeline_fault_was_on(fault, view->times[0], view->times[view->count - 1]))
       continue;
     snprintf(text, sizeof text, "%s %s", fault->name, fault->targets);
     snprintf(class, sizeof class, "fault %s", fault->family);
@@ -136,8 +140,8 @@ static void append_operation(struct bytes *page, const struct counterexample_vie
   const bool open = operation->complete_event == NO_EVENT || operation->outcome == OUTCOME_INFO;
   char text[4000], node[64] = "", process[PROCESS_TEXT_SIZE];
   operation_print(operation, text, sizeof text);
-  html_format(page, "<div class=\"row%s\"><div class=\"what\"><b>[%zu]</b> <code>",
-              index == view->impossible ? " impossible" : "", index + 1);
+  html_format(page, "<div class=\"row%s\"><div class=\"what\"><b>%s</b> <code>",
+              index == view->impossible ? " impossible" : "", history_label(view->history, index).text);
   html_text(page, text);
   html_raw(page, "</code><small>process ");
   html_text(page, recorded_process_text(view->history, operation->process, process));
@@ -151,6 +155,10 @@ static void append_operation(struct bytes *page, const struct counterexample_vie
     html_raw(page, " · ");
     append_span(page, view, operation->invoke_time_ns, open ? 0 : operation->complete_time_ns);
   }
+  const struct wall_time wall =
+      explanation_wall_time(view->timeline, open ? operation->invoke_time_ns : operation->complete_time_ns);
+  if (wall.full[0])
+    html_format(page, " (%s)", wall.full);
   html_format(page, " · index %" PRIu64 "</small></div>", operation->invoke_index);
   if (index < BARS_MAX)
     append_bar(page, classes[operation->outcome], at_event(view, operation->invoke_event),

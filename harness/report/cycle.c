@@ -33,7 +33,7 @@ static void append_drawing(struct bytes *page, const json_t *cycle, const struct
   for (size_t i = 0; i < count; i++) {
     const json_t *edge = json_array_get(cycle, i);
     const double from = M_PI + turn * (double)i, to = from + turn, middle = from + turn / 2;
-    html_format(page, "<circle cx=\"%.1f\" cy=\"%.1f\" r=\"%.0f\"/><text x=\"%.1f\" y=\"%.1f\">[%zu]</text>",
+    html_format(page, "<circle cx=\"%.1f\" cy=\"%.1f\" r=\"%.0f\"/><text x=\"%.1f\" y=\"%.1f\">T%zu</text>",
                 radius * cos(from), radius * sin(from), NODE_RADIUS, radius * cos(from), radius * sin(from),
                 position_of(counterexample, edge, "from") + 1);
     html_format(page, "<path d=\"M%.1f %.1fA%.0f %.0f 0 0 1 %.1f %.1f\" marker-end=\"url(#cycle-arrow)\"/>",
@@ -54,9 +54,9 @@ static void append_legend(struct bytes *page, const json_t *cycle, const struct 
     const size_t from = position_of(counterexample, edge, "from");
     char text[4000];
     operation_print(&counterexample->operations[from], text, sizeof text);
-    html_format(page, "<div class=\"what\"><b>[%zu]</b> ", from + 1);
+    html_format(page, "<div class=\"what\"><b>T%zu</b> ", from + 1);
     html_element(page, "code", NULL, text);
-    html_format(page, "<small>precedes [%zu] (", position_of(counterexample, edge, "to") + 1);
+    html_format(page, "<small>precedes T%zu (", position_of(counterexample, edge, "to") + 1);
     html_text(page, document_string(edge, "kind", ""));
     html_raw(page, "): ");
     html_text(page, document_string(edge, "reason", ""));

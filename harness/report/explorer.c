@@ -172,6 +172,7 @@ static void append_charts(struct bytes *page, const struct explorer_source *sour
   json_object_set_new(data, "order", describe_order(&marked, source, &order, &axis));
   json_object_set_new(data, "names", name_processes(history));
   json_object_set(data, "aliases", aliases);
+  json_object_set_new(data, "transactions", json_boolean(history_family(history) == TRANSACTION_FAMILY));
   /* Blocks hold no negative times, but operations can precede the start of the load. */
   const int64_t first_ns = history->operations[0].invoke_time_ns;
   const int64_t origin = timed && first_ns < axis.zero ? first_ns : axis.zero;
@@ -199,7 +200,8 @@ size_t explorer_total(const char *page) {
 /* Appends a tag such as "[2] at n1", which identifies a counterexample operation in the charts. */
 static void append_tag(struct bytes *page, const struct history *counterexample, size_t at,
                        size_t contradicted) {
-  html_format(page, "<b%s>[%zu]", at == contradicted ? " class=\"impossible\"" : "", at + 1);
+  html_format(page, "<b%s>%s", at == contradicted ? " class=\"impossible\"" : "",
+              history_label(counterexample, at).text);
   if (counterexample->operations[at].node >= 0)
     html_format(page, " at n%" PRId32, counterexample->operations[at].node);
   html_raw(page, "</b>");

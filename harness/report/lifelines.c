@@ -90,10 +90,7 @@ static bool is_primary(const struct timeline *timeline, int32_t node, int64_t at
         (leadership->gone_ns == 0 || leadership->gone_ns > at_ns))
       return true;
   }
-  const struct timeline_primary *latest = NULL;
-  for (size_t i = 0; i < timeline->primary_count && timeline->primaries[i].time_ns <= at_ns; i++)
-    latest = &timeline->primaries[i];
-  return latest && leaderships_node(latest->node) == node;
+  return leaderships_node(timeline_primary_at(timeline, at_ns)) == node;
 }
 
 /* Returns the effect, such as "cut off", of the most recently injected fault that affects the node at
@@ -169,8 +166,8 @@ static void append_words(struct bytes *page, const struct lifelines *lines, cons
       arguments_print(&arguments, text, sizeof text);
     else
       result_print(operation, text, sizeof text);
-    html_format(page, "<div class=\"words\"><b>[%" PRId64 "]</b> %s<code>", number,
-                is_invocation ? "" : "→ ");
+    html_format(page, "<div class=\"words\"><b>%s</b> %s<code>",
+                history_label(lines->counterexample, (size_t)number - 1).text, is_invocation ? "" : "→ ");
     html_text(page, text);
     html_raw(page, "</code>");
     if (!is_invocation && operation->node >= 0)

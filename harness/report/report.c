@@ -10,6 +10,7 @@
 #include "harness/document.h"
 #include "harness/report/explorer.h"
 #include "harness/report/html.h"
+#include "harness/report/logs/section.h"
 #include "harness/report/page.h"
 #include "harness/report/tables/errors.h"
 #include "harness/report/tables/findings.h"
@@ -215,6 +216,8 @@ static void append_page(struct bytes *page, const struct material *material) {
   if (errors_first)
     append_errors(page, material);
   append_history(page, material);
+  const struct explanation_source source = input_of(material);
+  logs_append(page, material->run, material->result, material->diagnosis, &source);
   if (has_counterexample)
     findings_append_failures(page, material->result);
   findings_append_coverage(page, material->result);

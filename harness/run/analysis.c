@@ -85,8 +85,12 @@ static void check(struct analysis *analysis) {
                                         .threads = processor_count(),
                                         .weaker_budget_ns = WEAKER_BUDGET_NS,
                                         .minimise = true};
-  if (check_history(analysis->history, &options, &analysis->check, &analysis->error) == 0)
-    analysis->evidence.check = &analysis->check;
+  if (check_history(analysis->history, &options, &analysis->check, &analysis->error) != 0)
+    return;
+  analysis->evidence.check = &analysis->check;
+  if (settings_settle_ns(settings) == 0)
+    losses_note_delay(analysis->evidence.losses, analysis->history, &analysis->timeline, &analysis->check);
+  losses_correct_levels(analysis->evidence.losses, &analysis->check);
 }
 
 static void write_proof(struct analysis *analysis) {

@@ -227,7 +227,10 @@ static void print_circumstances(FILE *out, const json_t *account, int64_t number
     fprintf(out, "      at n%lld", (long long)node);
     if (term != 0)
       fprintf(out, " in term %lld", (long long)term);
-    fprintf(out, ", %s\n", explanation_span(invoked_ns, at_ns, time));
+    fprintf(out, ", %s", explanation_span(invoked_ns, at_ns, time));
+    if (json_object_get(event, "wall_time"))
+      fprintf(out, " (%s)", shown(document_string(event, "wall_time", "")));
+    fputc('\n', out);
   }
 }
 
@@ -239,7 +242,8 @@ static void print_counterexample(FILE *out, const json_t *result) {
   if (account)
     fprintf(out, "\n%s.\n", shown(document_string(account, "sentence", "")));
   for (size_t i = 0; i < json_array_size(texts); i++) {
-    fprintf(out, "%s  [%zu] index %lld  %s\n", i == 0 ? "\n" : "", i + 1,
+    fprintf(out, "%s  %s index %lld  %s\n", i == 0 ? "\n" : "",
+            operation_label(json_object_get(result, "levels") != NULL, i).text,
             (long long)json_integer_value(json_array_get(indexes, i)),
             shown(json_string_value(json_array_get(texts, i))));
     print_circumstances(out, account, (int64_t)i + 1);

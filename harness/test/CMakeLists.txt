@@ -5,6 +5,7 @@ foreach(name analysis live store prune explanation timeline statistics availabil
   assay_test(harness-${name} ${name}_test.c LINK harness-test)
 endforeach()
 assay_test(harness-verdict ../verdict/test/verdict_test.c LINK harness-test)
+assay_test(harness-causes ../verdict/test/causes_test.c LINK harness-test)
 assay_test(harness-evidence ../verdict/test/evidence_test.c LINK harness-test)
 assay_test(harness-situations ../situations/test/situations_test.c ../situations/test/objects.c
   ${CMAKE_SOURCE_DIR}/workloads/test/file_system.c LINK harness-test assay-check-oracle)

@@ -138,7 +138,7 @@ Test(explanation, a_response_that_was_only_late_is_not_a_split_brain) {
   expect(
       explain(&fixture, operations, 3), "other",
       "n1 answered [1] and [2] from 0.100 s to 5.700 s as primary of term 3; n2 answered [3] at 5.750 s as "
-      "primary of term 4. No fault was active during these operations");
+      "primary of term 4. No fault was active during these operations, or before");
 }
 
 Test(explanation, two_writers_in_one_term_are_a_split_brain) {
@@ -167,7 +167,7 @@ Test(explanation, a_former_primary_is_blamed_only_if_it_was_seen_as_primary) {
       first, {true, 5400, 5450, 2, 4, 0}, {false, 5600, 5700, 1, 3, 0}};
   expect(explain(&fixture, operations, 3), "other",
          "n1 answered [1] at 0.100 s as primary of term 3; n2 answered [2] at 5.450 s as primary of term 4; "
-         "n1 answered [3] at 5.700 s in term 3. No fault was active during these operations");
+         "n1 answered [3] at 5.700 s in term 3. No fault was active during these operations, or before");
   fixture.leaderships[0] = (struct timeline_leadership){"n1", 3, MS(10), MS(5650), MS(5750)};
   fixture.timeline.leadership_count = 1;
   json_t *explanation = explain(&fixture, operations, 3);
@@ -205,7 +205,7 @@ Test(explanation, a_standby_that_may_serve_reads_is_not_a_split_brain) {
   expect(
       explain(&fixture, operations, 2), "other",
       "n2 answered [1] at 5.450 s as primary of term 4; n3 answered [2] at 5.700 s as a standby in term 4, "
-      "whose primary was n2. No fault was active during these operations");
+      "whose primary was n2. No fault was active during these operations, or before");
 }
 
 Test(explanation, a_read_from_an_older_index_than_an_earlier_result_is_stale) {
@@ -258,7 +258,7 @@ Test(explanation, no_node_is_called_primary_unless_that_is_known) {
   const struct test_operation operations[] = {{false, 100, 110, 1, 3, 0}, {false, 200, 210, 2, 4, 0}};
   expect(
       explain(&fixture, operations, 2), "other",
-      "n1 answered [1] at 0.110 s in term 3; n2 answered [2] at 0.210 s in term 4. No fault was active during these operations");
+      "n1 answered [1] at 0.110 s in term 3; n2 answered [2] at 0.210 s in term 4. No fault was active during these operations, or before");
 }
 
 /* Explains a run whose replicas diverged although its history is linearizable. */
@@ -296,7 +296,7 @@ Test(explanation, n1_is_not_n10) {
       first, {true, 5400, 5450, 2, 4, 0}, {false, 5600, 5700, 1, 3, 0}};
   expect(explain(&fixture, operations, 3), "split-brain",
          "split brain: n1 still answered [3] as primary of term 3 at 5.700 s; n2 was primary of term 4 since "
-         "5.100 s");
+         "5.100 s. The last fault was pause-one n10 n2, since 4.700 s");
 }
 
 Test(explanation, there_is_no_explanation_without_nodes) {
@@ -340,7 +340,7 @@ Test(explanation, a_failed_operation_is_named_with_its_anomaly_and_the_time_sinc
   cr_expect_eq(document_integer(json_object_get(explanation, "answer"), "operation", 0), 2);
   expect(explanation, "other",
          "stale read: n1 answered [2] (cas [1,2] -> fail \"mismatch\") at 3.000 s, after n2 had answered [1] "
-         "(write 1 -> ok) at 1.000 s. No fault was active during these operations");
+         "(write 1 -> ok) at 1.000 s. No fault was active during these operations, or before");
   history_free(history);
 }
 

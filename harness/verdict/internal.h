@@ -12,6 +12,9 @@ void conclude(struct decision *decision, enum verdict verdict, enum violation vi
  * linearizable, with 1 kill." */
 void append_history_verdict(const struct run_evidence *evidence, struct decision *decision);
 
+/* Returns the member "story", which explains a violation in terms of nodes, faults and times, or NULL. */
+json_t *explain_violation(const struct run_evidence *evidence);
+
 bool was_interrupted(const struct run_evidence *evidence);
 
 /* Returns why the harness failed, or NULL if it did not. */

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "harness/check/checked.h"
-#include "harness/check/explanation.h"
 #include "harness/document.h"
 #include "harness/features/features.h"
 #include "harness/report/tables/errors.h"
@@ -99,19 +98,6 @@ static void add_check(json_t *result, const struct run_evidence *evidence) {
                                 (json_int_t)counters->unknown_promoted));
   if (check->counterexample)
     add_counterexample(result, check->counterexample);
-}
-
-/* Adds the member "story", which explains a violation in terms of nodes, faults and times. */
-static void add_explanation(json_t *result, const struct run_evidence *evidence) {
-  const struct explanation_source source = {.history = evidence->history,
-                                            .counterexample = evidence->check->counterexample,
-                                            .roles = evidence->check->roles,
-                                            .anomaly = evidence->check->anomaly,
-                                            .timeline = evidence->timeline,
-                                            .primary_reads = !evidence->settings->reads_any};
-  json_t *explanation = explanation_make(&source);
-  if (explanation)
-    json_object_set_new(result, "story", explanation);
 }
 
 static const char *replicas_name(enum replicas_verdict replicas) {
@@ -252,8 +238,10 @@ json_t *verdict_result(const struct run_evidence *evidence) {
   json_object_set_new(result, "errors", errors_commonest(evidence->history));
   if (evidence->availability)
     json_object_set(result, "calm", evidence->availability);
-  if (evidence->check && decision.violation != VIOLATION_NONE)
-    add_explanation(result, evidence);
+  json_t *explanation =
+      evidence->check && decision.violation != VIOLATION_NONE ? explain_violation(evidence) : NULL;
+  if (explanation)
+    json_object_set_new(result, "story", explanation);
   json_object_set_new(result, "violation", json_pack("s?", violation_name(decision.violation)));
   json_object_set_new(result, "error",
                       harness_failure(evidence) ? document_text(harness_failure(evidence)) : json_null());

@@ -18,13 +18,8 @@ static bool is_successful_write(const struct operation *operation) {
 /* Returns the number of the node that was the leader when the fault was injected, or 0 if it is unknown. */
 static int32_t leader_at(const struct history *history, const struct timeline *timeline,
                          const struct timeline_fault *fault) {
-  if (timeline->primary_count > 0) {
-    const char *name = "";
-    for (size_t i = 0; i < timeline->primary_count && timeline->primaries[i].time_ns <= fault->installed_ns;
-         i++)
-      name = timeline->primaries[i].node;
-    return node_number_of(name);
-  }
+  if (timeline->primary_count > 0)
+    return node_number_of(timeline_primary_at(timeline, fault->installed_ns));
   int32_t leader = 0, writes = 0;
   size_t i = COUNT_WHILE(k, history->count, history->operations[k].invoke_time_ns < fault->installed_ns);
   while (i-- > 0 && writes < LEADER_WRITES) {

@@ -5,8 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "harness/check/explanation.h"
 #include "harness/document.h"
 #include "harness/features/probe.h"
+#include "harness/run/losses/losses.h"
 #include "harness/situations/situations.h"
 #include "harness/verdict/internal.h"
 #include "harness/verdict/requested.h"
@@ -61,23 +63,56 @@ static void append_probe(const struct run_evidence *evidence, struct decision *d
   bytes_free(&text);
 }
 
+json_t *explain_violation(const struct run_evidence *evidence) {
+  const struct explanation_source source = {.history = evidence->history,
+                                            .counterexample = evidence->check->counterexample,
+                                            .roles = evidence->check->roles,
+                                            .anomaly = losses_anomaly(evidence->check),
+                                            .timeline = evidence->timeline,
+                                            .primary_reads = !evidence->settings->reads_any};
+  return explanation_make(&source);
+}
+
+static void append_split_brain(const json_t *explanation, struct decision *decision) {
+  const json_t *both = json_object_get(explanation, "primaries"),
+               *first = both ? json_array_get(both, 0) : json_object_get(explanation, "answer"),
+               *second = both ? json_array_get(both, 1) : json_object_get(explanation, "rival");
+  if (strcmp(document_string(explanation, "kind", ""), "split-brain") == 0)
+    append_text(decision, "Split brain: n%d and n%d both served as primary. ",
+                (int)document_integer(first, "node", 0), (int)document_integer(second, "node", 0));
+}
+
+/* The worst fact comes first: a loss, then two primaries, then the anomaly. */
 static void decide_invalid(const struct run_evidence *evidence, struct decision *decision) {
   const struct check_result *check = evidence->check;
   char count[COUNT_TEXT_SIZE], faults[300];
   requested_describe(evidence->timeline, faults, sizeof faults);
   conclude(decision, VERDICT_INVALID, VIOLATION_HISTORY);
+  const char *loss = losses_title(evidence->losses), *anomaly = losses_anomaly(check);
+  json_t *explanation = explain_violation(evidence);
+  if (loss) {
+    append_text(decision, "%s.", loss);
+    append_losses(evidence, decision);
+    append_text(decision, " ");
+  } else if (check->weaker.has_loss) {
+    append_text(decision, "Lost data. ");
+  }
+  append_split_brain(explanation, decision);
   append_text(decision, "Not %s: ", consistency_phrase(evidence->settings->consistency).text);
-  if (check->anomaly)
+  if (anomaly)
     append_text(decision, "%s. No", anomaly_title(check->anomaly, check->phenomenon).text);
   append_text(decision, "%s order of the %s checked operations explains every answer (%s)",
-              check->anomaly ? "" : "no", count_text(checked_operations(evidence), count), faults);
+              anomaly ? "" : "no", count_text(checked_operations(evidence), count), faults);
   if (check->counterexample)
     append_text(decision, "; %zu of them %s enough to show it", check->counterexample->count,
                 check->counterexample->count == 1 ? "is" : "are");
   append_text(decision, ".");
-  if (check->weaker.findings)
+  if (!loss && check->weaker.findings &&
+      (check->weaker.has_loss || !explanation_has_two_writers(explanation)))
     append_text(decision, " %s", check->weaker.findings);
-  append_losses(evidence, decision);
+  if (!loss)
+    append_losses(evidence, decision);
+  json_decref(explanation);
   append_probe(evidence, decision);
   if (harness_failure(evidence))
     append_text(decision, " In addition, %s", harness_failure(evidence));

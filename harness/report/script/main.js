@@ -1,5 +1,5 @@
 // Assembles the explorer, and writes the paragraphs about the longest order and about the data included in the page.
-/* global axis, byId, chosenCard, countText, data, durationText, element, forgetColours, hover, latency, listing, operations,
+/* global labelText, axis, byId, chosenCard, countText, data, durationText, element, forgetColours, hover, latency, listing, operations,
    overview, periodText, processes, scene, steer, steerByKeys, throughput, timeText, view */
 
 const PLACES_MAX = 6; // maximum number of buttons for counterexample operations
@@ -11,7 +11,7 @@ function offerPlaces() {
     element("button", {id: "violation", className: "bad", title: "The counterexample (v)", onclick: () => view.showViolation()},
       "Violation"),
     ...marks.map(({number, operation}) =>
-      element("button", {title: operations.words(operation), onclick: () => view.showOperation(operation)}, `[${number}]`)));
+      element("button", {title: operations.words(operation), onclick: () => view.showOperation(operation)}, labelText(number))));
 }
 
 // Describes the faults that were active during an operation, or else the last one before it. Empty if there are no faults.
@@ -36,7 +36,7 @@ function describeOrder() {
   const words = operations.words(stuck.operation), place = operations.place(stuck.operation), {earlier} = data.order;
   const others = operations.marks.filter((mark) => mark.operation !== stuck.operation).map((mark) => mark.number);
   const beside = others.length > 0 && others.length <= PLACES_MAX &&
-    `no order explains it together with ${others.sort((a, b) => a - b).map((number) => `[${number}]`).join(" and ")}`;
+    `no order explains it together with ${others.sort((a, b) => a - b).map(labelText).join(" and ")}`;
   const goThere = () => {
     view.showOperation(stuck.operation);
     if (earlier) view.showAnswers([stuck.operation]);

@@ -1,6 +1,6 @@
 // Unpacks the operations from their blocks (blocks.h): the numeric columns at once, and the text on demand.
 // An operation is identified by its index in the columns.
-/* global data, DecompressionStream, placeText */
+/* global labelText, data, DecompressionStream, placeText */
 /* exported OUTCOMES, INFO, operations */
 
 const OUTCOMES = ["ok", "fail", "info"], INFO = 2;
@@ -126,7 +126,7 @@ class Operations {
     const mark = this.markOf.get(operation), known = mark || this.more(operation);
     const [name, outcome, code] = data.kinds[this.kind[operation]];
     const words = known ? known.words : `${name} … -> ${OUTCOMES[outcome]} ${code}`.trim();
-    return (mark && mark.number ? `[${mark.number}] ` : "") + words.replace(" -> ", " → ");
+    return (mark && mark.number ? `${labelText(mark.number)} ` : "") + words.replace(" -> ", " → ");
   }
 
   place(operation) {

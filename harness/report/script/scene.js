@@ -1,6 +1,6 @@
 // The main diagram. It has rows for the faults, for each node (its terms as primary, its faults and its responses), for
 // the longest order, and for the counterexample's operations, each linked to the node that responded.
-/* global byId, countText, data, faultColour, INFO, operations, OUTCOMES, Painter, periodText, timeText, view */
+/* global labelText, byId, countText, data, faultColour, INFO, operations, OUTCOMES, Painter, periodText, timeText, view */
 /* exported scene */
 
 const ROW = 22, NODE_ROWS_MAX = 15, FAULT_ROWS_MAX = 8, MARK_ROWS_MAX = 10;
@@ -81,11 +81,12 @@ const scene = {
   },
 
   drawLeadership(painter, y, {from, to, node, term, successor}) {
+    const ofTerm = (number) => number ? ` of term ${number}` : "";
     const deposed = successor ? Math.max(successor.from, from) : to;
-    this.period(painter, "good", {from, to: deposed}, y, 18, `n${node} primary, term ${term}`);
+    this.period(painter, "good", {from, to: deposed}, y, 18, `n${node} primary` + (term ? `, term ${term}` : ""));
     if (successor)
-      this.period(painter, "bad", {from: deposed, to}, y, 18, `n${node} still primary of term ${term}`,
-        {dash: [4, 3], lines: [`n${successor.node} is primary of term ${successor.term} by then.`]});
+      this.period(painter, "bad", {from: deposed, to}, y, 18, `n${node} still primary${ofTerm(term)}`,
+        {dash: [4, 3], lines: [`n${successor.node} is primary${ofTerm(successor.term)} by then.`]});
   },
 
   // Returns, for each node, one value per pixel column: 1 if any response there was ok, 2 if all failed, 0 if there was none.
@@ -146,7 +147,7 @@ const scene = {
     const extent = painter.extent(operations.begin[i], open ? Infinity : operations.end[i], 5);
     const words = operations.words(i).replace(/^\[\d+\] /, "") + (place && ` (${place})`);
     const font = {name: bad ? "bad" : "text", mono: true, backed: true};
-    painter.caption(mark.number ? `[${mark.number}]` : "first", middle, {name: font.name, bold: true});
+    painter.caption(mark.number ? labelText(mark.number) : "first", middle, {name: font.name, bold: true});
     this.spots.push({extent: [0, view.width], y, height: ROW, found: {operation: i}});
     if (!extent) {
       const earlier = operations.begin[i] < view.from;

@@ -1,6 +1,6 @@
 // The data embedded in the page (explorer.c), and formatting of numbers and times.
 // The files of this folder are concatenated into one script. Each declares its imports (global) and exports (exported).
-/* exported byId, data, element, countText, durationText, timeText, placeText, processText, roundStep, clamp */
+/* exported labelText, byId, data, element, countText, durationText, timeText, placeText, processText, roundStep, clamp */
 "use strict";
 
 const byId = (id) => document.getElementById(id);
@@ -29,6 +29,10 @@ function durationText(duration) {
 function timeText(time, step = 1e3) {
   if (!data.timed) return `event ${countText(time)}`;
   return `${(time / 1e9).toFixed(clamp(9 - Math.floor(Math.log10(step) + 1e-9), 0, 9))} s`;
+}
+
+function labelText(number) {
+  return data.transactions ? `T${number}` : `[${number}]`;
 }
 
 function placeText(node, term) {

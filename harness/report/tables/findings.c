@@ -16,7 +16,7 @@ char *findings_headline(const json_t *result) {
   if (!sentence)
     return NULL;
   struct bytes headline = {0};
-  if (!strcasestr(sentence, anomaly))
+  if (!strcasestr(sentence, anomaly) && !strcasestr(sentence, "lost"))
     bytes_append_format(&headline, "Anomaly: %s. ", anomaly);
   bytes_append(&headline, sentence, strlen(sentence) + 1);
   return (char *)headline.data;

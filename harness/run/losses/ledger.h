@@ -22,7 +22,8 @@ struct object {
   uint32_t first_item, last_item;
   unsigned findings; /* For registers: bit N is set once this key has been counted for enum finding N. */
   bool acknowledged;
-  bool has_unknown_writer; /* lists: some item has an `unknown_writer` */
+  bool is_intact_somewhere; /* registers and counters: some final read shows no loss */
+  bool has_unknown_writer;  /* lists: some item has an `unknown_writer` */
   /* The latest invocation of a write, or of a `set` of this path, that was acknowledged before the final
    * read. */
   uint32_t written;
@@ -81,7 +82,7 @@ struct losses {
   struct bytes scratch;
   struct history *texts; /* owns the elements of parsed lists */
   bool key_value, redelivers;
-  uint64_t acknowledged, unknown_dequeues, lost_unacknowledged, counts[FINDINGS];
+  uint64_t acknowledged, unknown_dequeues, lost_unacknowledged, lost_at_some_nodes, counts[FINDINGS];
   json_t *examples;
 };
 

@@ -66,6 +66,7 @@ static void count_elements(struct losses *losses) {
       count_element(losses, object, item);
       if (item->lost)
         ledger_count(losses, LOST, object, item);
+      losses->lost_at_some_nodes += item->lost && item->seen > 0;
       if (item->repeated)
         ledger_count(losses, DUPLICATED, object, item);
     }
@@ -211,6 +212,7 @@ static bool was_overwritten(const struct losses *losses, const struct object *ob
 
 static void read_register(struct losses *losses, struct object *object, const struct item *item) {
   const bool initial = is_null(item->value);
+  object->is_intact_somewhere |= !was_overwritten(losses, object, item);
   if (item->writes == 0 && !initial)
     count_key_once(losses, UNEXPECTED, object, item);
   else if (was_overwritten(losses, object, item))
@@ -290,8 +292,10 @@ static void take_name_read(struct losses *losses, const struct operation *read) 
   struct object *object = name_of(losses, read, 0);
   const bool may_be_moved = !is_null(found) && has_source && object->may_move_here > 0;
   if ((!is_null(found) && !calls(read, "readfile")) ||
-      (may_be_moved && object->may_move_here > object->written))
+      (may_be_moved && object->may_move_here > object->written)) {
+    object->is_intact_somewhere |= may_be_moved;
     return;
+  }
   const struct item *item = ledger_item(losses, object, found);
   if (item->writes == 0 && may_be_moved)
     count_key_once(losses, LOST, object, item);
@@ -321,6 +325,7 @@ static void take_total(struct losses *losses, const struct operation *read) {
   struct object *object = ledger_object(losses, read->arguments->key);
   const struct item *item = ledger_item(losses, object, operation_output(read));
   const double total = number_of(operation_output(read));
+  object->is_intact_somewhere |= total >= object->settled_sum;
   if (total < object->settled_sum)
     count_key_once(losses, LOST, object, item);
   else if (total > object->possible_sum)
@@ -409,6 +414,11 @@ json_t *losses_count(const struct history *history, int64_t final_read_began_ns)
     json_object_set_new(result, "unknown_dequeues", json_integer((json_int_t)losses.unknown_dequeues));
   if (losses.lost_unacknowledged > 0)
     json_object_set_new(result, "lost_unacknowledged", json_integer((json_int_t)losses.lost_unacknowledged));
+  for (size_t i = 0; i < losses.object_count; i++)
+    losses.lost_at_some_nodes +=
+        (losses.objects[i].findings >> LOST & 1) && losses.objects[i].is_intact_somewhere;
+  if (losses.lost_at_some_nodes > 0)
+    json_object_set_new(result, "lost_at_some_nodes", json_integer((json_int_t)losses.lost_at_some_nodes));
   json_object_set_new(result, "examples", losses.examples);
   for (size_t i = 0; i < losses.object_count; i++)
     free(losses.objects[i].name);

@@ -5,6 +5,8 @@
 
 #include <jansson.h>
 
+#include "checker/checker.h"
+#include "harness/check/timeline.h"
 #include "histories/histories.h"
 
 /* Returns a new object for the member `final_read` of result.json:
@@ -21,5 +23,19 @@ json_t *losses_count(const struct history *history, int64_t final_read_began_ns)
 
 /* Returns the number of lost and unexpected items, each of which is a violation. Accepts NULL. */
 int64_t losses_violations(const json_t *losses);
+
+/* extent.c: adds "may_be_delayed" if reads lagged during the load, and the final read lacks only the last
+ * writes. Call it only if the final read did not wait. */
+void losses_note_delay(json_t *losses, const struct history *history, const struct timeline *timeline,
+                       const struct check_result *check);
+
+/* Returns "Lost data", "Lost or delayed data", or NULL if `losses` is NULL or shows neither. */
+const char *losses_title(const json_t *losses);
+
+/* If there is a title, withdraws what the check says about other levels. */
+void losses_correct_levels(const json_t *losses, struct check_result *check);
+
+/* Returns the name of the check's anomaly, or NULL if it would suggest that lost data is only late. */
+const char *losses_anomaly(const struct check_result *check);
 
 #endif

@@ -112,6 +112,8 @@ static void count_path(struct losses *losses, const struct object *object) {
   const bool must_exist = path.made > path.may_remove || path.written > path.may_remove;
   const bool must_not_exist = path.removed > path.may_make;
   losses->acknowledged += path.made || path.removed || path.written;
+  losses->lost_at_some_nodes +=
+      (must_exist || must_not_exist) && path.present && path.absent && path.may_make != 0;
   if (path.present && path.may_make == 0)
     ledger_count(losses, UNEXPECTED, object, NULL);
   else if ((must_exist && path.absent) || (must_not_exist && path.present) || has_stale_value(losses, &path))
