@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "harness/check/explanation.h"
 #include "harness/check/model_process.h"
 #include "harness/document.h"
 #include "harness/run/losses/losses.h"
@@ -219,7 +220,7 @@ static json_t *read_run_result(const char *path) {
 static void take_final_read(struct checked *checked) {
   json_t *run = read_run_result(checked->path);
   const json_t *losses = json_object_get(run, "final_read");
-  checked->loss = losses_title(losses);
+  checked->loss = losses_title(losses, explanation_has_two_writers(json_object_get(run, "story")));
   if (checked->result.verdict == VERDICT_INVALID)
     losses_correct_levels(losses, &checked->result);
   else if (checked->loss && checked->result.weaker.findings)

@@ -180,23 +180,11 @@ void append_losses(const struct run_evidence *evidence, struct decision *decisio
   char count[COUNT_TEXT_SIZE];
   if (!has_losses(evidence) && document_integer(evidence->losses, "duplicated", 0) == 0)
     return;
-  const int64_t lost = document_integer(evidence->losses, "lost", 0);
-  if (document_boolean(evidence->losses, "may_be_delayed", false) &&
-      lost == losses_violations(evidence->losses)) {
-    append_text(decision, " The final read missed %s of the last writes; --settle makes it wait for them.",
-                count_text(lost, count));
-    return;
-  }
   append_text(decision, " Of %s acknowledged items:",
               count_text(document_integer(evidence->losses, "acknowledged", 0), count));
   for (size_t i = 0; i < ARRAY_SIZE(members); i++)
     append_text(decision, " %s %s%s", count_text(document_integer(evidence->losses, members[i], 0), count),
                 members[i], i + 1 < ARRAY_SIZE(members) ? "," : ".");
-  if (lost > 0 && lost == document_integer(evidence->losses, "lost_at_some_nodes", 0))
-    append_text(decision, " Another node still returned each lost item%s.",
-                settings_settle_ns(evidence->settings) == 0
-                    ? "; if nodes may lag, --settle makes the final read wait"
-                    : "");
   const int64_t unacknowledged = document_integer(evidence->losses, "lost_unacknowledged", 0);
   if (unacknowledged > 0)
     append_text(

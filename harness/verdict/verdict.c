@@ -82,21 +82,40 @@ static void append_split_brain(const json_t *explanation, struct decision *decis
                 (int)document_integer(first, "node", 0), (int)document_integer(second, "node", 0));
 }
 
+static void append_loss(const struct run_evidence *evidence, const char *title, struct decision *decision) {
+  append_text(decision, "%s.", title);
+  append_losses(evidence, decision);
+  if (strcmp(title, LOST_DATA) != 0)
+    append_text(decision, " Another node still returned each lost item; if nodes may lag, raise --settle.");
+  append_text(decision, " ");
+}
+
+/* For a final read that proves no loss. */
+static void append_final_read(const struct run_evidence *evidence, struct decision *decision) {
+  const int64_t missed = document_integer(evidence->losses, "lost", 0);
+  char count[COUNT_TEXT_SIZE];
+  if (missed > 0 && missed == losses_violations(evidence->losses))
+    append_text(decision, " The final read missed %s of the last writes; --settle makes it wait for them.",
+                count_text(missed, count));
+  else if (!evidence->losses && evidence->timeline->not_live)
+    append_text(decision, " The system did not recover, so no final read looked for losses.");
+  else
+    append_losses(evidence, decision);
+}
+
 /* The worst fact comes first: a loss, then two primaries, then the anomaly. */
 static void decide_invalid(const struct run_evidence *evidence, struct decision *decision) {
   const struct check_result *check = evidence->check;
   char count[COUNT_TEXT_SIZE], faults[300];
   requested_describe(evidence->timeline, faults, sizeof faults);
   conclude(decision, VERDICT_INVALID, VIOLATION_HISTORY);
-  const char *loss = losses_title(evidence->losses), *anomaly = losses_anomaly(check);
   json_t *explanation = explain_violation(evidence);
-  if (loss) {
-    append_text(decision, "%s.", loss);
-    append_losses(evidence, decision);
-    append_text(decision, " ");
-  } else if (check->weaker.has_loss) {
-    append_text(decision, "Lost data. ");
-  }
+  const bool has_two_writers = explanation_has_two_writers(explanation);
+  const char *loss = losses_title(evidence->losses, has_two_writers), *anomaly = losses_anomaly(check);
+  if (loss)
+    append_loss(evidence, loss, decision);
+  else if (check->weaker.has_loss || (anomaly_is_loss(anomaly) && !evidence->losses))
+    append_text(decision, LOST_DATA ". ");
   append_split_brain(explanation, decision);
   append_text(decision, "Not %s: ", consistency_phrase(evidence->settings->consistency).text);
   if (anomaly)
@@ -107,11 +126,10 @@ static void decide_invalid(const struct run_evidence *evidence, struct decision 
     append_text(decision, "; %zu of them %s enough to show it", check->counterexample->count,
                 check->counterexample->count == 1 ? "is" : "are");
   append_text(decision, ".");
-  if (!loss && check->weaker.findings &&
-      (check->weaker.has_loss || !explanation_has_two_writers(explanation)))
+  if (!loss && check->weaker.findings && (check->weaker.has_loss || !has_two_writers))
     append_text(decision, " %s", check->weaker.findings);
   if (!loss)
-    append_losses(evidence, decision);
+    append_final_read(evidence, decision);
   json_decref(explanation);
   append_probe(evidence, decision);
   if (harness_failure(evidence))

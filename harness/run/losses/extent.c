@@ -40,16 +40,18 @@ void losses_note_delay(json_t *losses, const struct history *history, const stru
     json_object_set_new(losses, "may_be_delayed", json_true());
 }
 
-const char *losses_title(const json_t *losses) {
+const char *losses_title(const json_t *losses, bool has_two_writers) {
   const int64_t lost = document_integer(losses, "lost", 0);
+  if (lost > 0 && has_two_writers)
+    return LOST_DATA;
   if (lost == 0 || document_boolean(losses, "may_be_delayed", false))
     return NULL;
-  return lost > document_integer(losses, "lost_at_some_nodes", 0) ? "Lost data" : "Lost or delayed data";
+  return lost > document_integer(losses, "lost_at_some_nodes", 0) ? LOST_DATA : "Lost or delayed data";
 }
 
 void losses_correct_levels(const json_t *losses, struct check_result *check) {
   struct weaker *weaker = &check->weaker;
-  if (!losses_title(losses))
+  if (!losses_title(losses, false))
     return;
   if (weaker->findings && (weaker->writes != GUARANTEE_FAILS || weaker->sequential == GUARANTEE_HOLDS))
     check_result_set_findings(check, "The run's final read lacks acknowledged data. " NO_LEVEL_FOR_LOSS);

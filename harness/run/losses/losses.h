@@ -29,8 +29,10 @@ int64_t losses_violations(const json_t *losses);
 void losses_note_delay(json_t *losses, const struct history *history, const struct timeline *timeline,
                        const struct check_result *check);
 
-/* Returns "Lost data", "Lost or delayed data", or NULL if `losses` is NULL or shows neither. */
-const char *losses_title(const json_t *losses);
+#define LOST_DATA "Lost data"
+/* Returns LOST_DATA, "Lost or delayed data", or NULL if `losses` is NULL or shows neither. What one of two
+ * writing primaries lacks is not delayed. */
+const char *losses_title(const json_t *losses, bool has_two_writers);
 
 /* If there is a title, withdraws what the check says about other levels. */
 void losses_correct_levels(const json_t *losses, struct check_result *check);
