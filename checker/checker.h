@@ -190,6 +190,11 @@ int check_history(const struct history *history, const struct check_options *opt
                   struct check_result *result, struct error *error);
 void check_result_free(struct check_result *result);
 
+/* Returns the operation of the counterexample whose result is impossible, or NULL if there are no roles. */
+const struct operation *check_result_blamed(const struct check_result *result);
+/* Exchanges the counterexamples of two results, with their names, explanations, roles and cycles. */
+void check_result_swap_violations(struct check_result *one, struct check_result *other);
+
 /* Replaces the text on the other levels with a copy of `findings`. */
 void check_result_set_findings(struct check_result *result, const char *findings);
 /* A history alone cannot refute that a write would have appeared after its end, but no level means to allow

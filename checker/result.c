@@ -24,6 +24,29 @@ const char *method_words(const char *method) {
   return method != NULL && strcmp(method, "direct") == 0 ? "without a search" : "by search";
 }
 
+const struct operation *check_result_blamed(const struct check_result *result) {
+  for (size_t i = 0; result->roles && i < result->counterexample->count; i++)
+    if (result->roles[i] == REASON_CONTRADICTED)
+      return &result->counterexample->operations[i];
+  return NULL;
+}
+
+static void set_violation(struct check_result *to, const struct check_result *from) {
+  to->counterexample = from->counterexample;
+  to->roles = from->roles;
+  to->explanation = from->explanation;
+  to->anomaly = from->anomaly;
+  to->phenomenon = from->phenomenon;
+  to->cycle = from->cycle;
+  to->cycle_length = from->cycle_length;
+}
+
+void check_result_swap_violations(struct check_result *one, struct check_result *other) {
+  const struct check_result first = *one;
+  set_violation(one, other);
+  set_violation(other, &first);
+}
+
 void check_result_set_findings(struct check_result *result, const char *findings) {
   struct bytes sentence = {0};
   if (result->verdict == VERDICT_INVALID)

@@ -96,11 +96,10 @@ static bool has_lost_write(const struct weakening *weakening, const struct check
   const char *name = anomaly_name(ANOMALY_LOST_WRITE);
   if (anomaly_is_loss(result->anomaly))
     return !ends_with_first_miss(weakening->history, result->counterexample);
-  if (survey_find(&result->survey, name, NULL))
-    return true;
-  if (!result->anomaly || result->survey.count > 0 ||
-      result->weaker.stale_ns <= history_span_ns(weakening->history) / 4)
+  if (!result->anomaly || result->weaker.stale_ns <= history_span_ns(weakening->history) / 4)
     return false;
+  if (result->survey.count > 0)
+    return survey_find(&result->survey, name, NULL) != NULL;
   struct check_result all;
   const bool is_lost =
       find_violation(weakening, result->consistency, true, &all) && survey_find(&all.survey, name, NULL);
@@ -109,12 +108,8 @@ static bool has_lost_write(const struct weakening *weakening, const struct check
 }
 
 static bool blames_read(const struct check_result *result) {
-  for (size_t i = 0; result->roles && i < result->counterexample->count; i++)
-    if (result->roles[i] == REASON_CONTRADICTED) {
-      const struct operation *blamed = &result->counterexample->operations[i];
-      return blamed->outcome == OUTCOME_FAIL || function_answers(blamed->arguments->function);
-    }
-  return false;
+  const struct operation *blamed = check_result_blamed(result);
+  return blamed && (blamed->outcome == OUTCOME_FAIL || function_answers(blamed->arguments->function));
 }
 
 /* On a mount, a wrong read is usually a harmless cache. A wrong write never is. */
@@ -124,15 +119,9 @@ static void show_writes_first(const struct weakening *weakening, struct check_re
     struct bytes text = {0};
     bytes_append_format(&text, "%s\nThis violation needs no reads. There is also one that does: %.*s.",
                         writes.explanation, (int)strcspn(result->explanation, "\n"), result->explanation);
-    free(result->explanation);
-    result->explanation = (char *)text.data;
-    result->anomaly = writes.anomaly;
-    history_free(result->counterexample);
-    free(result->roles);
-    result->counterexample = writes.counterexample;
-    result->roles = writes.roles;
-    writes.counterexample = NULL;
-    writes.roles = NULL;
+    free(writes.explanation);
+    writes.explanation = (char *)text.data;
+    check_result_swap_violations(result, &writes);
     if (result->survey.count > 0)
       survey_put_first(&result->survey, result);
   }
@@ -159,14 +148,14 @@ static char *describe(const struct history *history, const struct check_result *
   struct bytes text = {0};
   if (weaker->writes == GUARANTEE_FAILS) {
     bytes_append_format(&text, "The writes alone are not linearizable either%s",
-                        result->counterexample && history_family(history) == OBJECT_FAMILY &&
-                                blames_read(result)
+                        history_family(history) == OBJECT_FAMILY && blames_read(result)
                             ? "; assay check --consistency writes shows why"
                             : "");
   } else if (weaker->writes == GUARANTEE_HOLDS) {
     bytes_append_format(&text, "Writes are%s", is_elliptical ? "" : " linearizable");
     append_staleness(&text, weaker,
                      anomaly_is_loss(result->anomaly) ||
+                         survey_find(&result->survey, anomaly_name(ANOMALY_LOST_WRITE), NULL) ||
                          nodes_crashed_between(history, INT64_MIN, INT64_MAX));
     if (history_is_timed(history) && !history->clock.defect && clock_is_doubtful(&history->clock))
       bytes_append_format(&text, "; their staleness needs --time-unit");
@@ -209,7 +198,7 @@ void weaker_find(const struct history *history, history_checker *check, const st
       has_lost_write(&weakening, result)) {
     weaker->has_loss = true;
     check_result_set_findings(
-        result, anomaly_is_loss(result->anomaly)
+        result, anomaly_is_loss(result->anomaly) || options->surveys
                     ? NO_LEVEL_FOR_LOSS
                     : "There is also a lost write, which assay check --all shows. " NO_LEVEL_FOR_LOSS);
     return;

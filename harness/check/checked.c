@@ -220,12 +220,12 @@ static json_t *read_run_result(const char *path) {
 static void take_final_read(struct checked *checked) {
   json_t *run = read_run_result(checked->path);
   const json_t *losses = json_object_get(run, "final_read");
+  checked->run = run;
   checked->loss = losses_title(losses, explanation_has_two_writers(json_object_get(run, "story")));
   if (checked->result.verdict == VERDICT_INVALID)
     losses_correct_levels(losses, &checked->result);
   else if (checked->loss && checked->result.weaker.findings)
     check_result_set_findings(&checked->result, "The run's final read lacks acknowledged data.");
-  json_decref(run);
 }
 
 int checked_read(const char *program, const char *path, const struct check_flags *flags,
@@ -268,6 +268,7 @@ int checked_open(const char *program, const char *store, const char *argument, s
 void checked_close(struct checked *checked) {
   check_result_free(&checked->result);
   history_free(checked->history);
+  json_decref(checked->run);
   free(checked->path);
   *checked = (struct checked){0};
 }

@@ -10,6 +10,7 @@ struct checked {
   char *path;
   struct history *history;
   struct check_result result; /* The verdict; a counterexample in it is minimised */
+  json_t *run;                /* result.json if the history is that of a run, or NULL */
   const char *loss;           /* For the history of a run: losses_title() of its final read */
   double read_seconds;
   bool is_unread; /* A budget ran out while reading, so the verdict is unknown and `history` is empty */

@@ -12,6 +12,7 @@
 #include "harness/document.h"
 #include "harness/run/losses/losses.h"
 #include "harness/store/store.h"
+#include "harness/verdict/focus.h"
 #include "histories/recorded.h"
 
 #define SHOWN_MAX 30
@@ -167,12 +168,17 @@ static int explain(void *context, struct error *error) {
   struct checked checked;
   int exit_code =
       checked_open("assay explain", settings->store, settings->of, &settings->check, &checked, error);
+  const bool is_as_recorded = !settings->check.history.model_command &&
+                              !settings->check.options.object_model && !settings->check.options.initial;
   history_flags_free(&settings->check.history);
   if (exit_code != 0)
     return exit_code;
   if (settings->json || checked.result.verdict == VERDICT_INVALID) {
     struct surroundings around;
     surroundings_read(checked.path, &around);
+    if (around.known && checked.run && is_as_recorded)
+      focus_on_worst(checked.history, &around.timeline, json_object_get(checked.run, "final_read"),
+                     &checked.result);
     if (settings->json)
       print_json(&checked, &around);
     else

@@ -363,23 +363,20 @@ static void append_targeted(struct bytes *text, const char *before, const struct
   append(text, "%s%s%s%s", before, fault->name, fault->targets[0] ? " " : "", fault->targets);
 }
 
-/* Appends the last CLAUSES_MAX faults that were active during the counterexample, and the number of the
+/* Appends the first CLAUSES_MAX faults that were active during the counterexample, and the number of the
  * others. This includes faults on nodes that did not answer, which may matter too. */
 static void append_active_faults(struct bytes *text, const struct explanation_context *context) {
   const struct timeline *timeline = context->source->timeline;
-  const struct timeline_fault *found[CLAUSES_MAX];
-  const char *before = ". Faults during these operations: ";
   size_t count = 0;
-  for (size_t i = timeline ? timeline->fault_count : 0; i-- > 0;)
-    if (timeline_fault_was_on(&timeline->faults[i], context->from_ns, context->to_ns) &&
-        count++ < CLAUSES_MAX)
-      found[count - 1] = &timeline->faults[i];
-  for (size_t i = count < CLAUSES_MAX ? count : CLAUSES_MAX; i-- > 0; before = ", ") {
-    append_targeted(text, before, found[i]);
-    append_time(text, context, " at ", found[i]->installed_ns);
+  for (size_t i = 0; timeline && i < timeline->fault_count; i++) {
+    const struct timeline_fault *fault = &timeline->faults[i];
+    if (timeline_fault_was_on(fault, context->from_ns, context->to_ns) && count++ < CLAUSES_MAX) {
+      append_targeted(text, count == 1 ? ". Faults during these operations: " : ", ", fault);
+      append_time(text, context, " at ", fault->installed_ns);
+    }
   }
   if (count > CLAUSES_MAX)
-    append(text, " and %zu earlier", count - CLAUSES_MAX);
+    append(text, " and %zu more", count - CLAUSES_MAX);
   if (timeline && !context->last_fault)
     append(text, ". No fault was active during these operations, or before");
 }
@@ -395,7 +392,10 @@ static void describe_last_fault(json_t *explanation, struct bytes *text,
   if (fault->healed_ns != 0)
     set_time(object, context, "to_ns", fault->healed_ns);
   json_object_set_new(explanation, "last_fault", object);
-  if (memmem(text->data, text->size, fault->name, strlen(fault->name)))
+  char began[EXPLANATION_TIME_SIZE];
+  explanation_time(fault->installed_ns - context->zero_ns, began);
+  if (memmem(text->data, text->size, fault->name, strlen(fault->name)) &&
+      memmem(text->data, text->size, began, strlen(began)))
     return;
   append_targeted(text, ". The last fault was ", fault);
   append_time(text, context, fault->healed_ns != 0 ? ", from " : ", since ", fault->installed_ns);

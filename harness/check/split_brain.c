@@ -44,20 +44,31 @@ static bool is_refused_write(const struct operation *operation) {
          !operation_observes_state(operation) && workload_is_write(&arguments);
 }
 
+static int64_t first_fault_ns(const struct timeline *timeline) {
+  const struct timeline_fault *first = timeline_next_fault(timeline, INT64_MIN);
+  return first ? first->installed_ns : INT64_MAX;
+}
+
+/* Returns true if one node gave all results until the first fault. */
+static bool only_primaries_answer(const struct history *history, const struct timeline *timeline) {
+  const int64_t until_ns = first_fault_ns(timeline);
+  unsigned nodes = 0;
+  for (const struct operation *at = history->operations; at < history->operations + history->count; at++)
+    if (is_at_node(at) && at->outcome == OUTCOME_OK && at->complete_time_ns < until_ns)
+      nodes |= 1u << at->node;
+  return __builtin_popcount(nodes) == 1;
+}
+
 /* Returns true if one node took all writes until the first fault, while others refused them. Followers that
  * were only slow to start take writes at the end. */
 static bool only_primaries_write(const struct history *history, const struct timeline *timeline) {
-  size_t first = 0, acknowledged = 0, refused = 0;
+  const int64_t until_ns = first_fault_ns(timeline);
+  size_t acknowledged = 0, refused = 0;
   unsigned writers = 0, last_writers = 0;
-  while (first < timeline->fault_count && timeline->faults[first].skipped)
-    first++;
-  for (size_t i = 0; first < timeline->fault_count && i < history->count &&
-                     history->operations[i].invoke_time_ns < timeline->faults[first].installed_ns;
-       i++) {
+  for (size_t i = 0; i < history->count && history->operations[i].invoke_time_ns < until_ns; i++) {
     const struct operation *operation = &history->operations[i];
     refused += writers != 0 && is_refused_write(operation) && !(writers >> operation->node & 1);
-    if (is_acknowledged_write(operation) &&
-        operation->complete_time_ns < timeline->faults[first].installed_ns) {
+    if (is_acknowledged_write(operation) && operation->complete_time_ns < until_ns) {
       writers |= 1u << operation->node;
       acknowledged++;
     }
@@ -139,7 +150,8 @@ static void extend(struct services *services, size_t *current, const struct oper
 
 static void list_services(struct services *services) {
   const struct timeline *timeline = services->timeline;
-  const bool trusts_writes = only_primaries_write(services->history, timeline);
+  const bool trusts_writes = only_primaries_write(services->history, timeline),
+             trusts_reads = only_primaries_answer(services->history, timeline);
   const struct timeline_leadership *claims[CLUSTER_NODES_MAX + 1] = {0};
   size_t current[CLUSTER_NODES_MAX + 1] = {0}, next = 0;
   for (size_t i = 0; i < services->history->count; i++) {
@@ -155,8 +167,8 @@ static void list_services(struct services *services) {
     const struct timeline_leadership *claim = claims[operation->node];
     if (claim && claim->last_ns != 0 && claim->last_ns < operation->complete_time_ns)
       claim = NULL;
-    if (claim ? operation->outcome == OUTCOME_OK
-              : (trusts_writes || is_like_missed(services, operation)) && is_acknowledged_write(operation))
+    if (is_acknowledged_write(operation) ? claim || trusts_writes || is_like_missed(services, operation)
+                                         : claim && trusts_reads && operation->outcome == OUTCOME_OK)
       extend(services, &current[operation->node], operation, claim);
     else if (!claim && is_refused_write(operation))
       current[operation->node] = 0;
@@ -176,6 +188,16 @@ static bool interleave(const struct service *earlier, const struct service *late
       earlier->first_end_ns > later->first_end_ns ? earlier->first_end_ns : later->first_end_ns;
   return earlier->node != later->node && earlier->first_start_ns <= later->first_start_ns &&
          both_ns < earlier->last_start_ns && both_ns < later->last_start_ns;
+}
+
+/* Returns false if the two did not serve at once. Does not count the writes. */
+static bool overlap(const struct service *earlier, const struct service *later, struct split_brain *split) {
+  const int64_t to_ns = earlier->last_end_ns < later->last_end_ns ? earlier->last_end_ns : later->last_end_ns;
+  *split =
+      (struct split_brain){{{earlier->node, earlier->first_end_ns, 0}, {later->node, later->first_end_ns, 0}},
+                           later->first_start_ns,
+                           to_ns > later->first_end_ns ? to_ns : later->first_end_ns};
+  return surrounds(earlier, later) || interleave(earlier, later);
 }
 
 static bool has_answered(const struct history *counterexample, int32_t node, int64_t since_ns) {
@@ -209,24 +231,35 @@ bool split_brain_find(const struct history *history, const struct timeline *time
       continue;
     for (const struct service *earlier = services.items; earlier < services.items + services.count;
          earlier++) {
-      if (!surrounds(earlier, later) && !interleave(earlier, later))
+      struct split_brain split;
+      if (!overlap(earlier, later, &split))
         continue;
-      const int64_t to_ns =
-          earlier->last_end_ns < later->last_end_ns ? earlier->last_end_ns : later->last_end_ns;
       const int involved = has_answered(counterexample, earlier->node, since_ns) +
                            has_answered(counterexample, later->node, since_ns);
-      const bool is_within = later->first_start_ns <= wrong->complete_time_ns && to_ns >= since_ns;
-      if (involved <= best || to_ns < since_ns - DETECTION_NS || (!is_within && involved < 2))
+      const bool is_within = later->first_start_ns <= wrong->complete_time_ns && split.to_ns >= since_ns;
+      if (involved <= best || split.to_ns < since_ns - DETECTION_NS || (!is_within && involved < 2))
         continue;
       best = involved;
-      *found = (struct split_brain){
-          {{earlier->node, earlier->first_end_ns, 0}, {later->node, later->first_end_ns, 0}},
-          later->first_start_ns,
-          to_ns > later->first_end_ns ? to_ns : later->first_end_ns};
+      *found = split;
     }
   }
   free(services.items);
   if (best > 0)
     count_writes(history, found);
   return best > 0;
+}
+
+bool split_brain_find_writers(const struct history *history, const struct timeline *timeline,
+                              struct split_brain *found) {
+  struct services services = {.history = history, .timeline = timeline};
+  bool is_found = false;
+  list_services(&services);
+  for (size_t later = 0; later < services.count && !is_found; later++)
+    for (size_t earlier = 0; earlier < services.count && !is_found; earlier++)
+      if (overlap(&services.items[earlier], &services.items[later], found)) {
+        count_writes(history, found);
+        is_found = found->primaries[0].writes > 0 && found->primaries[1].writes > 0;
+      }
+  free(services.items);
+  return is_found;
 }

@@ -3,7 +3,7 @@
  * Claiming the role is not enough: a deposed leader of a correct system does so until it notices. Serving is
  * not enough either, because most followers forward requests. A successful operation shows a primary only if
  * its node claimed the role both before and after it, or if it is a write in a system whose other nodes
- * refuse writes. */
+ * refuse writes. A read shows nothing if followers answer reads too. */
 #ifndef ASSAY_HARNESS_CHECK_SPLIT_BRAIN_H
 #define ASSAY_HARNESS_CHECK_SPLIT_BRAIN_H
 
@@ -25,5 +25,9 @@ struct split_brain {
 bool split_brain_find(const struct history *history, const struct timeline *timeline,
                       const struct history *counterexample, int64_t since_ns, const struct operation *wrong,
                       struct split_brain *found);
+
+/* Looks for the first split brain of the run in which both nodes acknowledged writes. */
+bool split_brain_find_writers(const struct history *history, const struct timeline *timeline,
+                              struct split_brain *found);
 
 #endif

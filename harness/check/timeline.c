@@ -287,6 +287,13 @@ const struct timeline_fault *timeline_last_fault(const struct timeline *timeline
   return last;
 }
 
+const struct timeline_fault *timeline_next_fault(const struct timeline *timeline, int64_t from_ns) {
+  for (size_t i = 0; i < timeline->fault_count; i++)
+    if (timeline_fault_was_on(&timeline->faults[i], from_ns, INT64_MAX))
+      return &timeline->faults[i];
+  return NULL;
+}
+
 static bool names(const json_t *nodes, const char *name) {
   size_t i;
   const json_t *node;

@@ -146,6 +146,9 @@ const char *timeline_primary_at(const struct timeline *timeline, int64_t at_ns);
 /* Returns the fault that was active last at or before the time, or NULL. Of several, it is the newest. */
 const struct timeline_fault *timeline_last_fault(const struct timeline *timeline, int64_t by_ns);
 
+/* Returns the first fault that was active at or after the time, or NULL. */
+const struct timeline_fault *timeline_next_fault(const struct timeline *timeline, int64_t from_ns);
+
 /* Returns true if the fault was active at some time between the two times. */
 bool timeline_fault_was_on(const struct timeline_fault *fault, int64_t from_ns, int64_t to_ns);
 

@@ -18,6 +18,7 @@
 #include "harness/store/parts.h"
 #include "harness/store/store.h"
 #include "harness/verdict/crashes.h"
+#include "harness/verdict/focus.h"
 #include "harness/verdict/verdict.h"
 
 /* Time allowed on top of the checker's budget for reading, merging, minimising and rendering. */
@@ -90,6 +91,7 @@ static void check(struct analysis *analysis) {
   analysis->evidence.check = &analysis->check;
   if (settings_settle_ns(settings) == 0)
     losses_note_delay(analysis->evidence.losses, analysis->history, &analysis->timeline, &analysis->check);
+  focus_on_worst(analysis->history, &analysis->timeline, analysis->evidence.losses, &analysis->check);
   losses_correct_levels(analysis->evidence.losses, &analysis->check);
 }
 

@@ -10,6 +10,7 @@
 #include "harness/features/probe.h"
 #include "harness/run/losses/losses.h"
 #include "harness/situations/situations.h"
+#include "harness/verdict/focus.h"
 #include "harness/verdict/internal.h"
 #include "harness/verdict/requested.h"
 
@@ -64,13 +65,24 @@ static void append_probe(const struct run_evidence *evidence, struct decision *d
 }
 
 json_t *explain_violation(const struct run_evidence *evidence) {
-  const struct explanation_source source = {.history = evidence->history,
-                                            .counterexample = evidence->check->counterexample,
-                                            .roles = evidence->check->roles,
-                                            .anomaly = losses_anomaly(evidence->check),
-                                            .timeline = evidence->timeline,
-                                            .primary_reads = !evidence->settings->reads_any};
-  return explanation_make(&source);
+  const struct check_result *check = evidence->check;
+  struct check_result loss = {0};
+  if (check->verdict == VERDICT_VALID &&
+      losses_title(evidence->losses, false)) { /* A weaker level has no example of it. */
+    struct history strict = *evidence->history;
+    strict.conventions.consistency = (struct consistency){0};
+    check = focus_find_loss(&strict, evidence->timeline, &loss) ? &loss : check;
+    loss.weaker.has_loss = true;
+  }
+  json_t *explanation =
+      explanation_make(&(struct explanation_source){.history = evidence->history,
+                                                    .counterexample = check->counterexample,
+                                                    .roles = check->roles,
+                                                    .anomaly = losses_anomaly(check),
+                                                    .timeline = evidence->timeline,
+                                                    .primary_reads = !evidence->settings->reads_any});
+  check_result_free(&loss);
+  return explanation;
 }
 
 static void append_split_brain(const json_t *explanation, struct decision *decision) {
@@ -86,7 +98,10 @@ static void append_loss(const struct run_evidence *evidence, const char *title, 
   append_text(decision, "%s.", title);
   append_losses(evidence, decision);
   if (strcmp(title, LOST_DATA) != 0)
-    append_text(decision, " Another node still returned each lost item; if nodes may lag, raise --settle.");
+    append_text(decision, " %s; raise --settle to tell a loss from a delay.",
+                json_object_get(evidence->losses, "reads_lagged")
+                    ? "Reads lagged during the load too"
+                    : "Another node still returned each lost item");
   append_text(decision, " ");
 }
 

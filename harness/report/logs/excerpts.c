@@ -11,6 +11,7 @@
 
 #define LINE_BYTES_MAX 600u
 #define SIMILAR_MAX 3u
+#define NOTABLE_MAX 10u /* Lines beyond the limit of a range */
 
 int log_excerpt_open(const char *run, const char *name) {
   char *parts = xstrdup(name), *state = NULL;
@@ -47,6 +48,18 @@ static uint64_t shape_of(const char *line, size_t size) {
   return shape;
 }
 
+static bool is_notable(const char *line, size_t size) {
+  static const char stems[][5] = {"erro", "warn", "fata", "pani", "lead", "mast", "prim", "elec", "roll"};
+  for (size_t at = 0; at + 4 <= size; at++) {
+    if (!isalpha((unsigned char)line[at]) || (at > 0 && isalpha((unsigned char)line[at - 1])))
+      continue;
+    for (size_t i = 0; i < ARRAY_SIZE(stems); i++)
+      if ((line[at] | ' ') == stems[i][0] && strncasecmp(line + at, stems[i], 4) == 0)
+        return true;
+  }
+  return false;
+}
+
 static void append_line(struct bytes *page, const char *line, size_t size) {
   char text[LINE_BYTES_MAX + 1];
   size_t used = 0, at = 0;
@@ -78,10 +91,9 @@ static size_t append_lines(struct bytes *page, const char *at, const char *limit
   assert(limit <= end && *end == '\0');
   for (size_t size; at < limit; at += size + 1) {
     size = (size_t)(((const char *)memchr(at, '\n', (size_t)(end - at)) ?: end) - at);
-    struct shape *shape = count < most
-                              ? hash_table_add(&shapes, sizeof *shape,
-                                               shape_of(at, size < LINE_BYTES_MAX ? size : LINE_BYTES_MAX))
-                              : NULL;
+    const size_t head = size < LINE_BYTES_MAX ? size : LINE_BYTES_MAX;
+    const bool has_room = count < most || (count < most + NOTABLE_MAX && is_notable(at, head));
+    struct shape *shape = has_room ? hash_table_add(&shapes, sizeof *shape, shape_of(at, head)) : NULL;
     if (shape && shape->count++ < SIMILAR_MAX) {
       append_line(page, at, size);
       count++;
@@ -93,7 +105,7 @@ static size_t append_lines(struct bytes *page, const char *at, const char *limit
     html_format(page, "<i>… and %zu %s line%s</i>\n", omitted, count < most ? "similar" : "more",
                 omitted == 1 ? "" : "s");
   hash_table_free(&shapes, sizeof(struct shape));
-  return count;
+  return count < most ? count : most;
 }
 
 size_t log_excerpt_append(struct bytes *page, int fd, struct log_range range) {

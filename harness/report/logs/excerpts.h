@@ -13,7 +13,8 @@ struct log_range {
   size_t most_bytes, most_lines;
 };
 
-/* Appends the lines as escaped HTML, and says what it left out. Returns the number of lines shown. */
+/* Appends the lines as escaped HTML, and says what it left out. A few lines about errors and leaders may
+ * exceed `most_lines`. Returns the number of the others. */
 size_t log_excerpt_append(struct bytes *page, int fd, struct log_range range);
 
 #endif

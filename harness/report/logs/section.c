@@ -15,8 +15,9 @@
 #define OPERATIONS_MAX 2u /* The last ones of a counterexample usually contradict each other. */
 #define MOMENTS_MAX 16u
 #define SLICES_MAX 1000u
-#define READ_BYTES_MAX (64u << 20) /* Of all logs together */
-#define LINES_MAX 1500u            /* Of each log */
+#define READ_BYTES_MAX (32u << 20) /* Of all logs together */
+#define OWN_LINES 10u              /* Of each slice */
+#define LINES_MAX 1000u            /* Further ones that the slices of a log share */
 #define BURST_FACTOR 8u            /* A slice may take this many times its share of the remaining lines. */
 #define UNDATED_BYTES (32 << 10)
 
@@ -90,6 +91,11 @@ static void choose_moments(struct section *section, const json_t *result, const 
         counterexample->operations[i].complete_event != NO_EVENT)
       add_moment(section, counterexample->operations[i].complete_time_ns,
                  history_label(counterexample, i).text, "completes");
+  const json_t *events = json_object_get(diagnosis, "events");
+  for (size_t i = json_array_size(events); count == 0 && i-- > 0 && section->moment_count < OPERATIONS_MAX;)
+    if (strcmp(document_string(json_array_get(events, i), "event", ""), "answer") == 0)
+      add_moment(section, time_of(section, json_array_get(events, i), "at_ns", 1),
+                 "response:", document_string(json_array_get(events, i), "text", ""));
   if (crash && count == 0)
     add_moment(section, time_of(section, crash, "at_ms", NS_PER_MS), document_string(crash, "node", "?"),
                "crashes");
@@ -97,8 +103,7 @@ static void choose_moments(struct section *section, const json_t *result, const 
     add_moment(section, section->timeline->drained_ns, "the load", "ends");
   const int64_t end_ns = section->moments[section->moment_count - 1].time_ns;
   const struct timeline_fault *last = timeline_last_fault(section->timeline, end_ns),
-                              *first = timeline_last_fault(section->timeline,
-                                                           section->moments[0].time_ns + AROUND_NS);
+                              *first = timeline_next_fault(section->timeline, section->moments[0].time_ns);
   add_fault(section, last);
   if (first && last && first < last) /* A write is usually lost in the fault next to it. */
     add_fault(section, first);
@@ -172,12 +177,13 @@ static void append_slices(struct bytes *page, const struct section *section, siz
     if (slice->from[node] == slice->to[node])
       continue;
     const struct log_range range = {slice->from[node], slice->to[node], bytes / left,
-                                    BURST_FACTOR * lines / (left + BURST_FACTOR - 1)};
+                                    OWN_LINES + BURST_FACTOR * lines / (left + BURST_FACTOR - 1)};
     append_moments(page, section, &next, slice->time_ns);
     begin_row(page, section, slice->time_ns, "lines");
     if (range.from > end)
       html_raw(page, "<i>… earlier lines are in the file</i>\n");
-    lines -= log_excerpt_append(page, fd, range);
+    const size_t used = log_excerpt_append(page, fd, range);
+    lines -= used > OWN_LINES ? used - OWN_LINES : 0;
     html_raw(page, "</pre>\n");
     bytes -= (uint64_t)(range.to - range.from) < range.most_bytes ? (size_t)(range.to - range.from)
                                                                   : range.most_bytes;

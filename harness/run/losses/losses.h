@@ -24,10 +24,13 @@ json_t *losses_count(const struct history *history, int64_t final_read_began_ns)
 /* Returns the number of lost and unexpected items, each of which is a violation. Accepts NULL. */
 int64_t losses_violations(const json_t *losses);
 
-/* extent.c: adds "may_be_delayed" if reads lagged during the load, and the final read lacks only the last
- * writes. Call it only if the final read did not wait. */
+/* extent.c: if reads lagged during the load, adds "may_be_delayed" if the final read lacks only the last
+ * writes, or else "reads_lagged" if it lacks no old one. Call it only if the final read did not wait. */
 void losses_note_delay(json_t *losses, const struct history *history, const struct timeline *timeline,
                        const struct check_result *check);
+
+/* Returns true if lagging reads cannot explain the lost items. Accepts NULL. */
+bool losses_are_certain(const json_t *losses);
 
 #define LOST_DATA "Lost data"
 /* Returns LOST_DATA, "Lost or delayed data", or NULL if `losses` is NULL or shows neither. What one of two

@@ -155,6 +155,26 @@ Test(causes, a_split_brain_long_before_the_violation_is_not_its_cause) {
   begins(headline(), "Not linearizable: stale read.");
 }
 
+Test(causes, a_deposed_leader_that_reads_like_any_follower_is_no_split_brain) {
+  two_claims();
+  load(3000, 4200, "nyy");
+  stale_read(4300, 2, 1);
+  load(4400, 5000, "nyy");
+  begins(headline(), "Not linearizable: stale read.");
+}
+
+Test(causes, a_lagging_follower_does_not_hide_a_split_brain) {
+  begin("partition-primary");
+  stale_read(0, 1, 3);
+  load(100, 3000, "ynn");
+  load(3000, 3500, "yyn");
+  write_at(3500, 1, 2, 7);
+  read_at(3510, 2, 2, 0);
+  load(3600, 4000, "yyn");
+  begins(headline(), "Split brain: n1 and n2");
+  has(diagnosis(), "write 7");
+}
+
 static const char *without_claims(const char *before, const char *during, const char *after) {
   begin("partition-one");
   load(0, 3000, before);
@@ -218,6 +238,7 @@ static const char *with_missing_write(int ms, int holders) {
 Test(causes, a_loss_leads_the_headline_and_no_level_holds) {
   const char *text = with_missing_write(1500, 0);
   begins(text, "Lost data. Of 2 acknowledged items: 1 lost");
+  has(diagnosis(), "write 7");
   lacks(text, "stale");
   lacks(text, "Writes are");
   cr_expect(json_is_null(json_object_get(json_object_get(result, "weaker"), "stale_ns")));
@@ -230,6 +251,28 @@ Test(causes, a_loss_leads_the_headline_and_no_level_holds) {
   checked_close(&again);
   free(page);
   free(path);
+}
+
+Test(causes, a_loss_at_a_weaker_level_is_explained) {
+  scratch_write_json(scratch, "test.json", json_pack("{s:s}", "consistency", "writes"));
+  begins(with_missing_write(1500, 0), "Lost or unexpected data");
+  has(diagnosis(), "write 7");
+}
+
+Test(causes, the_example_of_a_loss_is_not_a_write_that_may_still_arrive) {
+  begin("link-delay");
+  stale_read(1000, 1, 2);
+  write_at(1500, 1, 2, 7);
+  write_at(FINAL_MS - 10, 1, 1, 8);
+  read_at(FINAL_MS, 2, 1, 1);
+  read_at(FINAL_MS + 10, 2, 2, 0);
+  begins(headline(), "Lost data.");
+  has(diagnosis(), "write 7");
+}
+
+Test(causes, a_long_lag_is_not_a_certain_loss) {
+  begins(with_missing_write(FINAL_MS - 8000, 0), "Lost or delayed data.");
+  cr_expect(json_is_null(json_object_get(json_object_get(result, "weaker"), "writes")));
 }
 
 Test(causes, data_that_one_node_still_has_may_only_be_delayed) {
@@ -271,10 +314,14 @@ Test(causes, the_report_shows_the_lines_around_the_fault_and_the_violation_as_te
   for (int i = 0; i < 5000; i++)
     bytes_append_format(&node_log, "request %d served\n", i);
   logged(16000, "+switch-master\n");
+  for (int i = 0; i < 5000; i++)
+    bytes_append_format(&node_log, "%c%c%c\n", 'a' + i % 26, 'a' + i / 26 % 26, 'a' + i / 676);
+  logged(17000, "Rollback begins\n");
   logged(19000, "long afterwards\n");
   char *page = report();
   has(page, ">&lt;/pre&gt;&lt;script&gt;alert(1)&lt;/script&gt; \uFFFD \nhalf a line\n<");
   has(page, "request 2 served\n+switch-master\n<i>… and 4997 similar lines");
+  has(page, "Rollback begins");
   lacks(page, "far from both");
   lacks(page, "long afterwards");
   free(page);
