@@ -40,8 +40,9 @@ static void count_cycle(void *context, struct cycle *cycle) {
   uint64_t hash = (uint64_t)(kind - counting->census.kinds);
   for (uint32_t i = 0; i < cycle->count; i++)
     hash += hash_word(hash_word(cycle->edges[i].from));
-  kind->count += !hash_table_find(&counting->counted, sizeof hash, hash);
+  const size_t known = counting->counted.count;
   hash_table_add(&counting->counted, sizeof hash, hash);
+  kind->count += counting->counted.count > known;
   if (kind->example.edges && kind->example.count <= cycle->count)
     return;
   const size_t size = cycle->count * sizeof *cycle->edges;

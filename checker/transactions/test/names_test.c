@@ -125,6 +125,7 @@ Test(names, planted_cycles_are_all_listed_with_their_counts) {
       chosen[i] = random_below(&random, ARRAY_SIZE(planted));
       plant(&lines, chosen[i], i);
     }
+    assert(lines.data);
     struct history *history = parsed((const char *)lines.data);
     struct check_result result = checked(history, all);
     for (unsigned i = 0; i < count; i++) {

@@ -1,6 +1,6 @@
 // Assembles the explorer, and writes the paragraphs about the longest order and about the data included in the page.
-/* global labelText, axis, byId, chosenCard, countText, data, durationText, element, forgetColours, hover, latency, listing, operations,
-   overview, periodText, processes, scene, steer, steerByKeys, throughput, timeText, view */
+/* global axis, byId, chosenCard, countText, data, durationText, element, forgetColours, hover, latency, listing, operations,
+   labelText, overview, periodText, processes, scene, steer, steerByKeys, throughput, timeText, view */
 
 const PLACES_MAX = 6; // maximum number of buttons for counterexample operations
 

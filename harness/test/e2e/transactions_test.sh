@@ -17,7 +17,7 @@ expect 0 'accepted' "$verify" "$run/history.jsonl" "$run/certificate"
 expect 1 'only snapshot isolation' "$verify" --consistency serializable "$run/history.jsonl" "$run/certificate"
 expect 1 'invalid: write skew \(G2-item\)' "$assay" check --consistency serializable --counterexample small.jsonl "$run"
 expect 1 'invalid: write skew.*; [234] operations.*consistency: serializable' "$assay" check small.jsonl
-expect 1 'write skew \(G2-item\): [0-9 ]+ or more' "$assay" check --all --consistency strict-serializable "$run"
+expect 1 'write skew \(G2-item\): [0-9 ]+ found' "$assay" check --all --consistency strict-serializable "$run"
 "$assay" check --json small.jsonl >small.json
 expect 0 '^true$' jq '.phenomenon == "G2-item" and .levels["snapshot-isolation"] == "valid" and .levels.serializable == "invalid"
   and ([.cycle[].from] | sort) == ([.cycle[].to] | sort) and (.cycle | length) >= 2' small.json
@@ -39,7 +39,7 @@ cat >bare.edn <<'END'
 {:process 1 :type :ok :value [[:append :y 1] [:r "<b>" []]]}
 END
 expect 0 '' "$assay" report bare.edn --output bare.html
-expect 0 'read key &quot;&lt;b&gt;&quot; without' cat bare.html
+expect 0 'read key &quot;&lt;b&gt;&quot; and did not see' cat bare.html
 echo '{:process 2 :type :fail :value [[:append :z 1]]} {:process 2 :type :ok :value [[:r :z [1]]]}' >>bare.edn
 expect 1 'dirty read \(G1a\)' "$assay" check bare.edn --counterexample small.jsonl
 expect 1 'dirty read \(G1a\)' "$assay" check small.jsonl
