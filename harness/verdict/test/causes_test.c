@@ -81,12 +81,13 @@ static void stale_read(int ms, int writer, int reader) {
 }
 
 static const char *headline(void) {
+  const struct system_description system = {.name = "store", .model = "register", .time_scale = 1};
   const struct settings settings = {.name = "t",
                                     .workload = "register",
                                     .nemesis = "none",
                                     .no_compress = true,
                                     .time_budget_ns = 60 * NS_PER_S,
-                                    .cluster = {.system = system_own(), .nodes = 3}};
+                                    .cluster = {.system = &system, .nodes = 3}};
   scratch_write("parts/client-0.jsonl", (const char *)lines.data);
   scratch_write("events.jsonl", (const char *)events.data);
   result = analyse_run(&(struct recorded_run){&settings, scratch, "assay run",
