@@ -535,6 +535,11 @@ bool workload_is_write(const struct arguments *operation) {
                                            : operation_is_mutation(operation->kind);
 }
 
+bool workload_is_recorded_write(const struct operation *operation) {
+  const struct arguments arguments = operation_arguments(operation);
+  return workload_is_write(&arguments);
+}
+
 /* Identifies the requests that generator_leave_out() treats as one. */
 static uint64_t support_key(const struct arguments *request) {
   return request->kind == OPERATION_CALL ? checksum(request->function.data, request->function.size)

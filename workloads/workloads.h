@@ -86,6 +86,8 @@ void generator_leave_frozen_keys(struct generator *generator);
 
 /* Returns true for a mutation of a file system, or a call that returns no data. */
 bool workload_is_write(const struct arguments *operation);
+/* The same for an operation of a history. */
+bool workload_is_recorded_write(const struct operation *operation);
 
 /* Reports the result of a generated operation, so that the generator can track versions and existing
  * names. */

@@ -193,21 +193,28 @@ static struct history *reduce(struct history *cut, struct violation violation, b
   return smaller;
 }
 
-static struct history *cut_instance(struct dependencies *graph, struct violation violation,
-                                    int64_t deadline_ns) {
+static bool *keep_instance(const struct dependencies *graph, struct violation violation) {
+  if (violation.flaw == FLAW_ROLLBACK || violation.flaw == FLAW_UNCOMMITTED_READ) {
+    /* The name is about exactly these steps. */
+    const struct flaw *flaw = &graph->lists.flaws[violation.flaw];
+    bool *keep = xcalloc(graph->lists.step_count, sizeof *keep);
+    assert(flaw->count > 0);
+    keep[flaw->read] = keep[flaw->append] = keep[flaw->other_read] = keep[flaw->other_append] = true;
+    return keep;
+  }
   struct instance instance = {xcalloc(graph->lists.history->count, sizeof(bool)),
                               xcalloc(graph->lists.key_count, sizeof(bool))};
   find_instance(graph, violation, &instance);
   bool *keep = keep_with_witnesses(&graph->lists, &instance);
-  if (violation.flaw == FLAW_ROLLBACK ||
-      violation.flaw == FLAW_UNCOMMITTED_READ) { /* The name is about these steps. */
-    const struct flaw *flaw = &graph->lists.flaws[violation.flaw];
-    memset(keep, false, graph->lists.step_count);
-    keep[flaw->read] = keep[flaw->append] = keep[flaw->other_read] = keep[flaw->other_append] = true;
-  }
-  struct history *cut = make_cut(&graph->lists, keep);
   free(instance.transactions);
   free(instance.keys);
+  return keep;
+}
+
+static struct history *cut_instance(struct dependencies *graph, struct violation violation,
+                                    int64_t deadline_ns) {
+  bool *keep = keep_instance(graph, violation);
+  struct history *cut = make_cut(&graph->lists, keep);
   free(keep);
   return reduce(reduce(cut, violation, true, deadline_ns), violation, false, deadline_ns);
 }

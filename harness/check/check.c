@@ -139,8 +139,9 @@ static void add_verdict(const struct check_settings *settings, const struct chec
 
 /* If a valid history belongs to a stored run whose own verdict is not valid, prints a line about that and
  * adds a JUnit case with the run's verdict. The exit code does not change. */
-static void report_run(const struct check_settings *settings, const char *path) {
-  json_t *objection = checked_run_objection(path);
+static void report_run(const struct check_settings *settings, const struct checked *checked) {
+  const char *path = checked->path;
+  json_t *objection = checked_run_objection(checked);
   if (!objection)
     return;
   const char *sentence = document_string(objection, "sentence", "");
@@ -220,7 +221,7 @@ static int check_file(const struct check_settings *settings, const char *path,
   } else {
     report_verdict(settings, &checked, began_ns);
     if (checked.result.verdict == VERDICT_VALID)
-      report_run(settings, path);
+      report_run(settings, &checked);
     if (write_files(settings, checked.history, &checked.result, &error) != 0) {
       fprintf(stderr, "assay check: %s\n", error.message);
       junit_add_error(settings->junit, error.message);

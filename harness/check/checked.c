@@ -303,8 +303,8 @@ static const char *without_verdict(const char *sentence, const char *verdict) {
   return sentence;
 }
 
-json_t *checked_run_objection(const char *path) {
-  json_t *result = read_run_result(path), *objection = NULL;
+json_t *checked_run_objection(const struct checked *checked) {
+  json_t *result = checked->run, *objection = NULL;
   const char *verdict = document_string(result, "verdict", "valid"),
              *sentence = document_string(result, "sentence", "");
   if (json_is_null(json_object_get(result, "verdict")))
@@ -313,7 +313,6 @@ json_t *checked_run_objection(const char *path) {
   else if (strcmp(verdict, "valid") != 0)
     objection = json_pack("{s:s, s:s+++}", "verdict", verdict, "sentence", "But the run itself is ", verdict,
                           ": ", without_verdict(sentence, verdict));
-  json_decref(result);
   return objection;
 }
 

@@ -96,6 +96,13 @@ static void set_time(json_t *object, const struct explanation_context *context, 
   json_object_set_new(object, member, json_integer((json_int_t)(time_ns - context->zero_ns)));
 }
 
+static void set_period(json_t *object, const struct explanation_context *context,
+                       const struct timeline_fault *fault) {
+  set_time(object, context, "from_ns", fault->installed_ns);
+  if (fault->healed_ns != 0)
+    set_time(object, context, "to_ns", fault->healed_ns);
+}
+
 static json_t *faults_json(const struct explanation_context *context, int32_t node, int64_t from_ns,
                            int64_t by_ns) {
   const struct timeline_fault *found[NODE_FAULTS_MAX];
@@ -103,9 +110,7 @@ static json_t *faults_json(const struct explanation_context *context, int32_t no
   for (size_t i = faults_of(context, node, from_ns, by_ns, found); i-- > 0;) {
     const char *effect = timeline_fault_effect(context->source->timeline, found[i], node);
     json_t *fault = json_pack("{s:o, s:s?}", "fault", document_text(found[i]->name), "effect", effect);
-    set_time(fault, context, "from_ns", found[i]->installed_ns);
-    if (found[i]->healed_ns != 0)
-      set_time(fault, context, "to_ns", found[i]->healed_ns);
+    set_period(fault, context, found[i]);
     json_array_append_new(faults, fault);
   }
   return faults;
@@ -388,9 +393,7 @@ static void describe_last_fault(json_t *explanation, struct bytes *text,
   if (!fault)
     return;
   json_t *object = json_pack("{s:o}", "fault", document_text(fault->name));
-  set_time(object, context, "from_ns", fault->installed_ns);
-  if (fault->healed_ns != 0)
-    set_time(object, context, "to_ns", fault->healed_ns);
+  set_period(object, context, fault);
   json_object_set_new(explanation, "last_fault", object);
   char began[EXPLANATION_TIME_SIZE];
   explanation_time(fault->installed_ns - context->zero_ns, began);

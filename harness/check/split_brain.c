@@ -34,14 +34,12 @@ static bool is_at_node(const struct operation *operation) {
 }
 
 static bool is_acknowledged_write(const struct operation *operation) {
-  const struct arguments arguments = operation_arguments(operation);
-  return is_at_node(operation) && operation->outcome == OUTCOME_OK && workload_is_write(&arguments);
+  return is_at_node(operation) && operation->outcome == OUTCOME_OK && workload_is_recorded_write(operation);
 }
 
 static bool is_refused_write(const struct operation *operation) {
-  const struct arguments arguments = operation_arguments(operation);
   return is_at_node(operation) && operation->outcome == OUTCOME_FAIL &&
-         !operation_observes_state(operation) && workload_is_write(&arguments);
+         !operation_observes_state(operation) && workload_is_recorded_write(operation);
 }
 
 static int64_t first_fault_ns(const struct timeline *timeline) {
@@ -175,8 +173,8 @@ static void list_services(struct services *services) {
   }
 }
 
-/* Returns true if one node served before and after the first operation of the other, which no handover
- * explains. */
+/* Returns true if one node served before and after the first operation of the other, which no leadership
+ * transfer explains. */
 static bool surrounds(const struct service *earlier, const struct service *later) {
   return earlier->node != later->node && earlier->first_end_ns < later->first_start_ns &&
          later->first_end_ns < earlier->last_start_ns;

@@ -10,11 +10,6 @@
 #define BUDGET_NS (10 * NS_PER_S)
 #define RECENT_NS (2 * NS_PER_S)
 
-static bool is_write(const struct operation *operation) {
-  const struct arguments arguments = operation_arguments(operation);
-  return workload_is_write(&arguments);
-}
-
 struct read_filter {
   int64_t since_ns;
   const struct split_brain *split; /* If not NULL: only the reads that its nodes answered during it */
@@ -46,7 +41,7 @@ static bool find_violation(const struct history *history, const struct read_filt
     return false; /* The reads of a queue, for example, change it. */
   bool *keep = xcalloc(history->count + 1, sizeof *keep);
   for (size_t i = 0; i < history->count; i++)
-    keep[i] = is_write(&history->operations[i]) || passes(filter, &history->operations[i]);
+    keep[i] = workload_is_recorded_write(&history->operations[i]) || passes(filter, &history->operations[i]);
   struct history *fewer = history_subset(history, keep, NULL);
   const struct check_options options = {
       .time_budget_ns = BUDGET_NS, .threads = processor_count(), .minimise = true};
@@ -61,9 +56,10 @@ static bool find_violation(const struct history *history, const struct read_filt
 bool focus_find_loss(const struct history *history, const struct timeline *timeline,
                      struct check_result *found) {
   struct read_filter filter = {.since_ns = timeline->final_read.began_ns};
+  /* A recent write may only be delayed, so another key is a better example. */
   for (size_t i = history->count;
        i-- > 0 && history->operations[i].invoke_time_ns > filter.since_ns - RECENT_NS;)
-    if (is_write(&history->operations[i])) /* It may only be delayed, so another key is a better example. */
+    if (workload_is_recorded_write(&history->operations[i]))
       hash_table_add(&filter.excluded, sizeof(uint64_t), key_hash(&history->operations[i]));
   const bool is_found = find_violation(history, &filter, found), has_more = filter.excluded.count > 0;
   hash_table_free(&filter.excluded, sizeof(uint64_t));
@@ -76,7 +72,7 @@ bool focus_find_loss(const struct history *history, const struct timeline *timel
 bool focus_is_plain_read(const struct timeline *timeline, const struct check_result *check) {
   const struct operation *blamed = check_result_blamed(check);
   if (!blamed || anomaly_is_loss(check->anomaly) ||
-      (is_write(blamed) && !anomaly_is_staleness(check->anomaly)))
+      (workload_is_recorded_write(blamed) && !anomaly_is_staleness(check->anomaly)))
     return false;
   for (size_t i = 0; i < timeline->fault_count; i++)
     for (int32_t node = 1; node <= (int32_t)timeline->node_count; node++)

@@ -11,8 +11,7 @@
 #define DETECTION_NS (500 * NS_PER_MS) /* allowance for noticing a new leader */
 
 static bool is_successful_write(const struct operation *operation) {
-  const struct arguments arguments = operation_arguments(operation);
-  return operation->outcome == OUTCOME_OK && operation->process >= 0 && workload_is_write(&arguments);
+  return operation->outcome == OUTCOME_OK && operation->process >= 0 && workload_is_recorded_write(operation);
 }
 
 /* Returns the number of the node that was the leader when the fault was injected, or 0 if it is unknown. */

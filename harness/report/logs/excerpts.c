@@ -1,12 +1,12 @@
 #include "harness/report/logs/excerpts.h"
 
 #include <ctype.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "harness/report/html.h"
+#include "harness/serve/place.h"
 #include "harness/store/private.h"
 
 #define LINE_BYTES_MAX 600u
@@ -14,19 +14,17 @@
 #define NOTABLE_MAX 10u /* Lines beyond the limit of a range */
 
 int log_excerpt_open(const char *run, const char *name) {
-  char *parts = xstrdup(name), *state = NULL;
-  int fd = open(run, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  for (const char *part = strtok_r(parts, "/", &state); part && fd >= 0; part = strtok_r(NULL, "/", &state)) {
-    const int parent = fd;
-    fd = openat(parent, part, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-    close(parent);
-  }
-  free(parts);
-  struct stat info;
-  if (fd < 0 || (fstat(fd, &info) == 0 && S_ISREG(info.st_mode) && !privacy_file_has_key(fd) &&
-                 lseek(fd, 0, SEEK_SET) == 0))
-    return fd;
-  close(fd);
+  const struct root root = {"run", run};
+  struct place directory, file;
+  if (place_of_root(&root, &directory) != 0)
+    return -1;
+  const int status = place_below(&directory, name, &file);
+  place_close(&directory);
+  if (status != 0)
+    return -1;
+  if (S_ISREG(file.info.st_mode) && !privacy_file_has_key(file.fd) && lseek(file.fd, 0, SEEK_SET) == 0)
+    return file.fd;
+  place_close(&file);
   return -1;
 }
 
