@@ -122,7 +122,7 @@ until_true placed /two 2
 
 # -- a corrupt block is logged and no longer served; reads use the other replica
 file=$(find "$scratch/w1/blocks" -type f -name "$(fs locate /two --json | jq '.blocks[2].block')")
-printf 'X' | dd of="$file" bs=1 seek=5000 conv=notrunc 2>/dev/null
+invert_byte "$file" 5000
 for _ in $(seq 20); do # The client picks a replica at random.
   fs get /two "$scratch/out" && cmp "$scratch/in" "$scratch/out" || fail "the read failed or returned the corrupt block"
 done

@@ -82,4 +82,12 @@ history_of() { # RUN
   if [ -e "$1/history.jsonl" ]; then cat "$1/history.jsonl"; else zstd -dcq "$1/history.jsonl.zst"; fi
 }
 
+# Damages a file. Writing a fixed byte would change nothing if the file happened to have that byte there.
+invert_byte() { # FILE OFFSET
+  local byte
+  byte=$(od -An -tu1 -j "$2" -N1 "$1")
+  printf '%b' "\\0$(printf %o $((255 - byte)))" | dd of="$1" bs=1 seek="$2" conv=notrunc status=none ||
+    fail "cannot change byte $2 of $1"
+}
+
 field() { jq -r ".$2" <<<"$1"; }

@@ -62,8 +62,7 @@ damaged=0
 for file in "$scratch"/backup/*; do
   name=$(basename "$file")
   [ -s "$file" ] || continue
-  printf '\x5a' | dd of="$file" bs=1 seek=$(($(stat -c %s "$file") / 2)) conv=notrunc status=none
-  cmp -s "$file" "$scratch/spare/$name" && continue
+  invert_byte "$file" $(($(stat -c %s "$file") / 2))
   damaged=$((damaged + 1))
   expect 3 '(checksum|manifest)' restore other 8 $new 1
   cp "$scratch/spare/$name" "$file"
