@@ -43,6 +43,10 @@ bool anomaly_is_loss(const char *anomaly) {
          is_named(anomaly, ANOMALY_LOST_APPEND);
 }
 
+bool anomaly_is_unwritten(const char *anomaly) {
+  return is_named(anomaly, ANOMALY_UNWRITTEN_VALUE) || is_named(anomaly, ANOMALY_UNEXPECTED_ITEM);
+}
+
 bool anomaly_is_staleness(const char *anomaly) {
   return is_named(anomaly, ANOMALY_STALE_READ) || is_named(anomaly, ANOMALY_NON_MONOTONIC_READ) ||
          is_named(anomaly, ANOMALY_OWN_WRITE_UNSEEN);

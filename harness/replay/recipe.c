@@ -10,6 +10,7 @@
 #include "harness/document.h"
 #include "harness/run/settings.h"
 #include "harness/store/origin.h"
+#include "harness/store/store.h"
 
 #define MASTER_NAME "assay-master"
 
@@ -18,7 +19,8 @@ struct recipe {
   struct words *flags;
   struct settings settings; /* The recorded flags, parsed; strings point into test.json */
   struct words sensitive;   /* One line for each setting that needs trust */
-  bool trusted;
+  char *copy;               /* The path of the run's copy of its system */
+  bool is_local, trusted;
 };
 
 static bool is_among(const char *word, const char *const *words) {
@@ -126,8 +128,24 @@ static void add_flag(struct recipe *recipe, const struct flag *flag, const char 
   }
   words_add(recipe->flags, "--%s", flag->name);
   words_add(recipe->flags, "%s", value);
-  if (!is_harmless_flag(flag, value))
+  if (value != recipe->request->system && !is_harmless_flag(flag, value))
     words_add(&recipe->sensitive, "--%s %s", flag->name, shell_word(value));
+}
+
+/* A local run never falls back to its copy. If a commit lacks the folder, a bisection would otherwise test
+ * the broken copy and blame that commit. */
+static const char *choose_system(const struct recipe *recipe, const char *recorded) {
+  if (recipe->request->system)
+    return recipe->request->system;
+  char *description = path_join(recorded, "system");
+  const bool uses_copy = !recipe->is_local && !is_shipped_system(recorded) &&
+                         access(description, R_OK) != 0 && file_exists(recipe->copy);
+  free(description);
+  if (uses_copy)
+    fprintf(stderr,
+            "%s: using the run's copy of the system, because %s is not here; --system names another\n",
+            recipe->request->program, shell_word(recorded));
+  return uses_copy ? recipe->copy : recorded;
 }
 
 /* The flags are written again from what was parsed, so `assay run` cannot read them differently. */
@@ -143,6 +161,8 @@ static int add_recorded_flags(struct recipe *recipe, struct error *error) {
     const char *value = equals ? equals + 1 : NULL;
     if (needs_value && !value)
       value = json_string_value(json_array_get(arguments, ++i));
+    if (flag && value && strcmp(flag->name, "system") == 0)
+      value = choose_system(recipe, value);
     if (!flag)
       error_set(&cause, ERR_BAD_INPUT, "'%.100s' is not a flag of a run in this version", word);
     else if (needs_value && !value)
@@ -150,6 +170,10 @@ static int add_recorded_flags(struct recipe *recipe, struct error *error) {
     else if (flag_assign(flag, value, &cause) == 0)
       add_flag(recipe, flag, value);
   }
+  if (cause.code == 0 && recipe->request->system && !recipe->settings.cluster.system_name)
+    return error_set(error, ERR_BAD_INPUT,
+                     "--system: %s was made without that flag, so it has no system folder to replace",
+                     recipe->request->run);
   /* The default number of client processes differs between versions, so the recorded number is used. */
   const int64_t processes = document_integer(recipe->request->parameters, "client_processes", 0);
   if (recipe->settings.client_processes == 0 && processes > 0)
@@ -241,7 +265,9 @@ int recipe_prepare(const struct recipe_request *request, struct words *flags, st
   struct recipe recipe = {.request = request,
                           .flags = flags,
                           .settings = settings_defaults(system_own()),
-                          .trusted = request->trust || origin_is_local(request->run, request->parameters)};
+                          .copy = path_join(request->run, STORE_SYSTEM),
+                          .is_local = origin_is_local(request->run, request->parameters)};
+  recipe.trusted = request->trust || recipe.is_local;
   json_t *variables = NULL, *value;
   const char *name;
   int status = check_types(&recipe, error);
@@ -258,5 +284,6 @@ int recipe_prepare(const struct recipe_request *request, struct words *flags, st
     json_object_foreach(variables, name, value) setenv(name, json_string_value(value), 0);
   json_decref(variables);
   words_free(&recipe.sensitive);
+  free(recipe.copy);
   return status;
 }

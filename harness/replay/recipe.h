@@ -14,10 +14,14 @@
 #define TRUST_FLAG(to)                                                                                       \
   FLAG("trust", FLAG_BOOL, to, NULL, "allow the programs, hosts and variables of a run from elsewhere", 0, 0)
 
+#define SYSTEM_FLAG(to)                                                                                      \
+  FLAG("system", FLAG_STRING, to, "DIR", "use this system folder instead of the recorded one", 0, 0)
+
 struct recipe_request {
   const char *program; /* The prefix of messages, such as "assay replay" */
   const char *run;     /* The real path of the run */
   const json_t *parameters;
+  const char *system; /* Replaces the recorded system; may be NULL */
   /* True to keep the recorded flags that request faults; false if a schedule replaces them */
   bool keeps_faults;
   bool trust; /* True if the user passed --trust */

@@ -70,25 +70,44 @@ json_t *recorded_schedule(const struct timeline *timeline, int64_t nodes, int64_
                    (json_int_t)timeline->load_began_ns, "absent", absent(timeline), "faults", faults);
 }
 
-json_t *partial_schedule(const json_t *schedule, const bool *keep, int64_t first_ms, int64_t *last_ms) {
-  json_t *part = json_deep_copy(schedule), *faults = json_array(), *fault;
-  int64_t shift_ms = 0;
-  size_t i;
-  *last_ms = 0;
-  json_array_foreach(json_object_get(part, "faults"), i, fault) {
+/* Appends the kept faults so that the first starts at `first_ms`, and returns when the last is healed. */
+static int64_t append_kept(json_t *faults, const json_t *recorded, const bool *keep, int64_t first_ms) {
+  const size_t before = json_array_size(faults);
+  int64_t shift_ms = 0, last_ms = 0;
+  for (size_t i = 0; i < json_array_size(recorded); i++) {
     if (!keep[i])
       continue;
+    json_t *fault = json_deep_copy(json_array_get(recorded, i));
     const int64_t at_ms = document_integer(fault, "at_ms", 0);
-    if (json_array_size(faults) == 0)
+    if (json_array_size(faults) == before && (before > 0 || at_ms > first_ms))
       shift_ms = first_ms - at_ms;
     json_object_del(fault, "on");
     json_object_del(fault, "after_ms");
     document_set(fault, "at_ms", at_ms + shift_ms);
     const int64_t end_ms =
         at_ms + shift_ms + document_integer(fault, "took_ms", 0) + document_integer(fault, "for_ms", 0);
-    *last_ms = end_ms > *last_ms ? end_ms : *last_ms;
-    json_array_append(faults, fault);
+    last_ms = end_ms > last_ms ? end_ms : last_ms;
+    json_array_append_new(faults, fault);
   }
-  json_object_set_new(part, "faults", faults);
-  return part;
+  return last_ms;
+}
+
+json_t *partial_schedule(const json_t *schedule, const struct schedule_part *part) {
+  assert(part->repeats >= 1);
+  json_t *partial = json_deep_copy(schedule), *faults = json_array();
+  int64_t next_ms = part->first_ms;
+  for (int64_t i = 0; i < part->repeats; i++)
+    next_ms = append_kept(faults, json_object_get(schedule, "faults"), part->keep, next_ms) + part->after_ms;
+  json_object_set_new(partial, "faults", faults);
+  schedule_set_load_ms(partial, next_ms);
+  return partial;
+}
+
+int64_t schedule_load_ms(const json_t *schedule) {
+  const int64_t load_ms = document_integer(schedule, "_load_ms", 0);
+  return load_ms > 0 && load_ms <= INT32_MAX ? load_ms : 0;
+}
+
+void schedule_set_load_ms(json_t *schedule, int64_t load_ms) {
+  document_set(schedule, "_load_ms", load_ms);
 }

@@ -13,9 +13,19 @@
  * notes. */
 json_t *recorded_schedule(const struct timeline *timeline, int64_t nodes, int64_t seed);
 
-/* Returns a schedule of the faults with `keep[i]` set, shifted so that the first starts at `first_ms`. The
- * faults are timed by the clock only, because the elections that an omitted fault caused will not happen.
- * Sets `*last_ms` to the time at which the last fault is healed. */
-json_t *partial_schedule(const json_t *schedule, const bool *keep, int64_t first_ms, int64_t *last_ms);
+struct schedule_part {
+  const bool *keep; /* Indexed by fault */
+  int64_t repeats;
+  int64_t first_ms; /* The latest start of the first fault */
+  int64_t after_ms; /* The time without faults after each repetition */
+};
+
+/* Returns a schedule of some of the faults, with the duration of its load. They are timed by the clock only,
+ * because the elections that an omitted fault caused will not happen. */
+json_t *partial_schedule(const json_t *schedule, const struct schedule_part *part);
+
+/* A shrunk schedule notes the duration of the load with which it was measured. It is 0 for any other. */
+int64_t schedule_load_ms(const json_t *schedule);
+void schedule_set_load_ms(json_t *schedule, int64_t load_ms);
 
 #endif

@@ -1,4 +1,3 @@
-/* replay.c: `assay replay` repeats a stored run with the same workload, masters and recorded faults. */
 #include "harness/replay/replay.h"
 
 #include <dirent.h>
@@ -9,15 +8,15 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "harness/check/timeline.h"
-#include "harness/commands.h"
 #include "harness/document.h"
-#include "harness/replay/rerun.h"
-#include "harness/stops.h"
+#include "harness/replay/class.h"
+#include "harness/replay/recorded_schedule.h"
+#include "harness/replay/recurrence.h"
 #include "harness/store/recover.h"
 #include "harness/store/store.h"
-#include "harness/verdict/verdict.h"
 
 #define OVERHEAD_NS (300 * NS_PER_S)
 
@@ -39,6 +38,7 @@ static int read_parts(const char *schedule, struct replayed *replayed, struct er
   else if (!realpath(schedule ? schedule : own, absolute))
     status = error_set_errno(error, ERR_NOT_FOUND, "cannot open %s", schedule ? schedule : own);
   if (status == 0) {
+    replayed->is_recorded_schedule = file_is_same(own, absolute);
     replayed->schedule_path = xstrdup(absolute);
     replayed->schedule = document_read(absolute, error);
     status = replayed->schedule ? 0 : ERR_BAD_INPUT;
@@ -78,13 +78,27 @@ static int check_store(const char *store, const char *run, struct error *error) 
                    store);
 }
 
-/* Returns true if the run was refused because a fault could not be injected. Such a run has recorded no
- * fault, so its replay requests the same faults again. */
-static bool was_refused(const char *run) {
-  json_t *result = document_read_in(run, "result.json", NULL);
-  const bool refused = document_boolean(result, "refused", false);
-  json_decref(result);
-  return refused;
+static void prefer_shrunk(struct replayed *replayed) {
+  json_t *stored = document_read_in(replayed->run, RECURRENCE_FILE, NULL),
+         *shrunk = document_read_in(replayed->run, SHRUNK_SCHEDULE_FILE, NULL);
+  if (recurrence_prefers_shrunk(stored, replayed->schedule, shrunk)) {
+    json_decref(replayed->schedule);
+    free(replayed->schedule_path);
+    replayed->schedule = json_incref(shrunk);
+    replayed->schedule_path = path_join(replayed->run, SHRUNK_SCHEDULE_FILE);
+    replayed->is_recorded_schedule = false;
+  }
+  json_decref(shrunk);
+  json_decref(stored);
+}
+
+static void note_latest(struct replayed *replayed) {
+  char *link = path_join(replayed->request->store, "latest");
+  const ssize_t size = readlink(link, replayed->latest, sizeof replayed->latest);
+  const bool names_run = size > 0 && size < (ssize_t)sizeof replayed->latest &&
+                         strstr(replayed->request->run, "latest") && file_is_same(link, replayed->run);
+  replayed->latest[names_run ? size : 0] = '\0';
+  free(link);
 }
 
 /* Returns true if the run requested no fault. Its empty schedule would make the replay vacuous. */
@@ -95,18 +109,27 @@ static bool was_faultless(const struct replayed *replayed) {
 }
 
 int replayed_open(const struct replay_request *request, struct replayed *replayed, struct error *error) {
-  *replayed = (struct replayed){0};
+  *replayed = (struct replayed){.request = request};
   int status = store_run_find(request->store, request->run, &replayed->run, error);
   if (status == 0)
     status = check_store(request->store, replayed->run, error);
   if (status == 0)
     status = read_parts(request->schedule, replayed, error);
   if (status == 0) {
-    replayed->keeps_faults = !request->schedule && (was_refused(replayed->run) || was_faultless(replayed));
+    json_t *result = document_read_in(replayed->run, "result.json", NULL);
+    /* A run that was refused has recorded no fault, so its replay requests the same faults again. */
+    replayed->keeps_faults =
+        !request->schedule && (document_boolean(result, "refused", false) || was_faultless(replayed));
+    replayed->violation = result_is_invalid(result) ? json_incref(result) : NULL;
+    json_decref(result);
+    if (request->confirms && !request->schedule)
+      prefer_shrunk(replayed);
+    note_latest(replayed);
     status = recipe_prepare(&(struct recipe_request){.program = request->program,
                                                      .run = replayed->run,
                                                      .parameters = replayed->parameters,
                                                      .keeps_faults = replayed->keeps_faults,
+                                                     .system = request->system,
                                                      .trust = request->trust},
                             &replayed->flags, error);
   }
@@ -120,33 +143,45 @@ void replayed_close(struct replayed *replayed) {
   free(replayed->schedule_path);
   words_free(&replayed->flags);
   json_decref(replayed->parameters);
+  json_decref(replayed->violation);
   json_decref(replayed->schedule);
   *replayed = (struct replayed){0};
 }
 
 /* ---- The arguments of `assay run` ---- */
 
+/* An empty schedule would make every clean try vacuous. A run records one if it stops at a violation before
+ * its first fault. */
+const char *replayed_schedule(const struct replayed *replayed) {
+  const bool needs_no_fault = json_array_size(json_object_get(replayed->schedule, "faults")) == 0 &&
+                              (schedule_load_ms(replayed->schedule) > 0 ||
+                               (replayed->request->confirms && replayed->is_recorded_schedule));
+  return replayed->keeps_faults || needs_no_fault ? NULL : replayed->schedule_path;
+}
+
 struct words replayed_words(const struct replayed *replayed, const char *schedule, int64_t time_ns,
-                            const char *const *further) {
+                            bool json) {
   struct words words = {0};
   words_add_all(&words, (const char *const[]){"assay", "run", NULL});
   for (size_t i = 0; i < replayed->flags.count; i++)
     words_add(&words, "%s", replayed->flags.items[i]);
   if (schedule)
     words_add_flag(&words, "--schedule", "%s", schedule);
+  else if (!replayed->keeps_faults)
+    words_add(&words, "--nemesis=none");
   if (time_ns != 0) /* The last value of a flag counts. */
     words_add(&words, "--time=%" PRId64 "ns", time_ns);
-  words_add_all(&words, further);
+  words_add_all(&words,
+                (const char *const[]){"--store", replayed->request->store, json ? "--json" : NULL, NULL});
   return words;
 }
 
-bool replayed_is_invalid(const json_t *result) {
-  return strcmp(document_string(result, "verdict", ""), "invalid") == 0;
+double replayed_time_scale(const struct replayed *replayed) {
+  return fmin(fmax(document_number(replayed->parameters, "time_scale", 1), 1), TIME_SCALE_MAX);
 }
 
 int64_t replayed_timeout_ns(const struct replayed *replayed, int64_t time_ns) {
-  const double scale = json_number_value(json_object_get(replayed->parameters, "time_scale"));
-  return time_ns + (int64_t)((double)OVERHEAD_NS * fmin(fmax(scale, 1), TIME_SCALE_MAX));
+  return time_ns + (int64_t)((double)OVERHEAD_NS * replayed_time_scale(replayed));
 }
 
 /* Returns how long the recorded load lasted, plus a margin if it ended before `planned_ns`. */
@@ -166,12 +201,14 @@ static int64_t recorded_time_ns(const struct replayed *replayed, int64_t planned
 }
 
 /* If the triggering event of a fault does not occur, the fault still starts, a few seconds after its recorded
- * time. time_needed_ns() returns the duration that allows for this, or 0 to keep the recorded --time. Another
- * schedule than the recorded one may need all of that time. */
+ * time. The duration allows for this. A schedule of the user may need all of the recorded --time. */
 #define EVENT_GRACE_MS 4000
-static int64_t time_needed_ns(const struct replayed *replayed, bool recorded_schedule) {
+int64_t replayed_time_ns(const struct replayed *replayed) {
+  if (schedule_load_ms(replayed->schedule) > 0)
+    return schedule_load_ms(replayed->schedule) * NS_PER_MS;
   const int64_t planned_ns = document_integer(replayed->parameters, "time_ns", 0),
-                load_ns = recorded_schedule ? recorded_time_ns(replayed, planned_ns) : planned_ns;
+                load_ns =
+                    replayed->is_recorded_schedule ? recorded_time_ns(replayed, planned_ns) : planned_ns;
   const json_t *faults = json_object_get(replayed->schedule, "faults"), *fault;
   int64_t last_ms = 0;
   size_t i;
@@ -180,116 +217,5 @@ static int64_t time_needed_ns(const struct replayed *replayed, bool recorded_sch
     if (json_object_get(fault, "on") && at_ms + EVENT_GRACE_MS > last_ms)
       last_ms = at_ms + EVENT_GRACE_MS;
   }
-  const int64_t needed_ns = last_ms * NS_PER_MS > load_ns ? last_ms * NS_PER_MS : load_ns;
-  return needed_ns == planned_ns ? 0 : needed_ns;
-}
-
-/* ---- The command ---- */
-
-struct replay_settings {
-  struct replay_request request;
-  int64_t tries;
-  bool json;
-};
-
-static struct words replay_words(const struct replayed *replayed, const struct replay_settings *settings,
-                                 bool json) {
-  const char *const further[] = {"--store", settings->request.store, json ? "--json" : NULL, NULL};
-  return replayed_words(replayed, replayed->keeps_faults ? NULL : replayed->schedule_path,
-                        time_needed_ns(replayed, !settings->request.schedule), further);
-}
-
-static int replay_once(const struct replayed *replayed, const struct replay_settings *settings) {
-  struct words words = replay_words(replayed, settings, settings->json);
-  const int exit_code = run_command((int)words.count - 1, words.items + 1);
-  words_free(&words);
-  return exit_code;
-}
-
-static int replay_often(const struct replayed *replayed, const struct replay_settings *settings) {
-  struct words words = replay_words(replayed, settings, true);
-  const int64_t timeout_ns =
-      replayed_timeout_ns(replayed, document_integer(replayed->parameters, "time_ns", 0));
-  int64_t tries = 0, ended[EXIT_HARNESS + 1] = {0}; /* Number of tries with each exit code */
-  struct error error = {0};
-  bool refused = false; /* True if a fault cannot be injected here, so further tries are pointless */
-  stops_catch();
-  for (; tries < settings->tries && !refused && stops_count() == 0; tries++) {
-    json_t *result = rerun(words.items, timeout_ns, &error);
-    if (!result) {
-      if (stops_count() == 0)
-        fprintf(stderr, "assay replay: %s\n", error.message);
-      break;
-    }
-    ended[verdict_result_exit_code(result)]++;
-    if (!settings->json)
-      printf("%2" PRId64 "  %-8s  %s\n", tries + 1, shown(document_string(result, "verdict", "failed")),
-             shown(document_string(result, "run", "")));
-    fflush(stdout);
-    refused = document_boolean(result, "refused", false);
-    if (refused || verdict_result_exit_code(result) == EXIT_HARNESS)
-      fprintf(stderr, "%s\n", shown_lines(document_string(result, "sentence", "")));
-    json_decref(result);
-  }
-  const bool interrupted = stops_count() > 0;
-  stops_release();
-  words_free(&words);
-  const int64_t found = ended[EXIT_INVALID], nothing = ended[EXIT_UNKNOWN], failed = ended[EXIT_HARNESS];
-  if (settings->json) {
-    document_print(json_pack("{s:s, s:I, s:I, s:I, s:I, s:b}", "run", as_utf8(replayed->run), "tries", tries,
-                             "invalid", found, "valid", ended[EXIT_VALID], "failed", failed, "interrupted",
-                             interrupted));
-  } else if (tries > 0 || interrupted) {
-    printf("invalid in %" PRId64 " of %" PRId64 " tries", found, tries);
-    if (nothing + failed > 0)
-      printf("; %" PRId64 " of them were inconclusive", nothing + failed);
-    printf("%s\n", interrupted ? "; interrupted" : "");
-  }
-  if (interrupted)
-    return found > 0 ? EXIT_INVALID : EXIT_UNKNOWN;
-  if (tries < settings->tries && !refused)
-    return EXIT_HARNESS;
-  if (found > 0)
-    return EXIT_INVALID;
-  if (failed > 0)
-    return EXIT_HARNESS;
-  return nothing > 0 ? EXIT_UNKNOWN : EXIT_VALID;
-}
-
-static int replay(void *context, struct error *error) {
-  const struct replay_settings *settings = context;
-  struct replayed replayed;
-  const int status = replayed_open(&settings->request, &replayed, error);
-  if (status != 0)
-    return status == ERR_NOT_FOUND ? ERR_BAD_INPUT : status;
-  const int exit_code =
-      settings->tries == 1 ? replay_once(&replayed, settings) : replay_often(&replayed, settings);
-  replayed_close(&replayed);
-  return exit_code;
-}
-
-int replay_command(int argc, char **argv) {
-  struct replay_settings settings = {.request = {.program = "assay replay", .store = "store"}, .tries = 1};
-  const struct flag flags[] = {
-      {"tries", FLAG_INT, &settings.tries, "N", "replay N times and count the invalid runs (default 1)", 1,
-       1000},
-      {"schedule", FLAG_STRING, &settings.request.schedule, "FILE",
-       "use this schedule (default: the recorded one)", 0, 0},
-      TRUST_FLAG(&settings.request.trust),
-      RUNS_FLAG(&settings.request.store),
-      {"json", FLAG_BOOL, &settings.json, NULL, "print one JSON object as the last line", 0, 0},
-  };
-  return command_run(
-      &(struct command_frame){
-          .program = "assay replay",
-          .summary =
-              "Repeats a stored run with the same workload, masters and recorded faults. Each fault starts\n"
-              "after the same election and hits the same nodes relative to the primary.",
-          .positional = "RUN",
-          .values = {&settings.request.run},
-          .usage_error = "no run given: name its directory, TEST/TIME, or latest (assay list shows the runs)",
-          FLAGS(flags),
-          .run = replay,
-          .context = &settings},
-      argc, argv);
+  return last_ms * NS_PER_MS > load_ns ? last_ms * NS_PER_MS : load_ns;
 }

@@ -4,7 +4,8 @@ target_sources(assay-harness PRIVATE
   ../runner/runner.c ../runner/children.c ../runner/listening.c ../runner/marks.c ../runner/recovery.c
   ../runner/probing.c ../features/features.c ../features/probe.c ../features/violations.c ../verdict/credentials.c ../verdict/focus.c
   ../situations/situations.c ../situations/faults.c ../situations/load.c ../situations/rows.c ../situations/traffic.c
-  ../verdict/verdict.c ../verdict/findings.c ../verdict/data.c ../verdict/result.c ../verdict/requested.c ../verdict/crashes.c ../verdict/strength.c)
+  ../verdict/verdict.c ../verdict/findings.c ../verdict/data.c ../verdict/result.c ../verdict/requested.c ../verdict/crashes.c ../verdict/strength.c
+  ../verdict/log_message.c)
 
 # `assay sim` uses these too.
 target_sources(assay-harness-common PRIVATE ../junit/junit.c ../junit/destination.c ../seeds/range.c)

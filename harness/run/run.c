@@ -22,6 +22,7 @@
 #include "harness/run/analysis.h"
 #include "harness/run/collect.h"
 #include "harness/run/diagnose.h"
+#include "harness/run/run.h"
 #include "harness/run/summary.h"
 #include "harness/runner/runner.h"
 #include "harness/secure.h"
@@ -173,6 +174,8 @@ static int finish(const struct settings *settings, const struct recorded_run *re
   }
   stops_release();
   print_summary(out, result, refused);
+  if (settings->observer)
+    settings->observer->on_result(settings->observer->context, result, out);
   if (settings->json)
     document_print(result);
   return exit_code;
@@ -297,11 +300,16 @@ static int dispatch(const struct settings *settings, int argc, char **argv) {
 }
 
 int run_command(int argc, char **argv) {
+  return run_observed(argc, argv, NULL);
+}
+
+int run_observed(int argc, char **argv, const struct run_observer *observer) {
   struct settings settings;
   stops_ignore_sigpipe();
   char **given = xcalloc((size_t)argc, sizeof *given); /* a copy, because parsing reorders argv */
   memcpy((void *)given, (void *)argv, (size_t)argc * sizeof *given);
   int exit_code = settings_parse(&settings, argc, argv);
+  settings.observer = observer;
   if (exit_code < 0)
     exit_code = dispatch(&settings, argc, given);
   free((void *)given);

@@ -21,7 +21,8 @@ enum availability_mode { AVAILABILITY_OFF, AVAILABILITY_REPORT, AVAILABILITY_REQ
 enum crash_policy { CRASHES_WITHOUT_FAULT, CRASHES_FAIL, CRASHES_IGNORE };
 
 struct settings {
-  const char *name; /* name of the test, which is also its directory in the store */
+  const char *name;                    /* name of the test, which is also its directory in the store */
+  const struct run_observer *observer; /* NULL if none */
   struct cluster_settings cluster;
   const char *s3;               /* URL of a bucket, which replaces --system; NULL if none */
   struct flag_list directories; /* mounts of one file system, which replace --system */

@@ -37,7 +37,7 @@ static int make_folders(const char *run, struct error *error) {
 }
 
 /* Points STORE/latest at `target`. Renaming a new link over it is the only atomic way to do so. */
-static int point_latest(const char *store, const char *target, struct error *error) {
+int store_point_latest(const char *store, const char *target, struct error *error) {
   char temporary[PATH_MAX], link[PATH_MAX];
   snprintf(temporary, sizeof temporary, "%s/.latest.%d", store, (int)getpid());
   snprintf(link, sizeof link, "%s/latest", store);
@@ -84,7 +84,7 @@ int store_run_new(const char *store, const char *test, char **run, struct error 
   status = make_folders(directory, error);
   snprintf(target, sizeof target, "%s/%s", test, name);
   if (status == 0)
-    status = point_latest(store, target, error);
+    status = store_point_latest(store, target, error);
   if (status == 0)
     *run = directory;
   else
@@ -235,7 +235,7 @@ int store_repair_latest(const char *store, struct error *error) {
   if (!file_exists(link) && (status = store_list(store, &runs, &count, error)) == 0) {
     if (count > 0) {
       snprintf(target, sizeof target, "%s/%s", runs[count - 1].test, runs[count - 1].time);
-      status = point_latest(store, target, error);
+      status = store_point_latest(store, target, error);
     } else if (unlink(link) != 0 && errno != ENOENT) {
       status = error_set_errno(error, ERR_IO, "cannot remove %s", link);
     }

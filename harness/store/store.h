@@ -26,6 +26,8 @@
 
 /* The name of a run's history, without PACKED_SUFFIX. */
 #define STORE_HISTORY "history.jsonl"
+/* The run's copy of its system's folder. */
+#define STORE_SYSTEM "system"
 /* The sizes of the nodes' logs over time. */
 #define STORE_LOG_SIZES "logs/sizes.jsonl"
 
@@ -110,6 +112,9 @@ const char *store_run_state(const struct store_run *run);
 
 /* Returns the disk usage of a directory, in bytes. */
 uint64_t directory_size(const char *path);
+
+/* Atomically points STORE/latest at `target`, such as TEST/TIME. */
+int store_point_latest(const char *store, const char *target, struct error *error);
 
 /* If the target of STORE/latest is gone, points it at the newest run, or removes it if there is none. */
 int store_repair_latest(const char *store, struct error *error);

@@ -7,11 +7,13 @@
 #include <string.h>
 
 #include "harness/document.h"
+#include "harness/verdict/log_message.h"
 #include "nemesis/schedule/fault.h"
 
 #define INSTALL_NS (250 * NS_PER_MS)
 #define ABORT_MAX_NS (60 * NS_PER_S) /* How long a node may take for its backtrace and core dump */
 #define CRASHES_LISTED_MAX 100
+#define MESSAGES_MAX 20
 #define LINE_SHOWN_MAX 500
 #define ANY_NODE (-1)
 
@@ -150,15 +152,28 @@ json_t *crashes_find(const struct settings *settings, const struct timeline *tim
   return json_pack("{s:I, s:I, s:o}", "count", count, "without_fault", without_fault, "nodes", listed);
 }
 
+bool crash_is_unexplained(const json_t *crash) {
+  return !document_string(crash, "fault", NULL) && !document_boolean(crash, "at_start", false);
+}
+
 const json_t *crashes_first_failing(const json_t *crashes, enum crash_policy policy) {
   const json_t *listed = json_object_get(crashes, "nodes");
   for (size_t i = 0; i < json_array_size(listed) && policy != CRASHES_IGNORE; i++) {
     const json_t *crash = json_array_get(listed, i);
-    if (policy == CRASHES_FAIL ||
-        (!document_string(crash, "fault", NULL) && !document_boolean(crash, "at_start", false)))
+    if (policy == CRASHES_FAIL || crash_is_unexplained(crash))
       return crash;
   }
   return NULL;
+}
+
+static void add_message(json_t *messages, const char *text) {
+  json_t *message = document_text(log_message_of(text).text);
+  bool is_new = json_array_size(messages) < MESSAGES_MAX;
+  for (size_t i = 0; i < json_array_size(messages) && is_new; i++)
+    is_new = !json_equal(json_array_get(messages, i), message);
+  if (is_new)
+    json_array_append(messages, message);
+  json_decref(message);
 }
 
 static int search_log(const char *run, const char *node, const regex_t *pattern, json_t *found,
@@ -177,11 +192,14 @@ static int search_log(const char *run, const char *node, const regex_t *pattern,
       line[--length] = '\0';
     for (char *zero = line; (zero = memchr(zero, '\0', (size_t)(line + length - zero)));)
       *zero = ' ';
-    if (regexec(pattern, line, 0, NULL, 0) != 0)
+    regmatch_t match;
+    if (regexec(pattern, line, 1, &match, 0) != 0)
       continue;
+    json_t *messages = entry ? json_object_get(entry, "messages") : json_array();
+    add_message(messages, line + match.rm_so);
     if (!entry) {
       line[length > LINE_SHOWN_MAX ? LINE_SHOWN_MAX : length] = '\0';
-      entry = json_pack("{s:s, s:o}", "node", node, "line", document_text(line));
+      entry = json_pack("{s:s, s:o, s:o}", "node", node, "line", document_text(line), "messages", messages);
       json_array_append_new(found, entry);
     }
     document_set(entry, "count", document_integer(entry, "count", 0) + 1);
@@ -197,7 +215,7 @@ static int search_log(const char *run, const char *node, const regex_t *pattern,
 
 json_t *log_errors_find(const char *run, const char *pattern, struct error *error) {
   regex_t compiled;
-  if (regcomp(&compiled, pattern, REG_EXTENDED | REG_NOSUB) != 0) {
+  if (regcomp(&compiled, pattern, REG_EXTENDED) != 0) {
     error_set(error, ERR_BAD_INPUT, "log-errors is not an extended regular expression: %s", pattern);
     return NULL;
   }

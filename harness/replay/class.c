@@ -1,0 +1,160 @@
+#include "harness/replay/class.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "harness/check/explanation.h"
+#include "harness/document.h"
+#include "harness/run/losses/losses.h"
+#include "harness/verdict/crashes.h"
+#include "harness/verdict/log_message.h"
+
+static bool member_is(const json_t *object, const char *member, const char *value) {
+  return strcmp(document_string(object, member, ""), value) == 0;
+}
+
+bool result_is_invalid(const json_t *result) {
+  return member_is(result, "verdict", "invalid");
+}
+
+/* ---- Wrong data ---- */
+
+static bool has_wrong_data(const json_t *result) {
+  return member_is(result, "violation", "history") || member_is(result, "violation", "final-read");
+}
+
+static bool has_loss(const json_t *result) {
+  const json_t *read = json_object_get(result, "final_read");
+  if (member_is(result, "violation", "final-read"))
+    return document_integer(read, "lost", 0) > 0;
+  return anomaly_is_loss(document_string(result, "anomaly", NULL)) ||
+         losses_title(read, explanation_has_two_writers(json_object_get(result, "story")));
+}
+
+static bool has_unwritten_data(const json_t *result) {
+  if (member_is(result, "violation", "final-read"))
+    return document_integer(json_object_get(result, "final_read"), "unexpected", 0) > 0;
+  return anomaly_is_unwritten(document_string(result, "anomaly", NULL));
+}
+
+/* A replica that lags can also make the final read miss items. */
+static bool has_certain_loss(const json_t *result) {
+  return anomaly_is_loss(document_string(result, "anomaly", NULL)) ||
+         losses_are_certain(json_object_get(result, "final_read")) ||
+         (has_loss(result) && explanation_has_two_writers(json_object_get(result, "story")));
+}
+
+/* A system that does not recover has no final read, so its run may hide a loss. */
+static bool wrong_data_recurs(const json_t *original, const json_t *result) {
+  if (has_loss(original))
+    return has_loss(result) || (!json_object_get(result, "final_read") &&
+                                explanation_has_two_writers(json_object_get(result, "story")));
+  if (has_unwritten_data(original) || has_unwritten_data(result))
+    return has_unwritten_data(original) && has_unwritten_data(result);
+  return !has_certain_loss(result) || !json_object_get(original, "final_read");
+}
+
+/* ---- Nodes ---- */
+
+static bool cannot_restart(const json_t *result) {
+  const json_t *nodes = json_object_get(result, "not_recovered");
+  for (size_t i = 0; i < json_array_size(nodes); i++)
+    if (member_is(json_array_get(nodes, i), "state", "crashing"))
+      return true;
+  return false;
+}
+
+static const json_t *failing_crash(const json_t *result) {
+  const json_t *crashes = json_object_get(result, "crashes");
+  return crashes_first_failing(crashes, CRASHES_WITHOUT_FAULT)
+             ?: crashes_first_failing(crashes, CRASHES_FAIL);
+}
+
+static bool crash_recurs(const json_t *crash, const json_t *result) {
+  const json_t *listed = json_object_get(json_object_get(result, "crashes"), "nodes");
+  const bool all_fail = !crash_is_unexplained(crash);
+  for (size_t i = 0; i < json_array_size(listed); i++) {
+    const json_t *other = json_array_get(listed, i);
+    const bool fails = all_fail || crash_is_unexplained(other) ||
+                       (member_is(result, "violation", "crash") && other == failing_crash(result));
+    if (fails && member_is(other, "reason", document_string(crash, "reason", "")))
+      return true;
+  }
+  return false;
+}
+
+static const json_t *first_log_error(const json_t *result) {
+  return json_array_get(json_object_get(result, "log_errors"), 0);
+}
+
+/* Released versions stored only the whole line. */
+static bool log_error_recurs(const json_t *first, const json_t *result) {
+  const json_t *nodes = json_object_get(result, "log_errors");
+  const char *wanted = json_string_value(json_array_get(json_object_get(first, "messages"), 0));
+  const struct log_message line = log_message_of(document_string(first, "line", ""));
+  for (size_t i = 0; i < json_array_size(nodes); i++) {
+    const json_t *node = json_array_get(nodes, i), *messages = json_object_get(node, "messages");
+    if (!wanted && log_messages_are_alike(line.text, log_message_of(document_string(node, "line", "")).text))
+      return true;
+    for (size_t k = 0; wanted && k < json_array_size(messages); k++)
+      if (log_messages_are_alike(wanted, json_string_value(json_array_get(messages, k)) ?: ""))
+        return true;
+  }
+  return false;
+}
+
+/* ---- Classes ---- */
+
+bool class_recurs(const json_t *original, const json_t *result) {
+  assert(result_is_invalid(original));
+  const char *violation = document_string(original, "violation", "");
+  if (!result_is_invalid(result))
+    return false;
+  if (has_wrong_data(original))
+    return has_wrong_data(result) && wrong_data_recurs(original, result);
+  if (strcmp(violation, "crash") == 0 && failing_crash(original))
+    return crash_recurs(failing_crash(original), result);
+  if (strcmp(violation, "log") == 0)
+    return log_error_recurs(first_log_error(original), result);
+  if (strcmp(violation, "liveness") == 0)
+    return member_is(result, "liveness", "not live") && cannot_restart(original) == cannot_restart(result);
+  if (strcmp(violation, "replicas") == 0)
+    return member_is(result, "replicas", "diverged");
+  return member_is(result, "violation", violation);
+}
+
+static const char *title_of(const json_t *result) {
+  static const char *const titles[][2] = {{"history", "inconsistent responses"},
+                                          {"data", "damaged file data"},
+                                          {"replicas", "diverged replicas"},
+                                          {"ids", "duplicate id"},
+                                          {"members", "diverged membership"},
+                                          {"liveness", "no recovery"},
+                                          {"crash", "crash"},
+                                          {"log", "log error"},
+                                          {"calm", "missed availability bound"},
+                                          {"probe", "failed probe"}};
+  if (has_wrong_data(result) && has_loss(result))
+    return "lost data";
+  if (has_wrong_data(result) && has_unwritten_data(result))
+    return "unexpected data";
+  if (member_is(result, "violation", "liveness") && cannot_restart(result))
+    return "failed restart";
+  for (size_t i = 0; i < ARRAY_SIZE(titles); i++)
+    if (member_is(result, "violation", titles[i][0]))
+      return titles[i][1];
+  return "violation";
+}
+
+struct class_name class_name(const json_t *result) {
+  assert(result_is_invalid(result));
+  struct class_name name;
+  const char *detail = NULL;
+  if (member_is(result, "violation", "crash"))
+    detail = document_string(failing_crash(result), "reason", NULL);
+  else if (member_is(result, "violation", "log"))
+    detail = json_string_value(json_array_get(json_object_get(first_log_error(result), "messages"), 0));
+  snprintf(name.text, sizeof name.text, "%s%s%s", title_of(result), detail && *detail ? ": " : "",
+           detail ?: "");
+  return name;
+}

@@ -1,0 +1,23 @@
+/* class.h: decides whether two runs have the same class of violation (docs/reference/reproduction.md).
+ *
+ * A class is coarse, because one bug often shows as different anomalies in different runs. */
+#ifndef ASSAY_HARNESS_REPLAY_CLASS_H
+#define ASSAY_HARNESS_REPLAY_CLASS_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+struct class_name {
+  char text[300];
+};
+
+bool result_is_invalid(const json_t *result);
+
+/* Returns the class of an invalid result in words, such as "lost data". It may quote a node's log. */
+struct class_name class_name(const json_t *result);
+
+/* Returns true if `result` shows the class of the invalid result `original`, even beside a worse
+ * violation. */
+bool class_recurs(const json_t *original, const json_t *result);
+
+#endif

@@ -1,0 +1,16 @@
+/* shrink_schedule.h: `assay shrink --schedule` runs the candidates of a fault search on a real cluster. */
+#ifndef ASSAY_HARNESS_REPLAY_SHRINK_SCHEDULE_H
+#define ASSAY_HARNESS_REPLAY_SHRINK_SCHEDULE_H
+
+#include "harness/replay/replay.h"
+
+struct shrink_settings {
+  struct replay_request request;
+  int64_t tries, budget_ns;
+  bool json;
+};
+
+/* Returns the exit code, or an error. */
+int shrink_schedule(const struct shrink_settings *settings, struct error *error);
+
+#endif
