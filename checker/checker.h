@@ -181,8 +181,9 @@ struct anomaly_title anomaly_title(const char *anomaly, const char *phenomenon);
 /* Return true if the name, which may be NULL, says that acknowledged data is gone, or only that a read missed
  * it. */
 bool anomaly_is_loss(const char *anomaly);
-bool anomaly_is_unwritten(const char *anomaly);
 bool anomaly_is_staleness(const char *anomaly);
+/* Returns true if it says that a result has data which nobody wrote. */
+bool anomaly_is_unwritten(const char *anomaly);
 
 /* Checks a history. The history is not modified and may be freed before the result. Returns 0 for every
  * verdict, and an error only if the history cannot be checked at all, for example because its model is

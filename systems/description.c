@@ -49,6 +49,9 @@ static void name_keys(struct reading *reading, struct system_description *system
       {{"client", FLAG_STRING, &system->client, NULL, NULL, 0, 0}, .syntax = VALUE_COMMAND},
       {{"model", FLAG_STRING, &system->model, NULL, NULL, 0, 0}, .syntax = VALUE_WORD},
       {{"setup", FLAG_STRING, &system->setup, NULL, NULL, 0, 0}, .syntax = VALUE_COMMAND},
+      {{"version", FLAG_STRING, &system->version, NULL, NULL, 0, 0},
+       .syntax = VALUE_COMMAND,
+       .is_recent = true},
       {{"snapshots", FLAG_STRING, &system->snapshots, NULL, NULL, 0, 0}, .syntax = VALUE_FLAGS},
       {{"clients", FLAG_INT, &system->clients, NULL, NULL, 1, 4096}, .syntax = VALUE_NUMBER},
       {{"stop", FLAG_DURATION, &system->stop_ns, NULL, NULL, 1e6, 600e9}, .syntax = VALUE_NUMBER},
@@ -518,6 +521,7 @@ static int check(const struct reading *reading, struct system_description *syste
     status = check_model(reading, system);
   apply_choices(reading, system);
   system->faults_line = line_of(reading, "faults");
+  system->version_line = line_of(reading, "version");
   system->needs_line = line_of(reading, "needs");
   if (status == 0 && system->faults)
     status = check_faults(reading, system);
@@ -581,7 +585,8 @@ void system_free(struct system_description *system) {
   char *const texts[] = {system->name,       system->directory, system->start,       system->join,
                          system->peer,       system->between,   system->setup,       system->client,
                          system->model,      system->snapshots, system->faults,      system->corrupt,
-                         system->log_errors, system->bootstrap, system->consistency, system->probe};
+                         system->log_errors, system->bootstrap, system->consistency, system->probe,
+                         system->version};
   for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
     free(texts[i]);
   for (struct system_role *role = system->roles; role < system->roles + system->role_count; role++) {

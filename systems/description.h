@@ -34,7 +34,8 @@ struct system_description {
   /* At least one role. Nodes are numbered in this order, and the roles that serve clients come first. */
   struct system_role roles[SYSTEM_NODES_MAX];
   size_t role_count;
-  char *setup; /* command to run once after all nodes have started, or NULL */
+  char *setup;   /* command to run once after all nodes have started, or NULL */
+  char *version; /* command that prints the system's version, or NULL */
   char *client;
   char *probe; /* for the built-in S3 client, the command that tries the store's features; otherwise NULL */
   bool has_uploads; /* the client writes some values as multipart uploads (base/operations/bodies.h) */
@@ -56,7 +57,8 @@ struct system_description {
   struct words needs;     /* programs and files that must be installed; may contain shell variables */
   bool external;          /* the cluster already runs: Assay starts no node */
   struct words addresses; /* HOST:PORT of each external node; empty if the client finds them itself */
-  int faults_line, needs_line; /* for errors that are found after loading; 0 if the key is absent */
+  /* For errors that are found after loading; 0 if the key is absent. */
+  int faults_line, needs_line, version_line;
   enum system_tmp tmp;
   bool shares_directory; /* all nodes see one directory, SHARED */
   bool has_open_access;  /* the nodes' ports need no password, or a published one */

@@ -162,14 +162,14 @@ static bool could_be_key(const struct lines *lines, const struct line *head, con
 static int classify(const struct lines *lines, const struct line *head, const struct line *line,
                     const struct description_value *value, bool *continues) {
   const bool indented = line->indent > head->indent;
-  *continues = indented || (value->backslash && !line->key);
+  *continues = indented || (value->backslash && (!line->key || line->key->is_recent));
   if (!indented || !line->key || description_value_is_open(value))
     return 0;
   if (head->key->syntax == VALUE_NUMBER || head->key->syntax == VALUE_WORD) {
     *continues = value->text.size == 0;
     return 0;
   }
-  if (!could_be_key(lines, head, line))
+  if (line->key->is_recent || !could_be_key(lines, head, line))
     return 0;
   return SOURCE_REFUSE(
       lines->source, line->number,

@@ -123,7 +123,7 @@ bool class_recurs(const json_t *original, const json_t *result) {
   return member_is(result, "violation", violation);
 }
 
-static const char *title_of(const json_t *result) {
+const char *class_title(const json_t *result) {
   static const char *const titles[][2] = {{"history", "inconsistent responses"},
                                           {"data", "damaged file data"},
                                           {"replicas", "diverged replicas"},
@@ -154,7 +154,7 @@ struct class_name class_name(const json_t *result) {
     detail = document_string(failing_crash(result), "reason", NULL);
   else if (member_is(result, "violation", "log"))
     detail = json_string_value(json_array_get(json_object_get(first_log_error(result), "messages"), 0));
-  snprintf(name.text, sizeof name.text, "%s%s%s", title_of(result), detail && *detail ? ": " : "",
+  snprintf(name.text, sizeof name.text, "%s%s%s", class_title(result), detail && *detail ? ": " : "",
            detail ?: "");
   return name;
 }

@@ -13,7 +13,9 @@ struct class_name {
 
 bool result_is_invalid(const json_t *result);
 
-/* Returns the class of an invalid result in words, such as "lost data". It may quote a node's log. */
+/* Returns the class of an invalid result in words, such as "log error". */
+const char *class_title(const json_t *result);
+/* Adds the details to the title, which may quote a node's log. */
 struct class_name class_name(const json_t *result);
 
 /* Returns true if `result` shows the class of the invalid result `original`, even beside a worse

@@ -30,6 +30,8 @@
 #include "harness/stops.h"
 #include "harness/store/origin.h"
 #include "harness/store/store.h"
+#include "harness/system/copy.h"
+#include "harness/system/version.h"
 #include "harness/verdict/verdict.h"
 
 /* -- Before the run -------------------------------------------------------------------------------------- */
@@ -51,9 +53,19 @@ static json_t *machine_json(void) {
                    (json_int_t)sysconf(_SC_PHYS_PAGES) * (json_int_t)sysconf(_SC_PAGESIZE));
 }
 
-static json_t *versions_json(void) {
-  return json_pack("{s:s, s:s, s:s, s:s, s:s}", "assay", ASSAY_VERSION, "commit", version_commit(), "libraft",
-                   ASSAY_LIBRAFT_VERSION, "libuv", uv_version_string(), "jansson", jansson_version_str());
+static json_t *versions_json(const struct settings *settings) {
+  char *system = system_version(&settings->cluster, "assay run");
+  json_t *versions =
+      json_pack("{s:o*, s:s, s:s, s:s, s:s, s:s}", "system", system ? document_text(system) : NULL, "assay",
+                ASSAY_VERSION, "commit", version_commit(), "libraft", ASSAY_LIBRAFT_VERSION, "libuv",
+                uv_version_string(), "jansson", jansson_version_str());
+  free(system);
+  return versions;
+}
+
+static void copy_system(const struct settings *settings, const char *run, bool large) {
+  if (settings->cluster.system_name && settings->cluster.system->directory)
+    system_copy(settings->cluster.system->directory, run, large);
 }
 
 /* Returns a copy of the schedule's faults for test.json, because the schedule file may change later. */
@@ -78,7 +90,7 @@ static int write_parameters(const struct settings *settings, json_t *line, const
     json_object_set_new(test, "told_faults", scripted_faults(settings->schedule));
   json_object_set(test, "command_line", line);
   json_object_set_new(test, "command", json_string(command));
-  json_object_set_new(test, "versions", versions_json());
+  json_object_set_new(test, "versions", versions_json(settings));
   json_object_set_new(test, "machine", machine_json());
   const int status = origin_write_parameters(run, test, error);
   json_decref(test);
@@ -171,6 +183,7 @@ static int finish(const struct settings *settings, const struct recorded_run *re
     diagnose_discard(diagnosis, recorded->run);
   } else {
     diagnose_write(diagnosis, recorded->run);
+    copy_system(settings, recorded->run, true);
   }
   stops_release();
   print_summary(out, result, refused);
@@ -229,6 +242,7 @@ static int run(const struct settings *settings, json_t *line, char **directory, 
   if (outcome == MAP_FAILED)
     return error_set_errno(error, ERR_NO_MEMORY, "cannot map memory to share with the run");
   begin(settings, *directory);
+  copy_system(settings, *directory, false);
   if (!settings->tls)
     cluster_settings_warn_of_access(&settings->cluster, "assay run");
   if (!settings->cluster.system->ours)

@@ -12,12 +12,14 @@
 #include <unistd.h>
 
 #include "base/base.h"
+#include "base/containers/words.h"
 #include "harness/commands.h"
 #include "harness/document.h"
 #include "harness/program.h"
 #include "harness/stops.h"
 #include "harness/store/pack_list.h"
 #include "harness/store/pack_readme.h"
+#include "harness/store/pack_report.h"
 #include "harness/store/store.h"
 
 /* Timeout for tar, in case a disk hangs. A run with its data is a few gigabytes at most. */
@@ -38,6 +40,7 @@ struct pack {
   char output[PATH_MAX];  /* Final path of the archive */
   char partial[PATH_MAX]; /* Temporary path while it is written */
   const char *compress;   /* The compression flag for tar */
+  struct bytes report;    /* Empty if the run has no result */
   bool streams;           /* True if the archive goes to standard output */
 };
 
@@ -93,36 +96,26 @@ static void first_error_line(int file, char *out, size_t size) {
   out[strcspn(out, "\n")] = '\0';
 }
 
-/* Runs tar. `scratch` holds the README and the list of files. A run in progress may remove a listed file. */
+/* Runs tar. `scratch` holds the README, the report and the list of files. A run in progress may remove a
+ * listed file. */
 static int run_tar(const struct pack *pack, const char *scratch, int output, struct error *error) {
   char transform[sizeof pack->name + 32], list[PATH_MAX + 32], tar_error[300] = "";
   snprintf(transform, sizeof transform, "--transform=s,^\\.,%s,S", pack->name);
   snprintf(list, sizeof list, "--files-from=%s/" LIST_FILE, scratch);
-  const char *const words[] = {"tar",
-                               "--create",
-                               "--file=-",
-                               pack->compress,
-                               "--sparse",
-                               "--owner=0",
-                               "--group=0",
-                               "--numeric-owner",
-                               "--no-recursion",
-                               "--ignore-failed-read",
-                               transform,
-                               "-C",
-                               scratch,
-                               "./README",
-                               "-C",
-                               pack->run,
-                               "--null",
-                               list,
-                               NULL};
-  char *const *argv = (char *const *)words;
   FILE *errors = tmpfile();
   if (!errors)
     return error_set_errno(error, ERR_IO, "cannot create a temporary file");
+  struct words words = {0};
+  words_add_all(&words,
+                (const char *const[]){"tar", "--create", "--file=-", pack->compress, "--sparse", "--owner=0",
+                                      "--group=0", "--numeric-owner", "--no-recursion",
+                                      "--ignore-failed-read", transform, "-C", scratch, "./README", NULL});
+  if (pack->report.size > 0)
+    words_add(&words, "./" PACK_REPORT);
+  words_add_all(&words, (const char *const[]){"-C", pack->run, "--null", list, NULL});
   int wait_status = 0;
-  int status = program_run(argv, NULL, output, fileno(errors), TAR_TIMEOUT_NS, &wait_status, error);
+  int status = program_run(words.items, NULL, output, fileno(errors), TAR_TIMEOUT_NS, &wait_status, error);
+  words_free(&words);
   first_error_line(fileno(errors), tar_error, sizeof tar_error);
   fclose(errors);
   if (status == ERR_NOT_FOUND)
@@ -159,11 +152,12 @@ static int write_file(const struct pack *pack, const char *readme_directory, str
 }
 
 /* The temporary paths that exist while an archive is written, in the order of their removal. */
-static struct { const char *partial, *readme, *list, *directory; } temporary;
+static struct { const char *partial, *readme, *report, *list, *directory; } temporary;
 
 static void remove_temporary(void) {
   unlink(temporary.partial);
   unlink(temporary.readme);
+  unlink(temporary.report);
   unlink(temporary.list);
   rmdir(temporary.directory);
 }
@@ -182,12 +176,16 @@ static int write_pack(const struct pack *pack, struct error *error) {
     return error_set_errno(error, ERR_IO, "cannot create a directory in %s", parent);
   struct bytes page = {0}, names = {0};
   pack_readme(pack->run, pack->settings->with.data, &page);
-  char *readme = path_join(directory, "README"), *list = path_join(directory, LIST_FILE);
+  char *readme = path_join(directory, "README"), *report = path_join(directory, PACK_REPORT),
+       *list = path_join(directory, LIST_FILE);
   int status = pack_list(pack->run, pack->settings->with, &names, error);
   if (status == 0)
     status = file_replace(readme, page.data, page.size, error);
   if (status == 0)
     status = file_replace(list, names.data, names.size, error);
+  if (status == 0 && pack->report.size > 0)
+    status = file_replace(report, pack->report.data, pack->report.size, error);
+  temporary.report = report;
   temporary.list = list;
   temporary.partial = pack->partial;
   temporary.readme = readme;
@@ -204,6 +202,7 @@ static int write_pack(const struct pack *pack, struct error *error) {
   bytes_free(&page);
   bytes_free(&names);
   free(readme);
+  free(report);
   free(list);
   return status;
 }
@@ -231,7 +230,9 @@ static int pack_run(void *context, struct error *error) {
     /* Keep the history from being compressed, which would rename it between the listing and the packing. */
     char *history = path_join(pack.run, STORE_HISTORY);
     const int hold = packed_file_hold(history);
+    pack_report(pack.run, pack.name, &pack.report);
     status = write_pack(&pack, error);
+    bytes_free(&pack.report);
     if (hold >= 0)
       close(hold);
     free(history);
@@ -262,8 +263,8 @@ int pack_command(int argc, char **argv) {
       &(struct command_frame){
           .program = "assay pack",
           .summary =
-              "Archives a run (a directory, TEST/TIME, or latest) in one file for a bug report. Exit codes:\n"
-              "0 written, 3 not written, 64 wrong usage.",
+              "Archives a run (a directory, TEST/TIME, or latest) in one file for a bug report, with the system's\n"
+              "description and a REPORT.md to paste. Exit codes: 0 written, 3 not written, 64 wrong usage.",
           .positional = "RUN",
           .values = {&settings.of},
           .usage_error = "no run given: assay pack RUN, such as 'latest' (assay list shows the runs)",

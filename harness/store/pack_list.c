@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "harness/store/pack_report.h"
 #include "harness/store/private.h"
 #include "histories/packed/packed_file.h"
 
@@ -39,10 +40,11 @@ static void add_name(const struct walk *walk, const char *path) {
   bytes_append(walk->names, path, strlen(path) + 1);
 }
 
-/* Returns true for a file to omit: the pack gets a new README, and a partial file of `assay compress` is
- * useless. */
+/* Returns true for a file to omit: the pack gets a new README and report, and a partial file of `assay
+ * compress` is useless. */
 static bool is_superseded(const char *path) {
-  return strcmp(path, "./README") == 0 || fnmatch("./*" PACKED_PARTIAL_SUFFIX, path, FNM_PATHNAME) == 0;
+  return strcmp(path, "./README") == 0 || strcmp(path, "./" PACK_REPORT) == 0 ||
+         fnmatch("./*" PACKED_PARTIAL_SUFFIX, path, FNM_PATHNAME) == 0;
 }
 
 static int add_entry(const struct walk *walk, const struct directory *parent, const char *name,

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "harness/document.h"
+#include "harness/store/pack_report.h"
 
 const struct run_file run_files[] = {
     {"report.html", "a summary of the whole run: start here"},
@@ -18,6 +19,9 @@ const struct run_file run_files[] = {
     {"certificate", "a linearization of the history: assay-verify history.jsonl certificate"},
     {"counterexample.jsonl", "a minimal non-linearizable history: assay check counterexample.jsonl"},
     {"schedule.json", "the faults that were actually injected, with their times"},
+    {"schedule-shrunk.json", "the few faults that assay shrink --schedule found to be enough"},
+    {"recurrence.json", "how often the violation recurred under each schedule"},
+    {"system", "the system's description, and the client and scripts that it mentions"},
     {"events.jsonl", "the events that the runner, the nemesis and the clients logged"},
     {"logs", "standard error of the nemesis and the clients; stacks-….txt: stack traces of hung processes"},
     {"nodes",
@@ -53,7 +57,7 @@ static bool is_packed(const char *run, const char *name) {
   return packed;
 }
 
-static json_t *read_packed(const char *run, const char *name) {
+json_t *pack_document(const char *run, const char *name) {
   return is_packed(run, name) ? document_read_in(run, name, NULL) : NULL;
 }
 
@@ -64,7 +68,7 @@ static void append_files(struct bytes *page, const char *run) {
 }
 
 void pack_readme(const char *run, bool with_data, struct bytes *page) {
-  json_t *test = read_packed(run, "test.json"), *result = read_packed(run, "result.json");
+  json_t *test = pack_document(run, "test.json"), *result = pack_document(run, "result.json");
   const char *command = document_string(test, "command", NULL);
   bytes_append_format(page, "A run of Assay, packed by `assay pack`.\n\n");
   bytes_append_format(page, "Result    %s\n",
@@ -72,6 +76,8 @@ void pack_readme(const char *run, bool with_data, struct bytes *page) {
   bytes_append_format(page, "Began     %s\n", shown(document_string(test, "began", "at an unknown time")));
   append_versions(page, test);
   bytes_append_format(page, "Again     %s\n\n", command ? shown(command) : "(the command is unknown)");
+  if (result)
+    bytes_append_format(page, "%-21s a summary to paste into an issue tracker\n", PACK_REPORT);
   append_files(page, run);
   bytes_append_format(
       page, "\n%s\n",

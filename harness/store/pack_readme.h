@@ -2,13 +2,18 @@
 #ifndef ASSAY_HARNESS_STORE_PACK_README_H
 #define ASSAY_HARNESS_STORE_PACK_README_H
 
+#include <jansson.h>
+
 #include "base/base.h"
 
 /* A file that a run's directory may contain, with its description. */
 struct run_file {
   const char *name, *what;
 };
-extern const struct run_file run_files[15];
+extern const struct run_file run_files[18];
+
+/* Reads a JSON file of a run. Returns NULL if it is unreadable, or a link, which a pack leaves out. */
+json_t *pack_document(const char *run, const char *name);
 
 /* Appends the README for a run to `page`. Omits details if the run has no result or its documents cannot be
  * read. `with_data` means that the pack includes the masters' data. */

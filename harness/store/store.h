@@ -2,6 +2,7 @@
  *
  *   test.json             parameters, seed, versions, kernel and command line; written before anything runs
  *   .origin               marks a run that this user made here (origin.h)
+ *   system/               a copy of the system's description and client (harness/system/copy.h)
  *   parts/                the history of each process; removed once they are merged
  *   history.jsonl.zst     the merged history; history.jsonl until it is checked, with --no-compress,
  *                         and in old runs

@@ -1,4 +1,5 @@
 #include "harness/system/try.h"
+#include "harness/system/version.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -495,6 +496,10 @@ static int try_system(void *context, struct error *error) {
     fprintf(stderr,
             "assay system try: warning: 'join' is used only for the reference master. To start the first "
             "node differently, use 'bootstrap'\n");
+  char *version = system_version(&trial->settings, "assay system try");
+  if (version)
+    fprintf(stderr, "version: %s\n", shown(version));
+  free(version);
   trial->start_ns = system_scale_ns(system, START_WITHIN_NS) + (system->setup ? 0 : system->setup_ns);
   trial->lag_ns = system_scale_ns(system, LAG_WITHIN_NS);
   const char *parent = getenv("TMPDIR");
