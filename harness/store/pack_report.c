@@ -87,7 +87,7 @@ static void append_fault(struct bytes *page, const json_t *fault) {
 static void append_faults(const struct report *report) {
   const json_t *faults = json_object_get(report->shrunk ?: report->recorded, "faults");
   const size_t recorded = json_array_size(json_object_get(report->recorded, "faults"));
-  bytes_append_format(report->page, "## Faults\n\nThe run had %zu fault%s.", recorded,
+  bytes_append_format(report->page, "## Faults\n\nThe recorded schedule has %zu fault%s.", recorded,
                       recorded == 1 ? "" : "s");
   if (report->shrunk)
     bytes_append_format(report->page, json_array_size(faults) > 0

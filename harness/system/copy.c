@@ -56,8 +56,8 @@ static void add_mentions(struct copy *copy, const char *text) {
     size_t size = 0;
     while (is_name_byte(text[size]))
       size++;
-    add_mention(copy, text, size);
-    if (text[0] == '-') /* as in ${CLIENT:-client.py} */
+    add_mention(copy, text, size - (size > 0 && text[size - 1] == '.')); /* It may end a sentence. */
+    if (text[0] == '-')                                                  /* as in ${CLIENT:-client.py} */
       add_mention(copy, text + 1, size - 1);
     if (strncmp(text + size, "/*", 2) == 0 && !is_name_byte(text[size + 2]))
       add_mention(copy, text, size + 2);
@@ -97,7 +97,7 @@ static bool is_mentioned(const struct copy *copy, const char *path) {
   for (const char *at = path; at < name; at = strchr(at, '/') + 1)
     if (has_mention(copy, "", at, strcspn(at, "/"), "/*"))
       return true;
-  return (name[strlen(name) - 1] != '~' && has_all_words(copy, name)) ||
+  return (!strpbrk(name, "~#") && has_all_words(copy, name)) ||
          (dot && has_mention(copy, "*", dot, strlen(dot), "")) ||
          (is_source(name) && has_mention(copy, "", name, strcspn(name, ".$"), ""));
 }

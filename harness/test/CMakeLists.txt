@@ -9,6 +9,9 @@ assay_test(harness-causes ../verdict/test/causes_test.c LINK harness-test)
 assay_test(harness-evidence ../verdict/test/evidence_test.c LINK harness-test)
 assay_test(harness-situations ../situations/test/situations_test.c ../situations/test/objects.c
   ${CMAKE_SOURCE_DIR}/workloads/test/file_system.c LINK harness-test assay-check-oracle)
+assay_test(harness-replay ../replay/test/class_test.c ../replay/test/recurrence_test.c ../replay/test/fault_search_test.c
+  LINK harness-test)
+assay_test(harness-system-copy ../system/test/copy_test.c LINK harness-test)
 assay_test(harness-recovery ../runner/test/recovery_test.c LINK harness-test)
 assay_test(harness-losses losses_test.c LINK harness-test assay-check-oracle)
 foreach(name query site)
@@ -35,6 +38,8 @@ assay_e2e_test(released_series)
 assay_e2e_test(released_models)
 assay_e2e_test(released_targets)
 assay_e2e_test(untrusted_run)
+assay_e2e_test(confirm)
+assay_e2e_test(bug_report)
 if(NOT ASSAY_SANITIZE) # The test links the installed library without a sanitizer's runtime.
   assay_e2e_test(released_header)
 endif()

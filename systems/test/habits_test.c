@@ -36,7 +36,8 @@ static void print_texts(struct bytes *out, char *const *texts, size_t count) {
 }
 
 static void print_system(struct bytes *out, const struct system_description *s) {
-  char *const texts[] = {s->setup, s->client, s->model, s->snapshots, s->faults, s->corrupt, s->log_errors};
+  char *const texts[] = {s->setup,  s->client,  s->model,      s->snapshots,
+                         s->faults, s->corrupt, s->log_errors, s->version};
   const int64_t numbers[] = {s->clients,
                              s->room,
                              s->stop_ns,
@@ -275,4 +276,16 @@ Test(habits, values_that_cannot_work_are_refused) {
                                       "setup \"a --data \"$DATA\"\""};
   for (size_t i = 0; i < ARRAY_SIZE(lines); i++)
     expect(lines[i], "/system:1: ");
+}
+
+/* The releases had no such key, so their descriptions may continue a command with the word. */
+Test(habits, version_is_a_key_unless_it_continues_a_value) {
+  static const char *const cases[][2] = {{"start db\nversion db -V\nclient c", "<db -V>"},
+                                         {"start db set\n  version two\nclient c", "<db set version two>"},
+                                         {"start db set \\\nversion two\nclient c", "<db set version two>"}};
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    char *values = load(cases[i][0]);
+    cr_expect(strstr(values, cases[i][1]), "%s", values);
+    free(values);
+  }
 }

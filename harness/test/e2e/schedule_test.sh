@@ -27,7 +27,7 @@ again=$(readlink -f "$store/latest")
 [ "$(jq -r "$faults" "$again/schedule.json")" = "kill-one partition-one pause-one" ] ||
   fail "replayed: $(jq -c "$faults" "$again/schedule.json")"
 expect 0 'invalid in 0 of 2 tries' "$assay" replay "$run" --tries 2 --store "$store"
-expect 2 'not reproduced' "$assay" shrink "$run" --schedule --tries 1 --time-budget 30s --store "$store"
+expect 2 'not reproduced' "$assay" shrink "$run" --schedule --tries 1 --time-budget 15s --store "$store"
 
 # A scripted fault whose trigger never occurs, or that the provider does not support, makes the run vacuous.
 cat >"$scratch/missed.json" <<'JSON'

@@ -39,13 +39,13 @@ again() { "$scratch/bin/again" "$@" --store "$store"; }
 
 # The smallest schedule is the empty one.
 prepare '*'
-expect 0 'fails without any fault \(1 run\)' again shrink "$run" --schedule
+expect 0 'fails without any fault \(6 runs\)' again shrink "$run" --schedule
 [ "$(jq '.faults | length' "$run/schedule-shrunk.json")" = 0 ] || fail "the shrunk schedule still has faults"
 prepare '*pause-one*stop-one*'
 expect 0 '2 of 5 faults are enough' again shrink "$run" --schedule --tries 1
 [ "$(head -n 1 "$scratch/runs")" = none ] || fail "the first run was not without faults: $(cat "$scratch/runs")"
 prepare nothing
-expect 2 'not reproduced in 5 runs' again shrink "$run" --schedule --tries 1 --time-budget 100s
+expect 2 'not reproduced in 6 runs' again shrink "$run" --schedule --tries 1 --time-budget 100s
 
 # Send SIGINT to the process group, as a terminal does, or SIGTERM to the command alone. The command must signal its child run
 # exactly once and wait for it.

@@ -137,6 +137,16 @@ Test(evidence, log_lines_that_match_are_counted_per_node) {
   json_decref(found);
 }
 
+Test(evidence, log_messages_begin_at_the_match_and_omit_what_varies) {
+  scratch_write("nodes/n1/log",
+                "Fri ERROR: late by 3ms\nSat ERROR: late by 12ms\nSat ERROR: cannot open /a/b\n");
+  json_t *found = log_errors_find(scratch, "ERROR", NULL),
+         *expected = json_pack("[s, s]", "ERROR late by", "ERROR cannot open");
+  cr_expect(json_equal(json_object_get(json_array_get(found, 0), "messages"), expected));
+  json_decref(expected);
+  json_decref(found);
+}
+
 Test(evidence, only_checked_results_count_and_the_final_read_does_not) {
   struct timeline timeline = one_kill();
   struct history *history = history_new();

@@ -180,4 +180,5 @@ def split_brain(session: Session) -> None:
     (session.scratch / "isolated-master").chmod(0o755)
     run = _run(session, "split brain", f"--nodes 2 --clients 16 --floor 1 --time 3s --schedule pause.json "
                f"--master {session.scratch}/isolated-master", SPLIT_BRAIN)
-    session.pin("split brain", "assay shrink", f"{run} --schedule --tries 1 --store shrunk --json", Filter(ignore=" = "))
+    session.pin("split brain", "assay shrink", f"{run} --schedule --tries 1 --time-budget 5s --store shrunk --json",
+                Filter(ignore=" = "))
