@@ -79,6 +79,9 @@ static int decide(struct confirmation *state) {
   bytes_append_format(text, "Cannot tell: ");
   if (tries->error.code != 0) {
     bytes_append_format(text, "%s", tries->error.message);
+  } else if (state->useless > 0 && verdict_result_exit_code(tries->last) == EXIT_VALID) {
+    bytes_append_format(text, "the last try did not inject %s; its report says why.",
+                        tries_skipped_fault(tries->replayed, tries->last));
   } else if (state->useless > 0) {
     bytes_append_format(text, "%" PRId64 " of %" PRId64 " tries were clean. The last one: %s", clean,
                         tries->count, document_string(tries->last, "sentence", ""));

@@ -69,6 +69,7 @@ static void add_kinds(struct fault_search *search, struct choices *choices, bool
  * complements. */
 static void add_parts(struct fault_search *search, struct choices *choices, size_t parts, bool *set) {
   const struct candidate *best = search->best;
+  assert(parts >= 2 && parts <= best->size);
   for (size_t keep = 2; keep-- > 0;)
     for (size_t part = parts; part-- > 0;) {
       const size_t from = part * best->size / parts, to = (part + 1) * best->size / parts;

@@ -35,12 +35,27 @@ bool tries_can_continue(const struct tries *tries) {
 
 /* ---- One try ---- */
 
+/* A run is valid without its optional faults, so this looks for a kind that only the original got. */
+const char *tries_skipped_fault(const struct replayed *replayed, const json_t *result) {
+  const json_t *faults = json_object_get(replayed->schedule, "faults"),
+               *before = json_object_get(replayed->violation, "faults"),
+               *now = json_object_get(result, "faults");
+  for (size_t i = 0; i < json_array_size(faults); i++) {
+    const char *name = document_string(json_array_get(faults, i), "fault", "");
+    if (document_integer(json_object_get(before, name), "installed", 0) > 0 &&
+        document_integer(json_object_get(now, name), "installed", 0) == 0)
+      return name;
+  }
+  return NULL;
+}
+
 static enum try_outcome outcome_of(const struct replayed *replayed, const json_t *result) {
   switch (verdict_result_exit_code(result)) {
   case EXIT_INVALID:
     return !replayed->violation || class_recurs(replayed->violation, result) ? TRY_RECURRED : TRY_OTHER;
   case EXIT_VALID:
-    return TRY_CLEAN;
+    return replayed->request->confirms && tries_skipped_fault(replayed, result) ? TRY_INCONCLUSIVE
+                                                                                : TRY_CLEAN;
   case EXIT_UNKNOWN:
     return TRY_INCONCLUSIVE;
   default:

@@ -37,6 +37,9 @@ bool tries_can_continue(const struct tries *tries);
 /* Makes one try. `schedule` and `time_ns` are as for replayed_words(). Returns false if it had no result. */
 bool tries_run(struct tries *tries, const char *schedule, int64_t time_ns, enum try_outcome *outcome);
 
+/* Returns a fault of the schedule that a try did not inject, or NULL. Such a try confirms no fix. */
+const char *tries_skipped_fault(const struct replayed *replayed, const json_t *result);
+
 /* Adds a try to a measurement, unless it failed or was cut short. */
 void tries_measure(enum try_outcome outcome, struct recurrence *measured);
 

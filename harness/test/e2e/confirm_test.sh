@@ -65,6 +65,9 @@ for text in '^# .*lost data' 'version  db 1.2' '18.300 s  pause-one' 'shrunk .* 
 done
 ! tr '\r' '\n' <report | grep -v '^    ' | grep -e '<b>' -e @name -e '```' || fail "the report has the run's text as markup"
 
+jq '.faults."pause-one".installed = 1' results/lost >$run/result.json
+given clean 3 125 'did not inject pause-one' replay latest --confirm
+
 # An empty schedule would make every try vacuous.
 given lost 6 0 'without any fault' shrink latest --schedule
 given clean 8 0 'Probably fixed' replay latest --confirm
