@@ -42,6 +42,7 @@ static const struct situation {
     {"fault-read", "successful reads from the first fault to the last heal", count_fault_reads,
      FAULTS | DATA},
     {"restart-read", "reads of data from before the node's restart", count_restart_reads, FAULTS | DATA},
+    {"disk-data", "nodes with files that disk faults could reach", count_disk_data, FAULTS},
     {"overlap", "overlaps with a write on one key", count_overlaps, CLIENTS},
 };
 
