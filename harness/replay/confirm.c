@@ -1,6 +1,7 @@
 #include "harness/replay/confirm.h"
 
 #include <inttypes.h>
+#include <regex.h>
 #include <string.h>
 
 #include "harness/document.h"
@@ -19,6 +20,75 @@ struct confirmation {
   int64_t useless; /* The number of failed or inconclusive tries since the last other one */
   struct bytes sentence;
 };
+
+/* ---- Valid tries that could not have shown the violation ---- */
+
+/* A run is valid without its optional faults. Returns a kind that only the original got, or NULL. */
+static const char *skipped_fault(const struct replayed *replayed, const json_t *result) {
+  const json_t *faults = json_object_get(replayed->schedule, "faults"),
+               *before = json_object_get(replayed->violation, "faults"),
+               *now = json_object_get(result, "faults");
+  for (size_t i = 0; i < json_array_size(faults); i++) {
+    const char *name = document_string(json_array_get(faults, i), "fault", "");
+    if (document_integer(json_object_get(before, name), "installed", 0) > 0 &&
+        document_integer(json_object_get(now, name), "installed", 0) == 0)
+      return name;
+  }
+  return NULL;
+}
+
+/* The stored line may be truncated, so an unchanged pattern is not tried on it. */
+static bool finds_log_error(const struct replayed *replayed, const json_t *test) {
+  const char *pattern = document_string(test, "log_errors", NULL);
+  const json_t *first = json_array_get(json_object_get(replayed->violation, "log_errors"), 0);
+  regex_t compiled;
+  if (!pattern || regcomp(&compiled, pattern, REG_EXTENDED | REG_NOSUB) != 0)
+    return false;
+  const bool finds = strcmp(pattern, document_string(replayed->parameters, "log_errors", "")) == 0 ||
+                     regexec(&compiled, document_string(first, "line", ""), 0, NULL, 0) == 0;
+  regfree(&compiled);
+  return finds;
+}
+
+static bool misses(const json_t *result, const char *situation) {
+  return !document_boolean(situations_find(json_object_get(result, "situations"), situation), "reached",
+                           true);
+}
+
+/* The description of another commit may check less than the one that found the violation. */
+static int check_clean(const struct replayed *replayed, const json_t *result, const json_t *test,
+                       struct error *gap) {
+  const char *violation = document_string(replayed->violation, "violation", ""),
+             *fault = skipped_fault(replayed, result),
+             *level = document_string(replayed->violation, "consistency", NULL),
+             *new_level = document_string(result, "consistency", level);
+  if (fault)
+    return error_set(gap, ERR_UNAVAILABLE, "it did not inject %s; its report says why", fault);
+  if (misses(result, "disk-data") && !misses(replayed->violation, "disk-data"))
+    return error_set(gap, ERR_UNAVAILABLE,
+                     "no node had a file in $DATA, the only place that disk faults reach");
+  if (strcmp(violation, "history") == 0 && level && strcmp(level, new_level) != 0)
+    return error_set(gap, ERR_UNAVAILABLE, "it checked the level %s instead of %s", new_level, level);
+  if (strcmp(violation, "log") == 0 && !finds_log_error(replayed, test))
+    return error_set(gap, ERR_UNAVAILABLE,
+                     "its description has no log-errors that matches the original line");
+  if (strcmp(violation, "replicas") == 0 && strcmp(document_string(result, "replicas", ""), "equal") != 0)
+    return error_set(gap, ERR_UNAVAILABLE, "it did not compare the replicas");
+  return 0;
+}
+
+/* Returns true if the violation has occurred under the schedule. */
+static bool is_known_schedule(const struct replayed *replayed, struct recurrence measured) {
+  json_t *shrunk = document_read_in(replayed->run, SHRUNK_SCHEDULE_FILE, NULL);
+  const bool is_known = replayed->is_recorded_schedule || measured.recurred > 0 ||
+                        json_equal(shrunk, replayed->schedule) ||
+                        json_equal(json_object_get(replayed->parameters, "told_faults"),
+                                   json_object_get(replayed->schedule, "faults"));
+  json_decref(shrunk);
+  return is_known;
+}
+
+/* ---- The decision ---- */
 
 static void make_tries(struct confirmation *state, int64_t tries_max, FILE *out) {
   struct tries *tries = &state->tries;
@@ -68,20 +138,26 @@ static int decide(struct confirmation *state) {
                         clean, state->needed);
     return EXIT_BISECT_ABORT;
   }
-  if (clean >= state->needed) {
+  if (clean >= state->needed && is_known_schedule(tries->replayed, state->measured)) {
     assert(tries->ended[TRY_OTHER] == 0);
     bytes_append_format(text, "Probably fixed: the violation (%s) did not recur in %" PRId64 " clean tries.",
                         name.text, clean);
     append_risk(state);
+    if (tries->version && !tries->system_differs &&
+        json_object_get(json_object_get(tries->replayed->parameters, "versions"), "system"))
+      bytes_append_format(text, " The version and the recorded variables are those of the failed run.");
     situations_append_missed(text, "Not exercised", tries->situations);
     return EXIT_VALID;
   }
   bytes_append_format(text, "Cannot tell: ");
   if (tries->error.code != 0) {
     bytes_append_format(text, "%s", tries->error.message);
-  } else if (state->useless > 0 && verdict_result_exit_code(tries->last) == EXIT_VALID) {
-    bytes_append_format(text, "the last try did not inject %s; its report says why.",
-                        tries_skipped_fault(tries->replayed, tries->last));
+  } else if (clean >= state->needed) {
+    bytes_append_format(
+        text,
+        "the violation has never occurred under this schedule. Measure it on the broken version, with --tries instead of --confirm.");
+  } else if (tries->gap.code != 0) {
+    bytes_append_format(text, "the last try was valid, but %s.", tries->gap.message);
   } else if (state->useless > 0) {
     bytes_append_format(text, "%" PRId64 " of %" PRId64 " tries were clean. The last one: %s", clean,
                         tries->count, document_string(tries->last, "sentence", ""));
@@ -130,6 +206,7 @@ int confirm(const struct replayed *replayed, const struct confirm_settings *sett
           shown(class_name(replayed->violation).text), shown(strrchr(replayed->schedule_path, '/') + 1),
           state.needed);
   tries_begin(&state.tries, replayed);
+  state.tries.check_clean = check_clean;
   make_tries(&state, settings->tries_max, out);
   const int exit_code = decide(&state);
   tries_print_others(out, &state.tries);

@@ -35,27 +35,12 @@ bool tries_can_continue(const struct tries *tries) {
 
 /* ---- One try ---- */
 
-/* A run is valid without its optional faults, so this looks for a kind that only the original got. */
-const char *tries_skipped_fault(const struct replayed *replayed, const json_t *result) {
-  const json_t *faults = json_object_get(replayed->schedule, "faults"),
-               *before = json_object_get(replayed->violation, "faults"),
-               *now = json_object_get(result, "faults");
-  for (size_t i = 0; i < json_array_size(faults); i++) {
-    const char *name = document_string(json_array_get(faults, i), "fault", "");
-    if (document_integer(json_object_get(before, name), "installed", 0) > 0 &&
-        document_integer(json_object_get(now, name), "installed", 0) == 0)
-      return name;
-  }
-  return NULL;
-}
-
 static enum try_outcome outcome_of(const struct replayed *replayed, const json_t *result) {
   switch (verdict_result_exit_code(result)) {
   case EXIT_INVALID:
     return !replayed->violation || class_recurs(replayed->violation, result) ? TRY_RECURRED : TRY_OTHER;
   case EXIT_VALID:
-    return replayed->request->confirms && tries_skipped_fault(replayed, result) ? TRY_INCONCLUSIVE
-                                                                                : TRY_CLEAN;
+    return TRY_CLEAN;
   case EXIT_UNKNOWN:
     return TRY_INCONCLUSIVE;
   default:
@@ -68,9 +53,7 @@ static bool member_differs(const json_t *first, const json_t *second, const char
   return one && other && !json_equal(one, other);
 }
 
-static void note_system(struct tries *tries) {
-  const char *run = document_string(tries->last, "run", "");
-  json_t *test = *run ? document_read_in(run, "test.json", NULL) : NULL;
+static void note_system(struct tries *tries, const json_t *test) {
   const json_t *original = tries->replayed->parameters, *versions = json_object_get(test, "versions");
   const char *version = document_string(versions, "system", NULL);
   free(tries->version);
@@ -78,7 +61,6 @@ static void note_system(struct tries *tries) {
   tries->system_differs |= member_differs(original, test, "variables") ||
                            member_differs(original, test, "system") ||
                            member_differs(json_object_get(original, "versions"), versions, "system");
-  json_decref(test);
 }
 
 bool tries_run(struct tries *tries, const char *schedule, int64_t time_ns, enum try_outcome *outcome) {
@@ -95,10 +77,17 @@ bool tries_run(struct tries *tries, const char *schedule, int64_t time_ns, enum 
   json_decref(tries->last);
   tries->last = result;
   *outcome = outcome_of(replayed, result);
+  const char *run = document_string(result, "run", "");
+  json_t *test = *run ? document_read_in(run, "test.json", NULL) : NULL;
+  note_system(tries, test);
+  tries->gap = (struct error){0};
+  if (*outcome == TRY_CLEAN && tries->check_clean &&
+      tries->check_clean(replayed, result, test, &tries->gap) != 0)
+    *outcome = TRY_INCONCLUSIVE;
+  json_decref(test);
   tries->count++;
   tries->ended[*outcome]++;
   tries->refused = document_boolean(result, "refused", false);
-  note_system(tries);
   if (*outcome == TRY_CLEAN)
     situations_add_up(tries->situations, json_object_get(result, "situations"));
   if (*outcome == TRY_OTHER) {

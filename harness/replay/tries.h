@@ -18,6 +18,10 @@ enum try_outcome {
 
 struct tries {
   const struct replayed *replayed;
+  /* If set, makes a valid try inconclusive by returning an error. `test` is its test.json, or NULL. */
+  int (*check_clean)(const struct replayed *replayed, const json_t *result, const json_t *test,
+                     struct error *gap);
+  struct error gap; /* That error, for the last try */
   int64_t count, ended[TRY_OUTCOMES];
   json_t *last;        /* The result of the last try that had one */
   json_t *others;      /* The number of tries with each other class */
@@ -36,9 +40,6 @@ bool tries_can_continue(const struct tries *tries);
 
 /* Makes one try. `schedule` and `time_ns` are as for replayed_words(). Returns false if it had no result. */
 bool tries_run(struct tries *tries, const char *schedule, int64_t time_ns, enum try_outcome *outcome);
-
-/* Returns a fault of the schedule that a try did not inject, or NULL. Such a try confirms no fix. */
-const char *tries_skipped_fault(const struct replayed *replayed, const json_t *result);
 
 /* Adds a try to a measurement, unless it failed or was cut short. */
 void tries_measure(enum try_outcome outcome, struct recurrence *measured);

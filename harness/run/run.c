@@ -88,6 +88,8 @@ static int write_parameters(const struct settings *settings, json_t *line, const
   document_set(test, "began_monotonic_ns", time_monotonic_ns());
   if (settings->schedule)
     json_object_set_new(test, "told_faults", scripted_faults(settings->schedule));
+  if (settings->cluster.system->log_errors)
+    json_object_set_new(test, "log_errors", document_text(settings->cluster.system->log_errors));
   json_object_set(test, "command_line", line);
   json_object_set_new(test, "command", json_string(command));
   json_object_set_new(test, "versions", versions_json(settings));

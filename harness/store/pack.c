@@ -20,7 +20,9 @@
 #include "harness/store/pack_list.h"
 #include "harness/store/pack_readme.h"
 #include "harness/store/pack_report.h"
+#include "harness/store/private.h"
 #include "harness/store/store.h"
+#include "harness/system/copy.h"
 
 /* Timeout for tar, in case a disk hangs. A run with its data is a few gigabytes at most. */
 #define TAR_TIMEOUT_NS (3600 * NS_PER_S)
@@ -218,6 +220,23 @@ static void print(const struct pack *pack) {
                            "bytes", (json_int_t)info.st_size));
 }
 
+static void print_warnings(const char *run) {
+  json_t *test = pack_document(run, "test.json"), *omitted = pack_document(run, SYSTEM_OMITTED_FILE), *value;
+  const char *name;
+  json_object_foreach(json_object_get(test, "variables"), name, value) {
+    if (privacy_name_suggests_secret(name))
+      fprintf(
+          stderr,
+          "assay pack: warning: the pack has the value of %s, because the description lists it in variables\n",
+          shown(name));
+  }
+  if (omitted)
+    fprintf(stderr,
+            "assay pack: " SYSTEM_OMITTED_FILE " lists files of the system's folder that are left out\n");
+  json_decref(omitted);
+  json_decref(test);
+}
+
 static int pack_run(void *context, struct error *error) {
   const struct pack_settings *settings = context;
   struct pack pack = {.settings = settings};
@@ -230,6 +249,7 @@ static int pack_run(void *context, struct error *error) {
     /* Keep the history from being compressed, which would rename it between the listing and the packing. */
     char *history = path_join(pack.run, STORE_HISTORY);
     const int hold = packed_file_hold(history);
+    print_warnings(pack.run);
     pack_report(pack.run, pack.name, &pack.report);
     status = write_pack(&pack, error);
     bytes_free(&pack.report);

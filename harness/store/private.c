@@ -24,6 +24,11 @@ static bool is_key_name(const char *name) {
   return false;
 }
 
+bool privacy_name_suggests_secret(const char *name) {
+  return fnmatch("*@(secret*|credential*|passw*|token?(s)?([-_.]*)|.env|.p12|.pfx|.jks|.keytab)", name,
+                 FNM_EXTMATCH | FNM_CASEFOLD) == 0;
+}
+
 enum privacy privacy_of_entry(int directory_fd, const char *directory_path, const char *name,
                               const struct stat *info) {
   if (name[0] == '.')

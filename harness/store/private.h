@@ -16,6 +16,9 @@ enum privacy {
 enum privacy privacy_of_entry(int directory_fd, const char *directory_path, const char *name,
                               const struct stat *info);
 
+/* Returns true for the name of a file or variable such as db-password.txt or API_TOKEN. */
+bool privacy_name_suggests_secret(const char *name);
+
 /* Returns true if the first 64 KiB of the open regular file, after decompression, contain a PEM private key.
  */
 bool privacy_file_has_key(int fd);

@@ -49,8 +49,8 @@ static void add_mention(struct copy *copy, const char *word, size_t size) {
   json_object_setn_new_nocheck(copy->mentioned, word, size, json_true());
 }
 
-/* Notes each word. A word before a slash and a star is also noted with these, and one such as store.client,
- * which may be a module, in parts. */
+/* Notes each word. A directory before a star or a variable is also noted with its slash, and a word such as
+ * store.client, which may be a module, in parts. */
 static void add_mentions(struct copy *copy, const char *text) {
   while (*text) {
     size_t size = 0;
@@ -59,8 +59,9 @@ static void add_mentions(struct copy *copy, const char *text) {
     add_mention(copy, text, size - (size > 0 && text[size - 1] == '.')); /* It may end a sentence. */
     if (text[0] == '-')                                                  /* as in ${CLIENT:-client.py} */
       add_mention(copy, text + 1, size - 1);
-    if (strncmp(text + size, "/*", 2) == 0 && !is_name_byte(text[size + 2]))
-      add_mention(copy, text, size + 2);
+    if (text[size] == '/' &&
+        (text[size + 1] == '$' || (text[size + 1] == '*' && !is_name_byte(text[size + 2]))))
+      add_mention(copy, text, size + 1);
     for (size_t at = 0, begin = 0; at <= size; at++)
       if (at == size || text[at] == '.') {
         add_mention(copy, text + begin, at - begin);
@@ -95,7 +96,7 @@ static bool has_all_words(const struct copy *copy, const char *name) {
 static bool is_mentioned(const struct copy *copy, const char *path) {
   const char *name = base_name(path), *dot = strrchr(name, '.');
   for (const char *at = path; at < name; at = strchr(at, '/') + 1)
-    if (has_mention(copy, "", at, strcspn(at, "/"), "/*"))
+    if (has_mention(copy, "", at, strcspn(at, "/"), "/"))
       return true;
   return (!strpbrk(name, "~#") && has_all_words(copy, name)) ||
          (dot && has_mention(copy, "*", dot, strlen(dot), "")) ||
@@ -106,10 +107,7 @@ static bool is_mentioned(const struct copy *copy, const char *path) {
 
 static bool is_private(const struct copy *copy, const char *path, const struct stat *info) {
   const char *name = base_name(path);
-  static const char names[] =
-      "@(*secret*|*credential*|*passw*|?(*[-_.])token?(s)?([-_.]*)|*.@(env|p12|pfx|jks|keytab))";
-  return privacy_of_entry(-1, "", name, info) != PRIVACY_PUBLIC ||
-         fnmatch(names, name, FNM_EXTMATCH | FNM_CASEFOLD) == 0 ||
+  return privacy_of_entry(-1, "", name, info) != PRIVACY_PUBLIC || privacy_name_suggests_secret(name) ||
          (copy->is_readable && (info->st_mode & 0044) == 0);
 }
 

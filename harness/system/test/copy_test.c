@@ -28,14 +28,14 @@ static bool is_copied(const char *name) {
 
 Test(copy, only_what_is_mentioned_is_copied) {
   static const char *const used[] = {"a_helper.py", "pkg/__init__.py", "pkg/wire.py", "my node.sh",
-                                     "conf/deep/x", "A.java",          "db.toml"},
+                                     "conf/deep/x", "A.java",          "db.toml",     "modes/fast.conf"},
                            *const unused[] = {"notes.txt",   "pkg/other.py", "client.log", "client.py~",
                                               "#client.py#", "docs/wire.py", "store/test"};
   cr_assert_eq(chdir(scratch), 0);
   scratch_write(
       "system",
       "# A test store with conf/* and *.java. See db.toml.\nstart sh 'my node.sh'\nclient python3 ${C:-client.py} test.json time");
-  scratch_write("client.py", "import a_helper, pkg.wire");
+  scratch_write("client.py", "import a_helper, pkg.wire # modes/$MODE.conf");
   for (size_t i = 0; i < ARRAY_SIZE(used); i++)
     scratch_write(used[i], "");
   for (size_t i = 0; i + 1 < ARRAY_SIZE(unused); i++)
@@ -52,12 +52,13 @@ Test(copy, only_what_is_mentioned_is_copied) {
 }
 
 Test(copy, secrets_are_listed_instead) {
-  static const char *const names[] = {".env", "tls.key", "Secrets.yaml", "api-token", "prod.env",
-                                      "mine", "id.pem",  "alias",        "out",       "pipe"};
+  static const char *const names[] = {".env",     "tls.key", "Secrets.yaml", "accessToken.txt",
+                                      "prod.env", "mine",    "id.pem",       "alias",
+                                      "out",      "pipe"};
   umask(022);
   cr_assert_eq(chdir(scratch), 0);
   scratch_write("system",
-                ".env tls.key Secrets.yaml api-token prod.env mine id.pem alias out pipe tokenizer");
+                ".env tls.key Secrets.yaml accessToken.txt prod.env mine id.pem alias out pipe tokenizer");
   for (size_t i = 0; i < 6; i++)
     scratch_write(names[i], "x");
   scratch_write("tokenizer.py", "");

@@ -23,7 +23,7 @@ echo '{"verdict":null,"sentence":"n1 does not start"}' >results/failed
 : >results/nothing
 run=store/made/up
 mkdir -p $run
-echo '{"time_ns":60000000000,"arguments":["assay","run"],"versions":{"system":"db 1.2\n# <b>"}}' >$run/test.json
+echo '{"time_ns":60000000000,"arguments":["assay","run"],"variables":{"API_TOKEN":"x"},"versions":{"system":"db 1.2\n# <b>"}}' >$run/test.json
 echo '{"schedule":1,"faults":[{"fault":"kill-one","at_ms":9000,"for_ms":100},{"fault":"pause-one","at_ms":20000,"for_ms":100}]}' \
   >$run/schedule.json
 jq '. + {system: "db", sentence: "```\n<b> @name", counterexample_operations: ["read \r<b>"]}' results/lost >$run/result.json
@@ -58,13 +58,29 @@ given 'vacuous clean' 9 0 '8 clean tries.*0.078 %, given that it recurred in 5 o
 expect 0 'schedule-shrunk.json --time=23400000000ns' tail -n 1 runs
 given 'alarm clean' 8 125 '1 had another one' replay latest --confirm
 
-expect 0 '' "$assay" pack latest --output pack.tar.gz
+expect 0 'the value of API_TOKEN' "$assay" pack latest --output pack.tar.gz
 tar -xOf pack.tar.gz made-up/REPORT.md >report
 for text in '^# .*lost data' 'version  db 1.2' '18.300 s  pause-one' 'shrunk .* 5 of 5' 'recorded .* 1 of 3' '\[1\] read'; do
   expect 0 "$text" cat report
 done
 ! tr '\r' '\n' <report | grep -v '^    ' | grep -e '<b>' -e @name -e '```' || fail "the report has the run's text as markup"
 
+# Valid tries confirm nothing if they could not have shown the violation.
+echo '{"schedule":1,"faults":[{"fault":"stop-one"}]}' >other.json
+given clean 8 125 'never occurred under this schedule' replay latest --confirm --schedule other.json --risk 0.5
+jq -c '.situations[0].name = "disk-data"' results/clean >results/diskless
+given diskless 3 125 'no node had a file' replay latest --confirm
+jq '.consistency = "linearizable"' results/lost >$run/result.json
+jq -c '.consistency = "writes"' results/clean >results/weaker
+given weaker 3 125 'level writes instead' replay latest --confirm
+jq '.violation = "replicas"' results/lost >$run/result.json
+given clean 3 125 'did not compare' replay latest --confirm
+jq '.log_errors[0].line = "ALARM late"' results/alarm >$run/result.json
+jq -c '.run = "."' results/clean >results/searched
+echo '{"log_errors":"PANIC"}' >test.json
+given searched 3 125 'no log-errors' replay latest --confirm
+echo '{"log_errors":"PANIC|ALARM"}' >test.json
+given searched 8 0 'Probably fixed' replay latest --confirm
 jq '.faults."pause-one".installed = 1' results/lost >$run/result.json
 given clean 3 125 'did not inject pause-one' replay latest --confirm
 
