@@ -41,8 +41,8 @@ server.accept()
 print("somebody came")
 EOF
 run 2 'no write operation succeeded' shy --time 2s --nemesis none
-grep -rqs 'nobody came' "$store/shy" || fail "the nodes' logs are missing"
-grep -rqs 'somebody came' "$store/shy" && fail "the harness connected to a node"
+grep -rqs --include=log 'nobody came' "$store/shy" || fail "the nodes' logs are missing"
+grep -rqs --include=log 'somebody came' "$store/shy" && fail "the harness connected to a node"
 
 # A client's locks are released when it exits, at an unknown time.
 expect 0 '' "$assay" system new locks --model lock
