@@ -520,6 +520,7 @@ static int check(const struct reading *reading, struct system_description *syste
   if (status == 0)
     status = check_model(reading, system);
   apply_choices(reading, system);
+  system->nodes_line = line_of(reading, "nodes");
   system->faults_line = line_of(reading, "faults");
   system->version_line = line_of(reading, "version");
   system->needs_line = line_of(reading, "needs");
@@ -610,7 +611,7 @@ static struct system_description *begin(void) {
   return system;
 }
 
-static int open_folder(const char *directory, struct system_description **system, struct error *error) {
+int system_open(const char *directory, struct system_description **system, struct error *error) {
   struct system_description *found = begin();
   char *path = path_join(directory, "system");
   found->directory = realpath(directory, NULL);
@@ -627,8 +628,6 @@ static int open_folder(const char *directory, struct system_description **system
   return status;
 }
 
-/* -- Finding a system ------------------------------------------------------------------------------------ */
-
 /* The text of systems/assay/system, compiled in so that the program needs no other file. */
 extern const unsigned char system_text_of_assay[];
 
@@ -642,60 +641,4 @@ const struct system_description *system_own(void) {
   if (read_text("systems/assay/system", (const char *)system_text_of_assay, own, &error) != 0)
     log_error("%s", error.message);
   return own;
-}
-
-char *system_shipped_directory(void) {
-  char *programs = program_directory();
-  char *directory = path_join(programs ? programs : ".", "../share/assay/systems");
-  free(programs);
-  return directory;
-}
-
-static bool is_system(const char *directory) {
-  char *path = path_join(directory, "system");
-  const bool there = file_exists(path);
-  free(path);
-  return there;
-}
-
-bool system_is_local(const char *name) {
-  /* These always mean the shipped system. Never extend the list: a command that names a user's folder would
-   * then test another system. */
-  static const char *const reserved[] = {"assay",   "consul", "dqlite",  "etcd",     "galera", "maelstrom",
-                                         "mongodb", "nats",   "patroni", "rabbitmq", "redis",  "zookeeper"};
-  return !is_listed(name, reserved, ARRAY_SIZE(reserved)) && is_system(name);
-}
-
-int system_find(const char *name, struct system_description **system, struct error *error) {
-  char *shipped = system_shipped_directory(), *directory = path_join(shipped, name),
-       *share = path_join(shipped, "..");
-  char *example = path_join(share, name); /* finds "examples/toy" from any working directory */
-  const bool is_path = strchr(name, '/') || name[0] == '.';
-  int status;
-  if (!is_path && is_system(directory) && !system_is_local(name))
-    status = open_folder(directory, system, error);
-  else if (is_system(name))
-    status = open_folder(name, system, error);
-  else if (is_path && name[0] != '/' && name[0] != '.' && is_system(example))
-    status = open_folder(example, system, error);
-  else
-    status = error_set(error, ERR_NOT_FOUND,
-                       "unknown system '%.200s': name a folder that contains a file 'system' "
-                       "(docs/reference/system-description.md), or one of those in %s",
-                       name, shipped);
-  free(example);
-  free(share);
-  free(directory);
-  free(shipped);
-  return status;
-}
-
-int system_find_endpoint(const char *kind, struct system_description **system, struct error *error) {
-  char *shipped = system_shipped_directory(), *endpoints = path_join(shipped, "endpoints"),
-       *directory = path_join(endpoints, kind);
-  const int status = open_folder(directory, system, error);
-  free(directory);
-  free(endpoints);
-  free(shipped);
-  return status;
 }

@@ -57,8 +57,8 @@ struct system_description {
   struct words needs;     /* programs and files that must be installed; may contain shell variables */
   bool external;          /* the cluster already runs: Assay starts no node */
   struct words addresses; /* HOST:PORT of each external node; empty if the client finds them itself */
-  /* For errors that are found after loading; 0 if the key is absent. */
-  int faults_line, needs_line, version_line;
+  /* The lines of some keys, for errors that are found after loading; 0 if the key is absent. */
+  int nodes_line, faults_line, needs_line, version_line;
   enum system_tmp tmp;
   bool shares_directory; /* all nodes see one directory, SHARED */
   bool has_open_access;  /* the nodes' ports need no password, or a published one */
@@ -80,6 +80,9 @@ struct system_description {
 
 /* Returns true if `name` is a system in the working directory that takes precedence over a shipped one. */
 bool system_is_local(const char *name);
+
+/* Loads the description in a folder. */
+int system_open(const char *directory, struct system_description **system, struct error *error);
 
 /* Loads a system by name: one that ships with Assay, a folder path, a folder in the working directory, or an
  * example ("examples/toy"). Returns ERR_NOT_FOUND, or ERR_BAD_INPUT with the file and line of an error. */

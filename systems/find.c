@@ -1,0 +1,64 @@
+/* find.c: finds the folder that the name of a system stands for. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "systems/description.h"
+
+char *system_shipped_directory(void) {
+  char *programs = program_directory();
+  char *directory = path_join(programs ? programs : ".", "../share/assay/systems");
+  free(programs);
+  return directory;
+}
+
+static bool is_system(const char *directory) {
+  char *path = path_join(directory, "system");
+  const bool there = file_exists(path);
+  free(path);
+  return there;
+}
+
+bool system_is_local(const char *name) {
+  /* These always mean the shipped system. Never extend the list: a command that names a user's folder would
+   * then test another system. */
+  static const char *const reserved[] = {"assay",   "consul", "dqlite",  "etcd",     "galera", "maelstrom",
+                                         "mongodb", "nats",   "patroni", "rabbitmq", "redis",  "zookeeper"};
+  for (size_t i = 0; i < ARRAY_SIZE(reserved); i++)
+    if (strcmp(name, reserved[i]) == 0)
+      return false;
+  return is_system(name);
+}
+
+int system_find(const char *name, struct system_description **system, struct error *error) {
+  char *shipped = system_shipped_directory(), *directory = path_join(shipped, name),
+       *share = path_join(shipped, "..");
+  char *example = path_join(share, name); /* finds "examples/toy" from any working directory */
+  const bool is_path = strchr(name, '/') || name[0] == '.';
+  int status;
+  if (!is_path && is_system(directory) && !system_is_local(name))
+    status = system_open(directory, system, error);
+  else if (is_system(name))
+    status = system_open(name, system, error);
+  else if (is_path && name[0] != '/' && name[0] != '.' && is_system(example))
+    status = system_open(example, system, error);
+  else
+    status = error_set(error, ERR_NOT_FOUND,
+                       "unknown system '%.200s': name a folder that contains a file 'system' "
+                       "(docs/reference/system-description.md), or one of those in %s",
+                       name, shipped);
+  free(example);
+  free(share);
+  free(directory);
+  free(shipped);
+  return status;
+}
+
+int system_find_endpoint(const char *kind, struct system_description **system, struct error *error) {
+  char *shipped = system_shipped_directory(), *endpoints = path_join(shipped, "endpoints"),
+       *directory = path_join(endpoints, kind);
+  const int status = system_open(directory, system, error);
+  free(directory);
+  free(endpoints);
+  free(shipped);
+  return status;
+}
