@@ -182,7 +182,7 @@ struct anomaly_title anomaly_title(const char *anomaly, const char *phenomenon);
  * it. */
 bool anomaly_is_loss(const char *anomaly);
 bool anomaly_is_staleness(const char *anomaly);
-/* Returns true if it says that a result has data which nobody wrote. */
+/* Returns true if it says that a result has data which was never written. */
 bool anomaly_is_unwritten(const char *anomaly);
 
 /* Checks a history. The history is not modified and may be freed before the result. Returns 0 for every

@@ -59,6 +59,7 @@ add_library(assay-harness STATIC
   report/explorer.c report/blocks.c report/order.c report/circumstances.c ${assets})
 add_subdirectory(attach)
 add_subdirectory(run)
+add_subdirectory(search)
 add_subdirectory(nemesis)
 if(ASSAY_BUGS)
   target_sources(assay-harness PRIVATE bugs/findings.c bugs/reason.c bugs/simulator.c bugs/processes.c)

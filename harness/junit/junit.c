@@ -76,6 +76,10 @@ static void append_case(struct case_list *list, const char *program, const struc
     bytes_append_format(out, "<skipped");
     append_attribute(out, "message", result->message);
     bytes_append_format(out, "/>");
+    if (result->details) {
+      bytes_append_format(out, "<system-out");
+      append_body(out, "system-out", result);
+    }
   } else {
     list->failures++;
     bytes_append_format(out, "<failure");

@@ -6,8 +6,11 @@
 #include "harness/check/explanation.h"
 #include "harness/document.h"
 #include "harness/run/losses/losses.h"
+#include "harness/situations/situations.h"
 #include "harness/verdict/crashes.h"
 #include "harness/verdict/log_message.h"
+
+#define DETAIL "class_detail" /* A member that class_split() adds */
 
 static bool member_is(const json_t *object, const char *member, const char *value) {
   return strcmp(document_string(object, member, ""), value) == 0;
@@ -105,10 +108,19 @@ static bool log_error_recurs(const json_t *first, const json_t *result) {
 
 /* ---- Classes ---- */
 
+static bool is_broken(const json_t *feature) {
+  return member_is(feature, "result", "violated") || member_is(feature, "result", "ignored");
+}
+
 bool class_recurs(const json_t *original, const json_t *result) {
   assert(result_is_invalid(original));
   const char *violation = document_string(original, "violation", "");
   if (!result_is_invalid(result))
+    return false;
+  const char *detail = document_string(original, DETAIL, "");
+  if (strcmp(violation, "feature") == 0)
+    return is_broken(situations_find(json_object_get(result, "features"), detail));
+  if (*detail && !member_is(result, "phenomenon", detail))
     return false;
   if (has_wrong_data(original))
     return has_wrong_data(result) && wrong_data_recurs(original, result);
@@ -123,17 +135,30 @@ bool class_recurs(const json_t *original, const json_t *result) {
   return member_is(result, "violation", violation);
 }
 
+static const char *const titles[][2] = {{"history", "inconsistent responses"},
+                                        {"data", "damaged file data"},
+                                        {"replicas", "diverged replicas"},
+                                        {"ids", "duplicate id"},
+                                        {"members", "diverged membership"},
+                                        {"liveness", "no recovery"},
+                                        {"crash", "crash"},
+                                        {"log", "log error"},
+                                        {"calm", "missed availability bound"},
+                                        {"probe", "failed probe"},
+                                        {"feature", "broken feature"}};
+
+bool class_exists(const char *name) {
+  const struct text title = text_make(name, strcspn(name, ":"));
+  static const char *const others[] = {"lost data", "unexpected data", "failed restart", "violation"};
+  bool exists = false;
+  for (size_t i = 0; i < ARRAY_SIZE(titles); i++)
+    exists |= text_equal(title, text_of(titles[i][1]));
+  for (size_t i = 0; i < ARRAY_SIZE(others); i++)
+    exists |= text_equal(title, text_of(others[i]));
+  return exists;
+}
+
 const char *class_title(const json_t *result) {
-  static const char *const titles[][2] = {{"history", "inconsistent responses"},
-                                          {"data", "damaged file data"},
-                                          {"replicas", "diverged replicas"},
-                                          {"ids", "duplicate id"},
-                                          {"members", "diverged membership"},
-                                          {"liveness", "no recovery"},
-                                          {"crash", "crash"},
-                                          {"log", "log error"},
-                                          {"calm", "missed availability bound"},
-                                          {"probe", "failed probe"}};
   if (has_wrong_data(result) && has_loss(result))
     return "lost data";
   if (has_wrong_data(result) && has_unwritten_data(result))
@@ -149,7 +174,7 @@ const char *class_title(const json_t *result) {
 struct class_name class_name(const json_t *result) {
   assert(result_is_invalid(result));
   struct class_name name;
-  const char *detail = NULL;
+  const char *detail = document_string(result, DETAIL, NULL);
   if (member_is(result, "violation", "crash"))
     detail = document_string(failing_crash(result), "reason", NULL);
   else if (member_is(result, "violation", "log"))
@@ -157,4 +182,75 @@ struct class_name class_name(const json_t *result) {
   snprintf(name.text, sizeof name.text, "%s%s%s", class_title(result), detail && *detail ? ": " : "",
            detail ?: "");
   return name;
+}
+
+/* ---- Several violations in one run ---- */
+
+/* Appends the result with other members, which it takes over, unless that class is in the array already. */
+static void add_copy(json_t *copies, const json_t *result, json_t *members) {
+  json_t *copy = json_deep_copy(result);
+  json_object_update_new(copy, members);
+  const struct class_name name = class_name(copy);
+  bool is_new = true;
+  for (size_t i = 0; i < json_array_size(copies) && is_new; i++) {
+    const json_t *other = json_array_get(copies, i);
+    const bool are_logs = member_is(copy, "violation", "log") && member_is(other, "violation", "log");
+    is_new = are_logs ? !class_recurs(copy, other) : strcmp(name.text, class_name(other).text) != 0;
+  }
+  if (json_array_size(copies) > 0 && !member_is(copy, "violation", "feature"))
+    json_object_set_new(copy, "sentence",
+                        json_sprintf("The verdict of the run names another violation: %s",
+                                     document_string(result, "sentence", "")));
+  if (is_new)
+    json_array_append(copies, copy);
+  json_decref(copy);
+}
+
+/* Adds the violation that the verdict names. The table of features is more exact than a wrong history. */
+static void add_worst(json_t *copies, const json_t *result) {
+  const json_t *feature;
+  size_t i;
+  if (has_wrong_data(result) && has_loss(result))
+    add_copy(copies, result, json_object());
+  json_array_foreach(json_object_get(result, "features"), i, feature) {
+    const char *name = document_string(feature, "name", "");
+    if (is_broken(feature))
+      add_copy(copies, result,
+               json_pack("{s:s, s:s, s:s++++}", "violation", "feature", DETAIL, name, "sentence", name,
+                         " is ", document_string(feature, "result", ""), ": ",
+                         document_string(feature, "detail", "")));
+  }
+  const bool is_covered =
+      json_array_size(copies) > 0 && (has_wrong_data(result) || member_is(result, "violation", "probe"));
+  if (!is_covered && !(member_is(result, "violation", "log") && first_log_error(result)))
+    add_copy(copies, result,
+             json_pack("{s:s*}", DETAIL,
+                       has_wrong_data(result) ? document_string(result, "phenomenon", NULL) : NULL));
+}
+
+json_t *class_split(const json_t *result, enum crash_policy policy) {
+  json_t *copies = json_array(), *item, *message;
+  size_t i, k;
+  if (!result_is_invalid(result))
+    return copies;
+  add_worst(copies, result);
+  if (member_is(result, "replicas", "diverged"))
+    add_copy(copies, result, json_pack("{s:s}", "violation", "replicas"));
+  if (member_is(result, "liveness", "not live"))
+    add_copy(copies, result, json_pack("{s:s}", "violation", "liveness"));
+  json_array_foreach(json_object_get(json_object_get(result, "crashes"), "nodes"), i, item) {
+    json_t *crashes = json_pack("{s:[O]}", "nodes", item);
+    if (crashes_first_failing(crashes, policy) && !cannot_restart(result))
+      add_copy(copies, result, json_pack("{s:s, s:O}", "violation", "crash", "crashes", crashes));
+    json_decref(crashes);
+  }
+  json_array_foreach(json_object_get(result, "log_errors"), i, item) {
+    json_array_foreach(json_object_get(item, "messages"), k, message) {
+      add_copy(copies, result,
+               json_pack("{s:s, s:[{s:[O]}]}", "violation", "log", "log_errors", "messages", message));
+    }
+  }
+  if (json_array_size(copies) == 0)
+    add_copy(copies, result, json_object());
+  return copies;
 }

@@ -7,6 +7,8 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#include "harness/run/settings.h"
+
 struct class_name {
   char text[300];
 };
@@ -21,5 +23,12 @@ struct class_name class_name(const json_t *result);
 /* Returns true if `result` shows the class of the invalid result `original`, even beside a worse
  * violation. */
 bool class_recurs(const json_t *original, const json_t *result);
+
+/* Returns true if class_name() can return such a name. */
+bool class_exists(const char *name);
+
+/* Returns a new array with a copy of the result for each violation in it, the worst first. Each copy has that
+ * violation as its own. The classes also tell the features of S3 and the phenomena of transactions apart. */
+json_t *class_split(const json_t *result, enum crash_policy policy);
 
 #endif

@@ -233,7 +233,7 @@ static json_t *choose_variables(struct recipe *recipe) {
 /* ---- The decision ---- */
 
 static int authorize(const struct recipe *recipe, struct error *error) {
-  if (recipe->sensitive.count == 0)
+  if (recipe->sensitive.count == 0 || recipe->request->is_own)
     return 0;
   fprintf(stderr, "%s: these settings of the run choose what is executed, and where:\n",
           recipe->request->program);
@@ -266,7 +266,7 @@ int recipe_prepare(const struct recipe_request *request, struct words *flags, st
                           .flags = flags,
                           .settings = settings_defaults(system_own()),
                           .copy = path_join(request->run, STORE_SYSTEM),
-                          .is_local = origin_is_local(request->run, request->parameters)};
+                          .is_local = request->is_own || origin_is_local(request->run, request->parameters)};
   recipe.trusted = request->trust || recipe.is_local;
   json_t *variables = NULL, *value;
   const char *name;

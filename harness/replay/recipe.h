@@ -24,7 +24,8 @@ struct recipe_request {
   const char *system; /* Replaces the recorded system; may be NULL */
   /* True to keep the recorded flags that request faults; false if a schedule replaces them */
   bool keeps_faults;
-  bool trust; /* True if the user passed --trust */
+  bool is_own; /* True if this command has made the run */
+  bool trust;  /* True if the user passed --trust */
 };
 
 /* Appends the flags of `assay run` that repeat the run to `flags`, without --store. Sets the recorded

@@ -130,7 +130,8 @@ int replayed_open(const struct replay_request *request, struct replayed *replaye
                                                      .parameters = replayed->parameters,
                                                      .keeps_faults = replayed->keeps_faults,
                                                      .system = request->system,
-                                                     .trust = request->trust},
+                                                     .trust = request->trust,
+                                                     .is_own = request->is_own},
                             &replayed->flags, error);
   }
   if (status != 0)

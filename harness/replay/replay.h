@@ -16,6 +16,7 @@ struct replay_request {
   const char *system;   /* Replaces the recorded system; may be NULL */
   bool confirms;        /* True for --confirm, which may choose the shrunk schedule */
   bool trust;           /* True if the user passed --trust */
+  bool is_own;          /* True if this command has made the run, which then needs no review */
 };
 
 /* A stored run, with what is needed to repeat it. */

@@ -106,7 +106,8 @@ static void print_try(const struct shrink *shrink, const struct candidate *candi
     }
   if (outcome == TRY_OTHER) {
     tries_print_class(shrink->out, &shrink->replayed, shrink->tries.last, "; ", "");
-    fprintf(shrink->out, " (%s)", shown(document_string(shrink->tries.last, "run", "")));
+    if (*document_string(shrink->tries.last, "run", ""))
+      fprintf(shrink->out, " (%s)", shown(document_string(shrink->tries.last, "run", "")));
   }
   fputc('\n', shrink->out);
   fflush(shrink->out);
@@ -122,6 +123,8 @@ static void run_candidate(void *context, const struct candidate *candidate, stru
   if (document_write(shrink->tried_path, schedule, &tries->error) == 0 &&
       tries_run(tries, shrink->tried_path, schedule_load_ms(schedule) * NS_PER_MS, &outcome)) {
     tries_measure(outcome, tally);
+    if (shrink->settings->on_try)
+      shrink->settings->on_try(shrink->settings->context, tries->last);
     print_try(shrink, candidate, outcome);
     shrink->failures = outcome == TRY_FAILED ? shrink->failures + 1 : 0;
     /* Once the system has run, a failure may be due to these faults, so the search moves on. */
@@ -150,7 +153,7 @@ static bool is_out_of_time(const struct shrink *shrink) {
   return shrink->search.is_cut_short && tries_can_continue(&shrink->tries);
 }
 
-static void print_json(const struct shrink *shrink) {
+static json_t *result_json(const struct shrink *shrink) {
   const struct candidate none = {.size = shrink->search.count}, *best = shrink->search.best ?: &none;
   json_t *object = tries_json(&shrink->tries);
   json_object_update_new(object, json_pack("{s:b, s:b, s:s?}", "found", best != &none, "out_of_time",
@@ -162,7 +165,7 @@ static void print_json(const struct shrink *shrink) {
   document_set(object, "runs", shrink->tries.count);
   document_set(object, "tries", best->measured.tries);
   document_set(object, "recurred", best->measured.recurred);
-  document_print(object);
+  return object;
 }
 
 static void print_found(const struct shrink *shrink, const char *runs) {
@@ -212,20 +215,22 @@ static int finish(struct shrink *shrink, struct error *error) {
   const struct candidate *best = shrink->search.best;
   if (best) {
     json_t *schedule = schedule_of(shrink, best);
-    if (document_write(shrink->result_path, schedule, &shrink->tries.error) == 0)
+    if (document_write(shrink->result_path, schedule, &shrink->tries.error) == 0 && !shrink->settings->output)
       tries_store(&shrink->tries, schedule, best->measured);
     json_decref(schedule);
   }
   for (const struct candidate *tried = shrink->search.candidates; !best && tried; tried = tried->next)
-    if (tried->repeats == 0)
+    if (tried->repeats == 0 && !shrink->settings->output)
       tries_store(&shrink->tries, shrink->replayed.schedule, tried->searched);
   if (shrink->tries.error.code != 0)
     return error_set(error, ERR_IO, "%s", shrink->tries.error.message);
   if (stops_count() == 0 && shrink->failures >= (best ? FAILURES_MAX : 1))
     return error_set(error, ERR_IO, "%s: %s", document_string(shrink->tries.last, "run", ""),
                      document_string(shrink->tries.last, "sentence", ""));
-  if (shrink->settings->json)
-    print_json(shrink);
+  if (shrink->settings->result)
+    *shrink->settings->result = result_json(shrink);
+  else if (shrink->settings->json)
+    document_print(result_json(shrink));
   else
     print_text(shrink);
   return best ? EXIT_VALID : EXIT_UNKNOWN;
@@ -265,7 +270,11 @@ int shrink_schedule(const struct shrink_settings *settings, struct error *error)
   if (replayed_open(&settings->request, &shrink.replayed, error) != 0)
     return ERR_BAD_INPUT;
   shrink.tried_path = path_join(shrink.replayed.run, "schedule-tried.json");
-  shrink.result_path = path_join(shrink.replayed.run, SHRUNK_SCHEDULE_FILE);
+  shrink.result_path = path_join(shrink.replayed.run, settings->output ?: SHRUNK_SCHEDULE_FILE);
+  if (settings->violation) {
+    json_decref(shrink.replayed.violation);
+    shrink.replayed.violation = json_incref(settings->violation);
+  }
   const int exit_code = shrink_faults(&shrink, error);
   free(shrink.tried_path);
   free(shrink.result_path);

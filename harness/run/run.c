@@ -25,6 +25,7 @@
 #include "harness/run/run.h"
 #include "harness/run/summary.h"
 #include "harness/runner/runner.h"
+#include "harness/search/search.h"
 #include "harness/secure.h"
 #include "harness/seeds/series.h"
 #include "harness/stops.h"
@@ -296,9 +297,11 @@ static int run_here(const struct settings *settings, json_t *line) {
   return exit_code;
 }
 
-/* Starts a series, a delegated run or a local run, and returns the exit code. `argv` is the command line in
- * its original order. */
+/* Starts a search, a series, a delegated run or a local run, and returns the exit code. `argv` is the command
+ * line in its original order. */
 static int dispatch(const struct settings *settings, int argc, char **argv) {
+  if (settings->search_ns > 0)
+    return search_for_findings(settings);
   if (settings->seeds)
     return series_run(settings);
   if (settings->delegated && settings->junit)

@@ -228,6 +228,7 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
 
 static const struct flag_group flag_groups[] = {
     {"the system under test", "system s3 dir nodes old"},
+    {"a search", "for known"},
     {"the load",
      "time seed seeds clients client-processes rate workload leave-out operations-per-set request-timeout"},
     {"faults", "nemesis schedule inject heal fault-interval fault-duration fault-every"},
@@ -242,7 +243,7 @@ static const struct flag_group flag_groups[] = {
 };
 
 static int parse_flags(struct settings *s, int argc, char **argv) {
-  struct flag flags[SETTINGS_FLAGS_MAX + 2];
+  struct flag flags[SETTINGS_FLAGS_MAX + 4];
   const char *junit_path = NULL;
   size_t count = settings_flags(s, flags);
   flags[count++] = (struct flag){"seeds",
@@ -253,6 +254,22 @@ static int parse_flags(struct settings *s, int argc, char **argv) {
                                  "the first violation",
                                  0,
                                  0};
+  flags[count++] = (struct flag){
+      "for",
+      FLAG_DURATION,
+      &s->search_ns,
+      "TIME",
+      "search for this long: vary the faults and all settings that are not given, and group and shrink the violations (docs/reference/search.md)",
+      1e9,
+      30 * 86400e9};
+  flags[count++] =
+      (struct flag){"known",
+                    FLAG_STRING,
+                    &s->known,
+                    "DIR",
+                    "findings that do not fail the search (default: known in the system's folder)",
+                    0,
+                    0};
   flags[count++] = JUNIT_FLAG(&junit_path);
   const struct flag_set set = {
       .program = "assay run",
@@ -478,6 +495,11 @@ static int choose_faults(struct settings *s, struct error *error) {
 }
 
 static int check_seeds(struct settings *s, struct error *error) {
+  if (s->known && s->search_ns == 0)
+    return error_set(error, ERR_BAD_INPUT, "--known applies only to a search: add --for, as in --for 10m");
+  if (s->search_ns > 0 && s->delegated)
+    return error_set(error, ERR_BAD_INPUT,
+                     "--for needs its runs on this machine: use --seeds with the provider vagrant");
   if (!s->seeds)
     return 0;
   if (s->seed >= 0)
@@ -592,6 +614,13 @@ int settings_parse(struct settings *settings, int argc, char **argv) {
     return code;
   struct error error = {0};
   struct settings given = *settings;
+  settings->given = (struct given_flags){.nodes = given.cluster.nodes != 0,
+                                         .time = given.time_ns != 0,
+                                         .clients = given.clients != 0,
+                                         .client_processes = given.client_processes != 0,
+                                         .rate = given.rate >= 0,
+                                         .request_timeout = given.request_timeout_ns != 0,
+                                         .fault_interval = given.fault_interval_ns != 0};
   int status = choose_machines(settings, &error);
   if (status != 0 || check(settings, &error) != 0) {
     manual_print_error("assay run", error.message);

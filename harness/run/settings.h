@@ -78,6 +78,12 @@ struct settings {
   const char *seeds;              /* "A..B"; NULL for a single run */
   uint64_t first_seed, last_seed; /* inclusive range of seeds */
   struct junit *junit;            /* NULL without --junit */
+  int64_t search_ns;              /* value of --for; 0 without a search */
+  const char *known;              /* value of --known; NULL for the system's own folder */
+  /* The flags that were on the command line, which a search does not vary. */
+  struct given_flags {
+    bool nodes, time, clients, client_processes, rate, request_timeout, fault_interval;
+  } given;
 };
 
 /* Parses and validates the command line of `assay run`. Returns -1 to continue, or an exit code after

@@ -352,6 +352,11 @@ static char *notices_text(const json_t *result) {
 }
 
 void summary_add_to_junit(const struct settings *settings, const json_t *result, int64_t elapsed_ns) {
+  summary_add_to_junit_as(settings, result, document_string(result, "verdict", NULL), elapsed_ns);
+}
+
+void summary_add_to_junit_as(const struct settings *settings, const json_t *result, const char *verdict,
+                             int64_t elapsed_ns) {
   if (!settings->junit)
     return;
   char name[32], *details = NULL, *notices = notices_text(result);
@@ -366,7 +371,7 @@ void summary_add_to_junit(const struct settings *settings, const json_t *result,
   snprintf(name, sizeof name, "seed %lld", (long long)settings->seed);
   junit_add(settings->junit, &(struct junit_case){.group = settings->name,
                                                   .name = name,
-                                                  .verdict = document_string(result, "verdict", NULL),
+                                                  .verdict = verdict,
                                                   .message = document_string(result, "sentence", ""),
                                                   .details = details,
                                                   .warnings = notices,

@@ -20,6 +20,9 @@ void summary_print(FILE *out, const json_t *result);
 
 /* Adds the summary to settings->junit as the test case for settings->seed. Does nothing without --junit. */
 void summary_add_to_junit(const struct settings *settings, const json_t *result, int64_t elapsed_ns);
+/* Does the same with another verdict for the case (junit.h). */
+void summary_add_to_junit_as(const struct settings *settings, const json_t *result, const char *verdict,
+                             int64_t elapsed_ns);
 
 /* Returns the "notice" events that the run of `result` has stored, or NULL if there is none. Each has a
  * "message", and "crash": true if it reports an unexpected node exit. The caller json_decref()s the array. */

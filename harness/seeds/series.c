@@ -18,9 +18,6 @@
 /* Wait for a child indefinitely, because a run enforces its own timeouts. */
 #define NO_TIMEOUT_NS (INT64_MAX / 2)
 
-/* Outcomes of a run, ordered from the most severe to the least. */
-enum run_class { RUN_INVALID, RUN_FAILED, RUN_UNKNOWN, RUN_VACUOUS, RUN_VALID, RUN_CLASSES };
-
 static const struct {
   const char *name;
   int exit_code;
@@ -30,18 +27,7 @@ static const struct {
                           [RUN_VACUOUS] = {"vacuous", EXIT_UNKNOWN},
                           [RUN_VALID] = {"valid", EXIT_VALID}};
 
-struct series {
-  const struct settings *settings;
-  FILE *out; /* for human-readable text */
-  uint64_t total, done, counts[RUN_CLASSES];
-  json_t *runs;                  /* the member "runs" of the summary */
-  json_t *situations, *features; /* the sums over all runs */
-  json_t *printed_notices;       /* set of the messages printed so far, as object keys */
-  bool interrupted;
-  const char *stop_reason; /* why no further run starts; NULL while the series continues */
-};
-
-static enum run_class class_of(const json_t *result) {
+enum run_class series_class_of(const json_t *result) {
   const char *verdict = document_string(result, "verdict", "");
   for (enum run_class i = 0; i < RUN_CLASSES; i++)
     if (strcmp(verdict, classes[i].name) == 0)
@@ -83,9 +69,7 @@ static json_t *recover_result(const struct settings *settings, int64_t began_ns,
   return result;
 }
 
-/* Performs a run in a child process and adds it to the JUnit report. The child's human-readable output goes
- * to the descriptor `text`, or is dropped if that is -1. The caller frees the result. */
-static json_t *run_child(const struct settings *settings, int text) {
+json_t *series_perform(const struct settings *settings, int text) {
   struct words arguments = settings_arguments(settings), words = {0};
   words_add(&words, "%s", program_invocation_name); /* The child's reproduce command starts with this name. */
   words_add_all(&words, (const char *const *)arguments.items + 1);
@@ -96,9 +80,15 @@ static json_t *run_child(const struct settings *settings, int text) {
                             : rerun_with_errors(words.items, text, NO_TIMEOUT_NS, NULL);
   if (!result)
     result = recover_result(settings, began_ns, &error);
-  summary_add_to_junit(settings, result, time_monotonic_ns() - began_ns);
   words_free(&arguments);
   words_free(&words);
+  return result;
+}
+
+static json_t *run_child(const struct settings *settings, int text) {
+  const int64_t began_ns = time_monotonic_ns();
+  json_t *result = series_perform(settings, text);
+  summary_add_to_junit(settings, result, time_monotonic_ns() - began_ns);
   return result;
 }
 
@@ -154,12 +144,12 @@ static void print_crashes(const struct series *series, const json_t *notices) {
     fprintf(series->out, "  nodes exited unexpectedly %zu times in this run\n", crashes);
 }
 
-static void print_run(struct series *series, int64_t seed, const json_t *result) {
+void series_print_run(struct series *series, int64_t seed, const json_t *result) {
   const int width = snprintf(NULL, 0, "%" PRIu64, series->settings->last_seed);
   char *sentence = join_lines(document_string(result, "sentence", ""));
   json_t *notices = summary_notices(result);
   print_new_notices(series, notices);
-  fprintf(series->out, "seed %*" PRId64 "  %-7s  %s\n", width, seed, classes[class_of(result)].name,
+  fprintf(series->out, "seed %*" PRId64 "  %-7s  %s\n", width, seed, classes[series_class_of(result)].name,
           shown(sentence));
   print_crashes(series, notices);
   if (json_object_get(result, "teardown_error"))
@@ -169,8 +159,23 @@ static void print_run(struct series *series, int64_t seed, const json_t *result)
   free(sentence);
 }
 
+void series_add(struct series *series, int64_t seed, json_t *result, bool is_evidence) {
+  series->done++;
+  series->counts[series_class_of(result)]++;
+  if (is_evidence)
+    situations_add_up(series->situations, json_object_get(result, "situations"));
+  features_add_up(series->features, json_object_get(result, "features"));
+  json_array_append_new(series->runs, json_pack("{s:I, s:s?, s:s, s:s, s:s}", "seed", (json_int_t)seed,
+                                                "verdict", document_string(result, "verdict", NULL),
+                                                "sentence", document_string(result, "sentence", ""), "run",
+                                                document_string(result, "run", ""), "command",
+                                                document_string(result, "command", "")));
+  if (series->settings->json)
+    document_print(json_incref(result));
+}
+
 static void decide_whether_to_stop(struct series *series, const json_t *result) {
-  const bool invalid = class_of(result) == RUN_INVALID;
+  const bool invalid = series_class_of(result) == RUN_INVALID;
   series->interrupted =
       document_boolean(result, "interrupted", false) || (stops_count() > 0 && series->done < series->total);
   if (series->interrupted)
@@ -194,18 +199,8 @@ static void run_next(struct series *series) {
   }
   json_t *result = run_child(&one, -1);
   live_close(&live);
-  series->done++;
-  situations_add_up(series->situations, json_object_get(result, "situations"));
-  features_add_up(series->features, json_object_get(result, "features"));
-  series->counts[class_of(result)]++;
-  json_array_append_new(series->runs, json_pack("{s:I, s:s?, s:s, s:s, s:s}", "seed", (json_int_t)one.seed,
-                                                "verdict", document_string(result, "verdict", NULL),
-                                                "sentence", document_string(result, "sentence", ""), "run",
-                                                document_string(result, "run", ""), "command",
-                                                document_string(result, "command", "")));
-  print_run(series, one.seed, result);
-  if (one.json)
-    document_print(json_incref(result));
+  series_print_run(series, one.seed, result);
+  series_add(series, one.seed, result, true);
   decide_whether_to_stop(series, result);
   json_decref(result);
 }
@@ -219,21 +214,25 @@ static enum run_class worst_class(const struct series *series) {
   return series->interrupted && worst > RUN_UNKNOWN ? RUN_UNKNOWN : worst;
 }
 
-/* Returns "3 of 20 seeds: 1 invalid, 2 valid. 17 not run: interrupted." The caller frees it. */
-static char *summary_sentence(const struct series *series) {
-  struct bytes text = {0};
+void series_append_counts(const struct series *series, struct bytes *text) {
   const char *separator = ": ";
-  bytes_append_format(&text, "%" PRIu64 " of %" PRIu64 " seed%s", series->done, series->total,
-                      series->total == 1 ? "" : "s");
   for (enum run_class i = 0; i < RUN_CLASSES; i++) {
     if (series->counts[i] == 0)
       continue;
-    bytes_append_format(&text, "%s%" PRIu64 " %s", separator, series->counts[i], classes[i].name);
+    bytes_append_format(text, "%s%" PRIu64 " %s", separator, series->counts[i], classes[i].name);
     separator = ", ";
   }
   if (consistency_is_weak(series->settings->consistency))
-    bytes_append_format(&text, " at the level %s", consistency_name(series->settings->consistency).text);
-  bytes_append_format(&text, ".");
+    bytes_append_format(text, " at the level %s", consistency_name(series->settings->consistency).text);
+  bytes_append_format(text, ".");
+}
+
+/* Returns "3 of 20 seeds: 1 invalid, 2 valid. 17 not run: interrupted." The caller frees it. */
+static char *summary_sentence(const struct series *series) {
+  struct bytes text = {0};
+  bytes_append_format(&text, "%" PRIu64 " of %" PRIu64 " seed%s", series->done, series->total,
+                      series->total == 1 ? "" : "s");
+  series_append_counts(series, &text);
   if (series->done < series->total)
     bytes_append_format(&text, " %" PRIu64 " not run: %s.", series->total - series->done,
                         series->stop_reason);
@@ -242,31 +241,39 @@ static char *summary_sentence(const struct series *series) {
   return (char *)text.data;
 }
 
-static void print_summary(const struct series *series, const char *sentence) {
+void series_print_situations(FILE *out, const json_t *situations) {
   static const struct table_column columns[] = {
       {"situation", "name"}, {"count", "count"}, {"runs that reached it", "runs_reached"}};
+  if (json_array_size(situations) == 0)
+    return;
+  fputc('\n', out);
+  table_print(out, columns, ARRAY_SIZE(columns), situations);
+}
+
+void series_print_details(FILE *out, const json_t *run) {
+  const char *directory = document_string(run, "run", "");
+  fprintf(out, "\nseed %" PRId64 ": %s\n", document_integer(run, "seed", 0),
+          shown_lines(document_string(run, "sentence", "")));
+  if (directory[0] != '\0')
+    fprintf(out, "  run      %s\n", shown(directory));
+  fprintf(out, "  again    %s\n", document_string(run, "command", ""));
+}
+
+static void print_summary(const struct series *series, const char *sentence) {
   size_t i;
   const json_t *run;
-  if (series->counts[RUN_VALID] > 0) {
-    fputc('\n', series->out);
-    table_print(series->out, columns, ARRAY_SIZE(columns), series->situations);
-  }
+  if (series->counts[RUN_VALID] > 0)
+    series_print_situations(series->out, series->situations);
   json_array_foreach(series->runs, i, run) {
-    const char *directory = document_string(run, "run", "");
-    if (class_of(run) == RUN_VALID)
-      continue;
-    fprintf(series->out, "\nseed %" PRId64 ": %s\n", document_integer(run, "seed", 0),
-            shown_lines(document_string(run, "sentence", "")));
-    if (directory[0] != '\0')
-      fprintf(series->out, "  run      %s\n", shown(directory));
-    fprintf(series->out, "  again    %s\n", document_string(run, "command", ""));
+    if (series_class_of(run) != RUN_VALID)
+      series_print_details(series->out, run);
   }
   features_print(series->out, series->features);
   fprintf(series->out, "\n%s\n", sentence);
   fflush(series->out);
 }
 
-static json_t *summary_json(const struct series *series, const char *sentence) {
+json_t *series_json(const struct series *series, const char *sentence) {
   const enum run_class worst = worst_class(series);
   json_t *summary = json_pack("{s:s?, s:s}", "verdict", worst == RUN_FAILED ? NULL : classes[worst].name,
                               "sentence", sentence);
@@ -298,15 +305,28 @@ static void report_remaining_seeds(const struct series *series, const char *sent
                                                   .message = sentence});
 }
 
-int series_run(const struct settings *settings) {
-  struct series series = {.settings = settings,
-                          .out = settings->json ? stderr : stdout,
-                          .total = settings->last_seed - settings->first_seed + 1,
-                          .runs = json_array(),
-                          .situations = json_array(),
-                          .features = json_array(),
-                          .printed_notices = json_object()};
+void series_begin(struct series *series, const struct settings *settings) {
+  *series = (struct series){.settings = settings,
+                            .out = settings->json ? stderr : stdout,
+                            .total = settings->last_seed - settings->first_seed + 1,
+                            .runs = json_array(),
+                            .situations = json_array(),
+                            .features = json_array(),
+                            .printed_notices = json_object()};
   stops_catch();
+}
+
+void series_end(struct series *series) {
+  stops_release();
+  json_decref(series->runs);
+  json_decref(series->situations);
+  json_decref(series->features);
+  json_decref(series->printed_notices);
+}
+
+int series_run(const struct settings *settings) {
+  struct series series;
+  series_begin(&series, settings);
   while (series.done < series.total && !series.stop_reason)
     run_next(&series);
   char *sentence = summary_sentence(&series);
@@ -314,12 +334,8 @@ int series_run(const struct settings *settings) {
     report_remaining_seeds(&series, sentence);
   print_summary(&series, sentence);
   if (settings->json)
-    document_print(summary_json(&series, sentence));
-  stops_release();
+    document_print(series_json(&series, sentence));
   free(sentence);
-  json_decref(series.runs);
-  json_decref(series.situations);
-  json_decref(series.features);
-  json_decref(series.printed_notices);
+  series_end(&series);
   return classes[worst_class(&series)].exit_code;
 }

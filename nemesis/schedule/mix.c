@@ -8,6 +8,12 @@
 static const struct fault_mix mixes[] = {
     {"standard", "partition,pause,kill", 0, 0,
      "the basic faults that every replicated service must tolerate"},
+    {"survivable",
+     "partition,pause,kill,stop-primary,stop-one,pause-long,kill-rolling,kill-loop,link-delay,link-loss,"
+     "link-duplicate,link-reorder,link-rate,link-slow-close,link-flap,disk-power-loss-one,"
+     "disk-power-loss-primary,disk-power-loss-minority,disk-power-loss-majority,disk-power-loss-all,"
+     "disk-slow-one,disk-slow-primary,disk-slow-all,resource-processor,membership-transfer",
+     0, 0, "the default of a search: no wrong clocks, I/O errors or corruption"},
     {"process", "pause,kill,lifecycle", 0, 0, "all process faults"},
     {"network", "partition,link", 0, 0, "all network faults between nodes"},
     {"time", "clock,pause,partition", 0, 0, "wrong clocks, and processes that are paused during elections"},

@@ -1,0 +1,61 @@
+/* findings.h: groups the violations of a search (docs/reference/search.md).
+ *
+ * A finding is a class of violation with the kinds of faults that cause it. It covers a violation of that
+ * class in any run that had those kinds. Shrinking removes kinds, so the groups are computed again after each
+ * change. */
+#ifndef ASSAY_HARNESS_SEARCH_FINDINGS_H
+#define ASSAY_HARNESS_SEARCH_FINDINGS_H
+
+#include "harness/replay/class.h"
+#include "harness/search/kinds.h"
+
+struct finding_key {
+  struct class_name class;
+  unsigned kinds;
+};
+
+/* A violation in a run, or a known finding. */
+struct finding {
+  struct finding_key key;
+  char *known;            /* The path of the file of a known finding; NULL for a violation */
+  json_t *document;       /* The contents of that file, or the run's result as class_split() returns it */
+  size_t rank;            /* Among the violations of its run; 0 for the worst */
+  json_t *shrunk;         /* The result of shrinking; NULL if that was not tried */
+  struct finding *leader; /* The entry that stands for its group; may be itself */
+  int64_t runs;           /* For a leader, the number of violations in the group */
+  struct finding *next;
+};
+
+/* The known findings come first. */
+struct findings {
+  struct finding *first;
+};
+
+/* Takes ownership of the members of `entry`, and returns the stored one. */
+struct finding *findings_add(struct findings *findings, struct finding entry);
+void findings_free(struct findings *findings);
+
+struct finding_key finding_key_of(const json_t *violation);
+bool findings_cover(const struct findings *findings, const struct finding_key *key);
+
+/* Call this after a key has changed. */
+void findings_regroup(struct findings *findings);
+
+static inline bool finding_is_new(const struct finding *finding) {
+  return finding->leader == finding && !finding->known;
+}
+size_t findings_count_new(const struct findings *findings);
+
+/* Returns false for a log error: its message identifies it under any fault, and it hides no other violation.
+ */
+bool finding_depends_on_faults(const struct finding_key *key);
+
+/* ---- Known findings (known.c) ---- */
+
+/* Adds the files *.json of a directory. Returns ERR_BAD_INPUT if it or one of them cannot be read. */
+int known_load(struct findings *findings, const char *directory, struct error *error);
+
+/* Returns the contents of the file that marks a violation as known. */
+json_t *known_document(const struct finding *violation);
+
+#endif

@@ -1,0 +1,44 @@
+/* internal.h: the state of a search, which search.c changes and summary.c reports. */
+#ifndef ASSAY_HARNESS_SEARCH_INTERNAL_H
+#define ASSAY_HARNESS_SEARCH_INTERNAL_H
+
+#include "harness/search/findings.h"
+#include "harness/search/strategy.h"
+#include "harness/seeds/series.h"
+
+/* The number of runs that are kept of each finding and of each other verdict. */
+#define RUNS_KEPT 3
+
+struct search {
+  const struct settings *settings;
+  struct series series;
+  struct strategy strategy;
+  struct findings findings;
+  char *known_directory; /* NULL if the system has no folder of the user's, and --known was not given */
+  char *summary_path;
+  int64_t began_ns, shrinking_ns;
+  int64_t overhead_ns; /* The shortest time that a run took beyond its load */
+  uint64_t inconclusive, failures_in_row;
+  const char *failure; /* Why the search cannot go on, or NULL */
+  bool is_finished;
+  const struct finding *shrinking;
+  json_t *tried_settings;    /* {"nodes": [3, 1], …} */
+  json_t *failed_variations; /* [{"name", "sentence", "command"}] */
+};
+
+/* Returns the summary as a new object. Until the search is finished, it is that of an interrupted one. */
+json_t *search_summary(const struct search *search);
+
+/* Writes the summary, and the file that marks each new finding as known. Warns if that fails. */
+void search_store(const struct search *search);
+
+/* Prints a summary, and adds it to the JUnit report (report.c). */
+void search_report(const struct search *search, const json_t *summary);
+
+/* Returns the name of a finding's file in its run, such as "finding.json" or "finding-2.json". */
+struct file_name {
+  char text[64];
+};
+struct file_name finding_file(const struct finding *finding, const char *stem);
+
+#endif

@@ -1,0 +1,28 @@
+/* kinds.h: groups faults by their effect, whatever their targets. A set of kinds is a bit mask.
+ *
+ * Whatever a shutdown breaks, a kill can break too, and so can a power loss. A set therefore always contains
+ * the weaker kinds of its members. */
+#ifndef ASSAY_HARNESS_SEARCH_KINDS_H
+#define ASSAY_HARNESS_SEARCH_KINDS_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+/* Each returns 0 for an unknown name. */
+unsigned kinds_of_fault(const char *fault);
+unsigned kinds_named(const char *kind);
+
+static inline bool kinds_include(unsigned kinds, unsigned others) {
+  return (kinds & others) == others;
+}
+
+/* Returns a new array of the names, without those that another implies. */
+json_t *kinds_json(unsigned kinds);
+
+struct kinds_text {
+  char text[300];
+};
+/* Joins those names, or returns "no fault". */
+struct kinds_text kinds_text(unsigned kinds);
+
+#endif

@@ -1,0 +1,75 @@
+/* known.c: reads and writes the files that mark findings as known. */
+#include <fnmatch.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "harness/document.h"
+#include "harness/search/findings.h"
+
+json_t *known_document(const struct finding *violation) {
+  return json_pack("{s:i, s:o, s:o, s:s, s:s}", "finding", 1, "class",
+                   document_text(violation->key.class.text), "faults", kinds_json(violation->key.kinds),
+                   "note", "", "command", document_string(violation->document, "command", ""));
+}
+
+/* A mistake must not widen a finding, so "faults" is required. */
+static int read_key(const char *path, json_t *document, struct finding_key *key, struct error *error) {
+  const char *class = "", *text;
+  json_t *faults = NULL;
+  json_error_t cause;
+  json_int_t version = 0;
+  if (json_unpack_ex(document, &cause, JSON_STRICT, "{s:I, s:s, s:o, s?s, s?s}", "finding", &version, "class",
+                     &class, "faults", &faults, "note", &text, "command", &text) != 0)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "%s is not a finding (%s): copy the finding.json that a search names (docs/reference/search.md)",
+        path, cause.text);
+  if (version != 1)
+    return error_set(error, ERR_BAD_INPUT, "%s: \"finding\" is not 1: use the version of Assay that wrote it",
+                     path);
+  if (!class_exists(class) || strlen(class) >= sizeof key->class.text)
+    return error_set(error, ERR_BAD_INPUT,
+                     "%s: unknown class '%.100s': use one that a search prints, such as lost data", path,
+                     class);
+  snprintf(key->class.text, sizeof key->class.text, "%s", class);
+  bool is_valid = json_is_array(faults);
+  for (size_t i = 0; i < json_array_size(faults); i++) {
+    const unsigned kinds = kinds_named(json_string_value(json_array_get(faults, i)) ?: "");
+    is_valid &= kinds != 0;
+    key->kinds |= kinds;
+  }
+  if (!is_valid)
+    return error_set(error, ERR_BAD_INPUT,
+                     "%s: \"faults\" must be an array with only these kinds: stop, kill, %s", path,
+                     kinds_text(~0u).text);
+  return 0;
+}
+
+static int load_file(struct findings *findings, const char *path, struct error *error) {
+  struct finding known = {.document = document_read(path, error)};
+  if (!known.document || read_key(path, known.document, &known.key, error) != 0) {
+    json_decref(known.document);
+    return ERR_BAD_INPUT;
+  }
+  known.known = xstrdup(path);
+  findings_add(findings, known);
+  return 0;
+}
+
+int known_load(struct findings *findings, const char *directory, struct error *error) {
+  struct dirent **entries = NULL;
+  const int count = scandir(directory, &entries, NULL, alphasort);
+  if (count < 0)
+    return error_set_errno(error, ERR_BAD_INPUT, "cannot read the directory of known findings %s", directory);
+  int status = 0;
+  for (int i = 0; i < count; i++) {
+    char *path = path_join(directory, entries[i]->d_name);
+    if (status == 0 && fnmatch("*.json", entries[i]->d_name, FNM_PERIOD | FNM_CASEFOLD) == 0)
+      status = load_file(findings, path, error);
+    free(path);
+    free(entries[i]);
+  }
+  free((void *)entries);
+  return status;
+}

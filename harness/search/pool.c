@@ -1,0 +1,161 @@
+#include "harness/search/pool.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "harness/document.h"
+#include "harness/nemesis/availability.h"
+
+bool pool_is_allowed(const struct pool_fault *entry) {
+  return entry->roles.count > 0;
+}
+
+bool pool_is_usable(const struct pool_fault *entry) {
+  return pool_is_allowed(entry) && !entry->lack;
+}
+
+bool pool_was_injected(const struct pool_fault *entry) {
+  return entry->count > 0;
+}
+
+struct pool_subset pool_select(const struct fault_pool *pool, const char *list,
+                               bool (*test)(const struct pool_fault *)) {
+  const struct fault *listed[FAULTS_MAX];
+  struct pool_subset subset = {0};
+  size_t count = 0;
+  if (list)
+    catalogue_select(list, listed, &count, NULL);
+  for (size_t i = 0, next = 0; i < pool->count; i++) { /* Both are in the order of the catalogue. */
+    const bool is_listed = next < count && listed[next] == pool->faults[i].fault;
+    next += is_listed;
+    subset.has[i] = (!list || is_listed) && (!test || test(&pool->faults[i]));
+    subset.count += subset.has[i];
+  }
+  return subset;
+}
+
+void pool_subset_remove(struct pool_subset *subset, size_t index) {
+  subset->count -= subset->has[index];
+  subset->has[index] = false;
+}
+
+static void allow(struct fault_pool *pool, const struct settings *settings, const char *word) {
+  const struct pool_subset named = pool_select(pool, word, NULL);
+  const char *role = word + strcspn(word, "@");
+  for (size_t i = 0; i < pool->count; i++) {
+    char name[200];
+    snprintf(name, sizeof name, "%s%s", pool->faults[i].fault->description.name, role);
+    if (named.has[i] && nemesis_check_roles(settings->cluster.system, (size_t)settings->cluster.nodes,
+                                            &(struct nemesis_options){.families = name}, NULL) == 0)
+      words_add(&pool->faults[i].roles, "%s", role);
+  }
+}
+
+/* Only a run can find out what the machine lacks. */
+static void note_system_lacks(struct fault_pool *pool, const struct settings *settings) {
+  const struct system_description *system = settings->cluster.system;
+  struct facts facts = {.nodes = (size_t)settings->cluster.nodes,
+                        .leaderless = !system->reports_primary,
+                        .external = system->external,
+                        .has_commands = settings->inject != NULL};
+  if (!system->ours && !system->can_transfer)
+    facts.lacks[CAN_TRANSFER] = "the description lacks `questions transfer`";
+  for (struct pool_fault *entry = pool->faults; entry < pool->faults + pool->count; entry++) {
+    struct error why = {0};
+    if (pool_is_allowed(entry) && fault_unsuitable(entry->fault, &facts, &why))
+      entry->lack = xstrdup(why.message);
+  }
+}
+
+void fault_pool_init(struct fault_pool *pool, const struct settings *settings) {
+  const struct cluster_settings *cluster = &settings->cluster;
+  struct words words = {0};
+  *pool = (struct fault_pool){0};
+  for (const struct fault_description *fault = fault_list(); fault->name; fault++)
+    pool->faults[pool->count++].fault = catalogue_find(fault->name);
+  if (settings->nemesis_given || settings->schedule || cluster->system->faults) {
+    availability_split(settings->nemesis, &words);
+  } else {
+    words_add(&words, "survivable");
+    if (cluster->system->ours)
+      availability_split(cluster->journal.is_shared ? "zookeeper" : "snapshot,membership", &words);
+    if (cluster->old_master || cluster->old.count > 0)
+      words_add(&words, "old-build");
+  }
+  for (size_t i = 0; i < words.count; i++)
+    if (words.count == 1 || !catalogue_is_swarm(words.items[i]))
+      allow(pool, settings, words.items[i]);
+  words_free(&words);
+  note_system_lacks(pool, settings);
+}
+
+void fault_pool_free(struct fault_pool *pool) {
+  for (size_t i = 0; i < pool->count; i++) {
+    words_free(&pool->faults[i].roles);
+    free(pool->faults[i].lack);
+  }
+}
+
+static bool has_role(const struct pool_fault *entry) {
+  for (size_t i = 0; i < entry->roles.count; i++)
+    if (entry->roles.items[i][0] == '\0')
+      return false;
+  return entry->roles.count > 0;
+}
+
+void pool_append_list(const struct fault_pool *pool, const struct pool_subset *subset, const char *separator,
+                      struct bytes *text) {
+  const size_t start = text->size;
+  for (size_t i = 0; i < pool->count; i++) {
+    if (!subset->has[i])
+      continue;
+    const struct pool_fault *entry = &pool->faults[i];
+    const struct fault_description *fault = &entry->fault->description;
+    const struct pool_subset family = pool_select(pool, fault->family, NULL);
+    bool is_whole = true;
+    for (size_t k = 0; k < pool->count; k++)
+      is_whole &= !family.has[k] || (subset->has[k] && !has_role(&pool->faults[k]));
+    for (size_t k = 0; k < (has_role(entry) ? entry->roles.count : 1); k++)
+      bytes_append_format(text, "%s%s%s", text->size > start ? separator : "",
+                          is_whole ? fault->family : fault->name,
+                          has_role(entry) ? entry->roles.items[k] : "");
+    if (is_whole)
+      i += family.count - 1;
+  }
+  if (subset->count == 0)
+    bytes_append_format(text, "none");
+}
+
+static bool note_lack(struct fault_pool *pool, const char *word, const char *reason) {
+  const struct pool_subset named = pool_select(pool, word, pool_is_usable);
+  for (size_t i = 0; i < pool->count; i++)
+    if (named.has[i])
+      pool->faults[i].lack = xstrdup(reason);
+  return named.count > 0;
+}
+
+bool pool_note_lacks(struct fault_pool *pool, const json_t *result) {
+  const char *word;
+  json_t *value;
+  size_t i;
+  bool is_new = false;
+  json_object_foreach(json_object_get(result, "faults_unavailable"), word, value) {
+    is_new |= note_lack(pool, word, json_string_value(value) ?: "");
+  }
+  json_array_foreach(json_object_get(result, "faults_owed"), i, value) {
+    if (!json_object_get(value, "entry"))
+      is_new |=
+          note_lack(pool, document_string(value, "fault", "none"), document_string(value, "reason", ""));
+  }
+  return is_new;
+}
+
+void pool_count(struct fault_pool *pool, const json_t *result, bool is_valid) {
+  for (struct pool_fault *entry = pool->faults; entry < pool->faults + pool->count; entry++) {
+    const json_t *row = json_object_get(json_object_get(result, "faults"), entry->fault->description.name);
+    const int64_t count = document_integer(row, "installed", 0) - document_integer(row, "no_effect", 0);
+    entry->count += count;
+    entry->count_if_valid += is_valid ? count : 0;
+  }
+}

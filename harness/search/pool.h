@@ -1,0 +1,48 @@
+/* pool.h: the faults from which a search draws, and how often each has taken effect. */
+#ifndef ASSAY_HARNESS_SEARCH_POOL_H
+#define ASSAY_HARNESS_SEARCH_POOL_H
+
+#include "harness/run/settings.h"
+#include "nemesis/schedule/fault.h"
+
+struct pool_fault {
+  const struct fault *fault;
+  struct words roles; /* The allowed suffixes, such as "@worker" or ""; empty if the fault is not allowed */
+  char *lack;         /* Why an allowed fault cannot be injected, or NULL */
+  int64_t count;      /* Injections in conclusive runs */
+  int64_t count_if_valid; /* Those in valid runs */
+};
+
+/* Has an entry for each fault of the catalogue. */
+struct fault_pool {
+  struct pool_fault faults[FAULTS_MAX];
+  size_t count;
+};
+
+struct pool_subset {
+  bool has[FAULTS_MAX];
+  size_t count;
+};
+
+/* Allows the faults of --nemesis, or else those of the description, or else the mix `survivable`. */
+void fault_pool_init(struct fault_pool *pool, const struct settings *settings);
+void fault_pool_free(struct fault_pool *pool);
+
+/* Returns the faults of a valid list that pass the test. A NULL list or test accepts every fault. */
+struct pool_subset pool_select(const struct fault_pool *pool, const char *list,
+                               bool (*test)(const struct pool_fault *));
+void pool_subset_remove(struct pool_subset *subset, size_t index);
+
+bool pool_is_allowed(const struct pool_fault *entry);
+bool pool_is_usable(const struct pool_fault *entry);
+bool pool_was_injected(const struct pool_fault *entry);
+
+/* Appends the subset as a value of --nemesis, with the name of a family in place of all its faults. */
+void pool_append_list(const struct fault_pool *pool, const struct pool_subset *subset, const char *separator,
+                      struct bytes *text);
+
+/* Notes the faults that a run could not inject at all. Returns true if any of them was usable so far. */
+bool pool_note_lacks(struct fault_pool *pool, const json_t *result);
+void pool_count(struct fault_pool *pool, const json_t *result, bool is_valid);
+
+#endif

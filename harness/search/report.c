@@ -1,0 +1,136 @@
+/* report.c: the summary of a search as text and as JUnit cases. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "harness/features/features.h"
+#include "harness/search/internal.h"
+
+static void print_member(FILE *out, const char *label, const json_t *object, const char *member) {
+  const char *text = document_string(object, member, "");
+  if (text[0] != '\0')
+    fprintf(out, "  %-8s %s\n", label, shown(text));
+}
+
+static void print_shrunk(FILE *out, const json_t *shrunk) {
+  if (!document_boolean(shrunk, "found", false)) {
+    if (json_is_null(shrunk) || document_boolean(shrunk, "out_of_time", false))
+      fprintf(out, "  shrunk   no, for lack of time; assay shrink RUN --schedule does that\n");
+    else
+      fprintf(out, "  shrunk   no, it did not recur in %" PRId64 " tries\n",
+              document_integer(shrunk, "runs", 0));
+    return;
+  }
+  fprintf(out, "  shrunk   to %" PRId64 " of %" PRId64 " faults", document_integer(shrunk, "faults", 0),
+          document_integer(shrunk, "of", 0));
+  if (document_integer(shrunk, "repeats", 1) > 1)
+    fprintf(out, ", injected %" PRId64 " times", document_integer(shrunk, "repeats", 1));
+  if (document_integer(shrunk, "tries", 0) > 0)
+    fprintf(out, "; it then recurred in %" PRId64 " of %" PRId64 " tries",
+            document_integer(shrunk, "recurred", 0), document_integer(shrunk, "tries", 0));
+  fputc('\n', out);
+}
+
+static void print_finding(FILE *out, const json_t *finding) {
+  const bool is_known = document_boolean(finding, "known", false);
+  const int64_t count = document_integer(finding, "count", 0);
+  fprintf(out, "\n%s finding, in %" PRId64 " run%s: %s\n", is_known ? "Known" : "New", count,
+          count == 1 ? "" : "s", shown(document_string(finding, "title", "")));
+  if (is_known)
+    print_member(out, "file", finding, "file");
+  else
+    fprintf(out, "  %s\n", shown_lines(document_string(finding, "sentence", "")));
+  print_member(out, "note", finding, "note");
+  print_member(out, "run", finding, "run");
+  print_member(out, "again", finding, "command");
+  if (!is_known && json_array_size(json_object_get(finding, "faults")) > 0)
+    print_shrunk(out, json_object_get(finding, "shrunk"));
+  print_member(out, "replay", finding, "replay");
+  print_member(out, "mark", finding, "mark");
+}
+
+static void print_settings(FILE *out, const json_t *settings) {
+  static const struct table_column rows[] = {{"--nodes", "nodes"},
+                                             {"--clients", "clients"},
+                                             {"--rate", "rate"},
+                                             {"--request-timeout", "request_timeout_ns"},
+                                             {"--time", "time_ns"}};
+  for (size_t i = 0; i < ARRAY_SIZE(rows) && json_object_size(settings) > 0; i++) {
+    const json_t *values = json_object_get(settings, rows[i].member);
+    const bool is_time = strstr(rows[i].member, "_ns") != NULL;
+    fprintf(out, "%s%-18s", i == 0 ? "\nsetting            values tested\n" : "", rows[i].title);
+    for (size_t k = 0; k < json_array_size(values); k++)
+      fprintf(out, " %g%s", json_number_value(json_array_get(values, k)) / (is_time ? 1e9 : 1),
+              is_time ? "s" : "");
+    fputc('\n', out);
+  }
+}
+
+static void print_coverage(FILE *out, const json_t *summary) {
+  static const struct table_column columns[] = {{"fault", "name"},
+                                                {"took effect", "count"},
+                                                {"in valid runs", "in_valid_runs"},
+                                                {"cannot be injected", "unavailable"}};
+  const json_t *item;
+  size_t i, listed[RUN_CLASSES] = {0};
+  series_print_situations(out, json_object_get(summary, "situations"));
+  if (json_array_size(json_object_get(summary, "faults")) > 0) {
+    fputc('\n', out);
+    table_print(out, columns, ARRAY_SIZE(columns), json_object_get(summary, "faults"));
+    fprintf(out, "Not selected: %s\n", document_string(summary, "faults_excluded", ""));
+  }
+  print_settings(out, json_object_get(summary, "settings"));
+  features_print(out, json_object_get(summary, "features"));
+  json_array_foreach(json_object_get(summary, "failed_variations"), i, item) {
+    fprintf(out, "\ntrial of %s: %s\n", document_string(item, "name", ""),
+            shown_lines(document_string(item, "sentence", "")));
+    print_member(out, "again", item, "command");
+  }
+  json_array_foreach(json_object_get(summary, "runs"), i, item) {
+    const enum run_class class = series_class_of(item);
+    if (class != RUN_VALID && class != RUN_INVALID && listed[class]++ < RUNS_KEPT)
+      series_print_details(out, item);
+  }
+}
+
+/* Prints a part of the summary, and makes the same text the details of a test case. */
+static void report_part(const struct search *search, void (*print)(FILE *, const json_t *),
+                        const json_t *part, struct junit_case result) {
+  char *details = NULL;
+  size_t size;
+  FILE *memory = open_memstream(&details, &size);
+  print(search->series.out, part);
+  if (memory) {
+    print(memory, part);
+    fclose(memory);
+  }
+  result.group = search->settings->name;
+  result.details = details;
+  junit_add(search->settings->junit, &result);
+  free(details);
+}
+
+void search_report(const struct search *search, const json_t *summary) {
+  const char *sentence = document_string(summary, "sentence", "");
+  const json_t *finding;
+  size_t i;
+  /* The findings have failing cases of their own. */
+  const char *verdict = result_is_invalid(summary) ? "skipped" : document_string(summary, "verdict", NULL);
+  report_part(search, print_coverage, summary,
+              (struct junit_case){.name = "search", .verdict = verdict, .message = sentence});
+  json_array_foreach(json_object_get(summary, "findings"), i, finding) {
+    struct junit_case result = {.name = document_string(finding, "title", ""),
+                                .verdict = "invalid",
+                                .message = document_string(finding, "sentence", "")};
+    char message[100];
+    if (document_boolean(finding, "known", false)) {
+      snprintf(message, sizeof message, "Known finding, in %" PRId64 " of %" PRIu64 " runs.",
+               document_integer(finding, "count", 0), search->series.done);
+      result.verdict = "skipped";
+      result.message = message;
+    }
+    report_part(search, print_finding, finding, result);
+  }
+  fprintf(search->series.out, "\nsummary  %s\n\n%s\n", shown(search->summary_path), shown(sentence));
+  fflush(search->series.out);
+}

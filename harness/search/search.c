@@ -1,0 +1,360 @@
+#include "harness/search/search.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/manual/manual.h"
+#include "harness/document.h"
+#include "harness/replay/shrink_schedule.h"
+#include "harness/run/summary.h"
+#include "harness/search/internal.h"
+#include "harness/situations/situations.h"
+#include "harness/stops.h"
+#include "harness/store/store.h"
+
+#define FAILURES_IN_ROW_MAX 5
+#define SHRINK_PART 3 /* Shrinking gets at most this part of the budget. */
+#define SHRINK_MAX_NS (600 * NS_PER_S)
+
+static int64_t time_left_ns(const struct search *search) {
+  return search->began_ns + search->settings->search_ns - time_monotonic_ns();
+}
+
+/* Removes a run from the store and from its result. One with a stuck mount cannot be removed. */
+static void discard(json_t *result) {
+  const char *run = document_string(result, "run", "");
+  struct error error = {0};
+  if (run[0] == '\0' || json_object_get(result, "teardown_error"))
+    return;
+  if (directory_remove(run, &error) != 0)
+    fprintf(stderr, "assay run: warning: %s\n", error.message);
+  json_object_set_new(result, "run", json_string(""));
+}
+
+/* ---- Findings ---- */
+
+static void note_hiding(struct search *search) {
+  struct strategy *strategy = &search->strategy;
+  strategy->hiding_count = 0;
+  for (const struct finding *at = search->findings.first; at && strategy->hiding_count < STRATEGY_HIDING_MAX;
+       at = at->next)
+    if (at->leader == at && at->key.kinds != 0 && finding_depends_on_faults(&at->key))
+      strategy->hiding[strategy->hiding_count++] = at->key.kinds;
+}
+
+/* Adds the violations of a result, and returns true if its run is worth keeping. A try of the shrinker adds
+ * only what is new. */
+static bool add_violations(struct search *search, const json_t *result) {
+  json_t *violations = class_split(result, search->settings->crashes), *violation;
+  const struct finding *shrinking = search->shrinking;
+  bool keeps = false;
+  size_t rank;
+  json_array_foreach(violations, rank, violation) {
+    const struct finding_key key = finding_key_of(violation);
+    if (shrinking &&
+        (findings_cover(&search->findings, &key) || strcmp(key.class.text, shrinking->key.class.text) == 0))
+      continue;
+    const struct finding *added = findings_add(
+        &search->findings, (struct finding){key, .document = json_incref(violation), .rank = rank});
+    const struct finding *leader = added->leader;
+    keeps |= leader == added || leader->runs <= RUNS_KEPT;
+    fprintf(search->series.out, "  %s %s (%s)%s\n", leader->known ? "known   " : "new     ",
+            shown(leader->key.class.text), kinds_text(leader->key.kinds).text,
+            leader->runs > 1 ? ", as in an earlier run" : "");
+  }
+  json_decref(violations);
+  return keeps;
+}
+
+/* ---- Shrinking ---- */
+
+static void on_try(void *context, json_t *result) {
+  if (!add_violations(context, result))
+    discard(result);
+}
+
+static bool awaits_shrinking(const struct finding *finding) {
+  return finding_is_new(finding) && !finding->shrunk && finding->key.kinds != 0;
+}
+
+static void shrink(struct search *search, struct finding *finding, int64_t budget_ns) {
+  const struct file_name output = finding_file(finding, "schedule-shrunk");
+  const struct shrink_settings settings = {.request = {.program = "assay run",
+                                                       .store = search->settings->store,
+                                                       .run = document_string(finding->document, "run", ""),
+                                                       .is_own = true},
+                                           .tries = 2,
+                                           .budget_ns = budget_ns,
+                                           .json = search->settings->json,
+                                           .violation = finding->document,
+                                           .output = finding->rank > 0 ? output.text : NULL,
+                                           .on_try = on_try,
+                                           .context = search,
+                                           .result = &finding->shrunk};
+  const int64_t began_ns = time_monotonic_ns();
+  struct error error = {0};
+  char budget[COUNT_TEXT_SIZE];
+  fprintf(search->series.out, "shrinking seed %" PRId64 " for up to %s: %s\n",
+          document_integer(finding->document, "seed", 0), duration_text(budget_ns, budget),
+          shown(finding->key.class.text));
+  fflush(search->series.out);
+  search->shrinking = finding;
+  if (shrink_schedule(&settings, &error) < 0) {
+    fprintf(search->series.out, "  not shrunk: %s\n", shown_lines(error.message));
+    finding->shrunk = json_pack("{s:b}", "found", false);
+  }
+  assert(finding->shrunk);
+  search->shrinking = NULL;
+  search->shrinking_ns += time_monotonic_ns() - began_ns;
+
+  const char *path = document_string(finding->shrunk, "schedule", NULL);
+  json_t *schedule = path ? document_read(path, NULL) : NULL, *faults = json_object_get(schedule, "faults");
+  unsigned kinds = 0;
+  for (size_t i = 0; i < json_array_size(faults); i++)
+    kinds |= kinds_of_fault(document_string(json_array_get(faults, i), "fault", ""));
+  if (faults)
+    finding->key.kinds &= kinds;
+  json_decref(schedule);
+  findings_regroup(&search->findings);
+}
+
+/* Shrinks one finding if that is due, and then returns true. It waits for the first round of episodes, which
+ * may show the same violation with fewer faults, and leaves time for findings that are yet to come. */
+static bool shrink_next(struct search *search, bool has_more_runs) {
+  const int64_t left_ns = time_left_ns(search) - search->overhead_ns;
+  const int64_t allowed_ns = search->settings->search_ns / SHRINK_PART - search->shrinking_ns;
+  const int64_t run_ns = search->strategy.time_ns + search->overhead_ns;
+  const bool is_last_chance = !has_more_runs || left_ns < allowed_ns + run_ns / 2;
+  const int64_t usable_ns = left_ns < allowed_ns ? left_ns : allowed_ns;
+  struct finding *first = NULL;
+  int64_t shares = !is_last_chance;
+  for (struct finding *at = search->findings.first; at; at = at->next)
+    if (awaits_shrinking(at)) {
+      first = first ?: at;
+      shares++;
+    }
+  if (!first || search->failure || usable_ns < run_ns ||
+      !(is_last_chance || strategy_has_tried_all(&search->strategy)))
+    return false;
+  while (shares > 1 && usable_ns / shares < 3 * run_ns) /* Fewer tries rarely achieve anything. */
+    shares--;
+  const int64_t most_ns = system_scale_ns(search->settings->cluster.system, SHRINK_MAX_NS);
+  shrink(search, first, usable_ns / shares < most_ns ? usable_ns / shares : most_ns);
+  return true;
+}
+
+/* ---- Runs ---- */
+
+static json_t *perform(struct search *search, struct settings settings, const char *title) {
+  const int64_t elapsed_s = (time_monotonic_ns() - search->began_ns) / NS_PER_S;
+  const int64_t budget_s = settings.search_ns / NS_PER_S;
+  settings.required = (struct flag_list){0}; /* The search as a whole must meet --require. */
+  char *command = settings_command(&settings);
+  fprintf(search->series.out, "[%" PRId64 ":%02d of %" PRId64 ":%02d] %s: %s\n", elapsed_s / 60,
+          (int)(elapsed_s % 60), budget_s / 60, (int)(budget_s % 60), title, command);
+  fflush(search->series.out);
+  free(command);
+  return series_perform(&settings, -1);
+}
+
+static void note_setting(struct search *search, const char *name, json_t *value) {
+  if (!json_object_get(search->tried_settings, name))
+    json_object_set_new(search->tried_settings, name, json_array());
+  json_t *values = json_object_get(search->tried_settings, name);
+  size_t at = 0;
+  while (at < json_array_size(values) &&
+         json_number_value(json_array_get(values, at)) < json_number_value(value))
+    at++;
+  if (!json_equal(json_array_get(values, at), value))
+    json_array_insert(values, at, value);
+  json_decref(value);
+}
+
+/* A known log error or crash must not turn a run that tested nothing into evidence. */
+static bool is_conclusive(const json_t *result) {
+  const char *violation = document_string(result, "violation", "");
+  if (!result_is_invalid(result))
+    return verdict_result_exit_code(result) == EXIT_VALID;
+  if (strcmp(violation, "log") != 0 && strcmp(violation, "crash") != 0)
+    return document_integer(result, "ok", 0) > 0;
+  return strcmp(document_string(result, "history_verdict", ""), "valid") == 0 &&
+         !situations_first_essential_miss(json_object_get(result, "situations"));
+}
+
+static void record(struct search *search, const struct settings *settings, json_t *result,
+                   int64_t elapsed_ns) {
+  struct series *series = &search->series;
+  const enum run_class class = series_class_of(result);
+  series_print_run(series, settings->seed, result);
+  const bool keeps =
+      class == RUN_INVALID ? add_violations(search, result) : series->counts[class] < RUNS_KEPT;
+  summary_add_to_junit_as(settings, result, class == RUN_VALID ? "valid" : "skipped", elapsed_ns);
+  if (!keeps)
+    discard(result);
+  series_add(series, settings->seed, result, is_conclusive(result));
+  if (is_conclusive(result)) {
+    pool_count(&search->strategy.pool, result, class == RUN_VALID);
+    note_setting(search, "nodes", json_integer(settings->cluster.nodes));
+    note_setting(search, "clients", json_integer(settings->clients));
+    note_setting(search, "rate", json_real(settings->rate));
+    note_setting(search, "request_timeout_ns", json_integer(settings->request_timeout_ns));
+    note_setting(search, "time_ns", json_integer(settings->time_ns));
+  } else {
+    search->inconclusive++;
+  }
+  const bool has_failed =
+      class == RUN_FAILED || (class != RUN_INVALID && document_integer(result, "ok", 0) == 0);
+  search->failures_in_row = has_failed ? search->failures_in_row + 1 : 0;
+  if (series->done == 1 && document_integer(result, "ok", 0) == 0)
+    search->failure = "the first run reported no successful operation";
+  else if (search->failures_in_row == FAILURES_IN_ROW_MAX)
+    search->failure = "five runs in a row failed";
+}
+
+/* A system that does not serve under a variation may just not support it. Any other violation counts. */
+static void try_variation(struct search *search, enum variation variation, int64_t seed) {
+  const struct settings settings = strategy_trial(&search->strategy, variation, seed);
+  const int64_t began_ns = time_monotonic_ns();
+  char title[100];
+  snprintf(title, sizeof title, "trial of %s", variation_name(variation));
+  json_t *result = perform(search, settings, title);
+  const char *violation = document_string(result, "violation", ""),
+             *sentence = document_string(result, "sentence", "");
+  const bool works =
+      is_conclusive(result) && strcmp(violation, "liveness") != 0 && strcmp(violation, "calm") != 0;
+  search->strategy.variations[variation] = works ? VARIATION_WORKS : VARIATION_FAILS;
+  if (works && result_is_invalid(result)) {
+    record(search, &settings, result, time_monotonic_ns() - began_ns);
+  } else {
+    discard(result);
+    if (!works && stops_count() == 0) {
+      fprintf(search->series.out, "  continuing without %s: %s\n", variation_name(variation),
+              shown_lines(sentence));
+      json_array_append_new(search->failed_variations,
+                            json_pack("{s:s, s:s, s:s}", "name", variation_name(variation), "sentence",
+                                      sentence, "command", document_string(result, "command", "")));
+    }
+  }
+  json_decref(result);
+}
+
+static void run_planned(struct search *search, const struct planned_run *run) {
+  const int64_t began_ns = time_monotonic_ns();
+  json_t *result = perform(search, run->settings, run->name);
+  const int64_t elapsed_ns = time_monotonic_ns() - began_ns, overhead_ns = elapsed_ns - run->settings.time_ns;
+  if (pool_note_lacks(&search->strategy.pool, result) && series_class_of(result) == RUN_VACUOUS) {
+    fprintf(search->series.out, "  continuing with other faults: %s\n",
+            shown_lines(document_string(result, "sentence", "")));
+    discard(result);
+  } else {
+    strategy_record(&search->strategy, run, result, elapsed_ns);
+    record(search, &run->settings, result, elapsed_ns);
+  }
+  if (overhead_ns > 0 && (search->overhead_ns == 0 || overhead_ns < search->overhead_ns))
+    search->overhead_ns = overhead_ns;
+  json_decref(result);
+}
+
+static void run_next(struct search *search) {
+  const struct settings *settings = search->settings;
+  const int64_t seed =
+      (settings->seeds ? (int64_t)settings->first_seed : settings->seed) + (int64_t)search->series.done;
+  struct planned_run run;
+  note_hiding(search);
+  if (!strategy_draw(&search->strategy, seed, time_left_ns(search) - search->overhead_ns, &run))
+    search->failure = "none of the faults can be injected";
+  else if (search->strategy.variations[run.size] == VARIATION_UNTRIED)
+    try_variation(search, run.size, seed);
+  else if (search->strategy.variations[run.load] == VARIATION_UNTRIED)
+    try_variation(search, run.load, seed);
+  else
+    run_planned(search, &run);
+  planned_run_free(&run);
+}
+
+/* ---- The search ---- */
+
+static bool has_more_runs(const struct search *search) {
+  const struct settings *settings = search->settings;
+  if (search->failure || (settings->stop_at_first && findings_count_new(&search->findings) > 0) ||
+      (settings->seeds && search->series.done > settings->last_seed - settings->first_seed))
+    return false;
+  return search->series.done == 0 || time_left_ns(search) >= search->strategy.time_ns + search->overhead_ns;
+}
+
+static int load_known(struct search *search, struct error *error) {
+  const struct settings *settings = search->settings;
+  const char *name = settings->cluster.system_name, *folder = settings->cluster.system->directory;
+  if (settings->known)
+    search->known_directory = xstrdup(settings->known);
+  else if (name && folder && file_is_same(name, folder))
+    search->known_directory = path_join(name, "known");
+  if (!settings->known && !(search->known_directory && file_exists(search->known_directory)))
+    return 0;
+  return known_load(&search->findings, search->known_directory, error);
+}
+
+static void point_latest(const struct search *search) {
+  const struct finding *finding = search->findings.first;
+  while (finding && !finding_is_new(finding))
+    finding = finding->next;
+  const char *time = finding ? strrchr(document_string(finding->document, "run", ""), '/') : NULL;
+  char *target = time ? path_join(search->settings->name, time + 1) : NULL;
+  if (target)
+    store_point_latest(search->settings->store, target, NULL);
+  else
+    store_repair_latest(search->settings->store, NULL);
+  free(target);
+}
+
+static int explore(struct search *search) {
+  const struct settings *settings = search->settings;
+  while (stops_count() == 0) {
+    const bool has_more = has_more_runs(search);
+    search_store(search);
+    if (shrink_next(search, has_more))
+      continue;
+    search->is_finished = !has_more;
+    if (search->is_finished)
+      break;
+    run_next(search);
+  }
+  point_latest(search);
+  search_store(search);
+  json_t *summary = search_summary(search);
+  const int exit_code = verdict_result_exit_code(summary);
+  search_report(search, summary);
+  if (settings->json)
+    document_print(json_incref(summary));
+  json_decref(summary);
+  return exit_code;
+}
+
+int search_for_findings(const struct settings *settings) {
+  assert(settings->search_ns > 0 && !settings->delegated);
+  struct bytes path = {0};
+  bytes_append_format(&path, "%s/search-%s.json", settings->store, settings->name);
+  struct search search = {.settings = settings,
+                          .summary_path = (char *)path.data,
+                          .began_ns = time_monotonic_ns(),
+                          .tried_settings = json_object(),
+                          .failed_variations = json_array()};
+  struct error error = {0};
+  series_begin(&search.series, settings);
+  strategy_init(&search.strategy, settings);
+  int exit_code = load_known(&search, &error) ?: directory_make(settings->store, &error) ?: explore(&search);
+  if (exit_code < 0) {
+    manual_print_error("assay run", error.message);
+    junit_add_error(settings->junit, error.message);
+    exit_code = exit_code == ERR_BAD_INPUT ? EXIT_USAGE : EXIT_HARNESS;
+  }
+  series_end(&search.series);
+  strategy_free(&search.strategy);
+  findings_free(&search.findings);
+  json_decref(search.tried_settings);
+  json_decref(search.failed_variations);
+  free(search.known_directory);
+  bytes_free(&path);
+  return exit_code;
+}

@@ -1,0 +1,352 @@
+#include "harness/search/strategy.h"
+
+#include <inttypes.h>
+#include <math.h>
+#include <string.h>
+
+#include "harness/document.h"
+#include "harness/search/kinds.h"
+#include "harness/situations/situations.h"
+#include "nemesis/schedule/planner.h"
+
+/* These times are multiplied by the system's `time-scale`. */
+#define LOAD_MS 15000
+#define LOAD_MIN_MS 5000
+#define TRIAL_MS 2000
+#define STRIKE_EVERY_MS 3000
+
+#define STRETCH_STEP 3
+#define STRETCH_MAX 9
+#define RUNS_MIN 5         /* No load is stretched beyond this part of the budget. */
+#define LONG_RUN_RATE 2000 /* Bounds the history of a stretched run. */
+
+/* The first round takes them in this order, so that a short search has the most productive ones. */
+static const struct episode {
+  const char *name;
+  const char *faults,
+      *substitutes; /* The substitutes apply if none of the faults is usable. NULL for a swarm. */
+  int64_t interval_ms, duration_ms;
+  enum variation suits;
+  const char *goal;    /* The situation for which its faults may be too short */
+  const char *partner; /* Faults that take turns with the others */
+  const char *strikes; /* Faults that come at their own pace, and so during the others */
+} episodes[] = {
+    {"isolation", "partition-primary", "partition-one", 1500, 5000, VARIATION_SHORT_TIMEOUT,
+     "failover:partition"},
+    {"outage", "kill-all", "kill-majority", 700, 300},
+    {"crash", "kill-primary", "kill-one", 1000, 3000, .goal = "failover:kill"},
+    {"stall", "pause-primary,partition-stalled", "pause-one", 1000, 4000, VARIATION_LONG_TIMEOUT,
+     "failover:pause"},
+    {"power-loss", "disk-power-loss-all", "disk-power-loss-majority", 1500, 300},
+    {SWARM},
+    {"backlog", "disk-slow-all", "disk-slow-one", 200, 1000, VARIATION_ONE_NODE,
+     .strikes = "disk-power-loss-all"},
+    {"transfer", "link-delay", "none", 400, 1500, VARIATION_MANY_CLIENTS, .partner = "membership-transfer"},
+    {SWARM},
+    {"shutdown", "stop-primary,stop-one", "none", 1000, 500},
+    {"lag", "link-delay", "link", 300, 2000, .strikes = "kill-primary,kill-one"},
+    {SWARM},
+    {"split", "partition", "none", 500, 2500, VARIATION_OTHER_SIZE,
+     .strikes = "kill-one,disk-power-loss-one"},
+    {"skew", "clock", "none", 300, 4000, .strikes = "partition-primary,partition-one,pause-primary"},
+    {SWARM},
+};
+static_assert(ARRAY_SIZE(episodes) == STRATEGY_EPISODES, "STRATEGY_EPISODES must match the table");
+
+static int64_t scaled_ns(const struct strategy *strategy, int64_t time_ms) {
+  return (int64_t)ceil((double)time_ms * strategy->settings->cluster.system->time_scale) * NS_PER_MS;
+}
+
+/* Rounds down to a whole second. `low_ns` prevails over `high_ns`. */
+static int64_t load_between(int64_t low_ns, int64_t wanted_ns, int64_t high_ns) {
+  const double load_ns = fmax((double)low_ns, fmin((double)wanted_ns, (double)high_ns));
+  return (int64_t)fmax(load_ns / 1e9, 1) * NS_PER_S;
+}
+
+static bool has_fixed_time(const struct settings *settings) {
+  return settings->given.time || settings->schedule;
+}
+
+void strategy_init(struct strategy *strategy, const struct settings *settings) {
+  *strategy = (struct strategy){.settings = settings, .time_ns = settings->time_ns};
+  fault_pool_init(&strategy->pool, settings);
+  if (!has_fixed_time(settings))
+    strategy->time_ns = load_between(scaled_ns(strategy, LOAD_MIN_MS), scaled_ns(strategy, LOAD_MS),
+                                     settings->search_ns / 20);
+  for (size_t i = 0; i < STRATEGY_EPISODES; i++)
+    strategy->episodes[i].stretch = 1;
+  for (enum variation i = 0; i < VARIATIONS; i++)
+    strategy->variations[i] = variation_needs_trial(i) ? VARIATION_UNTRIED : VARIATION_WORKS;
+}
+
+void strategy_free(struct strategy *strategy) {
+  fault_pool_free(&strategy->pool);
+}
+
+void planned_run_free(struct planned_run *run) {
+  bytes_free(&run->faults);
+  bytes_free(&run->pace);
+}
+
+/* ---- Faults ---- */
+
+struct episode_faults {
+  struct pool_subset faults, strikes;
+};
+
+/* A system may rely on a node that stays up. If it is reduced to one node, it therefore gets only the faults
+ * that are allowed to hit all nodes. */
+static bool suits_one_node(const struct pool_fault *entry) {
+  return pool_is_usable(entry) && entry->fault->aim == aim_at_all;
+}
+
+/* Returns false if the episode is impossible. */
+static bool find_faults(const struct strategy *strategy, const struct episode *episode, enum variation size,
+                        struct episode_faults *found) {
+  bool (*const test)(const struct pool_fault *) =
+      size == VARIATION_ONE_NODE ? suits_one_node : pool_is_usable;
+  const struct fault_pool *pool = &strategy->pool;
+  const struct pool_subset partner = pool_select(pool, episode->partner ?: "none", test);
+  found->faults = pool_select(pool, episode->faults, test);
+  found->strikes = pool_select(pool, episode->strikes ?: "none", test);
+  if (!episode->faults)
+    return found->faults.count > 0 || pool_select(pool, NULL, pool_is_allowed).count == 0;
+  if (found->faults.count == 0)
+    found->faults = pool_select(pool, episode->substitutes, test);
+  if (found->faults.count == 0 || (episode->partner && partner.count == 0) ||
+      (episode->strikes && (found->strikes.count == 0 || strategy->settings->paces.count > 0)))
+    return false;
+  for (size_t i = 0; i < pool->count; i++)
+    found->faults.has[i] |= partner.has[i];
+  found->faults.count += partner.count;
+  return true;
+}
+
+static unsigned kinds_of(const struct fault_pool *pool, const struct pool_subset *subset) {
+  unsigned kinds = 0;
+  for (size_t i = 0; i < pool->count; i++)
+    kinds |= subset->has[i] ? kinds_of_fault(pool->faults[i].fault->description.name) : 0;
+  return kinds;
+}
+
+static bool repeats_finding(const struct strategy *strategy, unsigned kinds) {
+  for (size_t i = 0; i < strategy->hiding_count; i++)
+    if (kinds_include(kinds, strategy->hiding[i]))
+      return true;
+  return false;
+}
+
+/* Removes faults until the rest cannot cause a finding again, unless none would remain. */
+static void avoid_findings(const struct strategy *strategy, struct random *random,
+                           struct pool_subset *faults) {
+  struct pool_subset rest = *faults;
+  const size_t first = (size_t)random_below(random, strategy->pool.count);
+  unsigned kept = 0;
+  for (size_t turn = 0; turn < strategy->pool.count; turn++) {
+    const size_t i = (first + turn) % strategy->pool.count;
+    const unsigned own = kinds_of_fault(strategy->pool.faults[i].fault->description.name);
+    if (rest.has[i] && !repeats_finding(strategy, kept | own))
+      kept |= own;
+    else
+      pool_subset_remove(&rest, i);
+  }
+  if (rest.count > 0)
+    *faults = rest;
+}
+
+static void draw_swarm(const struct strategy *strategy, struct random *random, struct pool_subset *faults,
+                       struct tempo *tempo) {
+  const struct fault_pool *pool = &strategy->pool;
+  if (random_chance(random, 0.8))
+    avoid_findings(strategy, random, faults);
+  struct pool_subset fresh = *faults;
+  for (size_t i = 0; i < pool->count; i++)
+    if (pool_was_injected(&pool->faults[i]))
+      pool_subset_remove(&fresh, i);
+  /* A few faults that never take effect must not fill a run. */
+  if (fresh.count > 3 && random_chance(random, 0.7))
+    *faults = fresh;
+  const struct fault *drawn[FAULTS_MAX];
+  size_t count = 0;
+  for (size_t i = 0; i < pool->count; i++)
+    if (faults->has[i])
+      drawn[count++] = pool->faults[i].fault;
+  *tempo = (struct tempo){scaled_ns(strategy, 1000), scaled_ns(strategy, 2000)};
+  swarm_draw(random_next(random), drawn, &count, tempo);
+  for (size_t i = 0, next = 0; i < pool->count; i++)
+    if (next < count && drawn[next] == pool->faults[i].fault)
+      next++;
+    else
+      pool_subset_remove(faults, i);
+}
+
+static void set_faults(const struct strategy *strategy, struct random *random, int64_t stretch,
+                       struct planned_run *run) {
+  const struct episode *episode = &episodes[run->episode];
+  struct settings *settings = &run->settings;
+  struct episode_faults found;
+  const bool is_possible = find_faults(strategy, episode, run->size, &found);
+  assert(is_possible);
+  if (found.faults.count == 0) {
+    run->name = settings->schedule ? "schedule" : "load";
+    return;
+  }
+  struct tempo tempo = {scaled_ns(strategy, episode->interval_ms), scaled_ns(strategy, episode->duration_ms)};
+  if (!episode->faults)
+    draw_swarm(strategy, random, &found.faults, &tempo);
+  if (episode->goal || random_chance(random, 0.5)) /* Otherwise a longer run has more faults. */
+    tempo = (struct tempo){tempo.interval_ns * stretch, tempo.duration_ns * stretch};
+  const double time_ms = (double)settings->time_ns / 1e6;
+  if (!settings->given.fault_interval)
+    settings->fault_interval_ns =
+        (int64_t)fmax(fmin((double)tempo.interval_ns / 1e6, time_ms / 5), 10) * NS_PER_MS;
+  if (!settings->fault_duration_given)
+    settings->fault_duration_ns =
+        (int64_t)fmax(fmin((double)tempo.duration_ns / 1e6, time_ms / 3), 10) * NS_PER_MS;
+  pool_append_list(&strategy->pool, &found.faults, ",", &run->faults);
+  settings->nemesis = (const char *)run->faults.data;
+  settings->nemesis_given = settings->fault_duration_given = true;
+  if (!episode->strikes)
+    return;
+  pool_append_list(&strategy->pool, &found.strikes, ",", &run->pace);
+  bytes_append_format(&run->pace, "=%.0fms",
+                      fmin((double)scaled_ns(strategy, STRIKE_EVERY_MS) / 1e6, time_ms / 2));
+  settings->paces = (struct flag_list){{(const char *)run->pace.data}, 1};
+}
+
+/* ---- The choice of a run ---- */
+
+/* The episodes share the time equally. One whose goal is still at zero gets more, and one that would repeat a
+ * finding gets less. Returns STRATEGY_EPISODES if none is possible. */
+static size_t choose_episode(const struct strategy *strategy) {
+  size_t best = STRATEGY_EPISODES;
+  int64_t least_ns = INT64_MAX;
+  for (size_t i = 0; i < STRATEGY_EPISODES; i++) {
+    const struct episode_state *state = &strategy->episodes[i];
+    struct episode_faults found;
+    int64_t spent_ns = state->spent_ns;
+    if (!find_faults(strategy, &episodes[i], VARIATION_NONE, &found))
+      continue;
+    if (state->has_missed && !state->has_reached && !state->is_abandoned)
+      spent_ns /= 4;
+    if (episodes[i].faults && repeats_finding(strategy, kinds_of(&strategy->pool, &found.faults) |
+                                                            kinds_of(&strategy->pool, &found.strikes)))
+      spent_ns *= 3;
+    if (spent_ns < least_ns) {
+      least_ns = spent_ns;
+      best = i;
+    }
+  }
+  return best;
+}
+
+bool strategy_has_tried_all(const struct strategy *strategy) {
+  const size_t next = choose_episode(strategy);
+  return next == STRATEGY_EPISODES || strategy->episodes[next].spent_ns > 0;
+}
+
+static void vary(const struct strategy *strategy, struct random *random, struct planned_run *run) {
+  static const enum variation sizes[5] = {VARIATION_ONE_NODE, VARIATION_OTHER_SIZE};
+  static const enum variation loads[6] = {VARIATION_FEW_CLIENTS, VARIATION_MANY_CLIENTS,
+                                          VARIATION_SHORT_TIMEOUT, VARIATION_LONG_TIMEOUT};
+  const struct episode *episode = &episodes[run->episode];
+  const bool is_first = episode->faults && strategy->episodes[run->episode].spent_ns == 0;
+  enum variation size = is_first ? VARIATION_NONE : sizes[random_below(random, ARRAY_SIZE(sizes))];
+  enum variation load = is_first ? VARIATION_NONE : loads[random_below(random, ARRAY_SIZE(loads))];
+  if (episode->suits != VARIATION_NONE && (is_first || random_chance(random, 0.7)))
+    *(variation_is_of_size(episode->suits) ? &size : &load) = episode->suits;
+  struct episode_faults found;
+  if (strategy->variations[size] != VARIATION_FAILS && find_faults(strategy, episode, size, &found) &&
+      variation_apply(size, &run->settings))
+    run->size = size;
+  /* The trials were made one by one, so two variations that needed one are not combined. */
+  if (strategy->variations[load] != VARIATION_FAILS &&
+      !(run->size != VARIATION_NONE && variation_needs_trial(load)) && variation_apply(load, &run->settings))
+    run->load = load;
+}
+
+/* The default rate of a target such as --s3 limits the cost, so it stays. */
+static void set_rate(struct settings *settings, double rate) {
+  if (!settings->given.rate && settings->rate == 0 &&
+      rate * (double)settings->time_ns / 1e9 >= 10 * (double)settings->floor)
+    settings->rate = rate;
+}
+
+bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_ns, struct planned_run *run) {
+  static const double rates[] = {0, 0, 1000, 500, 200};
+  struct random random;
+  random_seed(&random, (uint64_t)seed ^ 0x736561726368);
+  *run = (struct planned_run){.settings = *strategy->settings, .episode = choose_episode(strategy)};
+  if (run->episode == STRATEGY_EPISODES)
+    return false;
+  const struct episode_state *state = &strategy->episodes[run->episode];
+  struct settings *settings = &run->settings;
+  run->name = episodes[run->episode].name;
+  settings->seed = seed;
+  if (strategy->runs > 0) /* The first run shows whether the system works as it is described. */
+    vary(strategy, &random, run);
+
+  /* Some bugs need a long fault or much data, whatever the situations say. */
+  int64_t stretch = state->stretch;
+  while (state->spent_ns > strategy->time_ns * stretch && stretch < STRETCH_MAX &&
+         random_chance(&random, 0.25))
+    stretch *= STRETCH_STEP;
+  const int64_t share_ns = settings->search_ns / RUNS_MIN;
+  if (!has_fixed_time(settings))
+    settings->time_ns =
+        load_between(strategy->time_ns, strategy->time_ns * stretch, share_ns < left_ns ? share_ns : left_ns);
+
+  double rate = rates[random_below(&random, ARRAY_SIZE(rates))];
+  if (run->load == VARIATION_MANY_CLIENTS) /* Idle clients keep asking while others wait for a response. */
+    rate = 1000;
+  else if (rate == 0 && settings->time_ns > strategy->time_ns)
+    rate = LONG_RUN_RATE;
+  set_rate(settings, rate);
+  set_faults(strategy, &random, stretch, run);
+  return true;
+}
+
+struct settings strategy_trial(const struct strategy *strategy, enum variation variation, int64_t seed) {
+  struct settings settings = *strategy->settings;
+  const bool applies = variation_apply(variation, &settings);
+  assert(applies);
+  settings.seed = seed;
+  settings.time_ns = load_between(0, scaled_ns(strategy, TRIAL_MS), strategy->time_ns);
+  settings.floor /= 10;
+  settings.nemesis = "none";
+  settings.nemesis_given = true;
+  settings.schedule = NULL;
+  settings.paces = (struct flag_list){0};
+  return settings;
+}
+
+/* ---- Results ---- */
+
+static bool has_missed(const json_t *result, const char *situation) {
+  return !document_boolean(situations_find(json_object_get(result, "situations"), situation), "reached",
+                           true);
+}
+
+void strategy_record(struct strategy *strategy, const struct planned_run *run, const json_t *result,
+                     int64_t elapsed_ns) {
+  assert(elapsed_ns > 0);
+  const struct settings *settings = strategy->settings;
+  const char *goal = episodes[run->episode].goal;
+  struct episode_state *state = &strategy->episodes[run->episode];
+  const int exit_code = verdict_result_exit_code(result);
+  strategy->runs++;
+  state->spent_ns += exit_code == EXIT_VALID || exit_code == EXIT_INVALID ? elapsed_ns : 2 * elapsed_ns;
+  if (exit_code == EXIT_UNKNOWN && !has_fixed_time(settings) &&
+      strategy->time_ns < 4 * scaled_ns(strategy, LOAD_MS) &&
+      (has_missed(result, "operations") || has_missed(result, "writes")))
+    strategy->time_ns =
+        load_between(strategy->time_ns, 2 * strategy->time_ns, settings->search_ns / RUNS_MIN);
+  if (!goal || !situations_find(json_object_get(result, "situations"), goal) || state->is_abandoned)
+    return;
+  state->has_missed = has_missed(result, goal);
+  state->has_reached |= !state->has_missed;
+  if (!state->has_missed || exit_code == EXIT_INVALID || (state->has_reached && state->stretch > 1))
+    return;
+  state->is_abandoned = state->stretch == STRETCH_MAX;
+  state->stretch = state->is_abandoned ? 1 : state->stretch * STRETCH_STEP;
+}

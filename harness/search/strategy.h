@@ -1,0 +1,57 @@
+/* strategy.h: chooses the settings of each run of a search, from its seed and the earlier results. Does no
+ * I/O.
+ *
+ * A run repeats one episode, which is a few faults at a suitable tempo, or has a swarm of faults. Unlike the
+ * simulator's episodes, these are flags of `assay run`: the election timeout of a real system is unknown, and
+ * random faults wait until it serves again. */
+#ifndef ASSAY_HARNESS_SEARCH_STRATEGY_H
+#define ASSAY_HARNESS_SEARCH_STRATEGY_H
+
+#include "harness/search/pool.h"
+#include "harness/search/variations.h"
+
+#define STRATEGY_EPISODES 15
+#define STRATEGY_HIDING_MAX 64
+
+struct strategy {
+  const struct settings *settings;
+  struct fault_pool pool;
+  struct episode_state {
+    int64_t spent_ns;
+    int64_t stretch; /* Multiplies the run and its faults, so that they outlast the system's timeouts */
+    bool has_missed, has_reached, is_abandoned; /* These refer to the episode's goal. */
+  } episodes[STRATEGY_EPISODES];
+  enum variation_state { VARIATION_UNTRIED, VARIATION_WORKS, VARIATION_FAILS } variations[VARIATIONS];
+  int64_t runs;
+  int64_t time_ns; /* The duration of a load that is not stretched */
+  /* The kinds (kinds.h) of each finding that can hide others. Most runs avoid them. */
+  unsigned hiding[STRATEGY_HIDING_MAX];
+  size_t hiding_count;
+};
+
+/* One run. Its settings point into `faults` and `pace`. */
+struct planned_run {
+  struct settings settings;
+  size_t episode;
+  const char *name;
+  enum variation size, load;
+  struct bytes faults, pace;
+};
+
+void strategy_init(struct strategy *strategy, const struct settings *settings);
+void strategy_free(struct strategy *strategy);
+
+/* Draws a run, which is stretched to at most `left_ns`. Returns false if no allowed fault can be injected. */
+bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_ns, struct planned_run *run);
+void planned_run_free(struct planned_run *run);
+
+/* Returns the settings for the trial of a variation. */
+struct settings strategy_trial(const struct strategy *strategy, enum variation variation, int64_t seed);
+
+void strategy_record(struct strategy *strategy, const struct planned_run *run, const json_t *result,
+                     int64_t elapsed_ns);
+
+/* Returns true once each possible episode has had a run. */
+bool strategy_has_tried_all(const struct strategy *strategy);
+
+#endif

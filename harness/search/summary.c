@@ -1,0 +1,263 @@
+/* summary.c: the verdict of a search, and its summary as JSON. */
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "harness/document.h"
+#include "harness/nemesis/availability.h"
+#include "harness/search/internal.h"
+#include "harness/situations/situations.h"
+
+#define INCONCLUSIVE_PART 5 /* A search may have one inconclusive run in this many. */
+
+static json_t *take_text(struct bytes *text) {
+  json_t *string = document_text((const char *)text->data);
+  bytes_free(text);
+  return string;
+}
+
+/* ---- Findings ---- */
+
+struct file_name finding_file(const struct finding *finding, const char *stem) {
+  struct file_name name;
+  if (finding->rank == 0)
+    snprintf(name.text, sizeof name.text, "%s.json", stem);
+  else
+    snprintf(name.text, sizeof name.text, "%s-%zu.json", stem, finding->rank + 1);
+  return name;
+}
+
+/* The seed keeps the name from replacing another known finding. */
+static json_t *mark_command(const struct search *search, const struct finding *finding, const char *file) {
+  const char *directory = search->known_directory ?: "known";
+  struct bytes text = {0};
+  bytes_append_format(&text, "mkdir -p %s && cp %s %s/", shell_word(directory), shell_word(file),
+                      shell_word(directory));
+  for (const char *at = class_title(finding->document); *at; at++)
+    bytes_append_format(&text, "%c", isalpha((unsigned char)*at) ? *at : '-');
+  bytes_append_format(&text, "-%" PRId64 "%s%s", document_integer(finding->document, "seed", 0),
+                      finding_file(finding, "").text,
+                      search->known_directory ? "" : "  # then pass --known known");
+  return take_text(&text);
+}
+
+static json_t *finding_json(const struct search *search, const struct finding *finding) {
+  json_t *object = json_pack(
+      "{s:o, s:o, s:o, s:b, s:I}", "class", document_text(finding->key.class.text), "faults",
+      kinds_json(finding->key.kinds), "title",
+      json_sprintf("%s (%s)", as_utf8(finding->key.class.text), kinds_text(finding->key.kinds).text), "known",
+      finding->known != NULL, "count", (json_int_t)finding->runs);
+  const struct finding *example = finding;
+  while (example && (example->known || example->leader != finding))
+    example = example->next;
+  static const char *const members[] = {"seed", "sentence", "run", "command"};
+  for (size_t i = 0; example && i < ARRAY_SIZE(members); i++)
+    json_object_set(object, members[i], json_object_get(example->document, members[i]));
+  if (finding->known) {
+    json_object_set_new(object, "file", document_text(finding->known));
+    json_object_set(object, "note", json_object_get(finding->document, "note"));
+    return object;
+  }
+  const char *run = document_string(object, "run", ""),
+             *schedule = document_string(finding->shrunk, "schedule", NULL);
+  char *file = path_join(run, finding_file(finding, "finding").text);
+  json_object_set_new(object, "file", document_text(file));
+  json_object_set_new(object, "mark", mark_command(search, finding, file));
+  json_object_set_new(object, "replay",
+                      json_sprintf("assay replay %s%s%s", shell_word(run), schedule ? " --schedule " : "",
+                                   schedule ? shell_word(schedule) : ""));
+  json_object_set(object, "shrunk", finding->shrunk ?: json_null());
+  free(file);
+  return object;
+}
+
+static json_t *findings_json(const struct search *search) {
+  json_t *findings = json_array();
+  size_t new_count = 0;
+  for (const struct finding *at = search->findings.first; at; at = at->next)
+    if (at->leader == at)
+      json_array_insert_new(findings, at->known ? json_array_size(findings) : new_count++,
+                            finding_json(search, at));
+  return findings;
+}
+
+/* ---- What was exercised ---- */
+
+static bool is_excluded(const struct pool_fault *entry) {
+  return !pool_is_allowed(entry) && !pool_was_injected(entry);
+}
+
+static bool is_missed(const struct pool_fault *entry) {
+  return pool_is_usable(entry) && !pool_was_injected(entry);
+}
+
+static bool is_lacking(const struct pool_fault *entry) {
+  return entry->lack && !pool_was_injected(entry);
+}
+
+static bool was_never_passed(const struct pool_fault *entry) {
+  return entry->count > 0 && entry->count_if_valid == 0;
+}
+
+static void append_faults(const struct fault_pool *pool, const char *title,
+                          bool (*test)(const struct pool_fault *), struct bytes *text) {
+  const struct pool_subset subset = pool_select(pool, NULL, test);
+  if (subset.count == 0)
+    return;
+  bytes_append_format(text, " %s: ", title);
+  pool_append_list(pool, &subset, ", ", text);
+  bytes_append_format(text, ".");
+}
+
+static json_t *faults_json(const struct fault_pool *pool) {
+  json_t *rows = json_array();
+  for (const struct pool_fault *entry = pool->faults; entry < pool->faults + pool->count; entry++)
+    if (!is_excluded(entry))
+      json_array_append_new(rows, json_pack("{s:s, s:I, s:I, s:s*}", "name", entry->fault->description.name,
+                                            "count", (json_int_t)entry->count, "in_valid_runs",
+                                            (json_int_t)entry->count_if_valid, "unavailable",
+                                            as_utf8(entry->lack)));
+  return rows;
+}
+
+/* Each run names other faults, so the pool's counts replace the rows of single faults. */
+static json_t *situations_json(const struct search *search) {
+  json_t *rows = json_array(), *row;
+  size_t i;
+  json_array_foreach(search->series.situations, i, row) {
+    if (!text_begins(text_of(document_string(row, "name", "")), text_of("fault:")))
+      json_array_append(rows, row);
+  }
+  return rows;
+}
+
+/* ---- The verdict ---- */
+
+static bool is_reached(const struct fault_pool *pool, const json_t *situations, const char *name) {
+  if (text_begins(text_of(name), text_of("fault:")))
+    return pool_select(pool, name + strlen("fault:"), pool_was_injected).count > 0;
+  if (strcmp(name, "all") != 0)
+    return document_boolean(situations_find(situations, name), "reached", false);
+  for (size_t i = 0; i < json_array_size(situations); i++)
+    if (!document_boolean(json_array_get(situations, i), "reached", false))
+      return false;
+  return pool_select(pool, NULL, is_missed).count == 0;
+}
+
+/* Appends what the user has asked for in vain, and then returns true. */
+static bool append_unmet(const struct search *search, const json_t *situations, struct bytes *text) {
+  const struct settings *settings = search->settings;
+  const struct fault_pool *pool = &search->strategy.pool;
+  const size_t start = text->size;
+  struct words required = {0}, faults = {0};
+  for (size_t i = 0; i < settings->required.count; i++)
+    availability_split(settings->required.items[i], &required);
+  for (size_t i = 0; i < required.count; i++)
+    if (!is_reached(pool, situations, required.items[i]))
+      bytes_append_format(text, " Inconclusive: --require %s was not met.", required.items[i]);
+  if (settings->nemesis_given && !catalogue_is_swarm(settings->nemesis))
+    availability_split(settings->nemesis, &faults);
+  for (size_t i = 0; i < faults.count; i++)
+    if (pool_select(pool, faults.items[i], pool_was_injected).count == 0)
+      bytes_append_format(text, " Inconclusive: no fault of --nemesis %s took effect.", faults.items[i]);
+  words_free(&required);
+  words_free(&faults);
+  return text->size > start;
+}
+
+/* Returns the verdict that applies without a new finding, or NULL for a failure, and appends its cause. */
+static const char *decide(const struct search *search, const json_t *situations, struct bytes *text) {
+  const struct series *series = &search->series;
+  if (!search->is_finished) {
+    bytes_append_format(text, " The search was interrupted.");
+    return "unknown";
+  }
+  if (search->failure)
+    bytes_append_format(text, " The search stopped, because %s.", search->failure);
+  else if (findings_count_new(&search->findings) > 0)
+    return "invalid";
+  else if (search->inconclusive * INCONCLUSIVE_PART > series->done)
+    bytes_append_format(text, " Inconclusive: so were more than a fifth of the runs.");
+  else
+    return append_unmet(search, situations, text) ? "vacuous" : "valid";
+  if (series->counts[RUN_FAILED] > 0 && (search->failure || series->counts[RUN_FAILED] == series->done))
+    return NULL;
+  return series->counts[RUN_VACUOUS] * 2 >= search->inconclusive ? "vacuous" : "unknown";
+}
+
+static void append_counts(const struct search *search, struct bytes *text) {
+  const size_t new_count = findings_count_new(&search->findings);
+  size_t known = 0, seen = 0;
+  for (const struct finding *at = search->findings.first; at && at->known; at = at->next) {
+    known++;
+    seen += at->runs > 0;
+  }
+  if (new_count == 0)
+    bytes_append_format(text, "No new finding");
+  else
+    bytes_append_format(text, "%zu new finding%s", new_count, new_count == 1 ? "" : "s");
+  bytes_append_format(text, " in %" PRIu64 " run%s", search->series.done,
+                      search->series.done == 1 ? "" : "s");
+  series_append_counts(&search->series, text);
+  if (known > 0)
+    bytes_append_format(text, " Known findings that recurred: %zu of %zu.", seen, known);
+}
+
+static void append_gaps(const struct search *search, const json_t *situations, struct bytes *text) {
+  const struct fault_pool *pool = &search->strategy.pool;
+  const struct series *series = &search->series;
+  if (series->counts[RUN_INVALID] > 0 && series->counts[RUN_VALID] == 0)
+    bytes_append_format(text, " No run was valid, so the known findings may hide others.");
+  else
+    append_faults(pool, "Known findings may hide others under", was_never_passed, text);
+  situations_append_missed(text, "Not exercised in any run", situations);
+  append_faults(pool, "Not injected", is_missed, text);
+  append_faults(pool, "Cannot be injected", is_lacking, text);
+  if (pool_select(pool, NULL, is_excluded).count == pool->count)
+    bytes_append_format(text, " The search had no faults.");
+  for (size_t i = 0; i < json_array_size(search->failed_variations); i++)
+    bytes_append_format(text, " Not tested with %s, which failed its trial.",
+                        document_string(json_array_get(search->failed_variations, i), "name", ""));
+}
+
+json_t *search_summary(const struct search *search) {
+  const struct fault_pool *pool = &search->strategy.pool;
+  const struct pool_subset excluded = pool_select(pool, "all", is_excluded);
+  json_t *situations = situations_json(search);
+  struct bytes sentence = {0}, list = {0};
+  append_counts(search, &sentence);
+  const char *verdict = decide(search, situations, &sentence);
+  if (findings_count_new(&search->findings) > 0)
+    verdict = "invalid";
+  else if (search->series.done > search->inconclusive)
+    append_gaps(search, situations, &sentence);
+  pool_append_list(pool, &excluded, ",", &list);
+  json_t *summary = series_json(&search->series, "");
+  json_object_update_new(
+      summary,
+      json_pack("{s:s?, s:o, s:b, s:i, s:I, s:f, s:o, s:o, s:o, s:o, s:O, s:O}", "verdict", verdict,
+                "sentence", take_text(&sentence), "interrupted", !search->is_finished, "not_run", 0,
+                "inconclusive", (json_int_t)search->inconclusive, "seconds",
+                time_seconds_since(search->began_ns), "findings", findings_json(search), "situations",
+                situations, "faults", faults_json(pool), "faults_excluded", take_text(&list), "settings",
+                search->tried_settings, "failed_variations", search->failed_variations));
+  return summary;
+}
+
+void search_store(const struct search *search) {
+  struct error error = {0};
+  json_t *summary = search_summary(search);
+  document_write(search->summary_path, summary, &error);
+  json_decref(summary);
+  for (const struct finding *at = search->findings.first; at; at = at->next) {
+    if (!finding_is_new(at))
+      continue;
+    json_t *document = known_document(at);
+    document_write_in(document_string(at->document, "run", ""), finding_file(at, "finding").text, document,
+                      &error);
+    json_decref(document);
+  }
+  if (error.code != 0)
+    fprintf(stderr, "assay run: warning: %s\n", error.message);
+}
