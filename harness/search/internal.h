@@ -22,6 +22,7 @@ struct search {
   const char *failure; /* Why the search cannot go on, or NULL */
   bool is_finished;
   const struct finding *shrinking;
+  json_t *unavailable;       /* The members "faults_unavailable" of the runs, merged */
   json_t *tried_settings;    /* {"nodes": [3, 1], …} */
   json_t *failed_variations; /* [{"name", "sentence", "command"}] */
 };

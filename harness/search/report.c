@@ -66,19 +66,39 @@ static void print_settings(FILE *out, const json_t *settings) {
   }
 }
 
+/* Faults that are unavailable for the same reason share a line. */
+static void print_faults(FILE *out, const json_t *summary) {
+  static const struct table_column columns[] = {
+      {"fault", "name"}, {"took effect", "count"}, {"in valid runs", "in_valid_runs"}};
+  json_t *rows = json_array(), *lacks = json_object(), *item;
+  const char *reason;
+  size_t i;
+  json_array_foreach(json_object_get(summary, "faults"), i, item) {
+    reason = document_string(item, "unavailable", NULL);
+    if (reason)
+      json_object_set_new(
+          lacks, reason,
+          json_sprintf("%s %s", document_string(lacks, reason, ""), document_string(item, "name", "")));
+    else
+      json_array_append(rows, item);
+  }
+  if (json_array_size(rows) > 0) {
+    fputc('\n', out);
+    table_print(out, columns, ARRAY_SIZE(columns), rows);
+    fprintf(out, "not selected: %s\n", document_string(summary, "faults_excluded", ""));
+  }
+  json_object_foreach(lacks, reason, item) {
+    fprintf(out, "cannot inject%s: %s\n", json_string_value(item), shown(reason));
+  }
+  json_decref(lacks);
+  json_decref(rows);
+}
+
 static void print_coverage(FILE *out, const json_t *summary) {
-  static const struct table_column columns[] = {{"fault", "name"},
-                                                {"took effect", "count"},
-                                                {"in valid runs", "in_valid_runs"},
-                                                {"cannot be injected", "unavailable"}};
   const json_t *item;
   size_t i, listed[RUN_CLASSES] = {0};
   series_print_situations(out, json_object_get(summary, "situations"));
-  if (json_array_size(json_object_get(summary, "faults")) > 0) {
-    fputc('\n', out);
-    table_print(out, columns, ARRAY_SIZE(columns), json_object_get(summary, "faults"));
-    fprintf(out, "Not selected: %s\n", document_string(summary, "faults_excluded", ""));
-  }
+  print_faults(out, summary);
   print_settings(out, json_object_get(summary, "settings"));
   features_print(out, json_object_get(summary, "features"));
   json_array_foreach(json_object_get(summary, "failed_variations"), i, item) {

@@ -182,11 +182,22 @@ static bool is_conclusive(const json_t *result) {
          !situations_first_essential_miss(json_object_get(result, "situations"));
 }
 
+/* Each run is narrow on purpose, so only the summary says what was not exercised. */
+static void print_run(struct series *series, int64_t seed, json_t *result) {
+  const char *sentence = document_string(result, "sentence", ""),
+             *missed = strstr(sentence, " Not exercised: ");
+  json_t *brief = json_copy(result);
+  if (missed && series_class_of(result) == RUN_VALID)
+    json_object_set_new(brief, "sentence", json_stringn(sentence, (size_t)(missed - sentence)));
+  series_print_run(series, seed, brief);
+  json_decref(brief);
+}
+
 static void record(struct search *search, const struct settings *settings, json_t *result,
                    int64_t elapsed_ns) {
   struct series *series = &search->series;
   const enum run_class class = series_class_of(result);
-  series_print_run(series, settings->seed, result);
+  print_run(series, settings->seed, result);
   const bool keeps =
       class == RUN_INVALID ? add_violations(search, result) : series->counts[class] < RUNS_KEPT;
   summary_add_to_junit_as(settings, result, class == RUN_VALID ? "valid" : "skipped", elapsed_ns);
@@ -243,12 +254,14 @@ static void run_planned(struct search *search, const struct planned_run *run) {
   const int64_t began_ns = time_monotonic_ns();
   json_t *result = perform(search, run->settings, run->name);
   const int64_t elapsed_ns = time_monotonic_ns() - began_ns, overhead_ns = elapsed_ns - run->settings.time_ns;
+  if (strcmp(search->settings->cluster.provider_name, "host") != 0) /* That is the user's choice. */
+    json_object_update(search->unavailable, json_object_get(result, "faults_unavailable"));
   if (pool_note_lacks(&search->strategy.pool, result) && series_class_of(result) == RUN_VACUOUS) {
     fprintf(search->series.out, "  continuing with other faults: %s\n",
             shown_lines(document_string(result, "sentence", "")));
     discard(result);
   } else {
-    strategy_record(&search->strategy, run, result, elapsed_ns);
+    strategy_record(&search->strategy, run, result, is_conclusive(result));
     record(search, &run->settings, result, elapsed_ns);
   }
   if (overhead_ns > 0 && (search->overhead_ns == 0 || overhead_ns < search->overhead_ns))
@@ -339,6 +352,7 @@ int search_for_findings(const struct settings *settings) {
                           .summary_path = (char *)path.data,
                           .began_ns = time_monotonic_ns(),
                           .tried_settings = json_object(),
+                          .unavailable = json_object(),
                           .failed_variations = json_array()};
   struct error error = {0};
   series_begin(&search.series, settings);
@@ -353,6 +367,7 @@ int search_for_findings(const struct settings *settings) {
   strategy_free(&search.strategy);
   findings_free(&search.findings);
   json_decref(search.tried_settings);
+  json_decref(search.unavailable);
   json_decref(search.failed_variations);
   free(search.known_directory);
   bytes_free(&path);

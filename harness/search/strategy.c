@@ -13,7 +13,6 @@
 #define LOAD_MS 15000
 #define LOAD_MIN_MS 5000
 #define TRIAL_MS 2000
-#define STRIKE_EVERY_MS 3000
 
 #define STRETCH_STEP 3
 #define STRETCH_MAX 9
@@ -30,6 +29,10 @@ static const struct episode {
   const char *goal;    /* The situation for which its faults may be too short */
   const char *partner; /* Faults that take turns with the others */
   const char *strikes; /* Faults that come at their own pace, and so during the others */
+  int64_t strike_every_ms;
+  const char *premise; /* A fault that must be allowed, because strikes can overlap and hit all nodes */
+  bool needs_full_rate;
+  bool is_long; /* It provokes a race, and each chance takes seconds. */
 } episodes[] = {
     {"isolation", "partition-primary", "partition-one", 1500, 5000, VARIATION_SHORT_TIMEOUT,
      "failover:partition"},
@@ -37,18 +40,21 @@ static const struct episode {
     {"crash", "kill-primary", "kill-one", 1000, 3000, .goal = "failover:kill"},
     {"stall", "pause-primary,partition-stalled", "pause-one", 1000, 4000, VARIATION_LONG_TIMEOUT,
      "failover:pause"},
-    {"power-loss", "disk-power-loss-all", "disk-power-loss-majority", 1500, 300},
+    {"power-loss", "disk-power-loss-all", "disk-power-loss-majority", 1000, 200},
     {SWARM},
-    {"backlog", "disk-slow-all", "disk-slow-one", 200, 1000, VARIATION_ONE_NODE,
-     .strikes = "disk-power-loss-all"},
-    {"transfer", "link-delay", "none", 400, 1500, VARIATION_MANY_CLIENTS, .partner = "membership-transfer"},
+    {"backlog", "disk-power-loss-all", "none", 600, 600, VARIATION_ONE_NODE, .strikes = "disk-slow-all",
+     .strike_every_ms = 800, .needs_full_rate = true},
+    {"transfer", "link-delay", "none", 400, 1500, VARIATION_MANY_CLIENTS, .partner = "membership-transfer",
+     .is_long = true},
     {SWARM},
     {"shutdown", "stop-primary,stop-one", "none", 1000, 500},
-    {"lag", "link-delay", "link", 300, 2000, .strikes = "kill-primary,kill-one"},
+    {"lag", "link-delay", "link", 300, 2000, .strikes = "kill-primary,kill-one", .strike_every_ms = 3000,
+     .premise = "kill-all"},
     {SWARM},
-    {"split", "partition", "none", 500, 2500, VARIATION_OTHER_SIZE,
-     .strikes = "kill-one,disk-power-loss-one"},
-    {"skew", "clock", "none", 300, 4000, .strikes = "partition-primary,partition-one,pause-primary"},
+    {"split", "partition", "none", 500, 2500, VARIATION_OTHER_SIZE, .strikes = "kill-one",
+     .strike_every_ms = 3000, .premise = "kill-all"},
+    {"skew", "clock", "none", 300, 4000, .strikes = "partition-primary,partition-one,pause-primary",
+     .strike_every_ms = 5000},
     {SWARM},
 };
 static_assert(ARRAY_SIZE(episodes) == STRATEGY_EPISODES, "STRATEGY_EPISODES must match the table");
@@ -74,7 +80,7 @@ void strategy_init(struct strategy *strategy, const struct settings *settings) {
     strategy->time_ns = load_between(scaled_ns(strategy, LOAD_MIN_MS), scaled_ns(strategy, LOAD_MS),
                                      settings->search_ns / 20);
   for (size_t i = 0; i < STRATEGY_EPISODES; i++)
-    strategy->episodes[i].stretch = 1;
+    strategy->episodes[i].stretch = episodes[i].is_long ? STRETCH_STEP : 1;
   for (enum variation i = 0; i < VARIATIONS; i++)
     strategy->variations[i] = variation_needs_trial(i) ? VARIATION_UNTRIED : VARIATION_WORKS;
 }
@@ -114,6 +120,7 @@ static bool find_faults(const struct strategy *strategy, const struct episode *e
   if (found->faults.count == 0)
     found->faults = pool_select(pool, episode->substitutes, test);
   if (found->faults.count == 0 || (episode->partner && partner.count == 0) ||
+      (episode->premise && pool_select(pool, episode->premise, test).count == 0) ||
       (episode->strikes && (found->strikes.count == 0 || strategy->settings->paces.count > 0)))
     return false;
   for (size_t i = 0; i < pool->count; i++)
@@ -171,7 +178,7 @@ static void draw_swarm(const struct strategy *strategy, struct random *random, s
   for (size_t i = 0; i < pool->count; i++)
     if (faults->has[i])
       drawn[count++] = pool->faults[i].fault;
-  *tempo = (struct tempo){scaled_ns(strategy, 1000), scaled_ns(strategy, 2000)};
+  *tempo = (struct tempo){scaled_ns(strategy, 800), scaled_ns(strategy, 1600)};
   swarm_draw(random_next(random), drawn, &count, tempo);
   for (size_t i = 0, next = 0; i < pool->count; i++)
     if (next < count && drawn[next] == pool->faults[i].fault)
@@ -194,7 +201,8 @@ static void set_faults(const struct strategy *strategy, struct random *random, i
   struct tempo tempo = {scaled_ns(strategy, episode->interval_ms), scaled_ns(strategy, episode->duration_ms)};
   if (!episode->faults)
     draw_swarm(strategy, random, &found.faults, &tempo);
-  if (episode->goal || random_chance(random, 0.5)) /* Otherwise a longer run has more faults. */
+  /* A longer run has either longer faults or more of them. */
+  if (episode->goal || (!episode->is_long && !episode->strikes && random_chance(random, 0.5)))
     tempo = (struct tempo){tempo.interval_ns * stretch, tempo.duration_ns * stretch};
   const double time_ms = (double)settings->time_ns / 1e6;
   if (!settings->given.fault_interval)
@@ -210,7 +218,7 @@ static void set_faults(const struct strategy *strategy, struct random *random, i
     return;
   pool_append_list(&strategy->pool, &found.strikes, ",", &run->pace);
   bytes_append_format(&run->pace, "=%.0fms",
-                      fmin((double)scaled_ns(strategy, STRIKE_EVERY_MS) / 1e6, time_ms / 2));
+                      fmin((double)scaled_ns(strategy, episode->strike_every_ms) / 1e6, time_ms / 2));
   settings->paces = (struct flag_list){{(const char *)run->pace.data}, 1};
 }
 
@@ -232,6 +240,8 @@ static size_t choose_episode(const struct strategy *strategy) {
     if (episodes[i].faults && repeats_finding(strategy, kinds_of(&strategy->pool, &found.faults) |
                                                             kinds_of(&strategy->pool, &found.strikes)))
       spent_ns *= 3;
+    if (state->doubts == 1 && !state->was_conclusive) /* Its replacement comes at once. */
+      return i;
     if (spent_ns < least_ns) {
       least_ns = spent_ns;
       best = i;
@@ -241,8 +251,18 @@ static size_t choose_episode(const struct strategy *strategy) {
 }
 
 bool strategy_has_tried_all(const struct strategy *strategy) {
-  const size_t next = choose_episode(strategy);
-  return next == STRATEGY_EPISODES || strategy->episodes[next].spent_ns > 0;
+  struct episode_faults found;
+  for (size_t i = 0; i < STRATEGY_EPISODES; i++)
+    if (strategy->episodes[i].spent_ns == 0 && find_faults(strategy, &episodes[i], VARIATION_NONE, &found))
+      return false;
+  return true;
+}
+
+const char *strategy_doubtful_episode(const struct strategy *strategy) {
+  for (size_t i = 0; i < STRATEGY_EPISODES; i++)
+    if (strategy->episodes[i].doubts > 1 && !strategy->episodes[i].was_conclusive)
+      return episodes[i].name;
+  return NULL;
 }
 
 static void vary(const struct strategy *strategy, struct random *random, struct planned_run *run) {
@@ -283,12 +303,13 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
   struct settings *settings = &run->settings;
   run->name = episodes[run->episode].name;
   settings->seed = seed;
-  if (strategy->runs > 0) /* The first run shows whether the system works as it is described. */
+  /* The first run and a replacement show whether the system works as it is described. */
+  if (strategy->runs > 0 && (state->doubts == 0 || state->was_conclusive))
     vary(strategy, &random, run);
 
   /* Some bugs need a long fault or much data, whatever the situations say. */
   int64_t stretch = state->stretch;
-  while (state->spent_ns > strategy->time_ns * stretch && stretch < STRETCH_MAX &&
+  while (state->spent_ns >= strategy->time_ns * stretch && stretch < STRETCH_MAX &&
          random_chance(&random, 0.25))
     stretch *= STRETCH_STEP;
   const int64_t share_ns = settings->search_ns / RUNS_MIN;
@@ -296,7 +317,7 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
     settings->time_ns =
         load_between(strategy->time_ns, strategy->time_ns * stretch, share_ns < left_ns ? share_ns : left_ns);
 
-  double rate = rates[random_below(&random, ARRAY_SIZE(rates))];
+  double rate = episodes[run->episode].needs_full_rate ? 0 : rates[random_below(&random, ARRAY_SIZE(rates))];
   if (run->load == VARIATION_MANY_CLIENTS) /* Idle clients keep asking while others wait for a response. */
     rate = 1000;
   else if (rate == 0 && settings->time_ns > strategy->time_ns)
@@ -328,21 +349,28 @@ static bool has_missed(const json_t *result, const char *situation) {
 }
 
 void strategy_record(struct strategy *strategy, const struct planned_run *run, const json_t *result,
-                     int64_t elapsed_ns) {
-  assert(elapsed_ns > 0);
+                     bool is_conclusive) {
+
   const struct settings *settings = strategy->settings;
   const char *goal = episodes[run->episode].goal;
   struct episode_state *state = &strategy->episodes[run->episode];
   const int exit_code = verdict_result_exit_code(result);
   strategy->runs++;
-  state->spent_ns += exit_code == EXIT_VALID || exit_code == EXIT_INVALID ? elapsed_ns : 2 * elapsed_ns;
+  state->spent_ns += (is_conclusive ? 1 : 2) * run->settings.time_ns;
+  state->was_conclusive |= is_conclusive;
+  state->doubts += !is_conclusive && episodes[run->episode].faults && !has_missed(result, "fault") &&
+                   !has_missed(result, "disk-data");
   if (exit_code == EXIT_UNKNOWN && !has_fixed_time(settings) &&
       strategy->time_ns < 4 * scaled_ns(strategy, LOAD_MS) &&
       (has_missed(result, "operations") || has_missed(result, "writes")))
     strategy->time_ns =
         load_between(strategy->time_ns, 2 * strategy->time_ns, settings->search_ns / RUNS_MIN);
-  if (!goal || !situations_find(json_object_get(result, "situations"), goal) || state->is_abandoned)
+  if (!goal || state->is_abandoned || run->settings.cluster.nodes == 1)
     return;
+  if (!situations_find(json_object_get(result, "situations"), goal)) { /* The leader is unknown. */
+    state->stretch = state->stretch == 1 ? STRETCH_STEP : 1;
+    return;
+  }
   state->has_missed = has_missed(result, goal);
   state->has_reached |= !state->has_missed;
   if (!state->has_missed || exit_code == EXIT_INVALID || (state->has_reached && state->stretch > 1))

@@ -17,7 +17,9 @@ struct strategy {
   const struct settings *settings;
   struct fault_pool pool;
   struct episode_state {
-    int64_t spent_ns;
+    int64_t spent_ns; /* The sum of its loads; inconclusive ones count twice */
+    int64_t doubts;   /* Its runs that were inconclusive although their faults had an effect */
+    bool was_conclusive;
     int64_t stretch; /* Multiplies the run and its faults, so that they outlast the system's timeouts */
     bool has_missed, has_reached, is_abandoned; /* These refer to the episode's goal. */
   } episodes[STRATEGY_EPISODES];
@@ -49,9 +51,13 @@ void planned_run_free(struct planned_run *run);
 struct settings strategy_trial(const struct strategy *strategy, enum variation variation, int64_t seed);
 
 void strategy_record(struct strategy *strategy, const struct planned_run *run, const json_t *result,
-                     int64_t elapsed_ns);
+                     bool is_conclusive);
 
 /* Returns true once each possible episode has had a run. */
 bool strategy_has_tried_all(const struct strategy *strategy);
+
+/* Returns the name of an episode whose runs were all inconclusive, or NULL. Its faults may break the system.
+ */
+const char *strategy_doubtful_episode(const struct strategy *strategy);
 
 #endif

@@ -169,6 +169,7 @@ static bool append_unmet(const struct search *search, const json_t *situations, 
 /* Returns the verdict that applies without a new finding, or NULL for a failure, and appends its cause. */
 static const char *decide(const struct search *search, const json_t *situations, struct bytes *text) {
   const struct series *series = &search->series;
+  const char *episode = strategy_doubtful_episode(&search->strategy);
   if (!search->is_finished) {
     bytes_append_format(text, " The search was interrupted.");
     return "unknown";
@@ -178,7 +179,10 @@ static const char *decide(const struct search *search, const json_t *situations,
   else if (findings_count_new(&search->findings) > 0)
     return "invalid";
   else if (search->inconclusive * INCONCLUSIVE_PART > series->done)
-    bytes_append_format(text, " Inconclusive: so were more than a fifth of the runs.");
+    bytes_append_format(text, " Inconclusive: more than a fifth of the runs tested too little or failed.");
+  else if (episode)
+    bytes_append_format(text, " Inconclusive: every run of the episode %s tested too little or failed.",
+                        episode);
   else
     return append_unmet(search, situations, text) ? "vacuous" : "valid";
   if (series->counts[RUN_FAILED] > 0 && (search->failure || series->counts[RUN_FAILED] == series->done))
@@ -212,7 +216,7 @@ static void append_gaps(const struct search *search, const json_t *situations, s
   else
     append_faults(pool, "Known findings may hide others under", was_never_passed, text);
   situations_append_missed(text, "Not exercised in any run", situations);
-  append_faults(pool, "Not injected", is_missed, text);
+  append_faults(pool, "In no conclusive run", is_missed, text);
   append_faults(pool, "Cannot be injected", is_lacking, text);
   if (pool_select(pool, NULL, is_excluded).count == pool->count)
     bytes_append_format(text, " The search had no faults.");
@@ -242,6 +246,7 @@ json_t *search_summary(const struct search *search) {
                 time_seconds_since(search->began_ns), "findings", findings_json(search), "situations",
                 situations, "faults", faults_json(pool), "faults_excluded", take_text(&list), "settings",
                 search->tried_settings, "failed_variations", search->failed_variations));
+  json_object_set(summary, "faults_unavailable", search->unavailable);
   return summary;
 }
 

@@ -11,6 +11,7 @@ assay_test(harness-situations ../situations/test/situations_test.c ../situations
   ${CMAKE_SOURCE_DIR}/workloads/test/file_system.c LINK harness-test assay-check-oracle)
 assay_test(harness-replay ../replay/test/class_test.c ../replay/test/recurrence_test.c ../replay/test/fault_search_test.c
   LINK harness-test)
+assay_test(harness-search ../search/test/findings_test.c ../search/test/strategy_test.c LINK harness-test)
 assay_test(harness-system-copy ../system/test/copy_test.c LINK harness-test)
 assay_test(harness-recovery ../runner/test/recovery_test.c LINK harness-test)
 assay_test(harness-losses losses_test.c LINK harness-test assay-check-oracle)
@@ -39,6 +40,8 @@ assay_e2e_test(released_models)
 assay_e2e_test(released_targets)
 assay_e2e_test(untrusted_run)
 assay_e2e_test(confirm)
+assay_e2e_test(search)
+assay_e2e_test(search_live)
 assay_e2e_test(bug_report)
 if(NOT ASSAY_SANITIZE) # The test links the installed library without a sanitizer's runtime.
   assay_e2e_test(released_header)

@@ -82,3 +82,34 @@ Test(class, a_log_error_of_a_release_is_compared_by_its_line) {
   cr_expect(recurs("'violation': 'log', 'log_errors': [{'line': '09:30 ERROR late'}]", replay));
   cr_expect_not(recurs("'violation': 'log', 'log_errors': [{'line': '09:30 ERROR full'}]", replay));
 }
+
+static void expect_split(const char *members, enum crash_policy policy, const char *expected) {
+  json_t *result = invalid(members), *parts = class_split(result, policy);
+  struct bytes names = {0};
+  for (size_t i = 0; i < json_array_size(parts); i++) {
+    const json_t *part = json_array_get(parts, i);
+    bytes_append_format(&names, "%s;", class_name(part).text);
+    cr_expect(class_recurs(part, result) && class_exists(class_name(part).text), "%s",
+              (const char *)names.data);
+  }
+  cr_expect_str_eq((const char *)names.data, expected);
+  bytes_free(&names);
+  json_decref(parts);
+  json_decref(result);
+}
+
+Test(class, the_worst_violation_hides_no_other) {
+  const char *all =
+      HISTORY("lost write") READ("'lost': 1") CRASH("SIGSEGV", "null") LOG("'ERROR late', 'PANIC now'");
+  expect_split(all, CRASHES_WITHOUT_FAULT,
+               "lost data;crash: SIGSEGV;log error: ERROR late;log error: PANIC now;");
+  expect_split(all, CRASHES_IGNORE, "lost data;log error: ERROR late;log error: PANIC now;");
+  expect_split("'violation': 'log'" LOG("'ERROR no peer a', 'ERROR no peer b', 'PANIC'"), CRASHES_FAIL,
+               "log error: ERROR no peer a;log error: PANIC;");
+  expect_split(NOT_LIVE("crashing") CRASH("exit status 1", "null"), CRASHES_FAIL, "failed restart;");
+  expect_split(HISTORY("write skew") ", 'phenomenon': 'G2-item', 'liveness': 'not live'", CRASHES_FAIL,
+               "inconsistent responses: G2-item;no recovery;");
+  expect_split("'violation': 'probe', 'features': [{'name': 'list', 'result': 'violated'},"
+               "{'name': 'put', 'result': 'holds'}, {'name': 'If-Match', 'result': 'ignored'}]",
+               CRASHES_FAIL, "broken feature: list;broken feature: If-Match;");
+}

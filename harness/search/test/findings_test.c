@@ -1,0 +1,62 @@
+/* Compares the groups of random violations with their definition. */
+#include <criterion/criterion.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "harness/search/findings.h"
+
+static bool covers(const struct finding *one, const struct finding *other) {
+  return strcmp(one->key.class.text, other->key.class.text) == 0 && (one->key.kinds & ~other->key.kinds) == 0;
+}
+
+/* A violation is new if no known finding, no smaller violation and no equal earlier one covers it. */
+static void check_groups(const struct findings *findings) {
+  for (const struct finding *at = findings->first; at; at = at->next) {
+    bool is_new = !at->known, is_known = false, is_earlier = true;
+    int64_t members = 0;
+    for (const struct finding *other = findings->first; other; other = other->next) {
+      is_earlier &= other != at;
+      is_new &= !covers(other, at) || (!is_earlier && covers(at, other));
+      is_known |= other->known && covers(other, at);
+      members += !other->known && other->leader == at;
+    }
+    cr_assert_eq(finding_is_new(at), is_new);
+    cr_assert_eq(at->leader->known != NULL, is_known);
+    cr_assert(covers(at->leader, at));
+    cr_assert_eq(at->runs, members);
+  }
+}
+
+Test(findings, groups_follow_their_definition) {
+  struct random random;
+  random_seed(&random, 1);
+  for (int round = 0; round < 300; round++) {
+    struct findings findings = {0};
+    for (int i = 0; i < 10; i++) {
+      struct finding entry = {.key.kinds = (unsigned)random_below(&random, 16),
+                              .known = i < round % 3 ? xstrdup("file") : NULL};
+      snprintf(entry.key.class.text, sizeof entry.key.class.text, "%s",
+               random_chance(&random, 0.5) ? "lost data" : "crash");
+      struct finding *added = findings_add(&findings, entry);
+      if (random_chance(&random, 0.2)) {
+        added->key.kinds &= (unsigned)random_next(&random);
+        findings_regroup(&findings);
+      }
+    }
+    check_groups(&findings);
+    findings_free(&findings);
+  }
+}
+
+Test(findings, kinds_survive_their_file) {
+  for (const struct fault_description *fault = fault_list(); fault->name; fault++) {
+    json_t *names = kinds_json(kinds_of_fault(fault->name));
+    unsigned kinds = 0;
+    for (size_t i = 0; i < json_array_size(names); i++)
+      kinds |= kinds_named(json_string_value(json_array_get(names, i)));
+    cr_expect(kinds != 0 && kinds == kinds_of_fault(fault->name), "%s", fault->name);
+    json_decref(names);
+  }
+  cr_expect(kinds_include(kinds_of_fault("disk-power-loss-one"), kinds_of_fault("kill-all")));
+  cr_expect_not(kinds_include(kinds_of_fault("kill-all"), kinds_of_fault("disk-power-loss-one")));
+}

@@ -1,0 +1,95 @@
+#!/usr/bin/env bash
+# Tests how a search groups, shrinks and judges the results of its runs.
+source "$(dirname "$0")/lib.sh"
+cd "$scratch" || exit 1
+
+# A search executes the `assay` in its own directory. This stub injects each requested fault once. BUGS has words such as
+# pause:lost, which add a result to the runs whose command or faults match the pattern.
+mkdir bin 'my db'
+cp "$assay" bin/search
+printf 'start true\nclient true\nmodel register\nfaults kill-all,pause-one,partition-one,stop-one\n' >'my db/system'
+cat >bin/assay <<'END'
+#!/usr/bin/python3 -S
+import json, os, re, sys
+words = [part for word in sys.argv[2:] for part in (word.split("=", 1) if word.startswith("--") else [word])]
+flags = dict(zip(words, words[1:]))
+faults = re.findall(r"[a-z]+-[a-z]+", flags.get("--nemesis", "") + " " + flags.get("--fault-every", ""))
+if "--schedule" in flags:
+    faults = [entry["fault"] for entry in json.load(open(flags["--schedule"]))["faults"]]
+run = os.path.abspath(f"store/my-db/{os.getpid()}")
+result = {"verdict": "valid", "history_verdict": "valid", "sentence": "<b>", "ok": 9, "run": run, "seed": int(flags["--seed"]),
+          "command": " ".join(words), "faults": {name: {"installed": 1} for name in faults},
+          "situations": [{"name": "overlap", "reached": "pause-one" in faults}, {"name": "failover", "reached": False}]}
+results = {
+    "lost": {"verdict": "invalid", "violation": "history", "final_read": {"lost": 1}},
+    "alarm": {"verdict": "invalid", "violation": "log", "log_errors": [{"messages": ["ALARM late"]}]},
+    "dead": {"verdict": "invalid", "violation": "liveness", "liveness": "not live"},
+    "vacuous": {"verdict": "vacuous", "situations": [{"name": "final-read", "reached": False, "essential": True}]},
+    "failed": {"verdict": None, "ok": 0},
+    "refused": {"verdict": "vacuous", "ok": 0, "faults": {}, "faults_unavailable": {"partition-one": "no namespaces"}}}
+for pattern, name in (bug.split(":") for bug in os.environ["BUGS"].split()):
+    if re.search(pattern, "_".join(words + faults)):
+        result |= results[name] if name in results else os.kill(os.getppid(), int(name)) or {}
+os.makedirs(run)
+schedule = {"schedule": 1, "faults": [{"fault": name, "at_ms": 1000, "for_ms": 9} for name in faults]}
+for name, document in ("result", result), ("schedule", schedule), ("test", {"arguments": ["assay", *sys.argv[1:]], "time_ns": 10**10}):
+    json.dump(document, open(f"{run}/{name}.json", "w"))
+print(json.dumps(result))
+END
+chmod +x bin/assay
+summary=store/search-my-db.json
+
+given() { # BUGS CODE TEXT ARGUMENTS…
+  rm -rf store
+  BUGS=$1 expect "$2" "$3" bin/search run --system './my db' --for 1h --seeds 1..14 --junit junit.xml "${@:4}"
+  if grep -qE '<(failure|error)' junit.xml; then [ "$2" -ne 0 ]; else [ "$2" -eq 0 ]; fi || fail "JUnit disagrees for: $*"
+}
+findings() { expect 0 "^$1\$" jq -r '[.findings[] | "\(if .known then "known" else "new" end) \(.class) \(.faults | join("+"))"] | join("; ")' $summary; }
+mark() { eval "$(jq -r '.findings[0].mark' $summary)"; }
+
+given '' 0 'No new finding in 14 runs: 14 valid. Not exercised in any run: failover\.$' --require overlap,fault:kill
+[ "$(ls store/my-db | wc -l)" -eq 3 ] || fail "the search did not keep three valid runs"
+given '' 2 'require failover was not met' --require failover --seeds 1
+given '' 0 'In no conclusive run: pause-one, kill-all, stop-one' --seeds 1
+
+# Two bugs of one class, and a third that occurs only beside the first.
+bugs='kill:alarm kill:lost pause:lost'
+given "$bugs" 1 'to 1 of 1 faults; it then recurred in 5 of 5'
+findings 'new lost data kill; new log error: ALARM late kill; new lost data pause'
+expect 0 '^3$' xmllint --xpath 'count(//failure)' junit.xml
+mark
+given "$bugs" 1 'in 2 runs: 1 invalid, 1 valid' --stop-at-first
+findings 'new log error: ALARM late kill; known lost data kill'
+mark
+given "$bugs" 1 '^New finding.*lost data .pause' --stop-at-first
+mark
+given "$bugs" 0 'recurred: 3 of 3. Known findings may hide others under: pause-one, kill-all\.'
+given '' 0 '^Known finding, in 0 runs: lost data .kill' --seeds 1
+given 'stop-one:lost' 1 '^New finding.*lost data .stop'
+given '.:vacuous .:alarm' 2 'more than a fifth' --seeds 1..2
+for mistake in 'del(.faults)' '.faults = ["kil"]' '.faults = "kill"' '.class = "loss"' '.finding = 2' '.fault = []'; do
+  jq -n "{finding: 1, class: \"lost data\", faults: []} | $mistake" >'my db/known/mine.json'
+  given '' 64 'known/mine.json'
+done
+rm -r 'my db/known'
+given '' 64 'nowhere' --known nowhere
+
+given '.:lost' 1 '1 new finding in 3 runs' --seeds 1..3
+findings 'new lost data '
+
+given 'seed_2_:vacuous' 0 '1 vacuous, 13 valid'
+given 'seed_[246]_:vacuous' 2 'more than a fifth'
+given 'seed_[23]_:vacuous' 2 'every run of the episode outage' --seeds 1..10
+given '.:failed' 3 'in 1 run: 1 failed'
+given 'seed_[2-9]:failed' 3 'five runs in a row'
+given 'nodes_5:dead' 0 'Not tested with another cluster size'
+given 'nodes_5:lost' 1 'again .*--nodes 5'
+given 'partition:refused' 0 '2 valid.*Cannot be injected: partition-one' --seeds 1..2
+given 'partition:refused' 2 'no fault of --nemesis partition-one' --seeds 1 --nemesis partition-one,kill-all
+given 'partition:refused' 2 'none of the faults can be injected' --nemesis partition-one
+
+given 'seed_2_:15' 2 'interrupted'
+given 'partition:lost seed_2_:15' 1 '1 new finding.*interrupted'
+given 'partition:lost seed_2_:9' 137 ''
+findings 'new lost data partition'
+finish
