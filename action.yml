@@ -4,11 +4,14 @@ description: Test a replicated service for linearizability under faults, or chec
 
 inputs:
   system:
-    description: The directory that describes your system, or the name of a shipped system. Set either this or `histories`.
+    description: The directory that describes your system, or the name of a shipped system. Omit it with `histories`, `--s3` or `--dir`.
+    default: ""
+  for:
+    description: The time budget of a search, such as `30m`. It varies the faults and settings, and fails only for new findings.
     default: ""
   seeds:
-    description: With `system`, a seed or a range of seeds. Each seed is one run.
-    default: "1..3"
+    description: A seed or a range of seeds. Each seed is one run. The default is `1..3`, or random seeds with `for`.
+    default: ""
   histories:
     description: History files to check, one path or glob pattern per line.
     default: ""
@@ -41,7 +44,7 @@ outputs:
     description: 0 for `valid`, 1 for `invalid`, 2 for `inconclusive`, and 3 or 64 for `error`.
     value: ${{ steps.finish.outputs.exit-code }}
   failed-seeds:
-    description: The seeds whose run was not valid, separated by spaces.
+    description: The seeds whose run failed the job, separated by spaces.
     value: ${{ steps.finish.outputs.failed-seeds }}
   junit:
     description: The path of the JUnit report.
@@ -60,6 +63,7 @@ runs:
       run: exec "$GITHUB_ACTION_PATH/ci/action" setup
       env:
         INPUT_SYSTEM: ${{ inputs.system }}
+        INPUT_FOR: ${{ inputs.for }}
         INPUT_SEEDS: ${{ inputs.seeds }}
         INPUT_HISTORIES: ${{ inputs.histories }}
         INPUT_ARGUMENTS: ${{ inputs.arguments }}
@@ -70,7 +74,7 @@ runs:
 
     - id: restore
       name: Restore the build
-      uses: actions/cache/restore@v4
+      uses: actions/cache/restore@v5
       with:
         path: ${{ steps.setup.outputs.prefix }}
         key: ${{ steps.setup.outputs.cache-key }}
@@ -86,7 +90,7 @@ runs:
     # actions/cache would save only at the end of a job that passes.
     - name: Save the build
       if: steps.restore.outputs.cache-hit != 'true'
-      uses: actions/cache/save@v4
+      uses: actions/cache/save@v5
       with:
         path: ${{ steps.setup.outputs.prefix }}
         key: ${{ steps.setup.outputs.cache-key }}
@@ -98,6 +102,7 @@ runs:
       env:
         ASSAY_PREFIX: ${{ steps.setup.outputs.prefix }}
         INPUT_SYSTEM: ${{ inputs.system }}
+        INPUT_FOR: ${{ inputs.for }}
         INPUT_SEEDS: ${{ inputs.seeds }}
         INPUT_HISTORIES: ${{ inputs.histories }}
         INPUT_ARGUMENTS: ${{ inputs.arguments }}
@@ -115,7 +120,7 @@ runs:
 
     - name: Upload the failures
       if: always() && steps.test.outputs.results != '' && steps.finish.outputs.verdict != 'valid'
-      uses: actions/upload-artifact@v4
+      uses: actions/upload-artifact@v6
       with:
         name: ${{ inputs.artifact-name || steps.test.outputs.artifact-name }}
         path: ${{ steps.test.outputs.results }}

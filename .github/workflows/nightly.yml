@@ -17,7 +17,7 @@ jobs:
       tasks: ${{ steps.plan.outputs.tasks }}
       bookworm: ${{ steps.plan.outputs.bookworm }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - id: plan
@@ -27,7 +27,7 @@ jobs:
           # These jobs depend on Debian 12's versions of servers, linters and libraries.
           bookworm=$(grep -nE '^(gallery/|tests/lint |tests/packages )' night/tasks.txt | cut -d: -f1 | paste -sd,)
           echo "bookworm=[$bookworm]" >>"$GITHUB_OUTPUT"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: night-plan
           path: night
@@ -54,10 +54,10 @@ jobs:
           apt-get update
           apt-get install -y --no-install-recommends git ca-certificates zstd
           git config --system safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           name: night-plan
           path: night
@@ -65,7 +65,7 @@ jobs:
       - id: task
         run: echo "kind=$(sed -n "${TASK}s|/.*||p" night/tasks.txt)" >>"$GITHUB_OUTPUT"
       - if: steps.task.outputs.kind == 'guided'
-        uses: actions/cache@v4
+        uses: actions/cache@v5
         with:
           path: build/corpus
           key: corpus-${{ github.run_id }}-${{ github.run_attempt }}
@@ -78,7 +78,7 @@ jobs:
       # With `exec`, the script gets the signal when the job is cancelled or times out.
       - run: exec ci/nightly --task "$TASK" --output night
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: night-${{ matrix.task }}-${{ github.run_attempt }}
           path: |
@@ -100,10 +100,10 @@ jobs:
           apt-get update
           apt-get install -y --no-install-recommends git ca-certificates python3
           git config --system safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           pattern: night-*
           merge-multiple: true
@@ -114,7 +114,7 @@ jobs:
       - if: always()
         run: cat night/summary.md >>"$GITHUB_STEP_SUMMARY"
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: summary-${{ github.run_attempt }}
           path: night/*.*

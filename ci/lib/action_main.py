@@ -11,10 +11,11 @@ import secrets
 import subprocess
 import sys
 import traceback
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict
 from pathlib import Path
 
-from action_run.results import Row, copy_histories, history_row, pack_runs, reconcile_junit, run_rows
+from action_run.results import Request, Row, copy_histories, history_row, pack_runs, reconcile_junit, run_rows
+from action_run.search import read_search, search_rows
 from action_run.summary import Outcome, summary
 from nightly_run import files
 from nightly_run.escape import one_line
@@ -23,16 +24,6 @@ from nightly_run.script import STOP_SIGNALS, ignore_stop_signals, on_signals, sh
 from nightly_run.stored import wait_until_unlocked
 
 USAGE_ERROR = 64
-
-
-@dataclass
-class Request:
-    """What the report needs to know about the test. It is stored as WORK/request.json."""
-
-    assay: str = ""
-    system: str = ""
-    arguments: list[str] = field(default_factory=list)
-    with_cores: bool = False
 
 
 def annotate(level: str, message: str) -> None:
@@ -71,7 +62,9 @@ def run_assay(work: Path, command: list[str]) -> int:
 def decide(work: Path, request: Request, status: int, ending: str) -> Outcome:
     """Derives the exit code from the rows, the JUnit report and the exit status together, so that all of them agree."""
     output, junit = work / "stdout", work / "results/junit.xml"
-    if request.system:
+    if search := read_search(work / "store"):
+        rows = search_rows(search, output)
+    elif request.makes_runs:
         rows = run_rows(request.assay, output, work / "store")
     else:
         rows = [history_row(result) for result in files.scan_records(output)]
@@ -82,7 +75,7 @@ def decide(work: Path, request: Request, status: int, ending: str) -> Outcome:
         reconcile_junit(junit, problems)
     code = worst_code(row.verdict for row in rows + problems)
     assert code != 0 or status == 0
-    return Outcome(USAGE_ERROR if (code, status) == (3, USAGE_ERROR) else code, rows, problems)
+    return Outcome(USAGE_ERROR if (code, status) == (3, USAGE_ERROR) else code, rows, problems, search)
 
 
 def report(work: Path, status: int, ending: str) -> Outcome:
@@ -90,13 +83,15 @@ def report(work: Path, status: int, ending: str) -> Outcome:
     results = work / "results"
     outcome = decide(work, request, status, ending)
     log = files.split_lines(files.read_text(results / "assay.log"))
-    lines = list(summary(outcome, log, request.system, request.arguments))
+    lines = list(summary(outcome, log, request))
+    if outcome.search:
+        files.write_lines(results / "search.json", [files.to_json(outcome.search)])
     files.write_lines(results / "summary.md", lines)
     kept = [row for row in outcome.failed if row.path]
-    lost = pack_runs(request.assay, kept, results, request.with_cores) if request.system else copy_histories(kept, results)
+    lost = pack_runs(request.assay, kept, results, request.with_cores) if request.makes_runs else copy_histories(kept, results)
     for warning in (*outcome.warnings, *lost):
         annotate("warning", warning)
-    seeds = " ".join(row.name for row in outcome.failed if request.system)
+    seeds = " ".join(dict.fromkeys(row.name for row in outcome.failed if request.makes_runs and row.name.isdigit()))
     values = {"verdict": outcome.verdict, "exit-code": outcome.exit_code, "failed-seeds": seeds}
     outputs = [f"{name}<<end\n{value}\nend" for name, value in values.items()]
     files.write_lines(Path(os.environ["GITHUB_STEP_SUMMARY"]), lines, "a")
@@ -113,7 +108,8 @@ def main(step: str, directory: str, number: str, *words: str) -> int:
         wait_until_unlocked(work / "stdout")
         return report(work, int(number), words[0]).exit_code
     arguments = list(words[len(words) - int(number) :])
-    request = Request(words[0], os.environ.get("INPUT_SYSTEM", ""), arguments, os.environ.get("INPUT_WITH_CORES") == "true")
+    with_cores = os.environ.get("INPUT_WITH_CORES") == "true"
+    request = Request(words[0], os.environ.get("INPUT_SYSTEM", ""), arguments, with_cores, words[1] == "run")
     files.replace_file(work / "request.json", [files.to_json(asdict(request))])
     status = run_assay(work, list(words))
     try:

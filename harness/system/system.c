@@ -239,10 +239,28 @@ static int run_fetch_script(const struct system_description *system, struct erro
   return error_set(error, ERR_IO, "%s/fetch.sh failed (%s)", system->directory, how);
 }
 
+struct fetch_settings {
+  const char *name;
+  bool if_needed;
+};
+
+static bool needs_fetching(const struct system_description *system) {
+  struct error missing = {0};
+  char *script = system_fetch_script(system);
+  const bool needs = script && (system->needs.count == 0 || system_check_needs(system, &missing) != 0);
+  free(script);
+  return needs;
+}
+
 static int fetch_system(void *context, struct error *error) {
+  const struct fetch_settings *settings = context;
   struct system_description *system;
-  if (system_find(*(const char **)context, &system, error) != 0)
+  if (system_find(settings->name, &system, error) != 0)
     return ERR_BAD_INPUT;
+  if (settings->if_needed && !needs_fetching(system)) {
+    system_free(system);
+    return 0;
+  }
   int status = run_fetch_script(system, error);
   if (status == 0 && system_check_needs(system, error) != 0)
     status = ERR_UNAVAILABLE;
@@ -253,16 +271,20 @@ static int fetch_system(void *context, struct error *error) {
 }
 
 static int fetch_system_command(int argc, char **argv) {
-  const char *name;
+  struct fetch_settings settings = {0};
+  const struct flag flags[] = {
+      {"if-needed", FLAG_BOOL, &settings.if_needed, NULL,
+       "do nothing if there is no fetch.sh, or if everything in the key 'needs' is installed", 0, 0}};
   return command_run(
       &(struct command_frame){
           .program = "assay system fetch",
           .summary = "Downloads and builds a system that has no package, by running fetch.sh in its folder.\n"
                      "Exit codes: 0 the system is ready, 3 it is not, 64 usage error.",
           .positional = "SYSTEM",
-          .values = {&name},
+          .values = {&settings.name},
+          FLAGS(flags),
           .run = fetch_system,
-          .context = &name},
+          .context = &settings},
       argc, argv);
 }
 

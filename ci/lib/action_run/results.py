@@ -5,6 +5,7 @@ import os
 import re
 import shutil
 import subprocess
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -17,6 +18,17 @@ from nightly_run.stored import recover_result, stored_runs
 
 EMPTY_JUNIT = '<testsuites name="assay" failures="0" errors="0"><testsuite name="assay" failures="0" errors="0"/></testsuites>'
 DUMP_SIGNATURES = (b"\x7fELF", b"JAVA PROFILE")
+
+
+@dataclass
+class Request:
+    """What the report needs to know about the test. It is stored as WORK/request.json."""
+
+    assay: str = ""
+    system: str = ""
+    arguments: list[str] = field(default_factory=list)
+    with_cores: bool = False
+    makes_runs: bool = False  # False if it checks histories
 
 
 @dataclass
@@ -76,9 +88,12 @@ def reconcile_junit(path: Path, rows: list[Row]) -> list[Row]:
 
 
 def pack_runs(assay: str, rows: list[Row], results: Path, with_cores: bool) -> Iterator[str]:
-    """Yields a warning for each run that could not be packed."""
-    for row in rows:
-        flags = ["--force", "--output", str(results / f"seed-{row.name}.tar.gz"), *(["--with-cores"] if with_cores else [])]
+    """Yields a warning for each run that could not be packed. The findings of a search can share a run or a seed."""
+    seeds: Counter[str] = Counter()
+    for row in {row.path: row for row in rows}.values():
+        seeds[row.name] += 1
+        name = row.name if seeds[row.name] == 1 else f"{row.name}-{seeds[row.name]}"
+        flags = ["--force", "--output", str(results / f"seed-{name}.tar.gz"), *(["--with-cores"] if with_cores else [])]
         with contextlib.suppress(OSError, subprocess.CalledProcessError), open(results / "assay.log", "ab") as log:
             subprocess.run([assay, "pack", row.path, *flags], stdout=subprocess.DEVNULL, stderr=log, check=True)
             continue

@@ -197,6 +197,34 @@ class ActionTest(unittest.TestCase):
             self.assertIn("counterexample.jsonl", [Path(name).name for name in pack.getnames()])
         self.assertIn(f"    assay run --system ./toy --seed 7 {SHORT_RUN}\n", job.summary)
 
+    def test_search_fails_only_for_a_new_finding(self):
+        self.copy_toy(FORGETFUL)
+        inputs = {"system": "./toy", "for": "1s", "arguments": SHORT_RUN, "artifact-name": "mine"}
+        job = self.use(inputs)
+        self.assert_result(job, 1, "invalid")
+        self.assertLess({"search.json", f"seed-{job.outputs['failed-seeds']}.tar.gz"}, set(job.artifacts["mine"]))
+        (self.workspace / "toy/known").mkdir()
+        (self.workspace / "toy/known/loss.json").write_text(job.summary.splitlines()[-1])
+        job = self.use(inputs)
+        self.assert_result(job, 0, "valid")
+        self.assertRegex(job.summary, "### Known: lost data.*\n\nRuns with this finding: 1")
+
+    def test_directory_needs_no_system(self):
+        job = self.use({"for": "1s", "arguments": "--dir=. --time 1s --final 0s --floor 100000000"})
+        self.assert_result(job, 2, "inconclusive")
+        self.assertRegex(job.summary, r"\| \d+ \| vacuous \|")
+        self.assertNotIn("sudo", job.calls)
+        self.assertEqual(self.use({"system": ".", "arguments": "--dir ."}).status, 64)
+        self.assertEqual(self.use({"for": "30", "arguments": "--dir ."}).status, 64)
+
+    def test_system_is_fetched_if_it_needs_that(self):
+        self.copy_toy("values = {}")
+        with open(self.workspace / "toy/system", "a") as description:
+            description.write("needs ./fetched\n")
+        for script, status, verdict in (("exit 1", 3, "error"), ("cp fetch.sh fetched", 0, "valid"), ("exit 1", 0, "valid")):
+            write_script(self.workspace / "toy/fetch.sh", script)
+            self.assert_result(self.use({"system": "./toy", "seeds": "1", "arguments": SHORT_RUN + " --floor 1"}), status, verdict)
+
     def test_core_dump_is_uploaded_only_on_request(self) -> None:
         # The server writes the dump itself, because kernel.core_pattern may send a real one elsewhere.
         self.copy_toy(FORGETFUL + r'; open("core", "w").write("\x7fELF".ljust(16) + "\4\0" + str(os.environ))')

@@ -49,7 +49,7 @@ expect_problem() { # FILE SED-SCRIPT MESSAGE
   [[ $(actionlint -no-color "$workflows/broken.yml") == *"$3"* ]] || fail "actionlint accepts ${1##*/} after '$2'"
 }
 expect_problem "$workflows/steps-of-action.yml" 's/inputs\.seeds/inputs.seed/' 'property "seed" is not defined'
-expect_problem "$(grep -l 'seeds:' "$workflows"/docs-how-to-ci.md-* | head -n 1)" 's/ seeds:/ seed:/' 'input "seed" is not defined'
+expect_problem "$(grep -l ' for:' "$workflows"/docs-how-to-ci.md-* | head -n 1)" 's/ for:/ four:/' 'input "four" is not defined'
 
 # The compressor is part of a cache's version, and Debian's image has no zstd.
 awk '/apt-get install.* zstd/ { installed = 1 } /uses: actions\/cache/ { found = installed; exit } END { exit !found }' "$workflows/nightly.yml" ||

@@ -1,0 +1,42 @@
+"""Reports a search from the summary that it keeps in its store. Its verdict is not the worst one of its runs."""
+
+import json
+from collections.abc import Iterator
+from pathlib import Path
+
+from nightly_run.escape import markdown, one_line
+from nightly_run.files import Record, read_document, scan_records
+from nightly_run.records import run_warnings
+
+from .results import Row
+
+
+def read_search(store: Path) -> Record | None:
+    return next(map(read_document, store.glob("search-*.json")), None)
+
+
+def search_rows(search: Record, output: Path) -> list[Row]:
+    """Returns a row for the search, and one for each run that explains why it did not pass."""
+    verdict = search["verdict"] or "failed"
+    warnings = [warning for result in scan_records(output) for warning in run_warnings(result)]
+    rows = [Row("search", verdict, search["sentence"], warnings=warnings)]
+    for finding in search["findings"]:
+        if not finding["known"]:
+            rows.append(Row(str(finding["seed"]), "invalid", f"{finding['title']}: {finding['sentence']}", finding["run"]))
+    for run in search["runs"]:
+        if verdict not in ("valid", "invalid") and run["verdict"] not in ("valid", "invalid") and run["run"]:
+            rows.append(Row(str(run["seed"]), verdict, run["sentence"], run["run"]))
+    return rows
+
+
+def search_lines(findings: list[Record]) -> Iterator[str]:
+    """Describes the findings in Markdown."""
+    for finding in findings:
+        state = "Known" if finding["known"] else "New"
+        yield from ("", f"### {state}: {markdown(one_line(finding['title']))}", "")
+        yield f"Runs with this finding: {finding['count']}. {markdown(one_line(finding.get('note', '')))}".rstrip()
+        if not finding["known"]:
+            mark = json.dumps({"finding": 1, "class": finding["class"], "faults": finding["faults"]})
+            yield from ("", "To run it again:", "", f"    {one_line(finding['command'])}")
+            yield from ("", "To mark it as known, commit this as `known/NAME.json` in the system's folder, or in that of `--known`:")
+            yield from ("", f"    {mark}")
