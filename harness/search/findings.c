@@ -29,11 +29,14 @@ static bool covers(const struct finding_key *key, const struct finding_key *othe
   return strcmp(key->class.text, other->class.text) == 0 && kinds_include(other->kinds, key->kinds);
 }
 
+/* Prefers a known finding, and among those the one with the most kinds. */
 static struct finding *find_leader(const struct findings *findings, const struct finding_key *key) {
-  for (struct finding *at = findings->first; at; at = at->next)
-    if (at->leader == at && covers(&at->key, key))
-      return at;
-  return NULL;
+  struct finding *best = NULL;
+  for (struct finding *at = findings->first; at && (at->known || !best); at = at->next)
+    if (at->leader == at && covers(&at->key, key) &&
+        (!best || __builtin_popcount(at->key.kinds) > __builtin_popcount(best->key.kinds)))
+      best = at;
+  return best;
 }
 
 bool findings_cover(const struct findings *findings, const struct finding_key *key) {

@@ -19,12 +19,15 @@ struct search {
   int64_t began_ns, shrinking_ns;
   int64_t overhead_ns; /* The shortest time that a run took beyond its load */
   uint64_t inconclusive, failures_in_row;
-  const char *failure; /* Why the search cannot go on, or NULL */
+  uint64_t runs_with_crash;  /* Valid runs in which a node exited during a fault */
+  uint64_t runs_with_unread; /* Vacuous runs whose final read was incomplete */
+  bool has_hung;             /* The system stopped serving in the trial of many clients. */
+  const char *failure;       /* Why the search cannot go on, or NULL */
   bool is_finished;
   const struct finding *shrinking;
   json_t *unavailable;       /* The members "faults_unavailable" of the runs, merged */
   json_t *tried_settings;    /* {"nodes": [3, 1], …} */
-  json_t *failed_variations; /* [{"name", "sentence", "command"}] */
+  json_t *failed_variations; /* [{"name", "sentence", "run", "command"}] */
 };
 
 /* Returns the summary as a new object. Until the search is finished, it is that of an interrupted one. */

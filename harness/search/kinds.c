@@ -5,8 +5,8 @@
 
 #include "nemesis/schedule/fault.h"
 
-/* Each of the first RESTARTS kinds implies those before it. Most of the others are families. */
-#define RESTARTS 3
+/* Bit i stands for names[i]. Most of them are families. */
+enum { KILL = 1 << 1, POWER_LOSS = 1 << 2 };
 static const char *const names[] = {"stop",      "kill",      "power-loss", "pause",    "partition",
                                     "link",      "disk-slow", "disk-full",  "disk-rot", "disk",
                                     "clock",     "old-build", "membership", "snapshot", "resource",
@@ -15,7 +15,7 @@ static const char *const names[] = {"stop",      "kill",      "power-loss", "pau
 unsigned kinds_named(const char *kind) {
   for (size_t i = 0; i < ARRAY_SIZE(names); i++)
     if (strcmp(names[i], kind) == 0)
-      return i < RESTARTS ? (2u << i) - 1 : 1u << i;
+      return 1u << i == POWER_LOSS ? POWER_LOSS | KILL : 1u << i;
   return 0;
 }
 
@@ -47,7 +47,7 @@ unsigned kinds_of_fault(const char *fault) {
 json_t *kinds_json(unsigned kinds) {
   json_t *array = json_array();
   for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
-    const bool is_implied = i + 1 < RESTARTS && (kinds & 2u << i);
+    const bool is_implied = 1u << i == KILL && (kinds & POWER_LOSS);
     if ((kinds & 1u << i) && !is_implied)
       json_array_append_new(array, json_string(names[i]));
   }

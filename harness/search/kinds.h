@@ -1,7 +1,6 @@
 /* kinds.h: groups faults by their effect, whatever their targets. A set of kinds is a bit mask.
  *
- * Whatever a shutdown breaks, a kill can break too, and so can a power loss. A set therefore always contains
- * the weaker kinds of its members. */
+ * A power loss kills too, so a set with the former always has the latter. */
 #ifndef ASSAY_HARNESS_SEARCH_KINDS_H
 #define ASSAY_HARNESS_SEARCH_KINDS_H
 
@@ -16,7 +15,7 @@ static inline bool kinds_include(unsigned kinds, unsigned others) {
   return (kinds & others) == others;
 }
 
-/* Returns a new array of the names, without those that another implies. */
+/* Returns a new array of the names, without the kill that a power loss implies. */
 json_t *kinds_json(unsigned kinds);
 
 struct kinds_text {

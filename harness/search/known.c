@@ -40,9 +40,8 @@ static int read_key(const char *path, json_t *document, struct finding_key *key,
     key->kinds |= kinds;
   }
   if (!is_valid)
-    return error_set(error, ERR_BAD_INPUT,
-                     "%s: \"faults\" must be an array with only these kinds: stop, kill, %s", path,
-                     kinds_text(~0u).text);
+    return error_set(error, ERR_BAD_INPUT, "%s: \"faults\" must be an array with only these kinds: kill, %s",
+                     path, kinds_text(~0u).text);
   return 0;
 }
 

@@ -6,6 +6,7 @@
 
 #include "harness/document.h"
 #include "harness/nemesis/availability.h"
+#include "harness/search/kinds.h"
 
 bool pool_is_allowed(const struct pool_fault *entry) {
   return entry->roles.count > 0;
@@ -38,6 +39,13 @@ struct pool_subset pool_select(const struct fault_pool *pool, const char *list,
 void pool_subset_remove(struct pool_subset *subset, size_t index) {
   subset->count -= subset->has[index];
   subset->has[index] = false;
+}
+
+unsigned pool_kinds(const struct fault_pool *pool, const struct pool_subset *subset) {
+  unsigned kinds = 0;
+  for (size_t i = 0; i < pool->count; i++)
+    kinds |= subset->has[i] ? kinds_of_fault(pool->faults[i].fault->description.name) : 0;
+  return kinds;
 }
 
 static void allow(struct fault_pool *pool, const struct settings *settings, const char *word) {
@@ -104,8 +112,7 @@ static bool has_role(const struct pool_fault *entry) {
   return entry->roles.count > 0;
 }
 
-void pool_append_list(const struct fault_pool *pool, const struct pool_subset *subset, const char *separator,
-                      struct bytes *text) {
+void pool_append_list(const struct fault_pool *pool, const struct pool_subset *subset, struct bytes *text) {
   const size_t start = text->size;
   for (size_t i = 0; i < pool->count; i++) {
     if (!subset->has[i])
@@ -117,7 +124,7 @@ void pool_append_list(const struct fault_pool *pool, const struct pool_subset *s
     for (size_t k = 0; k < pool->count; k++)
       is_whole &= !family.has[k] || (subset->has[k] && !has_role(&pool->faults[k]));
     for (size_t k = 0; k < (has_role(entry) ? entry->roles.count : 1); k++)
-      bytes_append_format(text, "%s%s%s", text->size > start ? separator : "",
+      bytes_append_format(text, "%s%s%s", text->size > start ? "," : "",
                           is_whole ? fault->family : fault->name,
                           has_role(entry) ? entry->roles.items[k] : "");
     if (is_whole)

@@ -32,14 +32,15 @@ void fault_pool_free(struct fault_pool *pool);
 struct pool_subset pool_select(const struct fault_pool *pool, const char *list,
                                bool (*test)(const struct pool_fault *));
 void pool_subset_remove(struct pool_subset *subset, size_t index);
+/* Returns the kinds (kinds.h) of the faults. */
+unsigned pool_kinds(const struct fault_pool *pool, const struct pool_subset *subset);
 
 bool pool_is_allowed(const struct pool_fault *entry);
 bool pool_is_usable(const struct pool_fault *entry);
 bool pool_was_injected(const struct pool_fault *entry);
 
 /* Appends the subset as a value of --nemesis, with the name of a family in place of all its faults. */
-void pool_append_list(const struct fault_pool *pool, const struct pool_subset *subset, const char *separator,
-                      struct bytes *text);
+void pool_append_list(const struct fault_pool *pool, const struct pool_subset *subset, struct bytes *text);
 
 /* Notes the faults that a run could not inject at all. Returns true if any of them was usable so far. */
 bool pool_note_lacks(struct fault_pool *pool, const json_t *result);

@@ -12,10 +12,12 @@ static void print_member(FILE *out, const char *label, const json_t *object, con
     fprintf(out, "  %-8s %s\n", label, shown(text));
 }
 
-static void print_shrunk(FILE *out, const json_t *shrunk) {
+static void print_shrunk(FILE *out, const json_t *finding) {
+  const json_t *shrunk = json_object_get(finding, "shrunk");
   if (!document_boolean(shrunk, "found", false)) {
-    if (json_is_null(shrunk) || document_boolean(shrunk, "out_of_time", false))
-      fprintf(out, "  shrunk   no, for lack of time; assay shrink RUN --schedule does that\n");
+    if (document_boolean(shrunk, "out_of_time", true) || document_boolean(shrunk, "interrupted", true))
+      fprintf(out, "  shrunk   not yet: assay shrink %s --schedule\n",
+              shell_word(document_string(finding, "run", "")));
     else
       fprintf(out, "  shrunk   no, it did not recur in %" PRId64 " tries\n",
               document_integer(shrunk, "runs", 0));
@@ -44,7 +46,7 @@ static void print_finding(FILE *out, const json_t *finding) {
   print_member(out, "run", finding, "run");
   print_member(out, "again", finding, "command");
   if (!is_known && json_array_size(json_object_get(finding, "faults")) > 0)
-    print_shrunk(out, json_object_get(finding, "shrunk"));
+    print_shrunk(out, finding);
   print_member(out, "replay", finding, "replay");
   print_member(out, "mark", finding, "mark");
 }
@@ -104,6 +106,7 @@ static void print_coverage(FILE *out, const json_t *summary) {
   json_array_foreach(json_object_get(summary, "failed_variations"), i, item) {
     fprintf(out, "\ntrial of %s: %s\n", document_string(item, "name", ""),
             shown_lines(document_string(item, "sentence", "")));
+    print_member(out, "run", item, "run");
     print_member(out, "again", item, "command");
   }
   json_array_foreach(json_object_get(summary, "runs"), i, item) {

@@ -193,16 +193,27 @@ static void print_run(struct series *series, int64_t seed, json_t *result) {
   json_decref(brief);
 }
 
+static bool has_crash_under_fault(const json_t *result) {
+  const json_t *crashes = json_object_get(json_object_get(result, "crashes"), "nodes");
+  for (size_t i = 0; i < json_array_size(crashes); i++)
+    if (document_string(json_array_get(crashes, i), "fault", NULL))
+      return true;
+  return false;
+}
+
 static void record(struct search *search, const struct settings *settings, json_t *result,
                    int64_t elapsed_ns) {
   struct series *series = &search->series;
   const enum run_class class = series_class_of(result);
   print_run(series, settings->seed, result);
-  const bool keeps =
-      class == RUN_INVALID ? add_violations(search, result) : series->counts[class] < RUNS_KEPT;
-  summary_add_to_junit_as(settings, result, class == RUN_VALID ? "valid" : "skipped", elapsed_ns);
+  bool keeps = class == RUN_INVALID ? add_violations(search, result) : series->counts[class] < RUNS_KEPT;
+  if (class == RUN_VALID && has_crash_under_fault(result))
+    keeps |= search->runs_with_crash++ < RUNS_KEPT;
+  if (class == RUN_VACUOUS && document_integer(json_object_get(result, "final_read"), "unread", 0) > 0)
+    keeps |= search->runs_with_unread++ < RUNS_KEPT;
   if (!keeps)
     discard(result);
+  summary_add_to_junit_as(settings, result, class == RUN_VALID ? "valid" : "skipped", elapsed_ns);
   series_add(series, settings->seed, result, is_conclusive(result));
   if (is_conclusive(result)) {
     pool_count(&search->strategy.pool, result, class == RUN_VALID);
@@ -224,28 +235,55 @@ static void record(struct search *search, const struct settings *settings, json_
 }
 
 /* A system that does not serve under a variation may just not support it. Any other violation counts. */
+static bool passes_trial(const json_t *result) {
+  const char *violation = document_string(result, "violation", "");
+  return is_conclusive(result) && strcmp(violation, "liveness") != 0 && strcmp(violation, "calm") != 0;
+}
+
+/* A limit on connections leaves some clients served, and an overloaded system responds within a longer
+ * timeout. Returns true if neither explains a failed trial of many clients, and then records the run that
+ * shows it. */
+static bool hangs(struct search *search, struct settings settings) {
+  const int64_t began_ns = time_monotonic_ns(), factor = settings.clients / search->settings->clients;
+  settings.request_timeout_ns *= factor;
+  settings.live_within_ns += 2 * settings.request_timeout_ns;
+  json_t *result = perform(search, settings, "trial of many clients with a longer timeout");
+  const json_t *read = json_object_get(result, "final_read");
+  const int64_t items = document_integer(read, "items", 0);
+  const bool was_silent =
+      items > 0 ? document_integer(read, "unread", 0) == items
+                : document_integer(result, "longest_gap_ms", 0) * NS_PER_MS >= settings.request_timeout_ns;
+  const bool has_hung =
+      was_silent && !passes_trial(result) && document_integer(result, "ok", 0) > 0 && stops_count() == 0;
+  search->has_hung = has_hung && !result_is_invalid(result);
+  if (has_hung || (passes_trial(result) && result_is_invalid(result)))
+    record(search, &settings, result, time_monotonic_ns() - began_ns);
+  else
+    discard(result);
+  json_decref(result);
+  return has_hung;
+}
+
 static void try_variation(struct search *search, enum variation variation, int64_t seed) {
   const struct settings settings = strategy_trial(&search->strategy, variation, seed);
   const int64_t began_ns = time_monotonic_ns();
   char title[100];
   snprintf(title, sizeof title, "trial of %s", variation_name(variation));
   json_t *result = perform(search, settings, title);
-  const char *violation = document_string(result, "violation", ""),
-             *sentence = document_string(result, "sentence", "");
-  const bool works =
-      is_conclusive(result) && strcmp(violation, "liveness") != 0 && strcmp(violation, "calm") != 0;
+  const char *sentence = document_string(result, "sentence", "");
+  const bool works = passes_trial(result);
   search->strategy.variations[variation] = works ? VARIATION_WORKS : VARIATION_FAILS;
   if (works && result_is_invalid(result)) {
     record(search, &settings, result, time_monotonic_ns() - began_ns);
-  } else {
+  } else if (works || stops_count() > 0 || (variation == VARIATION_MANY_CLIENTS && hangs(search, settings))) {
     discard(result);
-    if (!works && stops_count() == 0) {
-      fprintf(search->series.out, "  continuing without %s: %s\n", variation_name(variation),
-              shown_lines(sentence));
-      json_array_append_new(search->failed_variations,
-                            json_pack("{s:s, s:s, s:s}", "name", variation_name(variation), "sentence",
-                                      sentence, "command", document_string(result, "command", "")));
-    }
+  } else {
+    fprintf(search->series.out, "  continuing without %s: %s\n", variation_name(variation),
+            shown_lines(sentence));
+    json_array_append_new(search->failed_variations,
+                          json_pack("{s:s, s:s, s:s, s:s}", "name", variation_name(variation), "sentence",
+                                    sentence, "run", document_string(result, "run", ""), "command",
+                                    document_string(result, "command", "")));
   }
   json_decref(result);
 }
@@ -293,7 +331,8 @@ static bool has_more_runs(const struct search *search) {
   if (search->failure || (settings->stop_at_first && findings_count_new(&search->findings) > 0) ||
       (settings->seeds && search->series.done > settings->last_seed - settings->first_seed))
     return false;
-  return search->series.done == 0 || time_left_ns(search) >= search->strategy.time_ns + search->overhead_ns;
+  return search->series.done == 0 || strategy_needs_replacement(&search->strategy) ||
+         time_left_ns(search) >= search->strategy.time_ns + search->overhead_ns;
 }
 
 static int load_known(struct search *search, struct error *error) {

@@ -41,13 +41,13 @@ static const struct episode {
     {"stall", "pause-primary,partition-stalled", "pause-one", 1000, 4000, VARIATION_LONG_TIMEOUT,
      "failover:pause"},
     {"power-loss", "disk-power-loss-all", "disk-power-loss-majority", 1000, 200},
+    {"shutdown", "stop-primary,stop-one", "none", 1000, 500},
     {SWARM},
     {"backlog", "disk-power-loss-all", "none", 600, 600, VARIATION_ONE_NODE, .strikes = "disk-slow-all",
      .strike_every_ms = 800, .needs_full_rate = true},
     {"transfer", "link-delay", "none", 400, 1500, VARIATION_MANY_CLIENTS, .partner = "membership-transfer",
      .is_long = true},
     {SWARM},
-    {"shutdown", "stop-primary,stop-one", "none", 1000, 500},
     {"lag", "link-delay", "link", 300, 2000, .strikes = "kill-primary,kill-one", .strike_every_ms = 3000,
      .premise = "kill-all"},
     {SWARM},
@@ -129,13 +129,6 @@ static bool find_faults(const struct strategy *strategy, const struct episode *e
   return true;
 }
 
-static unsigned kinds_of(const struct fault_pool *pool, const struct pool_subset *subset) {
-  unsigned kinds = 0;
-  for (size_t i = 0; i < pool->count; i++)
-    kinds |= subset->has[i] ? kinds_of_fault(pool->faults[i].fault->description.name) : 0;
-  return kinds;
-}
-
 static bool repeats_finding(const struct strategy *strategy, unsigned kinds) {
   for (size_t i = 0; i < strategy->hiding_count; i++)
     if (kinds_include(kinds, strategy->hiding[i]))
@@ -211,12 +204,12 @@ static void set_faults(const struct strategy *strategy, struct random *random, i
   if (!settings->fault_duration_given)
     settings->fault_duration_ns =
         (int64_t)fmax(fmin((double)tempo.duration_ns / 1e6, time_ms / 3), 10) * NS_PER_MS;
-  pool_append_list(&strategy->pool, &found.faults, ",", &run->faults);
+  pool_append_list(&strategy->pool, &found.faults, &run->faults);
   settings->nemesis = (const char *)run->faults.data;
   settings->nemesis_given = settings->fault_duration_given = true;
   if (!episode->strikes)
     return;
-  pool_append_list(&strategy->pool, &found.strikes, ",", &run->pace);
+  pool_append_list(&strategy->pool, &found.strikes, &run->pace);
   bytes_append_format(&run->pace, "=%.0fms",
                       fmin((double)scaled_ns(strategy, episode->strike_every_ms) / 1e6, time_ms / 2));
   settings->paces = (struct flag_list){{(const char *)run->pace.data}, 1};
@@ -237,10 +230,10 @@ static size_t choose_episode(const struct strategy *strategy) {
       continue;
     if (state->has_missed && !state->has_reached && !state->is_abandoned)
       spent_ns /= 4;
-    if (episodes[i].faults && repeats_finding(strategy, kinds_of(&strategy->pool, &found.faults) |
-                                                            kinds_of(&strategy->pool, &found.strikes)))
+    if (episodes[i].faults && repeats_finding(strategy, pool_kinds(&strategy->pool, &found.faults) |
+                                                            pool_kinds(&strategy->pool, &found.strikes)))
       spent_ns *= 3;
-    if (state->doubts == 1 && !state->was_conclusive) /* Its replacement comes at once. */
+    if (state->needs_replacement)
       return i;
     if (spent_ns < least_ns) {
       least_ns = spent_ns;
@@ -258,9 +251,14 @@ bool strategy_has_tried_all(const struct strategy *strategy) {
   return true;
 }
 
+bool strategy_needs_replacement(const struct strategy *strategy) {
+  const size_t next = choose_episode(strategy);
+  return next < STRATEGY_EPISODES && strategy->episodes[next].needs_replacement;
+}
+
 const char *strategy_doubtful_episode(const struct strategy *strategy) {
   for (size_t i = 0; i < STRATEGY_EPISODES; i++)
-    if (strategy->episodes[i].doubts > 1 && !strategy->episodes[i].was_conclusive)
+    if (strategy->episodes[i].doubts > 1 && strategy->episodes[i].doubts > strategy->episodes[i].conclusive)
       return episodes[i].name;
   return NULL;
 }
@@ -304,7 +302,7 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
   run->name = episodes[run->episode].name;
   settings->seed = seed;
   /* The first run and a replacement show whether the system works as it is described. */
-  if (strategy->runs > 0 && (state->doubts == 0 || state->was_conclusive))
+  if (strategy->runs > 0 && !state->needs_replacement)
     vary(strategy, &random, run);
 
   /* Some bugs need a long fault or much data, whatever the situations say. */
@@ -357,9 +355,11 @@ void strategy_record(struct strategy *strategy, const struct planned_run *run, c
   const int exit_code = verdict_result_exit_code(result);
   strategy->runs++;
   state->spent_ns += (is_conclusive ? 1 : 2) * run->settings.time_ns;
-  state->was_conclusive |= is_conclusive;
-  state->doubts += !is_conclusive && episodes[run->episode].faults && !has_missed(result, "fault") &&
-                   !has_missed(result, "disk-data");
+  const bool is_doubt = !is_conclusive && episodes[run->episode].faults && !has_missed(result, "fault") &&
+                        !has_missed(result, "disk-data");
+  state->conclusive += is_conclusive;
+  state->doubts += is_doubt;
+  state->needs_replacement = is_doubt && !state->needs_replacement;
   if (exit_code == EXIT_UNKNOWN && !has_fixed_time(settings) &&
       strategy->time_ns < 4 * scaled_ns(strategy, LOAD_MS) &&
       (has_missed(result, "operations") || has_missed(result, "writes")))

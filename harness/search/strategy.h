@@ -19,7 +19,8 @@ struct strategy {
   struct episode_state {
     int64_t spent_ns; /* The sum of its loads; inconclusive ones count twice */
     int64_t doubts;   /* Its runs that were inconclusive although their faults had an effect */
-    bool was_conclusive;
+    int64_t conclusive;
+    bool needs_replacement;
     int64_t stretch; /* Multiplies the run and its faults, so that they outlast the system's timeouts */
     bool has_missed, has_reached, is_abandoned; /* These refer to the episode's goal. */
   } episodes[STRATEGY_EPISODES];
@@ -56,7 +57,11 @@ void strategy_record(struct strategy *strategy, const struct planned_run *run, c
 /* Returns true once each possible episode has had a run. */
 bool strategy_has_tried_all(const struct strategy *strategy);
 
-/* Returns the name of an episode whose runs were all inconclusive, or NULL. Its faults may break the system.
+/* Returns true if the next run repeats the episode of an inconclusive one. */
+bool strategy_needs_replacement(const struct strategy *strategy);
+
+/* Returns the name of an episode whose runs were mostly inconclusive, or NULL. Its faults may break the
+ * system.
  */
 const char *strategy_doubtful_episode(const struct strategy *strategy);
 

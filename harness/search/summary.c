@@ -65,8 +65,8 @@ static json_t *finding_json(const struct search *search, const struct finding *f
   json_object_set_new(object, "file", document_text(file));
   json_object_set_new(object, "mark", mark_command(search, finding, file));
   json_object_set_new(object, "replay",
-                      json_sprintf("assay replay %s%s%s", shell_word(run), schedule ? " --schedule " : "",
-                                   schedule ? shell_word(schedule) : ""));
+                      json_sprintf("%s replay %s%s%s", shell_word(program_invocation_name), shell_word(run),
+                                   schedule ? " --schedule " : "", schedule ? shell_word(schedule) : ""));
   json_object_set(object, "shrunk", finding->shrunk ?: json_null());
   free(file);
   return object;
@@ -92,22 +92,21 @@ static bool is_missed(const struct pool_fault *entry) {
   return pool_is_usable(entry) && !pool_was_injected(entry);
 }
 
-static bool is_lacking(const struct pool_fault *entry) {
-  return entry->lack && !pool_was_injected(entry);
+static bool has_passed(const struct pool_fault *entry) {
+  return entry->count_if_valid > 0;
 }
 
-static bool was_never_passed(const struct pool_fault *entry) {
-  return entry->count > 0 && entry->count_if_valid == 0;
+static unsigned kinds_of(const struct fault_pool *pool, const char *list,
+                         bool (*test)(const struct pool_fault *)) {
+  const struct pool_subset subset = pool_select(pool, list, test);
+  return pool_kinds(pool, &subset);
 }
 
-static void append_faults(const struct fault_pool *pool, const char *title,
-                          bool (*test)(const struct pool_fault *), struct bytes *text) {
-  const struct pool_subset subset = pool_select(pool, NULL, test);
-  if (subset.count == 0)
-    return;
-  bytes_append_format(text, " %s: ", title);
-  pool_append_list(pool, &subset, ", ", text);
-  bytes_append_format(text, ".");
+static void append_kinds(const char *title, unsigned kinds, struct bytes *text) {
+  if (kinds != 0)
+    bytes_append_format(text, " %s: %s%s.", title,
+                        kinds_include(kinds, kinds_named("power-loss")) ? "kill, " : "",
+                        kinds_text(kinds).text);
 }
 
 static json_t *faults_json(const struct fault_pool *pool) {
@@ -180,8 +179,12 @@ static const char *decide(const struct search *search, const json_t *situations,
     return "invalid";
   else if (search->inconclusive * INCONCLUSIVE_PART > series->done)
     bytes_append_format(text, " Inconclusive: more than a fifth of the runs tested too little or failed.");
+  else if (search->has_hung)
+    bytes_append_format(
+        text,
+        " Inconclusive: the system stopped serving under many clients; if that is expected, set --clients.");
   else if (episode)
-    bytes_append_format(text, " Inconclusive: every run of the episode %s tested too little or failed.",
+    bytes_append_format(text, " Inconclusive: most runs of the episode %s tested too little or failed.",
                         episode);
   else
     return append_unmet(search, situations, text) ? "vacuous" : "valid";
@@ -211,15 +214,31 @@ static void append_counts(const struct search *search, struct bytes *text) {
 static void append_gaps(const struct search *search, const json_t *situations, struct bytes *text) {
   const struct fault_pool *pool = &search->strategy.pool;
   const struct series *series = &search->series;
+  const unsigned allowed = kinds_of(pool, NULL, pool_is_allowed),
+                 usable = kinds_of(pool, NULL, pool_is_usable);
+  const unsigned injected = kinds_of(pool, NULL, pool_was_injected);
+  const size_t used = pool_select(pool, NULL, pool_was_injected).count,
+               missed = pool_select(pool, NULL, is_missed).count;
+  if (search->runs_with_unread > 0)
+    bytes_append_format(text, " Some data could not be read at the end of %" PRIu64 " of the runs.",
+                        search->runs_with_unread);
+  if (search->runs_with_crash > 0)
+    bytes_append_format(
+        text, " Nodes crashed under faults in %" PRIu64 " of the valid runs; --crashes fail forbids that.",
+        search->runs_with_crash);
   if (series->counts[RUN_INVALID] > 0 && series->counts[RUN_VALID] == 0)
     bytes_append_format(text, " No run was valid, so the known findings may hide others.");
   else
-    append_faults(pool, "Known findings may hide others under", was_never_passed, text);
+    append_kinds("Known findings may hide others under", injected & ~kinds_of(pool, NULL, has_passed), text);
   situations_append_missed(text, "Not exercised in any run", situations);
-  append_faults(pool, "In no conclusive run", is_missed, text);
-  append_faults(pool, "Cannot be injected", is_lacking, text);
-  if (pool_select(pool, NULL, is_excluded).count == pool->count)
+  if (missed > 0)
+    bytes_append_format(text, " %zu of %zu faults took effect.", used, used + missed);
+  append_kinds("Not tested", usable & ~injected, text);
+  append_kinds("Cannot be injected", allowed & ~usable & ~injected, text);
+  if ((allowed | injected) == 0)
     bytes_append_format(text, " The search had no faults.");
+  else if (!search->settings->cluster.system->external)
+    append_kinds("Not selected", kinds_of(pool, "survivable", NULL) & ~allowed & ~injected, text);
   for (size_t i = 0; i < json_array_size(search->failed_variations); i++)
     bytes_append_format(text, " Not tested with %s, which failed its trial.",
                         document_string(json_array_get(search->failed_variations, i), "name", ""));
@@ -236,7 +255,7 @@ json_t *search_summary(const struct search *search) {
     verdict = "invalid";
   else if (search->series.done > search->inconclusive)
     append_gaps(search, situations, &sentence);
-  pool_append_list(pool, &excluded, ",", &list);
+  pool_append_list(pool, &excluded, &list);
   json_t *summary = series_json(&search->series, "");
   json_object_update_new(
       summary,

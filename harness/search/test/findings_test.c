@@ -18,6 +18,8 @@ static void check_groups(const struct findings *findings) {
       is_earlier &= other != at;
       is_new &= !covers(other, at) || (!is_earlier && covers(at, other));
       is_known |= other->known && covers(other, at);
+      if (other->known && covers(other, at))
+        cr_assert_geq(__builtin_popcount(at->leader->key.kinds), __builtin_popcount(other->key.kinds));
       members += !other->known && other->leader == at;
     }
     cr_assert_eq(finding_is_new(at), is_new);
@@ -58,5 +60,6 @@ Test(findings, kinds_survive_their_file) {
     json_decref(names);
   }
   cr_expect(kinds_include(kinds_of_fault("disk-power-loss-one"), kinds_of_fault("kill-all")));
+  cr_expect_not(kinds_include(kinds_of_fault("disk-power-loss-one"), kinds_of_fault("stop-one")));
   cr_expect_not(kinds_include(kinds_of_fault("kill-all"), kinds_of_fault("disk-power-loss-one")));
 }

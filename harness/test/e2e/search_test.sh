@@ -25,6 +25,9 @@ results = {
     "alarm": {"verdict": "invalid", "violation": "log", "log_errors": [{"messages": ["ALARM late"]}]},
     "dead": {"verdict": "invalid", "violation": "liveness", "liveness": "not live"},
     "vacuous": {"verdict": "vacuous", "situations": [{"name": "final-read", "reached": False, "essential": True}]},
+    "silent": {"longest_gap_ms": 9000},
+    "unread": {"final_read": {"items": 5, "unread": 5}},
+    "exits": {"crashes": {"nodes": [{"fault": "pause-one"}]}},
     "failed": {"verdict": None, "ok": 0},
     "refused": {"verdict": "vacuous", "ok": 0, "faults": {}, "faults_unavailable": {"partition-one": "no namespaces"}}}
 for pattern, name in (bug.split(":") for bug in os.environ["BUGS"].split()):
@@ -47,10 +50,10 @@ given() { # BUGS CODE TEXT ARGUMENTS…
 findings() { expect 0 "^$1\$" jq -r '[.findings[] | "\(if .known then "known" else "new" end) \(.class) \(.faults | join("+"))"] | join("; ")' $summary; }
 mark() { eval "$(jq -r '.findings[0].mark' $summary)"; }
 
-given '' 0 'No new finding in 14 runs: 14 valid. Not exercised in any run: failover\.$' --require overlap,fault:kill
+given '' 0 'No new finding in 14 runs: 14 valid. Not exercised in any run: failover\. Not selected: power-loss, link' --require overlap,fault:kill
 [ "$(ls store/my-db | wc -l)" -eq 3 ] || fail "the search did not keep three valid runs"
 given '' 2 'require failover was not met' --require failover --seeds 1
-given '' 0 'In no conclusive run: pause-one, kill-all, stop-one' --seeds 1
+given '' 0 '1 of 4 faults took effect. Not tested: stop, kill, pause\.' --seeds 1
 
 # Two bugs of one class, and a third that occurs only beside the first.
 bugs='kill:alarm kill:lost pause:lost'
@@ -63,7 +66,7 @@ findings 'new log error: ALARM late kill; known lost data kill'
 mark
 given "$bugs" 1 '^New finding.*lost data .pause' --stop-at-first
 mark
-given "$bugs" 0 'recurred: 3 of 3. Known findings may hide others under: pause-one, kill-all\.'
+given "$bugs" 0 'recurred: 3 of 3. Known findings may hide others under: kill, pause\.'
 given '' 0 '^Known finding, in 0 runs: lost data .kill' --seeds 1
 given 'stop-one:lost' 1 '^New finding.*lost data .stop'
 given '.:vacuous .:alarm' 2 'more than a fifth' --seeds 1..2
@@ -79,12 +82,18 @@ findings 'new lost data '
 
 given 'seed_2_:vacuous' 0 '1 vacuous, 13 valid'
 given 'seed_[246]_:vacuous' 2 'more than a fifth'
-given 'seed_[23]_:vacuous' 2 'every run of the episode outage' --seeds 1..10
+given 'seed_[23]_:vacuous' 2 'most runs of the episode outage' --seeds 1..10
 given '.:failed' 3 'in 1 run: 1 failed'
 given 'seed_[2-9]:failed' 3 'five runs in a row'
 given 'nodes_5:dead' 0 'Not tested with another cluster size'
+many=(--nemesis pause-one --seeds 1..20)
+given 'clients_48:dead' 0 'Not tested with many clients' "${many[@]}"
+given 'clients_48:dead clients_48:silent' 1 'New finding.*no recovery' "${many[@]}"
+given 'clients_48:vacuous clients_48:unread' 2 'stopped serving.*could not be read' "${many[@]}"
+given 'seed_1_:vacuous' 2 'in 2 runs' --for 1s
+given '.:exits' 0 'crashed under faults in 1 of' --seeds 1
 given 'nodes_5:lost' 1 'again .*--nodes 5'
-given 'partition:refused' 0 '2 valid.*Cannot be injected: partition-one' --seeds 1..2
+given 'partition:refused' 0 '2 valid.*Cannot be injected: partition' --seeds 1..2
 given 'partition:refused' 2 'no fault of --nemesis partition-one' --seeds 1 --nemesis partition-one,kill-all
 given 'partition:refused' 2 'none of the faults can be injected' --nemesis partition-one
 
