@@ -7,7 +7,7 @@
 #include "harness/document.h"
 #include "harness/search/kinds.h"
 #include "harness/situations/situations.h"
-#include "nemesis/schedule/planner.h"
+#include "nemesis/schedule/schedule.h"
 
 /* These times are multiplied by the system's `time-scale`. */
 #define LOAD_MS 15000

@@ -38,5 +38,5 @@ def search_lines(findings: list[Record]) -> Iterator[str]:
         if not finding["known"]:
             mark = json.dumps({"finding": 1, "class": finding["class"], "faults": finding["faults"]})
             yield from ("", "To run it again:", "", f"    {one_line(finding['command'])}")
-            yield from ("", "To mark it as known, commit this as `known/NAME.json` in the system's folder, or in that of `--known`:")
+            yield from ("", "To mark it as known, commit this as `known/NAME.json` in the system's folder (see `--known`):")
             yield from ("", f"    {mark}")

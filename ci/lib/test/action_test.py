@@ -223,7 +223,8 @@ class ActionTest(unittest.TestCase):
             description.write("needs ./fetched\n")
         for script, status, verdict in (("exit 1", 3, "error"), ("cp fetch.sh fetched", 0, "valid"), ("exit 1", 0, "valid")):
             write_script(self.workspace / "toy/fetch.sh", script)
-            self.assert_result(self.use({"system": "./toy", "seeds": "1", "arguments": SHORT_RUN + " --floor 1"}), status, verdict)
+            job = self.use({"system": "./toy", "seeds": "1", "arguments": SHORT_RUN + " --floor 1"})
+            self.assert_result(job, status, verdict)
 
     def test_core_dump_is_uploaded_only_on_request(self) -> None:
         # The server writes the dump itself, because kernel.core_pattern may send a real one elsewhere.
