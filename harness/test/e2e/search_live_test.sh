@@ -5,14 +5,14 @@ cp -r "$(dirname "$0")/../calibration/store" "$scratch/db"
 cd "$scratch" || exit 1
 "$assay" doctor disk >/dev/null || { echo "skipped: disk faults are unavailable (see assay doctor)"; rm -rf "$scratch"; exit 77; }
 cp "$ASSAY_BIN/../test/assay-calibration" db/calibration
-echo 'variables BUG ON_RESUME' >>db/system
-search=("$assay" run --system ./db --for 8m --seeds 1..4 --time 4s --final 0s --rate 500 --crashes fail)
+echo 'variables BUG SYNC' >>db/system
+search=("$assay" run --system ./db --for 8m --seeds 1..4 --time 4s --final 0s --rate 500)
 
 expect 0 '' "${search[@]}"
-BUG=no-sync expect 1 '' "${search[@]}"
+SYNC=none expect 1 '' "${search[@]}"
 eval "$(jq -r '.findings[].mark' store/search-db.json)"
-BUG=no-sync expect 0 '' "${search[@]}"
-BUG=no-sync ON_RESUME=abort expect 1 '' "${search[@]}"
+SYNC=none expect 0 '' "${search[@]}"
+SYNC=none BUG=log-error expect 1 '' "${search[@]}"
 expect 0 true jq 'any(.findings[]; .known and .count > 0)' store/search-db.json
 expect_nothing_left "the searches"
 finish
