@@ -30,11 +30,9 @@ struct search {
   json_t *failed_variations; /* [{"name", "sentence", "run", "command"}] */
 };
 
-/* Returns the summary as a new object. Until the search is finished, it is that of an interrupted one. */
-json_t *search_summary(const struct search *search);
-
-/* Writes the summary, and the file that marks each new finding as known. Warns if that fails. */
-void search_store(const struct search *search);
+/* Writes the summary, and the file that marks each new finding as known. Warns if that fails. Returns the
+ * summary, which the caller frees. Until the search is finished, it is that of an interrupted one. */
+json_t *search_store(const struct search *search);
 
 /* Prints a summary, and adds it to the JUnit report (report.c). */
 void search_report(const struct search *search, const json_t *summary);

@@ -364,7 +364,7 @@ static int explore(struct search *search) {
   const struct settings *settings = search->settings;
   while (stops_count() == 0) {
     const bool has_more = has_more_runs(search);
-    search_store(search);
+    json_decref(search_store(search));
     if (shrink_next(search, has_more))
       continue;
     search->is_finished = !has_more;
@@ -373,8 +373,7 @@ static int explore(struct search *search) {
     run_next(search);
   }
   point_latest(search);
-  search_store(search);
-  json_t *summary = search_summary(search);
+  json_t *summary = search_store(search);
   const int exit_code = verdict_result_exit_code(summary);
   search_report(search, summary);
   if (settings->json)

@@ -348,7 +348,6 @@ static bool has_missed(const json_t *result, const char *situation) {
 
 void strategy_record(struct strategy *strategy, const struct planned_run *run, const json_t *result,
                      bool is_conclusive) {
-
   const struct settings *settings = strategy->settings;
   const char *goal = episodes[run->episode].goal;
   struct episode_state *state = &strategy->episodes[run->episode];

@@ -21,7 +21,7 @@ struct strategy {
     int64_t doubts;   /* Its runs that were inconclusive although their faults had an effect */
     int64_t conclusive;
     bool needs_replacement;
-    int64_t stretch; /* Multiplies the run and its faults, so that they outlast the system's timeouts */
+    int64_t stretch; /* Multiplies the run and its faults, so that they exceed the system's timeouts */
     bool has_missed, has_reached, is_abandoned; /* These refer to the episode's goal. */
   } episodes[STRATEGY_EPISODES];
   enum variation_state { VARIATION_UNTRIED, VARIATION_WORKS, VARIATION_FAILS } variations[VARIATIONS];

@@ -144,7 +144,7 @@ static bool is_reached(const struct fault_pool *pool, const json_t *situations, 
   return pool_select(pool, NULL, is_missed).count == 0;
 }
 
-/* Appends what the user has asked for in vain, and then returns true. */
+/* Appends each unmet name of --require and --nemesis. Returns true if there is one. */
 static bool append_unmet(const struct search *search, const json_t *situations, struct bytes *text) {
   const struct settings *settings = search->settings;
   const struct fault_pool *pool = &search->strategy.pool;
@@ -165,7 +165,7 @@ static bool append_unmet(const struct search *search, const json_t *situations, 
   return text->size > start;
 }
 
-/* Returns the verdict that applies without a new finding, or NULL for a failure, and appends its cause. */
+/* Returns the verdict, or NULL for a failure, and appends its cause. A new finding overrides it. */
 static const char *decide(const struct search *search, const json_t *situations, struct bytes *text) {
   const struct series *series = &search->series;
   const char *episode = strategy_doubtful_episode(&search->strategy);
@@ -244,7 +244,7 @@ static void append_gaps(const struct search *search, const json_t *situations, s
                         document_string(json_array_get(search->failed_variations, i), "name", ""));
 }
 
-json_t *search_summary(const struct search *search) {
+static json_t *search_summary(const struct search *search) {
   const struct fault_pool *pool = &search->strategy.pool;
   const struct pool_subset excluded = pool_select(pool, "all", is_excluded);
   json_t *situations = situations_json(search);
@@ -269,11 +269,10 @@ json_t *search_summary(const struct search *search) {
   return summary;
 }
 
-void search_store(const struct search *search) {
+json_t *search_store(const struct search *search) {
   struct error error = {0};
   json_t *summary = search_summary(search);
   document_write(search->summary_path, summary, &error);
-  json_decref(summary);
   for (const struct finding *at = search->findings.first; at; at = at->next) {
     if (!finding_is_new(at))
       continue;
@@ -284,4 +283,5 @@ void search_store(const struct search *search) {
   }
   if (error.code != 0)
     fprintf(stderr, "assay run: warning: %s\n", error.message);
+  return summary;
 }

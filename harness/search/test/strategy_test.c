@@ -96,7 +96,7 @@ Test(strategy, keeps_given_settings) {
   }
 }
 
-Test(strategy, outlasts_an_election_timeout_of_30_s_within_ten_minutes) {
+Test(strategy, faults_exceed_an_election_timeout_of_30_s_within_ten_minutes) {
   settings.search_ns = 600 * NS_PER_S;
   strategy_init(&strategy, &settings);
   bool has_failover = false;
