@@ -186,13 +186,18 @@ SHARE_TEST(a_fault_affects_only_its_mount) {
 /* ---- Hanging ---- */
 
 /* Starts a process that writes, syncs, lists and creates files until it is killed. It exits with 1 if a call
- * fails. */
+ * fails. The parent opens the file: a child that starts late might find the plain directory below the mount.
+ */
 static pid_t start_worker(size_t node) {
-  const pid_t pid = fork();
-  if (pid != 0)
-    return pid;
-  char name[32];
   const int fd = open(at(node, "work"), O_CREAT | O_WRONLY | O_CLOEXEC, 0600);
+  MUST(fd);
+  const pid_t pid = fork();
+  if (pid != 0) {
+    close(fd);
+    return pid;
+  }
+  char name[32];
+
   for (int i = 0;; i++) {
     snprintf(name, sizeof name, "work-%zu-%d", node, i);
     const int made = open(at(node, name), O_CREAT | O_EXCL | O_WRONLY | O_CLOEXEC, 0600);
