@@ -137,7 +137,7 @@ int rewrite_and_check(const struct history *history, const bool *observes, histo
                       const struct check_options *options, struct check_result *result, struct error *error) {
   const enum consistency_level level = history->conventions.consistency.level;
   assert(level == CONSISTENCY_STALE || level == CONSISTENCY_WRITES);
-  /* The view keeps the bound only for explanations. */
+  /* The view keeps the bound only for explanations and for name caches. */
   const struct consistency plain = {.bound_ns = history->conventions.consistency.bound_ns};
   struct rewriting rewriting = {.original = history, .view = history_at_level(history, plain)};
   const size_t capacity = history->count + 1;

@@ -5,7 +5,7 @@ target_sources(assay-check PRIVATE
   explain/split.c explain/subset.c explain/text.c explain/value.c explain/values.c explain/version.c explain/window.c
   explain/words.c
   etcd/etcd.c etcd/facts.c naming/cells.c naming/items.c naming/lock.c naming/naming.c naming/text.c
-  naming/entries.c posix/decode.c posix/posix.c posix/trace.c
+  naming/entries.c posix/cache.c posix/decode.c posix/posix.c posix/trace.c
   models/at_least_once_queue.c models/key_value.c models/lock.c models/queue.c models/register.c models/set.c models/stack.c models/takers.c
   models/counter.c program.c models/stored_value.c models/versioned_key_value.c models/unordered_queue.c models/versioned_register.c)
 target_sources(assay-check PRIVATE
@@ -29,6 +29,7 @@ assay_test(checker-numbers test/numbers_test.c test/oracle.c LINK assay-check-be
 assay_test(checker-consistency test/consistency_test.c test/oracle.c LINK assay-check-bench assay-check-oracle)
 assay_test(checker-s3 test/s3_test.c test/oracle.c LINK assay-check-bench)
 assay_test(checker-posix test/posix_test.c test/oracle.c LINK assay-check-bench)
+assay_test(checker-name_cache test/name_cache_test.c test/oracle.c LINK assay-check-bench)
 assay_test(checker-program test/program_test.c test/oracle.c LINK assay-check-bench PkgConfig::jansson)
 assay_test(checker-etcd test/etcd_test.c test/oracle.c LINK assay-check-bench)
 assay_test(checker-etcd_by_key test/etcd_by_key_test.c LINK assay-check)

@@ -37,7 +37,8 @@ struct call {
   enum outcome outcome : 2; /* OUTCOME_FAIL means that the state caused the failure */
   enum effect effect : 2;   /* Of the function; EFFECT_NONE if the call failed, EFFECT_ANY with a report */
   enum report report : 3;
-  unsigned error : 3; /* For a checked failure: the index in its function's `errors` */
+  unsigned error : 3;   /* For a checked failure: the index in its function's `errors` */
+  bool is_optional : 1; /* It succeeded, but the level allows that it had no effect. An order may omit it. */
   /* The remaining fields are private to the model and set by its decode() or prepare(). */
   bool watched : 1, leads : 1;
   bool shows_presence : 1; /* An S3 head or list that found an object, but does not say which */
@@ -59,6 +60,8 @@ struct call {
     struct posix_call {
       uint32_t name, target; /* Atoms, which differ only in a rename */
       uint32_t entry;        /* What the call leaves at `name`, or what a read shows of it */
+      uint32_t
+          end; /* The event of its recorded completion, even as info; 0 unless the level allows a cache */
     } posix;
   };
 };
@@ -165,6 +168,8 @@ struct object_model {
   /* Returns a call that the model cannot combine with the others and sets `fault`, or returns NULL. Optional.
    */
   const struct call *(*find_misfit)(const struct object_calls *part, const char **fault);
+  /* Marks what else the levels stale and writes allow, besides earlier or omitted observers. Optional. */
+  void (*relax)(const struct history *history, struct object_calls *part);
   /* Returns a warning about a part of the call that the model does not check, or NULL. Optional. */
   const char *(*find_unchecked)(const struct call *call);
   /* Returns the size of the state, which starts as zeros. May set `knowledge` and the model's private fields

@@ -234,6 +234,15 @@ static int check_parts(const struct history *history, const struct objects *obje
   return 0;
 }
 
+/* A history that was rewritten for the level stale keeps only its bound. */
+static void relax_parts(const struct history *history, const struct objects *objects) {
+  const struct consistency consistency = history->conventions.consistency;
+  const bool is_rewritten = consistency.level != CONSISTENCY_STALE && consistency.bound_ns > 0;
+  if (objects->model->relax && (is_rewritten || consistency.level == CONSISTENCY_WRITES))
+    for (uint32_t i = 0; i < objects->part_count; i++)
+      objects->model->relax(history, &objects->parts[i]);
+}
+
 int objects_make(const struct history *history, const struct object_model *model, struct text initial,
                  struct objects *objects, struct error *error) {
   *objects = (struct objects){.model = model};
@@ -272,6 +281,7 @@ int objects_make(const struct history *history, const struct object_model *model
     if (history->conventions.consistency.level == CONSISTENCY_WRITES)
       remove_observers(objects, &list);
     partition_by_key(objects, &list);
+    relax_parts(history, objects);
     result = check_parts(history, objects, error);
   }
   if (result != 0)

@@ -57,8 +57,9 @@ struct call_link {
 };
 
 /* A call's position in the linearization. With RANK_EFFECT, the call is state change number `effect`. With
- * RANK_NO_CHANGE, it comes just before that state change. */
-enum rank { RANK_NO_CHANGE, RANK_EFFECT };
+ * RANK_NO_CHANGE, it comes just before that state change. RANK_OMITTED is for an optional call without
+ * effect. */
+enum rank { RANK_NO_CHANGE, RANK_EFFECT, RANK_OMITTED };
 struct effect_spot {
   uint32_t effect;
   enum rank rank;
@@ -75,8 +76,8 @@ struct order_progress {
 };
 
 /* The alternatives at the completion of an unplaced call, in the order tried: place it as an earlier no-op,
- * apply it now, or apply another call first. */
-enum choice_phase { PHASE_NOOP, PHASE_OWN, PHASE_OTHERS };
+ * apply it now, apply another call first, or omit it if it is optional. */
+enum choice_phase { PHASE_NOOP, PHASE_OWN, PHASE_OTHERS, PHASE_OMITTED };
 
 struct order_choice {
   struct order_progress progress;
@@ -307,10 +308,16 @@ static bool try_alternative(struct order_search *search, struct order_choice *ch
     if (try_effect(search, own))
       return true;
   }
+  if (choice->phase == PHASE_OMITTED)
+    return false;
   for (uint32_t call; (call = next_other(search, choice)) != NOTHING;)
     if (try_effect(search, call))
       return true;
-  return false;
+  if (!search->part->calls[own].is_optional)
+    return false;
+  choice->phase = PHASE_OMITTED;
+  place(search, own, (struct effect_spot){NOTHING, RANK_OMITTED});
+  return true;
 }
 
 /* Backtracks to the newest choice point that has an alternative left, and takes it. Returns false if there is
@@ -479,7 +486,7 @@ static enum order_end search_within(const struct object_model *model, struct obj
   order_budget_note(budget, bytes_used(&search));
   if (end == ORDER_FOUND && !pass.repeats) {
     qsort_r(search.placed, search.now.placed, sizeof *search.placed, compare_spots, search.spots);
-    order->count = search.now.placed;
+    order->count = COUNT_WHILE(i, search.now.placed, search.spots[search.placed[i]].rank != RANK_OMITTED);
     order->calls = xmalloc((order->count + (size_t)1) * sizeof *order->calls);
     memcpy(order->calls, search.placed, order->count * sizeof *order->calls);
   } else if (end != ORDER_FOUND) {

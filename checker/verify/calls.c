@@ -172,6 +172,7 @@ static int read_calls(const struct history *history, const struct meaning *meani
     const char *fault = read_call(meaning, operation, &read->calls[i]);
     if (fault)
       return reject(read, operation, fault, error);
+    read->calls[i].operation = operation;
     read->calls[i].only_confirms = !meaning->readings[i].is_informative;
   }
   const size_t unclear = apply_results(meaning, history->conventions.empty, read);

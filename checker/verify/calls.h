@@ -18,6 +18,8 @@ enum verified_end {
 /* One call. Its texts are JSON and point into the history. A text whose `data` is NULL ("absent") means JSON
  * null. */
 struct verified_call {
+  const struct operation *operation;
+
   struct text function;
   enum verified_end end;
   int64_t process;

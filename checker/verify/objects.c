@@ -574,6 +574,7 @@ void verified_objects_free(struct verified_objects *objects) {
     hash_table_free(&object->accounted, sizeof(struct verified_member));
     free(object->items);
     free(object->names.all);
+    free(object->names.changes);
     verified_etcd_free(object->etcd);
   }
   hash_table_free(&objects->objects, sizeof(struct verified_object));
@@ -581,6 +582,17 @@ void verified_objects_free(struct verified_objects *objects) {
   history_free(objects->values);
   bytes_free(&objects->scratch);
   free(objects);
+}
+
+void verified_objects_allow_cache(struct verified_objects *objects, uint64_t bound_ns) {
+  const struct verified_calls *calls = objects->calls;
+  for (size_t i = 0; calls->model == MODEL_POSIX && i < calls->count; i++)
+    verified_posix_allow_cache(&object_of(objects, calls->calls[i].key)->names, &calls->calls[i], bound_ns);
+}
+
+bool verified_objects_may_omit(struct verified_objects *objects, size_t position) {
+  const struct verified_call *call = &objects->calls->calls[position];
+  return verified_posix_may_omit(&object_of(objects, call->key)->names, call);
 }
 
 uint32_t verified_objects_key(struct verified_objects *objects, size_t position) {

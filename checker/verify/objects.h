@@ -15,6 +15,11 @@ int verified_objects_new(const struct verified_calls *calls, struct text initial
                          struct verified_objects **objects, struct error *error);
 void verified_objects_free(struct verified_objects *objects); /* Accepts NULL */
 
+/* Allows what a name cache with this timeout does in the model posix. Other models are unaffected. */
+void verified_objects_allow_cache(struct verified_objects *objects, uint64_t bound_ns);
+/* Returns true if such a cache explains that the call at `position` succeeded without an effect. */
+bool verified_objects_may_omit(struct verified_objects *objects, size_t position);
+
 /* Returns a number that identifies the object of the call at `position`. */
 uint32_t verified_objects_key(struct verified_objects *objects, size_t position);
 

@@ -195,7 +195,8 @@ static bool everything_is_placed(struct certificate_check *check) {
   check->verification->line = 0;
   for (size_t i = 0; i < check->history->count; i++) {
     const struct operation *operation = &check->history->operations[i];
-    if (check->placed[i] || !is_definite(check, operation))
+    if (check->placed[i] || !is_definite(check, operation) ||
+        (check->objects && verified_objects_may_omit(check->objects, i)))
       continue;
     char text[400];
     operation_print(operation, text, sizeof text);
@@ -272,6 +273,11 @@ int verify_certificate_from(const struct history *history, const char *initial, 
     check.precedence = (struct precedence){.consistency = strictest.conventions.consistency,
                                            .slack_ns = strictest.clock.slack_ns};
   }
+  if (check.objects && verification->consistency.level == CONSISTENCY_WRITES)
+    verified_objects_allow_cache(check.objects, UINT64_MAX);
+  else if (check.objects && check.precedence.consistency.level == CONSISTENCY_STALE)
+    verified_objects_allow_cache(
+        check.objects, (uint64_t)(check.precedence.consistency.bound_ns + check.precedence.slack_ns));
   check.placed = xcalloc(history->count + 1, sizeof(bool));
   const char *at = text.data, *end = text.data + text.size;
   bool accepted = true;

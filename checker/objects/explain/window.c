@@ -199,7 +199,7 @@ static void choose_calls(struct window *window) {
   const uint32_t begin = window->first > 0 ? calls[window->order.calls[window->first]].invoke : 0;
   for (uint32_t i = window->past.count, unknown = 0; i-- > window->past.given;)
     window->keep[i] =
-        calls[i].effect != EFFECT_NONE &&
+        calls[i].effect != EFFECT_NONE && !(calls[i].is_optional && calls[i].complete < begin) &&
         (calls[i].complete != NO_EVENT || (calls[i].invoke >= begin && unknown++ < UNKNOWN_MAX));
   for (uint32_t i = 0; i < window->order.count; i++)
     window->keep[window->order.calls[i]] = i >= window->first;

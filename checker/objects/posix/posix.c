@@ -3,10 +3,12 @@
 
 #include <stdlib.h>
 
+#include "checker/objects/posix/cache.h"
 #include "histories/canonical.h"
 
 struct posix_state {
   struct hash sum; /* Of the names that are present, each with its entry */
+  uint32_t now;    /* With a cache: the latest invocation of a call that has changed the state */
   uint32_t entries[];
 };
 
@@ -14,6 +16,7 @@ struct posix_names {
   struct key_table slots; /* From the atom of a name to its index in `entries` */
   uint32_t *atoms;
   uint32_t count, capacity;
+  struct name_cache *cache; /* NULL unless the level allows one */
 };
 
 static void add_name(struct posix_names *names, uint32_t name) {
@@ -31,12 +34,14 @@ static size_t prepare(struct object_calls *part) {
     add_name(names, call->posix.name);
     add_name(names, call->posix.target);
   }
+  names->cache = name_cache_new(part);
   return sizeof(struct posix_state) + names->count * sizeof(uint32_t);
 }
 
 static void forget(struct object_calls *part) {
   struct posix_names *names = part->knowledge;
   key_table_free(&names->slots);
+  name_cache_free(names->cache);
   free(names->atoms);
   free(names);
 }
@@ -71,8 +76,8 @@ static bool is_file(uint32_t entry) {
   return entry != ABSENT && entry != DIRECTORY;
 }
 
-unsigned posix_errors(const struct object_state *state, const struct call *call) {
-  const uint32_t entry = posix_entry(state, call->posix.name);
+static unsigned errors_of(const struct call *call, uint32_t entry, uint32_t target) {
+
   const unsigned if_absent = error_if(entry == ABSENT, POSIX_ENOENT),
                  if_directory = error_if(entry == DIRECTORY, POSIX_EISDIR);
   switch ((enum posix_function)call->function) {
@@ -82,11 +87,9 @@ unsigned posix_errors(const struct object_state *state, const struct call *call)
     return error_if(entry != ABSENT, POSIX_EEXIST) | (call->function == POSIX_CREATE ? if_directory : 0);
   case POSIX_REPLACE:
     return if_directory;
-  case POSIX_RENAME: {
-    const uint32_t target = posix_entry(state, call->posix.target);
+  case POSIX_RENAME:
     return if_absent | error_if(is_file(entry) && target == DIRECTORY, POSIX_EISDIR) |
            error_if(entry == DIRECTORY && is_file(target), POSIX_ENOTDIR);
-  }
   case POSIX_UNLINK:
     return if_absent | if_directory | error_if(entry == DIRECTORY, POSIX_EPERM);
   case POSIX_RMDIR:
@@ -99,6 +102,10 @@ unsigned posix_errors(const struct object_state *state, const struct call *call)
     break;
   }
   return 0;
+}
+
+unsigned posix_errors(const struct object_state *state, const struct call *call) {
+  return errors_of(call, posix_entry(state, call->posix.name), posix_entry(state, call->posix.target));
 }
 
 bool posix_finds_nothing(const struct call *call) {
@@ -116,24 +123,56 @@ static bool shows(const struct atoms *atoms, const struct call *read, uint32_t e
   return read->posix.entry == SOME_ENTRY ? entry != ABSENT : entry == read->posix.entry;
 }
 
+static bool explains(const struct atoms *atoms, const struct call *observer, uint32_t entry,
+                     uint32_t target) {
+  const unsigned errors = errors_of(observer, entry, target);
+  if (observer->outcome == OUTCOME_FAIL)
+    return errors >> observer->error & 1;
+  return observer->outcome == OUTCOME_INFO || (errors == 0 && shows(atoms, observer, entry));
+}
+
+/* Returns true if an entry of this state explains the observer once renames have moved it. A rename that
+ * fails for the types of its names needs the directory in this state, and the file at any time. */
+static bool is_cached(const struct object_state *state, struct name_cache *cache,
+                      const struct call *observer) {
+  const bool renames = observer->function == POSIX_RENAME;
+  const bool by_target = renames && observer->error == POSIX_EISDIR;
+  const uint32_t name = by_target ? observer->posix.target : observer->posix.name,
+                 other = by_target ? observer->posix.name : observer->posix.target;
+  if (observer->function == POSIX_READDIR || (renames && name == other))
+    return false;
+  const struct entry_sources *sources = name_cache_sources(cache, observer, name);
+  for (const struct entry_source *source = sources->all; source < sources->all + sources->count; source++) {
+    const uint32_t entry = posix_entry(state, source->name);
+    if (entry != ABSENT && ((const struct posix_state *)state->memory)->now < source->until &&
+        explains(state->atoms, observer, by_target ? SOME_FILE : entry, by_target ? entry : SOME_FILE))
+      return !renames || is_file(posix_entry(state, other)) || name_cache_had_file(cache, observer, other);
+  }
+  return false;
+}
+
 static bool apply(struct object_state *state, const struct call *call) {
+  const struct posix_names *names = state->knowledge;
   if (call->operation == NO_OPERATION) {
-    const struct posix_names *names = state->knowledge;
     for (uint32_t i = 0; i < names->count; i++)
       set_entry(state, names->atoms[i], posix_initial_entry(state->atoms, call, names->atoms[i]));
     return true;
   }
-  const unsigned errors = posix_errors(state, call);
-  if (call->outcome == OUTCOME_FAIL)
-    return errors >> call->error & 1;
-  if (errors != 0)
+  const uint32_t entry = posix_entry(state, call->posix.name),
+                 target = posix_entry(state, call->posix.target);
+  if (call->effect == EFFECT_NONE)
+    return explains(state->atoms, call, entry, target) ||
+           (names->cache && is_cached(state, names->cache, call));
+  if (errors_of(call, entry, target) != 0)
     return call->outcome == OUTCOME_INFO;
-  const uint32_t entry = posix_entry(state, call->posix.name);
-  if (call->function >= POSIX_READFILE)
-    return call->outcome == OUTCOME_INFO || shows(state->atoms, call, entry);
   if (call->posix.name != call->posix.target)
     set_entry(state, call->posix.name, ABSENT);
   set_entry(state, call->posix.target, call->function == POSIX_RENAME ? entry : call->posix.entry);
+  uint32_t *now = &((struct posix_state *)state->memory)->now;
+  if (names->cache && *now < call->invoke && posix_entry(state, call->posix.name) != entry) {
+    state_change(state, now, sizeof *now);
+    *now = call->invoke;
+  }
   return true;
 }
 
@@ -167,6 +206,7 @@ const struct object_model posix_model = {
     .accumulates = true,
     .decode = posix_decode,
     .find_misfit = posix_find_misfit,
+    .relax = posix_relax,
     .prepare = prepare,
     .forget = forget,
     .compared = sizeof(struct hash),

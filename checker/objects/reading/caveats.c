@@ -209,3 +209,20 @@ void caveats_add(const struct history *history, const struct objects *objects, s
   if (objects->model->contents == CONTENTS_TEXT)
     add_for_store(history, objects, warnings);
 }
+
+void caveats_add_omitted(const struct history *history, const struct objects *objects, const bool *placed,
+                         struct warnings *warnings) {
+  uint32_t first = NO_OPERATION, count = 0;
+  for (size_t i = 0; objects->model->relax && i < objects->call_count; i++) {
+    const uint32_t operation = objects->calls[i].operation;
+    if (objects->calls[i].is_optional && !placed[operation]) {
+      first = operation < first ? operation : first;
+      count++;
+    }
+  }
+  if (count > 0)
+    warnings_add(warnings,
+                 "index %" PRIu64 ": this rename succeeded but counts as having had no effect (%" PRIu32
+                 " in all), because a cache may have held one file under both names",
+                 history->operations[first].invoke_index, count);
+}

@@ -215,8 +215,10 @@ static void compare_at_level(const struct simulation *simulation, enum consisten
 
 void oracle_compare(const struct simulation *simulation) {
   const enum consistency_level last = simulation->has_sessions ? CONSISTENCY_SEQUENTIAL : CONSISTENCY_WRITES;
+  struct simulation weak = *simulation;
+  weak.draw = weak.draw_weak ?: weak.draw;
   for (enum consistency_level level = CONSISTENCY_LINEARIZABLE; level <= last; level++)
-    compare_at_level(simulation, level,
+    compare_at_level(level == CONSISTENCY_LINEARIZABLE ? simulation : &weak, level,
                      oracle_history_count(level == CONSISTENCY_LINEARIZABLE ? 5000 : 1000));
 }
 

@@ -21,6 +21,9 @@ struct simulation {
   void (*execute)(struct cells *state, const struct cells *call, struct bytes *members);
   const char *unknown; /* The members for an unknown outcome */
   struct check_options options;
+  /* Replaces `draw` at the weaker levels, if they allow more for some calls than must_precede() says.
+   * Optional. */
+  struct cells (*draw_weak)(struct random *random, uint64_t variant, const struct cells *state);
   bool has_sessions; /* The model is a register, and the cell 1 of a call is its key */
 };
 

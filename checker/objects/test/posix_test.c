@@ -19,6 +19,13 @@ static struct cells draw(struct random *random, uint64_t variant, const struct c
   return call;
 }
 
+/* name_cache_test.c has the renames. */
+static struct cells draw_weak(struct random *random, uint64_t variant, const struct cells *state) {
+  struct cells call = draw(random, variant, state);
+  call.at[KIND] = call.at[KIND] == POSIX_RENAME ? POSIX_READFILE : call.at[KIND];
+  return call;
+}
+
 static void print(const struct cells *call, struct bytes *out) {
   const int kind = call->at[KIND];
   bytes_append_format(out,
@@ -71,8 +78,8 @@ static void execute(struct cells *state, const struct cells *call, struct bytes 
   }
 }
 
-static const struct simulation names = {"{\"history\":1,\"model\":\"posix\"}", draw, print, execute,
-                                        "\"type\":\"info\""};
+static const struct simulation names = {
+    "{\"history\":1,\"model\":\"posix\"}", draw, print, execute, "\"type\":\"info\"", .draw_weak = draw_weak};
 
 Test(posix, agrees_with_brute_force) {
   oracle_compare(&names);
