@@ -166,6 +166,7 @@ struct check_result {
   size_t proved_events;     /* for an unknown verdict: number of leading client events proved linearizable */
   const char *model;        /* name of the model that was used */
   size_t key_count;         /* number of keys; 0 if the operations have none */
+  size_t omitted_count;     /* successful renames that the linearization omits (objects/posix/cache.h) */
   struct warnings warnings; /* for a valid history: recorded evidence that the model did not use */
 };
 

@@ -38,10 +38,11 @@ struct system_description {
   char *version; /* command that prints the system's version, or NULL */
   char *client;
   char *probe; /* for the built-in S3 client, the command that tries the store's features; otherwise NULL */
-  bool has_uploads; /* the client writes some values as multipart uploads (base/operations/bodies.h) */
-  char *model;      /* e.g. "register" */
-  int64_t clients;  /* maximum number of logical clients per `client` process */
-  char *snapshots;  /* extra node arguments that cause frequent snapshots, or NULL */
+  bool has_node_mounts; /* the client uses mounts that the nodes make */
+  bool has_uploads;     /* the client writes some values as multipart uploads (base/operations/bodies.h) */
+  char *model;          /* e.g. "register" */
+  int64_t clients;      /* maximum number of logical clients per `client` process */
+  char *snapshots;      /* extra node arguments that cause frequent snapshots, or NULL */
   /* Names of the environment variables that configure the system. A run records their values. */
   struct words variables;
   int64_t nodes;          /* default number of nodes */
@@ -167,6 +168,12 @@ struct words system_node_command(const struct system_start *start);
 /* A random password for one cluster. Its commands inherit it from the environment of this process, because
  * other users can read command lines. system_export_secret() generates a new one. */
 #define SYSTEM_SECRET "ASSAY_SECRET"
+
+/* The prefix of a directory that the client posix resolves as its node does. For that, a sandbox has two
+ * symbolic links for each node that runs, by its name: to /proc/PID of its command, and to its directory. */
+#define SYSTEM_NODE_PATH "node:"
+#define SYSTEM_NODE_PROCESS "/run/assay-%s.process"
+#define SYSTEM_NODE_DIRECTORY "/run/assay-%s.directory"
 void system_export_secret(void);
 
 /* Returns the names of the variables in a role's `peer` that are not properties of a node. */

@@ -43,6 +43,11 @@ int use_builtin_posix(const struct description_source *source, int line, struct 
     return SOURCE_REFUSE(
         source, line,
         "the built-in client posix needs 'model posix' and the mount of its node, as in: builtin posix /mnt/$NAME");
+  system->has_node_mounts =
+      text_begins(text_of(directory + strspn(directory, "\"'")), text_of(SYSTEM_NODE_PATH));
+  if (system->has_node_mounts && system->external)
+    return SOURCE_REFUSE(source, line,
+                         "Assay starts no node of an external system: omit '" SYSTEM_NODE_PATH "'");
   struct bytes setup = {0}, client = {0};
   if (system->setup)
     bytes_append_format(&setup, "(%s\n) && ", system->setup);

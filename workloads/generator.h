@@ -70,7 +70,7 @@ struct working_set {
   int last_written; /* The object of the last successful write, or -1 if its key has been frozen. */
   char frozen_key[KEY_CAPACITY]; /* A former key that is still read but never written, or "". */
   unsigned unknowns;             /* Number of writes of unknown outcome. */
-  int listings[KEYS_PER_SET], replacements[KEYS_PER_SET]; /* See posix.c. */
+  int listings[KEYS_PER_SET], replacements[KEYS_PER_SET], renames[KEYS_PER_SET]; /* See posix.c. */
   struct turn turn;
 };
 

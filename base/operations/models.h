@@ -54,6 +54,9 @@ enum model_id {
   MODEL_COUNT
 };
 
+/* Begins the error of a change that was refused, but may have been executed twice. Its outcome is unknown. */
+#define POSIX_REPEATED "retransmitted: "
+
 /* The indices of the functions of the model posix, with the reads last, and of their errors. */
 enum posix_function {
   POSIX_REPLACE,

@@ -42,7 +42,7 @@ static void merge_orders(const struct calls_check *check) {
       result->linearization[result->linearization_count++] = steps[i];
     placed[steps[i]] = true;
   }
-  caveats_add_omitted(history, &check->objects, placed, &result->warnings);
+  result->omitted_count = caveats_add_omitted(history, &check->objects, placed, &result->warnings);
   free(placed);
 
   if (result->linearization_count == check->decision.placement_count) {

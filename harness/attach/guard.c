@@ -46,10 +46,10 @@ int guard_start(const struct settings *settings, struct guard *guard, struct err
   if (!target)
     return 0;
   guard->program = target->guard;
-  char *programs = program_directory(), line[1400] = "";
+  char *programs = program_directory(), line[4096] = "";
   struct words command = {0};
   words_add(&command, "%s/%s", programs ?: ".", guard->program);
-  words_add_all(&command, (const char *const[]){"guard", "--", NULL});
+  words_add(&command, "guard");
   target->prepare(settings, &command);
   const int status = spawn_guard(command.items, guard, error);
   words_free(&command);
@@ -57,10 +57,15 @@ int guard_start(const struct settings *settings, struct guard *guard, struct err
   if (status != 0)
     return status;
   const bool has_spoken = TEMP_FAILURE_RETRY(read(guard->socket, line, sizeof line - 1)) > 0;
-  line[strcspn(line, "\n")] = '\0';
+  char *rest = line;
+  strsep(&rest, "\n");
+
   if (strncmp(line, READY, strlen(READY)) == 0) {
     fprintf(settings->json ? stderr : stdout, "working below %s, which Assay will try to remove afterwards\n",
             line + strlen(READY));
+    snprintf(guard->warning, sizeof guard->warning, "%s", rest ?: "");
+    if (guard->warning[0])
+      fprintf(stderr, "assay run: warning: %s\n", guard->warning);
     return 0;
   }
   const int wait_status = release(guard);

@@ -13,6 +13,7 @@ struct guard {
   const char *program;
   pid_t pid; /* 0 if there is no process */
   int socket;
+  char warning[1024]; /* The line that follows "ready", or "" */
 };
 
 /* Does nothing without those flags. Returns ERR_BAD_INPUT for a wrong URL, credential or directory. */

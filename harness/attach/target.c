@@ -26,7 +26,7 @@ static void prepare_bucket(const struct settings *settings, struct words *comman
     setenv("AWS_CA_BUNDLE", path, true);
   free(path);
   setenv("ASSAY_S3_URL", settings->s3, true);
-  words_add(command, "%s", settings->s3);
+  words_add_all(command, (const char *const[]){"--", settings->s3, NULL});
   words_add(command, "%" PRId64, settings->cluster_id);
 }
 
@@ -49,6 +49,10 @@ static int check_mounts(const struct settings *settings, struct error *error) {
 /* realpath() would touch the mount. The last slash keeps a shell from dropping a final newline. */
 static void prepare_mounts(const struct settings *settings, struct words *command) {
   char *here = getcwd(NULL, 0);
+  words_add(command, "--cache=%" PRId64 "ns", settings_settle_ns(settings));
+  words_add(command, "--timeout=%" PRId64 "ns", settings->live_within_ns);
+  words_add(command, "--");
+
   words_add(command, "%" PRId64, settings->cluster_id);
   for (size_t i = 0; i < settings->directories.count; i++) {
     const char *directory = settings->directories.items[i];

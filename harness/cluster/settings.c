@@ -220,6 +220,10 @@ int cluster_settings_resolve(struct cluster_settings *settings, struct error *er
     status = error_set(
         error, ERR_BAD_INPUT,
         "the key shared-directory works only on this machine: for remote hosts, mount a network file system on each, and name it in the description instead");
+  if (status == 0 && settings->system->has_node_mounts && settings->provider != PROVIDER_NETNS)
+    status = error_set(
+        error, ERR_BAD_INPUT,
+        "builtin posix node:DIR needs the provider netns: use that, or mount the file system yourself and give --dir");
   if (status == 0)
     status = choose_link(settings, error);
   if (status == 0)

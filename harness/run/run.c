@@ -225,8 +225,8 @@ static void lock_run(const struct settings *settings, const char *run) {
     fcntl(lock, F_SETFD, 0);
 }
 
-static int run(const struct settings *settings, json_t *line, char **directory, char *command,
-               struct error *error) {
+static int run(const struct settings *settings, const struct guard *guard, json_t *line, char **directory,
+               char *command, struct error *error) {
   const int64_t began_ns = time_monotonic_ns();
   int status = store_run_new(settings->store, settings->name, directory, error);
   if (status != 0)
@@ -244,6 +244,7 @@ static int run(const struct settings *settings, json_t *line, char **directory, 
       mmap(NULL, sizeof *outcome, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   if (outcome == MAP_FAILED)
     return error_set_errno(error, ERR_NO_MEMORY, "cannot map memory to share with the run");
+  snprintf(outcome->mount_warning, sizeof outcome->mount_warning, "%s", guard->warning);
   begin(settings, *directory);
   copy_system(settings, *directory, false);
   if (!settings->tls)
@@ -280,7 +281,7 @@ static int run_here(const struct settings *settings, json_t *line) {
   struct guard guard;
   const int access = guard_start(settings, &guard, &error);
   stops_catch(); /* until finish() */
-  int exit_code = access ?: run(settings, line, &directory, command, &error);
+  int exit_code = access ?: run(settings, &guard, line, &directory, command, &error);
   if (exit_code < 0) {
     stops_release();
     fprintf(stderr, "assay run: %s\n", error.message);

@@ -38,8 +38,9 @@ struct runner_outcome {
   bool refused;      /* no node was started, because a required fault cannot be injected */
   bool interrupted;  /* the user interrupted the run; a second interrupt kills it */
   char message[4000];
-  struct error teardown; /* names the processes that SIGKILL did not end; code 0 if there are none */
-  char link[16];         /* link type between nodes: "veth", "netem" or "tap"; "" if Assay made none */
+  char mount_warning[1024]; /* why the run cannot compare all mounts of --dir, or "" */
+  struct error teardown;    /* names the processes that SIGKILL did not end; code 0 if there are none */
+  char link[16];            /* link type between nodes: "veth", "netem" or "tap"; "" if Assay made none */
 };
 
 struct runner_plan {

@@ -15,6 +15,9 @@ void append_history_verdict(const struct run_evidence *evidence, struct decision
 /* Returns the member "story", which explains a violation in terms of nodes, faults and times, or NULL. */
 json_t *explain_violation(const struct run_evidence *evidence);
 
+/* Returns the member "mount_warnings", an array of clauses, or NULL unless the model posix was checked. */
+json_t *mount_warnings(const struct run_evidence *evidence);
+
 bool was_interrupted(const struct run_evidence *evidence);
 
 /* Returns why the harness failed, or NULL if it did not. */

@@ -189,7 +189,11 @@ static void add_statistics(json_t *result, const struct run_evidence *evidence) 
 
 static void add_findings(json_t *result, const struct run_evidence *evidence) {
   const struct timeline_final_read *read = &evidence->timeline->final_read;
+  json_t *warnings = mount_warnings(evidence);
+  if (warnings)
+    json_object_set_new(result, "mount_warnings", warnings);
   if (evidence->crashes)
+
     json_object_set(result, "crashes", evidence->crashes);
   if (evidence->log_errors)
     json_object_set(result, "log_errors", evidence->log_errors);

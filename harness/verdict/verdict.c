@@ -319,6 +319,13 @@ static void add_crashes(const struct run_evidence *evidence, struct decision *de
     append_text(decision, " Nodes crashed %lld times.", (long long)count);
 }
 
+static void add_mount_warnings(const struct run_evidence *evidence, struct decision *decision) {
+  json_t *warnings = mount_warnings(evidence);
+  for (size_t i = 0; i < json_array_size(warnings); i++)
+    append_text(decision, " Warning: %s.", json_string_value(json_array_get(warnings, i)));
+  json_decref(warnings);
+}
+
 void verdict_decide(const struct run_evidence *evidence, const json_t *situations,
                     struct decision *decision) {
   *decision = (struct decision){0};
@@ -345,6 +352,7 @@ void verdict_decide(const struct run_evidence *evidence, const json_t *situation
     }
   }
   add_crashes(evidence, decision);
+  add_mount_warnings(evidence, decision);
   if (interrupted)
     add_interruption(evidence, decision);
 }

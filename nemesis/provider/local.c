@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "nemesis/cluster/sandbox.h"
 #include "nemesis/cluster/worker.h"
@@ -81,6 +82,23 @@ const char *local_lacks_clock(const struct cluster *cluster) {
 
 /* ---- Processes ---- */
 
+/* Lets the clients of a sandbox find the mounts of a node. A `pid` of -1 removes the links. */
+static void link_node(const struct cluster_node *node, pid_t pid) {
+  char process_link[64], directory_link[64], process[32];
+  if (!node->cluster->local->isolation)
+    return;
+  snprintf(process_link, sizeof process_link, SYSTEM_NODE_PROCESS, node->name);
+  snprintf(directory_link, sizeof directory_link, SYSTEM_NODE_DIRECTORY, node->name);
+  snprintf(process, sizeof process, "/proc/%d", (int)pid);
+  unlink(process_link);
+  unlink(directory_link);
+  char *directory = pid > 0 ? realpath(node->directory, NULL) : NULL;
+  if (pid > 0 &&
+      (!directory || symlink(directory, directory_link) != 0 || symlink(process, process_link) != 0))
+    log_warn("clients cannot reach the mounts of %s: %s", node->name, strerror(errno));
+  free(directory);
+}
+
 int local_start(struct cluster *cluster, size_t index, char *const *argv, struct error *error) {
   struct cluster_node *node = &cluster->nodes[index];
   char *path = clock_path(node);
@@ -102,6 +120,8 @@ int local_start(struct cluster *cluster, size_t index, char *const *argv, struct
   clock_environment_free(environment);
   free(path);
   node->pid = status == 0 ? process_command(&node->process) : -1;
+  link_node(node, node->pid);
+
   return status;
 }
 
@@ -118,6 +138,7 @@ int local_await_end(struct cluster *cluster, size_t node, int timeout_ms, struct
 }
 
 int local_reap(struct cluster *cluster, size_t node) {
+  link_node(&cluster->nodes[node], -1);
   return process_reap(&cluster->nodes[node].process);
 }
 

@@ -2,7 +2,11 @@
  * directories.
  *
  * POSIX lets a listing omit an entry that is replaced while it runs. So a readdir of a name never overlaps a
- * rename onto it: `listings` and `replacements` count such calls until their outcome is known. */
+ * rename onto it: `listings` and `replacements` count such calls until their outcome is known.
+ *
+ * Linux looks up the names of a rename one after the other, and does nothing if both are one file. That
+ * happens if another mount renames the file in between, whatever the file system. So `renames` keeps two
+ * renames onto one name apart. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -49,6 +53,9 @@ void posix_draw_write(struct draw *draw, int object) {
 }
 
 static void count_open(struct working_set *set, int function, int target, int change) {
+  if (function == POSIX_RENAME)
+    set->renames[target] += change;
+
   if (function == POSIX_READDIR)
     set->listings[target] += change;
   else if (function == POSIX_REPLACE || function == POSIX_RENAME)
@@ -61,6 +68,8 @@ static void draw_call(struct draw *draw) {
   struct draw allowed = *draw;
   if (draw->set->replacements[target] > 0)
     allowed.unsupported |= 1u << POSIX_READDIR;
+  if (draw->set->renames[target] > 0)
+    allowed.unsupported |= 1u << POSIX_RENAME;
   if (draw->set->listings[target] > 0)
     allowed.unsupported |= replacing;
   const enum posix_function function = (enum posix_function)(

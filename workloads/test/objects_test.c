@@ -154,7 +154,7 @@ Test(objects, every_runnable_model_has_a_workload_that_uses_its_functions_and_fi
   }
 }
 
-Test(objects, no_name_is_listed_while_it_may_be_replaced) {
+Test(objects, no_listing_or_second_rename_overlaps_a_rename_onto_a_name) {
   struct generator *generator = open_generator("posix", 0);
   char listed[CLIENTS][100] = {0}, replaced[CLIENTS][100] = {0};
   struct arguments calls[CLIENTS];
@@ -173,6 +173,9 @@ Test(objects, no_name_is_listed_while_it_may_be_replaced) {
                strrchr(call->value.data, '/') - 1);
     for (size_t i = 0; i < (size_t)CLIENTS * CLIENTS; i++)
       cr_assert(!listed[i / CLIENTS][0] || strcmp(listed[i / CLIENTS], replaced[i % CLIENTS]) != 0);
+    for (size_t i = 0; i < CLIENTS && has(call->function, "rename"); i++)
+      cr_assert(i == client || strcmp(replaced[i], replaced[client]) != 0 ||
+                !has(calls[i].function, "rename"));
   }
   cr_expect_gt(listings, DRAWN / 20);
   generator_free(generator);

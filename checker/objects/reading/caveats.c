@@ -210,8 +210,8 @@ void caveats_add(const struct history *history, const struct objects *objects, s
     add_for_store(history, objects, warnings);
 }
 
-void caveats_add_omitted(const struct history *history, const struct objects *objects, const bool *placed,
-                         struct warnings *warnings) {
+size_t caveats_add_omitted(const struct history *history, const struct objects *objects, const bool *placed,
+                           struct warnings *warnings) {
   uint32_t first = NO_OPERATION, count = 0;
   for (size_t i = 0; objects->model->relax && i < objects->call_count; i++) {
     const uint32_t operation = objects->calls[i].operation;
@@ -225,4 +225,5 @@ void caveats_add_omitted(const struct history *history, const struct objects *ob
                  "index %" PRIu64 ": this rename succeeded but counts as having had no effect (%" PRIu32
                  " in all), because a cache may have held one file under both names",
                  history->operations[first].invoke_index, count);
+  return count;
 }

@@ -10,8 +10,8 @@ void caveats_add(const struct history *history, const struct objects *objects, s
 void caveats_add_results(const struct history *history, const struct objects *objects,
                          struct warnings *warnings);
 
-/* Warns of successful calls that the order omits. `placed` is indexed by operation. */
-void caveats_add_omitted(const struct history *history, const struct objects *objects, const bool *placed,
-                         struct warnings *warnings);
+/* Warns of successful calls that the order omits, and counts them. `placed` is indexed by operation. */
+size_t caveats_add_omitted(const struct history *history, const struct objects *objects, const bool *placed,
+                           struct warnings *warnings);
 
 #endif

@@ -9,19 +9,25 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/operations/models.h"
 #include "histories/jscan.h"
 #include "systems/clients/posix/contents.h"
+#include "systems/clients/posix/nfs.h"
+#include "systems/clients/posix/node_paths.h"
 
 #define ERROR_PAUSE_US 10000 /* Keeps a client from flooding a mount that refuses everything. */
 #define TO_SEARCH (O_PATH | O_DIRECTORY | O_NOFOLLOW)
 #define TO_CREATE (O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW)
 
 struct posix_client {
-  const char *root;
+  const char *mount, *root;
+  int is_nfs;              /* -1 until it is known */
+  int lock;                /* On NFS, the root; otherwise -1. See take_turn(). */
+  int64_t retransmissions; /* On NFS, their number at some time before the current call */
   /* The last two parent directories stay open until an unchecked error, after which the mount may be a new
    * one. */
   struct parent {
@@ -34,6 +40,7 @@ struct posix_client {
 struct place {
   int directory;
   const char *leaf;
+  int lock;
 };
 
 /* ---- Responses ---- */
@@ -75,6 +82,45 @@ static struct response outcome(enum posix_function function, int result) {
   return result < 0 ? failure(function) : ok("null");
 }
 
+/* A server that executes a request twice refuses the second, although the first has taken effect. */
+static struct response repeated(struct response refusal) {
+  struct response response = {"info"};
+  snprintf(response.json, sizeof response.json, "\"" POSIX_REPEATED "%.20s", refusal.json + 1);
+  return response;
+}
+
+/* ---- NFS ---- */
+
+/* Linux renames a file to .nfsXXXX before it replaces it, if another process of that mount is using it. Other
+ * mounts then see no such name. So a call that removes an entry runs alone on its mount. The lock of a
+ * directory is local. */
+static void take_turn(int lock, enum posix_function function) {
+  const bool removes = function == POSIX_REPLACE || function == POSIX_RENAME || function == POSIX_UNLINK;
+  if (lock >= 0)
+    flock(lock, removes ? LOCK_EX : LOCK_SH);
+}
+
+static bool has_retransmitted(struct posix_client *client) {
+  const int64_t before = client->retransmissions;
+  char mountstats[PATH_MAX];
+  node_path_mountstats(client->root, mountstats);
+  client->retransmissions = nfs_count_retransmissions(mountstats);
+  return client->retransmissions != before;
+}
+
+/* Opens the lock anew, because the mount may be a new one. Returns false with errno. */
+static bool prepare_for_nfs(struct posix_client *client, int root) {
+  if (client->is_nfs < 0)
+    client->is_nfs = nfs_holds(root);
+  if (client->is_nfs <= 0)
+    return true;
+  if (client->lock >= 0)
+    close(client->lock);
+  has_retransmitted(client);
+  client->lock = openat(root, ".", O_RDONLY | O_DIRECTORY);
+  return client->lock >= 0;
+}
+
 /* ---- Directories ---- */
 
 static void close_parent(struct parent *parent) {
@@ -85,22 +131,25 @@ static void close_parent(struct parent *parent) {
 }
 
 /* Each mkdir precedes the lookup, which a mount might otherwise cache as
- * missing. No parent is ever removed, so the model checks the error if one vanishes. The root is different:
- * it is missing while the file system is unmounted. */
-static struct response open_parent(const char *root, enum posix_function function, char *path,
+ * missing.  No parent is ever removed, so the model checks the error if a new one vanishes. A cache may hide
+ * the one that another mount made, and the root is missing while the file system is unmounted. */
+static struct response open_parent(struct posix_client *client, enum posix_function function, char *path,
                                    int *directory) {
-  *directory = open(root, TO_SEARCH);
-  if (*directory < 0)
+  if (node_path_is_hidden(client->mount)) /* The protocol has no such type, so this ends the run. */
+    return (struct response){"wrong description",
+                             "\"the node mounts DIR itself: write builtin posix node:DIR\"", true};
+  *directory = node_path_open(client->root, TO_SEARCH);
+  if (*directory < 0 || !prepare_for_nfs(client, *directory))
     return step_failure("root: ");
   for (char *part = path, *end; (end = strchr(part, '/')); part = end + 1) {
     *end = '\0';
-    const int mkdir_errno = mkdirat(*directory, part, 0700) == 0 || errno == EEXIST ? 0 : errno;
+    const int mkdir_errno = mkdirat(*directory, part, 0700) == 0 ? 0 : errno;
     const int child = openat(*directory, part, TO_SEARCH);
     *end = '/';
     if (child < 0 && errno == ENOENT && mkdir_errno == 0)
       return failure(function);
     if (child < 0) {
-      errno = mkdir_errno ?: errno;
+      errno = mkdir_errno == 0 || mkdir_errno == EEXIST ? errno : mkdir_errno;
       return step_failure("parent: ");
     }
     close(*directory);
@@ -120,7 +169,7 @@ static struct response open_place(struct posix_client *client, enum posix_functi
   struct parent *parent = &client->parents[client->last_used];
   if (strcmp(parent->path, path) != 0) {
     close_parent(parent);
-    struct response response = open_parent(client->root, function, path, &parent->directory);
+    struct response response = open_parent(client, function, path, &parent->directory);
     if (!is_ok(&response))
       return response;
     memcpy(parent->path, path, strlen(path) + 1);
@@ -149,8 +198,12 @@ static struct response link_private(struct place place, const char *private) {
   static bool has_linked;
   const int result = linkat(place.directory, private, place.directory, place.leaf, 0);
   has_linked |= result == 0;
-  const bool needs_probe = !has_linked && may_lack_links();
+  const bool needs_probe = !has_linked && may_lack_links(), exists = result != 0 && errno == EEXIST;
   struct response response = outcome(POSIX_LINK, result);
+  struct stat status;
+  if (exists && fstatat(place.directory, private, &status, AT_SYMLINK_NOFOLLOW) == 0 && status.st_nlink > 1)
+    return repeated(response);
+
   if (!needs_probe)
     return response;
   char probe[80];
@@ -167,16 +220,21 @@ static struct response publish(enum posix_function function, struct place place,
   char private[64];
   snprintf(private, sizeof private, "%" PRId64 ".%d", number, (int)getpid());
   struct response response;
-  if (!write_private(place.directory, private, number))
+  if (!write_private(place.directory, private, number)) {
     response = step_failure("write: ");
-  else if (function == POSIX_LINK)
+    unlinkat(place.directory, private, 0);
+    return response;
+  }
+  take_turn(place.lock, function);
+  if (function == POSIX_LINK)
     response = link_private(place, private);
   else if (renameat(place.directory, private, place.directory, place.leaf) != 0)
     response = failure(function);
   else
     return ok("null");
-  unlinkat(place.directory, private, 0);
-  return response;
+  const bool is_gone = unlinkat(place.directory, private, 0) != 0 && errno == ENOENT;
+  return function == POSIX_REPLACE && is_gone && strcmp(response.json, "\"ENOENT\"") == 0 ? repeated(response)
+                                                                                          : response;
 }
 
 static struct response create(struct place place) {
@@ -224,6 +282,8 @@ static struct response list(struct place place) {
 
 static struct response call(enum posix_function function, struct place place, struct place target,
                             int64_t contents) {
+  if (function != POSIX_REPLACE && function != POSIX_LINK)
+    take_turn(place.lock, function);
   switch (function) {
   case POSIX_REPLACE:
   case POSIX_LINK:
@@ -304,11 +364,21 @@ static struct response respond(struct posix_client *client, const char *line) {
   struct response response = open_place(client, request.function, request.key, request.name, &place);
   if (is_ok(&response) && request.function == POSIX_RENAME)
     response = open_place(client, request.function, request.key, request.new_name, &target);
-  return is_ok(&response) ? call(request.function, place, target, request.contents) : response;
+  if (!is_ok(&response))
+    return response;
+  place.lock = client->lock;
+  response = call(request.function, place, target, request.contents);
+  if (client->lock < 0)
+    return response;
+  flock(client->lock, LOCK_UN);
+  const bool is_refused =
+      request.function < POSIX_READFILE && strcmp(response.type, "fail") == 0 && !response.is_unchecked;
+  return is_refused && has_retransmitted(client) ? repeated(response) : response;
 }
 
-void posix_serve(const char *root) {
-  struct posix_client client = {.root = root, .parents = {{.directory = -1}, {.directory = -1}}};
+void posix_serve(const char *mount, const char *root) {
+  struct posix_client client = {mount, root, .is_nfs = -1, .lock = -1,
+                                .parents = {{.directory = -1}, {.directory = -1}}};
   char *line = NULL;
   size_t capacity = 0;
   while (getline(&line, &capacity, stdin) > 0) {

@@ -4,6 +4,6 @@
 #define ASSAY_SYSTEMS_CLIENTS_POSIX_CALLS_H
 
 /* Answers the JSON lines of standard input until it ends. The name "a/x" of the key "k" is `root`/k/a/x. */
-void posix_serve(const char *root);
+void posix_serve(const char *mount, const char *root);
 
 #endif

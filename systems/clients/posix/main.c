@@ -16,7 +16,7 @@ static int serve(const struct root *root, struct error *error) {
   /* A client that preempted the recorder at each request would delay the requests that should race with it.
    */
   sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0});
-  posix_serve(path);
+  posix_serve(root->mounts[0], path);
   free(path);
   return 0;
 }
@@ -30,9 +30,10 @@ static int guard(const struct root *root, struct error *error) {
   if (status != 0)
     return status;
   char *path = path_join(root->mounts[0], root->name);
-  status = root_check(root, error);
+  struct error warning = {0};
+  status = root_check(root, &warning, error);
   if (status == 0) {
-    printf("ready %s\n", shell_word(path));
+    printf("ready %s\n%s", shell_word(path), warning.message);
     fflush(stdout);
     getchar();
   }
@@ -45,7 +46,7 @@ static int guard(const struct root *root, struct error *error) {
   return status;
 }
 
-static int run(char *const *words, size_t count, struct error *error) {
+static int run(struct root root, char *const *words, size_t count, struct error *error) {
   static const struct {
     const char *name;
     int (*run)(const struct root *root, struct error *error);
@@ -53,7 +54,9 @@ static int run(char *const *words, size_t count, struct error *error) {
   if (count < 3 || !*words[1] || words[1][strspn(words[1], "0123456789")] || strlen(words[1]) > 20 ||
       !*words[2])
     return error_set(error, ERR_BAD_INPUT, "expected ACTION NUMBER DIR, as in: remove 17 /mnt/a");
-  struct root root = {.mounts = words + 2, .mount_count = count - 2};
+  root.mounts = words + 2;
+  root.mount_count = count - 2;
+
   snprintf(root.name, sizeof root.name, PREFIX "%s", words[1]);
   for (size_t i = 0; i < ARRAY_SIZE(actions); i++)
     if (strcmp(words[0], actions[i].name) == 0)
@@ -64,6 +67,11 @@ static int run(char *const *words, size_t count, struct error *error) {
 int main(int argc, char **argv) {
   if (version_print_if_requested("assay-posix", argc, argv))
     return 0;
+  struct root root = {0};
+  const struct flag flags[] = {{"cache", FLAG_DURATION, &root.cache_ns, "TIME",
+                                "how long a mount may take to show the changes of another"},
+                               {"timeout", FLAG_DURATION, &root.timeout_ns, "TIME",
+                                "how long guard waits for a mount to respond, if over 10s"}};
   const struct flag_set set = {
       .program = "assay-posix",
       .summary =
@@ -71,7 +79,9 @@ int main(int argc, char **argv) {
           "The action remove deletes what a run has left there. assay run uses the others: client executes\n"
           "requests, setup creates the directory, and guard also checks each DIR and cleans up when its input ends.\n"
           "Exit codes: 0 success, 3 the file system failed, 64 usage error or a wrong directory.",
-      .positional = "ACTION NUMBER DIR..."};
+      .positional = "ACTION NUMBER DIR...",
+      .flags = flags,
+      .count = ARRAY_SIZE(flags)};
   int count;
   const int code = flags_parse_or_exit_code(&set, argc, argv, &count);
   if (code >= 0)
@@ -80,7 +90,7 @@ int main(int argc, char **argv) {
   signal(SIGPIPE, SIG_IGN);
   signal(SIGCHLD, SIG_DFL);
   umask(0077);
-  const int status = run(argv + 1, (size_t)count, &error);
+  const int status = run(root, argv + 1, (size_t)count, &error);
   if (status == 0)
     return 0;
   if (count > 0 && strcmp(argv[1], "guard") == 0)

@@ -9,8 +9,11 @@
 #include "base/containers/words.h"
 #include "systems/clients/posix/contents.h"
 #include "systems/clients/posix/expendable.h"
+#include "systems/clients/posix/nfs.h"
+#include "systems/clients/posix/node_paths.h"
 
-#define CACHE_SECONDS 3 /* How long a mount may take to show the changes of another */
+#define CACHE_MARGIN_NS (3 * NS_PER_S)
+#define TIMEOUT_NS (10 * NS_PER_S)
 #define POLL_US 100000
 #define DEPTH_MAX 32
 #define TO_LIST (O_RDONLY | O_DIRECTORY | O_NOFOLLOW)
@@ -30,34 +33,65 @@ static int refuse(const char *action, const char *mount, struct error *error) {
                    shell_word(mount), strerror(cause), fix);
 }
 
-static int check_mount(const char *mount, const char *root, struct error *error) {
-  (void)root;
-  if (chdir(mount) != 0)
+/* A node creates its mount point before it mounts, and a run must not work in the plain directory. */
+static int enter_node_mount(const char *mount, struct error *error) {
+  const int directory = node_path_open(mount, O_PATH | O_DIRECTORY);
+  struct statx status;
+  if (directory < 0 || statx(directory, "", AT_EMPTY_PATH, 0, &status) != 0 || fchdir(directory) != 0)
     return refuse("open", mount, error);
-  return access(".", W_OK) == 0 ? 0 : refuse("write to", mount, error);
+  if (status.stx_attributes & STATX_ATTR_MOUNT_ROOT)
+    return 0;
+  return error_set(error, ERR_BAD_INPUT,
+                   "%s is not a mount point; name the directory that the node mounts, and see its log",
+                   shell_word(mount));
 }
 
-static int create(const char *mount, const char *root, struct error *error) {
-  return chdir(mount) == 0 && mkdir(root, 0700) == 0 ? 0 : refuse("create a new directory in", mount, error);
+/* An NFS server that responds at all gets the time of its grace period too. */
+static int enter(struct mount_job *job, struct error *error) {
+  if (node_path_is(job->mount) && enter_node_mount(job->mount, error) != 0)
+    return error->code;
+  if (!node_path_is(job->mount) && chdir(job->mount) != 0)
+    return refuse("open", job->mount, error);
+  if (nfs_holds(open(".", O_PATH)) > 0)
+    job->timeout_ns += NFS_GRACE_NS;
+  expendable_note_progress();
+  return 0;
 }
 
-static int write_probe(const char *mount, const char *root, struct error *error) {
-  const int64_t deadline_ns = time_monotonic_ns() + CACHE_SECONDS * NS_PER_S;
-  if (chdir(mount) != 0)
-    return refuse("open", mount, error);
+static int check_mount(struct mount_job *job, struct error *error) {
+  return enter(job, error) ?: (access(".", W_OK) == 0 ? 0 : refuse("write to", job->mount, error));
+}
+
+static int create(struct mount_job *job, struct error *error) {
+  return enter(job, error)
+             ?: (mkdir(job->root->name, 0700) == 0 ? 0
+                                                   : refuse("create a new directory in", job->mount, error));
+}
+
+static int write_probe(struct mount_job *job, struct error *error) {
+  const struct root *root = job->root;
+  if (enter(job, error) != 0)
+    return error->code;
+  const int64_t wait_ns = root->cache_ns + CACHE_MARGIN_NS, deadline_ns = time_monotonic_ns() + wait_ns;
   int directory;
-  while ((directory = open(root, TO_LIST)) < 0 && errno == ENOENT) {
+  while ((directory = open(root->name, TO_LIST)) < 0 && errno == ENOENT) {
     if (time_monotonic_ns() > deadline_ns)
-      return error_set(error, ERR_NOT_FOUND, "the root is missing");
+      return error_set(
+          error, ERR_BAD_INPUT,
+          "a directory created in %s did not appear in %s within %.0f s; each --dir must be the same directory of the same file system, and a cache needs --consistency stale:TIMEOUT",
+          shell_word(root->mounts[0]), shell_word(job->mount), (double)wait_ns / NS_PER_S);
+    expendable_note_progress();
     usleep(POLL_US);
   }
   char name[32];
+  struct stat status;
   snprintf(name, sizeof name, "probe.%d", (int)getpid());
   const int file =
       directory < 0 ? -1 : openat(directory, name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, 0600);
-  return file >= 0 && contents_write(file, 1) && close(file) == 0
-             ? 0
-             : refuse("write a file below", mount, error);
+  if (file < 0 || !contents_write(file, 1) || close(file) != 0 || fstat(directory, &status) != 0)
+    return refuse("write a file below", job->mount, error);
+  job->device = status.st_dev;
+  return 0;
 }
 
 static bool remove_entry(int parent, const char *name, int depth);
@@ -94,46 +128,73 @@ static bool remove_entry(int parent, const char *name, int depth) {
   return unlinkat(parent, name, AT_REMOVEDIR) == 0;
 }
 
-static int remove_tree(const char *mount, const char *root, struct error *error) {
-  const int parent = open(mount, O_PATH | O_DIRECTORY);
-  for (int second = 0; parent >= 0; second++) {
-    if (remove_entry(parent, root, 0))
+static int remove_tree(struct mount_job *job, struct error *error) {
+  const struct root *root = job->root;
+  const int parent = open(job->mount, O_PATH | O_DIRECTORY);
+  for (int64_t waited_ns = 0; parent >= 0; waited_ns += NS_PER_S) {
+    if (remove_entry(parent, root->name, 0))
       return 0;
-    if (errno != ENOTEMPTY || second == CACHE_SECONDS)
+    if (errno != ENOTEMPTY || waited_ns >= root->cache_ns + CACHE_MARGIN_NS)
       break;
     sleep(1);
   }
-  return error_set_errno(error, errno == ENOENT ? ERR_BAD_INPUT : ERR_IO, "cannot remove %s from %s", root,
-                         shell_word(mount));
+  return error_set_errno(error, errno == ENOENT ? ERR_BAD_INPUT : ERR_IO, "cannot remove %s from %s",
+                         root->name, shell_word(job->mount));
 }
 
 /* ---- All mounts ---- */
 
-int root_create(const struct root *root, struct error *error) {
-  int status = 0;
-  assert(root->mount_count > 0);
-  for (size_t i = 0; i < root->mount_count && status == 0; i++)
-    status = expendable_run(check_mount, root->mounts[i], root->name, error);
-  return status ?: expendable_run(create, root->mounts[0], root->name, error);
+static int prepare(mount_work *work, const struct root *root, size_t mount, dev_t *device,
+                   struct error *error) {
+  assert(mount < root->mount_count);
+  struct mount_job job = {root, root->mounts[mount],
+                          root->timeout_ns > TIMEOUT_NS ? root->timeout_ns : TIMEOUT_NS,
+                          root->timeout_ns > 0};
+  const int status = expendable_run(work, &job, error);
+  if (device)
+    *device = job.device;
+  return status;
 }
 
-int root_check(const struct root *root, struct error *error) {
+int root_create(const struct root *root, struct error *error) {
+  int status = 0;
+  for (size_t i = 0; i < root->mount_count && status == 0; i++)
+    status = prepare(check_mount, root, i, NULL, error);
+  return status ?: prepare(create, root, 0, NULL, error);
+}
+
+static void compare_mounts(const struct root *root, const dev_t *devices, size_t one, size_t other,
+                           struct error *warning) {
+  const char *first = shell_word(root->mounts[one]), *second = shell_word(root->mounts[other]);
+  if (devices[one] == devices[other])
+    error_set(
+        warning, ERR_UNSUPPORTED,
+        "%s and %s share one cache, so the run cannot compare them; mount the file system once for each (NFS: nosharecache)",
+        first, second);
+  else if (nfs_is_one_client("/proc/self/mountinfo", devices[one], devices[other]))
+    error_set(
+        warning, ERR_UNSUPPORTED,
+        "%s and %s are one NFS 4 client, so the server recalls no delegation, and reads can be stale without its fault; see docs/how-to/file-system.md",
+        first, second);
+}
+
+int root_check(const struct root *root, struct error *warning, struct error *error) {
+  dev_t *devices = xcalloc(root->mount_count, sizeof *devices);
   int status = 0;
   for (size_t i = 0; i < root->mount_count && status == 0; i++) {
-    status = expendable_run(write_probe, root->mounts[i], root->name, error);
-    if (status == ERR_NOT_FOUND)
-      status = error_set(
-          error, ERR_BAD_INPUT,
-          "a directory created in %s did not appear in %s within %d s; each --dir must be the same directory of the same file system",
-          shell_word(root->mounts[0]), shell_word(root->mounts[i]), CACHE_SECONDS);
+    status = prepare(write_probe, root, i, &devices[i], error);
+    for (size_t earlier = 0; earlier < i && status == 0 && warning->code == 0; earlier++)
+      compare_mounts(root, devices, earlier, i, warning);
   }
+  free(devices);
   return status;
 }
 
 int root_remove(const struct root *root, struct error *error) {
-  const int status = expendable_run(remove_tree, root->mounts[0], root->name, error);
+  const int status =
+      expendable_run(remove_tree, &(struct mount_job){root, root->mounts[0], TIMEOUT_NS}, error);
   for (size_t i = 1; i < root->mount_count && status != 0; i++)
-    if (expendable_run(remove_tree, root->mounts[i], root->name, NULL) == 0)
+    if (expendable_run(remove_tree, &(struct mount_job){root, root->mounts[i], TIMEOUT_NS}, NULL) == 0)
       return 0;
   return status;
 }

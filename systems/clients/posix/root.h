@@ -10,14 +10,17 @@ struct root {
   char name[32];
   char *const *mounts; /* At least one */
   size_t mount_count;
+  int64_t cache_ns;   /* How long a mount may take to show the changes of another */
+  int64_t timeout_ns; /* How long a mount may take to respond before the load. 0 unless a run waits. */
 };
 
 /* Checks that each mount is a writable directory, and creates the root, which must not exist, in the first.
  */
 int root_create(const struct root *root, struct error *error);
 
-/* Checks that each mount shows the root and can write a file in it. */
-int root_check(const struct root *root, struct error *error);
+/* Checks that each mount shows the root and can write a file in it. Sets `warning` if a run cannot compare
+ * all of them. */
+int root_check(const struct root *root, struct error *warning, struct error *error);
 
 /* Tries each mount until the root is gone. Follows no symbolic link, and enters no other file system. */
 int root_remove(const struct root *root, struct error *error);

@@ -36,12 +36,16 @@ int renameat(int from, const char *old, int to, const char *new) {
     unlinkat(to, new, 0);
   if (is_read_only())
     return fail(EROFS);
+  if (has_defect("refused-rename"))
+    return fail(ENOENT);
   if (has_defect("hang"))
     pause();
   const bool is_unknown = has_defect("unknown-outcome");
   if (is_unknown && random() % 2 == 0)
     return fail(EIO);
   const int result = (int)syscall(SYS_renameat2, from, old, to, new, 0);
+  if (has_defect("repeated") && result == 0 && strchr(old, '.') && random() % 2 == 1)
+    return fail(ENOENT);
   return is_unknown ? fail(EIO) : result;
 }
 
@@ -56,6 +60,8 @@ int unlinkat(int directory, const char *name, int flags) {
 int linkat(int from, const char *old, int to, const char *new, int flags) {
   const int result =
       has_defect("no-links") ? fail(EPERM) : (int)syscall(SYS_linkat, from, old, to, new, flags);
+  if (has_defect("repeated") && result == 0)
+    return fail(EEXIST);
   return result != 0 && errno == EEXIST && has_defect("vague-links") ? fail(EPERM) : result;
 }
 
@@ -68,9 +74,21 @@ int openat(int directory, const char *name, int flags, ...) {
     flags &= ~O_EXCL;
   if ((has_defect("read-only") || is_read_only()) && (flags & O_CREAT))
     return fail(EROFS);
-  if (has_defect("dead") && (flags & O_CREAT))
-    pause();
+  while (has_defect("dead") && (flags & O_CREAT))
+    usleep(10000);
+  if (has_defect("hidden-parent") && (flags & O_PATH))
+    return fail(ENOENT);
   return (int)syscall(SYS_openat, directory, name, flags, mode);
+}
+
+int open(const char *path, int flags, ...) {
+  va_list rest;
+  va_start(rest, flags);
+  const mode_t mode = flags & O_CREAT || (flags & O_TMPFILE) == O_TMPFILE ? va_arg(rest, mode_t) : 0;
+  va_end(rest);
+  if (strncmp(path, "assay-", strlen("assay-")) == 0 && has_defect("hidden-root"))
+    return fail(ENOENT);
+  return (int)syscall(SYS_openat, AT_FDCWD, path, flags, mode);
 }
 
 /* The defect caches the last result. */

@@ -18,6 +18,13 @@ UNTIL_FOUND = "--time=100s", "--final=0s", "--stop-at-first"
 FAULTS = "--fault-interval=100ms", "--fault-duration=200ms"
 
 
+def environment(**variables):
+    if "DEFECT" in variables:
+        folder, name = os.path.split(os.environ["DEFECTS"])  # LD_PRELOAD cannot hold a path with a space.
+        variables.update(LD_LIBRARY_PATH=folder, LD_PRELOAD=name, ASAN_OPTIONS="verify_asan_link_order=0")
+    return {**os.environ, **variables}
+
+
 class Fixture(unittest.TestCase):
     def setUp(self):
         scratch = tempfile.TemporaryDirectory()
@@ -29,10 +36,7 @@ class Fixture(unittest.TestCase):
         (self.here / "other").symlink_to(MOUNT)
 
     def start(self, *words, **variables):
-        if "DEFECT" in variables:
-            folder, name = os.path.split(os.environ["DEFECTS"])  # LD_PRELOAD cannot hold a path with a space.
-            variables.update(LD_LIBRARY_PATH=folder, LD_PRELOAD=name, ASAN_OPTIONS="verify_asan_link_order=0")
-        return subprocess.Popen(["env", "--default-signal", BIN + "/assay", *words], env={**os.environ, **variables},
+        return subprocess.Popen(["env", "--default-signal", BIN + "/assay", *words], env=environment(**variables),
                                 stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                                 cwd=self.here, start_new_session=True)
 
@@ -51,6 +55,7 @@ class Quick(Fixture):
     def test_a_local_file_system_is_valid(self):
         output = self.expect(0, *TWICE, *SHORT, "--no-compress", "--pcap")
         self.assertIn("unread 0", output)
+        self.assertRegex(output, r"\nLinearizable.* Warning: .* and other share one cache")
         self.assertEqual(output.count("--pcap does not apply"), 1, output)
         self.assertNotIn("primary", output)
         subprocess.run([BIN + "/assay-verify", "history.jsonl", "certificate"], cwd=self.latest, check=True)
@@ -79,10 +84,20 @@ class Quick(Fixture):
         self.assertIn("Read-only file system", self.expect(64, *TWICE, DEFECT="read-only"))
         self.assertFalse((self.here / "store").exists())
 
-    def call(self, function, key, value):
+    def call(self, function, key, value, **variables):
         request = json.dumps({"f": function, "key": key, "value": value})
-        response = json.loads(subprocess.check_output([BIN + "/assay-posix", "client", "1", self.here], input=request, text=True))
+        response = json.loads(subprocess.check_output([BIN + "/assay-posix", "client", "1", self.here], input=request, text=True,
+                                                      env=environment(**variables)))
         return response.get("error", response.get("value"))
+
+    def test_an_error_is_checked_unless_a_retransmission_or_a_cache_explains_it(self):
+        (self.here / "assay-1").mkdir()
+        self.assertEqual(self.call("create", "k", "x", DEFECT="hidden-parent"), "ENOENT")
+        self.assertEqual(self.call("create", "k", "x", DEFECT="hidden-parent"), "parent: ENOENT")
+        self.assertEqual(self.call("link", "k", ["x", 1], DEFECT="repeated"), "retransmitted: EEXIST")
+        self.assertEqual(self.call("link", "k", ["x", 2], DEFECT="repeated"), "EEXIST")
+        self.assertEqual(self.call("replace", "k", ["x", 3], DEFECT="repeated"), "retransmitted: ENOENT")
+        self.assertEqual(self.call("replace", "k", ["x", 4], DEFECT="refused-rename"), "ENOENT")
 
     def test_no_symbolic_link_is_followed(self):
         root = self.here / "assay-1"
@@ -158,7 +173,28 @@ class Runs(Fixture):
         self.assertRegex(output, "Not live.*n2.*root: ENOENT")
 
     def test_a_dead_mount_is_reported(self):
-        self.assertIn("did not respond", self.expect(3, *TWICE, DEFECT="dead"))
+        self.assertIn("did not respond", self.expect(3, *TWICE, "--live-within=1s", DEFECT="dead"))
+
+    def test_the_start_waits_for_a_cache_and_for_a_grace_period(self):
+        for defect, seconds, flag in ("hidden-root", 0, "--settle=1h"), ("dead", 7, "--live-within=1h"):
+            (self.here / "on").touch()
+            run = self.start("run", *TWICE, "--rate=100", flag, DEFECT=defect, DEFECT_WHILE=str(self.here / "on"))
+            self.assertIn("waiting for", run.stdout.readline())
+            time.sleep(seconds)
+            (self.here / "on").unlink()
+            self.assertIn("share one cache", run.stdout.readline())
+            os.killpg(run.pid, signal.SIGKILL)
+            self.finish(run, -signal.SIGKILL)
+
+    def test_the_wait_for_a_cache_can_be_interrupted(self):
+        run = self.start("run", *TWICE, "--consistency=stale:1h", DEFECT="hidden-root")
+        self.assertIn("waiting for", run.stdout.readline())
+        run.terminate()
+        self.finish(run, -signal.SIGTERM)
+
+    def test_a_pass_counts_the_retransmissions(self):
+        output = self.expect(0, *TWICE, *SHORT, "--leave-out=link", "--rate=300", DEFECT="repeated")
+        self.assertRegex(output, r"Warning: \d+ changes returned an error but may have taken effect")
 
     def test_the_final_read_finds_lost_files(self):
         output = self.expect(1, *TWICE, *SHORT, *FAULTS, "--inject=rm other/assay-*/k*-999-0/a/*", "--heal=true")
