@@ -25,6 +25,10 @@ set(s3_test ${CMAKE_CURRENT_SOURCE_DIR}/test/s3_stores_test.sh)
 assay_script_test(systems-s3-minio COMMAND ${s3_test} minio minio-server=2025.01.20 --leave-out list,delete LABELS e2e TIMEOUT 1200)
 assay_script_test(systems-s3-seaweedfs COMMAND ${s3_test} seaweedfs seaweedfs=4.18 LABELS e2e TIMEOUT 1200)
 
+foreach(name nfs moosefs)
+  assay_script_test(systems-${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/mounts/mounts_test.sh ${name} LABELS e2e TIMEOUT 1800)
+endforeach()
+
 # The programs look for the systems and examples in share/assay, both in the build tree and when installed.
 file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/share/assay)
 foreach(folder systems examples)

@@ -204,12 +204,15 @@ static int prepare_directory(const struct isolation *isolation, const struct clu
 
 int isolation_prepare(const struct isolation *isolation, const struct cluster_node *node,
                       struct process_options *options, struct words *binds, struct error *error) {
+  static char *const no_binds[] = {NULL};
   int status = 0;
   for (size_t i = 0; i < ARRAY_SIZE(temporary) && status == 0; i++)
     if (isolation->private[i])
       status = prepare_directory(isolation, node, temporary[i], binds, error);
   options->host_name = isolation->host_names ? node->name : NULL;
   options->binds = binds->items;
+  if (!options->binds && node->cluster->system->has_node_mounts) /* Its mounts must end with it. */
+    options->binds = no_binds;
   return status;
 }
 

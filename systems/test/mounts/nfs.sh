@@ -1,0 +1,72 @@
+#!/usr/bin/env bash
+# Tests --dir on Linux's own NFS, mounted by the recipe in the manual.
+source "$(dirname "$0")/guest.sh"
+export EXPORT=10.77.0.1:/srv/export
+recipe=$(sed -n '/^for n in 1 2; do$/,/^done$/p' docs/how-to/file-system.md)
+start='rpc.nfsd --grace-time 15 --lease-time 15 8'
+mounts=(--dir /mnt/nfs1 --dir /mnt/nfs2 --request-timeout 30s --live-within 2m --floor 100)
+
+start_server() {
+  modprobe -a nfsd nfsv3 nfsv4 veth
+  ip address add 10.77.0.1/32 dev lo
+  mkdir -p /srv/export /run/rpcbind /var/lib/nfs/v4recovery /mnt/nfs{1,2}
+  mount -t nfsd nfsd /proc/fs/nfsd
+  mount -t tmpfs none /srv/export # The emulated disk is slow.
+  echo '/srv/export 10.77.0.0/16(rw,sync,fsid=1,no_root_squash,no_subtree_check)' >/etc/exports
+  rpcbind && exportfs -a && rpc.mountd && $start
+}
+
+unmount() {
+  [ -z "$(ls /srv/export)" ] || fail "a run left $(ls /srv/export)"
+  for n in 1 2; do
+    umount /mnt/nfs$n
+    [ ! -e /run/netns/client$n ] || { ip link delete client$n && ip netns delete client$n; }
+  done
+}
+
+# The first run begins in the server's grace period.
+follow_recipe() { # VERSION
+  VERSION=$1 bash -ec "$recipe" || return
+  rpc.nfsd 0 && $start
+  for _ in 1 2; do
+    expect_run 0 '^Linearizable' "${mounts[@]}" --time 30s
+    expect 1 '' grep -E 'one cache|one NFS 4 client' $store/latest/result.json
+  done
+  expect_run 0 '^Linearizable' "${mounts[@]}" --time 60s --inject 'rpc.nfsd 0' --heal "$start" --fault-interval 20s --fault-duration 1s
+  unmount
+}
+
+case_3() { follow_recipe 3; }
+case_4.2() { follow_recipe 4.2; }
+
+# The server executes requests whose responses are lost, and forgets them in a restart.
+case_retransmission() {
+  VERSION=3 bash -ec "$recipe" || return
+  expect_run 0 'as after a retransmission' "${mounts[@]}" --time 60s --fault-interval 1s --fault-duration 200ms \
+    --leave-out readfile,readdir,rename,unlink,rmdir \
+    --inject 'ip route add blackhole 10.77.1.2; ip route add blackhole 10.77.2.2' \
+    --heal "rpc.nfsd 0; $start; ss -K sport = 2049; ip route flush type blackhole"
+  unmount
+}
+
+case_caches() {
+  for version in 3 4.2; do
+    VERSION=$version bash -ec "${recipe/lookupcache=none,noac/actimeo=1}" || return
+    expect_run 1 '^Not linearizable' "${mounts[@]}" --time 10s
+    expect_run 0 '^Consistent at stale:3s' "${mounts[@]}" --time 30s --consistency stale:3s
+    unmount
+  done
+}
+
+case_warnings() {
+  for n in 1 2; do mount -t nfs -o vers=4.2 $EXPORT /mnt/nfs$n; done
+  expect_run 0 'Warning: .* share one cache' "${mounts[@]}" --time 5s
+  unmount
+  for n in 1 2; do mount -t nfs -o vers=4.2,nosharecache $EXPORT /mnt/nfs$n; done
+  expect 0 'are one NFS 4 client' "$assay-posix" guard 1 /mnt/nfs{1,2}
+  unmount
+}
+
+start_server </dev/null >/results/server.log 2>&1 || { fail "the server did not start: $(cat /results/server.log)"; finish; }
+[ $# -gt 0 ] || set -- 3 4.2 retransmission caches warnings
+run_cases "$@"
