@@ -168,12 +168,6 @@ struct words system_node_command(const struct system_start *start);
 /* A random password for one cluster. Its commands inherit it from the environment of this process, because
  * other users can read command lines. system_export_secret() generates a new one. */
 #define SYSTEM_SECRET "ASSAY_SECRET"
-
-/* The prefix of a directory that the client posix resolves as its node does. For that, a sandbox has two
- * symbolic links for each node that runs, by its name: to /proc/PID of its command, and to its directory. */
-#define SYSTEM_NODE_PATH "node:"
-#define SYSTEM_NODE_PROCESS "/run/assay-%s.process"
-#define SYSTEM_NODE_DIRECTORY "/run/assay-%s.directory"
 void system_export_secret(void);
 
 /* Returns the names of the variables in a role's `peer` that are not properties of a node. */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/operations/models.h"
+#include "base/process/node_links.h"
 
 /* A store that Assay starts has fixed credentials, so that the user's own are never sent to it. */
 #define LOCAL_S3                                                                                             \
@@ -44,10 +45,10 @@ int use_builtin_posix(const struct description_source *source, int line, struct 
         source, line,
         "the built-in client posix needs 'model posix' and the mount of its node, as in: builtin posix /mnt/$NAME");
   system->has_node_mounts =
-      text_begins(text_of(directory + strspn(directory, "\"'")), text_of(SYSTEM_NODE_PATH));
+      text_begins(text_of(directory + strspn(directory, "\"'")), text_of(NODE_PATH_PREFIX));
   if (system->has_node_mounts && system->external)
     return SOURCE_REFUSE(source, line,
-                         "Assay starts no node of an external system: omit '" SYSTEM_NODE_PATH "'");
+                         "Assay starts no node of an external system: omit '" NODE_PATH_PREFIX "'");
   struct bytes setup = {0}, client = {0};
   if (system->setup)
     bytes_append_format(&setup, "(%s\n) && ", system->setup);

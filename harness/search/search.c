@@ -211,6 +211,12 @@ static void record(struct search *search, const struct settings *settings, json_
     keeps |= search->runs_with_crash++ < RUNS_KEPT;
   if (class == RUN_VACUOUS && document_integer(json_object_get(result, "final_read"), "unread", 0) > 0)
     keeps |= search->runs_with_unread++ < RUNS_KEPT;
+  json_t *warnings = json_object_get(result, "mount_warnings");
+  if (class == RUN_VALID && json_array_size(warnings) > json_array_size(search->mount_warnings)) {
+    json_decref(search->mount_warnings);
+    search->mount_warnings = json_incref(warnings);
+    keeps = true;
+  }
   if (!keeps)
     discard(result);
   summary_add_to_junit_as(settings, result, class == RUN_VALID ? "valid" : "skipped", elapsed_ns);
@@ -406,6 +412,7 @@ int search_for_findings(const struct settings *settings) {
   findings_free(&search.findings);
   json_decref(search.tried_settings);
   json_decref(search.unavailable);
+  json_decref(search.mount_warnings);
   json_decref(search.failed_variations);
   free(search.known_directory);
   bytes_free(&path);

@@ -242,6 +242,9 @@ static void append_gaps(const struct search *search, const json_t *situations, s
   for (size_t i = 0; i < json_array_size(search->failed_variations); i++)
     bytes_append_format(text, " Not tested with %s, which failed its trial.",
                         document_string(json_array_get(search->failed_variations, i), "name", ""));
+  for (size_t i = 0; i < json_array_size(search->mount_warnings); i++)
+    bytes_append_format(text, " Warning in a run: %s.",
+                        json_string_value(json_array_get(search->mount_warnings, i)) ?: "");
 }
 
 static json_t *search_summary(const struct search *search) {

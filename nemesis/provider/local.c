@@ -7,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/process/node_links.h"
 #include "nemesis/cluster/sandbox.h"
 #include "nemesis/cluster/worker.h"
 #include "nemesis/provider/isolation.h"
@@ -87,8 +88,8 @@ static void link_node(const struct cluster_node *node, pid_t pid) {
   char process_link[64], directory_link[64], process[32];
   if (!node->cluster->local->isolation)
     return;
-  snprintf(process_link, sizeof process_link, SYSTEM_NODE_PROCESS, node->name);
-  snprintf(directory_link, sizeof directory_link, SYSTEM_NODE_DIRECTORY, node->name);
+  snprintf(process_link, sizeof process_link, NODE_PROCESS_LINK, node->name);
+  snprintf(directory_link, sizeof directory_link, NODE_DIRECTORY_LINK, node->name);
   snprintf(process, sizeof process, "/proc/%d", (int)pid);
   unlink(process_link);
   unlink(directory_link);

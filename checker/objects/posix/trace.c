@@ -121,6 +121,13 @@ static void describe_name(const struct trace *trace, struct object_state *state,
   state_roll_back(state, 0);
 }
 
+/* Returns true for a change that failed as it would if it had just been made. */
+static bool is_refused_as_done(const struct call *call) {
+  if (call->outcome != OUTCOME_FAIL || call->function >= POSIX_READFILE || call->function == POSIX_REPLACE)
+    return false;
+  return call->error == (call->posix.entry == ABSENT ? POSIX_ENOENT : POSIX_EEXIST);
+}
+
 static void describe_state(const struct trace *trace, struct object_state *state) {
   struct reason *reason = trace->reason;
   const struct call *culprit = trace->culprit;
@@ -141,6 +148,10 @@ static void describe_state(const struct trace *trace, struct object_state *state
   else if (culprit->outcome == OUTCOME_FAIL)
     reason_append(reason, ", so the %s must succeed", function->name);
   reason_append(reason, ".");
+  if (errors == 0 && is_refused_as_done(culprit))
+    reason_append(
+        reason,
+        " A stale cache gives this error, and so does a retransmitted request that is executed twice.");
 }
 
 /* Prefers a rename that did not fail. */

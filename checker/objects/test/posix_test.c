@@ -126,6 +126,7 @@ Test(posix, a_violation_is_explained_by_the_operations_on_its_names) {
       {OK("create", ":x") BEGIN(1, "rename", "[:y :x]")
            FAIL("lstat", ":x", "ENOENT") "{:process 1 :type :fail :f :rename :error \"ENOENT\"}\n",
        "", "rename (index 2) onto that name was in progress and failed", 2},
+      {OK("create", ":x") FAIL("rename", "[:x :y]", "ENOENT"), "", "retransmitted request", 2},
       {OK("mkdir", ":x") FAIL("rmdir", ":x", "ENOTEMPTY"), "", "must succeed", 2},
       {OK("create", ":x") READ("lstat", ":x", ":other"), "", "is an empty file", 2},
       {OK("link", "[:x 1]") READ("readfile", ":x", "\"\""), "read of a value that was never written",

@@ -9,4 +9,4 @@ set(run_test env DEFECTS=$<TARGET_FILE:posix-defects> /usr/bin/python3 -B ${CMAK
 assay_script_test(systems-posix-client COMMAND ${run_test} Quick)
 assay_script_test(systems-posix-run COMMAND ${run_test} Runs LABELS e2e)
 assay_script_test(systems-posix-nodes COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/nodes_test.sh LABELS e2e)
-assay_test(systems-posix-nfs test/nfs_test.c nfs.c LINK assay-histories)
+assay_test(systems-posix-nfs test/nfs_test.c nfs.c LINK assay-base)

@@ -5,8 +5,6 @@
 #include <sys/sysmacros.h>
 #include <sys/vfs.h>
 
-#include "histories/dialect/dialect.h"
-
 int nfs_holds(int directory) {
   struct statfs status;
   return fstatfs(directory, &status) == 0 ? status.f_type == NFS_SUPER_MAGIC : -1;
@@ -19,9 +17,9 @@ int64_t nfs_count_retransmissions(const char *mountstats) {
     return -1;
   int64_t count = 0;
   for (char line[512]; fgets(line, sizeof line, file);) {
-    char *name = line + strspn(line, " \t"), *end = strchr(name, ':');
-    if (end &&
-        has_word(" CREATE LINK MKDIR OPEN REMOVE RENAME RMDIR ", text_make(name, (size_t)(end - name)))) {
+    char name[16] = " ", *end = strchr(line, ':');
+    if (end && sscanf(line, "%14s", name + 1) == 1 && strchr(name, ':') &&
+        strstr(" CREATE: LINK: MKDIR: OPEN: REMOVE: RENAME: RMDIR:", name)) {
       count -= strtoll(end + 1, &end, 10);
       count += strtoll(end, NULL, 10);
     }

@@ -8,23 +8,23 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "systems/description.h"
+#include "base/process/node_links.h"
 
 static const char *node_name(void) {
   return getenv("ASSAY_NAME") ?: "";
 }
 
 bool node_path_is(const char *path) {
-  return *node_name() && text_begins(text_of(path), text_of(SYSTEM_NODE_PATH));
+  return *node_name() && text_begins(text_of(path), text_of(NODE_PATH_PREFIX));
 }
 
 static int open_in_node(const char *path, int flags) {
   const struct open_how how = {.flags = (unsigned)flags, .resolve = RESOLVE_IN_ROOT};
   char link[PATH_MAX], directory[PATH_MAX] = "/";
-  snprintf(link, sizeof link, SYSTEM_NODE_DIRECTORY, node_name());
+  snprintf(link, sizeof link, NODE_DIRECTORY_LINK, node_name());
   if (*path != '/' && readlink(link, directory, sizeof directory - 1) < 0)
     return -1;
-  snprintf(link, sizeof link, SYSTEM_NODE_PROCESS "/root", node_name());
+  snprintf(link, sizeof link, NODE_PROCESS_LINK "/root", node_name());
   const int root = open(link, O_PATH | O_DIRECTORY);
   if (root < 0)
     return -1;
@@ -37,12 +37,12 @@ static int open_in_node(const char *path, int flags) {
 }
 
 int node_path_open(const char *path, int flags) {
-  return node_path_is(path) ? open_in_node(path + strlen(SYSTEM_NODE_PATH), flags) : open(path, flags);
+  return node_path_is(path) ? open_in_node(path + strlen(NODE_PATH_PREFIX), flags) : open(path, flags);
 }
 
 void node_path_mountstats(const char *path, char name[PATH_MAX]) {
   if (node_path_is(path))
-    snprintf(name, PATH_MAX, SYSTEM_NODE_PROCESS "/mountstats", node_name());
+    snprintf(name, PATH_MAX, NODE_PROCESS_LINK "/mountstats", node_name());
   else
     snprintf(name, PATH_MAX, "/proc/self/mountstats");
 }
