@@ -170,6 +170,8 @@ struct object_model {
   const struct call *(*find_misfit)(const struct object_calls *part, const char **fault);
   /* Marks what else the levels stale and writes allow, besides earlier or omitted observers. Optional. */
   void (*relax)(const struct history *history, struct object_calls *part);
+  /* Returns true if an optional call may have no effect in this state. Required with relax(). */
+  bool (*may_omit)(const struct object_state *state, const struct call *call);
   /* Returns a warning about a part of the call that the model does not check, or NULL. Optional. */
   const char *(*find_unchecked)(const struct call *call);
   /* Returns the size of the state, which starts as zeros. May set `knowledge` and the model's private fields

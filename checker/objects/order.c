@@ -313,7 +313,8 @@ static bool try_alternative(struct order_search *search, struct order_choice *ch
   for (uint32_t call; (call = next_other(search, choice)) != NOTHING;)
     if (try_effect(search, call))
       return true;
-  if (!search->part->calls[own].is_optional)
+  if (!search->part->calls[own].is_optional ||
+      !search->model->may_omit(&search->state, &search->part->calls[own]))
     return false;
   choice->phase = PHASE_OMITTED;
   place(search, own, (struct effect_spot){NOTHING, RANK_OMITTED});

@@ -12,7 +12,7 @@ struct verified_name {
 
 struct verified_change {
   const struct verified_call *call;
-  bool renames;
+  bool renames, has_moved;
   size_t from, to; /* Positions in `all` */
 };
 
@@ -119,7 +119,7 @@ void verified_posix_allow_cache(struct verified_names *names, const struct verif
   names->bound_ns = bound_ns;
   ARRAY_MAKE_ROOM(names->changes, names->change_count, names->change_capacity);
   names->changes[names->change_count++] = (struct verified_change){
-      call, renames, position_of(names, arguments[0]), position_of(names, arguments[renames])};
+      call, renames, false, position_of(names, arguments[0]), position_of(names, arguments[renames])};
 }
 
 /* Returns the event at which a change ended, or 0 if it was not in progress within the bound of `call`. With
@@ -156,25 +156,48 @@ static void trace_renames(struct verified_names *names, const struct verified_ca
   }
 }
 
+static bool is_same_mount(const struct verified_call *one, const struct verified_call *other) {
+  const int32_t first = one->operation->node, second = other->operation->node;
+  return first < 0 || second < 0 ? one->operation->process == other->operation->process : first == second;
+}
+
+/* Returns true if the call's own mount changed the name after the last rename that used it. */
+static bool is_refreshed(const struct verified_names *names, const struct verified_call *call, size_t name) {
+  uint32_t own = 0, renamed = 0;
+  for (const struct verified_change *change = names->changes; change < names->changes + names->change_count;
+       change++) {
+    const uint32_t end =
+        change->from == name || change->to == name ? recent_end(names, change, call, true) : 0;
+    if (change->renames && end > renamed)
+      renamed = end;
+    else if (!change->renames && end > 0 && end < call->invoke && is_same_mount(call, change->call))
+      own = change->call->invoke;
+  }
+  return own > renamed;
+}
+
 bool verified_posix_may_omit(struct verified_names *names, const struct verified_call *call) {
   struct text arguments[2];
-  bool is_one_file = false, is_moved_elsewhere = false;
+  bool is_one_file = false, is_renamed_elsewhere = false, has_moved = false;
   if (names->change_count == 0 || call->end != END_DONE || !verified_call_is(call, "rename") ||
       !rule_of(call, arguments))
     return false;
-  for (int side = 0; side < 2; side++)
+  for (int side = 0; side < 2; side++) {
+    if (is_refreshed(names, call, position_of(names, arguments[side])))
+      return false;
     trace_renames(names, call, position_of(names, arguments[side]), side);
+  }
   for (size_t i = 0; i < names->count; i++)
     is_one_file |= names->all[i].until[0] > 0 && names->all[i].until[1] > 0;
-  for (size_t i = 0; i < names->change_count; i++) {
-    const struct verified_change *change = &names->changes[i];
-    const struct operation *own = call->operation, *other = change->call->operation;
+  for (const struct verified_change *change = names->changes; change < names->changes + names->change_count;
+       change++) {
     const uint32_t *until = names->all[change->from].until;
-    if (change->renames && (until[0] > 0 || until[1] > 0) && recent_end(names, change, call, true) > 0)
-      is_moved_elsewhere |=
-          own->node < 0 || other->node < 0 ? own->process != other->process : own->node != other->node;
+    if (!change->renames || recent_end(names, change, call, true) == 0)
+      continue;
+    is_renamed_elsewhere |= (until[0] > 0 || until[1] > 0) && !is_same_mount(call, change->call);
+    has_moved |= change->has_moved;
   }
-  return is_one_file && is_moved_elsewhere;
+  return is_one_file && is_renamed_elsewhere && has_moved;
 }
 
 static bool was_file(const struct verified_names *names, const struct verified_call *call, size_t name) {
@@ -220,8 +243,12 @@ static bool follows(const struct rule *rule, struct verified_names *names, const
   *entry_of(names, arguments[0]) = renames ? (struct text){0} : arguments[1];
   if (renames)
     *entry_of(names, arguments[1]) = entry;
-  if (names->now < call->invoke && !canonical_equal(entry, *entry_of(names, arguments[0])))
+  if (names->change_count == 0 || canonical_equal(entry, *entry_of(names, arguments[0])))
+    return true;
+  if (names->now < call->invoke)
     names->now = call->invoke;
+  if (renames)
+    names->changes[COUNT_WHILE(i, names->change_count, names->changes[i].call < call)].has_moved = true;
   return true;
 }
 

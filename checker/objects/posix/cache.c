@@ -150,6 +150,25 @@ static bool may_see_one_file(const struct name_cache *cache, const struct histor
   return is_moved;
 }
 
+/* Returns true if the mount of a rename has itself changed the name since any other rename used it. */
+static bool has_own_entry(const struct name_cache *cache, const struct history *history,
+                          const struct call *call, uint32_t name) {
+  const struct timed_change *changes = cache->file_changes.all;
+  uint32_t changed = 0, renamed = 0;
+  for (uint32_t i = count_invoked(&cache->file_changes, call->complete);
+       i-- > 0 && changes[i].reach > changed && changes[i].reach > renamed;) {
+    const struct call *other = changes[i].call;
+    if (other == call || (other->posix.name != name && other->posix.target != name))
+      continue;
+    if (other->function == POSIX_RENAME)
+      renamed = other->complete > renamed ? other->complete : renamed;
+    else if (changed == 0 && other->complete < call->invoke &&
+             share_mount(&history->operations[call->operation], &history->operations[other->operation]))
+      changed = other->invoke;
+  }
+  return changed > renamed;
+}
+
 /* Returns true if `earlier` completed more than the bound before `call` was invoked. */
 static bool is_beyond_bound(const struct history *history, const struct call *earlier,
                             const struct call *call) {
@@ -169,8 +188,10 @@ void posix_relax(const struct history *history, struct object_calls *part) {
     if (call->function != POSIX_RENAME || call->outcome != OUTCOME_OK)
       continue;
     const uint32_t first = COUNT_WHILE(i, count, is_beyond_bound(history, &part->calls[completed[i]], call));
-    call->is_optional =
-        first < count && may_see_one_file(cache, history, call, part->calls[completed[first]].complete);
+    call->slot = first < count ? part->calls[completed[first]].complete : call->complete;
+    call->is_optional = may_see_one_file(cache, history, call, call->slot) &&
+                        !has_own_entry(cache, history, call, call->posix.name) &&
+                        !has_own_entry(cache, history, call, call->posix.target);
   }
   free(completed);
   name_cache_free(cache);

@@ -3,7 +3,8 @@
  *
  * All three effects come from rename. It moves a cached entry, however old. It can fail because of two
  * entries of different ages. And it succeeds without asking the server if both entries are one file. Which
- * renames may have moved an entry follows from real time alone, so the cache adds no states to the search. */
+ * renames may have moved an entry follows from real time alone, so the cache adds few states to the search.
+ */
 #ifndef ASSAY_CHECKER_OBJECTS_POSIX_CACHE_H
 #define ASSAY_CHECKER_OBJECTS_POSIX_CACHE_H
 
@@ -23,7 +24,8 @@ struct entry_sources {
 /* The changes of one object, and what each observer may have found in a cache. */
 struct name_cache;
 
-/* The member `relax` of struct object_model. */
+/* The member `relax` of struct object_model. The `slot` of a successful rename becomes the first event within
+ * its bound. */
 void posix_relax(const struct history *history, struct object_calls *part);
 
 /* Returns NULL if posix_relax() has not marked the calls.  */

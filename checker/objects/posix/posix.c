@@ -8,6 +8,7 @@
 
 struct posix_state {
   struct hash sum; /* Of the names that are present, each with its entry */
+  uint32_t moved;  /* With a cache: the latest completion of a rename that has changed the state */
   uint32_t now;    /* With a cache: the latest invocation of a call that has changed the state */
   uint32_t entries[];
 };
@@ -151,6 +152,13 @@ static bool is_cached(const struct object_state *state, struct name_cache *cache
   return false;
 }
 
+static void advance_to(struct object_state *state, uint32_t *latest, uint32_t event) {
+  if (*latest >= event)
+    return;
+  state_change(state, latest, sizeof *latest);
+  *latest = event;
+}
+
 static bool apply(struct object_state *state, const struct call *call) {
   const struct posix_names *names = state->knowledge;
   if (call->operation == NO_OPERATION) {
@@ -168,12 +176,19 @@ static bool apply(struct object_state *state, const struct call *call) {
   if (call->posix.name != call->posix.target)
     set_entry(state, call->posix.name, ABSENT);
   set_entry(state, call->posix.target, call->function == POSIX_RENAME ? entry : call->posix.entry);
-  uint32_t *now = &((struct posix_state *)state->memory)->now;
-  if (names->cache && *now < call->invoke && posix_entry(state, call->posix.name) != entry) {
-    state_change(state, now, sizeof *now);
-    *now = call->invoke;
-  }
+  if (!names->cache || posix_entry(state, call->posix.name) == entry)
+    return true;
+  struct posix_state *memory = state->memory;
+  advance_to(state, &memory->now, call->invoke);
+  if (call->function == POSIX_RENAME)
+    advance_to(state, &memory->moved, call->complete);
   return true;
+}
+
+/* Renames without an effect must not explain each other. */
+static bool may_omit(const struct object_state *state, const struct call *call) {
+  assert(call->is_optional && call->slot > 0);
+  return ((const struct posix_state *)state->memory)->moved >= call->slot;
 }
 
 static bool overlap(const struct call *one, const struct call *other) {
@@ -207,9 +222,10 @@ const struct object_model posix_model = {
     .decode = posix_decode,
     .find_misfit = posix_find_misfit,
     .relax = posix_relax,
+    .may_omit = may_omit,
     .prepare = prepare,
     .forget = forget,
-    .compared = sizeof(struct hash),
+    .compared = offsetof(struct posix_state, now),
     .apply = apply,
     .write_state = write_state,
     .overlap = overlap,

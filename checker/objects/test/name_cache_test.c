@@ -134,6 +134,7 @@ static struct bytes simulate(uint64_t seed, int timeout_ms) {
     else if (function == POSIX_LSTAT)
       snprintf(result, sizeof result, "\"result\":\"%s\"", inode > 0 ? "file" : "directory");
     const int begin_ms = mounts.now_ms - (int)random_between(&random, 1, spread_ms);
+    snprintf(call + strlen(call), sizeof call - strlen(call), ",\"node\":%d", mount + 1);
     record(&text, spread_ms < STEP_MS / 2 && seed % 2 == 0 ? mount : mounts.now_ms, begin_ms,
            mounts.now_ms + (int)random_between(&random, 1, spread_ms), call, result);
   }
@@ -216,6 +217,9 @@ Test(name_cache, a_rename_is_allowed_only_what_a_cache_explains) {
       {MOVED OK(200, 1, "rename", "[:x :y]")},
       {MOVED OK(3, 1, "rename", "[:x :z]")},
       {MOVED OK(3, 1, "unlink", ":x")},
+      {MOVED OK(90, 1, "rename", "[:x :y]") OK(180, 2, "rename", "[:x :y]")},
+      {MOVED OK(3, 1, "create", ":x") OK(4, 1, "rename", "[:x :y]") OK(5, 1, "unlink", ":x")},
+      {EVENT(1, 2, "invoke", "rename", " :value [:y :x]") OK(2, 1, "rename", "[:x :y]")},
       {MOVED FAIL(200, "lstat", ":y", "ENOENT")},
       {REMOVED OK(3, 1, "create", ":y") FAIL(4, "rename", "[:x :y]", "ENOTDIR"), true},
       {REMOVED OK(3, 1, "create", ":y") FAIL(4, "rename", "[:y :x]", "EISDIR"), true},

@@ -25,7 +25,10 @@ static int refuse(const char *action, const char *mount, struct error *error) {
   const bool is_missing = cause == ENOENT || cause == ENOTDIR || cause == ELOOP || cause == ENAMETOOLONG,
              is_read_only = cause == EROFS || cause == EACCES || cause == EPERM;
   const char *fix = "check the mount and its servers";
-  if (is_missing)
+  if (is_missing && getenv("ASSAY_NAME") && !node_path_is(mount))
+    fix = "name an existing directory, or write node:DIR if the node mounts it";
+  else if (is_missing)
+
     fix = "name an existing directory of the mounted file system";
   else if (is_read_only)
     fix = "name a directory that this user can write to";

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tests the shipped system moosefs, whose nodes make the mounts. An emulator is too slow for the race of its gallery row.
 source "$(dirname "$0")/guest.sh"
-run=(--system moosefs --clients 8 --leave-out mkdir,rmdir --request-timeout 10s --floor 10 --time 40s)
+run=(--system moosefs --clients 8 --leave-out 'mkdir,rmdir' --request-timeout 10s --floor 10 --time 40s)
 
 expect_clean_end() {
   expect 1 '' pgrep -a '^(mfs|assay)'

@@ -42,7 +42,7 @@ case_4.2() { follow_recipe 4.2; }
 # The server executes requests whose responses are lost, and forgets them in a restart.
 case_retransmission() {
   VERSION=3 bash -ec "$recipe" || return
-  expect_run 0 'as after a retransmission' "${mounts[@]}" --time 60s --fault-interval 1s --fault-duration 200ms \
+  expect_run 0 'may have taken effect' "${mounts[@]}" --time 60s --fault-interval 1s --fault-duration 200ms \
     --leave-out readfile,readdir,rename,unlink,rmdir \
     --inject 'ip route add blackhole 10.77.1.2; ip route add blackhole 10.77.2.2' \
     --heal "rpc.nfsd 0; $start; ss -K sport = 2049; ip route flush type blackhole"

@@ -70,6 +70,9 @@ int openat(int directory, const char *name, int flags, ...) {
   va_start(rest, flags);
   const mode_t mode = flags & O_CREAT ? va_arg(rest, mode_t) : 0;
   va_end(rest);
+  if (has_defect("corrupt-once") && flags == (O_RDONLY | O_NOFOLLOW) &&
+      mkdirat(directory, "../../done", 0700) == 0)
+    name = "/proc/version";
   if (has_defect("ignored-excl"))
     flags &= ~O_EXCL;
   if ((has_defect("read-only") || is_read_only()) && (flags & O_CREAT))

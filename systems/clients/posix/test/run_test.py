@@ -192,8 +192,12 @@ class Runs(Fixture):
         run.terminate()
         self.finish(run, -signal.SIGTERM)
 
-        def test_a_search_repeats_the_warnings_of_its_runs(self):
+    def test_a_search_repeats_the_warnings_of_its_runs(self):
         self.assertRegex(self.expect(0, *TWICE, *SHORT, "--for=1s"), "No new finding.* share one cache")
+
+    def test_a_pass_at_the_level_writes_counts_corrupt_reads(self):
+        output = self.expect(0, *TWICE, *SHORT, "--consistency=writes", "--settle=1ms", DEFECT="corrupt-once")
+        self.assertRegex(output, r"Warning: \d+ reads? returned corrupt contents")
 
     def test_a_pass_counts_the_retransmissions(self):
         output = self.expect(0, *TWICE, *SHORT, "--leave-out=link", "--rate=300", DEFECT="repeated")
