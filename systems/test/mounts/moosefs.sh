@@ -9,6 +9,8 @@ expect_clean_end() {
 }
 
 case_kills() {
+  local as_user=(setpriv --reuid vagrant --regid vagrant --init-groups env HOME=/home/vagrant)
+
   expect_run 0 '^Linearizable' "${run[@]}" --nemesis kill@mount --final 20s
   expect_clean_end
 }
