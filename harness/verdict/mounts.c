@@ -1,4 +1,4 @@
-/* mounts.c: says what weakens the pass of a run on mounted file systems. */
+/* mounts.c: says what weakens the verdict of a run on mounted file systems. */
 #include "harness/document.h"
 #include "harness/verdict/internal.h"
 
@@ -35,5 +35,11 @@ json_t *mount_warnings(const struct run_evidence *evidence) {
     json_array_append_new(
         warnings, json_sprintf("%zu %s corrupt contents, for which a cached file size is one possible cause",
                                corrupt, corrupt == 1 ? "read returned" : "reads returned"));
+  const struct system_description *system = evidence->settings->cluster.system;
+  if (evidence->check->verdict == VERDICT_INVALID && system->has_node_mounts && !system->one_process)
+    json_array_append_new(
+        warnings,
+        json_string(
+            "without 'processes one', a FUSE daemon takes all clients for one process, which can cause stale results"));
   return warnings;
 }
