@@ -25,19 +25,33 @@ unmount() {
 }
 
 # The first run begins in the server's grace period.
-follow_recipe() { # VERSION
+follow_recipe() { # VERSION FLAG…
+  local flags=("${mounts[@]}" "${@:2}")
   VERSION=$1 bash -ec "$recipe" || return
   rpc.nfsd 0 && $start
   for _ in 1 2; do
-    expect_run 0 '^Linearizable' "${mounts[@]}" --time 30s
+    expect_run 0 '^Linearizable' "${flags[@]}" --time 30s
     expect 1 '' grep -E 'one cache|one NFS 4 client' $store/latest/result.json
   done
-  expect_run 0 '^Linearizable' "${mounts[@]}" --time 60s --inject 'rpc.nfsd 0' --heal "$start" --fault-interval 20s --fault-duration 1s
+  expect_run 0 '^Linearizable' "${flags[@]}" --time 60s --inject 'rpc.nfsd 0' --heal "$start" --fault-interval 20s --fault-duration 1s
   unmount
 }
 
 case_3() { follow_recipe 3; }
-case_4.2() { follow_recipe 4.2; }
+case_4.2() { follow_recipe 4.2 --leave-out mkdir,rmdir; }
+
+# The reason for that flag.
+case_remove() {
+  for version in 3 4.2; do
+    VERSION=$version bash -ec "$recipe" || return
+    : >/mnt/nfs1/x # Waits for the end of the grace period.
+    rm /mnt/nfs1/x
+    python3 docs/found/nfs4_remove.py /mnt/nfs1 /srv/export 10 | tee "$scratch/remove-$version"
+    unmount
+  done
+  expect 0 'removed 0 of' cat "$scratch/remove-3"
+  expect 0 'removed [1-9]' cat "$scratch/remove-4.2"
+}
 
 # The server executes requests whose responses are lost, and forgets them in a restart.
 case_retransmission() {
@@ -53,7 +67,7 @@ case_caches() {
   for version in 3 4.2; do
     VERSION=$version bash -ec "${recipe/lookupcache=none,noac/actimeo=1}" || return
     expect_run 1 '^Not linearizable' "${mounts[@]}" --time 10s
-    expect_run 0 '^Consistent at stale:3s' "${mounts[@]}" --time 30s --consistency stale:3s
+    expect_run 0 '^Consistent at stale:3s' "${mounts[@]}" --time 30s --consistency stale:3s --leave-out mkdir,rmdir
     unmount
   done
 }
@@ -68,5 +82,5 @@ case_warnings() {
 }
 
 start_server </dev/null >/results/server.log 2>&1 || { fail "the server did not start: $(cat /results/server.log)"; finish; }
-[ $# -gt 0 ] || set -- 3 4.2 retransmission caches warnings
+[ $# -gt 0 ] || set -- 3 4.2 remove retransmission caches warnings
 run_cases "$@"
