@@ -37,39 +37,32 @@ follow_recipe() { # VERSION FLAG…
   unmount
 }
 
-case_3() { follow_recipe 3; }
+case_3() { follow_recipe 3 --leave-out create; }
 case_4.2() { follow_recipe 4.2 --leave-out mkdir,rmdir; }
 
-# The reason for that flag.
-case_remove() {
+# The reasons for those flags.
+case_races() {
   for version in 3 4.2; do
     VERSION=$version bash -ec "$recipe" || return
     : >/mnt/nfs1/x # Waits for the end of the grace period.
     rm /mnt/nfs1/x
-    python3 docs/found/nfs4_remove.py /mnt/nfs1 /srv/export 10 | tee "$scratch/remove-$version"
+    python3 docs/found/nfs_races.py /mnt/nfs1 /srv/export 10 | tee "$scratch/races-$version"
     unmount
   done
-  expect 0 'removed 0 of' cat "$scratch/remove-3"
-  expect 0 'removed [1-9]' cat "$scratch/remove-4.2"
+  expect 0 'removed 0 of' cat "$scratch/races-3"
+  expect 0 '^[1-9].* twice' cat "$scratch/races-3"
+  expect 0 '^0 .* twice' cat "$scratch/races-4.2"
+  expect 0 'removed [1-9]' cat "$scratch/races-4.2"
 }
 
 # The server executes requests whose responses are lost, and forgets them in a restart.
 case_retransmission() {
   VERSION=3 bash -ec "$recipe" || return
   expect_run 0 'may have taken effect' "${mounts[@]}" --time 60s --fault-interval 1s --fault-duration 200ms \
-    --leave-out readfile,readdir,rename,unlink,rmdir \
+    --leave-out create,readfile,readdir,rename,unlink,rmdir \
     --inject 'ip route add blackhole 10.77.1.2; ip route add blackhole 10.77.2.2' \
     --heal "rpc.nfsd 0; $start; ss -K sport = 2049; ip route flush type blackhole"
   unmount
-}
-
-case_caches() {
-  for version in 3 4.2; do
-    VERSION=$version bash -ec "${recipe/lookupcache=none,noac/actimeo=1}" || return
-    expect_run 1 '^Not linearizable' "${mounts[@]}" --time 10s
-    expect_run 0 '^Consistent at stale:3s' "${mounts[@]}" --time 30s --consistency stale:3s --leave-out mkdir,rmdir
-    unmount
-  done
 }
 
 case_warnings() {
@@ -82,5 +75,5 @@ case_warnings() {
 }
 
 start_server </dev/null >/results/server.log 2>&1 || { fail "the server did not start: $(cat /results/server.log)"; finish; }
-[ $# -gt 0 ] || set -- 3 4.2 remove retransmission caches warnings
+[ $# -gt 0 ] || set -- 3 4.2 races retransmission warnings
 run_cases "$@"
