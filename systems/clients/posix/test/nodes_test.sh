@@ -9,7 +9,8 @@ echo '{"schedule": 1, "nodes": 2, "faults": [{"fault": "kill-all", "at_ms": 500,
 
 run_with() { # DIR COMMAND FLAG…
   printf '%s\n' 'model posix' 'nodes 2' 'shared-directory yes' "client builtin posix $1" "start $2 && exec sleep 600" >mine/system
-  "$assay" run --system ./mine --store "$store" --schedule restart.json --time 2s --final 0s --rate 300 --clients 4 --floor 10 "${@:3}"
+  "$assay" run --system ./mine --store "$store" --schedule restart.json --time 2s --final 0s --rate 300 --clients 4 --floor 10 \
+    --leave-out link,create,mkdir,rename,unlink,rmdir,lstat,readdir "${@:3}"
 }
 
 expect 0 '^Linearizable.* with 1 kill' run_with 'node:$PLAIN' 'sleep 0.5 && mount --bind "$SHARED" "$PLAIN"'

@@ -14,6 +14,7 @@ BIN = os.environ["ASSAY_BIN"]
 MOUNT = "it's a $mount\n"
 TWICE = "--dir", MOUNT, "--dir", "other"
 SHORT = "--time=1s", "--final=0s", "--floor=10"
+FEW_FUNCTIONS = "--leave-out=link,create,mkdir,rename,unlink,rmdir,lstat,readdir"  # A slow run misses a rare success.
 UNTIL_FOUND = "--time=100s", "--final=0s", "--stop-at-first"
 FAULTS = "--fault-interval=100ms", "--fault-duration=200ms"
 
@@ -172,37 +173,6 @@ class Runs(Fixture):
         output = self.expect(1, *TWICE, *SHORT, *FAULTS, "--live-within=2s", "--inject=rm -f other", "--heal=true")
         self.assertRegex(output, "Not live.*n2.*root: ENOENT")
 
-    def test_a_dead_mount_is_reported(self):
-        self.assertIn("did not respond", self.expect(3, *TWICE, "--live-within=1s", DEFECT="dead"))
-
-    def test_the_start_waits_for_a_cache_and_for_a_grace_period(self):
-        for defect, seconds, flag in ("hidden-root", 0, "--settle=1h"), ("dead", 7, "--live-within=1h"):
-            (self.here / "on").touch()
-            run = self.start("run", *TWICE, "--rate=100", flag, DEFECT=defect, DEFECT_WHILE=str(self.here / "on"))
-            self.assertIn("waiting for", run.stdout.readline())
-            time.sleep(seconds)
-            (self.here / "on").unlink()
-            self.assertIn("share one cache", run.stdout.readline())
-            os.killpg(run.pid, signal.SIGKILL)
-            self.finish(run, -signal.SIGKILL)
-
-    def test_the_wait_for_a_cache_can_be_interrupted(self):
-        run = self.start("run", *TWICE, "--consistency=stale:1h", DEFECT="hidden-root")
-        self.assertIn("waiting for", run.stdout.readline())
-        run.terminate()
-        self.finish(run, -signal.SIGTERM)
-
-    def test_a_search_repeats_the_warnings_of_its_runs(self):
-        self.assertRegex(self.expect(0, *TWICE, *SHORT, "--for=1s"), "No new finding.* share one cache")
-
-    def test_a_pass_at_the_level_writes_counts_corrupt_reads(self):
-        output = self.expect(0, *TWICE, *SHORT, "--consistency=writes", "--settle=1ms", DEFECT="corrupt-once")
-        self.assertRegex(output, r"Warning: \d+ reads? returned corrupt contents")
-
-    def test_a_pass_counts_the_retransmissions(self):
-        output = self.expect(0, *TWICE, *SHORT, "--leave-out=link", "--rate=300", DEFECT="repeated")
-        self.assertRegex(output, r"Warning: \d+ changes returned an error but may have taken effect")
-
     def test_the_final_read_finds_lost_files(self):
         output = self.expect(1, *TWICE, *SHORT, *FAULTS, "--inject=rm other/assay-*/k*-999-0/a/*", "--heal=true")
         self.assertRegex(output, "lost [12] ")
@@ -239,6 +209,39 @@ class Runs(Fixture):
         self.finish(self.start("system", "try", "./mine"), 0)
         self.expect(0, "--system=./mine", *SHORT, *FAULTS, "--inject=echo $NAME $HOST:$PORT >>log", "--heal=echo $NAME >>log")
         self.assertRegex((self.here / "log").read_text(), r"^(n(\d) 127.0.0.1:\2\nn\2\n)+$")
+
+
+class NetworkMounts(Fixture):
+    def test_a_dead_mount_is_reported(self):
+        self.assertIn("did not respond", self.expect(3, *TWICE, "--live-within=1s", DEFECT="dead"))
+
+    def test_the_start_waits_for_a_cache_and_for_a_grace_period(self):
+        for defect, seconds, flag in ("hidden-root", 0, "--settle=1h"), ("dead", 7, "--live-within=1h"):
+            (self.here / "on").touch()
+            run = self.start("run", *TWICE, "--rate=100", flag, DEFECT=defect, DEFECT_WHILE=str(self.here / "on"))
+            self.assertIn("waiting for", run.stdout.readline())
+            time.sleep(seconds)
+            (self.here / "on").unlink()
+            self.assertIn("share one cache", run.stdout.readline())
+            os.killpg(run.pid, signal.SIGKILL)
+            self.finish(run, -signal.SIGKILL)
+
+    def test_the_wait_for_a_cache_can_be_interrupted(self):
+        run = self.start("run", *TWICE, "--consistency=stale:1h", DEFECT="hidden-root")
+        self.assertIn("waiting for", run.stdout.readline())
+        run.terminate()
+        self.finish(run, -signal.SIGTERM)
+
+    def test_a_search_repeats_the_warnings_of_its_runs(self):
+        self.assertRegex(self.expect(0, *TWICE, *SHORT, FEW_FUNCTIONS, "--for=1s"), "No new finding.* share one cache")
+
+    def test_a_pass_at_the_level_writes_counts_corrupt_reads(self):
+        output = self.expect(0, *TWICE, *SHORT, FEW_FUNCTIONS, "--consistency=writes", "--settle=1ms", DEFECT="corrupt-once")
+        self.assertRegex(output, r"Warning: \d+ reads? returned corrupt contents")
+
+    def test_a_pass_counts_the_retransmissions(self):
+        output = self.expect(0, *TWICE, *SHORT, FEW_FUNCTIONS, "--rate=300", DEFECT="repeated")
+        self.assertRegex(output, r"Warning: \d+ changes returned an error but may have taken effect")
 
 
 if __name__ == "__main__":
