@@ -108,7 +108,7 @@ static bool has_retransmitted(struct posix_client *client) {
   return client->retransmissions != before;
 }
 
-/* Opens the lock anew, because the mount may be a new one. Returns false with errno. */
+/* Reopens the lock, because the mount may be a new one. Returns false with errno. */
 static bool prepare_for_nfs(struct posix_client *client, int root) {
   if (client->is_nfs < 0)
     client->is_nfs = nfs_holds(root);
