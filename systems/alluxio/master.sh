@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # Configures and starts one master.
-#   master.sh embedded|zookeeper
+#   master.sh embedded|zookeeper|hdfs     the last two differ in where the shared journal is
 # ALLUXIO_SETTINGS holds further properties, as NAME=VALUE with spaces between them. They override those of this file.
 . "$(dirname "$0")/jars.sh"
 set -ef
@@ -53,6 +53,11 @@ alluxio.zookeeper.session.timeout=3s
 END
 }
 
+hdfs_settings() {
+  zookeeper_settings
+  echo "alluxio.master.journal.folder=hdfs://$NODES_NAMENODE/journal"
+}
+
 run_alluxio() { # CLASS ARGUMENT…
   run_java -Xmx768m -Dlog.level=INFO "-Dlog4j.configuration=file:$(dirname "$0")/log4j.properties" \
     -Dalluxio.master.update.check.enabled=false "-Dalluxio.home=$here/work" "-Dalluxio.site.conf.dir=$here/work/conf" "$@"
@@ -76,5 +81,5 @@ mkdir -p work/store/journal
   "$1_settings"
   printf '%s\n' $ALLUXIO_SETTINGS
 } >work/conf/alluxio-site.properties
-if [ "$1" = zookeeper ]; then format_once; fi
+if [ "$1" != embedded ]; then format_once; fi
 run_alluxio alluxio.master.AlluxioMaster
