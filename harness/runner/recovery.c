@@ -7,6 +7,8 @@
 
 #define QUICK_ROUND_NS (600 * NS_PER_MS)
 #define QUICK_ROUNDS 3
+/* How long a deposed leader may go on serving after a heal. */
+#define STEP_DOWN_NS (5 * NS_PER_S)
 /* Time allowed for the restart of a crashed node. The supervisor tries once a second. */
 #define RESTART_NS (2 * NS_PER_S)
 /* A crash after a longer uptime than this is not treated as a failure to start. */
@@ -65,6 +67,34 @@ static void advance(const struct recovery *recovery, struct rounds *rounds, int6
   rounds->start_ns = now_ns;
 }
 
+/* Returns true if no other node served in the round before the latest success. */
+static bool one_node_serves(const struct recovery *recovery) {
+  int64_t latest_ns = 0;
+  size_t serving = 0;
+  for (size_t i = 0; i < recovery->count; i++)
+    if (recovery->nodes[i].ok_ns > latest_ns)
+      latest_ns = recovery->nodes[i].ok_ns;
+  for (size_t i = 0; i < recovery->count; i++)
+    serving += latest_ns - recovery->nodes[i].ok_ns <= scaled(recovery, QUICK_ROUND_NS);
+  return serving == 1;
+}
+
+static void track_leader_only(struct recovery *recovery, int64_t oldest_ok_ns, int64_t now_ns,
+                              bool fault_active) {
+  if (fault_active && !recovery->had_fault)
+    recovery->seems_leader_only = recovery->serving.quick < QUICK_ROUNDS && one_node_serves(recovery);
+  recovery->had_fault |= fault_active;
+  if (fault_active || now_ns - oldest_ok_ns > scaled(recovery, QUICK_ROUND_NS))
+    recovery->disturbed_ns = now_ns;
+  if (now_ns - recovery->disturbed_ns > scaled(recovery, STEP_DOWN_NS))
+    recovery->seems_leader_only = false;
+}
+
+static bool requires_service(const struct recovery *recovery) {
+  return recovery->serving.quick == QUICK_ROUNDS &&
+         !(recovery->seems_leader_only && one_node_serves(recovery));
+}
+
 void recovery_end_round(struct recovery *recovery, int64_t now_ns, bool fault_active) {
   int64_t ok_ns = INT64_MAX, response_ns = INT64_MAX;
   for (size_t i = 0; i < recovery->count; i++) {
@@ -75,6 +105,7 @@ void recovery_end_round(struct recovery *recovery, int64_t now_ns, bool fault_ac
       response_ns = node->response_ns;
   }
   advance(recovery, &recovery->serving, ok_ns, now_ns);
+  track_leader_only(recovery, ok_ns, now_ns, fault_active);
   /* A fault can cause prompt errors, such as "no route to host", at a standby that never responds. Time under
    * a fault therefore does not count, but the rounds before and after it add up. */
   if (fault_active)
@@ -123,7 +154,7 @@ static const char *state_of(const struct recovery *recovery, const struct recove
                             int64_t now_ns) {
   if (node->crash_ns > node->ok_ns && now_ns < node->stable_ns)
     return "crashing";
-  if (node->has_clients && recovery->serving.quick == QUICK_ROUNDS && node->ok_ns <= recovery->healed_ns)
+  if (node->has_clients && requires_service(recovery) && node->ok_ns <= recovery->healed_ns)
     return "not serving";
   const bool silent =
       node->response_ns <= recovery->healed_ns || (node->probed && node->read_ns < recovery->read_ended_ns);

@@ -4,7 +4,8 @@
  * A node has not recovered while one of these holds:
  *   - It crashed, and has since neither served a request nor stayed up for longer than it did before.
  *   - All nodes of the system were seen to serve requests at the same time, and this one has served none
- *     since the heal.
+ *     since the heal. Deposed leaders can give that impression for a while, so it does not apply if a single
+ *     node served when the faults began, a single node serves now, and all served only briefly.
  *   - All nodes were seen to respond at the same time, with an ok or a prompt refusal, and this one has not
  *     responded since the heal. Where only the leader serves, a node that refuses every request is healthy.
  *   - Under the same condition, it responded to reads at the end of the load, but not after the final read.
@@ -47,6 +48,9 @@ struct recovery {
   int64_t healed_ns;
   int64_t read_ended_ns; /* end of the final read; 0 before that */
   struct rounds serving, responding;
+  bool had_fault;
+  bool seems_leader_only; /* one node served at the first fault, and all have not served for long since */
+  int64_t disturbed_ns;   /* last time at which a fault was active or a node did not serve */
 };
 
 void recovery_init(struct recovery *recovery, double time_scale);

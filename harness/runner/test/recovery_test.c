@@ -73,6 +73,36 @@ Test(recovery, if_all_nodes_served_before_each_must_serve_again) {
   cr_expect(complete(&model));
 }
 
+/* The nodes of `first` serve before a fault, all during it and for `overlap_ms` after it, and those of `last`
+ * after a second fault. */
+static bool recovers(unsigned first, int64_t overlap_ms, unsigned last) {
+  struct cluster_model model = begin();
+  serve(&model, first, 1000);
+  model.fault_active = true;
+  serve(&model, first, 250);
+  serve(&model, 7, 20000);
+  model.fault_active = false;
+  serve(&model, 7, overlap_ms);
+  model.fault_active = true;
+  serve(&model, last, 1000);
+  model.fault_active = false;
+  recovery_note_last_heal(&model.recovery, MS(model.now_ms));
+  serve(&model, last, 20000);
+  return complete(&model);
+}
+
+Test(recovery, deposed_leaders_that_served_beside_the_leader_may_refuse_later) {
+  cr_expect(recovers(1, 0, 4));
+  cr_expect(recovers(1, 4000, 2));
+}
+
+Test(recovery, nodes_that_only_started_late_must_serve_again) {
+  cr_expect_not(recovers(1, 6000, 4));
+  cr_expect_not(recovers(1, 0, 5));
+  cr_expect_not(recovers(3, 0, 4));
+  cr_expect_not(recovers(7, 0, 4));
+}
+
 Test(recovery, a_follower_that_refused_before_must_respond_again) {
   struct cluster_model model = begin();
   serve(&model, 1, 2000);
