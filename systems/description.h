@@ -37,7 +37,8 @@ struct system_description {
   char *setup;   /* command to run once after all nodes have started, or NULL */
   char *version; /* command that prints the system's version, or NULL */
   char *client;
-  char *probe; /* for the built-in S3 client, the command that tries the store's features; otherwise NULL */
+  char *probe; /* for the built-in clients s3 and posix, the command that tries their features; otherwise NULL
+                */
   bool has_node_mounts; /* the client uses mounts that the nodes make */
   bool has_uploads;     /* the client writes some values as multipart uploads (base/operations/bodies.h) */
   char *model;          /* e.g. "register" */
@@ -72,7 +73,8 @@ struct system_description {
   bool reports_digest;
   bool ours;        /* the nodes have the protocol and flags of the reference master */
   bool file_system; /* the model is fs: clients run file-system workloads, not generic calls */
-  bool has_mounts;  /* the model is posix: there are no followers, so every node must serve writes */
+  bool has_mounts;  /* described with the model posix: there are no followers, so every node must serve writes
+                     */
   bool one_process; /* `start` execs the node and has no child processes that faults must hit */
   /* If true, a new file name is durable only after its directory is synced. If false, any sync makes it
    * durable. */
@@ -90,6 +92,9 @@ int system_open(const char *directory, struct system_description **system, struc
 int system_find(const char *name, struct system_description **system, struct error *error);
 /* Loads the description behind a flag such as --s3, from the shipped folder endpoints/. */
 int system_find_endpoint(const char *kind, struct system_description **system, struct error *error);
+/* Gives a system with mounts the model of one of its workloads. Changes nothing for another system or name.
+ */
+void system_use_workload(const struct system_description *system, const char *workload);
 void system_free(struct system_description *system); /* accepts NULL */
 
 /* Returns the description of the reference master, the default system. It is never freed. */

@@ -2,12 +2,15 @@
 
 #include <stdlib.h>
 
-#include "base/operations/models.h"
+#include "base/operations/mounts.h"
 #include "base/process/node_links.h"
 
 /* A store that Assay starts has fixed credentials, so that the user's own are never sent to it. */
 #define LOCAL_S3                                                                                             \
   "unset AWS_SESSION_TOKEN S3_HEADERS; export AWS_ACCESS_KEY_ID=assay AWS_SECRET_ACCESS_KEY=assay-test AWS_REGION=us-east-1; "
+
+/* The mount of endpoints/posix, in which the guard of --dir has already created the root. */
+#define MOUNT_OF_FLAG "\"$(printenv ASSAY_DIR_$NAME)\""
 
 static char *s3_command(const char *action, const char *url) {
   struct bytes command = {0};
@@ -49,15 +52,28 @@ int use_builtin_posix(const struct description_source *source, int line, struct 
   if (system->has_node_mounts && system->external)
     return SOURCE_REFUSE(source, line,
                          "Assay starts no node of an external system: omit '" NODE_PATH_PREFIX "'");
-  struct bytes setup = {0}, client = {0};
+  struct bytes setup = {0}, client = {0}, probe = {0};
   if (system->setup)
     bytes_append_format(&setup, "(%s\n) && ", system->setup);
-  bytes_append_format(&setup, "\"$ASSAY-posix\" setup -- $RUN %s", directory);
+  bytes_append_format(&probe, "exec \"$ASSAY-posix\" probe -- $RUN %s", directory);
+  if (system->setup || strcmp(directory, MOUNT_OF_FLAG) != 0)
+    bytes_append_format(&setup, "\"$ASSAY-posix\" setup -- $RUN %s", directory);
   bytes_append_format(&client, "exec \"$ASSAY-posix\" client -- $RUN %s", directory);
   free(system->setup);
   free(system->client);
   system->setup = (char *)setup.data;
   system->client = (char *)client.data;
+  system->probe = (char *)probe.data;
   system->clients = 1;
   return 0;
+}
+
+void system_use_workload(const struct system_description *system, const char *workload) {
+  const enum mount_workload found = mount_workload_named(workload);
+  if (!system->has_mounts || found == MOUNT_WORKLOADS)
+    return;
+  struct system_description *loaded =
+      (struct system_description *)system; /* Only system_own() is constant. */
+  free(loaded->model);
+  loaded->model = xstrdup(model_table[mount_workloads[found].model].name);
 }

@@ -174,7 +174,7 @@ static void note_first_answer(struct adapter_program *program) {
 struct parsed_response {
   struct jscan_string type;
   struct text value, error, node; /* JSON text; absent if the member is missing or null. */
-  struct text paged, fatal;       /* Likewise. They count only from the built-in S3 client. */
+  struct text paged, fatal;       /* Likewise. They count only from a built-in storage client. */
   int64_t client;                 /* -1 if the member is missing. */
 };
 
@@ -295,7 +295,8 @@ static void note_served(const struct adapter_program *program, bool served, cons
   fprintf(stderr, "no ok yet: the client of n%zu answered %.200s\n", program->node + 1, shown(line));
 }
 
-static void take_s3_members(const struct adapter_options *options, const struct parsed_response *response) {
+static void take_builtin_members(const struct adapter_options *options,
+                                 const struct parsed_response *response) {
   if (response->paged.data && options->paged_listings)
     ++*options->paged_listings;
   if (response->fatal.data && options->fatal)
@@ -315,7 +316,7 @@ static void on_line(struct child *child, const char *line) {
     program->restart_delay_ns = RESTART_DELAY_NS;
     note_served(program, jscan_string_is(&response.type, "ok"), line);
     if (adapter->options.system->probe)
-      take_s3_members(&adapter->options, &response);
+      take_builtin_members(&adapter->options, &response);
     return;
   }
   char why[600];

@@ -26,6 +26,7 @@ static const struct workload *const workloads[] = {
 struct generator {
   const struct workload *workload;
   const struct model_entry *model;
+  enum mount_workload of_mounts;    /* MOUNT_WORKLOADS for another system */
   struct generator_options options; /* Its strings are cleared. */
   struct random random;
   struct working_set *groups;
@@ -83,7 +84,9 @@ static int leave_out_names(struct generator *generator, bool calls, const char *
   for (char *rest = names; rest && status == 0;) {
     const char *name = strsep(&rest, ",");
     name += strspn(name, " ");
-    if (calls)
+    if (generator->of_mounts < MOUNT_WORKLOADS)
+      status = mounts_leave_out(generator->of_mounts, name, &generator->unsupported, error);
+    else if (calls)
       status = workload_leave_out(generator->workload, name, &generator->unsupported, error);
     else
       status = forms_add_named(&generator->lacking, name, error);
@@ -94,16 +97,23 @@ static int leave_out_names(struct generator *generator, bool calls, const char *
 
 int generator_new(const struct generator_options *options, struct generator **generator,
                   struct error *error) {
-  const struct workload *workload =
-      options->model ? workload_of_model(options->model) : find_workload(options->workload, error);
+  const bool is_posix = model_named(text_of(options->model)) == MODEL_POSIX;
+  const enum mount_workload of_mounts =
+      is_posix ? MOUNT_POSIX : mount_workload_named(options->mount_workload);
+  const struct workload *workload;
+  if (of_mounts < MOUNT_WORKLOADS)
+    workload = workload_of_mounts(of_mounts);
+  else
+    workload = options->model ? workload_of_model(options->model) : find_workload(options->workload, error);
   if (!workload)
     return ERR_BAD_INPUT;
   assert(options->shard_count == 0 || options->shard < options->shard_count);
   struct generator *made = xcalloc(1, sizeof *made);
   made->workload = workload;
+  made->of_mounts = of_mounts;
   made->options = *options;
   made->model = model_traits(text_of(options->model));
-  made->options.workload = made->options.model = NULL;
+  made->options.workload = made->options.model = made->options.mount_workload = NULL;
   made->options.leave_out = NULL;
   /* Mix in the shard, because all shards of a run have the same seed. */
   random_seed(&made->random, options->seed ^ (options->shard + 1) * UINT64_C(0x9E3779B97F4A7C15));
@@ -271,6 +281,8 @@ void generator_begin_set(const struct generator *generator, size_t group, uint64
   set->top_size = put_top(generator, group, number, set->top);
   if (generator->workload->begin)
     generator->workload->begin(set);
+  else if (generator->of_mounts < MOUNT_WORKLOADS)
+    files_begin(generator->of_mounts, set);
 }
 
 static void begin_set(struct generator *generator, size_t group, uint64_t number) {

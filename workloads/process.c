@@ -230,6 +230,7 @@ int client_run(const struct client_options *options) {
   const struct generator_options generator_options = {
       .workload = options->workload,
       .model = model_of_calls(options),
+      .mount_workload = options->system && options->system->has_mounts ? options->workload : NULL,
       .leave_out = options->leave_out,
       .has_uploads = options->system && options->system->has_uploads,
       .seed = options->seed,

@@ -55,6 +55,11 @@ struct client_session {
   int64_t invoked_ns;
   enum read_result last_read; /* The result of the session's last read. */
   struct lease leases[LEASES_MAX];
+  struct postponed_reply { /* See objects/damage.h. */
+    int64_t since_ns;      /* 0 if there is none */
+    struct reply reply;
+    struct bytes value;
+  } postponed;
 };
 
 struct session_queue {
@@ -79,6 +84,7 @@ struct client_process {
   struct session_queue idle, numberless;
 
   int64_t lease_count;
+  struct hash_table torn_files; /* The keys that have had a write of unknown outcome (objects/damage.h) */
   struct adapter *adapter; /* Serves all sessions of a third-party system; NULL for the reference master. */
   struct master_client *control; /* Connection for reserving client numbers. */
   /* The unused part of the last block of client numbers, [next_number, numbers_end). */

@@ -7,6 +7,7 @@
 #include "workloads/final/final_read.h"
 #include "workloads/final/plan.h"
 #include "workloads/leases.h"
+#include "workloads/objects/damage.h"
 
 /* Open-loop pacing falls behind while the cluster is unresponsive. It catches up by at most this much. */
 #define LAG_MAX_NS (100 * NS_PER_MS)
@@ -174,8 +175,11 @@ void sessions_close(struct client_process *process) {
 }
 
 void sessions_free(struct client_process *process) {
-  for (size_t i = 0; i < process->session_count; i++)
+  for (size_t i = 0; i < process->session_count; i++) {
     bytes_free(&process->sessions[i].text);
+    bytes_free(&process->sessions[i].postponed.value);
+  }
+  hash_table_free(&process->torn_files, sizeof(uint64_t));
   free(process->sessions);
 }
 
@@ -334,9 +338,15 @@ static int write_completion(const struct client_session *session, const struct r
   const struct client_process *process = session->process;
   const struct arguments *args = &session->request.args;
   const int32_t node = recorded_node(process, reply);
-  if (args->kind == OPERATION_CALL)
-    return history_write_answered_call(process->writer, session->process_number, args, reply->outcome,
-                                       &reply->answer, now_ns, node, error);
+  if (args->kind == OPERATION_CALL) {
+    struct reply recorded = *reply;
+    struct bytes memory = {0};
+    damage_adjust_reply(session, &recorded, &memory);
+    const int status = history_write_answered_call(process->writer, session->process_number, args,
+                                                   recorded.outcome, &recorded.answer, now_ns, node, error);
+    bytes_free(&memory);
+    return status;
+  }
   return history_write_complete(process->writer, session->process_number, session->request.op_id,
                                 reply->outcome, args->kind, &reply->answer, now_ns, node, reply->term,
                                 reply->commit, error);
@@ -370,8 +380,7 @@ static void continue_load(struct client_session *session, const struct reply *re
   sessions_start_due(process);
 }
 
-static void on_answer(void *context, const struct reply *given) {
-  struct client_session *session = context;
+static void complete(struct client_session *session, const struct reply *given) {
   struct client_process *process = session->process;
   const int64_t now_ns = process_now_ns(process);
   struct reply adjusted = *given, *reply = &adjusted;
@@ -381,7 +390,8 @@ static void on_answer(void *context, const struct reply *given) {
   assert(session->busy);
   struct error error;
   lease_adjust_reply(session, reply);
-  if (write_completion(session, reply, now_ns, &error) != 0 || lease_settle(session, reply, &error) != 0) {
+  if (write_completion(session, reply, now_ns, &error) != 0 || lease_settle(session, reply, &error) != 0 ||
+      damage_record_listing(session, reply, &error) != 0) {
     process_fail(process, EXIT_HARNESS, &error);
     return;
   }
@@ -398,4 +408,13 @@ static void on_answer(void *context, const struct reply *given) {
   else
     continue_load(session, reply, now_ns);
   process_session_ended(process);
+}
+
+static void on_answer(void *context, const struct reply *reply) {
+  struct client_session *session = context;
+  struct client_process *process = session->process;
+  if (!damage_postpone(session, reply))
+    complete(session, reply);
+  while ((session = damage_take_due(process)))
+    complete(session, &session->postponed.reply);
 }

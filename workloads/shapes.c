@@ -47,9 +47,10 @@ static uint32_t workload_form(const struct workload *workload, const struct argu
   const int index = workload_function(workload, request->function);
   if (index < 0)
     return 0;
-  const struct call_function *function =
-      &CONTAINER_OF(workload, struct object_workload, workload)->functions[index];
-  const unsigned variants = function->variants ? function->variants_of(request->value) : 0;
+  const struct object_workload *objects = CONTAINER_OF(workload, struct object_workload, workload);
+  const struct call_function *function = &objects->functions[index];
+  const unsigned variants =
+      function->variants ? function->variants_of(objects->key_of ? request->key : request->value) : 0;
   return 1u << index | variants << MODEL_FUNCTIONS_MAX;
 }
 

@@ -1,1 +1,1 @@
-target_sources(assay-harness PRIVATE fault_commands.c guard.c target.c)
+target_sources(assay-harness PRIVATE fault_commands.c guard.c mounts.c target.c)

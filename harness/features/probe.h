@@ -1,4 +1,5 @@
-/* probe.h: reads what `assay-s3 probe` has found before the load. That is one event of events.jsonl:
+/* probe.h: reads what `assay-s3 probe` or `assay-posix probe` has found before the load. That is one event of
+ * events.jsonl:
  *
  *   {"event": "probe", "findings": [{"shape": …, "result": …, "message": …, "leave_out": …}, …],
  *    "variables": {NAME: VALUE, …}, "error": …}

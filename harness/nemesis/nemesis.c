@@ -23,7 +23,7 @@ struct nemesis_settings {
   struct nemesis_options nemesis;
   int64_t seed, cluster_id;
   struct flag_list paces;
-  const char *directory, *pcap, *tls, *required;
+  const char *directory, *pcap, *tls, *required, *workload;
   bool wait, node_workers;
 };
 
@@ -176,6 +176,8 @@ static int check(struct nemesis_settings *settings, struct error *error) {
     status = fault_pace_check(settings->paces.items[i], error);
   if (status == 0)
     status = cluster_settings_check(&settings->cluster, error);
+  if (status == 0)
+    system_use_workload(settings->cluster.system, settings->workload);
   /* The schedule is not checked here: the owner reports an unreadable one as an event. */
   const struct nemesis_options random_faults = {.families = settings->nemesis.families,
                                                 .paces = settings->nemesis.paces};
@@ -230,6 +232,8 @@ int nemesis_command(int argc, char **argv) {
        0, 0},
       {"history", FLAG_STRING, &s.nemesis.history, "FILE",
        "file in which the faults are recorded (default nemesis.jsonl)", 0, 0},
+      {"workload", FLAG_STRING, &s.workload, "NAME", "for mounts, the workload whose model that file gets", 0,
+       0},
       {"seed", FLAG_INT, &s.seed, "N", "seed for the random faults (default 1)", 0, 9e15},
       {"cluster-id", FLAG_INT, &s.cluster_id, "N", "cluster id of the masters (default: random)", 1, 9e15},
       {"pcap", FLAG_STRING, &s.pcap, "FILE", "capture the cluster's traffic in FILE (uses TAP links)", 0, 0},

@@ -26,6 +26,8 @@ static int check(struct client_settings *settings, struct error *error) {
   if (status == 0 && settings->system) {
     struct system_description *system = NULL;
     status = system_find(settings->system, &system, error);
+    if (status == 0)
+      system_use_workload(system, options->workload);
     options->system = system && system->ours ? NULL : system;
   }
   if (status == 0)

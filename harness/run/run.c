@@ -202,10 +202,12 @@ static int begin(const struct settings *settings, const char *run) {
   const struct system_description *system = settings->cluster.system;
   /* With --schedule and no --nemesis there are no random faults to mention. */
   const bool random_faults = !settings->schedule || settings->nemesis_given;
-  fprintf(out, "%lld nodes (%s), %lld clients in %lld processes, %s %s%s%s%s%s%s, seed %lld\n",
+  const bool names_workload = system->has_mounts && settings->given.workload;
+  fprintf(out, "%lld nodes (%s), %lld clients in %lld processes, %s %s%s%s%s%s%s%s%s, seed %lld\n",
           (long long)settings->cluster.nodes, provider_name(settings->cluster.provider),
           (long long)settings->clients, (long long)settings->client_processes,
           system->ours ? "workload" : "system", system->ours ? settings->workload : shown(system->name),
+          names_workload ? ", workload " : "", names_workload ? settings->workload : "",
           settings->reads_any ? ", reads at any node" : "", random_faults ? ", nemesis " : "",
           random_faults ? settings->nemesis : "", settings->schedule ? ", schedule " : "",
           settings->schedule ? shown(settings->schedule) : "", (long long)settings->seed);

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/manual/manual.h"
+#include "harness/attach/mounts.h"
 #include "harness/attach/target.h"
 #include "harness/bugs/bugs.h"
 #include "harness/cluster/workers.h"
@@ -129,7 +130,9 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
       {"time", FLAG_DURATION, &s->time_ns, "TIME", "duration of the load under faults (default 30s)", 1e9,
        86400e9},
       {"workload", FLAG_STRING, &s->workload, "NAME",
-       "workload: mixed, register, names, moves, blocks, batches or data (default mixed)", 0, 0},
+       "workload: mixed, register, names, moves, blocks, batches or data (default mixed); for mounts: " MOUNT_WORKLOAD_NAMES
+       " (default posix)",
+       0, 0},
       LEAVE_OUT_FLAG(&s->leave_out),
       {"reads", FLAG_STRING, &s->reads_name, "WHERE",
        "node to read from: primary or any; both are linearizable (default primary)", 0, 0},
@@ -297,6 +300,7 @@ static int find_shapes(const struct system_description *system, const char *work
   struct generator *generator;
   const struct generator_options options = {.workload = workload,
                                             .model = system && !system->file_system ? system->model : NULL,
+                                            .mount_workload = system && system->has_mounts ? workload : NULL,
                                             .leave_out = leave_out,
                                             .has_uploads = system && system->has_uploads,
                                             .seed = 1,
@@ -359,7 +363,7 @@ static const char *name_of_system(const struct system_description *system) {
 }
 
 /* Validates the settings for a system other than the reference master. Its model determines the workload,
- * except that the fs model has several workloads. */
+ * except that the fs model and mounts have several workloads. */
 static int check_system(struct settings *s, struct error *error) {
   static const char *const of_masters[] = {"reads", "bug", "cache-size", "tls", NULL};
   const struct system_description *system = s->cluster.system;
@@ -372,11 +376,14 @@ static int check_system(struct settings *s, struct error *error) {
     s->name = name_of_system(system);
   if (system->file_system)
     return 0;
-  if (strcmp(s->workload, defaults.workload) != 0)
-    return error_set(error, ERR_BAD_INPUT,
-                     "--workload applies only to the model fs, and the model of %s is %s: omit "
-                     "the flag",
-                     system->name, system->model);
+  if (s->given.workload && mounts_have_workloads(s))
+    return mounts_select_workload(s, error);
+  if (s->given.workload)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "--workload applies only to the model fs and the built-in client posix, and the model of %s is %s: omit "
+        "the flag",
+        system->name, system->model);
   s->workload = system->model;
   return 0;
 }
@@ -433,8 +440,9 @@ static int choose_consistency(struct settings *s, struct error *error) {
   const struct system_description *system = s->cluster.system;
   const char *name = s->consistency_name ?: system->consistency,
              *model = system->file_system ? "fs" : system->model;
+  const bool locks_files = system->has_mounts && mounts_workload(s) == MOUNT_LOCK;
   if (name && (consistency_parse("--consistency", text_of(name), &s->consistency, error) != 0 ||
-               consistency_check_model(s->consistency, model, error) != 0))
+               consistency_check_model(s->consistency, locks_files ? "posix" : model, error) != 0))
     return ERR_BAD_INPUT;
   if (model_traits(text_of(model))->family == TRANSACTION_FAMILY && !consistency_is_weak(s->consistency))
     s->consistency = consistency_of_transactions(ISOLATION_SERIALIZABLE, ORDER_OF_TIME);
@@ -442,6 +450,10 @@ static int choose_consistency(struct settings *s, struct error *error) {
     return error_set(
         error, ERR_BAD_INPUT,
         "--settle is shorter than the bound of %s, so stale data would count as lost: omit --settle", name);
+  if (locks_files) { /* No cache may weaken a lock, but the start must still wait for the caches. */
+    s->settle_ns = settings_settle_ns(s);
+    s->consistency = (struct consistency){0};
+  }
   if ((s->online || s->stop_at_first) && s->consistency.level == CONSISTENCY_SEQUENTIAL &&
       model_named(text_of(model)) != MODEL_REGISTER)
     return error_set(
@@ -620,7 +632,8 @@ int settings_parse(struct settings *settings, int argc, char **argv) {
                                          .client_processes = given.client_processes != 0,
                                          .rate = given.rate >= 0,
                                          .request_timeout = given.request_timeout_ns != 0,
-                                         .fault_interval = given.fault_interval_ns != 0};
+                                         .fault_interval = given.fault_interval_ns != 0,
+                                         .workload = strcmp(given.workload, defaults.workload) != 0};
   int status = choose_machines(settings, &error);
   if (status != 0 || check(settings, &error) != 0) {
     manual_print_error("assay run", error.message);

@@ -82,7 +82,7 @@ struct settings {
   const char *known;              /* value of --known; NULL for the system's own folder */
   /* The flags that were on the command line, which a search does not vary. */
   struct given_flags {
-    bool nodes, time, clients, client_processes, rate, request_timeout, fault_interval;
+    bool nodes, time, clients, client_processes, rate, request_timeout, fault_interval, workload;
   } given;
 };
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "harness/attach/mounts.h"
 #include "harness/attach/target.h"
 #include "harness/run/settings.h"
 #include "harness/words.h"
@@ -18,6 +19,8 @@ struct words settings_arguments(const struct settings *settings) {
   usual.cluster.nodes = usual.time_ns = 0;
   const bool ours = given.cluster.system->ours;
   usual.workload = given.cluster.system->file_system ? "" : given.workload;
+  if (given.cluster.system->has_mounts)
+    usual.workload = mount_workloads[MOUNT_POSIX].name;
   usual.clients = settings_usual_clients(settings);
   usual.client_processes = settings_usual_client_processes(settings);
   usual.name = ours ? given.workload : NULL;

@@ -1,6 +1,7 @@
-/* probing.c: runs the probe of an S3 store (harness/features/probe.h). */
+/* probing.c: runs the probe of an S3 store or a mount (harness/features/probe.h). */
 #include <stdlib.h>
 
+#include "harness/attach/mounts.h"
 #include "harness/document.h"
 #include "harness/features/probe.h"
 #include "harness/runner/internal.h"
@@ -18,10 +19,11 @@ static void take_result(struct runner *runner) {
   const char *name, *error = document_string(runner->probed, "error", NULL);
   const json_t *value;
   struct probe_finding finding;
+  const bool can_run = mounts_can_run(runner->plan->settings, runner->probed);
   runner_note(runner, json_incref(runner->probed));
   for (size_t i = 0; probe_finding(runner->probed, i, &finding); i++)
     live_print(&runner->live, "warning: %s%s", shown(finding.message),
-               probe_leaves_out(&finding) ? "; the load tests the rest" : "");
+               can_run && probe_leaves_out(&finding) ? "; the load tests the rest" : "");
   json_object_foreach(json_object_get(runner->probed, "variables"), name, value) {
     setenv(name, json_string_value(value) ?: "", true);
   }
@@ -30,7 +32,10 @@ static void take_result(struct runner *runner) {
   if (runner->failed)
     return;
   runner_extend_start(runner, 0);
-  runner_start_clients(runner);
+  if (can_run)
+    runner_start_clients(runner);
+  else
+    runner_enter(runner, ENDING);
 }
 
 static void on_probe_ended(struct child *child) {
@@ -59,6 +64,7 @@ static struct words command_of_probe(const struct settings *settings, const json
   for (size_t i = 0; i < shapes.count; i++)
     bytes_append_format(&names, " %s", shapes.all[i].name);
   words_add(&variables, "ASSAY_SHAPES=%s ", (const char *)names.data);
+  mounts_add_variables(settings, &variables);
   snprintf(run, sizeof run, "%lld", (long long)settings->cluster_id);
   system_add_cluster_variables(&variables, system, run, addresses, count);
   for (size_t i = 0; i < variables.count; i++) {

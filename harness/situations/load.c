@@ -106,7 +106,7 @@ void count_shapes(struct census *census) {
     own.name = shape->name;
     own.description = description;
     const struct situation_row row = {counts->ok, 1, is_shape_essential(census, shape, counts, function)};
-    add_probed(&own, counts->ok, !shape->is_conditional);
+    add_probed(&own, counts->ok, !shape->is_conditional || census->settings->cluster.system->has_mounts);
     if (counts->unsupported > 0 && !row.is_essential)
       census_add(&own, row, "%s is unsupported", shape->name);
     else if (counts->sent == counts->final_ok)

@@ -3,12 +3,22 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "harness/attach/mounts.h"
 #include "harness/situations/internal.h"
 #include "harness/verdict/crashes.h"
 #include "harness/verdict/requested.h"
 
 /* What the settings must allow for a situation to apply. */
-enum { FAULTS = 1, NODES = 2, CLIENTS = 4, DATA = 8, OBJECTS = 16, FILE_DATA = 32, LISTINGS = 64 };
+enum {
+  FAULTS = 1,
+  NODES = 2,
+  CLIENTS = 4,
+  DATA = 8,
+  OBJECTS = 16,
+  FILE_DATA = 32,
+  LISTINGS = 64,
+  LARGE = 128
+};
 
 /* What may follow the name and a colon. */
 enum part { NO_PART, NODE_PART, FAULT_PART };
@@ -24,6 +34,7 @@ static const struct situation {
     {"failover", "changes of the leader during a fault", count_failovers, FAULTS | NODES, FAULT_PART},
     {NULL, NULL, count_shapes}, /* The workload names these. */
     {"list:pages", "successful listings of several pages", count_paged_listings, LISTINGS},
+    {"readdir:pages", "successful listings of several pages", count_paged_listings, LARGE},
     {"data-read", "reads that returned data during the load", count_data_reads, DATA, NODE_PART},
     {"fault", "faults that took effect", count_faults, FAULTS, FAULT_PART},
     {"required-faults", "faults that took effect, out of those and the required ones", count_required_faults,
@@ -73,6 +84,8 @@ static const char *obstacle_to(const struct situation *situation, const struct s
       {FILE_DATA, !settings_writes_data(settings), "only the workload data writes file data"},
       {LISTINGS, (situation->needs & LISTINGS) && !lists_pages(settings),
        "only the function list of the built-in S3 client has pages"},
+      {LARGE, !mounts_list_pages(settings),
+       "only the function readdir of the built-in client posix has pages"},
   };
   for (size_t i = 0; i < ARRAY_SIZE(obstacles); i++)
     if ((situation->needs & obstacles[i].need) && obstacles[i].is_lacking)

@@ -11,7 +11,8 @@ int verdict_check_credentials(const struct run_evidence *evidence, struct error 
   const struct system_description *system = evidence->settings->cluster.system;
   const bool are_temporary = *(getenv("AWS_SESSION_TOKEN") ?: "") != '\0';
   /* After a fault, a store that has forgotten a permanent key has not recovered. */
-  if (!system->probe || !system->external || (evidence->strength->faults > 0 && !are_temporary))
+  if (!system->probe || system->has_mounts || !system->external ||
+      (evidence->strength->faults > 0 && !are_temporary))
     return 0;
   int refusals = 0;
   for (size_t i = evidence->history->count;

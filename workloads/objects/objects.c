@@ -57,8 +57,10 @@ struct arguments workload_read(const struct workload *workload, const char *top,
     return posix_read(top, object, function, text);
   if (workload == &workload_lists.workload)
     return lists_read_set(top, object == KEYS_PER_SET, text);
-  return (struct arguments){
-      .kind = OPERATION_CALL, .function = function, .key = objects_key(top, object, text)};
+  const struct object_workload *objects = CONTAINER_OF(workload, struct object_workload, workload);
+  const struct text key =
+      objects->key_of ? objects->key_of(objects, top, object, text->path) : objects_key(top, object, text);
+  return (struct arguments){.kind = OPERATION_CALL, .function = function, .key = key};
 }
 
 void objects_begin_keys(struct working_set *set) {
@@ -119,7 +121,7 @@ void draw_plain_write(struct draw *draw, int object) {
     draw_call_of(draw, &CONTAINER_OF(draw->workload, struct object_workload, workload)->functions[0], object);
 }
 
-static void draw_call(struct draw *draw) {
+void objects_draw_call(struct draw *draw) {
   const struct object_workload *objects = CONTAINER_OF(draw->workload, struct object_workload, workload);
   const int object = (int)random_below(draw->random, KEYS_PER_SET);
   const struct call_function *function = draw_function(draw, objects->functions, object);
@@ -173,11 +175,13 @@ static void learn_version(struct working_set *set, const struct note *note, cons
 
 /* ---- Locks ---- */
 
-/* Picks a random lock, and releases it if the client holds it; otherwise acquires it. A client therefore
- * holds a lock across other calls, while other clients compete for it. */
-static void draw_lock(struct draw *draw) {
-  const int object = (int)random_below(draw->random, KEYS_PER_SET);
+/* A client holds a lock across other calls, while other clients compete for it. */
+void draw_lock_of(struct draw *draw, int object) {
   draw_on(draw, object, draw->note->held >> object & 1 ? "release" : "acquire");
+}
+
+static void draw_lock(struct draw *draw) {
+  draw_lock_of(draw, (int)random_below(draw->random, KEYS_PER_SET));
 }
 
 void learn_locks(struct note *note, const struct arguments *call, enum outcome outcome,
@@ -204,8 +208,10 @@ static unsigned cas_variants_of(struct text pair) {
 }
 
 #define OBJECTS(model, summary)                                                                              \
-  .workload = {                                                                                              \
-      .description = {model, summary}, .begin = objects_begin_keys, .draw = draw_call, .learn = learn_call}
+  .workload = {.description = {model, summary},                                                              \
+               .begin = objects_begin_keys,                                                                  \
+               .draw = objects_draw_call,                                                                    \
+               .learn = learn_call}
 
 static const struct object_workload objects[] = {
     {OBJECTS("register", "write and read"), .overwrites = true,
@@ -229,7 +235,7 @@ static const struct object_workload objects[] = {
     {OBJECTS("counter", "add and read"), .functions = {{"add", 50, AMOUNT}, {"read", 50, NOTHING}}},
     {.workload = {.description = {"versioned-key-value", "put, cas and get"},
                   .begin = objects_begin_keys,
-                  .draw = draw_call,
+                  .draw = objects_draw_call,
                   .learn = learn_version},
      .overwrites = true,
      .functions = {{"put", 10, NEW_VALUE},
@@ -249,11 +255,11 @@ const struct workload *workload_of_model(const char *model) {
     return &workload_s3.workload;
   if (model_traits(text_of(model))->family == TRANSACTION_FAMILY)
     return &workload_lists.workload;
-  return model_traits(text_of(model))->kind == OBJECT_DIRECTORY ? &workload_posix.workload : NULL;
+  return NULL;
 }
 
 bool workload_stores_data(const struct workload *workload) {
-  return workload->draw != draw_lock;
+  return strcmp(workload->description.name, model_table[MODEL_LOCK].name) != 0;
 }
 
 bool workload_overwrites(const struct workload *workload) {
@@ -277,7 +283,7 @@ bool workload_is_exhausted(const struct workload *workload, unsigned unsupported
 }
 
 /* The plain write must remain because cold data uses it, and one function that returns data because the final
- * read uses it. That cannot be readdir, which is not possible at every moment. */
+ * read uses it. */
 int workload_leave_out(const struct workload *workload, const char *function, unsigned *unsupported,
                        struct error *error) {
   const struct call_function *all = CONTAINER_OF(workload, struct object_workload, workload)->functions;
@@ -292,8 +298,7 @@ int workload_leave_out(const struct workload *workload, const char *function, un
   *unsupported |= 1u << index;
   bool can_read = false;
   for (int i = 0; all[i].name; i++)
-    can_read |= !(*unsupported >> i & 1) && function_answers(text_of(all[i].name)) &&
-                strcmp(all[i].name, "readdir") != 0;
+    can_read |= !(*unsupported >> i & 1) && function_answers(text_of(all[i].name));
   if (index == 0 || !can_read)
     return error_set(error, ERR_BAD_INPUT,
                      "--leave-out %s: the model %s cannot be tested with the functions that remain; keep %s",

@@ -2,6 +2,7 @@
 #ifndef ASSAY_WORKLOADS_OBJECTS_OBJECTS_H
 #define ASSAY_WORKLOADS_OBJECTS_OBJECTS_H
 
+#include "base/operations/mounts.h"
 #include "workloads/generator.h"
 
 #define CHAIN_BASE 10 /* See objects.c. */
@@ -20,6 +21,9 @@ struct call_function {
 struct object_workload {
   struct workload workload;
   bool overwrites;
+  /* Replaces objects_key(), or is NULL. The variants then follow from the key. */
+  struct text (*key_of)(const struct object_workload *workload, const char *top, int object,
+                        char out[KEY_CAPACITY]);
   struct call_function
       functions[MODEL_FUNCTIONS_MAX]; /* Begins with the plain write, and ends with a NULL name. */
 };
@@ -33,6 +37,10 @@ struct text objects_key(const char *top, int object, struct drawn_text *text);
 /* Gives a new set its keys. */
 void objects_begin_keys(struct working_set *set);
 
+/* Draws any function on any object. */
+void objects_draw_call(struct draw *draw);
+/* Releases the lock if the client holds it, and otherwise acquires it. */
+void draw_lock_of(struct draw *draw, int object);
 /* Begins a call on an object of the set. */
 void draw_on(struct draw *draw, int object, const char *function);
 /* Sometimes moves the read that was drawn to the set's frozen key. */
@@ -61,6 +69,16 @@ extern const struct object_workload workload_lists;
 /* These implement workload_read() and draw_plain_write(). One transaction reads a whole set. */
 struct arguments lists_read_set(const char *top, bool is_probe, struct drawn_text *text);
 void lists_draw_append(struct draw *draw, int object);
+
+/* ---- files.c ---- */
+
+const struct workload *workload_of_mounts(enum mount_workload workload);
+/* Gives a new set its keys. */
+void files_begin(enum mount_workload workload, struct working_set *set);
+/* Like workload_leave_out(). It accepts the names of all these workloads, so that a search can pass them to
+ * each. */
+int mounts_leave_out(enum mount_workload workload, const char *name, unsigned *unsupported,
+                     struct error *error);
 
 /* ---- posix.c ---- */
 

@@ -48,8 +48,12 @@ static void make_call(struct draw *draw, enum posix_function function, int objec
                                         .value = text_of(value)};
 }
 
+/* The name is unused, so link or create will do on a mount without rename. */
 void posix_draw_write(struct draw *draw, int object) {
-  make_call(draw, POSIX_REPLACE, object, object);
+  enum posix_function function = POSIX_REPLACE;
+  while (function < POSIX_CREATE && draw->unsupported >> function & 1)
+    function++;
+  make_call(draw, function, object, object);
 }
 
 static void count_open(struct working_set *set, int function, int target, int change) {

@@ -3,7 +3,6 @@
  * does not check it. */
 #include "systems/clients/posix/calls.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
@@ -13,9 +12,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/operations/models.h"
+#include "base/operations/mounts.h"
 #include "histories/jscan.h"
-#include "systems/clients/posix/contents.h"
+#include "systems/clients/posix/files.h"
+#include "systems/clients/posix/listings.h"
+#include "systems/clients/posix/locks.h"
 #include "systems/clients/posix/nfs.h"
 #include "systems/clients/posix/node_paths.h"
 
@@ -25,6 +26,7 @@
 
 struct posix_client {
   const char *mount, *root;
+  unsigned omitted;        /* Bit set of enum mount_part */
   int is_nfs;              /* -1 until it is known */
   int lock;                /* On NFS, the root; otherwise -1. See take_turn(). */
   int64_t retransmissions; /* On NFS, their number at some time before the current call */
@@ -39,33 +41,12 @@ struct posix_client {
 
 struct place {
   int directory;
-  const char *leaf;
+  char leaf[NAME_MAX];
   int lock;
+  bool is_large;
 };
 
 /* ---- Responses ---- */
-
-struct response {
-  const char *type;
-  char json[CONTENTS_JSON_SIZE]; /* The value or the error */
-  bool is_unchecked;
-};
-
-static struct response ok(const char *json) {
-  struct response response = {"ok"};
-  stpcpy(response.json, json);
-  return response;
-}
-
-static bool is_ok(const struct response *response) {
-  return strcmp(response->type, "ok") == 0;
-}
-
-static struct response step_failure(const char *step) {
-  struct response response = {"fail", .is_unchecked = true};
-  snprintf(response.json, sizeof response.json, "\"%s%s\"", step, strerrorname_np(errno) ?: "unknown error");
-  return response;
-}
 
 /* A distributed file system can return an unchecked error after some of its servers made the change. */
 static struct response failure(enum posix_function function) {
@@ -162,8 +143,15 @@ static struct response open_parent(struct posix_client *client, enum posix_funct
 static struct response open_place(struct posix_client *client, enum posix_function function, const char *key,
                                   const char *name, struct place *place) {
   char path[sizeof client->parents[0].path];
-  place->leaf = strrchr(name, '/') ? strrchr(name, '/') + 1 : name;
-  snprintf(path, sizeof path, "%s/%.*s", key, (int)(place->leaf - name), name);
+  const char *leaf = strrchr(name, '/') ? strrchr(name, '/') + 1 : name;
+  place->is_large = listing_is_large(key, name);
+  if (place->is_large) {
+    snprintf(path, sizeof path, LARGE_DIRECTORY "/");
+    snprintf(place->leaf, sizeof place->leaf, "%.100s-%.100s", key, leaf);
+  } else {
+    snprintf(path, sizeof path, "%s/%.*s", key, (int)(leaf - name), name);
+    snprintf(place->leaf, sizeof place->leaf, "%s", leaf);
+  }
   if (strcmp(client->parents[client->last_used].path, path) != 0)
     client->last_used ^= 1;
   struct parent *parent = &client->parents[client->last_used];
@@ -264,22 +252,6 @@ static struct response look_up(struct place place) {
   return ok(S_ISREG(status.st_mode) ? "\"file\"" : "\"other\"");
 }
 
-static struct response list(struct place place) {
-  const int directory = openat(place.directory, ".", O_RDONLY | O_DIRECTORY);
-  DIR *listing = directory < 0 ? NULL : fdopendir(directory);
-  const struct dirent *entry = NULL;
-  while (listing && (errno = 0, entry = readdir(listing)) && strcmp(entry->d_name, place.leaf) != 0)
-    continue;
-  struct response response = ok(entry ? "true" : "false");
-  if (!entry && errno != 0)
-    response = failure(POSIX_READDIR);
-  if (listing)
-    closedir(listing);
-  else if (directory >= 0)
-    close(directory);
-  return response;
-}
-
 static struct response call(enum posix_function function, struct place place, struct place target,
                             int64_t contents) {
   if (function != POSIX_REPLACE && function != POSIX_LINK)
@@ -303,7 +275,7 @@ static struct response call(enum posix_function function, struct place place, st
   case POSIX_LSTAT:
     return look_up(place);
   case POSIX_READDIR:
-    return list(place);
+    return listing_find(place.directory, place.leaf, place.is_large);
   }
   abort();
 }
@@ -311,7 +283,8 @@ static struct response call(enum posix_function function, struct place place, st
 /* ---- Requests ---- */
 
 struct posix_request {
-  enum posix_function function;
+  enum { ON_NAME, READ, WRITE, ACQUIRE, RELEASE } kind;
+  enum posix_function function; /* For ON_NAME */
   char key[NAME_MAX], name[NAME_MAX], new_name[NAME_MAX];
   int64_t contents;
 };
@@ -336,6 +309,26 @@ static bool take_arguments(struct text value, struct posix_request *request) {
          (renames ? take_path(&json, request->new_name) : jscan_signed(&json, &request->contents));
 }
 
+/* The key of such a request is the path of its file. */
+static bool take_file_request(const struct jscan_string *function, struct text value,
+                              struct posix_request *request) {
+  char *slash = strrchr(request->key, '/');
+  struct jscan json = jscan_make(value.data ?: "", value.size);
+  if (!slash)
+    return false;
+  *slash = '\0';
+  snprintf(request->name, sizeof request->name, "%s", slash + 1);
+  if (jscan_string_is(function, "read"))
+    request->kind = READ;
+  else if (jscan_string_is(function, "add") || jscan_string_is(function, "write"))
+    request->kind = WRITE;
+  else if (jscan_string_is(function, "acquire"))
+    request->kind = ACQUIRE;
+  else if (jscan_string_is(function, "release"))
+    request->kind = RELEASE;
+  return request->kind == WRITE ? jscan_signed(&json, &request->contents) : request->kind != ON_NAME;
+}
+
 static bool parse(const char *line, struct posix_request *request) {
   struct jscan json = jscan_make(line, strcspn(line, "\n"));
   struct jscan_string member, name = {0};
@@ -350,16 +343,34 @@ static bool parse(const char *line, struct posix_request *request) {
     else
       jscan_skip(&json, jscan_string_is(&member, "value") ? &value : NULL);
   const int function = model_function(&model_table[MODEL_POSIX], name.raw);
-  if (!jscan_end(&json) || function < 0 || !has_key || !value.data)
+  if (!jscan_end(&json) || !has_key || !name.raw.data)
     return false;
+  if (function < 0)
+    return take_file_request(&name, value, request);
   request->function = (enum posix_function)function;
-  return take_arguments(value, request);
+  return value.data && take_arguments(value, request);
+}
+
+static struct response respond_on_file(struct posix_client *client, const struct posix_request *request) {
+  if (request->kind == RELEASE)
+    return lock_release(request->name);
+  struct place place = {-1};
+  /* No error of a readdir is checked. */
+  const struct response response = open_place(client, POSIX_READDIR, request->key, request->name, &place);
+  if (!is_ok(&response))
+    return response;
+  if (request->kind == ACQUIRE)
+    return lock_acquire(request->key, place.directory, place.leaf);
+  return file_call(&(struct file_call){request->key, place.directory, place.leaf, request->kind == WRITE,
+                                       request->contents, client->omitted});
 }
 
 static struct response respond(struct posix_client *client, const char *line) {
   struct posix_request request = {0};
   if (!parse(line, &request))
     return (struct response){"fail", "\"malformed request\""};
+  if (request.kind != ON_NAME)
+    return respond_on_file(client, &request);
   struct place place = {-1, ""}, target = place;
   struct response response = open_place(client, request.function, request.key, request.name, &place);
   if (is_ok(&response) && request.function == POSIX_RENAME)
@@ -377,8 +388,9 @@ static struct response respond(struct posix_client *client, const char *line) {
 }
 
 void posix_serve(const char *mount, const char *root) {
-  struct posix_client client = {mount, root, .is_nfs = -1, .lock = -1,
-                                .parents = {{.directory = -1}, {.directory = -1}}};
+  struct posix_client client = {
+      mount,        root,       (unsigned)strtoul(getenv(MOUNT_OMITTED_VARIABLE) ?: "", NULL, 10),
+      .is_nfs = -1, .lock = -1, .parents = {{.directory = -1}, {.directory = -1}}};
   char *line = NULL;
   size_t capacity = 0;
   while (getline(&line, &capacity, stdin) > 0) {
@@ -388,8 +400,9 @@ void posix_serve(const char *mount, const char *root) {
       close_parent(&client.parents[1]);
       usleep(ERROR_PAUSE_US);
     }
-    printf("{\"type\":\"%s\",\"%s\":%s}\n", response.type, is_ok(&response) ? "value" : "error",
-           response.json);
+    printf("{\"type\":\"%s\",\"%s\":%s%s}\n", response.type, is_ok(&response) ? "value" : "error",
+           response.list ?: response.json, response.is_paged ? ",\"paged\":true" : "");
+    free(response.list);
     fflush(stdout);
   }
   free(line);

@@ -1,4 +1,4 @@
-/* calls.h: executes the requests of the model posix, one at a time, so that a call that hangs costs one
+/* calls.h: executes the requests of all workloads, one at a time, so that a call that hangs costs one
  * client. */
 #ifndef ASSAY_SYSTEMS_CLIENTS_POSIX_CALLS_H
 #define ASSAY_SYSTEMS_CLIENTS_POSIX_CALLS_H

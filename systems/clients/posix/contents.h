@@ -15,4 +15,11 @@ bool contents_write(int file, int64_t number);
  * errno, on failure. */
 bool contents_read(int file, char json[CONTENTS_JSON_SIZE]);
 
+/* Appends a record with one write(). Returns false, with errno, on failure. */
+bool records_append(int file, int64_t number);
+
+/* Returns a JSON list of the numbers of all whole records, followed by a description of any other bytes. The
+ * caller frees it. Returns NULL, with errno, on failure. */
+char *records_read(int file);
+
 #endif

@@ -6,6 +6,7 @@
 
 #include "base/version.h"
 #include "systems/clients/posix/calls.h"
+#include "systems/clients/posix/probe.h"
 #include "systems/clients/posix/root.h"
 
 #define PREFIX "assay-"
@@ -50,7 +51,11 @@ static int run(struct root root, char *const *words, size_t count, struct error 
   static const struct {
     const char *name;
     int (*run)(const struct root *root, struct error *error);
-  } actions[] = {{"client", serve}, {"setup", root_create}, {"remove", root_remove}, {"guard", guard}};
+  } actions[] = {{"client", serve},
+                 {"setup", root_create},
+                 {"remove", root_remove},
+                 {"guard", guard},
+                 {"probe", probe_mount}};
   if (count < 3 || !*words[1] || words[1][strspn(words[1], "0123456789")] || strlen(words[1]) > 20 ||
       !*words[2])
     return error_set(error, ERR_BAD_INPUT, "expected ACTION NUMBER DIR, as in: remove 17 /mnt/a");
@@ -61,7 +66,7 @@ static int run(struct root root, char *const *words, size_t count, struct error 
   for (size_t i = 0; i < ARRAY_SIZE(actions); i++)
     if (strcmp(words[0], actions[i].name) == 0)
       return actions[i].run(&root, error);
-  return error_set(error, ERR_BAD_INPUT, "the action must be remove, client, setup or guard");
+  return error_set(error, ERR_BAD_INPUT, "the action must be remove, client, setup, probe or guard");
 }
 
 int main(int argc, char **argv) {
@@ -77,7 +82,8 @@ int main(int argc, char **argv) {
       .summary =
           "Works below DIR/assay-NUMBER in a mounted file system (docs/how-to/file-system.md).\n"
           "The action remove deletes what a run has left there. assay run uses the others: client executes\n"
-          "requests, setup creates the directory, and guard also checks each DIR and cleans up when its input ends.\n"
+          "requests, probe tries what the mount supports, setup creates the directory,\n"
+          "and guard also checks each DIR and cleans up when its input ends.\n"
           "Exit codes: 0 success, 3 the file system failed, 64 usage error or a wrong directory.",
       .positional = "ACTION NUMBER DIR...",
       .flags = flags,
