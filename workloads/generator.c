@@ -99,7 +99,7 @@ int generator_new(const struct generator_options *options, struct generator **ge
                   struct error *error) {
   const bool is_posix = model_named(text_of(options->model)) == MODEL_POSIX;
   const enum mount_workload of_mounts =
-      is_posix ? MOUNT_POSIX : mount_workload_named(options->mount_workload);
+      is_posix && !options->mount_workload ? MOUNT_POSIX : mount_workload_named(options->mount_workload);
   const struct workload *workload;
   if (of_mounts < MOUNT_WORKLOADS)
     workload = workload_of_mounts(of_mounts);

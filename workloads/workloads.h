@@ -19,7 +19,7 @@ struct generator;
 struct generator_options {
   const char *workload; /* A name from workload_list(). */
   const char *model;    /* Model of a system that is not a file system. If set, `workload` is ignored. */
-  const char *mount_workload; /* A name from mount_workloads, or NULL. It must suit `model`. */
+  const char *mount_workload; /* A name from mount_workloads, or NULL. */
   /* Functions, operations and options that are never generated: a NULL-terminated array of lists such as
    * "list,mkdir:parents". May be NULL. */
   const char *const *leave_out;

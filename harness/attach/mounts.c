@@ -37,6 +37,15 @@ bool mounts_can_run(const struct settings *settings, const json_t *probe) {
          mount_workload_can_run(mounts_workload(settings), mounts_omitted(settings, probe));
 }
 
+unsigned mounts_searched_workloads(const struct settings *settings) {
+  unsigned found = 0;
+  if (!mounts_have_workloads(settings) || settings->search_ns == 0 || settings->given.workload)
+    return 0;
+  for (enum mount_workload workload = 0; workload < MOUNT_SEARCHED; workload++)
+    found |= (unsigned)mount_workload_can_run(workload, mounts_omitted(settings, NULL)) << workload;
+  return found;
+}
+
 bool mounts_list_pages(const struct settings *settings) {
   return mounts_workload(settings) == MOUNT_POSIX &&
          !(mounts_omitted(settings, NULL) & (PART_PAGES | 1u << POSIX_READDIR));

@@ -21,6 +21,9 @@ unsigned mounts_omitted(const struct settings *settings, const json_t *probe);
 /* Returns false only if a mount supports too little of the workload. */
 bool mounts_can_run(const struct settings *settings, const json_t *probe);
 
+/* Returns the bit set of the workloads that a search goes through, or 0 if the run has only its own. */
+unsigned mounts_searched_workloads(const struct settings *settings);
+
 bool mounts_list_pages(const struct settings *settings);
 
 /* Appends NAME=VALUE for the probe and the clients. */

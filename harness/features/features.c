@@ -1,17 +1,15 @@
 #include "harness/features/features.h"
 
+#include "harness/attach/mounts.h"
 #include "harness/features/probe.h"
-#include "harness/features/violations.h"
+#include "harness/features/rows.h"
 #include "harness/situations/situations.h"
 
 /* A later state prevails over an earlier one. */
 enum state { NOT_EXERCISED, HOLDS, UNSUPPORTED, IGNORED, VIOLATED };
 static const char *const state_names[] = {"not exercised", "holds", "unsupported", "ignored", "violated"};
 
-/* A feature holds only if the run has reached its needed situations. The first is that of its requests. */
-static const struct feature_entry {
-  const char *name, *needed[3], *optional;
-} entries[FEATURES] = {
+static const struct feature_entry entries[FEATURES] = {
     [FEATURE_PUT] = {"put and get", {"put", "get", "data-read"}, "head"},
     [FEATURE_DELETE] = {"delete", {"delete"}},
     [FEATURE_LIST] = {"listing", {"list"}, "list:pages"},
@@ -114,32 +112,52 @@ static void take_situations(struct feature_row *row, const struct run_evidence *
   }
 }
 
-json_t *features_decide(const struct run_evidence *evidence, const json_t *situations, bool has_ended_early) {
-  if (!evidence->check || !evidence->history || model_named(evidence->history->model) != MODEL_S3)
-    return NULL;
+json_t *feature_row(const struct feature_entry *entry, const struct feature_violations *found,
+                    const char *remark, const struct run_evidence *evidence, const json_t *situations) {
+  struct feature_row row = {entry};
+  const int64_t ok = document_integer(situations_find(situations, entry->needed[0]), "count", 0);
+  take_probe(&row, evidence->timeline->probe, ok);
+  take_violations(&row, found);
+  if (row.state == NOT_EXERCISED)
+    take_situations(&row, evidence, situations, found->doubt);
+  if (remark && (row.state == HOLDS || row.state == VIOLATED))
+    add_detail(&row, remark);
+  json_t *json =
+      json_pack("{s:s, s:s, s:I, s:s*, s:o}", "name", entry->name, "result", state_names[row.state], "ok",
+                (json_int_t)ok, "detail", (const char *)row.detail.data, "violations", found->kinds);
+  bytes_free(&row.detail);
+  return json;
+}
+
+static json_t *features_of_store(const struct run_evidence *evidence, const json_t *situations,
+                                 const char *doubt) {
   struct feature_violations found[FEATURES];
   violations_assign(evidence, found);
   const bool is_put_violated = json_array_size(found[FEATURE_PUT].kinds) > 0;
   json_t *rows = json_array();
   for (size_t feature = 0; feature < FEATURES; feature++) {
-    struct feature_row row = {&entries[feature]};
-    const int64_t ok = document_integer(situations_find(situations, row.entry->needed[0]), "count", 0);
-    take_probe(&row, evidence->timeline->probe, ok);
-    take_violations(&row, &found[feature]);
-    if (feature != FEATURE_PUT && is_put_violated && json_array_size(found[feature].kinds) > 0)
-      add_detail(&row, "put and get may be the cause");
-    if (row.state == NOT_EXERCISED)
-      take_situations(&row, evidence, situations,
-                      has_ended_early ? "the run ended early" : found[feature].doubt);
-    if (feature != FEATURE_COMBINED || row.state == VIOLATED || found[feature].doubt)
-      json_array_append_new(rows,
-                            json_pack("{s:s, s:s, s:I, s:s*, s:O}", "name", row.entry->name, "result",
-                                      state_names[row.state], "ok", (json_int_t)ok, "detail",
-                                      (const char *)row.detail.data, "violations", found[feature].kinds));
-    bytes_free(&row.detail);
-    json_decref(found[feature].kinds);
+    const bool is_violated = json_array_size(found[feature].kinds) > 0;
+    const char *remark =
+        feature != FEATURE_PUT && is_put_violated && is_violated ? "put and get may be the cause" : NULL;
+    if (feature == FEATURE_COMBINED && !is_violated && !found[feature].doubt) {
+      json_decref(found[feature].kinds);
+      continue;
+    }
+    found[feature].doubt = doubt ?: found[feature].doubt;
+    json_array_append_new(rows,
+                          feature_row(&entries[feature], &found[feature], remark, evidence, situations));
   }
   return rows;
+}
+
+json_t *features_decide(const struct run_evidence *evidence, const json_t *situations, bool has_ended_early) {
+  const char *doubt = has_ended_early ? "the run ended early" : NULL;
+  if (!evidence->check || !evidence->history)
+    return NULL;
+  if (mounts_have_workloads(evidence->settings))
+    return features_of_mounts(evidence, situations, doubt);
+  return model_named(evidence->history->model) == MODEL_S3 ? features_of_store(evidence, situations, doubt)
+                                                           : NULL;
 }
 
 static enum state state_of(const json_t *row) {
@@ -151,14 +169,31 @@ static enum state state_of(const json_t *row) {
 
 void features_add_up(json_t *total, const json_t *rows) {
   for (size_t i = 0; i < json_array_size(rows); i++) {
-    const json_t *row = json_array_get(rows, i), *sum = json_array_get(total, i);
+    const json_t *row = json_array_get(rows, i);
+    size_t at = 0;
+    while (at < json_array_size(total) &&
+           !json_equal(json_object_get(json_array_get(total, at), "name"), json_object_get(row, "name")))
+      at++;
+    const json_t *sum = json_array_get(total, at);
     const int64_t ok = document_integer(sum, "ok", 0) + document_integer(row, "ok", 0);
     if (!sum)
       json_array_append_new(total, json_deep_copy(row));
     else if (state_of(row) > state_of(sum))
-      json_array_set_new(total, i, json_deep_copy(row));
-    document_set(json_array_get(total, i), "ok", ok);
+      json_array_set_new(total, at, json_deep_copy(row));
+    document_set(json_array_get(total, at), "ok", ok);
   }
+}
+
+void features_append_gaps(const json_t *rows, struct bytes *text) {
+  size_t count = 0;
+  for (size_t i = 0; i < json_array_size(rows); i++) {
+    const json_t *row = json_array_get(rows, i);
+    if (state_of(row) < IGNORED && json_object_get(row, "detail"))
+      bytes_append_format(text, "%s %s (%s)", count++ == 0 ? " Not fully tested:" : ",",
+                          document_string(row, "name", ""), document_string(row, "detail", ""));
+  }
+  if (count > 0)
+    bytes_append_format(text, ".");
 }
 
 void features_print(FILE *out, const json_t *rows) {

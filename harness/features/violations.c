@@ -75,7 +75,7 @@ static enum feature last_feature(const struct assignment *assignment, const stru
   return FEATURES;
 }
 
-static void add_kind(json_t *kinds, const char *anomaly, int64_t keys, const char *explanation) {
+void violations_add(json_t *kinds, const char *anomaly, int64_t keys, const char *explanation) {
   for (size_t i = 0; i < json_array_size(kinds); i++) {
     json_t *kind = json_array_get(kinds, i);
     if (strcmp(document_string(kind, "anomaly", ""), anomaly) == 0) {
@@ -99,22 +99,35 @@ static void assign_kind(struct assignment *assignment, enum feature feature, uns
     return;
   }
   found->shared &= class;
-  add_kind(found->kinds, kind->anomaly ?: "unnamed violation", kind->count, kind->explanation ?: "");
+  violations_add(found->kinds, kind->anomaly ?: "unnamed violation", kind->count, kind->explanation ?: "");
 }
 
-/* At the weaker levels, only this finds a loss. */
-static bool has_losses(struct assignment *assignment, const struct history *part, enum feature feature,
-                       bool is_explained) {
-  struct feature_violations *found = &assignment->found[feature];
-  json_t *losses = losses_count(part, assignment->evidence->timeline->final_read.began_ns);
+bool violations_find_losses(const struct run_evidence *evidence, const struct history *part,
+                            struct feature_violations *found, bool is_explained) {
+  json_t *losses = losses_count(part, evidence->timeline->final_read.began_ns);
   const int64_t lost = document_integer(losses, "lost", 0), wrong = losses_violations(losses);
   json_decref(losses);
   found->lost += lost;
   if (wrong > 0 && !is_explained) {
     found->shared = 0;
-    add_kind(found->kinds, "wrong final read", wrong, "the final read differs from what was acknowledged");
+    violations_add(found->kinds, "wrong final read", wrong,
+                   "the final read differs from what was acknowledged");
   }
   return wrong > 0;
+}
+
+struct history *violations_check(const struct run_evidence *evidence, const bool *keep,
+                                 struct check_result *check, struct feature_violations *found) {
+  struct history *part = history_subset(evidence->history, keep, NULL);
+  part->conventions.is_of_run = true;
+  const struct check_options options = {.time_budget_ns = STAGE_BUDGET_NS,
+                                        .memory_budget = (uint64_t)evidence->settings->memory_budget,
+                                        .threads = processor_count(),
+                                        .minimise = true,
+                                        .surveys = true};
+  if (check_history(part, &options, check, NULL) != 0 || check->verdict == VERDICT_UNKNOWN)
+    found->doubt = "the checker could not decide its keys";
+  return part;
 }
 
 /* Checks the writes of a class with some of its reads, and blames `feature` for a violation. */
@@ -123,22 +136,14 @@ static bool stage_fails(struct assignment *assignment, unsigned class, unsigned 
   bool *keep = xcalloc(evidence->history->count + 1, sizeof *keep);
   for (size_t i = 0; i < evidence->history->count; i++)
     keep[i] = assignment->classes[i] == class && !(assignment->features[i] & (READS | LISTINGS) & ~reads);
-  struct history *part = history_subset(evidence->history, keep, NULL);
-  part->conventions.is_of_run = true;
-  const struct check_options options = {.time_budget_ns = STAGE_BUDGET_NS,
-                                        .memory_budget = (uint64_t)evidence->settings->memory_budget,
-                                        .threads = processor_count(),
-                                        .minimise = true,
-                                        .surveys = true};
   struct check_result check = {0};
-  if (check_history(part, &options, &check, NULL) != 0 || check.verdict == VERDICT_UNKNOWN)
-    assignment->found[feature].doubt = "the checker could not decide its keys";
+  struct history *part = violations_check(evidence, keep, &check, &assignment->found[feature]);
   bool fails = check.verdict == VERDICT_INVALID;
   assert(fails == (check.survey.count > 0));
   for (uint32_t i = 0; i < check.survey.count; i++)
     assign_kind(assignment, feature, class, reads, &check.survey.kinds[i]);
   if (reads == READS && evidence->losses)
-    fails |= has_losses(assignment, part, feature, fails);
+    fails |= violations_find_losses(evidence, part, &assignment->found[feature], fails);
   check_result_free(&check);
   history_free(part);
   free(keep);

@@ -24,4 +24,14 @@ struct feature_violations {
 
 void violations_assign(const struct run_evidence *evidence, struct feature_violations found[FEATURES]);
 
+/* ---- The steps, which the table of a mount shares ---- */
+
+/* Checks the marked operations, and returns them. The caller frees them after `check`. */
+struct history *violations_check(const struct run_evidence *evidence, const bool *keep,
+                                 struct check_result *check, struct feature_violations *found);
+void violations_add(json_t *kinds, const char *anomaly, int64_t keys, const char *explanation);
+/* Returns true if the final read of `part` is wrong. At the weaker levels, only this finds a loss. */
+bool violations_find_losses(const struct run_evidence *evidence, const struct history *part,
+                            struct feature_violations *found, bool is_explained);
+
 #endif

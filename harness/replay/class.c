@@ -5,6 +5,7 @@
 
 #include "harness/check/explanation.h"
 #include "harness/document.h"
+#include "harness/features/features.h"
 #include "harness/run/losses/losses.h"
 #include "harness/situations/situations.h"
 #include "harness/verdict/crashes.h"
@@ -120,7 +121,8 @@ bool class_recurs(const json_t *original, const json_t *result) {
   const char *detail = document_string(original, DETAIL, "");
   if (strcmp(violation, "feature") == 0)
     return is_broken(situations_find(json_object_get(result, "features"), detail));
-  if (*detail && !member_is(result, "phenomenon", detail))
+  if (*detail && !member_is(result, "phenomenon", detail) &&
+      !is_broken(situations_find(json_object_get(result, "features"), detail)))
     return false;
   if (has_wrong_data(original))
     return has_wrong_data(result) && wrong_data_recurs(original, result);
@@ -206,6 +208,20 @@ static void add_copy(json_t *copies, const json_t *result, json_t *members) {
   json_decref(copy);
 }
 
+/* Wrong data on a mount gets one class for each broken row, so that a known one does not hide another. */
+static void add_worst_of_mount(json_t *copies, const json_t *result) {
+  const json_t *feature;
+  size_t i;
+  json_array_foreach(json_object_get(result, "features"), i, feature) {
+    const char *name = document_string(feature, "name", "");
+    if (is_broken(feature))
+      add_copy(copies, result,
+               json_pack("{s:s*}", DETAIL, strcmp(name, FEATURE_OF_NAMES) == 0 ? NULL : name));
+  }
+  if (json_array_size(copies) == 0)
+    add_copy(copies, result, json_object());
+}
+
 /* Adds the violation that the verdict names. The table of features is more exact than a wrong history. */
 static void add_worst(json_t *copies, const json_t *result) {
   const json_t *feature;
@@ -233,7 +249,10 @@ json_t *class_split(const json_t *result, enum crash_policy policy) {
   size_t i, k;
   if (!result_is_invalid(result))
     return copies;
-  add_worst(copies, result);
+  if (json_object_get(result, "workload") && has_wrong_data(result))
+    add_worst_of_mount(copies, result);
+  else
+    add_worst(copies, result);
   if (member_is(result, "replicas", "diverged"))
     add_copy(copies, result, json_pack("{s:s}", "violation", "replicas"));
   if (member_is(result, "liveness", "not live"))

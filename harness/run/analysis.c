@@ -49,6 +49,8 @@ static void read_history(struct analysis *analysis, const char *path) {
   analysis->evidence.parse_seconds = (double)(time_monotonic_ns() - began_ns) / 1e9;
   statistics_make(analysis->history, &analysis->timeline, &analysis->statistics);
   analysis->strength = strength_measure(analysis->history, &analysis->timeline);
+  if (analysis->evidence.settings->cluster.system->has_mounts) /* No mount is a leader. */
+    analysis->strength.faults_on_leader = -1;
   analysis->evidence.strength = &analysis->strength;
   const int64_t counting_ns = time_monotonic_ns();
   settings_shapes(analysis->recorded->settings, &analysis->traffic.shapes);

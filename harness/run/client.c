@@ -1,5 +1,6 @@
 /* client.c: `assay client`, one client process. The workloads themselves are in workloads/. */
 #include "base/base.h"
+#include "base/operations/mounts.h"
 #include "harness/bugs/bugs.h"
 #include "harness/commands.h"
 #include "harness/run/settings.h"
@@ -26,6 +27,8 @@ static int check(struct client_settings *settings, struct error *error) {
   if (status == 0 && settings->system) {
     struct system_description *system = NULL;
     status = system_find(settings->system, &system, error);
+    if (status == 0 && system->has_mounts && mount_workload_named(options->workload) == MOUNT_WORKLOADS)
+      options->workload = mount_workloads[MOUNT_POSIX].name;
     if (status == 0)
       system_use_workload(system, options->workload);
     options->system = system && system->ours ? NULL : system;

@@ -112,7 +112,6 @@ void statistics_make(const struct history *history, const struct timeline *timel
     statistics->info += out->info;
   }
   free(scratch);
-  free(kinds);
   statistics->ok_times_ns = xcalloc((size_t)statistics->ok + 1, sizeof *statistics->ok_times_ns);
   size_t count = 0;
   for (size_t i = 0; i < history->count; i++) {
@@ -123,9 +122,11 @@ void statistics_make(const struct history *history, const struct timeline *timel
         operation->complete_event == NO_EVENT ? operation->invoke_time_ns : operation->complete_time_ns;
     if (last_ns > statistics->ended_ns)
       statistics->ended_ns = last_ns;
-    if (operation->outcome == OUTCOME_OK)
+    if (operation->outcome == OUTCOME_OK && kinds[i] < STATISTICS_KINDS)
       statistics->ok_times_ns[count++] = operation->complete_time_ns;
   }
+  assert(count == (size_t)statistics->ok);
+  free(kinds);
   if (count > 1)
     qsort(statistics->ok_times_ns, count, sizeof *statistics->ok_times_ns, compare_int64);
   find_gap(timeline, statistics);

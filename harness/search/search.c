@@ -6,12 +6,14 @@
 
 #include "base/manual/manual.h"
 #include "harness/document.h"
+#include "harness/features/features.h"
 #include "harness/replay/shrink_schedule.h"
 #include "harness/run/summary.h"
 #include "harness/search/internal.h"
 #include "harness/situations/situations.h"
 #include "harness/stops.h"
 #include "harness/store/store.h"
+#include "harness/verdict/files.h"
 
 #define FAILURES_IN_ROW_MAX 5
 #define SHRINK_PART 3 /* Shrinking gets at most this part of the budget. */
@@ -185,7 +187,7 @@ static bool is_conclusive(const json_t *result) {
 /* Each run is narrow on purpose, so only the summary says what was not exercised. */
 static void print_run(struct series *series, int64_t seed, json_t *result) {
   const char *sentence = document_string(result, "sentence", ""),
-             *missed = strstr(sentence, " Not exercised: ");
+             *missed = strstr(sentence, " Not exercised: ") ?: strstr(sentence, ONE_WORKLOAD);
   json_t *brief = json_copy(result);
   if (missed && series_class_of(result) == RUN_VALID)
     json_object_set_new(brief, "sentence", json_stringn(sentence, (size_t)(missed - sentence)));
@@ -304,6 +306,11 @@ static void run_planned(struct search *search, const struct planned_run *run) {
     fprintf(search->series.out, "  continuing with other faults: %s\n",
             shown_lines(document_string(result, "sentence", "")));
     discard(result);
+  } else if (rotation_drop_unsupported(&search->strategy.rotation, &run->settings, result)) {
+    fprintf(search->series.out, "  continuing without the workload %s, which the mount does not support\n",
+            run->settings.workload);
+    features_add_up(search->series.features, json_object_get(result, "features"));
+    discard(result);
   } else {
     strategy_record(&search->strategy, run, result, is_conclusive(result));
     record(search, &run->settings, result, elapsed_ns);
@@ -337,7 +344,8 @@ static bool has_more_runs(const struct search *search) {
   if (search->failure || (settings->stop_at_first && findings_count_new(&search->findings) > 0) ||
       (settings->seeds && search->series.done > settings->last_seed - settings->first_seed))
     return false;
-  return search->series.done == 0 || strategy_needs_replacement(&search->strategy) ||
+  return search->series.done == 0 || !rotation_has_tried_all(&search->strategy.rotation) ||
+         strategy_needs_replacement(&search->strategy) ||
          time_left_ns(search) >= search->strategy.time_ns + search->overhead_ns;
 }
 

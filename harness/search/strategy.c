@@ -74,7 +74,8 @@ static bool has_fixed_time(const struct settings *settings) {
 }
 
 void strategy_init(struct strategy *strategy, const struct settings *settings) {
-  *strategy = (struct strategy){.settings = settings, .time_ns = settings->time_ns};
+  *strategy = (struct strategy){
+      .settings = settings, .rotation = rotation_begin(settings), .time_ns = settings->time_ns};
   fault_pool_init(&strategy->pool, settings);
   if (!has_fixed_time(settings))
     strategy->time_ns = load_between(scaled_ns(strategy, LOAD_MIN_MS), scaled_ns(strategy, LOAD_MS),
@@ -301,8 +302,10 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
   struct settings *settings = &run->settings;
   run->name = episodes[run->episode].name;
   settings->seed = seed;
-  /* The first run and a replacement show whether the system works as it is described. */
-  if (strategy->runs > 0 && !state->needs_replacement)
+  rotation_choose(&strategy->rotation, run->episode, settings);
+  const bool is_new_workload = !rotation_has_tried_all(&strategy->rotation);
+  /* The first run of a workload and a replacement show whether the system works as it is described. */
+  if (strategy->runs > 0 && !is_new_workload && !state->needs_replacement)
     vary(strategy, &random, run);
 
   /* Some bugs need a long fault or much data, whatever the situations say. */
@@ -315,7 +318,9 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
     settings->time_ns =
         load_between(strategy->time_ns, strategy->time_ns * stretch, share_ns < left_ns ? share_ns : left_ns);
 
-  double rate = episodes[run->episode].needs_full_rate ? 0 : rates[random_below(&random, ARRAY_SIZE(rates))];
+  double rate = episodes[run->episode].needs_full_rate || is_new_workload
+                    ? 0
+                    : rates[random_below(&random, ARRAY_SIZE(rates))];
   if (run->load == VARIATION_MANY_CLIENTS) /* Idle clients keep asking while others wait for a response. */
     rate = 1000;
   else if (rate == 0 && settings->time_ns > strategy->time_ns)
@@ -353,6 +358,7 @@ void strategy_record(struct strategy *strategy, const struct planned_run *run, c
   struct episode_state *state = &strategy->episodes[run->episode];
   const int exit_code = verdict_result_exit_code(result);
   strategy->runs++;
+  rotation_record(&strategy->rotation, run->episode, &run->settings, result, is_conclusive);
   state->spent_ns += (is_conclusive ? 1 : 2) * run->settings.time_ns;
   const bool is_doubt = !is_conclusive && episodes[run->episode].faults && !has_missed(result, "fault") &&
                         !has_missed(result, "disk-data");

@@ -8,14 +8,15 @@
 #define ASSAY_HARNESS_SEARCH_STRATEGY_H
 
 #include "harness/search/pool.h"
+#include "harness/search/rotation.h"
 #include "harness/search/variations.h"
 
-#define STRATEGY_EPISODES 15
 #define STRATEGY_HIDING_MAX 64
 
 struct strategy {
   const struct settings *settings;
   struct fault_pool pool;
+  struct rotation rotation;
   struct episode_state {
     int64_t spent_ns; /* The sum of its loads; inconclusive ones count twice */
     int64_t doubts;   /* Its runs that were inconclusive although their faults had an effect */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "harness/document.h"
+#include "harness/features/features.h"
 #include "harness/nemesis/availability.h"
 #include "harness/search/internal.h"
 #include "harness/situations/situations.h"
@@ -168,7 +169,8 @@ static bool append_unmet(const struct search *search, const json_t *situations, 
 /* Returns the verdict, or NULL for a failure, and appends its cause. A new finding overrides it. */
 static const char *decide(const struct search *search, const json_t *situations, struct bytes *text) {
   const struct series *series = &search->series;
-  const char *episode = strategy_doubtful_episode(&search->strategy);
+  const char *episode = strategy_doubtful_episode(&search->strategy),
+             *workload = rotation_doubtful_workload(&search->strategy.rotation);
   if (!search->is_finished) {
     bytes_append_format(text, " The search was interrupted.");
     return "unknown";
@@ -177,6 +179,9 @@ static const char *decide(const struct search *search, const json_t *situations,
     bytes_append_format(text, " The search stopped, because %s.", search->failure);
   else if (findings_count_new(&search->findings) > 0)
     return "invalid";
+  else if (workload)
+    bytes_append_format(text, " Inconclusive: every run of the workload %s tested too little or failed.",
+                        workload);
   else if (search->inconclusive * INCONCLUSIVE_PART > series->done)
     bytes_append_format(text, " Inconclusive: more than a fifth of the runs tested too little or failed.");
   else if (search->has_hung)
@@ -260,6 +265,11 @@ static json_t *search_summary(const struct search *search) {
     append_gaps(search, situations, &sentence);
   pool_append_list(pool, &excluded, &list);
   json_t *summary = series_json(&search->series, "");
+  if (mounts_have_workloads(search->settings)) {
+    json_object_set_new(summary, "features", features_complete_mounts(search->series.features));
+    if (findings_count_new(&search->findings) == 0)
+      features_append_gaps(json_object_get(summary, "features"), &sentence);
+  }
   json_object_update_new(
       summary,
       json_pack("{s:s?, s:o, s:b, s:i, s:I, s:f, s:o, s:o, s:o, s:o, s:O, s:O}", "verdict", verdict,

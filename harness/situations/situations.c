@@ -178,6 +178,16 @@ static bool is_row_of(const struct situation *situation, const char *name, const
   return false;
 }
 
+static void add_shape_names(const struct settings *settings, struct words *names) {
+  struct shapes shapes;
+  settings_shapes(settings, &shapes);
+  for (const struct shape *shape = shapes.all; shape < shapes.all + shapes.count; shape++) {
+    words_add(names, "%s", shape->name);
+    if (shape->is_conditional)
+      words_add(names, "%s:refused", shape->name);
+  }
+}
+
 static int check_name(const struct settings *settings, const char *name, struct error *error) {
   for (const struct situation *at = situations; at < situations + ARRAY_SIZE(situations); at++) {
     if (!is_row_of(at, name, settings))
@@ -188,17 +198,17 @@ static int check_name(const struct settings *settings, const char *name, struct 
                            "--require %s cannot be met, because %s: change that, or omit it", name, obstacle)
                : 0;
   }
-  struct shapes shapes;
   struct words known = {0};
-  settings_shapes(settings, &shapes);
   words_add(&known, "all");
   for (const struct situation *at = situations; at < situations + ARRAY_SIZE(situations); at++)
     if (at->name && !obstacle_to(at, settings))
       words_add(&known, "%s", at->name);
-  for (const struct shape *shape = shapes.all; shape < shapes.all + shapes.count; shape++) {
-    words_add(&known, "%s", shape->name);
-    if (shape->is_conditional)
-      words_add(&known, "%s:refused", shape->name);
+  add_shape_names(settings, &known);
+  for (enum mount_workload other = MOUNT_POSIX + 1; other < MOUNT_WORKLOADS; other++) {
+    struct settings of_other = *settings;
+    of_other.workload = mount_workloads[other].name;
+    if (mounts_searched_workloads(settings) >> other & 1)
+      add_shape_names(&of_other, &known);
   }
   struct bytes list = {0};
   bool is_known = false;

@@ -15,7 +15,8 @@ void append_history_verdict(const struct run_evidence *evidence, struct decision
 /* Returns the member "story", which explains a violation in terms of nodes, faults and times, or NULL. */
 json_t *explain_violation(const struct run_evidence *evidence);
 
-/* Returns the member "mount_warnings", an array of clauses, or NULL unless the model posix was checked. */
+/* Returns the member "mount_warnings", an array of clauses, or NULL unless a history of mounts was checked.
+ */
 json_t *mount_warnings(const struct run_evidence *evidence);
 
 bool was_interrupted(const struct run_evidence *evidence);

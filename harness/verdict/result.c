@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "harness/attach/mounts.h"
 #include "harness/check/checked.h"
 #include "harness/document.h"
 #include "harness/features/features.h"
@@ -192,8 +193,11 @@ static void add_findings(json_t *result, const struct run_evidence *evidence) {
   json_t *warnings = mount_warnings(evidence);
   if (warnings)
     json_object_set_new(result, "mount_warnings", warnings);
+  if (mounts_have_workloads(evidence->settings))
+    json_object_set_new(result, "workload", json_string(evidence->settings->workload));
+  if (!mounts_can_run(evidence->settings, evidence->timeline->probe))
+    json_object_set_new(result, "unsupported", json_true());
   if (evidence->crashes)
-
     json_object_set(result, "crashes", evidence->crashes);
   if (evidence->log_errors)
     json_object_set(result, "log_errors", evidence->log_errors);

@@ -128,7 +128,7 @@ static void measure_faults(const struct history *history, const struct timeline 
     if (leader > 0)
       measure_failover(history, timeline, fault, leader, strength);
   }
-  if (!leader_known || model_traits(history->model)->kind == OBJECT_DIRECTORY)
+  if (!leader_known)
     strength->faults_on_leader = -1;
 }
 

@@ -10,6 +10,7 @@
 #include "harness/features/probe.h"
 #include "harness/run/losses/losses.h"
 #include "harness/situations/situations.h"
+#include "harness/verdict/files.h"
 #include "harness/verdict/focus.h"
 #include "harness/verdict/internal.h"
 #include "harness/verdict/requested.h"
@@ -347,11 +348,13 @@ void verdict_decide(const struct run_evidence *evidence, const json_t *situation
       decide_interrupted(evidence, decision);
       add_crashes(evidence, decision);
       return;
-    } else if (!decide_vacuous(evidence, situations, decision)) {
+    } else if (!files_decide_unsupported(evidence, decision) &&
+               !decide_vacuous(evidence, situations, decision)) {
       decide_valid(evidence, situations, decision);
     }
   }
   add_crashes(evidence, decision);
+  files_complete_sentence(evidence, decision);
   add_mount_warnings(evidence, decision);
   if (interrupted)
     add_interruption(evidence, decision);

@@ -1,5 +1,7 @@
 /* A preloaded library that gives the client a defective file system. DEFECT selects the defect. */
 #undef _FORTIFY_SOURCE
+#include <dirent.h>
+#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>
@@ -7,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -36,6 +39,8 @@ int renameat(int from, const char *old, int to, const char *new) {
     unlinkat(to, new, 0);
   if (is_read_only())
     return fail(EROFS);
+  if (has_defect("object-store"))
+    return fail(ENOSYS);
   if (has_defect("refused-rename"))
     return fail(ENOENT);
   if (has_defect("hang"))
@@ -58,8 +63,9 @@ int unlinkat(int directory, const char *name, int flags) {
 }
 
 int linkat(int from, const char *old, int to, const char *new, int flags) {
-  const int result =
-      has_defect("no-links") ? fail(EPERM) : (int)syscall(SYS_linkat, from, old, to, new, flags);
+  const int result = has_defect("no-links") || has_defect("object-store")
+                         ? fail(EPERM)
+                         : (int)syscall(SYS_linkat, from, old, to, new, flags);
   if (has_defect("repeated") && result == 0)
     return fail(EEXIST);
   return result != 0 && errno == EEXIST && has_defect("vague-links") ? fail(EPERM) : result;
@@ -73,6 +79,14 @@ int openat(int directory, const char *name, int flags, ...) {
   if (has_defect("corrupt-once") && flags == (O_RDONLY | O_NOFOLLOW) &&
       mkdirat(directory, "../../done", 0700) == 0)
     name = "/proc/version";
+  char own[300];
+  if ((has_defect("local-fcntl") && strstr(name, "fcntl-")) ||
+      (has_defect("local-flock") && strstr(name, "flock-"))) {
+    snprintf(own, sizeof own, "%s.%s", name, getenv("NAME") ?: "");
+    name = own;
+  }
+  if (has_defect("object-store") && (flags & O_APPEND))
+    return fail(EPERM);
   if (has_defect("ignored-excl"))
     flags &= ~O_EXCL;
   if ((has_defect("read-only") || is_read_only()) && (flags & O_CREAT))
@@ -111,4 +125,74 @@ int fstatat(int directory, const char *name, struct stat *status, int flags) {
   last.letter = name[0];
   *status = last.status;
   return last.error == 0 ? 0 : fail(last.error);
+}
+
+/* ---- Contents, locks and listings ---- */
+
+static bool is_due(const char *defect) {
+  static unsigned chances;
+  return has_defect(defect) && ++chances % 5 == 0;
+}
+
+ssize_t write(int file, const void *bytes, size_t size) {
+  if (is_due("lost-append"))
+    return (ssize_t)size;
+  if (has_defect("racy-append") && lseek(file, 0, SEEK_END) >= 0 && fcntl(file, F_SETFL, 0L) == 0)
+    usleep(100);
+  if (is_due("torn-write")) {
+    syscall(SYS_write, file, bytes, (size_t)random() % 2 * size / 2);
+    return fail(EIO);
+  }
+  return syscall(SYS_write, file, bytes, is_due("silent-tear") ? size / 2 : size) < 0 ? -1 : (ssize_t)size;
+}
+
+/* The defect returns the size that this process saw first. */
+int fstat(int file, struct stat *status) {
+  static struct stat cached;
+  const int result = real_stat(file, "", status, AT_EMPTY_PATH);
+  if (result == 0 && has_defect("stale-size")) {
+    if (cached.st_ino != status->st_ino)
+      cached = *status;
+    status->st_size = cached.st_size;
+  }
+  return result;
+}
+
+int fcntl(int file, int command, ...) {
+  va_list rest;
+  va_start(rest, command);
+  const long argument = va_arg(rest, long);
+  va_end(rest);
+  if (has_defect("object-store") && (command == F_SETLK || command == F_SETLKW))
+    return fail(ENOLCK);
+  if (has_defect("local-fcntl") && command == F_SETLKW)
+    return 0;
+  return (int)syscall(SYS_fcntl, file, command, argument);
+}
+
+int flock(int file, int operation) {
+  if (has_defect("object-store") || has_defect("no-flock"))
+    return fail(ENOSYS);
+  if (has_defect("stuck-lock") && operation == LOCK_UN)
+    return dup(file) < 0 ? -1 : 0;
+  return (int)syscall(SYS_flock, file, operation);
+}
+
+/* Both defects need a second page. */
+struct dirent *readdir(DIR *listing) {
+  static struct dirent *(*next)(DIR *), *last;
+  static unsigned position;
+  if (!next)
+    *(void **)&next = dlsym(RTLD_NEXT, "readdir");
+  const bool is_client = getenv("TIMEOUT") != NULL;
+  if (is_client && ++position == 200 && has_defect("duplicate-entry")) {
+    position = 0;
+    return last;
+  }
+  if (position == 200 && has_defect("omitted-entry"))
+    next(listing);
+  struct dirent *entry = next(listing);
+  if (is_client && !(last = entry))
+    position = 0;
+  return entry;
 }
