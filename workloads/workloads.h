@@ -19,7 +19,6 @@ struct generator;
 struct generator_options {
   const char *workload; /* A name from workload_list(). */
   const char *model;    /* Model of a system that is not a file system. If set, `workload` is ignored. */
-  const char *mount_workload; /* A name from mount_workloads, or NULL. */
   /* Functions, operations and options that are never generated: a NULL-terminated array of lists such as
    * "list,mkdir:parents". May be NULL. */
   const char *const *leave_out;
@@ -36,6 +35,7 @@ struct generator_options {
   /* Number of operations after which a group of clients moves to new directories or keys; 0 for the default
    * of 2000. Operations of read-only clients and most failed calls are not counted. */
   uint64_t operations_per_set;
+  const char *mount_workload; /* A name from mount_workloads, or NULL. */
 };
 
 /* A workload's name and one-line summary. The array from workload_list() ends with a NULL name. */

@@ -122,7 +122,7 @@ json_t *features_complete_mounts(const json_t *rows) {
       json_array_append_new(all,
                             json_incref(situations_find(rows, entry->name))
                                 ?: json_pack("{s:s, s:s, s:i, s:s+, s:[]}", "name", entry->name, "result",
-                                             "not exercised", "ok", 0, "detail", "needs --workload ",
+                                             "not exercised", "ok", 0, "detail", "no run had --workload ",
                                              mount_workloads[workload].name, "violations"));
   return all;
 }

@@ -23,8 +23,9 @@ static void add_errors_without_fault(const struct run_evidence *evidence, json_t
     const char *text = document_string(error, "text", "");
     const bool is_errno = (text[0] == 'E' || strstr(text, ": E")) && !strstr(text, POSIX_REPEATED);
     if (!document_boolean(error, "checked", true) && (is_errno || strcmp(text, "timeout") == 0))
-      bytes_append_format(&list, "%s%lld with %s", list.size > 0 ? ", " : "",
-                          (long long)document_integer(error, "count", 0), text);
+      bytes_append_format(&list, "%s%lld %s with %s", list.size > 0 ? ", " : "",
+                          (long long)document_integer(error, "count", 0),
+                          document_string(error, "outcome", ""), text);
   }
   if (list.size > 0)
     json_array_append_new(warnings,

@@ -10,7 +10,7 @@ mkdir -p "$scratch/bin" "$scratch/share/assay/systems"
 cp "$assay" "$assay-posix" "$scratch/bin/"
 cp -r systems/endpoints systems/moosefs "$scratch/share/assay/systems/"
 cp -r --parents systems/test/mounts harness/test/e2e/lib.sh base/test/skip.sh docs/how-to/file-system.md \
-  docs/found/nfs_races.py "$scratch/"
+  docs/found/{nfs,file}_races.py "$scratch/"
 chmod -R a+rX "$scratch"
 ci/vm --dir "$scratch" --memory 2048 --time 1500 ${RESULTS:+--results "$RESULTS"} "systems/test/mounts/$1.sh" "${@:2}" </dev/null ||
   fail "exit code $? in the virtual machine"

@@ -7,11 +7,14 @@ start='rpc.nfsd --grace-time 15 --lease-time 15 8'
 mounts=(--dir /mnt/nfs1 --dir /mnt/nfs2 --request-timeout 30s --live-within 2m --floor 100)
 
 start_server() {
-  modprobe -a nfsd nfsv3 nfsv4 veth
+  modprobe -a nfsd nfsv3 nfsv4 veth loop
   ip address add 10.77.0.1/32 dev lo
   mkdir -p /srv/export /run/rpcbind /var/lib/nfs/v4recovery /mnt/nfs{1,2}
   mount -t nfsd nfsd /proc/fs/nfsd
-  mount -t tmpfs none /srv/export # The emulated disk is slow.
+  # The emulated disk is slow, and the directory offsets of tmpfs in Linux 6.1 are not stable enough to export.
+  mkdir /srv/memory && mount -t tmpfs none /srv/memory
+  mkfs.ext4 -q /srv/memory/disk 300M && mount -o loop /srv/memory/disk /srv/export || return
+  rmdir /srv/export/lost+found
   echo '/srv/export 10.77.0.0/16(rw,sync,fsid=1,no_root_squash,no_subtree_check)' >/etc/exports
   rpcbind && exportfs -a && rpc.mountd && $start
 }
@@ -39,6 +42,24 @@ follow_recipe() { # VERSION FLAG…
 
 case_3() { follow_recipe 3 --leave-out create; }
 case_4.2() { follow_recipe 4.2 --leave-out mkdir,rmdir; }
+
+expect_table() { # CODE RESULTS FLAG…
+  expect "$1" 'new finding' timeout -k 5 400 "$assay" run --store $store "${mounts[@]}" --floor 20 --for 1s --time 10s "${@:3}"
+  jq -r '.features[] | [.name, .result, .ok, .detail] | @tsv' $store/search-posix.json
+  expect 0 "^$2" jq -r '[.features[].result] | join(" ")' $store/search-posix.json
+}
+
+# With nolock, version 3 keeps its locks local. Version 4 ignores that option.
+case_files() {
+  VERSION=3 bash -ec "$recipe" || return
+  expect_table 1 'holds holds violated violated holds holds holds' --leave-out create
+  python3 docs/found/file_races.py /mnt/nfs{1,2} 3 fcntl flock | tee "$scratch/locks"
+  expect 0 '^2$' grep -c ': [1-9]' "$scratch/locks"
+  unmount
+  VERSION=4.2 bash -ec "$recipe" || return
+  expect_table 0 'holds holds holds holds holds holds holds' --leave-out mkdir,rmdir
+  unmount
+}
 
 # The reasons for those flags.
 case_races() {
@@ -75,5 +96,5 @@ case_warnings() {
 }
 
 start_server </dev/null >/results/server.log 2>&1 || { fail "the server did not start: $(cat /results/server.log)"; finish; }
-[ $# -gt 0 ] || set -- 3 4.2 races retransmission warnings
+[ $# -gt 0 ] || set -- 3 4.2 files races retransmission warnings
 run_cases "$@"

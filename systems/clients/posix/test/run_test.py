@@ -79,6 +79,9 @@ class Quick(Fixture):
             ("give both", *TWICE, "--inject=true"),
             ("give both", *TWICE, "--inject=true", "--heal="),
             ("already runs", "--system=examples/toy", "--inject=true", "--heal=true"),
+            ("use posix, lock, append", *TWICE, "--workload=apend"),
+            ("keep flock", *TWICE, "--workload=lock", "--leave-out=fcntl,flock"),
+            ("keep create", *TWICE, "--leave-out=replace,link,create"),
             ("keep lstat", *TWICE, "--leave-out=readfile,lstat"),
         ]:
             self.assertIn(words, self.expect(64, *flags))
@@ -128,6 +131,70 @@ class Quick(Fixture):
             for damaged in whole[:len(str(number)) + 1], whole + b"\0", whole[:-1] + b"x", bytes(len(whole)), whole * 9:
                 path.write_bytes(damaged)
                 self.assertRegex(self.call("readfile", "k", "x"), "^corrupt")
+
+    def test_only_a_partial_last_record_is_ignored(self):
+        (self.here / "assay-1").mkdir()
+        for number in 7, 8:
+            self.assertIsNone(self.call("add", "k/append-0", number))
+        path = self.here / "assay-1/k/append-0"
+        whole = path.read_bytes()
+        for contents, expected in [
+            (whole * 2, [7, 8, 7, 8]),
+            *[(whole[:size], [7]) for size in (201, 218, 219, 399)],
+            (whole + bytes(3), [7, 8, "corrupt: 3 zero bytes from offset 400"]),
+            (whole[:100] + whole[200:], [8, "corrupt: 100 bytes of no record from offset 0"]),
+            (whole[:100] + whole[300:], ["corrupt: 200 bytes of no record from offset 0"]),
+        ]:
+            path.write_bytes(contents)
+            self.assertEqual(self.call("read", "k/append-0", None), expected)
+
+
+class Workloads(Fixture):
+    def results(self, file="latest/result.json"):
+        return {row["name"]: row["result"] for row in json.loads((self.here / "store" / file).read_text())["features"]}
+
+    def search(self, code, *flags, **variables):
+        output = self.expect(code, *TWICE, *SHORT, "--for=1s", "--leave-out=mkdir,rmdir,link", *flags, **variables)
+        results = self.results("search-posix.json")
+        self.assertEqual((results.pop("unlocked appends"), len(results)), ("not exercised", 7))
+        return output, {name: result for name, result in results.items() if result != "holds"}
+
+    def test_a_local_file_system_keeps_all_guarantees(self):
+        self.assertEqual(self.search(0, "--require=readdir:pages,acquire:flock,add,write")[1], {})
+        self.expect(0, *TWICE, *SHORT, "--workload=unlocked-append")
+
+    def test_a_mount_is_tested_for_what_it_supports(self):
+        output, results = self.search(0, DEFECT="object-store")
+        self.assertEqual(results, dict.fromkeys(["fcntl locks", "flock locks", "appends"], "unsupported"))
+        self.assertRegex(output, r"Not fully tested: names \(without replace.* rename.* overwrites \(without fcntl")
+        self.assertIn("lock is unsupported", self.expect(2, *TWICE, "--workload=lock", DEFECT="object-store"))
+        self.assertIn("Not exercised: acquire:flock",
+                      self.expect(0, *TWICE, *SHORT, "--workload=lock", "--consistency=stale:1ms", DEFECT="no-flock"))
+
+    def test_a_broken_lock_does_not_hide_the_other_guarantees(self):
+        output, results = self.search(1, DEFECT="local-fcntl")
+        self.assertEqual(results, {"fcntl locks": "violated"})
+        self.assertIn("inconsistent responses: fcntl locks", output)
+
+    def test_each_defect_is_found_in_its_row(self):
+        for defect, workload, row, words, *flags in [
+            ("lost-append", "append", "appends", "the file"),
+            ("racy-append", "unlocked-append", "unlocked appends", "the file"),
+            ("silent-tear", "overwrite", "overwrites", "the file", "--leave-out=lock"),
+            ("stale-size", "overwrite", "sizes", "a wrong size"),
+            ("local-flock", "lock", "flock locks", "flock lock"),
+            ("stuck-lock", "lock", "flock locks", "flock lock"),
+            ("duplicate-entry", "posix", "listings", "a listing repeated"),
+            ("omitted-entry", "posix", "listings", "a listing omitted"),
+        ]:
+            self.expect(1, *TWICE, *UNTIL_FOUND, "--workload", workload, *flags, DEFECT=defect)
+            self.assertIn(words, json.loads((self.latest / "result.json").read_text())["sentence"])
+            self.assertEqual([name for name, result in self.results().items() if result == "violated"], [row])
+            self.finish(self.start("check", "store/latest/"), 1)
+
+    def test_a_write_that_fails_halfway_is_no_violation(self):
+        self.assertIn("with write: EIO", self.expect(0, *TWICE, *SHORT, "--workload=append", DEFECT="torn-write"))
+        self.assertIn("may have torn", self.expect(0, *TWICE, *SHORT, "--workload=overwrite", DEFECT="torn-write"))
 
 
 class Runs(Fixture):
@@ -233,7 +300,8 @@ class NetworkMounts(Fixture):
         self.finish(run, -signal.SIGTERM)
 
     def test_a_search_repeats_the_warnings_of_its_runs(self):
-        self.assertRegex(self.expect(0, *TWICE, *SHORT, FEW_FUNCTIONS, "--for=1s"), "No new finding.* share one cache")
+        self.assertRegex(self.expect(0, *TWICE, *SHORT, FEW_FUNCTIONS, "--for=1s", "--workload=posix"),
+                         "No new finding in 1 run.* share one cache")
 
     def test_a_pass_at_the_level_writes_counts_corrupt_reads(self):
         output = self.expect(0, *TWICE, *SHORT, FEW_FUNCTIONS, "--consistency=writes", "--settle=1ms", DEFECT="corrupt-once")
