@@ -89,7 +89,7 @@ json_t *features_of_mounts(const struct run_evidence *evidence, const json_t *si
   assert(workload < MOUNT_WORKLOADS);
   const unsigned omitted = mounts_omitted(evidence->settings, evidence->timeline->probe);
   const json_t *miss = situations_first_essential_miss(situations);
-  if (!doubt && miss && workload != MOUNT_LOCK)
+  if (!doubt && miss)
     doubt = document_string(miss, "reason", NULL);
   struct feature_violations found[2] = {{json_array()}, {entries[workload][1].name ? json_array() : NULL}};
   if (evidence->check->verdict != VERDICT_VALID || losses_violations(evidence->losses) > 0)

@@ -214,9 +214,14 @@ static void add_worst_of_mount(json_t *copies, const json_t *result) {
   size_t i;
   json_array_foreach(json_object_get(result, "features"), i, feature) {
     const char *name = document_string(feature, "name", "");
-    if (is_broken(feature))
-      add_copy(copies, result,
-               json_pack("{s:s*}", DETAIL, strcmp(name, FEATURE_OF_NAMES) == 0 ? NULL : name));
+    const json_t *example = json_array_get(json_object_get(feature, "violations"), 0);
+    const bool is_of_names = strcmp(name, FEATURE_OF_NAMES) == 0;
+    if (!is_broken(feature))
+      continue;
+    add_copy(copies, result, json_pack("{s:s*}", DETAIL, is_of_names ? NULL : name));
+    if (!is_of_names)
+      json_object_set(json_array_get(copies, json_array_size(copies) - 1), "sentence",
+                      json_object_get(example, "explanation"));
   }
   if (json_array_size(copies) == 0)
     add_copy(copies, result, json_object());

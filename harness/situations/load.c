@@ -91,6 +91,17 @@ void count_paged_listings(struct census *census) {
   census_add(census, (struct situation_row){count, 1}, "no listing of several pages succeeded");
 }
 
+/* A mount is no follower: if a request works only at the others, the run has not compared them. */
+static void add_failing_mounts(struct census *census, const struct shape_counts *counts, const char *phrase) {
+  for (int node = 1; census->settings->cluster.system->has_mounts && node <= CLUSTER_NODES_MAX; node++) {
+    char name[16];
+    snprintf(name, sizeof name, "n%d", node);
+    if (counts->ok > 0 && counts->at_node[node].ok == 0 && counts->at_node[node].errors >= CHANCES_MIN)
+      census_add(census, (struct situation_row){0, 1, true, name}, "no %s succeeded at the mount %s", phrase,
+                 name);
+  }
+}
+
 void count_shapes(struct census *census) {
   const struct traffic *traffic = census->evidence->traffic;
   const struct shape_counts *function = traffic->of_shape;
@@ -114,6 +125,7 @@ void count_shapes(struct census *census) {
     else
       census_add(&own, row, "no %s succeeded%s", phrase,
                  counts->final_ok > 0 ? " before the final read" : "");
+    add_failing_mounts(&own, counts, phrase);
     own.description = "those that failed because their condition was false";
     if (shape->is_conditional)
       census_add(&own, (struct situation_row){counts->refused, 1, .part = "refused"},

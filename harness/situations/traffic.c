@@ -36,6 +36,7 @@ struct pass {
   const struct timeline *timeline;
   const struct model_entry *model;
   unsigned actions[SHAPES_MAX];
+  bool had_result[CLUSTER_NODES_MAX + 1]; /* Of the last operation at each node */
   struct hash_table keys;
   struct recent_write *writes; /* NULL if values do not identify their writes */
   struct transaction transaction;
@@ -245,12 +246,15 @@ static void take_operation(struct pass *pass, const struct operation *operation)
   for (uint32_t left = shapes; left != 0; left &= left - 1) {
     struct shape_counts *counts = &pass->traffic->of_shape[__builtin_ctz(left)];
     counts->sent++;
+    counts->at_node[pass->node].ok += is_ok;
+    counts->at_node[pass->node].errors += !pass->has_result && pass->had_result[pass->node];
     counts->ok += is_ok && !pass->is_final;
     counts->final_ok += is_ok && pass->is_final;
     counts->refused += !is_ok && pass->has_result;
     counts->unsupported += !is_ok && (operation->answer->code == ANSWER_UNSUPPORTED ||
                                       text_equal(output, text_of("\"unsupported\"")));
   }
+  pass->had_result[pass->node] = pass->has_result;
   if (pass->model->family == TRANSACTION_FAMILY) {
     take_transaction(pass);
   } else if (shapes != 0 && request.kind != OPERATION_COMMIT_BLOCK) {

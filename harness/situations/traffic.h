@@ -13,6 +13,11 @@ struct shape_counts {
   int64_t sent, ok, unsupported;
   int64_t refused; /* Failed with an error that the model checks */
   int64_t final_ok;
+  /* By node. An error counts only if the node's previous operation had a result, so an outage adds just one.
+   */
+  struct {
+    int64_t ok, errors;
+  } at_node[CLUSTER_NODES_MAX + 1];
 };
 
 /* How often something happened, and how often it could have. */

@@ -171,7 +171,8 @@ int fcntl(int file, int command, ...) {
 }
 
 int flock(int file, int operation) {
-  if (has_defect("object-store") || has_defect("no-flock"))
+  if (has_defect("object-store") || has_defect("no-flock") ||
+      (has_defect("no-flock-n2") && strcmp(getenv("NAME") ?: "", "n2") == 0))
     return fail(ENOSYS);
   if (has_defect("stuck-lock") && operation == LOCK_UN)
     return dup(file) < 0 ? -1 : 0;

@@ -171,6 +171,11 @@ class Workloads(Fixture):
         self.assertIn("Not exercised: acquire:flock",
                       self.expect(0, *TWICE, *SHORT, "--workload=lock", "--consistency=stale:1ms", DEFECT="no-flock"))
 
+    def test_a_call_that_works_at_only_one_mount_does_not_pass(self):
+        output = self.expect(2, *TWICE, *SHORT, "--time=3s", "--workload=lock", DEFECT="no-flock-n2")
+        self.assertIn("no flock lock succeeded at the mount n2", output)
+        self.assertEqual(self.results()["flock locks"], "not exercised")
+
     def test_a_broken_lock_does_not_hide_the_other_guarantees(self):
         output, results = self.search(1, DEFECT="local-fcntl")
         self.assertEqual(results, {"fcntl locks": "violated"})
