@@ -1,5 +1,6 @@
 # The built-in client for mounted file systems.
-add_executable(assay-posix calls.c contents.c expendable.c files.c listings.c locks.c main.c nfs.c node_paths.c probe.c root.c)
+add_executable(assay-posix calls.c contents.c expendable.c files.c listings.c locks.c
+               main.c nfs.c node_paths.c probe.c root.c)
 target_link_libraries(assay-posix PRIVATE assay-version assay-base assay-operations assay-histories)
 
 add_library(posix-defects MODULE test/defects.c)
