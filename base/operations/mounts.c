@@ -44,3 +44,7 @@ unsigned mount_parts_named(const char *list) {
   }
   return parts;
 }
+
+bool mount_uses_flock(struct text file) {
+  return memmem(file.data, file.size, "flock", strlen("flock")) != NULL;
+}

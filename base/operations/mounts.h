@@ -41,6 +41,9 @@ bool mount_workload_can_run(enum mount_workload workload, unsigned omitted);
 /* Returns the parts and functions that a comma-separated list names. Ignores other names. */
 unsigned mount_parts_named(const char *list);
 
+/* Returns true if the name or key of a file selects flock instead of fcntl. */
+bool mount_uses_flock(struct text file);
+
 /* The variables that the harness gives to the probe and the clients. The last two are decimal numbers. */
 #define MOUNT_WORKLOAD_VARIABLE "ASSAY_MOUNT_WORKLOAD"
 #define MOUNT_OMITTED_VARIABLE "ASSAY_MOUNT_OMITTED"

@@ -27,8 +27,7 @@ static unsigned class_of(const struct operation *call) {
   const struct text key = call->arguments->key, output = operation_output(call);
   if (text_equal(call->arguments->function, text_of("readdir")))
     return READDIR;
-  const bool is_second = memmem(key.data, key.size, "/flock", strlen("/flock")) ||
-                         text_begins(output, text_of(MOUNT_WRONG_SIZE)) ||
+  const bool is_second = mount_uses_flock(key) || text_begins(output, text_of(MOUNT_WRONG_SIZE)) ||
                          text_begins(output, text_of(MOUNT_WRONG_LISTING));
   return is_second ? SECOND : FIRST;
 }

@@ -19,7 +19,7 @@ static struct text damage_of(const struct operation *read) {
 static void describe_lock(const struct check_result *check, const struct operation *blamed,
                           struct bytes *text) {
   const struct text file = blamed->arguments->key;
-  const char *kind = memmem(file.data, file.size, "flock", strlen("flock")) ? "flock" : "fcntl";
+  const char *kind = mount_uses_flock(file) ? "flock" : "fcntl";
   const struct operation *holder = NULL;
   for (size_t i = 0; i < check->counterexample->count; i++) {
     const struct operation *call = &check->counterexample->operations[i];

@@ -42,7 +42,7 @@ static const struct shape unlock_variants[] = {
     {.phrase = NULL}};
 
 static unsigned variants_of_key(struct text key) {
-  return 1u << (memmem(key.data, key.size, "/flock", strlen("/flock")) != NULL);
+  return 1u << mount_uses_flock(key);
 }
 
 /* A file gets about 50 writes. One of unknown outcome may damage it, so a few of those end the set. */

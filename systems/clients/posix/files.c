@@ -15,7 +15,7 @@ static bool is_of(const struct file_call *call, enum mount_workload workload) {
   return text_begins(text_of(call->name), text_of(mount_workloads[workload].name));
 }
 
-/* Every other value is written in place, which a cache can notice only from the file's times. */
+/* Half of the values are written in place, which a cache can notice only from the file's times. */
 static bool overwrite(int file, int64_t number) {
   if (number % 4 < 2)
     return ftruncate(file, 0) == 0 && contents_write(file, number);

@@ -10,6 +10,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "base/operations/mounts.h"
+
 #define HELD_MAX 10 /* The name of a file ends in a digit. */
 #define POLL_US 200
 
@@ -47,13 +49,9 @@ static struct response give_up(const char *step) {
   return response;
 }
 
-static bool uses_flock(const char *name) {
-  return text_begins(text_of(name), text_of("flock"));
-}
-
-bool lock_try(int file, bool is_flock) {
-  return (is_flock ? flock(file, LOCK_EX | LOCK_NB)
-                   : fcntl(file, F_SETLK, &(struct flock){.l_type = F_WRLCK})) == 0;
+bool lock_try(int file, const char *name) {
+  return (mount_uses_flock(text_of(name)) ? flock(file, LOCK_EX | LOCK_NB)
+                                          : fcntl(file, F_SETLK, &(struct flock){.l_type = F_WRLCK})) == 0;
 }
 
 struct response lock_acquire(const char *set, int directory, const char *name) {
@@ -65,7 +63,7 @@ struct response lock_acquire(const char *set, int directory, const char *name) {
   *file = open_or_create(directory, name, O_RDWR);
   if (*file < 0)
     return step_failure("open: ");
-  if (lock_try(*file, uses_flock(name)))
+  if (lock_try(*file, name))
     return ok("null");
   if (errno != EAGAIN && errno != EACCES)
     return give_up("lock: ");
@@ -77,8 +75,9 @@ struct response lock_acquire(const char *set, int directory, const char *name) {
 struct response lock_release(const char *name) {
   int *file = descriptor_of(name);
   errno = EBADF;
-  if (*file <= 0 || (uses_flock(name) ? flock(*file, LOCK_UN)
-                                      : fcntl(*file, F_SETLK, &(struct flock){.l_type = F_UNLCK})) != 0)
+  if (*file <= 0 ||
+      (mount_uses_flock(text_of(name)) ? flock(*file, LOCK_UN)
+                                       : fcntl(*file, F_SETLK, &(struct flock){.l_type = F_UNLCK})) != 0)
     return give_up("unlock: ");
   drop(file);
   return ok("null");
@@ -87,7 +86,7 @@ struct response lock_release(const char *name) {
 /* ---- Waiting. A call that gives up in time is a certain failure, which hides less than an unknown outcome.
  * ---- */
 
-static int64_t patience_ns(void) {
+static int64_t wait_limit_ns(void) {
   return (int64_t)(strtod(getenv("TIMEOUT") ?: "2", NULL) * NS_PER_S / 2);
 }
 
@@ -96,7 +95,7 @@ static void interrupt(int number) {
 }
 
 bool lock_wait(int file, bool is_exclusive) {
-  const int64_t wait_ns = patience_ns();
+  const int64_t wait_ns = wait_limit_ns();
   sigaction(SIGALRM, &(struct sigaction){.sa_handler = interrupt}, NULL);
   setitimer(ITIMER_REAL, &(struct itimerval){.it_value = {wait_ns / NS_PER_S, wait_ns % NS_PER_S / 1000}},
             NULL);
@@ -109,7 +108,7 @@ bool lock_wait(int file, bool is_exclusive) {
 
 /* The lock is the name of an abstract socket, which vanishes with its process. */
 int lock_wait_locally(const char *set, const char *name) {
-  const int64_t deadline_ns = time_monotonic_ns() + patience_ns();
+  const int64_t deadline_ns = time_monotonic_ns() + wait_limit_ns();
   struct sockaddr_un address = {AF_UNIX};
   snprintf(address.sun_path + 1, sizeof address.sun_path - 1, "assay/%.60s/%.30s", set, name);
   const int lock = socket(AF_UNIX, SOCK_STREAM, 0);

@@ -7,8 +7,8 @@
 /* Opens a file of the load, and creates it if necessary. Returns -1 with errno. */
 int open_or_create(int directory, const char *name, int flags);
 
-/* Takes an exclusive lock without waiting. Returns false with errno. */
-bool lock_try(int file, bool is_flock);
+/* Takes an exclusive lock of the kind that `name` selects, without waiting. Returns false with errno. */
+bool lock_try(int file, const char *name);
 
 /* `set` is the path of `directory`. The locks in any other directory are dropped, because the load has left
  * it. */

@@ -30,7 +30,7 @@ static bool try_rename(int root, const char *name) {
 
 static bool try_lock(int root, const char *name) {
   const int file = open_or_create(root, name, O_RDWR);
-  return file >= 0 && lock_try(file, strcmp(name, "flock") == 0);
+  return file >= 0 && lock_try(file, name);
 }
 
 static bool try_append(int root, const char *name) {
