@@ -34,6 +34,10 @@ int certificate_write(const struct history *history, const struct check_result *
     return error_set(error, ERR_BAD_INPUT, "%s: only a valid history has a certificate, this one is %s", path,
                      verdict_name(result->verdict));
   }
+  if (consistency_is_invariant(result->consistency))
+    return error_set(error, ERR_BAD_INPUT,
+                     "%s: the level %s has no order, and so no certificate; omit --certificate", path,
+                     consistency_name(result->consistency).text);
   const int descriptor = file_create(path);
   FILE *file = descriptor < 0 ? NULL : fdopen(descriptor, "w");
   if (file == NULL)

@@ -11,6 +11,7 @@
  *                     independent part of the tree is searched.
  *      objects/       Registers, queues, locks, users' models and so on. Linearizability is local, so each
  *                     key is decided alone, by a direct method of its model or else by a search.
+ *                     A few levels need no order, and judge each read alone (objects/invariants/).
  *      transactions/  Appends to lists. Reads reveal the order of the appends, which gives a graph of
  *                     dependencies, and each isolation level forbids certain cycles in it.
  *    A check that exhausts its budget ends as unknown. If step 2 had to guess, the other plausible readings
@@ -82,10 +83,12 @@ static int check_levels(const struct history *history, history_checker *check,
                          ? check_stale(history, check, *options, result, error)
                          : check(history, options, result, error);
   result->consistency = history->conventions.consistency;
-  if (status == 0 && result->verdict == VERDICT_INVALID && options->weaker_budget_ns > 0 &&
-      !options->program) {
+  if (status == 0 && (result->verdict == VERDICT_INVALID || result->verdict == VERDICT_UNKNOWN) &&
+      options->weaker_budget_ns > 0 && !options->program) {
     const int64_t end_ns = time_monotonic_ns() + options->weaker_budget_ns;
-    weaker_find(history, check, options, end_ns < deadline_ns ? end_ns : deadline_ns, result);
+    if (result->verdict == VERDICT_INVALID && !consistency_is_invariant(result->consistency))
+      weaker_find(history, check, options, end_ns < deadline_ns ? end_ns : deadline_ns, result);
+    weaker_add_invariants(history, check, options, result);
   }
   return status;
 }
@@ -106,6 +109,7 @@ static int check_family(const struct history *history, const struct check_option
 int check_history(const struct history *history, const struct check_options *options,
                   struct check_result *result, struct error *error) {
   const struct check_options given = check_options_with_defaults(options);
-  return check_family(history, &given, result, error)
-             ?: time_doubts_resolve(history, check_family, &given, result, error);
+  const struct history intended = options->in_program ? *history : history_as_intended(history);
+  return check_family(&intended, &given, result, error)
+             ?: time_doubts_resolve(&intended, check_family, &given, result, error);
 }

@@ -100,11 +100,20 @@ enum guarantee { GUARANTEE_UNDECIDED, GUARANTEE_HOLDS, GUARANTEE_FAILS };
 /* The other levels of an invalid history. */
 struct weaker {
   enum guarantee writes, stale, ordered_sequential, sequential; /* `stale` refers to any bound */
+  enum guarantee eventual, bounds;
   int64_t stale_ns, exceeded_ns; /* the least bound that held and the greatest that failed; 0 for none */
   bool is_least;                 /* `stale_ns` is the least possible bound, rounded up to two digits */
   bool has_loss;                 /* Acknowledged data is gone, so the text names no level */
   /* The text with and without the verdict before it; NULL if there is nothing to report. Owned. */
   char *sentence, *findings;
+};
+
+/* What a level of invariants found. docs/reference/invariants.md defines the members. */
+struct read_counts {
+  uint32_t reads, final_reads, unread_keys;
+  uint32_t wrong_reads;                                                          /* of counters and banks */
+  uint32_t elements, lost, stale, diverged, duplicated, unexpected, unconfirmed; /* of sets */
+  int64_t longest_delay_ns;                                                      /* 0 if none was measured */
 };
 
 /* An edge of a cycle of transactions: `from` must precede `to`. Both are positions in the counterexample. */
@@ -116,7 +125,7 @@ struct dependency {
 
 struct check_result {
   struct consistency consistency; /* the level that was checked */
-  enum verdict verdict;           /* never VERDICT_VACUOUS, which only the harness assigns */
+  enum verdict verdict;           /* at a level with an order, only the harness assigns VERDICT_VACUOUS */
   const char *method; /* static name of the deciding method: "search", "witness", "direct", "refutation", … */
   /* For the method "search", the last pass that was needed: "timely", "local" or "exact". Otherwise NULL.
    * Static. */
@@ -125,7 +134,7 @@ struct check_result {
   double minimise_seconds;
   uint64_t peak_bytes; /* peak memory use of the checker */
   struct check_counters counters;
-  /* If valid: indexes into history->operations, in linearization order. */
+  /* If valid at a level with an order: indexes into history->operations, in linearization order. */
   uint32_t *linearization;
   size_t linearization_count;
   /* Like `linearization`, but a multi-step operation (a drain, or a transaction with an early snapshot)
@@ -159,7 +168,8 @@ struct check_result {
   unsigned strongest_levels;
   struct weaker
       weaker; /* if options.weaker_budget_ns is set, and the history is invalid or of transactions */
-  struct survey survey; /* if invalid and options.surveys is set */
+  struct read_counts counts; /* at a level of invariants; the texts of `weaker` then describe them */
+  struct survey survey;      /* if invalid and options.surveys is set */
   /* Message that is set if the history is valid but contradicts its own commit indices, which indicates a bug
    * in the system under test. Otherwise NULL. Owned. */
   char *hints;

@@ -210,3 +210,67 @@ void weaker_find(const struct history *history, history_checker *check, const st
   weaker->sentence = (char *)sentence.data;
   weaker->findings = describe(history, result, false);
 }
+
+/* ---- Levels without an order ---- */
+
+static void append_sentences(char **text, const struct bytes *more) {
+  struct bytes all = {0};
+  bytes_append_format(&all, "%s %s", *text, (const char *)more->data);
+  free(*text);
+  *text = (char *)all.data;
+}
+
+static void add_findings(struct check_result *result, const struct bytes *text) {
+  if (!result->weaker.findings) {
+    check_result_set_findings(result, (const char *)text->data);
+    return;
+  }
+  append_sentences(&result->weaker.findings, text);
+  append_sentences(&result->weaker.sentence, text);
+}
+
+static enum guarantee try_invariant(const struct weakening *weakening, enum consistency_level level,
+                                    struct check_result *result) {
+  const struct consistency consistency = {.level = level};
+  const struct history history = history_at_level(weakening->history, consistency);
+  struct check_result found = {0};
+  struct bytes text = {0};
+  struct error error;
+  enum guarantee guarantee = GUARANTEE_UNDECIDED;
+  if (level == result->consistency.level || consistency_check_model(consistency, result->model, NULL) != 0 ||
+      weakening->check(&history, &weakening->options, &found, &error) != 0)
+    return guarantee;
+  const bool is_eventual = level == CONSISTENCY_EVENTUAL, is_set = found.counts.elements > 0;
+  if (found.verdict == VERDICT_VALID && !result->weaker.has_loss) {
+    guarantee = GUARANTEE_HOLDS;
+    if (found.counts.stale > 0 && found.counts.duplicated == 0 && result->verdict == VERDICT_INVALID &&
+        result->weaker.writes != GUARANTEE_FAILS)
+      bytes_append_format(&text, "Only staleness fails it");
+    else
+      bytes_append_format(&text, is_eventual ? "It is eventually consistent" : "The counter's bounds hold");
+    bytes_append_format(&text, ": it passes with --consistency %s.", consistency_name(consistency).text);
+  } else if (found.verdict == VERDICT_INVALID && !(is_eventual && history.conventions.is_of_run)) {
+    /* A run at another level may not have waited before its final read. */
+    guarantee = GUARANTEE_FAILS;
+    bytes_append_format(&text, is_eventual ? "It is not eventually consistent."
+                                           : "A read is outside the counter's bounds.");
+  }
+  if (text.size > 0 && is_set)
+    bytes_append_format(&text, " %s", found.weaker.findings);
+  if (text.size > 0)
+    add_findings(result, &text);
+  bytes_free(&text);
+  check_result_free(&found);
+  return guarantee;
+}
+
+void weaker_add_invariants(const struct history *history, history_checker *check,
+                           const struct check_options *options, struct check_result *result) {
+  struct weakening weakening = {history, check, *options};
+  if (!result->model || history->clock.tied_line != 0 || result->consistency.level == CONSISTENCY_EVENTUAL)
+    return;
+  weakening.options.minimise = weakening.options.surveys = false;
+  weakening.options.time_budget_ns = options->weaker_budget_ns;
+  result->weaker.bounds = try_invariant(&weakening, CONSISTENCY_BOUNDS, result);
+  result->weaker.eventual = try_invariant(&weakening, CONSISTENCY_EVENTUAL, result);
+}

@@ -48,7 +48,8 @@ struct hints {
 struct operation {
   const struct arguments *arguments;
   const struct answer *answer; /* Never NULL; for OUTCOME_INFO only its code is meaningful */
-  enum outcome outcome;        /* Also OUTCOME_INFO if no completion was recorded */
+  enum outcome outcome : 2;    /* Also OUTCOME_INFO if no completion was recorded */
+  bool is_final;               /* The recorder marked it as a read after the load */
   int32_t node;                /* Number of the node that responded, or -1 if it was not recorded */
   int64_t process;
   union {
@@ -200,6 +201,9 @@ void history_set_hints(struct history *history, struct operation *operation, str
 
 /* Returns the family of the model that the history names, or else the one that its operations suggest. */
 enum model_family history_family(const struct history *history);
+/* Returns a shallow copy with the model and the default level of a workload that is not meant to be
+ * linearizable, such as a bank or Maelstrom's broadcast. Other histories stay as they are. */
+struct history history_as_intended(const struct history *history);
 /* Returns the header's member "initial" as JSON, or an absent text. */
 struct text history_initial(const struct history *history);
 /* Returns the time from the first invocation to the last. */
@@ -306,6 +310,8 @@ int history_write_answered_call(struct history_writer *writer, int64_t process,
                                 const struct arguments *arguments, enum outcome outcome,
                                 const struct answer *answer, int64_t time_ns, int32_t node,
                                 struct error *error);
+/* Marks all later completions of calls as those of final reads. */
+void history_writer_begin_final(struct history_writer *writer);
 /* Writes a nemesis event of type "invoke" if `start` is true, and "info" otherwise. `value` is JSON text or
  * NULL. */
 int history_write_nemesis(struct history_writer *writer, bool start, const char *f, const char *value,

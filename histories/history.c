@@ -358,6 +358,7 @@ struct history *history_subset(const struct history *history, const bool *keep, 
     to->invoke_event = renumber[from->invoke_event];
     to->invoke_time_ns = from->invoke_time_ns;
     to->invoke_index = from->invoke_index;
+    to->is_final = from->is_final;
     if (!weakened && from->complete_event != NO_EVENT)
       copy_completion(subset, to, from, renumber[from->complete_event]);
   }

@@ -8,8 +8,10 @@
 #include "histories/dialect/fields.h"
 
 void history_flags_declare(struct history_flags *history, struct flag *flags) {
-  static char model_help[sizeof(struct model_names) + 40];
-  snprintf(model_help, sizeof model_help, "%s (default: from the history)", model_names(false).text);
+  static char model_help[sizeof(struct model_names) + 100];
+  snprintf(model_help, sizeof model_help,
+           "%s, broadcast, g-set, g-counter, pn-counter (default: from the history)",
+           model_names(false).text);
   const struct flag declared[HISTORY_FLAGS] = {
       {"format", FLAG_STRING, &history->format, "FORMAT",
        "input format: lines, edn, elle, log, etcd or records (default: detect from the content)", 0, 0},
@@ -93,7 +95,7 @@ static int take_functions(struct history_flags *history, struct error *error) {
   for (size_t i = 0; status == 0 && !history->model_command && i < functions->count; i++) {
     const struct text ours = functions->all[i].ours;
     if (function_named(ours) == FUNCTION_OTHER && operation_kind_of(ours) < 0 && !function_answers(ours) &&
-        !text_equal(ours, text_of(NAME_IGNORED)))
+        model_function(&model_table[MODEL_BANK], ours) < 0 && !text_equal(ours, text_of(NAME_IGNORED)))
       status = error_set(error, ERR_BAD_INPUT,
                          "--function: no model has \"%s\"; write the file's name first, as in offer=enqueue",
                          excerpt_of(ours).text);

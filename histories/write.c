@@ -12,6 +12,7 @@
 struct history_writer {
   struct output output;
   uint64_t next_index;
+  bool is_final;
   struct error failure; /* The first write error; its code is 0 if there was none */
 };
 
@@ -84,12 +85,17 @@ int history_write_answered_call(struct history_writer *writer, int64_t process,
   const struct operation call = {.arguments = arguments,
                                  .answer = answer,
                                  .outcome = outcome,
+                                 .is_final = writer->is_final,
                                  .node = node,
                                  .process = process,
                                  .complete_index = writer->next_index,
                                  .complete_time_ns = time_ns};
   encode_call(&writer->output.buffer, &call, true);
   return flush_line(writer, error);
+}
+
+void history_writer_begin_final(struct history_writer *writer) {
+  writer->is_final = true;
 }
 
 int history_write_nemesis(struct history_writer *writer, bool start, const char *f, const char *value,

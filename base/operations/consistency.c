@@ -16,6 +16,10 @@ static const struct {
     [CONSISTENCY_WRITES] = {"writes", "consistent in writes alone"},
     [CONSISTENCY_ORDERED_SEQUENTIAL] = {"ordered-sequential", "ordered-sequential (keys checked separately)"},
     [CONSISTENCY_SEQUENTIAL] = {"sequential", "sequential (keys checked separately)"},
+    [CONSISTENCY_EVENTUAL] = {"eventual", "eventually consistent"},
+    [CONSISTENCY_BOUNDS] = {"bounds", "within the counter's bounds"},
+    [CONSISTENCY_BALANCES] = {"balances", "consistent in its balances"},
+    [CONSISTENCY_TOTALS] = {"totals", "consistent in its totals"},
     [CONSISTENCY_OF_TRANSACTIONS] = {"read-committed", "read committed"},
     {"strong-session-read-committed", "read committed in session order"},
     {"strong-read-committed", "read committed in real time"},
@@ -41,7 +45,7 @@ enum transaction_order consistency_order(struct consistency consistency) {
 
 bool consistency_allows_stale_reads(struct consistency consistency) {
   if (!consistency_is_of_transactions(consistency))
-    return consistency_is_weak(consistency);
+    return consistency_is_weak(consistency) && consistency.level != CONSISTENCY_BOUNDS;
   return consistency_order(consistency) != ORDER_OF_TIME ||
          consistency_isolation(consistency) == ISOLATION_READ_COMMITTED;
 }
@@ -91,6 +95,15 @@ static bool has_reads(const struct model_entry *model) {
   return false;
 }
 
+/* Returns the models that a level of invariants needs, or NULL if `kind` is one of them. */
+static const char *missing_models(enum consistency_level level, enum object_kind kind) {
+  if (level == CONSISTENCY_EVENTUAL)
+    return kind == OBJECT_SET || kind == OBJECT_COUNTER ? NULL : "set or counter";
+  if (level == CONSISTENCY_BOUNDS)
+    return kind == OBJECT_COUNTER ? NULL : "counter";
+  return kind == OBJECT_BANK ? NULL : "bank";
+}
+
 int consistency_check_model(struct consistency consistency, const char *model, struct error *error) {
   const struct model_entry *traits = model_traits(text_of(model));
   if (traits->family == TRANSACTION_FAMILY &&
@@ -100,6 +113,16 @@ int consistency_check_model(struct consistency consistency, const char *model, s
     return error_set(error, ERR_BAD_INPUT,
                      "the level %s is not defined for transactions; use " ISOLATION_NAMES,
                      consistency_name(consistency).text);
+  if (traits->kind == OBJECT_BANK && consistency.level != CONSISTENCY_BALANCES &&
+      consistency.level != CONSISTENCY_TOTALS)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "the level %s is not defined for the model bank; assay check has the levels balances and totals for it",
+        consistency_name(consistency).text);
+  if (consistency_is_invariant(consistency) && missing_models(consistency.level, traits->kind))
+    return error_set(
+        error, ERR_BAD_INPUT, "the level %s needs the model %s, not %s; choose another level or model",
+        consistency_name(consistency).text, missing_models(consistency.level, traits->kind), model);
   if (consistency_is_of_transactions(consistency))
     return error_set(
         error, ERR_BAD_INPUT,

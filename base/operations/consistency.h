@@ -14,6 +14,10 @@ enum consistency_level {
   CONSISTENCY_WRITES,
   CONSISTENCY_ORDERED_SEQUENTIAL,
   CONSISTENCY_SEQUENTIAL,
+  CONSISTENCY_EVENTUAL,
+  CONSISTENCY_BOUNDS,
+  CONSISTENCY_BALANCES,
+  CONSISTENCY_TOTALS,
   CONSISTENCY_OF_TRANSACTIONS, /* The first of the TRANSACTION_LEVELS; see consistency_of_transactions() */
 };
 
@@ -31,8 +35,9 @@ struct consistency {
 #define ISOLATION_NAMES                                                                                      \
   "read-committed, snapshot-isolation or serializable, each also after strong-session- or strong-, or "      \
   "strict-serializable"
-#define CONSISTENCY_NAMES                                                                                    \
-  "linearizable, stale:TIME, writes, ordered-sequential or sequential; for transactions " ISOLATION_NAMES
+#define CONSISTENCY_NAMES                                                                                                     \
+  "linearizable, stale:TIME, writes, ordered-sequential or sequential; for sets and counters eventual; for counters bounds; " \
+  "for banks balances or totals; for transactions " ISOLATION_NAMES
 #define STALE_BOUND_MAX_NS (86400 * NS_PER_S)
 
 static inline bool consistency_is_weak(struct consistency consistency) {
@@ -42,6 +47,12 @@ static inline bool consistency_is_weak(struct consistency consistency) {
 /* Returns true for the levels that keep the order of each process, and are checked key by key. */
 static inline bool consistency_has_sessions(struct consistency consistency) {
   return consistency.level == CONSISTENCY_ORDERED_SEQUENTIAL || consistency.level == CONSISTENCY_SEQUENTIAL;
+}
+
+/* Returns true for the levels that judge reads by a rule, and ask for no order
+ * (docs/reference/invariants.md). */
+static inline bool consistency_is_invariant(struct consistency consistency) {
+  return consistency.level >= CONSISTENCY_EVENTUAL && consistency.level <= CONSISTENCY_TOTALS;
 }
 
 static inline bool consistency_is_of_transactions(struct consistency consistency) {

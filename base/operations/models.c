@@ -55,8 +55,8 @@ const struct model_entry model_table[MODEL_COUNT] = {
                          .kind = OBJECT_KEY, .is_guessable = true, .runs = true, .is_register = true,
                          .final_reads = {"get", "exists"}},
     [MODEL_SET] = {"set",
-                   FUNCTIONS({"add", EFFECT_BLIND}, {"remove", EFFECT_BLIND}, {"contains", EFFECT_NONE},
-                             {"read", EFFECT_NONE}),
+                   FUNCTIONS({"add", EFFECT_BLIND, .alias = BROADCAST_FUNCTION}, {"remove", EFFECT_BLIND},
+                             {"contains", EFFECT_NONE}, {"read", EFFECT_NONE}),
                    .kind = OBJECT_SET, .alias = "set-full", .is_guessable = true, .runs = true,
                    .final_reads = {"read", "contains"}},
     [MODEL_QUEUE] = {"queue", of_queues, .kind = OBJECT_ITEMS, .order = ITEMS_FIFO, .alias = "fifo-queue",
@@ -92,6 +92,8 @@ const struct model_entry model_table[MODEL_COUNT] = {
                   .final_reads = {"get", "head"}},
     [MODEL_POSIX] = {"posix", of_posix, .kind = OBJECT_DIRECTORY, .runs = true,
                      .final_reads = {"readfile", "lstat"}},
+    [MODEL_BANK] = {"bank", FUNCTIONS({"read", EFFECT_NONE}, {"transfer", EFFECT_BLIND}), .kind = OBJECT_BANK,
+                    .is_guessable = true},
     [MODEL_LIST_APPEND] = {"list-append", FUNCTIONS({"txn", EFFECT_ANY}), .alias = "txn-list-append",
                            .family = TRANSACTION_FAMILY, .runs = true, .final_reads = {"txn"}},
 };
@@ -120,7 +122,7 @@ const struct model_entry *model_traits(struct text name) {
 
 int model_function(const struct model_entry *model, struct text name) {
   for (int i = 0; model->functions && model->functions[i].name; i++)
-    if (is_spelled(name, model->functions[i].name))
+    if (is_spelled(name, model->functions[i].name) || is_spelled(name, model->functions[i].alias))
       return i;
   return -1;
 }

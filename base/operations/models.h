@@ -25,8 +25,12 @@ struct function {
   enum effect effect;
   /* The errors that observe the state, as JSON. Any other failure says only that the call had no effect. */
   const char *errors[FUNCTION_ERRORS_MAX];
-  bool removes; /* It returns data that it removes */
+  bool removes;      /* It returns data that it removes */
+  const char *alias; /* The name in other tools, or NULL */
 };
+
+/* Maelstrom's name for an add to a set. */
+#define BROADCAST_FUNCTION "broadcast"
 
 /* The kinds of history, each of which has its own checker. */
 enum model_family { OBJECT_FAMILY, TRANSACTION_FAMILY, FILE_SYSTEM_FAMILY };
@@ -49,6 +53,7 @@ enum model_id {
   MODEL_ETCD,
   MODEL_S3,
   MODEL_POSIX,
+  MODEL_BANK,
   OBJECT_MODEL_COUNT, /* The models before this have independent objects */
   MODEL_LIST_APPEND = OBJECT_MODEL_COUNT,
   MODEL_COUNT
@@ -81,6 +86,7 @@ enum object_kind {
   OBJECT_ITEMS, /* A queue or a stack */
   OBJECT_LOCK,
   OBJECT_COUNTER,
+  OBJECT_BANK,
   OBJECT_DIRECTORY, /* Names that clients reach through a mount, with errno values as normal responses */
 };
 

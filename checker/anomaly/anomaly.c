@@ -30,6 +30,11 @@ const char *anomaly_name(enum anomaly anomaly) {
       [ANOMALY_UNHELD_LOCK_RELEASED] = "release of a lock that was not held",
       [ANOMALY_DOUBLE_CREATE] = "double create",
       [ANOMALY_DOUBLE_DELETE] = "double delete",
+      [ANOMALY_DIVERGENCE] = "divergence",
+      [ANOMALY_WRONG_TOTAL] = "wrong total",
+      [ANOMALY_UNKNOWN_ACCOUNT] = "unknown account",
+      [ANOMALY_MISSING_BALANCE] = "null balance",
+      [ANOMALY_NEGATIVE_BALANCE] = "negative balance",
   };
   return names[anomaly];
 }

@@ -11,6 +11,7 @@ target_sources(assay-check PRIVATE
 target_sources(assay-check PRIVATE
   registers/accesses.c registers/failures.c registers/graph.c registers/moves.c registers/pieces.c registers/position.c
   registers/search.c registers/supply.c registers/versions.c registers/zones.c
+  invariants/banks.c invariants/counters.c invariants/finals.c invariants/invariants.c invariants/report.c invariants/sets.c
   sessions/chains.c sessions/explain.c sessions/search.c sessions/sessions.c sessions/shrink.c sessions/steps.c)
 
 assay_test(checker-models test/models_test.c test/small_calls.c LINK assay-check)
@@ -33,4 +34,5 @@ assay_test(checker-name_cache test/name_cache_test.c test/oracle.c LINK assay-ch
 assay_test(checker-program test/program_test.c test/oracle.c LINK assay-check-bench PkgConfig::jansson)
 assay_test(checker-etcd test/etcd_test.c test/oracle.c LINK assay-check-bench)
 assay_test(checker-etcd_by_key test/etcd_by_key_test.c LINK assay-check)
+assay_test(checker-invariants invariants/test/oracle_test.c invariants/test/recorded_test.c LINK assay-check)
 add_subdirectory(collections)

@@ -26,7 +26,9 @@ struct atoms {
   uint32_t shared_count;
   struct text *own; /* Null, and then the remaining atoms */
   uint32_t own_capacity;
-  struct hash_table places;   /* Finds an atom by its text. It is built when first needed. */
+  bool is_indexed;            /* The next two members are built when first needed. */
+  struct key_table naturals;  /* Finds the atom of a natural number, which is the usual item of a long list */
+  struct hash_table places;   /* Finds any other atom by its text */
   struct key_table rewritten; /* The atoms of the history's texts that are not canonical, by number */
   struct history *texts;      /* Owns the texts that were rewritten into canonical form */
   struct bytes canonical;     /* Scratch buffer */
@@ -40,6 +42,9 @@ void atoms_make(struct atoms *atoms, const struct history *history);
 /* Interns a value. `json` is valid JSON text from a history and must outlive `atoms`. If json.data is NULL,
  * the value is JSON null. */
 struct value atoms_add(struct atoms *atoms, struct text json);
+/* Like atoms_add(), for a value that is never compared as a whole. A list or object keeps its text, which is
+ * much faster, so equal ones may get different atoms. */
+struct value atoms_add_verbatim(struct atoms *atoms, struct text json);
 
 /* Returns the canonical text of an atom, without a number. */
 static inline struct text atoms_json(const struct atoms *atoms, uint32_t atom) {

@@ -10,6 +10,7 @@
 #include "checker/objects/explain/explain.h"
 #include "checker/objects/explain/subset.h"
 #include "checker/objects/initial.h"
+#include "checker/objects/invariants/invariants.h"
 #include "checker/objects/naming/naming.h"
 #include "checker/objects/reading/caveats.h"
 #include "checker/objects/reading/doubts.h"
@@ -25,8 +26,13 @@ struct calls_check {
   struct objects objects;
   struct order_budget budget;
   struct decision decision;
+  struct invariant_check invariants;
   struct text initial; /* Initial value of the objects as JSON; `data` is NULL if none was given */
 };
+
+static bool has_invariants(const struct calls_check *check) {
+  return consistency_is_invariant(check->history->conventions.consistency);
+}
 
 /* Merges the orders of all objects into one linearization. An operation that consists of several calls takes
  * the position of its first call. */
@@ -227,10 +233,28 @@ static void explain_sessions(struct calls_check *check) {
   reason_free(&reason);
 }
 
+static void explain_invariants(struct calls_check *check) {
+  const struct object_calls *part = check->decision.failed;
+  const struct text given = check->initial;
+  struct reason reason = {check->objects.model, check->history, part};
+  check->budget.deadline_ns =
+      INT64_MAX; /* This repeats a check that ended in time, and must agree with it. */
+  check->result->anomaly = anomaly_name(invariants_check_part(&check->invariants, part, &reason).anomaly);
+  assert(reason.count > 0);
+  reason_sort(&reason);
+  if (reason.initial.size > 0)
+    check->initial = initial_of_state(&check->objects, part->key, text_of_bytes(&reason.initial));
+  store_reason(check, &reason);
+  check->initial = given;
+  reason_free(&reason);
+}
+
 static void explain_failure(struct calls_check *check, const struct survey *survey) {
   const int64_t start_ns = time_monotonic_ns();
   if (consistency_has_sessions(check->history->conventions.consistency))
     explain_sessions(check);
+  else if (has_invariants(check))
+    explain_invariants(check);
   else
     explain_real_time(check, survey);
   check->result->minimise_seconds = time_seconds_since(start_ns);
@@ -267,6 +291,7 @@ static void explain_unknown(struct calls_check *check) {
 
 static void check_free(struct calls_check *check) {
   decision_free(&check->decision);
+  invariant_check_free(&check->invariants);
   if (check->objects.parts)
     objects_free(&check->objects);
   history_free(check->copy);
@@ -295,7 +320,10 @@ static int decide(struct calls_check *check, struct error *error) {
     status = objects_fill(&check->objects, check->initial, error);
   if (status == 0 && consistency_has_sessions(check->history->conventions.consistency))
     status = sessions_validate(check->history, &check->objects, error);
-  if (status == 0)
+  check->invariants = (struct invariant_check){check->history, &check->objects, &check->budget};
+  if (status == 0 && has_invariants(check))
+    status = invariants_decide(&check->invariants, &check->decision, error);
+  else if (status == 0)
     check->decision = decision_make(check->history, &check->objects, count_threads(check), &check->budget);
   return status;
 }
@@ -330,7 +358,11 @@ static void decide_part(void *context, uint32_t part, int64_t deadline_ns, struc
   struct objects one = {.model = check->objects.model, .parts = &check->objects.parts[part], .part_count = 1};
   check->budget.deadline_ns = deadline_ns;
   decision_free(&check->decision);
-  check->decision = decision_make(check->history, &one, 1, &check->budget);
+  if (has_invariants(check))
+    check->decision = (struct decision){invariants_check_part(&check->invariants, one.parts, NULL).verdict,
+                                        .failed = one.parts};
+  else
+    check->decision = decision_make(check->history, &one, 1, &check->budget);
   result->verdict = check->decision.verdict;
   check->result = result;
   if (result->verdict == VERDICT_INVALID)
@@ -344,16 +376,18 @@ static void store_result(struct calls_check *check, int64_t start_ns) {
   result->method = check->decision.method;
   result->model = check->objects.model->entry->name;
   result->key_count = objects_key_count(&check->objects);
-  if (result->verdict == VERDICT_VALID) {
+  if (has_invariants(check))
+    invariants_report(&check->invariants, result);
+  else if (result->verdict == VERDICT_VALID)
     merge_orders(check);
+  if (result->verdict == VERDICT_VALID)
     caveats_add(check->history, &check->objects, &result->warnings);
-  } else {
+  else
     caveats_add_results(check->history, &check->objects, &result->warnings);
-  }
   result->seconds = time_seconds_since(start_ns);
   if (result->verdict == VERDICT_INVALID)
     explain_failure(check, &result->survey);
-  else if (result->verdict == VERDICT_UNKNOWN)
+  else if (result->verdict == VERDICT_UNKNOWN && !has_invariants(check))
     explain_unknown(check);
   result->peak_bytes = check->budget.peak_bytes;
   result->counters = (struct check_counters){

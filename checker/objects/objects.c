@@ -27,6 +27,7 @@ static const struct object_model *const object_models[OBJECT_MODEL_COUNT] = {
     [MODEL_ETCD] = &etcd_model,
     [MODEL_S3] = &s3_model,
     [MODEL_POSIX] = &posix_model,
+    [MODEL_BANK] = &bank_model,
 };
 
 bool model_checks_failure(const struct object_model *model, const struct operation *operation) {
@@ -134,6 +135,8 @@ static int convert_operation(struct objects *objects, uint32_t position, const s
   if (content.expected.data)
     content.input = pair_of(&objects->atoms, content.expected, content.input);
   const enum effect effect = known ? known[function].effect : declared_effect(objects->model, name);
+  const bool is_uncompared = consistency_is_invariant(objects->atoms.history->conventions.consistency) &&
+                             !function_forms[objects->known[function]].takes_value;
   keyed.key = atoms_add(&objects->atoms, content.key).atom;
   keyed.call = (struct call){
       .operation = position,
@@ -143,10 +146,12 @@ static int convert_operation(struct objects *objects, uint32_t position, const s
       .function = (uint16_t)function,
       .effect = effect,
       .client = client_of(objects, operation->process),
-      .input = atoms_add(&objects->atoms, content.input),
+      .input = (is_uncompared ? atoms_add_verbatim : atoms_add)(&objects->atoms, content.input),
   };
   const bool echoes = content.output.data == content.input.data && content.output.size == content.input.size;
-  keyed.call.output = echoes ? keyed.call.input : atoms_add(&objects->atoms, content.output);
+  keyed.call.output = echoes
+                          ? keyed.call.input
+                          : (is_uncompared ? atoms_add_verbatim : atoms_add)(&objects->atoms, content.output);
   if (model_needs_process(objects->model))
     keyed.call.process = operation->process;
   if (operation->outcome == OUTCOME_FAIL)

@@ -37,6 +37,7 @@ static const char *split_values(const struct meaning *meaning, const struct oper
   struct call_content content;
   if (function < 0)
     return "the model has no such operation; choose another with --model";
+  call->function = text_of(meaning->model->functions[function].name); /* It may have been an alias. */
   if (meaning_split(meaning, operation, &meaning->model->functions[function], &content, NULL) != 0)
     return "the result has a different key than the invocation";
   struct text pair[2] = {content.expected, content.input};

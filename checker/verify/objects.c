@@ -633,6 +633,7 @@ bool verified_objects_execute(struct verified_objects *objects, size_t position,
     return verified_etcd_execute(object->etcd, call, found);
   case MODEL_POSIX:
     return verified_posix_execute(&object->names, call, found);
+  case MODEL_BANK:
   case MODEL_LIST_APPEND: /* It has no objects (transactions.h). */
   case MODEL_COUNT:       /* There is no default, so that a new model must be added here. */
     break;

@@ -262,6 +262,11 @@ int verify_certificate(const struct history *history, const char *name, struct t
 int verify_certificate_from(const struct history *history, const char *initial, const char *name,
                             struct text text, struct verification *verification, struct error *error) {
   *verification = (struct verification){0};
+  const struct history intended = history_as_intended(history);
+  history = &intended;
+  if (consistency_is_invariant(history->conventions.consistency))
+    return error_set(error, ERR_UNSUPPORTED, "the level %s has no order, and so no certificate to verify",
+                     consistency_name(history->conventions.consistency).text);
   struct certificate_check check = {.history = history,
                                     .verification = verification,
                                     .precedence = {.consistency = history->conventions.consistency}};

@@ -86,13 +86,34 @@ static json_t *guarantee_json(enum guarantee guarantee) {
 
 json_t *checked_weaker(const struct check_result *result) {
   const struct weaker *weaker = &result->weaker;
-  if (!weaker->sentence || consistency_is_of_transactions(result->consistency))
+  if (!weaker->sentence || consistency_is_of_transactions(result->consistency) ||
+      consistency_is_invariant(result->consistency))
     return json_null();
-  return json_pack("{s:o, s:o, s:o, s:o, s:o, s:s}", "writes", guarantee_json(weaker->writes), "stale",
-                   guarantee_json(weaker->stale), "stale_ns",
+  return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:s}", "writes", guarantee_json(weaker->writes),
+                   "stale", guarantee_json(weaker->stale), "stale_ns",
                    weaker->stale_ns > 0 ? json_integer(weaker->stale_ns) : json_null(), "ordered_sequential",
                    guarantee_json(weaker->ordered_sequential), "sequential",
-                   guarantee_json(weaker->sequential), "sentence", weaker->sentence);
+                   guarantee_json(weaker->sequential), "eventual", guarantee_json(weaker->eventual), "bounds",
+                   guarantee_json(weaker->bounds), "sentence", weaker->sentence);
+}
+
+void checked_add_counts(json_t *object, const struct check_result *result) {
+  const struct read_counts *found = &result->counts;
+  if (!consistency_is_invariant(result->consistency) || !result->model)
+    return;
+  json_t *counts =
+      json_pack("{s:i, s:i, s:i, s:s?}", "reads", found->reads, "final_reads", found->final_reads,
+                "unread_keys", found->unread_keys, "sentence", result->weaker.findings);
+  if (model_named(text_of(result->model)) == MODEL_SET)
+    json_object_update_new(
+        counts, json_pack("{s:i, s:i, s:i, s:i, s:i, s:i, s:i, s:o?}", "elements", found->elements, "lost",
+                          found->lost, "stale", found->stale, "diverged", found->diverged, "duplicated",
+                          found->duplicated, "unexpected", found->unexpected, "unconfirmed",
+                          found->unconfirmed, "longest_delay_ns",
+                          found->longest_delay_ns > 0 ? json_integer(found->longest_delay_ns) : NULL));
+  else
+    json_object_set_new(counts, "wrong_reads", json_integer(found->wrong_reads));
+  json_object_set_new(object, "invariants", counts);
 }
 
 void checked_add_isolation(json_t *object, const struct check_result *result) {
@@ -129,9 +150,12 @@ json_t *checked_add_basis(json_t *object, const struct history *history, const s
     json_array_append_new(unchecked, json_string("order across keys"));
   if (result->consistency.level == CONSISTENCY_WRITES)
     json_array_append_new(unchecked, json_string("reads"));
+  if (consistency_is_invariant(result->consistency))
+    json_array_append_new(unchecked, json_string("order"));
   json_object_set_new(object, "consistency", json_string(consistency_name(result->consistency).text));
   json_object_set_new(object, "weaker", checked_weaker(result));
   checked_add_isolation(object, result);
+  checked_add_counts(object, result);
   json_object_update_new(object,
                          json_pack("{s:s?, s:b, s:I, s:o, s:o}", "model", result->model, "model_guessed",
                                    is_model_guessed(history, result), "keys", (json_int_t)result->key_count,
@@ -283,6 +307,8 @@ void checked_print_good(const struct checked *checked) {
   else
     printf("%s: the verdict is %s: %s\n", shown(checked->path), verdict_name(checked->result.verdict),
            checked->result.explanation);
+  if (consistency_is_invariant(checked->result.consistency) && checked->result.weaker.findings)
+    puts(checked->result.weaker.findings);
   bytes_free(&basis);
 }
 

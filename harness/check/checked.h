@@ -37,6 +37,8 @@ json_t *checked_add_basis(json_t *object, const struct history *history, const s
 
 /* Returns the member `weaker` of a result: a new object, or JSON null. */
 json_t *checked_weaker(const struct check_result *result);
+/* Adds the member "invariants" at the levels that have it. */
+void checked_add_counts(json_t *object, const struct check_result *result);
 /* For a result on transactions, adds the members `phenomenon`, `cycle`, `levels` and `strongest`. */
 void checked_add_isolation(json_t *object, const struct check_result *result);
 

@@ -86,7 +86,8 @@ int recheck_look(struct recheck *recheck, bool last, struct culprit *culprit, st
   history->conventions.consistency = recheck->consistency;
   status = check_history(history, &options, &result, error);
   if (status == 0) {
-    recheck->verdict = result.verdict;
+    /* At the level eventual, a run is vacuous until its final read. */
+    recheck->verdict = result.verdict == VERDICT_VACUOUS ? VERDICT_VALID : result.verdict;
     recheck->operations = history->count;
     find_culprit(result.counterexample, culprit);
   }

@@ -125,7 +125,8 @@ struct history *violations_check(const struct run_evidence *evidence, const bool
                                         .threads = processor_count(),
                                         .minimise = true,
                                         .surveys = true};
-  if (check_history(part, &options, check, NULL) != 0 || check->verdict == VERDICT_UNKNOWN)
+  if (check_history(part, &options, check, NULL) != 0 || check->verdict == VERDICT_UNKNOWN ||
+      check->verdict == VERDICT_VACUOUS)
     found->doubt = "the checker could not decide its keys";
   return part;
 }

@@ -28,6 +28,9 @@ static void append_sentence(struct bytes *page, const struct checked *checked) {
     if (checked->result.consistency.level == CONSISTENCY_WRITES)
       html_format(page, "%s: the reads among %s %s were not checked",
                   consistency_headline(checked->result.consistency).text, all, operations);
+    else if (consistency_is_invariant(checked->result.consistency))
+      html_format(page, "%s: %s %s, whose order was not checked",
+                  consistency_headline(checked->result.consistency).text, all, operations);
     else
       html_format(page, "%s: an order explains %s of %s %s",
                   consistency_headline(checked->result.consistency).text, one ? "the result" : "all results",
@@ -50,7 +53,8 @@ static void append_sentence(struct bytes *page, const struct checked *checked) {
     html_format(page, "Not decided: %s %s", all, operations);
     return;
   default:
-    html_format(page, "Nothing was checked: %s %s, but no results", all, operations);
+    html_format(page, "Nothing was checked: %s %s, but no results%s", all, operations,
+                consistency_is_invariant(checked->result.consistency) ? " that this level can judge" : "");
   }
 }
 

@@ -101,7 +101,7 @@ static void write_proof(struct analysis *analysis) {
   const char *run = analysis->recorded->run;
   const struct check_result *check = &analysis->check;
   char *path = NULL;
-  if (check->verdict == VERDICT_VALID) {
+  if (check->verdict == VERDICT_VALID && !consistency_is_invariant(check->consistency)) {
     path = path_join(run, "certificate");
     certificate_write(analysis->history, check, path, &analysis->error);
   } else if (check->counterexample) {

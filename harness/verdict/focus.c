@@ -97,7 +97,7 @@ static bool shows_two_writers(const struct history *history, const struct timeli
 void focus_on_worst(const struct history *history, const struct timeline *timeline, const json_t *losses,
                     struct check_result *check) {
   const struct operation *blamed = check_result_blamed(check);
-  if (!blamed || shows_two_writers(history, timeline, check))
+  if (!blamed || consistency_is_invariant(check->consistency) || shows_two_writers(history, timeline, check))
     return;
   struct check_result of_split = {0}, of_loss = {0};
   struct split_brain split;

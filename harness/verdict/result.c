@@ -78,6 +78,7 @@ static void add_check(json_t *result, const struct run_evidence *evidence) {
   if (!check)
     return;
   checked_add_isolation(result, check);
+  checked_add_counts(result, check);
   json_object_set_new(result, "history_verdict", json_string(verdict_name(check->verdict)));
   json_object_set_new(result, "method", json_string(check->method ? check->method : ""));
   json_object_set_new(result, "pass", check->pass ? json_string(check->pass) : json_null());

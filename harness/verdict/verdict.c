@@ -134,10 +134,13 @@ static void decide_invalid(const struct run_evidence *evidence, struct decision 
     append_text(decision, LOST_DATA ". ");
   append_split_brain(explanation, decision);
   append_text(decision, "Not %s: ", consistency_phrase(evidence->settings->consistency).text);
-  if (anomaly)
-    append_text(decision, "%s. No", anomaly_title(check->anomaly, check->phenomenon).text);
-  append_text(decision, "%s order of the %s checked operations explains every answer (%s)",
-              anomaly ? "" : "no", count_text(checked_operations(evidence), count), faults);
+  count_text(checked_operations(evidence), count);
+  if (consistency_is_invariant(check->consistency))
+    append_text(decision, "%s among the %s checked operations (%s)", check->anomaly, count, faults);
+  else
+    append_text(decision, "%s%s order of the %s checked operations explains every answer (%s)",
+                anomaly ? anomaly_title(anomaly, check->phenomenon).text : "", anomaly ? ". No" : "no", count,
+                faults);
   if (check->counterexample)
     append_text(decision, "; %zu of them %s enough to show it", check->counterexample->count,
                 check->counterexample->count == 1 ? "is" : "are");
@@ -239,13 +242,13 @@ static void decide_refused(const struct run_evidence *evidence, struct decision 
 static bool decide_vacuous(const struct run_evidence *evidence, const json_t *situations,
                            struct decision *decision) {
   const json_t *missed = situations_first_essential_miss(situations);
-  if (!missed)
+  if (!missed && (!evidence->check || evidence->check->verdict != VERDICT_VACUOUS))
     return false;
   conclude(decision, VERDICT_VACUOUS, VIOLATION_NONE);
   append_text(decision, "Vacuous: ");
   if (document_boolean(missed, "required", false))
     append_text(decision, "%s is required and was not exercised: ", document_string(missed, "name", ""));
-  append_text(decision, "%s.", document_string(missed, "reason", ""));
+  append_text(decision, "%s.", missed ? document_string(missed, "reason", "") : evidence->check->explanation);
   append_data_counts(evidence, decision);
   if (checked_operations(evidence) > 0)
     append_history_verdict(evidence, decision);
@@ -271,6 +274,9 @@ static void decide_valid(const struct run_evidence *evidence, const json_t *situ
     append_text(
         decision,
         "one order explains every write and the final read found no loss, but other reads were not checked");
+  else if (consistency_is_invariant(consistency))
+    append_text(decision, "no violation among %s operations, whose order was not checked",
+                count_text(checked_operations(evidence), count));
   else
     append_text(decision, "one order%s of all %s checked operations explains every answer",
                 consistency_has_sessions(consistency) ? " per key" : "",

@@ -53,7 +53,8 @@ enum known_function function_named(struct text name) {
   enum known_function function = 0;
   while (function < FUNCTION_OTHER && !equal_in_any_case(name, function_forms[function].name))
     function++;
-  return function;
+  return function == FUNCTION_OTHER && equal_in_any_case(name, text_of(BROADCAST_FUNCTION)) ? FUNCTION_ADD
+                                                                                            : function;
 }
 
 void returns_append_choices(struct bytes *out, enum known_function function) {

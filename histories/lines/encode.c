@@ -319,6 +319,8 @@ void encode_call(struct bytes *out, const struct operation *call, bool completio
     put_json_member(out, ",\"error\":", operation_output(call));
   else
     put_json_member(out, ",\"value\":", value_of_call(call, completion));
+  if (call->is_final)
+    PUT(out, ",\"final\":true");
   if (completion && call->node >= 0)
     put_number_member(out, &(bool){false}, "\"node\":", (uint64_t)call->node);
   PUT(out, "}\n");

@@ -7,18 +7,7 @@
 
 /* ---- Unsupported workloads ---- */
 
-enum workload {
-  TRANSACTIONS,
-  BANK,
-  COUNTER,
-  MULTI_REGISTER,
-  LISTS,
-  LOG,
-  UNIQUE_IDS,
-  BROADCAST,
-  COMMENTS,
-  WORKLOAD_COUNT
-};
+enum workload { TRANSACTIONS, MULTI_REGISTER, LISTS, LOG, UNIQUE_IDS, COMMENTS, WORKLOAD_COUNT };
 
 static const struct {
   const char *what, *instead;
@@ -30,12 +19,6 @@ static const struct {
          "Elle and elle-cli check them (--model rw-register, long-fork); Assay checks those that "
          "append to lists (--model list-append)",
          " txn rw-register long-fork txn-rw-register ", " txn "},
-    [BANK] = {"bank transfers",
-              "elle-cli checks them (--model bank), and so can a model of your own (--model-command)",
-              " bank ", " transfer "},
-    [COUNTER] = {"updates of an eventually consistent counter",
-                 "elle-cli checks them (--model counter); Assay's model counter is linearizable",
-                 " g-counter pn-counter ", " "},
     [MULTI_REGISTER] =
         {"accesses to several registers at once",
          "Knossos checks them (its model multi-register); for one key per operation, pass flags such as --member value.k=key",
@@ -46,7 +29,6 @@ static const struct {
     [LOG] = {"operations on a Kafka-style log", "Jepsen's own workload checks them", " kafka ", " send "},
     [UNIQUE_IDS] = {"requests for unique ids", "Jepsen's own checker unique-ids checks them", " unique-ids ",
                     " generate "},
-    [BROADCAST] = {"broadcasts", "Maelstrom checks them", " broadcast ", " broadcast "},
     [COMMENTS] = {"inserts that are read together", "elle-cli checks them (--model comments, sequential)",
                   " comments sequential ", " "},
 };
@@ -69,6 +51,39 @@ static enum workload workload_of(const struct operation *operation, bool is_new_
 static int refuse(enum workload workload, const char *place, struct error *error) {
   return error_set(error, ERR_BAD_INPUT, "%sthese operations are %s, which no model supports; %s", place,
                    unsupported[workload].what, unsupported[workload].instead);
+}
+
+/* ---- Workloads that are not meant to be linearizable ---- */
+
+static const struct relaxed_workload {
+  const char *names;    /* As for has_word() */
+  const char *function; /* It identifies the workload too; may be NULL */
+  enum model_id model;
+  enum consistency_level level;
+} relaxed[] = {
+    {" broadcast g-set ", BROADCAST_FUNCTION, MODEL_SET, CONSISTENCY_EVENTUAL},
+    {" g-counter pn-counter ", NULL, MODEL_COUNTER, CONSISTENCY_EVENTUAL},
+    {" bank ", "transfer", MODEL_BANK, CONSISTENCY_BALANCES},
+};
+
+struct history history_as_intended(const struct history *history) {
+  struct history intended = *history;
+  enum consistency_level *level = &intended.conventions.consistency.level;
+  size_t write = 0; /* These workloads have one function besides read. */
+  while (write < history->count && history->operations[write].arguments->kind == OPERATION_CALL &&
+         is_called(&history->operations[write], "read"))
+    write++;
+  for (const struct relaxed_workload *workload = relaxed; workload < relaxed + ARRAY_SIZE(relaxed);
+       workload++) {
+    const bool is_named = has_word(workload->names, history->model),
+               may_fit = !history->model.data || model_named(history->model) == workload->model;
+    if (is_named)
+      intended.model = text_of(model_table[workload->model].name);
+    if (is_named || (may_fit && workload->function && write < history->count &&
+                     is_called(&history->operations[write], workload->function)))
+      *level = *level ?: workload->level;
+  }
+  return intended;
 }
 
 /* ---- What the operations show ---- */
@@ -130,7 +145,9 @@ static int find_clues(const struct history *history, struct clues *clues, struct
   if (workload != WORKLOAD_COUNT)
     return refuse(workload, place, error);
   if (clues->only_reads && clues->reads_objects)
-    return refuse(BANK, "", error);
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "the history has only reads of objects; pass --model bank if they are balances, or --model register");
   return clues->appends && clues->reads ? refuse(LISTS, "", error) : 0;
 }
 
@@ -347,8 +364,13 @@ static int guess_model(const struct history *history, struct meaning *meaning, s
       meaning->model = &model_table[id];
     furthest = i > furthest ? i : furthest;
   }
+  const enum consistency_level level = history->conventions.consistency.level;
+  if (clues.only_reads && level == CONSISTENCY_EVENTUAL)
+    meaning->model = &model_table[clues.reads_numbers ? MODEL_COUNTER : MODEL_SET];
   if (clues.adds)
     guess_counter_or_set(history, &clues, meaning);
+  if (level == CONSISTENCY_BOUNDS && has_all_functions(&model_table[MODEL_COUNTER], &clues))
+    meaning->model = &model_table[MODEL_COUNTER];
   return status != 0 || meaning->model ? status : no_model(history, &clues, furthest, error);
 }
 

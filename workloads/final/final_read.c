@@ -315,6 +315,7 @@ void final_read_answered(struct client_session *session, const struct reply *rep
 }
 
 void final_read_begin(struct client_process *process) {
+  history_writer_begin_final(process->writer);
   assert(process->busy == 0 && !process->final_read);
   struct final_read *read = xcalloc(1, sizeof *read);
   *read = (struct final_read){.process = process,

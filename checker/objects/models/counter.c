@@ -1,14 +1,13 @@
 /* counter.c: a whole number that calls add to and read. A call's `amount` is what it adds, and `observed` is
  * the number that it returned. */
+#include "checker/objects/models/counter.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 
 #include "checker/objects/order.h"
 
 enum { READ, ADD, INCR, DECR };
-
-/* No sum of 64-bit amounts overflows this type. */
-typedef __int128_t total __attribute__((aligned(8)));
 
 static bool observes(const struct call *call) {
   return call->outcome == OUTCOME_OK && (call->function == READ || call->report != REPORT_NONE);
@@ -60,18 +59,6 @@ static bool apply(struct object_state *state, const struct call *call) {
 }
 
 /* ---- Bounds: unknown outcomes multiply the states of a search, but only widen these. ---- */
-
-struct sums {
-  total up, down;
-};
-
-static struct sums sums_with(struct sums sums, const struct call *call) {
-  if (call->numbers.amount > 0)
-    sums.up += call->numbers.amount;
-  else
-    sums.down += call->numbers.amount;
-  return sums;
-}
 
 /* The amounts that had completed when a call was invoked, and those that had begun when it completed. */
 struct surroundings {
@@ -136,13 +123,19 @@ static bool decide(struct object_calls *part, struct order_budget *budget, struc
 
 /* ---- Explanations ---- */
 
-static void write_state(const struct object_state *state, struct bytes *json) {
+struct total_text total_text(total value) {
   const int64_t base = INT64_C(1000000000000000000);
-  const total value = *(const total *)state->memory;
+  struct total_text out;
   if (value / base == 0)
-    bytes_append_format(json, "%" PRId64, (int64_t)value);
+    snprintf(out.text, sizeof out.text, "%" PRId64, (int64_t)value);
   else
-    bytes_append_format(json, "%" PRId64 "%018lld", (int64_t)(value / base), llabs((int64_t)(value % base)));
+    snprintf(out.text, sizeof out.text, "%" PRId64 "%018lld", (int64_t)(value / base),
+             llabs((int64_t)(value % base)));
+  return out;
+}
+
+static void write_state(const struct object_state *state, struct bytes *json) {
+  bytes_append_format(json, "%s", total_text(*(const total *)state->memory).text);
 }
 
 static void find_seen(const struct object_calls *part, const struct call *call, struct bytes *atoms) {

@@ -363,7 +363,7 @@ bool doubts_next(struct doubts *doubts, const struct history *history, const str
   static doubt_finder *const of_invalid_numbers[] = {doubt_set, doubt_totals, doubt_conditional_puts, NULL};
   const struct doubted doubted = {history, objects, verdict};
   *doubt = (struct doubt){0};
-  if (history->conventions.is_of_run || !objects->model->entry->functions)
+  if (history->conventions.is_of_run || !objects->model->entry->functions || verdict == VERDICT_VACUOUS)
     return false;
   const bool is_first = !doubts->has_begun;
   doubts->has_begun = true;

@@ -68,7 +68,7 @@ static void withdraw(enum guarantee *level, bool fails) {
 void losses_correct_levels(const json_t *losses, struct check_result *check) {
   struct weaker *weaker = &check->weaker;
   const bool fails = losses_are_certain(losses) || check->verdict == VERDICT_VALID;
-  if (!losses_title(losses, false))
+  if (!losses_title(losses, false) || consistency_is_invariant(check->consistency))
     return;
   if (weaker->findings && (weaker->writes != GUARANTEE_FAILS || weaker->sequential == GUARANTEE_HOLDS))
     check_result_set_findings(
@@ -80,6 +80,7 @@ void losses_correct_levels(const json_t *losses, struct check_result *check) {
   withdraw(&weaker->stale, fails);
   withdraw(&weaker->ordered_sequential, fails);
   withdraw(&weaker->sequential, fails);
+  withdraw(&weaker->eventual, fails);
   check->strongest_levels = 0;
   for (size_t rank = 0; rank < ARRAY_SIZE(check->levels); rank++)
     withdraw(&check->levels[rank], fails);

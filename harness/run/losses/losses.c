@@ -391,6 +391,7 @@ static bool count_model(struct losses *losses) {
   case MODEL_LOCK:
   case MODEL_MUTEX:
   case MODEL_ETCD:
+  case MODEL_BANK:
     break;
   case MODEL_COUNT:
     if (is(losses->history->model, "fs"))

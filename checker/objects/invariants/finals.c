@@ -1,0 +1,108 @@
+#include "checker/objects/invariants/finals.h"
+
+#include <stdlib.h>
+
+/* Jepsen binds each process to one node, so a process represents its node if that is not recorded. */
+static uint64_t reader_of(const struct history *history, const struct operation *operation) {
+  if (operation->node >= 0)
+    return UINT64_C(1) << 63 | (uint64_t)operation->node;
+  return history->sessionless_line != 0 ? 0 : (uint64_t)operation->process;
+}
+
+struct final_reads final_reads_make(const struct history *history) {
+  struct final_reads finals = {.are_marked = history->conventions.is_of_run,
+                               .has_durations = history_is_timed(history) && !history->clock.defect &&
+                                                !clock_is_doubtful(&history->clock)};
+  for (const struct operation *at = history->operations; at < history->operations + history->count; at++)
+    if (at->is_final && function_answers(at->arguments->function)) {
+      finals.are_marked = true;
+      /* A run repeats such reads, and reports those that stay unanswered. */
+      finals.failed += at->outcome != OUTCOME_OK && !history->conventions.is_of_run;
+    }
+  struct key_table seen = {0};
+  for (uint32_t i = finals.are_marked ? 0 : (uint32_t)history->count;
+       i-- > 0 && function_answers(history->operations[i].arguments->function);) {
+    const uint64_t reader = reader_of(history, &history->operations[i]);
+    uint32_t *last = key_table_place(&seen, reader);
+    if (*last == NONE && history->operations[i].outcome != OUTCOME_OK) {
+      *key_table_place(&finals.failed_readers, reader) = i;
+      finals.failed++;
+    }
+    *last = i;
+  }
+  key_table_free(&seen);
+  return finals;
+}
+
+static void add_final(struct final_reads *finals, uint32_t call) {
+  ARRAY_MAKE_ROOM(finals->calls, finals->count, finals->capacity);
+  finals->calls[finals->count++] = call;
+}
+
+/* Returns the first call after all writes have begun and the acknowledged ones have completed. */
+static uint32_t find_quiet_start(struct final_reads *finals, const struct history *history,
+                                 const struct object_calls *part) {
+  const struct call *last = NULL;
+  uint32_t last_event = 0;
+  for (const struct call *call = part->calls + part->given; call < part->calls + part->count; call++) {
+    const uint32_t event = call->outcome == OUTCOME_OK ? call->complete : call->invoke;
+    if (call->effect != EFFECT_NONE && event >= last_event) {
+      last = call;
+      last_event = event;
+    }
+  }
+  const struct operation *write = &history->operations[(last ?: &part->calls[part->given])->operation];
+  finals->quiet_since_ns = write->outcome == OUTCOME_OK ? write->complete_time_ns : write->invoke_time_ns;
+  return last ? COUNT_WHILE(i, part->count, part->calls[i].invoke <= last_event) : part->given;
+}
+
+/* The load may end with a read. If the test then waits and reads elsewhere, that one was not final. */
+static bool precedes_pause(const struct final_reads *finals, int64_t read_ns, int64_t end_ns) {
+  return finals->has_durations && end_ns - read_ns >= FINAL_PAUSE_NS &&
+         read_ns - finals->quiet_since_ns < (end_ns - finals->quiet_since_ns) / 10;
+}
+
+static bool was_tried_again(const struct final_reads *finals, const struct history *history,
+                            const struct operation *read) {
+  const uint32_t failed = key_table_find(&finals->failed_readers, reader_of(history, read));
+  return failed != NONE && text_equal(history->operations[failed].arguments->key, read->arguments->key) &&
+         text_equal(operation_input(&history->operations[failed]), operation_input(read));
+}
+
+static void infer(struct final_reads *finals, const struct history *history, const struct objects *objects,
+                  const struct object_calls *part) {
+  const uint32_t start = find_quiet_start(finals, history, part);
+  const int64_t end_ns = history->operations[part->calls[part->count - 1].operation].invoke_time_ns;
+  struct key_table last_reads = {0};
+  for (uint32_t i = start; i < part->count; i++)
+    if (objects_function(objects, &part->calls[i]) == FUNCTION_READ)
+      *key_table_place(&last_reads, reader_of(history, &history->operations[part->calls[i].operation])) = i;
+  for (uint32_t i = start; i < part->count; i++) {
+    const struct operation *read = &history->operations[part->calls[i].operation];
+    if (read->outcome == OUTCOME_OK && key_table_find(&last_reads, reader_of(history, read)) == i &&
+        !was_tried_again(finals, history, read) && !precedes_pause(finals, read->invoke_time_ns, end_ns))
+      add_final(finals, i);
+  }
+  key_table_free(&last_reads);
+}
+
+void final_reads_find(struct final_reads *finals, const struct history *history,
+                      const struct objects *objects, const struct object_calls *part) {
+  assert(part->count > part->given);
+  finals->count = 0;
+  if (!finals->are_marked) {
+    infer(finals, history, objects, part);
+    return;
+  }
+  for (uint32_t i = part->given; i < part->count; i++) {
+    const struct call *call = &part->calls[i];
+    if (call->effect == EFFECT_NONE && call->outcome == OUTCOME_OK &&
+        history->operations[call->operation].is_final)
+      add_final(finals, i);
+  }
+}
+
+void final_reads_free(struct final_reads *finals) {
+  key_table_free(&finals->failed_readers);
+  free(finals->calls);
+}
