@@ -155,7 +155,7 @@ static void note_on_write(struct unused_member *member, struct history *history,
 
 void census_add_member(struct census *census, struct history *history, const struct census_line *line,
                        struct text name, struct text json) {
-  if (text_equal(json, text_of("true")) && has_word(" final final? ", name))
+  if (has_word(FINAL_MEMBERS, name) && has_word(" true 1 ", without_quotes(json)))
     history->operations[line->operation - history->operations].is_final = true;
   struct unused_member *member = spells_null(json) ? NULL : find_member(census, history, name);
   if (!member || suggests_circumstance(member->role) ||

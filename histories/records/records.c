@@ -73,7 +73,7 @@ static enum field_role role_in_record(const struct fields *fields, const struct 
   if (field->role == FIELD_TYPE && has_word(" type ", last_name(field->path)) &&
       outcome_named(field->json) < 0)
     return FIELD_F;
-  return field->role;
+  return field->role == FIELD_IGNORED && has_word(FINAL_MEMBERS, field->path) ? FIELD_OTHER : field->role;
 }
 
 /* Removes the guesses that only make sense for the built-in models. */

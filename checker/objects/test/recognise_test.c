@@ -206,7 +206,6 @@ Test(recognise, unsupported_workloads_are_named) {
       {DID("read", "[[:r 0 nil] [:r 1 nil]]", "[[:r 0 1] [:r 1 1]]"), "transactions"},
       {DID("write", "[3 [[:w 0 4]]]", "[3 [[:w 0 4]]]"), "transactions"},
       {DID("read", "nil", "{0 10, 1 10}"), "bank"},
-      {DID("read", "nil", "nil") DID("transfer", "{:from 0 :to 1 :amount 5}", "nil"), "bank"},
       {DID("increment", "nil", "nil"), "counter, pass --function increment=incr"},
       {DID("read", "nil", "nil") DID("read", "{:x nil}", "{:x 1}"), "several registers"},
       {DID("append", "1", "nil") DID("read", "nil", "[1]"), "appends to lists"},

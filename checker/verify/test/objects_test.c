@@ -155,7 +155,8 @@ Test(verify_objects, locks) {
 
 Test(verify_objects, unsupported_input_is_an_error) {
   static const char *const cases[][3] = {
-      {MODEL("bank"), "read > ok 1", "unknown model \"bank\""},
+      {MODEL("ledger"), "read > ok 1", "unknown model \"ledger\""},
+      {MODEL("bank"), "read > ok 1", "no certificate"},
       {MODEL("register"), "read > ok 1; push 1 > ok", "index 1: push of a register: the model has no such"},
       {MODEL("cas-register"), "cas 1 > ok", "index 0: cas of a cas-register: a cas must have two values"},
       {MODEL("queue"), "enqueue > ok", "\"value\" is missing"},
