@@ -79,6 +79,7 @@ def measure(assay: str, name: str, level: str, operations: Operations) -> float:
 def main(assay: str) -> int:
     ratios = [
         measure(assay, "one set, 10 reads", "eventual", sets(OPERATIONS, OPERATIONS // 10)),
+        measure(assay, "one set, 100 reads", "eventual", sets(OPERATIONS, OPERATIONS // 100)),
         measure(assay, "10 000 sets, every second a read", "eventual", sets(100, 2)),
         measure(assay, "counter", "eventual", counter()),
         measure(assay, "counter", "bounds", counter()),

@@ -11,7 +11,8 @@ target_sources(assay-check PRIVATE
 target_sources(assay-check PRIVATE
   registers/accesses.c registers/failures.c registers/graph.c registers/moves.c registers/pieces.c registers/position.c
   registers/search.c registers/supply.c registers/versions.c registers/zones.c
-  invariants/banks.c invariants/counters.c invariants/finals.c invariants/invariants.c invariants/report.c invariants/sets.c
+  invariants/banks.c invariants/counters.c invariants/finals.c invariants/invariants.c
+  invariants/reachable.c invariants/report.c invariants/sets.c
   sessions/chains.c sessions/explain.c sessions/search.c sessions/sessions.c sessions/shrink.c sessions/steps.c)
 
 assay_test(checker-models test/models_test.c test/small_calls.c LINK assay-check)

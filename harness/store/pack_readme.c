@@ -17,7 +17,7 @@ const struct run_file run_files[] = {
      "check ."},
     {"parts", "the unmerged history of each process: assay check parts/client-0.jsonl"},
     {"certificate", "a linearization of the history: assay-verify history.jsonl certificate"},
-    {"counterexample.jsonl", "a minimal non-linearizable history: assay check counterexample.jsonl"},
+    {"counterexample.jsonl", "a minimal invalid history: assay check counterexample.jsonl"},
     {"schedule.json", "the faults that were actually injected, with their times"},
     {"schedule-shrunk.json", "the few faults that assay shrink --schedule found to be enough"},
     {"recurrence.json", "how often the violation recurred under each schedule"},

@@ -184,20 +184,22 @@ static enum anomaly judge(struct bank *bank, uint32_t read, struct statement *st
   if (statement->is_malformed)
     invariants_refuse(bank->check, call,
                       "the \"value\" that a read of a bank returns must be " BALANCES_FORMAT);
-  if (statement->unknown.text[0] != '\0' && !bank->has_opaque_transfer)
-    return ANOMALY_UNKNOWN_ACCOUNT;
-  if (statement->unknown.text[0] != '\0')
-    invariants_warn(
-        bank->check, call,
-        "this read has a new account, which a transfer without \"from\" and \"to\" may have created; "
-        "--initial can list the accounts");
   if (statement->null.text[0] != '\0')
     return ANOMALY_MISSING_BALANCE;
   if (statement->sum != bank->expected)
     return ANOMALY_WRONG_TOTAL;
-  return statement->negative.text[0] != '\0' && invariants_level(bank->check) == CONSISTENCY_BALANCES
-             ? ANOMALY_NEGATIVE_BALANCE
-             : ANOMALY_NONE;
+  if (statement->negative.text[0] != '\0' && invariants_level(bank->check) == CONSISTENCY_BALANCES)
+    return ANOMALY_NEGATIVE_BALANCE;
+  /* This comes last, because a counterexample lacks the transfers that make accounts known. */
+  if (statement->unknown.text[0] == '\0')
+    return ANOMALY_NONE;
+  if (!bank->has_opaque_transfer)
+    return ANOMALY_UNKNOWN_ACCOUNT;
+  invariants_warn(
+      bank->check, call,
+      "this read has a new account, which a transfer without \"from\" and \"to\" may have created; "
+      "--initial can list the accounts");
+  return ANOMALY_NONE;
 }
 
 static void explain(struct bank *bank, uint32_t bad, uint32_t good, struct reason *reason) {

@@ -2,79 +2,10 @@
 #include <stdlib.h>
 
 #include "checker/objects/invariants/invariants.h"
-
-struct total_range {
-  total low, high;
-};
+#include "checker/objects/invariants/reachable.h"
 
 static bool is_within(struct total_range range, total value) {
   return value >= range.low && value <= range.high;
-}
-
-/* ---- The totals that subsets of some adds can give ---- */
-
-#define RANGES_MAX ((size_t)1 << 21)
-
-struct reachable {
-  struct total_range *ranges; /* Ascending, with gaps between them */
-  size_t count;
-};
-
-/* Merges the ranges with a copy that is higher by `step`. */
-static void allow_step(struct reachable *totals, total step) {
-  const struct total_range *old = totals->ranges;
-  struct total_range *merged = xmalloc(2 * totals->count * sizeof *merged);
-  size_t count = 0;
-  assert(step >= 0);
-  for (size_t plain = 0, raised = 0; raised < totals->count;) {
-    struct total_range next = {old[raised].low + step, old[raised].high + step};
-    if (plain < totals->count && old[plain].low <= next.low)
-      next = old[plain++];
-    else
-      raised++;
-    if (count == 0 || next.low > merged[count - 1].high + 1)
-      merged[count++] = next;
-    else if (next.high > merged[count - 1].high)
-      merged[count - 1].high = next.high;
-  }
-  free(totals->ranges);
-  *totals = (struct reachable){merged, count};
-}
-
-static int compare_steps(const void *a, const void *b) {
-  return COMPARE(*(const int64_t *)a, *(const int64_t *)b);
-}
-
-/* Starts from the lowest total, to which each add that had not completed at `event` may contribute its
- * magnitude. This is the subset-sum problem, so it returns no ranges if they exceed the budget. */
-static struct reachable find_reachable(const struct object_calls *part, uint32_t event, total lowest,
-                                       const struct order_budget *budget) {
-  int64_t *steps = xmalloc(part->count * sizeof *steps);
-  size_t count = 0;
-  for (const struct call *call = part->calls; call < part->calls + part->count; call++)
-    if (call->complete > event && call->numbers.amount != 0)
-      steps[count++] = llabs(call->numbers.amount);
-  qsort(steps, count, sizeof *steps, compare_steps);
-  struct reachable totals = {xmalloc(sizeof *totals.ranges), 1};
-  totals.ranges[0] = (struct total_range){lowest, lowest};
-  /* Groups of 1, 2, 4 … equal steps give the same totals as the single steps. */
-  for (size_t i = 0, size = 0; i < count && totals.count > 0; i += size) {
-    const size_t most = i > 0 && steps[i - 1] == steps[i] ? 2 * size : 1;
-    for (size = 1; size < most && i + size < count && steps[i + size] == steps[i];)
-      size++;
-    if (totals.count > RANGES_MAX || 3 * totals.count * sizeof *totals.ranges > budget->memory_limit ||
-        time_monotonic_ns() > budget->deadline_ns)
-      totals.count = 0;
-    else
-      allow_step(&totals, (total)size * steps[i]);
-  }
-  free(steps);
-  return totals;
-}
-
-static bool is_reachable(const struct reachable *totals, total value) {
-  const size_t below = COUNT_WHILE(i, (uint32_t)totals->count, totals->ranges[i].high < value);
-  return below < totals->count && totals->ranges[below].low <= value;
 }
 
 /* ---- Judging the reads ---- */
@@ -85,13 +16,19 @@ struct open_read {
   bool is_judged;
   struct sums completed;
   const struct call *lowest, *highest; /* Among the final reads that had completed, or NULL */
+  const struct call *peak;             /* The highest of the other reads that had completed, or NULL */
+};
+
+struct wrong_read {
+  const struct call *read, *earlier; /* `earlier` is a read that it contradicts, or NULL. */
+  struct total_range bounds;
 };
 
 struct counter_check {
   struct invariant_check *check;
   const struct object_calls *part;
-  struct reason *reason;
-  struct part_verdict found;
+  enum verdict verdict;
+  struct wrong_read wrong; /* The first to complete */
   total initial;
   struct sums begun;
   struct open_read now;
@@ -100,69 +37,31 @@ struct counter_check {
   total certain;
   struct sums optional;
   struct reachable reachable; /* Computed on first use */
-  bool has_right_read;
+  const struct call *top;     /* The highest final read */
 };
-
-/* The adds that completed before `event` become the initial value, except for the last one. */
-static void include_adds(const struct counter_check *counter, uint32_t event, const struct call *read) {
-  const struct object_calls *part = counter->part;
-  struct reason *reason = counter->reason;
-  total initial = counter->initial;
-  bool has_last = false;
-  for (uint32_t i = part->count; i-- > part->given;) {
-    const struct call *add = &part->calls[i];
-    if (add->numbers.amount == 0 || add->invoke > read->complete)
-      continue;
-    if (add->complete < event && has_last) {
-      initial += add->numbers.amount;
-      continue;
-    }
-    has_last |= add->complete < event;
-    ARRAY_MAKE_ROOM(reason->operations, reason->count, reason->capacity);
-    reason->operations[reason->count++] = (struct named_operation){add->operation, REASON_MADE};
-  }
-  bytes_append_format(&reason->initial, "%s", total_text(initial).text);
-}
-
-/* `earlier` is a final read that this one contradicts, or NULL. */
-static void explain(const struct counter_check *counter, const struct call *read, struct total_range bounds,
-                    const struct call *earlier) {
-  struct reason *reason = counter->reason;
-  reason_append(reason, "%s", invariants_level(counter->check) == CONSISTENCY_EVENTUAL ? "the final " : "");
-  reason_name_contradicted(reason, (uint32_t)(read - counter->part->calls));
-  reason_append(reason, " returned %s, but ", total_text(read->numbers.observed).text);
-  if (earlier) {
-    reason_name(reason, (uint32_t)(earlier - counter->part->calls));
-    reason_append(reason, " had returned %s, and no late add explains the difference",
-                  total_text(earlier->numbers.observed).text);
-  } else if (bounds.low == bounds.high) {
-    reason_append(reason, "the acknowledged adds give %s", total_text(bounds.low).text);
-  } else if (!is_within(bounds, read->numbers.observed)) {
-    reason_append(reason, "the adds allow only %s to %s", total_text(bounds.low).text,
-                  total_text(bounds.high).text);
-  } else {
-    reason_append(reason,
-                  "the acknowledged adds give %s, and no choice among the others gives the difference",
-                  total_text(counter->certain).text);
-  }
-  include_adds(counter, (earlier ?: read)->invoke, read);
-}
 
 static bool is_possible_total(struct counter_check *counter, total value) {
   const total change = value - counter->certain;
   if (change == 0 || change == counter->optional.up + counter->optional.down)
     return true;
   if (!counter->reachable.ranges)
-    counter->reachable = find_reachable(counter->part, counter->final_event,
+    counter->reachable = reachable_find(counter->part, counter->final_event,
                                         counter->certain + counter->optional.down, counter->check->budget);
-  if (counter->reachable.count == 0 && counter->found.verdict == VERDICT_VALID)
-    counter->found.verdict = VERDICT_UNKNOWN;
-  return counter->reachable.count == 0 || is_reachable(&counter->reachable, value);
+  if (counter->reachable.count == 0 && counter->verdict == VERDICT_VALID)
+    counter->verdict = VERDICT_UNKNOWN;
+  return counter->reachable.count == 0 || reachable_has(&counter->reachable, value);
 }
 
-/* An add of unknown outcome may take effect between two final reads, but it cannot be undone. */
+/* An add of unknown outcome may take effect between two final reads, but not after a read has shown it. */
 static const struct call *find_contradicted(const struct counter_check *counter, const struct open_read *open,
                                             total value) {
+  if (open->peak && counter->begun.down == 0 && value < open->peak->numbers.observed) {
+    if (value < counter->top->numbers.observed)
+      return open->peak;
+    invariants_warn(
+        counter->check, open->peak,
+        "this read is above the final reads, so an add of unknown outcome was visible and then undone");
+  }
   if (open->highest && value - open->highest->numbers.observed < counter->optional.down)
     return open->highest;
   return open->lowest && value - open->lowest->numbers.observed > counter->optional.up ? open->lowest : NULL;
@@ -170,7 +69,6 @@ static const struct call *find_contradicted(const struct counter_check *counter,
 
 static void remember_final(struct counter_check *counter, const struct call *read) {
   struct open_read *now = &counter->now;
-  counter->has_right_read = true;
   if (!now->lowest || read->numbers.observed < now->lowest->numbers.observed)
     now->lowest = read;
   if (!now->highest || read->numbers.observed > now->highest->numbers.observed)
@@ -179,13 +77,6 @@ static void remember_final(struct counter_check *counter, const struct call *rea
     invariants_warn(counter->check, read,
                     "the final reads differ, so convergence is not confirmed; an add of unknown outcome may "
                     "have taken effect between them");
-}
-
-/* With negative amounts, a wrong total does not show whether an add is missing or was repeated. */
-static enum anomaly name_of(const struct counter_check *counter, total value, struct total_range bounds) {
-  if (counter->begun.down < 0 || value >= bounds.low)
-    return ANOMALY_WRONG_TOTAL;
-  return invariants_level(counter->check) == CONSISTENCY_EVENTUAL ? ANOMALY_LOST_WRITE : ANOMALY_WRONG_TOTAL;
 }
 
 static void complete_read(struct counter_check *counter, const struct open_read *open) {
@@ -197,6 +88,8 @@ static void complete_read(struct counter_check *counter, const struct open_read 
     if (!is_within((struct total_range){initial + begun.down, initial + begun.up}, value))
       invariants_warn(counter->check, read,
                       "no delay explains the total that this read returned, but only final reads are judged");
+    else if (!counter->now.peak || value > counter->now.peak->numbers.observed)
+      counter->now.peak = read;
     return;
   }
   const struct total_range bounds = {initial + open->completed.up + begun.down,
@@ -209,13 +102,12 @@ static void complete_read(struct counter_check *counter, const struct open_read 
       remember_final(counter, read);
   }
   counter->check->counts.wrong_reads += !is_right;
-  if (counter->found.verdict == VERDICT_VACUOUS)
-    counter->found.verdict = VERDICT_VALID;
-  if (is_right || counter->found.verdict == VERDICT_INVALID)
+  if (counter->verdict == VERDICT_VACUOUS)
+    counter->verdict = VERDICT_VALID;
+  if (is_right || counter->verdict == VERDICT_INVALID)
     return;
-  counter->found = (struct part_verdict){VERDICT_INVALID, name_of(counter, value, bounds)};
-  if (counter->reason)
-    explain(counter, read, bounds, earlier);
+  counter->verdict = VERDICT_INVALID;
+  counter->wrong = (struct wrong_read){read, earlier, bounds};
 }
 
 /* Visits the invocations and the completions in their order. */
@@ -251,12 +143,80 @@ static void take_events(struct counter_check *counter) {
   free(ends);
 }
 
+/* ---- Explaining ---- */
+
+static enum anomaly anomaly_of(const struct counter_check *counter) {
+  if (counter->verdict != VERDICT_INVALID)
+    return ANOMALY_NONE;
+  if (counter->now.highest) /* Another final read is right. */
+    return ANOMALY_DIVERGENCE;
+  /* With negative amounts, a low total may also be due to a repeated add. */
+  const bool lacks_add =
+      counter->begun.down == 0 && counter->wrong.read->numbers.observed < counter->wrong.bounds.low;
+  return lacks_add && counter->top ? ANOMALY_LOST_WRITE : ANOMALY_WRONG_TOTAL;
+}
+
+/* The adds that completed before the named reads become the initial value, except for the last one. */
+static void include_adds(const struct counter_check *counter, struct reason *reason) {
+  const struct object_calls *part = counter->part;
+  uint32_t since = NO_EVENT, until = 0;
+  for (uint32_t i = 0; i < reason->count; i++) {
+    const struct operation *read = &reason->history->operations[reason->operations[i].operation];
+    since = read->invoke_event < since ? read->invoke_event : since;
+    until = read->complete_event > until ? read->complete_event : until;
+  }
+  total initial = counter->initial;
+  bool has_last = false;
+  for (uint32_t i = part->count; i-- > part->given;) {
+    const struct call *add = &part->calls[i];
+    if (add->numbers.amount == 0 || add->invoke > until)
+      continue;
+    if (add->complete < since && has_last) {
+      initial += add->numbers.amount;
+      continue;
+    }
+    has_last |= add->complete < since;
+    ARRAY_MAKE_ROOM(reason->operations, reason->count, reason->capacity);
+    reason->operations[reason->count++] = (struct named_operation){add->operation, REASON_MADE};
+  }
+  bytes_append_format(&reason->initial, "%s", total_text(initial).text);
+  if (initial != 0)
+    reason_append(reason, "\nThe counter is %s before the adds that are shown.", total_text(initial).text);
+}
+
+static void name_read(struct reason *reason, const char *before, const struct call *read,
+                      enum reason_role role) {
+  reason_append(reason, "%s", before);
+  reason_name_as(reason, (uint32_t)(read - reason->part->calls), role);
+  reason_append(reason, " returned %s", total_text(read->numbers.observed).text);
+}
+
+static void explain(const struct counter_check *counter, struct reason *reason) {
+  const struct wrong_read wrong = counter->wrong;
+  const struct call *other = wrong.earlier ? counter->top : counter->now.highest;
+  name_read(reason, counter->top ? "the final " : "", wrong.read, REASON_CONTRADICTED);
+  if (wrong.earlier)
+    name_read(reason, ", which no late add explains after ", wrong.earlier, REASON_SHOWED);
+  else if (wrong.bounds.low == wrong.bounds.high)
+    reason_append(reason, ", but the acknowledged adds give %s", total_text(wrong.bounds.low).text);
+  else if (!is_within(wrong.bounds, wrong.read->numbers.observed))
+    reason_append(reason, ", but the adds allow only %s to %s", total_text(wrong.bounds.low).text,
+                  total_text(wrong.bounds.high).text);
+  else
+    reason_append(reason,
+                  ", but the acknowledged adds give %s, and no choice among the others gives the difference",
+                  total_text(counter->certain).text);
+  if (other && other != wrong.earlier && other != wrong.read)
+    name_read(reason, "; the final ", other, REASON_SHOWED);
+  include_adds(counter, reason);
+}
+
 struct part_verdict check_counter_reads(struct invariant_check *check, const struct object_calls *part,
                                         struct reason *reason) {
-  struct counter_check counter = {check, part, reason, {VERDICT_VACUOUS}};
+  struct counter_check counter = {check, part, VERDICT_VACUOUS};
   counter.initial = part->given > 0 ? part->calls[0].numbers.amount : 0;
   if (check->finals.count > 0) {
-    counter.found.verdict = VERDICT_VALID;
+    counter.verdict = VERDICT_VALID;
     counter.final_event = part->calls[check->finals.calls[0]].invoke;
     for (const struct call *call = part->calls; call < part->calls + part->count; call++)
       if (call->complete > counter.final_event)
@@ -264,9 +224,13 @@ struct part_verdict check_counter_reads(struct invariant_check *check, const str
       else
         counter.certain += call->numbers.amount;
   }
+  for (uint32_t i = 0; i < check->finals.count; i++) {
+    const struct call *read = &part->calls[check->finals.calls[i]];
+    counter.top = !counter.top || read->numbers.observed > counter.top->numbers.observed ? read : counter.top;
+  }
   take_events(&counter);
-  if (counter.found.verdict == VERDICT_INVALID && counter.has_right_read)
-    counter.found.anomaly = ANOMALY_DIVERGENCE;
   free(counter.reachable.ranges);
-  return counter.found;
+  if (reason && counter.verdict == VERDICT_INVALID)
+    explain(&counter, reason);
+  return (struct part_verdict){counter.verdict, anomaly_of(&counter)};
 }

@@ -20,6 +20,10 @@ struct final_reads {
   int64_t quiet_since_ns; /* When its last write ended. Set only if the reads were inferred. */
 };
 
+static inline bool final_reads_were_intended(const struct final_reads *finals) {
+  return finals->are_marked || finals->failed > 0;
+}
+
 struct final_reads final_reads_make(const struct history *history);
 /* Makes `part` the current object. */
 void final_reads_find(struct final_reads *finals, const struct history *history,

@@ -72,7 +72,7 @@ static const char *why_vacuous(const struct invariant_check *check) {
     return "nothing to check: no read succeeded";
   if (kind == OBJECT_BANK)
     return "nothing to check: no read has any account";
-  if (check->counts.final_reads == 0 && (check->finals.are_marked || check->finals.failed > 0))
+  if (check->counts.final_reads == 0 && final_reads_were_intended(&check->finals))
     return "convergence was not checked: no final read succeeded";
   if (kind == OBJECT_SET)
     return "nothing to check: the last reads have no element, and none was due";

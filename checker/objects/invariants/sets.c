@@ -242,7 +242,7 @@ static void explain_miss(const struct set_check *set, uint32_t atom, struct reas
     reason_name(reason, element->first_add - 1);
   }
   if (element->last_seen != 0) {
-    reason_append(reason, "; it was last seen by ");
+    reason_append(reason, "; the last to have it is ");
     reason_name(reason, element->last_seen - 1);
   }
 }
@@ -308,7 +308,7 @@ struct part_verdict check_set_elements(struct invariant_check *check, const stru
     judge(&set, set.atoms[i]);
   struct part_verdict found = {VERDICT_INVALID, anomalies[set.worst]};
   if (set.worst == SET_INTACT) {
-    const bool lacks_finals = check->finals.count == 0 && check->finals.are_marked;
+    const bool lacks_finals = check->finals.count == 0 && final_reads_were_intended(&check->finals);
     found.verdict = set.has_stable && !lacks_finals ? VERDICT_VALID : VERDICT_VACUOUS;
   } else if (reason) {
     found.anomaly = explain(&set, found.anomaly, reason);

@@ -30,7 +30,7 @@ struct samples {
 };
 
 #define EACH(at, samples)                                                                                    \
-  for (const struct sample *at = (samples)->all; at < (samples)->all + (samples)->count; at++)
+  for (const struct sample *(at) = (samples)->all; (at) < (samples)->all + (samples)->count; (at)++)
 
 /* ---- Generating ---- */
 
@@ -202,12 +202,22 @@ static bool judge_element(const struct samples *samples, int element, struct rea
   return is_present;
 }
 
+static bool ends_unanswered(const struct samples *samples) {
+  unsigned processes = 0;
+  EACH(at, samples) {
+    const unsigned own = 1u << at->process;
+    processes = at->kind == WRITES ? 0 : processes & ~own;
+    processes |= at->kind != WRITES && !is_answer(at) ? own : 0;
+  }
+  return processes != 0;
+}
+
 /* Each oracle returns true if anything was checked. */
 static bool judge_set(const struct samples *samples, struct read_counts *counts) {
   bool has_element = false;
   for (int element = 0; element < ELEMENTS; element++)
     has_element |= judge_element(samples, element, counts);
-  return has_element && (!samples->has_marks || first_final(samples) != NEVER);
+  return has_element && (first_final(samples) != NEVER || !(samples->has_marks || ends_unanswered(samples)));
 }
 
 struct sum_span {
@@ -248,6 +258,21 @@ static bool judge_bounds(const struct samples *samples, struct read_counts *coun
   return counts->reads > 0;
 }
 
+/* The counter only grew, and both an earlier read and another final one are higher. */
+static bool falls_behind(const struct samples *samples, const struct sample *read) {
+  bool was_higher = false, is_higher = false;
+  EACH(other, samples) {
+    if (is_attempt(other) && other->argument < 0 && other->invoke < read->complete)
+      return false;
+    if (!is_answer(other) || other->result <= read->result)
+      continue;
+    is_higher |= is_final(samples, other);
+    was_higher |= !is_final(samples, other) && other->complete < read->invoke &&
+                  other->result <= try_subsets(samples, 0, other->complete, 0).high;
+  }
+  return was_higher && is_higher;
+}
+
 static bool judge_counter(const struct samples *samples, struct read_counts *counts) {
   const int since = first_final(samples), certain = try_subsets(samples, since, 0, 0).low;
   bool is_right[OPERATIONS_MAX] = {false};
@@ -255,7 +280,7 @@ static bool judge_counter(const struct samples *samples, struct read_counts *cou
     if (!is_final(samples, read))
       continue;
     const struct sum_span span = try_subsets(samples, since, NEVER, read->result);
-    bool right = span.has_wanted && is_in_bounds(samples, read);
+    bool right = span.has_wanted && is_in_bounds(samples, read) && !falls_behind(samples, read);
     EACH(earlier, samples) {
       const int moved = certain + read->result - earlier->result;
       if (is_right[earlier - samples->all] && earlier->complete < read->invoke)
