@@ -55,6 +55,7 @@ static bool is_possible_total(struct counter_check *counter, total value) {
 /* An add of unknown outcome may take effect between two final reads, but not after a read has shown it. */
 static const struct call *find_contradicted(const struct counter_check *counter, const struct open_read *open,
                                             total value) {
+  assert(counter->top);
   if (open->peak && counter->begun.down == 0 && value < open->peak->numbers.observed) {
     if (value < counter->top->numbers.observed)
       return open->peak;

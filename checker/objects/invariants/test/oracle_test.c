@@ -3,7 +3,11 @@
 
 #include "checker/test/checked.h"
 
+#ifdef __SANITIZE_ADDRESS__
+#define HISTORIES 5000
+#else
 #define HISTORIES 100000
+#endif
 #define OPERATIONS_MAX 9
 #define PROCESSES 3
 #define ELEMENTS 4
