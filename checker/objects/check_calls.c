@@ -89,7 +89,22 @@ static void fix_conventions(const struct calls_check *check, struct history *sub
   }
 }
 
-static void store_reason(struct calls_check *check, const struct reason *reason) {
+/* Returns a state as an initial value. An object is wrapped, or its members would be taken for keys. */
+static struct text initial_of_state(const struct objects *objects, uint32_t key, struct text state) {
+  struct bytes json = {0};
+  if (key != ATOM_NULL && *state.data == '{') {
+    bytes_append_u8(&json, '{');
+    canonical_write_string(atoms_text(&objects->atoms, key), &json);
+    bytes_append_format(&json, ":%.*s}", (int)state.size, state.data);
+    state = text_of_bytes(&json);
+  }
+  state = history_text(objects->atoms.texts, state.data, state.size);
+  bytes_free(&json);
+  return state;
+}
+
+/* The counterexample starts from `initial`, unless the reason has a state of its own. */
+static void store_reason(struct calls_check *check, const struct reason *reason, struct text initial) {
   const struct history *history = check->history;
   struct check_result *result = check->result;
   bool *keep = xcalloc(history->count + 1, sizeof *keep);
@@ -106,7 +121,9 @@ static void store_reason(struct calls_check *check, const struct reason *reason)
     }
   fix_conventions(check, result->counterexample);
   result->counterexample->model = text_of(check->objects.model->entry->name);
-  history_rewrite_header(result->counterexample, check->initial);
+  if (reason->initial.size > 0)
+    initial = initial_of_state(&check->objects, check->decision.failed->key, text_of_bytes(&reason->initial));
+  history_rewrite_header(result->counterexample, initial);
   result->explanation = strndup((const char *)reason->text.data, reason->text.size);
   free(keep);
 }
@@ -173,20 +190,6 @@ static void suggest_initial(const struct calls_check *check, struct initial_gues
 
 /* ---- Explaining a verdict ---- */
 
-/* Returns a state as an initial value. An object is wrapped, or its members would be taken for keys. */
-static struct text initial_of_state(const struct objects *objects, uint32_t key, struct text state) {
-  struct bytes json = {0};
-  if (key != ATOM_NULL && *state.data == '{') {
-    bytes_append_u8(&json, '{');
-    canonical_write_string(atoms_text(&objects->atoms, key), &json);
-    bytes_append_format(&json, ":%.*s}", (int)state.size, state.data);
-    state = text_of_bytes(&json);
-  }
-  state = history_text(objects->atoms.texts, state.data, state.size);
-  bytes_free(&json);
-  return state;
-}
-
 /* Stores only the name if `survey` already has an example of it. */
 static void explain_real_time(struct calls_check *check, const struct survey *survey) {
   const int64_t start_ns = time_monotonic_ns();
@@ -210,16 +213,10 @@ static void explain_real_time(struct calls_check *check, const struct survey *su
     reason_free(&reason);
     return;
   }
-  const struct text given = check->initial;
   if (contents.data)
     suggest_initial(check, &guess, contents, &reason.text);
-  else if (guesses) /* Checked alone, the counterexample must not suggest a value that the history rules out.
-                     */
-    check->initial = text_of("null");
-  if (reason.initial.size > 0)
-    check->initial = initial_of_state(&check->objects, part->key, text_of_bytes(&reason.initial));
-  store_reason(check, &reason);
-  check->initial = given;
+  /* Checked alone, the counterexample must not suggest a value that the history rules out. */
+  store_reason(check, &reason, guesses && !contents.data ? text_of("null") : check->initial);
   reason_free(&reason);
 }
 
@@ -229,23 +226,20 @@ static void explain_sessions(struct calls_check *check) {
   struct reason reason;
   check->result->anomaly = anomaly_name(
       sessions_explain(check->history, &check->objects, check->decision.failed, deadline_ns, &reason));
-  store_reason(check, &reason);
+  store_reason(check, &reason, check->initial);
   reason_free(&reason);
 }
 
-static void explain_invariants(struct calls_check *check) {
+static void explain_invariants(struct calls_check *check, const struct survey *survey) {
   const struct object_calls *part = check->decision.failed;
-  const struct text given = check->initial;
   struct reason reason = {check->objects.model, check->history, part};
   check->budget.deadline_ns =
       INT64_MAX; /* This repeats a check that ended in time, and must agree with it. */
   check->result->anomaly = anomaly_name(invariants_check_part(&check->invariants, part, &reason).anomaly);
   assert(reason.count > 0);
   reason_sort(&reason);
-  if (reason.initial.size > 0)
-    check->initial = initial_of_state(&check->objects, part->key, text_of_bytes(&reason.initial));
-  store_reason(check, &reason);
-  check->initial = given;
+  if (!survey_find(survey, check->result->anomaly, NULL))
+    store_reason(check, &reason, check->initial);
   reason_free(&reason);
 }
 
@@ -254,7 +248,7 @@ static void explain_failure(struct calls_check *check, const struct survey *surv
   if (consistency_has_sessions(check->history->conventions.consistency))
     explain_sessions(check);
   else if (has_invariants(check))
-    explain_invariants(check);
+    explain_invariants(check, survey);
   else
     explain_real_time(check, survey);
   check->result->minimise_seconds = time_seconds_since(start_ns);
