@@ -165,7 +165,8 @@ static bool is_lost(const struct set_check *set, const struct set_element *eleme
 static bool may_be_underway(const struct set_check *set, const struct set_element *element) {
   const struct final_reads *finals = &set->check->finals;
   const uint32_t read = element->in_finals.missed;
-  return !finals->are_marked && age_ns(set, element, read) < set->usual_delay_ns &&
+  return !finals->are_marked && element->first_add > set->part->given &&
+         age_ns(set, element, read) < set->usual_delay_ns &&
          operation_at(set, read)->invoke_time_ns - finals->quiet_since_ns < FINAL_PAUSE_NS;
 }
 

@@ -88,6 +88,8 @@ Test(recorded, sets) {
 
 Test(recorded, final_reads_without_marks) {
   static const struct recorded_case cases[] = {
+      {"g-set", ADD_AT(10, 1) READ_AT(90, 1, "[0]") READ_AT(200, 1, "[1]") READ_AT(210, 2, "[0 1]"),
+       "invalid", "there from the start", "[0]"},
       {"g-set", ADD_AT(10, 1) READ_AT(30, 1, "[]") READ_AT(9000, 2, "[1]"), "valid", "longest delay 20 ms"},
       {"g-set", ADD_AT(10, 1) READ_AT(7000, 1, "[]") READ_AT(9000, 2, "[1]"), "invalid", "divergence"},
       {"g-set",
