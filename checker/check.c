@@ -78,7 +78,7 @@ static int check_levels(const struct history *history, history_checker *check,
   const int64_t deadline_ns = time_monotonic_ns() + options->time_budget_ns;
   if (history->lacks_invocations && (options->program || options->object_model || history->model.data))
     return error_set(error, ERR_BAD_INPUT,
-                     "the history has no invocations, which only the model list-append allows; record them");
+                     "the history has no invocations, which only transactions may lack; record them");
   const int status = history->conventions.consistency.level == CONSISTENCY_STALE
                          ? check_stale(history, check, *options, result, error)
                          : check(history, options, result, error);
@@ -103,7 +103,7 @@ static int check_family(const struct history *history, const struct check_option
     return check_levels(history, check_with_program, options, result, error);
   if (options->object_model || family == OBJECT_FAMILY)
     return check_levels(history, check_calls, options, result, error);
-  return check_transactions(history, options, result, error); /* One graph decides all of their levels. */
+  return check_transactions(history, options, result, error); /* It decides all of their levels. */
 }
 
 int check_history(const struct history *history, const struct check_options *options,

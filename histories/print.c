@@ -242,11 +242,11 @@ static bool print_transaction(struct bytes *out, const struct operation *operati
   for (size_t i = 0; is_one && i < transaction.count; i++) {
     const struct transaction_step *step = &transaction.steps[i];
     bytes_append_format(out, "%s", i > 0 ? "; " : "");
-    if (step->is_append)
-      print_json(out, "append ", step->value);
-    print_json(out, step->is_append ? " to " : "read ", step->key);
-    if (!step->is_append && operation->outcome == OUTCOME_OK)
-      print_json(out, " = ", step->value.data ? step->value : text_of("[]"));
+    if (step->is_write)
+      print_json(out, step->replaces ? "write " : "append ", step->value);
+    print_json(out, step->is_write ? " to " : "read ", step->key);
+    if (!step->is_write && operation->outcome == OUTCOME_OK)
+      print_json(out, " = ", step->value.data ? step->value : text_of("null"));
   }
   if (is_one)
     bytes_append_format(out, " -> %s", operation->outcome == OUTCOME_OK ? "ok" : "");
@@ -274,7 +274,7 @@ struct operation_label operation_label(bool is_transaction, size_t position) {
 }
 
 struct operation_label history_label(const struct history *counterexample, size_t position) {
-  return operation_label(model_named(counterexample->model) == MODEL_LIST_APPEND, position);
+  return operation_label(model_traits(counterexample->model)->family == TRANSACTION_FAMILY, position);
 }
 
 void history_print(const struct history *history, size_t most, const char *more, struct bytes *out) {

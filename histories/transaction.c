@@ -7,10 +7,7 @@
 #include "histories/canonical.h"
 #include "histories/jscan.h"
 
-#define STEP_FORMS "[\"r\", key, list] or [\"append\", key, element]"
-#define OF_REGISTERS                                                                                         \
-  "these operations are transactions of several reads and writes on registers, which no model supports; "    \
-  "Elle and elle-cli check them (--model rw-register, long-fork)"
+#define STEP_FORMS "[\"r\", key, value], [\"append\", key, element] or [\"w\", key, value]"
 
 /* ---- Recognising transactions ---- */
 
@@ -57,34 +54,22 @@ bool operation_is_transaction(const struct operation *operation) {
   return text_equal(operation->arguments->function, text_of(TRANSACTION_FUNCTION)) || is_transaction(input);
 }
 
-enum transaction_subject { SUBJECT_UNCLEAR, SUBJECT_LISTS, SUBJECT_REGISTERS };
-
-static enum transaction_subject subject_of(const struct operation *operation,
-                                           struct transaction *transaction) {
-  const bool has_results = operation->outcome == OUTCOME_OK && operation_output(operation).data;
-  const struct text value = has_results ? operation_output(operation) : operation_input(operation);
-  if (!value.data)
-    return SUBJECT_UNCLEAR;
-  if (transaction_parse(value, has_results, transaction))
-    return strstr(value.data, "append\"") ? SUBJECT_LISTS : SUBJECT_REGISTERS;
-  for (size_t i = 0; i < transaction->count; i++)
-    if (transaction->steps[i].is_append || transaction->steps[i].value.data)
-      return SUBJECT_LISTS;
-  return SUBJECT_UNCLEAR;
-}
-
-bool history_has_lists(const struct history *history) {
+enum model_id history_transaction_model(const struct history *history) {
+  if (model_traits(history->model)->family == TRANSACTION_FAMILY)
+    return model_named(history->model);
   struct transaction transaction = {0};
-  enum transaction_subject subject = SUBJECT_UNCLEAR;
-  bool has_any = false;
-  for (size_t i = 0; i < history->count && subject == SUBJECT_UNCLEAR; i++) {
-    if (!operation_is_transaction(&history->operations[i]))
-      continue;
-    has_any = true;
-    subject = subject_of(&history->operations[i], &transaction);
-  }
+  bool has_write = false, has_registers = false;
+  for (size_t i = 0;
+       i < history->count && !has_write && transaction_read(&history->operations[i], &transaction, NULL) == 0;
+       i++)
+    for (size_t at = 0; at < transaction.count && !has_write; at++) {
+      const struct transaction_step *step = &transaction.steps[at];
+      has_write = step->is_write;
+      has_registers =
+          has_write ? step->replaces : has_registers || (step->value.data && *step->value.data != '[');
+    }
   free(transaction.steps);
-  return has_any && subject != SUBJECT_REGISTERS;
+  return has_registers ? MODEL_RW_REGISTER : MODEL_LIST_APPEND;
 }
 
 /* ---- Levels ---- */
@@ -107,7 +92,7 @@ static const struct operation *find_without_results(const struct history *histor
         transaction_parse(operation_output(operation), true, &transaction))
       continue;
     for (size_t step = 0; step < transaction.count; step++) {
-      has_results |= !transaction.steps[step].is_append && !transaction.steps[step].is_short;
+      has_results |= !transaction.steps[step].is_write && !transaction.steps[step].is_short;
       if (!first && transaction.steps[step].is_short)
         first = operation;
     }
@@ -148,7 +133,7 @@ int history_isolation(const struct history *history, struct consistency *level, 
     return error_set(
         error, ERR_BAD_INPUT,
         "index %" PRIu64
-        ": no read has a result; record [\"r\", key, list], or pass --missing-is-null if all these lists were empty",
+        ": no read has a result; record [\"r\", key, value], or pass --missing-is-null if all these keys were empty",
         bare->invoke_index);
   if (history->unordered_line != 0)
     return error_set(error, ERR_BAD_INPUT,
@@ -228,21 +213,37 @@ static const char *take_step(const char **at, bool has_result, struct transactio
   if (*(*at)++ != '[')
     return "each step of a transaction must be " STEP_FORMS;
   const struct text name = next_item(at);
-  step->is_append = text_equal(name, text_of("\"append\""));
+  step->replaces = text_equal(name, text_of("\"w\"")) || text_equal(name, text_of("\"write\""));
+  step->is_write = step->replaces || text_equal(name, text_of("\"append\""));
   step->key = next_item(at);
   step->value = next_item(at);
   step->is_short = !step->value.data;
   *at = skip_separators(*at);
-  if (!step->is_append && !text_equal(name, text_of("\"r\"")) && !text_equal(name, text_of("\"read\"")))
-    return has_word(" \"w\" \"write\" ", name) ? OF_REGISTERS
-                                               : "each step of a transaction must be " STEP_FORMS;
-  if (*(*at)++ != ']' || !step->key.data || (!step->value.data && step->is_append))
+  if (!step->is_write && !text_equal(name, text_of("\"r\"")) && !text_equal(name, text_of("\"read\"")))
     return "each step of a transaction must be " STEP_FORMS;
-  if (step->is_append)
+  if (*(*at)++ != ']' || !step->key.data || (!step->value.data && step->is_write))
+    return "each step of a transaction must be " STEP_FORMS;
+  if (step->replaces)
+    return spells_null(step->value) ? "a write needs a value other than null" : NULL;
+  if (step->is_write)
     return spells_null(step->value) ? "an append needs an element other than null" : NULL;
   if (!has_result || spells_null(step->value))
     step->value = (struct text){0};
-  return step->value.data && *step->value.data != '[' ? "a read must return a list or null" : NULL;
+  return NULL;
+}
+
+const char *transaction_misfit(const struct transaction *transaction, enum model_id model) {
+  assert(model_table[model].family == TRANSACTION_FAMILY);
+  for (size_t i = 0; i < transaction->count; i++) {
+    const struct transaction_step *step = &transaction->steps[i];
+    if (step->is_write && step->replaces != (model == MODEL_RW_REGISTER))
+      return step->replaces
+                 ? "the model list-append has no step \"w\"; use --model rw-register for a history without appends"
+                 : "the model rw-register has no step \"append\"; use --model list-append for a history without writes";
+    if (model == MODEL_LIST_APPEND && !step->is_write && step->value.data && *step->value.data != '[')
+      return "a read must return a list or null";
+  }
+  return NULL;
 }
 
 const char *transaction_parse(struct text json, bool has_results, struct transaction *transaction) {
@@ -263,9 +264,9 @@ static bool has_appends_of(const struct transaction *whole, const struct transac
   size_t at = 0;
   for (size_t i = 0; i < part->count; i++) {
     const struct transaction_step *wanted = &part->steps[i];
-    bool is_found = !wanted->is_append;
+    bool is_found = !wanted->is_write;
     for (; !is_found && at < whole->count; at++)
-      is_found = whole->steps[at].is_append && canonical_equal(whole->steps[at].key, wanted->key) &&
+      is_found = whole->steps[at].is_write && canonical_equal(whole->steps[at].key, wanted->key) &&
                  canonical_equal(whole->steps[at].value, wanted->value);
     if (!is_found)
       return false;
@@ -289,7 +290,7 @@ struct text transaction_attempted(struct text invoked, struct text completed) {
 const char *transaction_parse_result(struct text input, struct text output, struct transaction *transaction) {
   static const char differs[] =
       "the steps of the ok differ from those of its invocation; an ok must repeat them "
-      "in the same order, with the list that each read returned";
+      "in the same order, with what each read returned";
   const char *problem = transaction_parse(output, true, transaction);
   if (problem || has_no_steps(input) || input.data == output.data)
     return problem;
@@ -299,9 +300,9 @@ const char *transaction_parse_result(struct text input, struct text output, stru
   for (const struct transaction_step *done = transaction->steps;
        done < transaction->steps + transaction->count; done++) {
     struct transaction_step invoked;
-    if (*at == ']' || take_step(&at, false, &invoked) || invoked.is_append != done->is_append ||
-        !canonical_equal(invoked.key, done->key) ||
-        (done->is_append && !canonical_equal(invoked.value, done->value)))
+    if (*at == ']' || take_step(&at, false, &invoked) || invoked.is_write != done->is_write ||
+        invoked.replaces != done->replaces || !canonical_equal(invoked.key, done->key) ||
+        (done->is_write && !canonical_equal(invoked.value, done->value)))
       return differs;
     at = skip_separators(at);
   }
@@ -318,8 +319,8 @@ int transaction_read(const struct operation *operation, struct transaction *tran
   const char *problem = is_ok && output.data ? transaction_parse_result(input, output, transaction)
                                              : transaction_parse(input, false, transaction);
   for (size_t i = 0; !problem && is_ok && !output.data && i < transaction->count; i++)
-    if (!transaction->steps[i].is_append)
-      problem = "the ok has no \"value\"; it must repeat the steps, with the list that each read returned";
+    if (!transaction->steps[i].is_write)
+      problem = "the ok has no \"value\"; it must repeat the steps, with what each read returned";
   if (operation->arguments->key.data)
     problem = "a transaction has its keys in its steps; check each \"key\" as a history of its own, or pass "
               "--member key=" NAME_IGNORED;
@@ -335,13 +336,28 @@ int transaction_read(const struct operation *operation, struct transaction *tran
   return error_set(error, ERR_BAD_INPUT, "index %" PRIu64 ": %s", operation->invoke_index, problem);
 }
 
+int transaction_read_as(const struct operation *operation, enum model_id model,
+                        struct transaction *transaction, struct error *error) {
+  if (transaction_read(operation, transaction, error) != 0)
+    return ERR_BAD_INPUT;
+  const char *problem = transaction_misfit(transaction, model);
+  return problem ? error_set(error, ERR_BAD_INPUT, "index %" PRIu64 ": %s", operation->invoke_index, problem)
+                 : 0;
+}
+
+const char *transaction_step_name(const struct transaction_step *step) {
+  if (!step->is_write)
+    return "r";
+  return step->replaces ? "w" : "append";
+}
+
 void transaction_encode(const struct transaction *transaction, bool has_results, struct bytes *out) {
   bytes_append_u8(out, '[');
   for (size_t i = 0; i < transaction->count; i++) {
     const struct transaction_step *step = &transaction->steps[i];
     const struct text value =
-        step->value.data && (step->is_append || has_results) ? step->value : text_of("null");
-    bytes_append_format(out, "%s[\"%s\",%.*s,%.*s]", i > 0 ? "," : "", step->is_append ? "append" : "r",
+        step->value.data && (step->is_write || has_results) ? step->value : text_of("null");
+    bytes_append_format(out, "%s[\"%s\",%.*s,%.*s]", i > 0 ? "," : "", transaction_step_name(step),
                         (int)step->key.size, step->key.data, (int)value.size, value.data);
   }
   bytes_append_format(out, "]");

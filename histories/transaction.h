@@ -4,6 +4,8 @@
  *   invocation   [["r", 7, null],   ["append", 7, 3]]
  *   completion   [["r", 7, [1, 2]], ["append", 7, 3]]
  *
+ * On registers, a step is ["w", 7, 3] or ["r", 7, 3].
+ *
  * It holds no semantics: the checker and the verifier each implement those on their own. */
 #ifndef ASSAY_HISTORIES_TRANSACTION_H
 #define ASSAY_HISTORIES_TRANSACTION_H
@@ -14,11 +16,11 @@
 
 /* The texts are JSON, and point into the operation's value. */
 struct transaction_step {
-  bool is_append;
+  bool is_write; /* To a list or a register */
+  bool replaces; /* A write to a register */
   bool is_short; /* A read without a third item, such as ["r", 7] */
   struct text key;
-  struct text
-      value; /* The element, or the list that was read. Absent for null, and for a read without result */
+  struct text value; /* What was written or read. Absent for null, and for a read without result */
 };
 
 /* A zeroed struct is empty. It can be filled repeatedly, and the caller frees `steps`. */
@@ -34,8 +36,9 @@ bool is_transaction(struct text json);
  * value. */
 bool operation_is_transaction(const struct operation *operation);
 
-/* Returns true if the history has transactions, unless they are on registers. */
-bool history_has_lists(const struct history *history);
+/* Returns the model of a history of transactions: the one that it names, or else the one of its first write.
+ */
+enum model_id history_transaction_model(const struct history *history);
 
 /* Returns ERR_BAD_INPUT if the history's level is not one of transactions, or needs processes or invocations
  * that the file lacks, or if a set stands for a list. The default is the strongest level that the file
@@ -59,6 +62,13 @@ struct text transaction_attempted(struct text invoked, struct text completed);
  * of the operation. */
 int transaction_read(const struct operation *operation, struct transaction *transaction, struct error *error);
 
+/* Returns NULL, or a static description of a step that the model does not have. */
+const char *transaction_misfit(const struct transaction *transaction, enum model_id model);
+/* Like transaction_read(), but also refuses such a step. */
+int transaction_read_as(const struct operation *operation, enum model_id model,
+                        struct transaction *transaction, struct error *error);
+
+const char *transaction_step_name(const struct transaction_step *step);
 /* Appends the steps as JSON. Without `has_results`, each read has null. */
 void transaction_encode(const struct transaction *transaction, bool has_results, struct bytes *out);
 

@@ -227,12 +227,16 @@ static uint64_t find_node(struct adapter *adapter, struct text json) {
 }
 
 /* Returns NULL if the value of an ok repeats the steps of the call, and otherwise a description. */
-static const char *check_steps(const struct adapter_call *call, struct text value) {
+static const char *check_steps(const struct adapter *adapter, const struct adapter_call *call,
+                               struct text value) {
+  const bool has_registers = model_named(text_of(adapter->options.system->model)) == MODEL_RW_REGISTER;
   struct transaction transaction = {0};
-  const char *problem = transaction_parse_result(call->steps, value, &transaction);
+  const char *problem =
+      transaction_parse_result(call->steps, value, &transaction)
+          ?: transaction_misfit(&transaction, has_registers ? MODEL_RW_REGISTER : MODEL_LIST_APPEND);
   for (size_t i = 0; !problem && i < transaction.count; i++)
     if (transaction.steps[i].is_short)
-      problem = "a read must return a list or null";
+      problem = has_registers ? "a read must return a value or null" : "a read must return a list or null";
   free(transaction.steps);
   return problem;
 }
@@ -262,8 +266,9 @@ static const char *take_answer(struct adapter_program *program, const struct par
   if (!call || call->state != SENT)
     return program->count > 1 ? "\"client\" must name a client with a pending operation"
                               : "each operation must get exactly one response";
-  const char *problem =
-      call->steps.data && types[i].outcome == OUTCOME_OK ? check_steps(call, response->value) : NULL;
+  const char *problem = call->steps.data && types[i].outcome == OUTCOME_OK
+                            ? check_steps(program->adapter, call, response->value)
+                            : NULL;
   if (problem)
     return problem;
   if (!program->answered)

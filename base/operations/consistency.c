@@ -20,7 +20,10 @@ static const struct {
     [CONSISTENCY_BOUNDS] = {"bounds", "within the counter's bounds"},
     [CONSISTENCY_BALANCES] = {"balances", "consistent in its balances"},
     [CONSISTENCY_TOTALS] = {"totals", "consistent in its totals"},
-    [CONSISTENCY_OF_TRANSACTIONS] = {"read-committed", "read committed"},
+    [CONSISTENCY_OF_TRANSACTIONS] = {"read-uncommitted", "read uncommitted"},
+    {"strong-session-read-uncommitted", "read uncommitted in session order"},
+    {"strong-read-uncommitted", "read uncommitted in real time"},
+    {"read-committed", "read committed"},
     {"strong-session-read-committed", "read committed in session order"},
     {"strong-read-committed", "read committed in real time"},
     {"snapshot-isolation", "snapshot isolated"},
@@ -47,7 +50,7 @@ bool consistency_allows_stale_reads(struct consistency consistency) {
   if (!consistency_is_of_transactions(consistency))
     return consistency_is_weak(consistency) && consistency.level != CONSISTENCY_BOUNDS;
   return consistency_order(consistency) != ORDER_OF_TIME ||
-         consistency_isolation(consistency) == ISOLATION_READ_COMMITTED;
+         consistency_isolation(consistency) <= ISOLATION_READ_COMMITTED;
 }
 
 /* Requires a unit, because a bound in the wrong one would pass almost any history. */
@@ -126,7 +129,7 @@ int consistency_check_model(struct consistency consistency, const char *model, s
   if (consistency_is_of_transactions(consistency))
     return error_set(
         error, ERR_BAD_INPUT,
-        "the level %s needs transactions (the model list-append), not %s; use the level linearizable",
+        "the level %s needs transactions (the model list-append or rw-register), not %s; use the level linearizable",
         consistency_name(consistency).text, model);
   if (consistency_is_weak(consistency) && traits->functions && !has_reads(traits))
     return error_set(error, ERR_BAD_INPUT,

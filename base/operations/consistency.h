@@ -23,7 +23,13 @@ enum consistency_level {
 
 /* A level of transactions is an isolation with an order (docs/how-to/check-transactions.md). In both lists,
  * an entry implies those before it. */
-enum isolation { ISOLATION_READ_COMMITTED, ISOLATION_SNAPSHOT, ISOLATION_SERIALIZABLE, ISOLATIONS };
+enum isolation {
+  ISOLATION_READ_UNCOMMITTED,
+  ISOLATION_READ_COMMITTED,
+  ISOLATION_SNAPSHOT,
+  ISOLATION_SERIALIZABLE,
+  ISOLATIONS
+};
 enum transaction_order { ORDER_FREE, ORDER_OF_SESSIONS, ORDER_OF_TIME, TRANSACTION_ORDERS };
 #define TRANSACTION_LEVELS (ISOLATIONS * TRANSACTION_ORDERS)
 
@@ -32,8 +38,8 @@ struct consistency {
   int64_t bound_ns; /* Positive for CONSISTENCY_STALE, and otherwise 0 */
 };
 
-#define ISOLATION_NAMES                                                                                      \
-  "read-committed, snapshot-isolation or serializable, each also after strong-session- or strong-, or "      \
+#define ISOLATION_NAMES                                                                                                   \
+  "read-uncommitted, read-committed, snapshot-isolation or serializable, each also after strong-session- or strong-, or " \
   "strict-serializable"
 #define CONSISTENCY_NAMES                                                                                                     \
   "linearizable, stale:TIME, writes, ordered-sequential or sequential; for sets and counters eventual; for counters bounds; " \

@@ -96,6 +96,8 @@ const struct model_entry model_table[MODEL_COUNT] = {
                     .is_guessable = true},
     [MODEL_LIST_APPEND] = {"list-append", FUNCTIONS({"txn", EFFECT_ANY}), .alias = "txn-list-append",
                            .family = TRANSACTION_FAMILY, .runs = true, .final_reads = {"txn"}},
+    [MODEL_RW_REGISTER] = {"rw-register", FUNCTIONS({"txn", EFFECT_ANY}), .alias = "txn-rw-register",
+                           .family = TRANSACTION_FAMILY, .final_reads = {"txn"}},
 };
 
 /* The first byte decides most comparisons, of which every operation causes hundreds. */
@@ -104,6 +106,8 @@ static bool is_spelled(struct text text, const char *word) {
 }
 
 enum model_id model_named(struct text name) {
+  if (is_spelled(name, LONG_FORK_NAME))
+    return MODEL_RW_REGISTER;
   enum model_id model = 0;
   while (model < MODEL_COUNT && !is_spelled(name, model_table[model].name) &&
          !is_spelled(name, model_table[model].alias))

@@ -56,6 +56,7 @@ enum model_id {
   MODEL_BANK,
   OBJECT_MODEL_COUNT, /* The models before this have independent objects */
   MODEL_LIST_APPEND = OBJECT_MODEL_COUNT,
+  MODEL_RW_REGISTER,
   MODEL_COUNT
 };
 
@@ -120,6 +121,9 @@ extern const struct model_entry model_table[MODEL_COUNT];
 /* The name of every model that a user's program implements. Only the command line can say which program. */
 #define PROGRAM_MODEL_NAME "custom"
 
+/* Jepsen's workload with one write to each key. It selects the model rw-register. */
+#define LONG_FORK_NAME "long-fork"
+
 /* Returns the model with this name or alias, or MODEL_COUNT. */
 enum model_id model_named(struct text name);
 
@@ -144,7 +148,7 @@ bool is_model_error(struct text error);
 bool function_answers(struct text function);
 
 struct model_names {
-  char text[320];
+  char text[400];
 };
 
 /* Returns "fs, register, …" for help and error messages. */

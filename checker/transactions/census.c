@@ -32,7 +32,7 @@ static struct cycle_kind *find_kind(struct cycle_census *census, struct cycle_na
 static void count_cycle(void *context, struct cycle *cycle) {
   struct counting *counting = context;
   cycle_shorten(&counting->whole->lists, cycle);
-  const struct cycle_names names = cycle_names(&counting->whole->lists, cycle);
+  const struct cycle_names names = cycle_names(&counting->whole->lists, cycle, ORDER_FREE);
   if (strcmp(names.phenomenon, "G2-item") == 0 &&
       consistency_isolation(counting->level) != ISOLATION_SERIALIZABLE)
     return;
@@ -126,7 +126,7 @@ static void take_within_keys(struct counting *counting) {
 static void remove_lost_appends(struct dependencies *graph) {
   for (struct edge *edge = graph->edges; graph->is_lost && edge < graph->edges + graph->edge_count; edge++)
     if (((WW | RW | UNSEEN) >> edge->kind & 1) && edge->to < graph->lists.history->count &&
-        graph->is_lost[lists_first_append(&graph->lists, edge->to, graph->lists.steps[edge->step].key)])
+        graph->is_lost[lists_version(&graph->lists, edge->to, graph->lists.steps[edge->step].key)])
       edge->kind = EDGE_REMOVED;
 }
 
@@ -147,7 +147,7 @@ static void take_simple(struct counting *counting, enum transaction_order order)
                         view_of(&counting->rest, consistency_of_transactions(ISOLATION_SERIALIZABLE, order));
   struct view writes = committed;
   writes.kinds &= ~WR;
-  if (!applies(counting, ISOLATION_READ_COMMITTED, order))
+  if (!applies(counting, ISOLATION_READ_UNCOMMITTED, order))
     return;
   take_all(counting, &writes, WW);
   take_all(counting, &committed, WR);
@@ -172,7 +172,7 @@ struct cycle_census cycle_census_take(const struct dependencies *graph, struct c
   counting.rest.edges = xmalloc((graph->edge_count + (size_t)1) * sizeof *graph->edges);
   for (uint32_t i = 0; i < graph->edge_count; i++)
     counting.rest.edges[i] = graph->edges[i];
-  if (consistency_isolation(level) != ISOLATION_READ_COMMITTED) {
+  if (consistency_isolation(level) >= ISOLATION_SNAPSHOT) {
     count_pairs(&counting);
     take_within_keys(&counting);
   }

@@ -68,6 +68,16 @@ struct sorting view_sort(const struct view *view) {
       .view = view,
       .sorting = {.order = xmalloc((view->vertex_count + (size_t)1) * sizeof(uint32_t)),
                   .component = xcalloc(view->vertex_count + (size_t)1, sizeof(uint32_t))}};
+  /* Servers mostly commit in the order of the completions, so that is the best start for writers_separate().
+   */
+  uint32_t *events = history_events(lists->history);
+  for (uint32_t i = 0; i < lists->history->event_count; i++) {
+    const uint32_t transaction = events[i] / 2, commit = (transaction << view->split) + view->split;
+    if (events[i] % 2 == 1 && tarjan.sorting.component[commit] == 0 &&
+        lists->history->operations[transaction].outcome == OUTCOME_OK)
+      sort_from(&tarjan, commit);
+  }
+  free(events);
   for (uint32_t transaction = 0; transaction < lists->history->count; transaction++) {
     const uint32_t commit = view->split ? 2 * transaction + 1 : transaction;
     if (tarjan.sorting.component[commit] == 0 && lists_has_committed(lists, transaction))
@@ -85,14 +95,20 @@ void sorting_free(struct sorting *sorting) {
   *sorting = (struct sorting){0};
 }
 
+static bool forbids_lost_update(const struct dependencies *graph, struct consistency level) {
+  return graph->lost_update != NONE && consistency_isolation(level) >= ISOLATION_SNAPSHOT;
+}
+
 enum guarantee dependencies_decide(const struct dependencies *graph, struct consistency level,
-                                   int64_t budget_ns, struct sorting *sorting) {
+                                   struct search_budget budget, struct sorting *sorting) {
+  assert(graph->lists.allows_dirty_reads == (consistency_isolation(level) == ISOLATION_READ_UNCOMMITTED));
   const struct view view = view_of(graph, level);
   *sorting = view_sort(&view);
-  if (sorting->cyclic_count > 0)
+  if (sorting->cyclic_count > 0 || forbids_lost_update(graph, level))
     return GUARANTEE_FAILS;
-  return view.split ? snapshots_separate(&view, sorting, time_monotonic_ns() + budget_ns, NULL)
-                    : GUARANTEE_HOLDS;
+  const bool may_overlap =
+      view.split || (graph->lists.are_registers && consistency_isolation(level) == ISOLATION_SERIALIZABLE);
+  return may_overlap ? writers_separate(&view, sorting, budget, NULL) : GUARANTEE_HOLDS;
 }
 
 /* ---- A short cycle: breadth first from many vertices. The verdict does not depend on it. ---- */
@@ -199,8 +215,7 @@ static void trace(const struct cycle_search *search, struct cycle *cycle) {
 static uint32_t weigh(const struct dependencies *graph, const struct cycle *cycle) {
   uint32_t weight = 0;
   for (uint32_t i = 0; i < cycle->count; i++)
-    weight +=
-        !edges_are_joinable(graph->lists.steps, &cycle->edges[i], &cycle->edges[(i + 1) % cycle->count]);
+    weight += !edges_are_joinable(&graph->lists, &cycle->edges[i], &cycle->edges[(i + 1) % cycle->count]);
   return weight;
 }
 
@@ -225,7 +240,7 @@ static void search_all(struct cycle_search *search) {
   free(search->reached_in);
 }
 
-struct cycle view_find_cycle(const struct view *view, const struct sorting *sorting) {
+static struct cycle view_find_cycle(const struct view *view, const struct sorting *sorting) {
   assert(sorting->cyclic_count > 0);
   struct cycle_search search = {
       .view = view, .component = sorting->component, .most_depth = NONE, .best_weight = NONE};
@@ -238,6 +253,22 @@ struct cycle view_find_cycle(const struct view *view, const struct sorting *sort
   free(search.queue);
   free(search.current.edges);
   return search.best;
+}
+
+struct cycle dependencies_find_cycle(const struct dependencies *graph, struct consistency level) {
+  struct cycle cycle = {0};
+  if (forbids_lost_update(graph, level)) {
+    const size_t size = 2 * sizeof *cycle.edges;
+    return (struct cycle){memcpy(xmalloc(size), graph->edges + graph->lost_update, size), 2, 2};
+  }
+  const struct view view = view_of(graph, level);
+  struct sorting sorting = view_sort(&view);
+  if (sorting.cyclic_count > 0) {
+    cycle = view_find_cycle(&view, &sorting);
+    cycle_shorten(&graph->lists, &cycle);
+  }
+  sorting_free(&sorting);
+  return cycle;
 }
 
 static void take_cycle(struct cycle_search *search) {

@@ -1,5 +1,6 @@
-/* A cut keeps some steps, and removes the elements of the other appends from every list. An order for the
- * whole history would also explain the cut, so a cut without one proves the whole history invalid. */
+/* A cut keeps some steps, and removes the elements of the other appends from every list, or their reads from
+ * a register. An order for the whole history would also explain the cut, so a cut without one proves the
+ * whole history invalid. */
 #include "checker/transactions/example.h"
 
 #include <string.h>
@@ -7,6 +8,18 @@
 #include "base/containers/ddmin.h"
 
 /* ---- Cutting ---- */
+
+static bool is_kept(const struct lists *lists, const bool *keep, uint32_t step) {
+  return keep[step] && (lists_source(lists, step) == NONE || keep[lists_source(lists, step)]);
+}
+
+/* Keeps the writes that the kept reads of registers show. */
+static bool *keep_sources(const struct lists *lists, bool *keep) {
+  for (uint32_t i = 0; i < lists->step_count; i++)
+    if (keep[i] && lists_source(lists, i) != NONE)
+      keep[lists_source(lists, i)] = true;
+  return keep;
+}
 
 /* Returns the list that a read shows in the cut. */
 static struct text cut_list(struct lists *lists, uint32_t read, const bool *keep, struct history *cut) {
@@ -40,10 +53,10 @@ static void cut_transaction(struct lists *lists, uint32_t number, const bool *ke
   transaction_read(&lists->history->operations[number], &transaction, NULL);
   transaction.count = 0;
   for (uint32_t first = lists->first_step[number], i = first; i < lists->first_step[number + 1]; i++) {
-    if (!keep[i])
+    if (!is_kept(lists, keep, i))
       continue;
     struct transaction_step step = transaction.steps[i - first];
-    if (is_ok && !step.is_append)
+    if (is_ok && !step.is_write && !lists->are_registers)
       step.value = cut_list(lists, i, keep, cut);
     transaction.steps[transaction.count++] = step;
   }
@@ -57,7 +70,7 @@ static void cut_transaction(struct lists *lists, uint32_t number, const bool *ke
 static struct history *make_cut(struct lists *lists, const bool *keep) {
   bool *has_steps = xcalloc(lists->history->count + 1, sizeof *has_steps);
   for (uint32_t i = 0; i < lists->step_count; i++)
-    has_steps[lists->steps[i].transaction] |= keep[i];
+    has_steps[lists->steps[i].transaction] |= is_kept(lists, keep, i);
   struct history *cut = history_subset(lists->history, has_steps, NULL);
   for (uint32_t number = 0, position = 0; number < lists->history->count; number++)
     if (has_steps[number])
@@ -80,7 +93,7 @@ static void involve_step(const struct lists *lists, uint32_t step, struct instan
   instance->keys[lists->steps[step].key] = true;
 }
 
-/* The violation is a flaw, or one of snapshot isolation without a cycle. */
+/* The violation is a flaw, or one without a cycle. */
 static void find_instance(const struct dependencies *graph, struct violation violation,
                           struct instance *instance) {
   if (violation.flaw < FLAW_KINDS) {
@@ -94,8 +107,8 @@ static void find_instance(const struct dependencies *graph, struct violation vio
   }
   const struct view view = view_of(graph, violation.level);
   struct sorting sorting = view_sort(&view);
-  /* This search has ended before, so it needs no deadline. */
-  snapshots_separate(&view, &sorting, INT64_MAX, instance->transactions);
+  /* This search has ended before, so it needs no budget. */
+  writers_separate(&view, &sorting, (struct search_budget){INT64_MAX, UINT64_MAX}, instance->transactions);
   memset(instance->keys, true, graph->lists.key_count);
   sorting_free(&sorting);
 }
@@ -117,7 +130,7 @@ static bool *keep_with_witnesses(const struct lists *lists, struct instance *ins
     if (step->is_append && step->position != NONE)
       keep[lists->keys[step->key].longest] = true;
   }
-  return keep;
+  return keep_sources(lists, keep);
 }
 
 /* ---- Reducing ---- */
@@ -128,18 +141,18 @@ struct reduction {
   bool drops_transactions; /* Otherwise it drops single steps */
   bool *keep, *candidate;
   uint32_t *items; /* The first kept step of each item, and then the number of steps */
-  int64_t deadline_ns;
+  struct search_budget budget;
 };
 
-static bool has_violation(const struct history *history, struct violation violation, int64_t deadline_ns) {
+static bool has_violation(const struct history *history, struct violation violation,
+                          struct search_budget budget) {
   struct dependencies graph;
-  bool has_it = dependencies_make(history, &graph, NULL) == 0;
+  bool has_it = dependencies_make(history, consistency_isolation(violation.level), &graph, NULL) == 0;
   if (has_it && violation.flaw < FLAW_KINDS) {
     has_it = lists_flaw(&graph.lists, violation.flaw)->count > 0;
   } else if (has_it) {
     struct sorting sorting;
-    has_it = dependencies_decide(&graph, violation.level, deadline_ns - time_monotonic_ns(), &sorting) ==
-             GUARANTEE_FAILS;
+    has_it = dependencies_decide(&graph, violation.level, budget, &sorting) == GUARANTEE_FAILS;
     sorting_free(&sorting);
   }
   dependencies_free(&graph);
@@ -160,13 +173,13 @@ static uint32_t list_items(void *context) {
 
 static bool drop_items(void *context, uint32_t first, uint32_t end) {
   struct reduction *reduction = context;
-  if (time_monotonic_ns() > reduction->deadline_ns)
+  if (time_monotonic_ns() > reduction->budget.deadline_ns)
     return false;
   memcpy(reduction->candidate, reduction->keep, reduction->lists.step_count);
   memset(reduction->candidate + reduction->items[first], false,
          reduction->items[end] - reduction->items[first]);
   struct history *cut = make_cut(&reduction->lists, reduction->candidate);
-  const bool is_enough = has_violation(cut, reduction->violation, reduction->deadline_ns);
+  const bool is_enough = has_violation(cut, reduction->violation, reduction->budget);
   history_free(cut);
   if (is_enough)
     memcpy(reduction->keep, reduction->candidate, reduction->lists.step_count);
@@ -175,10 +188,10 @@ static bool drop_items(void *context, uint32_t first, uint32_t end) {
 
 /* Frees `cut` and returns a smaller one. */
 static struct history *reduce(struct history *cut, struct violation violation, bool drops_transactions,
-                              int64_t deadline_ns) {
+                              struct search_budget budget) {
   struct reduction reduction = {
-      .violation = violation, .drops_transactions = drops_transactions, .deadline_ns = deadline_ns};
-  lists_read(cut, &reduction.lists, NULL);
+      .violation = violation, .drops_transactions = drops_transactions, .budget = budget};
+  lists_read(cut, consistency_isolation(violation.level), &reduction.lists, NULL);
   const size_t count = reduction.lists.step_count + (size_t)1;
   reduction.keep = memset(xmalloc(count), true, count);
   reduction.candidate = xmalloc(count);
@@ -212,11 +225,11 @@ static bool *keep_instance(const struct dependencies *graph, struct violation vi
 }
 
 static struct history *cut_instance(struct dependencies *graph, struct violation violation,
-                                    int64_t deadline_ns) {
+                                    struct search_budget budget) {
   bool *keep = keep_instance(graph, violation);
   struct history *cut = make_cut(&graph->lists, keep);
   free(keep);
-  return reduce(reduce(cut, violation, true, deadline_ns), violation, false, deadline_ns);
+  return reduce(reduce(cut, violation, true, budget), violation, false, budget);
 }
 
 /* ---- Cycles. Their steps are known, and dropping more could leave another kind of violation. ---- */
@@ -233,7 +246,9 @@ static uint32_t find_witness(const struct lists *lists, const bool *keep, uint32
   uint32_t best = NONE;
   for (uint32_t i = groups->first[shown->key]; i < groups->first[shown->key + 1]; i++) {
     const uint32_t read = groups->items[i];
-    if (lists->steps[read].is_append || lists->steps[read].position <= shown->position)
+    if (lists->steps[read].is_append ||
+        (lists->are_registers ? lists_source(lists, read) != append
+                              : lists->steps[read].position <= shown->position))
       continue;
     if (keep[read])
       return read;
@@ -258,28 +273,36 @@ static void keep_commit(const struct lists *lists, uint32_t transaction, bool *k
   keep[best == NONE ? lists->seen_by[transaction] : best] = true;
 }
 
+/* Keeps the steps that an EDGE_WW, EDGE_WR or EDGE_RW is about. */
+static void keep_edge(const struct lists *lists, const struct edge *edge, bool *keep) {
+  const uint32_t key = lists->steps[edge->step].key, source = lists_source(lists, edge->step);
+  const uint32_t append = lists_version(lists, edge->kind == EDGE_RW ? edge->to : edge->from, key);
+  assert(append != NONE);
+  keep[edge->step] = keep[edge->kind == EDGE_WR && source != NONE ? source : append] = true;
+  if (edge->kind == EDGE_RW && source != NONE)
+    keep[lists_find_read(lists, edge->to, source)] = true;
+  if (edge->kind == EDGE_WR && lists->allows_dirty_reads)
+    keep[lists_version(lists, edge->to, key)] = true;
+}
+
 static bool *keep_cycle(const struct lists *lists, const struct cycle *cycle) {
   bool *keep = xcalloc(lists->step_count + (size_t)1, sizeof *keep);
   const struct edge *const end = cycle->edges + cycle->count;
   for (const struct edge *edge = cycle->edges; edge < end; edge++)
-    if (edge->kind <= EDGE_RW) {
-      const uint32_t append = lists_first_append(lists, edge->kind == EDGE_RW ? edge->to : edge->from,
-                                                 lists->steps[edge->step].key);
-      assert(append != NONE);
-      keep[edge->step] = keep[append] = true;
-    }
+    if (edge->kind <= EDGE_RW)
+      keep_edge(lists, edge, keep);
   for (const struct edge *edge = cycle->edges; edge < end; edge++)
     if (edge->kind == EDGE_WW) {
       const uint32_t read = find_witness(lists, keep, edge->step);
-      keep[read != NONE ? read
-                        : find_witness(lists, keep,
-                                       lists_first_append(lists, edge->from, lists->steps[edge->step].key))] =
+      keep[read != NONE
+               ? read
+               : find_witness(lists, keep, lists_version(lists, edge->from, lists->steps[edge->step].key))] =
           true;
     }
   for (const struct edge *edge = cycle->edges; edge < end; edge++)
     if (lists->history->operations[edge->from].outcome == OUTCOME_INFO)
       keep_commit(lists, edge->from, keep);
-  return keep;
+  return keep_sources(lists, keep);
 }
 
 /* Returns the cycle with the numbers that its steps and transactions have in the cut. */
@@ -305,11 +328,13 @@ static struct cycle renumber(const struct lists *lists, const bool *keep, const 
 /* Makes the cut the counterexample, and returns its graph. */
 static struct dependencies adopt(struct history *cut, struct check_result *result) {
   struct dependencies graph;
-  cut->model = text_of(model_table[MODEL_LIST_APPEND].name);
+  const struct text initial = history_initial(cut);
   cut->header = (struct text){0};
   cut->conventions.consistency = result->consistency;
   result->counterexample = cut;
-  dependencies_make(cut, &graph, NULL);
+  if (!spells_null(initial))
+    history_rewrite_header(cut, initial);
+  dependencies_make(cut, consistency_isolation(result->consistency), &graph, NULL);
   return graph;
 }
 
@@ -317,40 +342,32 @@ void example_of_cycle(struct dependencies *graph, const struct cycle *cycle, str
   bool *keep = keep_cycle(&graph->lists, cycle);
   struct dependencies small = adopt(make_cut(&graph->lists, keep), result);
   const struct cycle own = renumber(&graph->lists, keep, &small.lists, cycle);
-  example_describe_cycle(&small, &own, false, result);
+  example_describe_cycle(&small, &own, (struct cycle_remarks){0}, result);
   free(own.edges);
   free(keep);
   dependencies_free(&small);
 }
 
-/* Returns a shortened cycle, or an empty one. */
-static struct cycle find_cycle(const struct dependencies *graph, struct consistency level) {
-  const struct view view = view_of(graph, level);
-  struct sorting sorting = view_sort(&view);
-  struct cycle cycle = {0};
-  if (sorting.cyclic_count > 0) {
-    cycle = view_find_cycle(&view, &sorting);
-    cycle_shorten(&graph->lists, &cycle);
-  }
-  sorting_free(&sorting);
-  return cycle;
-}
-
-void example_make(struct dependencies *graph, struct violation violation, int64_t deadline_ns,
+void example_make(struct dependencies *graph, struct violation violation, struct search_budget budget,
                   struct check_result *result) {
-  struct cycle cycle = violation.flaw == FLAW_KINDS ? find_cycle(graph, violation.level) : (struct cycle){0};
+  struct cycle cycle =
+      violation.flaw == FLAW_KINDS ? dependencies_find_cycle(graph, violation.level) : (struct cycle){0};
   if (cycle.count > 0) {
     example_of_cycle(graph, &cycle, result);
     free(cycle.edges);
     return;
   }
-  struct dependencies small = adopt(cut_instance(graph, violation, deadline_ns), result);
+  struct dependencies small = adopt(cut_instance(graph, violation, budget), result);
   if (violation.flaw < FLAW_KINDS) {
     example_describe_flaw(&small.lists, violation.flaw, result);
+  } else if (small.lists.are_registers) {
+    example_describe_cases(&small, violation.level,
+                           (struct search_budget){time_monotonic_ns() + WEAKER_BUDGET_NS, budget.bytes},
+                           result);
   } else { /* Whatever violates snapshot isolation is not serializable. */
-    cycle = find_cycle(
+    cycle = dependencies_find_cycle(
         &small, consistency_of_transactions(ISOLATION_SERIALIZABLE, consistency_order(violation.level)));
-    example_describe_cycle(&small, &cycle, true, result);
+    example_describe_cycle(&small, &cycle, (struct cycle_remarks){.is_overlap = true}, result);
   }
   free(cycle.edges);
   dependencies_free(&small);

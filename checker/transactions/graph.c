@@ -2,15 +2,38 @@
 
 #include <string.h>
 
-static void add_edge(struct dependencies *graph, uint32_t from, uint32_t to, enum edge_kind kind,
-                     uint32_t step) {
+void dependencies_link(struct dependencies *graph, uint32_t from, uint32_t to, enum edge_kind kind,
+                       uint32_t step) {
   if (from == to || from == NONE || to == NONE)
     return;
   ARRAY_MAKE_ROOM(graph->edges, graph->edge_count, graph->edge_capacity);
   graph->edges[graph->edge_count++] = (struct edge){from, to, step & ((1u << STEP_BITS) - 1), kind & 7};
 }
 
-/* ---- The dependencies within one key ---- */
+void dependencies_index(struct dependencies *graph) {
+  groups_free(&graph->incoming);
+  for (groups_begin(&graph->incoming, graph->node_count); groups_next_pass(&graph->incoming);)
+    for (uint32_t i = 0; i < graph->edge_count; i++)
+      groups_add(&graph->incoming, graph->edges[i].to, i);
+}
+
+void dependencies_begin_chain(struct dependencies *graph, uint32_t write) {
+  const uint32_t at = graph->member_count;
+  ARRAY_MAKE_ROOM(graph->chains, graph->chain_count, graph->chain_capacity);
+  graph->chains[graph->chain_count++] = (struct write_chain){graph->lists.steps[write].key, at, at, at};
+  dependencies_extend_chain(graph, write);
+}
+
+void dependencies_extend_chain(struct dependencies *graph, uint32_t step) {
+  struct write_chain *chain = &graph->chains[graph->chain_count - 1];
+  assert(!graph->lists.steps[step].is_append || chain->readers == chain->end);
+  ARRAY_MAKE_ROOM(graph->members, graph->member_count, graph->member_capacity);
+  graph->members[graph->member_count++] = graph->lists.steps[step].transaction;
+  chain->readers += graph->lists.steps[step].is_append;
+  chain->end++;
+}
+
+/* ---- The dependencies within one list ---- */
 
 /* The steps of one committed transaction on the key, in their order. */
 struct visit {
@@ -122,7 +145,7 @@ static uint32_t check_read(struct key_order *order, uint32_t read, uint32_t earl
     add_flaw(order, FLAW_FUTURE_READ, read, later, NONE);
   while (writer_at(order, length - 1) == steps[read].transaction)
     length--;
-  if (length > 0 && !order->is_final[length - 1])
+  if (length > 0 && !order->is_final[length - 1] && !order->lists->allows_dirty_reads)
     add_flaw(order, FLAW_INTERMEDIATE_READ, read, order->appends[length - 1], NONE);
   return writer_at(order, length - 1);
 }
@@ -134,16 +157,17 @@ static void precede_unseen(struct key_order *order, uint32_t read, bool appends)
   struct dependencies *graph = order->graph;
   const struct list_step *steps = order->lists->steps;
   const uint32_t reader = steps[read].transaction;
-  add_edge(graph, reader, order->updater, EDGE_RW, read);
+  dependencies_link(graph, reader, order->updater, EDGE_RW, read);
   if (order->first_unseen == graph->unseen_count || (appends && reader != order->updater))
     return;
   if (order->end_node == NONE) {
     order->end_node = graph->node_count++;
     for (uint32_t i = order->first_unseen; i < graph->unseen_count; i++)
       if (steps[graph->unseen[i]].transaction != order->updater)
-        add_edge(graph, order->end_node, steps[graph->unseen[i]].transaction, EDGE_UNSEEN, graph->unseen[i]);
+        dependencies_link(graph, order->end_node, steps[graph->unseen[i]].transaction, EDGE_UNSEEN,
+                          graph->unseen[i]);
   }
-  add_edge(graph, reader, order->end_node, EDGE_RW, read);
+  dependencies_link(graph, reader, order->end_node, EDGE_RW, read);
 }
 
 static bool appends_unseen(const struct key_order *order, const struct visit *visit) {
@@ -172,9 +196,11 @@ static void link_reads(struct key_order *order, const struct visit *visit) {
       later = next_append(order, visit, step + 1);
       continue;
     }
-    add_edge(order->graph, check_read(order, *step, earlier, later), visit->transaction, EDGE_WR, *step);
+    const uint32_t writer = check_read(order, *step, earlier, later);
+    if (!order->lists->allows_dirty_reads || earlier != NONE)
+      dependencies_link(order->graph, writer, visit->transaction, EDGE_WR, *step);
     if (read->position < order->length)
-      add_edge(order->graph, visit->transaction, writer_at(order, read->position), EDGE_RW, *step);
+      dependencies_link(order->graph, visit->transaction, writer_at(order, read->position), EDGE_RW, *step);
     else
       precede_unseen(order, *step, appends);
   }
@@ -212,11 +238,11 @@ static void link_key(struct key_order *order) {
   for (struct visit visit = {0}; next_visit(order, &visit);)
     check_appends(order, &visit);
   for (uint32_t position = 1; position < order->length; position++)
-    add_edge(graph, writer_at(order, position - 1), writer_at(order, position), EDGE_WW,
-             order->appends[position]);
+    dependencies_link(graph, writer_at(order, position - 1), writer_at(order, position), EDGE_WW,
+                      order->appends[position]);
   for (uint32_t i = order->first_unseen; i < graph->unseen_count; i++)
-    add_edge(graph, writer_at(order, order->length - 1), order->lists->steps[graph->unseen[i]].transaction,
-             EDGE_WW, graph->unseen[i]);
+    dependencies_link(graph, writer_at(order, order->length - 1),
+                      order->lists->steps[graph->unseen[i]].transaction, EDGE_WW, graph->unseen[i]);
   order->updater = find_updater(order);
   for (struct visit visit = {0}; next_visit(order, &visit);)
     link_reads(order, &visit);
@@ -244,6 +270,8 @@ static void link_keys(struct dependencies *graph) {
     if (!order.key->is_broken)
       link_key(&order);
   }
+  for (uint32_t i = 0; i < graph->unseen_count; i++)
+    dependencies_begin_chain(graph, graph->unseen[i]);
   free(order.appends);
   free(order.is_final);
 }
@@ -257,7 +285,7 @@ static void link_sessions(struct dependencies *graph) {
     if (!lists_has_committed(&graph->lists, transaction))
       continue;
     uint32_t *previous = key_table_place(&latest, (uint64_t)history->operations[transaction].process);
-    add_edge(graph, *previous, transaction, EDGE_SESSION, 0);
+    dependencies_link(graph, *previous, transaction, EDGE_SESSION, 0);
     if (history->operations[transaction].outcome == OUTCOME_OK)
       *previous = transaction;
   }
@@ -272,32 +300,34 @@ static void link_times(struct dependencies *graph) {
   for (uint32_t i = 0; i < history->event_count; i++) {
     const uint32_t transaction = events[i] / 2;
     if (events[i] % 2 == 0 && lists_has_committed(&graph->lists, transaction)) {
-      add_edge(graph, moment, transaction, EDGE_TIME, 0);
+      dependencies_link(graph, moment, transaction, EDGE_TIME, 0);
       is_in_use = true;
     } else if (history->operations[transaction].outcome == OUTCOME_OK) {
       if (is_in_use) {
-        add_edge(graph, moment, graph->node_count, EDGE_TIME, 0);
+        dependencies_link(graph, moment, graph->node_count, EDGE_TIME, 0);
         moment = graph->node_count++;
       }
-      add_edge(graph, transaction, moment, EDGE_TIME, 0);
+      dependencies_link(graph, transaction, moment, EDGE_TIME, 0);
       is_in_use = false;
     }
   }
   free(events);
 }
 
-int dependencies_make(const struct history *history, struct dependencies *graph, struct error *error) {
-  *graph = (struct dependencies){.node_count = (uint32_t)history->count};
-  const int status = lists_read(history, &graph->lists, error);
+int dependencies_make(const struct history *history, enum isolation isolation, struct dependencies *graph,
+                      struct error *error) {
+  *graph = (struct dependencies){.node_count = (uint32_t)history->count, .lost_update = NONE};
+  const int status = lists_read(history, isolation, &graph->lists, error);
   if (status != 0)
     return status;
-  link_keys(graph);
+  if (graph->lists.are_registers)
+    dependencies_link_registers(graph);
+  else
+    link_keys(graph);
   link_sessions(graph);
   if (history_records_order(history, ORDER_OF_TIME))
     link_times(graph);
-  for (groups_begin(&graph->incoming, graph->node_count); groups_next_pass(&graph->incoming);)
-    for (uint32_t i = 0; i < graph->edge_count; i++)
-      groups_add(&graph->incoming, graph->edges[i].to, i);
+  dependencies_index(graph);
   return 0;
 }
 
@@ -306,6 +336,8 @@ void dependencies_free(struct dependencies *graph) {
   free(graph->edges);
   free(graph->unseen);
   free(graph->is_lost);
+  free(graph->chains);
+  free(graph->members);
   groups_free(&graph->incoming);
 }
 
@@ -315,7 +347,7 @@ struct view view_of(const struct dependencies *graph, struct consistency level) 
   struct view view = {.graph = graph,
                       .kinds = 1u << EDGE_WW | 1u << EDGE_WR | of_order[consistency_order(level)],
                       .split = consistency_isolation(level) == ISOLATION_SNAPSHOT};
-  if (consistency_isolation(level) != ISOLATION_READ_COMMITTED)
+  if (consistency_isolation(level) >= ISOLATION_SNAPSHOT)
     view.kinds |= 1u << EDGE_RW | 1u << EDGE_UNSEEN;
   view.vertex_count = graph->node_count << view.split;
   return view;

@@ -24,6 +24,14 @@ struct edge {
   uint32_t kind : 32 - STEP_BITS;
 };
 
+/* Writers of a key that must follow each other directly, because each has read the one before it. An append
+ * that no read shows is a chain by itself. */
+struct write_chain {
+  uint32_t key;
+  uint32_t begin, readers,
+      end; /* Indexes in the graph's `members`: the writers, and then the readers of the last one */
+};
+
 struct dependencies {
   struct lists lists;
   struct edge *edges;
@@ -33,12 +41,29 @@ struct dependencies {
    */
   uint32_t *unseen;
   uint32_t unseen_count, unseen_capacity;
-  bool *is_lost; /* For each step: true if it counts as a FLAW_LOST_APPEND; NULL if none does */
+  bool *is_lost;              /* For each step: true if it counts as a FLAW_LOST_APPEND; NULL if none does */
+  struct write_chain *chains; /* Grouped by key */
+  uint32_t *members;          /* Transactions */
+  uint32_t chain_count, chain_capacity, member_count, member_capacity;
+  uint32_t lost_update; /* The first of two edges between transactions that updated the same value of a
+                           register, or NONE */
 };
 
-/* Fails like lists_read(). Broken keys get no edges. Free `graph` in any case. */
-int dependencies_make(const struct history *history, struct dependencies *graph, struct error *error);
+/* Fails like lists_read(). Broken keys get no edges. The graph serves either read uncommitted or all other
+ * isolations. Free `graph` in any case. */
+int dependencies_make(const struct history *history, enum isolation isolation, struct dependencies *graph,
+                      struct error *error);
 void dependencies_free(struct dependencies *graph);
+
+/* Adds an edge, unless it is a loop or has an end that is NONE. Views have it after dependencies_index(). */
+void dependencies_link(struct dependencies *graph, uint32_t from, uint32_t to, enum edge_kind kind,
+                       uint32_t step);
+void dependencies_index(struct dependencies *graph);
+/* These take a step. The writes of a chain must come before its reads. */
+void dependencies_begin_chain(struct dependencies *graph, uint32_t write);
+void dependencies_extend_chain(struct dependencies *graph, uint32_t step);
+/* Adds the flaws, edges and chains of all keys (registers.c). */
+void dependencies_link_registers(struct dependencies *graph);
 
 /* The graph as one level sees it. For snapshot isolation, node n is split into the vertices 2n, where it
  * takes its snapshot, and 2n + 1, where it commits (Cerone and Gotsman, "Analysing snapshot isolation",
@@ -98,9 +123,9 @@ struct cycle {
   uint32_t count, capacity;
 };
 
-/* Returns a short cycle, if possible one with a single EDGE_RW. There must be one. The caller frees `edges`.
- */
-struct cycle view_find_cycle(const struct view *view, const struct sorting *sorting);
+/* Returns a shortened cycle that the level forbids, if possible one with a single EDGE_RW, or an empty one.
+ * The caller frees `edges`. */
+struct cycle dependencies_find_cycle(const struct dependencies *graph, struct consistency level);
 
 /* The cycles to look for. Each goes through an edge of the kinds `first`, and otherwise through those of
  * `others`. */
@@ -120,16 +145,22 @@ struct cycle_query {
 void view_find_cycles(const struct view *view, const struct sorting *sorting,
                       const struct cycle_query *query);
 
-/* Decides a level, without regard to the flaws. If it holds, `sorting` is an order for it. The budget is only
- * for the search of snapshot isolation. Free `sorting` in any case. */
+/* The limits of writers_separate(). */
+struct search_budget {
+  int64_t deadline_ns;
+  uint64_t bytes;
+};
+
+/* Decides a level, without regard to the flaws. If it holds, `sorting` is an order for it. Free `sorting` in
+ * any case. */
 enum guarantee dependencies_decide(const struct dependencies *graph, struct consistency level,
-                                   int64_t budget_ns, struct sorting *sorting);
+                                   struct search_budget budget, struct sorting *sorting);
 
-/* ---- Snapshot isolation (snapshots.c) ---- */
+/* ---- The order of the writers (writers.c) ---- */
 
-/* Rearranges a topological order of a split view so that the writers of a key never overlap. If that is
- * impossible, sets `involved`, unless it is NULL, for the transactions that show it. */
-enum guarantee snapshots_separate(const struct view *view, struct sorting *sorting, int64_t deadline_ns,
-                                  bool *involved);
+/* Rearranges a topological order so that the chains of a key never overlap. If that is impossible, sets
+ * `involved`, unless it is NULL, for the transactions that show it. */
+enum guarantee writers_separate(const struct view *view, struct sorting *sorting, struct search_budget budget,
+                                bool *involved);
 
 #endif

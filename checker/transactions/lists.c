@@ -11,6 +11,7 @@
 /* An integer of at most this many digits is its own number. Other values are numbered from SMALL_END. */
 #define SMALL_DIGITS 9
 #define SMALL_END 1000000000u
+#define NULL_NUMBER NONE
 /* Fewer reads than this may all have gone to one side of a partition. */
 #define CONFIRMING_READS 5u
 
@@ -71,9 +72,19 @@ uint32_t lists_find_append(const struct lists *lists, uint32_t key, uint32_t ele
   return at < count && lists->steps[appends[at]].value == element ? appends[at] : NONE;
 }
 
-uint32_t lists_first_append(const struct lists *lists, uint32_t transaction, uint32_t key) {
-  for (uint32_t i = lists->first_step[transaction]; i < lists->first_step[transaction + 1]; i++)
+uint32_t lists_version(const struct lists *lists, uint32_t transaction, uint32_t key) {
+  uint32_t found = NONE;
+  for (uint32_t i = lists->first_step[transaction];
+       i < lists->first_step[transaction + 1] && (found == NONE || lists->are_registers); i++)
     if (lists->steps[i].is_append && lists->steps[i].key == key)
+      found = i;
+  return found;
+}
+
+uint32_t lists_find_read(const struct lists *lists, uint32_t transaction, uint32_t write) {
+  assert(write != NONE);
+  for (uint32_t i = lists->first_step[transaction]; i < lists->first_step[transaction + 1]; i++)
+    if (lists_source(lists, i) == write)
       return i;
   return NONE;
 }
@@ -96,12 +107,12 @@ static void add_step(struct lists *lists, struct key_table *keys, uint32_t trans
   if (*key == NONE)
     *key = lists->key_count++;
   uint32_t value = 0;
-  if (step->is_append)
-    value = number_of(lists, step->value);
+  if (step->is_write || lists->are_registers)
+    value = step->value.data ? number_of(lists, step->value) : NULL_NUMBER;
   else if (step->value.data)
     value = (uint32_t)(step->value.data - operation_output(&lists->history->operations[transaction]).data);
   lists->steps[lists->step_count++] =
-      (struct list_step){transaction, *key & INT32_MAX, step->is_append, value, NONE};
+      (struct list_step){transaction, *key & INT32_MAX, step->is_write, value, NONE};
 }
 
 static int read_steps(struct lists *lists, struct error *error) {
@@ -112,7 +123,9 @@ static int read_steps(struct lists *lists, struct error *error) {
   int status = 0;
   key_table_announce(&keys, 0, history->count, (uint32_t)history->count);
   for (uint32_t number = 0; number < history->count && status == 0; number++) {
-    status = transaction_read(&history->operations[number], &transaction, error);
+    status = transaction_read_as(&history->operations[number],
+                                 lists->are_registers ? MODEL_RW_REGISTER : MODEL_LIST_APPEND, &transaction,
+                                 error);
     if (status == 0 && lists->step_count + transaction.count >= (size_t)1 << STEP_BITS)
       status = error_set(error, ERR_BAD_INPUT, "a history can have at most %u steps; split it",
                          (1u << STEP_BITS) - 1);
@@ -150,12 +163,24 @@ static int sort_appends(struct lists *lists, uint32_t key, struct error *error) 
     const struct step_words words = lists_step_words(lists, appends[i]);
     return error_set(
         error, ERR_BAD_INPUT,
-        "index %" PRIu64 ": the element %s is appended to key %s again, as in index %" PRIu64
-        "; an element must be unique within its key, so give each append a new one, even a retry",
+        lists->are_registers
+            ? "index %" PRIu64 ": the value %s is written to key %s again, as in index %" PRIu64
+              "; a value must be unique within its key, so give each write a new one, even a retry"
+            : "index %" PRIu64 ": the element %s is appended to key %s again, as in index %" PRIu64
+              "; an element must be unique within its key, so give each append a new one, even a retry",
         lists->history->operations[other->transaction].invoke_index, words.element.text, words.key.text,
         lists->history->operations[one->transaction].invoke_index);
   }
-  return 0;
+  const uint32_t reset = lists_find_append(lists, key, lists->initial);
+  if (reset == NONE)
+    return 0;
+  const struct step_words words = lists_step_words(lists, reset);
+  return error_set(
+      error, ERR_BAD_INPUT,
+      "index %" PRIu64
+      ": the initial value %s is written to key %s; a value must be unique within its key, so write another one, or omit the initial value",
+      lists->history->operations[lists->steps[reset].transaction].invoke_index, words.element.text,
+      words.key.text);
 }
 
 /* ---- The order of a list ---- */
@@ -183,7 +208,7 @@ struct longest_list {
   bool has_returned; /* That read or a later one shows an element that it had replaced */
 };
 
-static void break_key(struct lists *lists, enum flaw_kind kind, struct flaw flaw) {
+void lists_break_key(struct lists *lists, enum flaw_kind kind, struct flaw flaw) {
   lists->keys[lists->steps[flaw.read].key].is_broken = true;
   lists_add_flaw(lists, kind, flaw);
 }
@@ -192,22 +217,38 @@ static void break_key(struct lists *lists, enum flaw_kind kind, struct flaw flaw
 static uint32_t observe(struct lists *lists, uint32_t read, const struct list_elements *element) {
   const uint32_t append = lists_find_append(lists, lists->steps[read].key, element->number);
   if (append == NONE) {
-    break_key(lists, FLAW_GARBAGE, (struct flaw){0, read, NONE, NONE, NONE, element->json});
+    lists_break_key(lists, FLAW_GARBAGE, (struct flaw){0, read, NONE, NONE, NONE, element->json});
     return NONE;
   }
+  if (lists->allows_dirty_reads)
+    return append;
   const uint32_t writer = lists->steps[append].transaction;
   if (lists->seen_by[writer] == NONE)
     lists->seen_by[writer] = read;
   if (lists->history->operations[writer].outcome == OUTCOME_FAIL)
-    break_key(lists, FLAW_ABORTED_READ, (struct flaw){0, read, append, NONE, NONE, {0}});
+    lists_break_key(lists, FLAW_ABORTED_READ, (struct flaw){0, read, append, NONE, NONE, {0}});
   return append;
+}
+
+/* Like lists_next_element(), but skips the dirty elements if they are allowed. */
+static inline bool next_relevant(struct lists *lists, uint32_t read, struct list_elements *element) {
+  while (lists_next_element(lists, element)) {
+    const uint32_t append =
+        lists->allows_dirty_reads ? lists_find_append(lists, lists->steps[read].key, element->number) : NONE;
+    if (append == NONE || lists_has_committed(lists, lists->steps[append].transaction))
+      return true;
+    if (lists->shown_by[append] == read + 1)
+      lists_break_key(lists, FLAW_DUPLICATE, (struct flaw){0, read, append, NONE, NONE, {0}});
+    lists->shown_by[append] = read + 1;
+  }
+  return false;
 }
 
 static void extend(struct lists *lists, struct longest_list *longest, uint32_t read,
                    const struct list_elements *element) {
   const uint32_t append = observe(lists, read, element);
   if (append != NONE && lists->steps[append].position != NONE)
-    break_key(lists, FLAW_DUPLICATE, (struct flaw){0, read, append, NONE, NONE, {0}});
+    lists_break_key(lists, FLAW_DUPLICATE, (struct flaw){0, read, append, NONE, NONE, {0}});
   else if (append != NONE)
     lists->steps[append].position = longest->count;
   if (longest->count == longest->capacity) {
@@ -234,7 +275,7 @@ static void diverge(struct lists *lists, struct longest_list *longest, uint32_t 
     longest->divergence =
         (struct flaw){1, read, append, lists->keys[lists->steps[read].key].longest, expected, {0}};
   note_return(lists, longest, append);
-  while (lists_next_element(lists, element))
+  while (next_relevant(lists, read, element))
     note_return(lists, longest, observe(lists, read, element));
 }
 
@@ -263,13 +304,19 @@ static void add_divergence(struct lists *lists, const struct longest_list *longe
       flaw.other_append = longest->appends[at];
       kind = FLAW_ROLLBACK;
     }
-  break_key(lists, kind, flaw);
+  lists_break_key(lists, kind, flaw);
 }
 
 static void compare_read(struct lists *lists, struct longest_list *longest, uint32_t read) {
+  if (lists->are_registers) {
+    if (lists->steps[read].value != lists->initial)
+      lists->steps[read].position =
+          observe(lists, read, &(struct list_elements){.number = lists->steps[read].value});
+    return;
+  }
   struct list_elements element = lists_elements(lists, read);
   uint32_t length = 0;
-  for (; lists_next_element(lists, &element); length++)
+  for (; next_relevant(lists, read, &element); length++)
     if (length == longest->count) {
       extend(lists, longest, read, &element);
     } else if (longest->elements[length] != element.number) {
@@ -281,15 +328,22 @@ static void compare_read(struct lists *lists, struct longest_list *longest, uint
   lists->steps[read].position = length;
 }
 
-int lists_read(const struct history *history, struct lists *lists, struct error *error) {
+int lists_read(const struct history *history, enum isolation isolation, struct lists *lists,
+               struct error *error) {
   const size_t size = (history->count + 1) * sizeof(uint32_t);
   *lists = (struct lists){.history = history,
+                          .are_registers = history_transaction_model(history) == MODEL_RW_REGISTER,
+                          .allows_dirty_reads = isolation == ISOLATION_READ_UNCOMMITTED,
                           .first_step = xcalloc(1, size),
                           .seen_by = memset(xmalloc(size), 0xFF, size),
                           .names = history_new()};
   int status = read_steps(lists, error);
   if (status != 0)
     return status;
+  const struct text initial = history_initial(history);
+  lists->initial = spells_null(initial) ? NULL_NUMBER : number_of(lists, initial);
+  lists->shown_by =
+      xcalloc(lists->allows_dirty_reads ? lists->step_count + (size_t)1 : 1, sizeof *lists->shown_by);
   group_steps(lists);
   lists->keys = xmalloc((lists->key_count + (size_t)1) * sizeof *lists->keys);
   struct longest_list longest = {0};
@@ -314,6 +368,7 @@ void lists_free(struct lists *lists) {
   free(lists->steps);
   free(lists->first_step);
   free(lists->seen_by);
+  free(lists->shown_by);
   free(lists->keys);
   groups_free(&lists->steps_of_key);
   groups_free(&lists->appends_of_key);

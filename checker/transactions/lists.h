@@ -1,5 +1,7 @@
 /* lists.h: the steps of all transactions, and the order of each list as the reads show it.
  *
+ * A register is stored like a list: a write is an append, and a read shows only the last element.
+ *
  * A transaction's number is its position in the history. */
 #ifndef ASSAY_CHECKER_TRANSACTIONS_LISTS_H
 #define ASSAY_CHECKER_TRANSACTIONS_LISTS_H
@@ -15,9 +17,10 @@ struct list_step {
   uint32_t key : 31;
   uint32_t is_append : 1;
   /* For an append, the number of its element. For a read, the offset of its list in the operation's result,
-   * or 0 for null. */
+   * or 0 for null; for a read of a register, the number of its value. */
   uint32_t value;
-  /* For an append, its index in the list, or NONE if no read shows it. For a read, the length of the list. */
+  /* For an append, its index in the list, or NONE if no read shows it. For a read, the length of the list;
+   * for a read of a register, the write that it shows, or NONE. */
   uint32_t position;
 };
 
@@ -56,6 +59,11 @@ struct list_key {
 
 struct lists {
   const struct history *history;
+  bool are_registers;
+  bool allows_dirty_reads; /* For read uncommitted: only an ok counts as committed, and reads of other appends
+                              are ignored */
+  uint32_t initial;        /* The number of the registers' initial value */
+  uint32_t *shown_by;      /* With dirty reads, for each ignored append: 1 + the latest read that shows it */
   struct list_step *steps;
   uint32_t step_count, key_count;
   uint32_t *first_step; /* For each transaction, and for one more */
@@ -69,18 +77,36 @@ struct lists {
 };
 
 /* Returns ERR_BAD_INPUT for a malformed transaction or a repeated element. Free `lists` in any case. */
-int lists_read(const struct history *history, struct lists *lists, struct error *error);
+int lists_read(const struct history *history, enum isolation isolation, struct lists *lists,
+               struct error *error);
 void lists_free(struct lists *lists);
 
 /* Counts a flaw, and keeps it if it is the first of its kind. */
 void lists_add_flaw(struct lists *lists, enum flaw_kind kind, struct flaw flaw);
+/* Also marks the key of its read as broken. */
+void lists_break_key(struct lists *lists, enum flaw_kind kind, struct flaw flaw);
 
 /* Returns the flaw of a kind. A cut has less evidence than its history, so any divergence stands for the
  * others. */
 const struct flaw *lists_flaw(const struct lists *lists, enum flaw_kind kind);
 
-/* Returns the first append of a transaction to a key, or NONE. */
-uint32_t lists_first_append(const struct lists *lists, uint32_t transaction, uint32_t key);
+/* Returns the step that represents a transaction in the order of a key: its first append, or its last write
+ * to a register. Or NONE. */
+uint32_t lists_version(const struct lists *lists, uint32_t transaction, uint32_t key);
+
+/* Returns a transaction's read of this write to a register, or NONE. */
+uint32_t lists_find_read(const struct lists *lists, uint32_t transaction, uint32_t write);
+
+/* Returns the write that a read of a register shows. Returns NONE for the initial value, and for any other
+ * step. */
+static inline uint32_t lists_source(const struct lists *lists, uint32_t step) {
+  return lists->are_registers ? lists->steps[step].position : NONE;
+}
+
+static inline bool lists_has_foreign_source(const struct lists *lists, uint32_t step) {
+  const uint32_t source = lists_source(lists, step);
+  return source != NONE && lists->steps[source].transaction != lists->steps[step].transaction;
+}
 
 /* Returns true for an ok, and for a transaction of unknown outcome that some read shows. Any other one can be
  * assumed to have had no effect. */

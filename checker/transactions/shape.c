@@ -6,10 +6,11 @@
 
 #define SHORTCUT_MAX 256u /* The most edges that real time or a session replaces at once */
 
-bool edges_are_joinable(const struct list_step *steps, const struct edge *first, const struct edge *second) {
+bool edges_are_joinable(const struct lists *lists, const struct edge *first, const struct edge *second) {
   if (first->kind > EDGE_RW || second->kind > EDGE_RW)
     return first->kind == second->kind;
-  return steps[first->step].key == steps[second->step].key && first->kind != EDGE_WR &&
+  return !lists->are_registers && lists->steps[first->step].key == lists->steps[second->step].key &&
+         first->kind != EDGE_WR &&
          (second->kind == EDGE_WW || (first->kind == EDGE_WW && second->kind == EDGE_WR));
 }
 
@@ -26,7 +27,8 @@ static struct shape shape_of(const struct lists *lists, const struct cycle *cycl
   uint32_t key = NONE;
   for (uint32_t i = 0; i < cycle->count; i++) {
     const struct edge *edge = &cycle->edges[i];
-    shape.counts[edge->kind]++;
+    /* With dirty reads, a read counts only because it shows the order of two writes. */
+    shape.counts[edge->kind == EDGE_WR && lists->allows_dirty_reads ? EDGE_WW : edge->kind]++;
     shape.has_adjacent_rw |= edge->kind == EDGE_RW && cycle->edges[(i + 1) % cycle->count].kind == EDGE_RW;
     shape.follows_read |= edge->kind == EDGE_WR && cycle->edges[(i + 1) % cycle->count].kind > EDGE_RW;
     if (edge->kind > EDGE_RW)
@@ -37,7 +39,7 @@ static struct shape shape_of(const struct lists *lists, const struct cycle *cycl
   return shape;
 }
 
-static const char *phenomenon_of(const struct shape *shape) {
+static const char *phenomenon_of(const struct shape *shape, enum transaction_order needed) {
 #define VARIANTS(name)                                                                                       \
   { name, name "-process", name "-realtime" }
   static const char *const names[][TRANSACTION_ORDERS] = {
@@ -46,6 +48,8 @@ static const char *phenomenon_of(const struct shape *shape) {
   size_t row = shape->counts[EDGE_WR] > 0;
   if (shape->counts[EDGE_RW] > 0)
     row = shape->counts[EDGE_RW] == 1 ? 2 : 3 + (size_t)shape->has_adjacent_rw;
+  if (needed != ORDER_FREE)
+    return names[row][needed];
   return names[row][shape->counts[EDGE_TIME] > 0 ? ORDER_OF_TIME : shape->counts[EDGE_SESSION] > 0];
 }
 
@@ -71,11 +75,22 @@ static const char *anomaly_of(const struct shape *shape) {
   return shape->length == 2 && shape->has_one_key ? anomaly_name(ANOMALY_LOST_UPDATE) : "read skew";
 }
 
-struct cycle_names cycle_names(const struct lists *lists, const struct cycle *cycle) {
+struct cycle_names cycle_names(const struct lists *lists, const struct cycle *cycle,
+                               enum transaction_order needed) {
   const struct shape shape = shape_of(lists, cycle);
   if (shape.length == 2 && shape.counts[EDGE_RW] == 2 && shape.has_one_key)
     return (struct cycle_names){anomaly_name(ANOMALY_LOST_UPDATE), "G-single", true};
-  return (struct cycle_names){anomaly_of(&shape), phenomenon_of(&shape), false};
+  return (struct cycle_names){anomaly_of(&shape), phenomenon_of(&shape, needed), false};
+}
+
+struct write_pair edge_writes(const struct lists *lists, const struct edge *edge) {
+  assert(lists->are_registers);
+  if (edge->kind != EDGE_WW && edge->kind != EDGE_RW)
+    return (struct write_pair){NONE, NONE};
+  const uint32_t key = lists->steps[edge->step].key;
+  return (struct write_pair){edge->kind == EDGE_WW ? lists_version(lists, edge->from, key)
+                                                   : lists_source(lists, edge->step),
+                             lists_version(lists, edge->to, key)};
 }
 
 /* ---- Shortening ---- */
@@ -94,8 +109,7 @@ static uint32_t find_start(const struct lists *lists, const struct cycle *cycle)
     const struct edge *edge = &cycle->edges[i];
     if (edge->kind == EDGE_RW)
       return i;
-    if (edge->kind < EDGE_RW &&
-        !edges_are_joinable(lists->steps, &cycle->edges[(i ?: cycle->count) - 1], edge))
+    if (edge->kind < EDGE_RW && !edges_are_joinable(lists, &cycle->edges[(i ?: cycle->count) - 1], edge))
       start = i;
   }
   return start;
@@ -120,7 +134,7 @@ void cycle_shorten(const struct lists *lists, struct cycle *cycle) {
       }
     /* Snapshot isolation allows two adjacent EDGE_RW. */
     const bool separates = last->kind == EDGE_RW && old[i + 1].kind == EDGE_RW && !shape.has_adjacent_rw;
-    if (separates || last->from == edge.to || !edges_are_joinable(lists->steps, last, &edge))
+    if (separates || last->from == edge.to || !edges_are_joinable(lists, last, &edge))
       cycle->edges[cycle->count++] = edge;
     else if (last->kind == EDGE_RW)
       last->to = edge.to;

@@ -5,7 +5,7 @@
 #include "checker/transactions/graph.h"
 
 /* Returns true if one edge can stand for two: lists, sessions and time are transitive. */
-bool edges_are_joinable(const struct list_step *steps, const struct edge *first, const struct edge *second);
+bool edges_are_joinable(const struct lists *lists, const struct edge *first, const struct edge *second);
 
 /* The shorter cycle violates every level that the longer one does. */
 void cycle_shorten(const struct lists *lists, struct cycle *cycle);
@@ -15,6 +15,16 @@ struct cycle_names {
   bool is_overlap; /* Two transactions read a key and appended to it, and no read shows in which order */
 };
 
-struct cycle_names cycle_names(const struct lists *lists, const struct cycle *cycle);
+/* `needed` is an order that the violation needs even if this cycle does not. */
+struct cycle_names cycle_names(const struct lists *lists, const struct cycle *cycle,
+                               enum transaction_order needed);
+
+/* Two writes to one register. `earlier` is NONE for the initial value. */
+struct write_pair {
+  uint32_t earlier, later;
+};
+
+/* Returns the writes on whose order an edge between transactions on registers rests, or two NONE. */
+struct write_pair edge_writes(const struct lists *lists, const struct edge *edge);
 
 #endif

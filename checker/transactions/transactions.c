@@ -1,13 +1,16 @@
 #include "checker/transactions/transactions.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 #include "checker/anomaly/survey.h"
 #include "checker/transactions/census.h"
 #include "checker/transactions/example.h"
+#include "checker/transactions/warnings.h"
 
 #define REDUCTION_TIME_NS (2 * NS_PER_S)
+/* A stronger level than the chosen one gets this fraction of the remaining time. */
+#define STRONGER_SHARE 8
+#define CLEAR_EXAMPLE_MAX 6u
 /* Fitted to the resident memory of checks with 1 to 500 steps per transaction. */
 #define BYTES_PER_TRANSACTION 64u
 #define BYTES_PER_BRACKET 48u
@@ -18,8 +21,14 @@ struct transactions_check {
   struct check_result *result;
   enum guarantee of_graph[TRANSACTION_LEVELS]; /* Disregards the flaws */
   bool is_tried[TRANSACTION_LEVELS];
+  bool is_refuted[TRANSACTION_LEVELS]; /* Directly, and not because a weaker level fails */
   int64_t deadline_ns;
+  uint64_t spare_bytes; /* The part of the memory budget that the graph leaves */
 };
+
+static bool is_dirty(struct consistency level) {
+  return consistency_isolation(level) == ISOLATION_READ_UNCOMMITTED;
+}
 
 static bool implies(struct consistency strong, struct consistency weak) {
   return consistency_isolation(strong) >= consistency_isolation(weak) &&
@@ -59,12 +68,15 @@ static void store_order(const struct transactions_check *check, const struct sor
 
 static void decide_level(struct transactions_check *check, struct consistency level, int64_t budget_ns) {
   if (check->of_graph[consistency_rank(level)] != GUARANTEE_UNDECIDED ||
-      check->is_tried[consistency_rank(level)] ||
+      check->is_tried[consistency_rank(level)] || is_dirty(level) != check->graph.lists.allows_dirty_reads ||
       !history_records_order(check->graph.lists.history, consistency_order(level)))
     return;
   check->is_tried[consistency_rank(level)] = true;
   struct sorting sorting;
-  const enum guarantee found = dependencies_decide(&check->graph, level, budget_ns, &sorting);
+  const enum guarantee found = dependencies_decide(
+      &check->graph, level, (struct search_budget){time_monotonic_ns() + budget_ns, check->spare_bytes},
+      &sorting);
+  check->is_refuted[consistency_rank(level)] = found == GUARANTEE_FAILS;
   if (found == GUARANTEE_HOLDS && implies(level, check->result->consistency) &&
       !check->result->linearization && next_flaw(check, 0) == FLAW_KINDS)
     store_order(check, &sorting, consistency_isolation(level) == ISOLATION_SNAPSHOT);
@@ -77,24 +89,65 @@ static void decide_level(struct transactions_check *check, struct consistency le
     }
 }
 
-/* Serializability never needs a search, and usually settles the levels that might. */
+/* Stronger levels come first, because they usually settle the chosen one with less search. Serializability
+ * needs none on lists, and real time and sessions leave few orders of the writes to registers. */
 static void decide_levels(struct transactions_check *check) {
-  static const enum transaction_order orders[] = {ORDER_OF_TIME, ORDER_FREE, ORDER_OF_SESSIONS};
   const struct consistency wanted = check->result->consistency;
-  decide_level(check, consistency_of_transactions(ISOLATION_SERIALIZABLE, ORDER_OF_TIME), 0);
-  decide_level(check, consistency_of_transactions(ISOLATION_SERIALIZABLE, consistency_order(wanted)), 0);
-  decide_level(check, wanted, check->deadline_ns - time_monotonic_ns());
-  if (!check->options->minimise && check->options->weaker_budget_ns == 0)
-    return;
+  const enum isolation isolation = consistency_isolation(wanted);
+  const struct consistency attempts[] = {consistency_of_transactions(ISOLATION_SERIALIZABLE, ORDER_OF_TIME),
+                                         consistency_of_transactions(isolation, ORDER_OF_TIME),
+                                         consistency_of_transactions(isolation, ORDER_OF_SESSIONS), wanted};
+  for (size_t i = 0; i < 2 && !check->graph.lists.are_registers; i++)
+    decide_level(check,
+                 consistency_of_transactions(ISOLATION_SERIALIZABLE,
+                                             i == 0 ? ORDER_OF_TIME : consistency_order(wanted)),
+                 0);
+  for (size_t i = isolation < ISOLATION_SNAPSHOT; i < ARRAY_SIZE(attempts); i++)
+    if (implies(attempts[i], wanted) && check->of_graph[consistency_rank(wanted)] == GUARANTEE_UNDECIDED)
+      decide_level(check, attempts[i],
+                   (check->deadline_ns - time_monotonic_ns()) /
+                       (attempts[i].level == wanted.level ? 1 : STRONGER_SHARE));
+}
+
+static void decide_other_levels(struct transactions_check *check) {
   const int64_t share_ns = (check->options->weaker_budget_ns ?: WEAKER_BUDGET_NS) / TRANSACTION_ORDERS;
-  for (int i = 0; i < TRANSACTION_LEVELS; i++) {
-    static const enum isolation isolations[] = {ISOLATION_SERIALIZABLE, ISOLATION_SNAPSHOT,
-                                                ISOLATION_READ_COMMITTED};
-    decide_level(
-        check,
-        consistency_of_transactions(isolations[i / TRANSACTION_ORDERS], orders[i % TRANSACTION_ORDERS]),
-        share_ns);
-  }
+  for (unsigned i = TRANSACTION_LEVELS; i-- > 0;)
+    decide_level(check, consistency_of_transactions(i % ISOLATIONS, i / ISOLATIONS), share_ns);
+}
+
+static bool fails_all(const struct transactions_check *check) {
+  return next_flaw(check, 0) < FLAW_LOST_APPEND;
+}
+
+static void store_levels(const struct transactions_check *check, enum guarantee *levels) {
+  for (int rank = 0; rank < TRANSACTION_LEVELS; rank++)
+    if (!fails_all(check))
+      levels[rank] = levels[rank] == GUARANTEE_UNDECIDED ? check->of_graph[rank] : levels[rank];
+    else if (check->graph.lists.allows_dirty_reads || !is_dirty(consistency_at_rank(rank)))
+      levels[rank] = GUARANTEE_FAILS;
+}
+
+/* Read uncommitted has a graph of its own. This decides the levels of the graph that the chosen level does
+ * not use. */
+static void decide_other_graph(const struct transactions_check *check) {
+  const struct history *history = check->graph.lists.history;
+  struct check_result *result = check->result;
+  struct transactions_check other = {
+      .options = check->options, .result = result, .spare_bytes = check->spare_bytes - result->peak_bytes};
+  bool is_needed = false;
+  for (int rank = 0; rank < TRANSACTION_LEVELS; rank++)
+    is_needed |= result->levels[rank] == GUARANTEE_UNDECIDED &&
+                 is_dirty(consistency_at_rank(rank)) != is_dirty(result->consistency) &&
+                 history_records_order(history, consistency_order(consistency_at_rank(rank)));
+  if (!is_needed || check->spare_bytes < result->peak_bytes)
+    return;
+  dependencies_make(history,
+                    is_dirty(result->consistency) ? ISOLATION_READ_COMMITTED : ISOLATION_READ_UNCOMMITTED,
+                    &other.graph, NULL);
+  if (!fails_all(&other))
+    decide_other_levels(&other);
+  store_levels(&other, result->levels);
+  dependencies_free(&other.graph);
 }
 
 /* ---- The strongest levels ---- */
@@ -109,8 +162,10 @@ static void append_levels(struct bytes *text, const char *singular, const char *
                           (ranks & ((1u << rank) - 1)) ? "," : ".");
 }
 
+/* Names read uncommitted only if that was chosen, because programs take an empty list for a violation of read
+ * committed. */
 static void find_strongest(struct check_result *result) {
-  for (int rank = 0; rank < TRANSACTION_LEVELS; rank++) {
+  for (int rank = is_dirty(result->consistency) ? 0 : TRANSACTION_ORDERS; rank < TRANSACTION_LEVELS; rank++) {
     bool is_strongest = result->levels[rank] == GUARANTEE_HOLDS;
     for (int other = rank + 1; other < TRANSACTION_LEVELS; other++)
       is_strongest &= result->levels[other] != GUARANTEE_HOLDS ||
@@ -135,8 +190,11 @@ static void describe_levels(const struct lists *lists, struct check_result *resu
     return;
   }
   struct bytes findings = {0};
-  if (result->strongest_levels == 0)
-    bytes_append_format(&findings, "No level holds, not even read-committed.");
+  if (result->strongest_levels == 0 && result->levels[0] == GUARANTEE_HOLDS)
+    bytes_append_format(&findings, "No level holds above read-uncommitted, not even read-committed.");
+  else if (result->strongest_levels == 0)
+    bytes_append_format(&findings, "No level holds, not even read-%scommitted.",
+                        is_dirty(result->consistency) ? "un" : "");
   append_levels(&findings, "The strongest level that holds is", "The strongest levels that hold are",
                 result->strongest_levels);
   append_levels(&findings, "Undecided:", "Undecided:", undecided);
@@ -149,15 +207,20 @@ static void describe_levels(const struct lists *lists, struct check_result *resu
 
 /* ---- Examples ---- */
 
+static struct search_budget reduction_budget(const struct transactions_check *check) {
+  const struct check_options *options = check->options;
+  return (struct search_budget){
+      options->minimise ? time_monotonic_ns() + (options->minimise_time_ns ?: REDUCTION_TIME_NS) : 0,
+      check->spare_bytes};
+}
+
 static void add_example(struct transactions_check *check, struct violation violation) {
   const struct check_options *options = check->options;
   struct check_result *result = check->result, other = {.consistency = result->consistency};
   struct check_result *example = result->counterexample ? &other : result;
   if (example != result && !options->surveys)
     return;
-  const int64_t deadline_ns =
-      options->minimise ? time_monotonic_ns() + (options->minimise_time_ns ?: REDUCTION_TIME_NS) : 0;
-  example_make(&check->graph, violation, deadline_ns, example);
+  example_make(&check->graph, violation, reduction_budget(check), example);
   if (example == result && violation.flaw == FLAW_KINDS &&
       check->graph.lists.flaws[FLAW_LOST_APPEND].count > 0)
     example_mention_losses(&check->graph.lists, result);
@@ -202,15 +265,43 @@ static bool needs_example(const struct transactions_check *check, struct consist
   return !has_cycle;
 }
 
+/* Returns the size of the example for a level. */
+static size_t try_example(struct transactions_check *check, struct consistency level) {
+  struct check_result example = {.consistency = check->result->consistency};
+  example_make(&check->graph, (struct violation){FLAW_KINDS, level}, reduction_budget(check), &example);
+  const size_t count = example.counterexample->count;
+  check_result_free(&example);
+  return count;
+}
+
+/* Without real time or sessions, it can take many transactions to exclude all orders of the writes. Returns a
+ * level with the chosen order if that has a smaller example, and otherwise `weakest`. */
+static struct consistency clearest_level(struct transactions_check *check, struct consistency weakest) {
+  const enum transaction_order order = consistency_order(check->result->consistency);
+  if (!check->graph.lists.are_registers || !check->options->minimise || consistency_order(weakest) == order)
+    return weakest;
+  enum isolation isolation = consistency_isolation(weakest);
+  while (isolation > 0 &&
+         check->of_graph[consistency_rank(consistency_of_transactions(isolation - 1, order))] ==
+             GUARANTEE_FAILS)
+    isolation--;
+  const struct consistency ordered = consistency_of_transactions(isolation, order);
+  const size_t count = try_example(check, weakest);
+  return count > CLEAR_EXAMPLE_MAX && check->is_refuted[consistency_rank(ordered)] &&
+                 try_example(check, ordered) < count
+             ? ordered
+             : weakest;
+}
+
 /* A violation of a weaker level says more, and one that needs no clock is easier to trust. */
 static void add_examples(struct transactions_check *check) {
   for (enum flaw_kind kind = next_flaw(check, 0); kind < FLAW_KINDS; kind = next_flaw(check, kind + 1))
-    add_example(check, (struct violation){.flaw = kind});
+    add_example(check, (struct violation){kind, check->result->consistency});
   for (unsigned i = 0; i < TRANSACTION_LEVELS; i++) {
     const struct consistency level = consistency_of_transactions(i % ISOLATIONS, i / ISOLATIONS);
     if (implies(check->result->consistency, level) && is_weakest_failure(check, level) &&
         needs_example(check, level))
-      add_example(check, (struct violation){FLAW_KINDS, level});
+      add_example(check, (struct violation){FLAW_KINDS, clearest_level(check, level)});
   }
   assert(check->result->counterexample);
   if (check->options->surveys)
@@ -230,120 +321,50 @@ static uint64_t estimate_bytes(const struct history *history) {
   return history->count * BYTES_PER_TRANSACTION + brackets * BYTES_PER_BRACKET;
 }
 
-static bool is_shown(const struct lists *lists, const struct list_step *append) {
-  const uint32_t longest = lists->keys[append->key].longest;
-  return longest != NONE && append->position < lists->steps[longest].position;
-}
-
-/* A level that ignores real time can order an append after all reads, and so cannot refute its loss. */
-static void warn_of_unseen_appends(const struct lists *lists, struct warnings *warnings) {
-  const struct operation *operations = lists->history->operations;
-  /* For each key: the last invocation of a read, or of an append that was read */
-  uint32_t *observed_at = xcalloc(lists->key_count + 1, sizeof *observed_at);
-  uint32_t count = 0, first = NONE;
-  for (const struct list_step *step = lists->steps; step < lists->steps + lists->step_count; step++)
-    if (step->is_append ? is_shown(lists, step) : operations[step->transaction].outcome == OUTCOME_OK)
-      observed_at[step->key] = operations[step->transaction].invoke_event;
-  for (uint32_t i = 0; i < lists->step_count; i++) {
-    const struct list_step *step = &lists->steps[i];
-    if (!step->is_append || is_shown(lists, step) || !lists_has_committed(lists, step->transaction))
-      continue;
-    const struct operation *writer = &operations[step->transaction];
-    const uint32_t committed_at =
-        writer->outcome == OUTCOME_OK
-            ? writer->complete_event
-            : operations[lists->steps[lists->seen_by[step->transaction]].transaction].invoke_event;
-    if (committed_at <= observed_at[step->key] && count++ == 0)
-      first = i;
-  }
-  free(observed_at);
-  if (count == 0)
-    return;
-  const struct step_words words = lists_step_words(lists, first);
-  warnings_add(warnings,
-               "index %" PRIu64
-               ": the append of %s to key %s committed, but later reads never show it, so it may be lost "
-               "(%" PRIu32 " in all); this level allows that",
-               operations[lists->steps[first].transaction].invoke_index, words.element.text, words.key.text,
-               count);
-}
-
-/* Returns true if a key's first element was read by another transaction than its own. */
-static bool reads_another_transaction(const struct lists *lists) {
-  uint32_t *first_writers = xcalloc(lists->key_count + 1, sizeof *first_writers);
-  const struct list_step *const end = lists->steps + lists->step_count;
-  bool is_found = false;
-  for (const struct list_step *step = lists->steps; step < end; step++)
-    if (step->is_append && step->position == 0)
-      first_writers[step->key] = step->transaction;
-  for (const struct list_step *step = lists->steps; step < end && !is_found; step++)
-    is_found = !step->is_append && step->value != 0 && step->position > 0 &&
-               step->transaction != first_writers[step->key];
-  free(first_writers);
-  return is_found;
-}
-
-static void add_warnings(const struct lists *lists, struct check_result *result) {
-  const struct history *history = lists->history;
-  if (history->lacks_invocations && history->conventions.consistency.level == CONSISTENCY_UNSPECIFIED)
-    warnings_add(&result->warnings,
-                 "the history has no invocations, so real time cannot be checked; the level is %s",
-                 consistency_name(result->consistency).text);
-  if (history->lacks_invocations && history->sessionless_line != 0 &&
-      history->conventions.consistency.level == CONSISTENCY_UNSPECIFIED)
-    warnings_add(&result->warnings,
-                 "the history has no processes, so sessions cannot be checked; if another member names them, "
-                 "pass --member NAME=process");
-  bool has_append = false;
-  for (uint32_t i = 0; i < lists->step_count && !has_append; i++)
-    has_append = lists->steps[i].is_append && lists_has_committed(lists, lists->steps[i].transaction);
-  if (result->verdict != VERDICT_VALID || history->count == 0)
-    return;
-  if (!history->lacks_invocations)
-    warn_of_unseen_appends(lists, &result->warnings);
-  if (!has_append)
-    warnings_add(&result->warnings, "no append committed, so the verdict says little");
-  else if (!reads_another_transaction(lists))
-    warnings_add(
-        &result->warnings,
-        "no read shows any append of another transaction, so the verdict says little; read each key after its appends");
-}
-
 static void conclude(struct transactions_check *check) {
   static const enum verdict verdicts[] = {[GUARANTEE_UNDECIDED] = VERDICT_UNKNOWN,
                                           [GUARANTEE_HOLDS] = VERDICT_VALID,
                                           [GUARANTEE_FAILS] = VERDICT_INVALID};
   struct check_result *result = check->result;
-  const bool fails_all = next_flaw(check, 0) < FLAW_LOST_APPEND;
-  if (!fails_all || check->options->surveys)
+  const bool wants_all = check->options->minimise || check->options->weaker_budget_ns > 0;
+  if (!fails_all(check) || check->options->surveys) {
     decide_levels(check);
-  for (int rank = 0; rank < TRANSACTION_LEVELS; rank++)
-    result->levels[rank] = fails_all ? GUARANTEE_FAILS : check->of_graph[rank];
+    if (wants_all)
+      decide_other_levels(check);
+  }
+  store_levels(check, result->levels);
+  if (wants_all)
+    decide_other_graph(check);
   /* Real time implies the order of each process only if its transactions do not overlap. */
   for (int rank = 0; rank < TRANSACTION_LEVELS && check->graph.lists.history->clock.has_overlaps; rank++)
     if (result->levels[rank] == GUARANTEE_HOLDS &&
         consistency_order(consistency_at_rank(rank)) == ORDER_OF_SESSIONS)
       result->levels[rank] = GUARANTEE_UNDECIDED;
   result->verdict = verdicts[result->levels[consistency_rank(result->consistency)]];
+  if (check->graph.lists.are_registers && consistency_isolation(result->consistency) >= ISOLATION_SNAPSHOT &&
+      !fails_all(check))
+    result->method = "search";
   result->key_count = check->graph.lists.key_count;
   assert((result->verdict == VERDICT_VALID) == (result->linearization != NULL));
   if (result->verdict == VERDICT_UNKNOWN)
-    result->explanation =
-        xstrdup("the budget ran out while ordering the appends that no read shows; read each key "
-                "after its last append, or raise --time-budget");
+    result->explanation = xstrdup(
+        check->graph.lists.are_registers
+            ? "the budget ran out while ordering the writes; try a level with sessions or real time, read each key before writing it, or raise --time-budget and --memory-budget"
+            : "the budget ran out while ordering the appends that no read shows; read each key "
+              "after its last append, or raise --time-budget");
   find_strongest(result);
   if (check->options->weaker_budget_ns > 0)
     describe_levels(&check->graph.lists, result);
-  add_warnings(&check->graph.lists, result);
+  transactions_add_warnings(&check->graph.lists, result);
 }
 
-int check_transactions(const struct history *history, const struct check_options *options,
+static int check_named(const struct history *history, const struct check_options *options,
                        struct check_result *result, struct error *error) {
   const int64_t start_ns = time_monotonic_ns();
-  *result = (struct check_result){.method = "direct",
-                                  .model = model_table[MODEL_LIST_APPEND].name,
-                                  .peak_bytes = estimate_bytes(history)};
-  if (options->initial || !spells_null(history_initial(history)))
+  *result = (struct check_result){
+      .method = "direct", .model = history->model.data, .peak_bytes = estimate_bytes(history)};
+  if (model_named(history->model) == MODEL_LIST_APPEND &&
+      (options->initial || !spells_null(history_initial(history))))
     return error_set(error, ERR_BAD_INPUT,
                      "the lists of transactions start empty; instead of an initial value, begin the "
                      "history with a transaction that appends it");
@@ -354,9 +375,12 @@ int check_transactions(const struct history *history, const struct check_options
     result->explanation = xstrdup("the dependencies do not fit in the memory budget; raise --memory-budget");
     return 0;
   }
-  struct transactions_check check = {
-      .options = options, .result = result, .deadline_ns = start_ns + options->time_budget_ns};
-  const int status = dependencies_make(history, &check.graph, error);
+  struct transactions_check check = {.options = options,
+                                     .result = result,
+                                     .deadline_ns = start_ns + options->time_budget_ns,
+                                     .spare_bytes = options->memory_budget - result->peak_bytes};
+  const int status =
+      dependencies_make(history, consistency_isolation(result->consistency), &check.graph, error);
   if (status == 0)
     conclude(&check);
   result->seconds = time_seconds_since(start_ns);
@@ -365,5 +389,19 @@ int check_transactions(const struct history *history, const struct check_options
     result->minimise_seconds = time_seconds_since(start_ns) - result->seconds;
   }
   dependencies_free(&check.graph);
+  return status;
+}
+
+int check_transactions(const struct history *history, const struct check_options *options,
+                       struct check_result *result, struct error *error) {
+  struct history named = *history; /* Its cuts inherit the model and the initial value. */
+  struct bytes header = {0};
+  named.model = text_of(model_table[history_transaction_model(history)].name);
+  if (options->initial) {
+    bytes_append_format(&header, "{\"initial\":%s}", options->initial);
+    named.header = text_of_bytes(&header);
+  }
+  const int status = check_named(&named, options, result, error);
+  bytes_free(&header);
   return status;
 }

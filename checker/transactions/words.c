@@ -15,7 +15,8 @@ static uint32_t label_of(const struct lists *lists, uint32_t step) {
 /* Takes the text. `blamed` is the transaction whose result is impossible. */
 static void conclude(const struct lists *lists, struct bytes *text, uint32_t blamed,
                      struct check_result *result) {
-  bytes_append_format(text, "\nOnly the steps and list elements that the violation needs are shown.");
+  bytes_append_format(text, "\nOnly the steps %sthat the violation needs are shown.",
+                      lists->are_registers ? "" : "and list elements ");
   result->explanation = (char *)text->data;
   result->roles = xmalloc(lists->history->count * sizeof *result->roles);
   for (size_t i = 0; i < lists->history->count; i++)
@@ -110,10 +111,35 @@ static void explain_flaw(const struct lists *lists, enum flaw_kind kind, struct 
   }
 }
 
+static void explain_register_flaw(const struct lists *lists, enum flaw_kind kind, struct bytes *text) {
+  const struct flaw *flaw = &lists->flaws[kind];
+  assert(flaw->count > 0);
+  const struct step_words read = lists_step_words(lists, flaw->read);
+  bytes_append_format(text, "T%u read key %s and saw %s, ", label_of(lists, flaw->read), read.key.text,
+                      read.element.text);
+  if (kind == FLAW_ABORTED_READ)
+    bytes_append_format(text, "but T%u, which wrote it, failed", label_of(lists, flaw->append));
+  else if (kind == FLAW_OWN_APPEND_UNSEEN)
+    bytes_append_format(text, "although it had just written %s itself",
+                        lists_step_words(lists, flaw->append).element.text);
+  else if (kind == FLAW_FUTURE_READ)
+    bytes_append_format(text, "which it wrote itself only afterwards");
+  else if (kind == FLAW_INTERMEDIATE_READ)
+    bytes_append_format(text, "which is not the last write of T%u to that key",
+                        label_of(lists, flaw->append));
+  else
+    bytes_append_format(text, "which no transaction wrote to that key%s",
+                        spells_null(history_initial(lists->history))
+                            ? "; if all keys start with it, pass it as --initial"
+                            : "");
+}
+
 void example_describe_flaw(const struct lists *lists, enum flaw_kind kind, struct check_result *result) {
   struct bytes text = {0};
   name_flaw(kind, result);
-  explain_flaw(lists, kind, &text);
+  if (lists->are_registers && kind == FLAW_OWN_APPEND_UNSEEN)
+    result->anomaly = "own write unseen";
+  (lists->are_registers ? explain_register_flaw : explain_flaw)(lists, kind, &text);
   conclude(lists, &text, lists->steps[lists_flaw(lists, kind)->read].transaction, result);
 }
 
@@ -139,11 +165,31 @@ void example_mention_losses(const struct lists *lists, struct check_result *resu
 
 static void explain_order_of_appends(const struct lists *lists, const struct edge *edge, struct bytes *text) {
   const struct list_step *later = &lists->steps[edge->step];
-  const struct step_words first = lists_step_words(lists, lists_first_append(lists, edge->from, later->key));
+  const struct step_words first = lists_step_words(lists, lists_version(lists, edge->from, later->key));
   bytes_append_format(text, "T%u appended %s to key %s after T%u appended %s: T%u saw %s", edge->to + 1,
                       lists_step_words(lists, edge->step).element.text, first.key.text, edge->from + 1,
                       first.element.text, label_of(lists, lists->keys[later->key].longest),
                       later->position == NONE ? "only the earlier one" : "them in that order");
+}
+
+static void explain_register_edge(const struct lists *lists, const struct edge *edge, struct bytes *text) {
+  const struct step_words step = lists_step_words(lists, edge->step);
+  const struct write_pair writes = edge_writes(lists, edge);
+  if (edge->kind == EDGE_WW) {
+    bytes_append_format(text, "T%u wrote %s to key %s after T%u wrote %s", edge->to + 1, step.element.text,
+                        step.key.text, edge->from + 1, lists_step_words(lists, writes.earlier).element.text);
+    return;
+  }
+  bytes_append_format(text, "T%u read key %s and saw %s, ", label_of(lists, edge->step), step.key.text,
+                      step.element.text);
+  if (edge->kind == EDGE_WR)
+    bytes_append_format(text, "which T%u wrote", edge->from + 1);
+  else if (writes.earlier != NONE && lists_find_read(lists, edge->to, writes.earlier) != NONE)
+    bytes_append_format(text, "which T%u read and replaced with %s", edge->to + 1,
+                        lists_step_words(lists, writes.later).element.text);
+  else
+    bytes_append_format(text, "not the newer %s that T%u wrote",
+                        lists_step_words(lists, writes.later).element.text, edge->to + 1);
 }
 
 static struct dependency describe_edge(const struct lists *lists, const struct edge *edge) {
@@ -155,7 +201,9 @@ static struct dependency describe_edge(const struct lists *lists, const struct e
   const uint32_t from = edge->from + 1, to = edge->to + 1;
   struct bytes text = {0};
   assert(edge->kind < ARRAY_SIZE(kinds));
-  if (edge->kind == EDGE_WW) {
+  if (lists->are_registers && edge->kind <= EDGE_RW) {
+    explain_register_edge(lists, edge, &text);
+  } else if (edge->kind == EDGE_WW) {
     explain_order_of_appends(lists, edge, &text);
   } else if (edge->kind == EDGE_SESSION) {
     bytes_append_format(&text, "one process ran T%u and then T%u", from, to);
@@ -164,12 +212,31 @@ static struct dependency describe_edge(const struct lists *lists, const struct e
   } else {
     const bool is_seen = edge->kind == EDGE_WR;
     const struct step_words append = lists_step_words(
-        lists, lists_first_append(lists, is_seen ? edge->from : edge->to, lists->steps[edge->step].key));
+        lists, lists_version(lists, is_seen ? edge->from : edge->to, lists->steps[edge->step].key));
     bytes_append_format(&text, "T%u read key %s and %s %s, which T%u appended", label_of(lists, edge->step),
                         append.key.text, is_seen ? "saw" : "did not see", append.element.text,
                         is_seen ? from : to);
   }
+  if (edge->kind == EDGE_WR && lists->allows_dirty_reads)
+    bytes_append_format(&text, ", and T%u changed that key too", to);
   return (struct dependency){edge->from, edge->to, kinds[edge->kind], (char *)text.data};
+}
+
+void example_describe_case(const struct lists *lists, struct write_pair assumed, const struct cycle *cycle,
+                           unsigned depth, struct bytes *text) {
+  const struct step_words earlier = lists_step_words(lists, assumed.earlier);
+  bytes_append_format(text, "\n%*sIf %s %s was written to key %s before %s, the cycle is ", (int)(2 * depth),
+                      "", depth > 0 ? "also" : "instead", earlier.element.text, earlier.key.text,
+                      lists_step_words(lists, assumed.later).element.text);
+  for (uint32_t i = 0; i < cycle->count && i < EDGES_SHOWN; i++)
+    bytes_append_format(text, "T%u -> ", cycle->edges[i].from + 1);
+  bytes_append_format(text, "%sT%u", cycle->count > EDGES_SHOWN ? "… -> " : "", cycle->edges[0].from + 1);
+  for (uint32_t i = 0; i < cycle->count && cycle->count <= EDGES_SHOWN; i++) {
+    const struct dependency edge = describe_edge(lists, &cycle->edges[i]);
+    bytes_append_format(text, "%c %s", i == 0 ? ':' : ';', edge.reason);
+    free(edge.reason);
+  }
+  bytes_append_format(text, ".");
 }
 
 /* Describes a cycle that snapshot isolation would allow if its transactions could overlap. */
@@ -177,6 +244,10 @@ static void describe_overlap(const struct dependencies *graph, struct bytes *tex
   const struct lists *lists = &graph->lists;
   const uint32_t *unseen = graph->unseen;
   bytes_append_format(text, "\nSnapshot isolation allows that only for transactions that overlap, but");
+  if (lists->are_registers) {
+    bytes_append_format(text, " two writers of one key must not.");
+    return;
+  }
   for (uint32_t i = 1, shown_count = 0; i < graph->unseen_count && shown_count < EDGES_SHOWN; i++)
     if (lists->steps[unseen[i - 1]].key == lists->steps[unseen[i]].key)
       bytes_append_format(text, "%s T%u and T%u both appended to key %s", shown_count++ > 0 ? "," : "",
@@ -198,10 +269,11 @@ static void append_edges(const struct check_result *result, struct bytes *text) 
     bytes_append_format(text, "\nThe cycle has %zu more.", result->cycle_length - shown_count);
 }
 
-void example_describe_cycle(const struct dependencies *graph, const struct cycle *cycle, bool is_overlap,
-                            struct check_result *result) {
+void example_describe_cycle(const struct dependencies *graph, const struct cycle *cycle,
+                            struct cycle_remarks remarks, struct check_result *result) {
   assert(cycle->count >= 2);
-  const struct cycle_names names = cycle_names(&graph->lists, cycle);
+  const struct cycle_names names =
+      cycle_names(&graph->lists, cycle, remarks.cases ? remarks.order : ORDER_FREE);
   const struct edge *blamed = cycle->edges;
   struct bytes text = {0};
   uint32_t start = 0;
@@ -219,11 +291,12 @@ void example_describe_cycle(const struct dependencies *graph, const struct cycle
   append_edges(result, &text);
   result->anomaly = names.anomaly;
   result->phenomenon = names.phenomenon;
-  if (is_overlap || names.is_overlap)
+  if (remarks.is_overlap || names.is_overlap)
     describe_overlap(graph, &text);
-  if (is_overlap && !names.is_overlap) {
+  if (remarks.is_overlap && !names.is_overlap) {
     result->anomaly = "write conflict";
     result->phenomenon = graph->lists.history->count == 2 ? "G-single" : "G-SI";
   }
+  bytes_append_format(&text, "%s", remarks.cases ?: "");
   conclude(&graph->lists, &text, blamed->from, result);
 }

@@ -206,15 +206,16 @@ static bool everything_is_placed(struct certificate_check *check) {
   return true;
 }
 
-static int make_lists(struct certificate_check *check, bool has_initial, struct error *error) {
+static int make_lists(struct certificate_check *check, struct text initial, struct error *error) {
   struct consistency *level = &check->precedence.consistency;
+  const enum model_id model = history_transaction_model(check->history);
   struct error why;
-  if (has_initial)
+  if (model == MODEL_LIST_APPEND && !spells_null(initial))
     return error_set(error, ERR_UNSUPPORTED, "the lists of transactions start empty: omit the initial value");
   if (history_isolation(check->history, level, &why) != 0 ||
-      verified_lists_new(check->history, consistency_isolation(*level), &check->lists, &why) != 0)
+      verified_lists_new(check->history, consistency_isolation(*level), initial, &check->lists, &why) != 0)
     return error_set(error, ERR_UNSUPPORTED, "%s", why.message);
-  check->verification->model = model_table[MODEL_LIST_APPEND].name;
+  check->verification->model = model_table[model].name;
   return 0;
 }
 
@@ -230,12 +231,12 @@ static int make_specification(struct certificate_check *check, const char *given
   }
   struct text initial = history_initial(history);
   struct error why = {0};
-  if (family == TRANSACTION_FAMILY)
-    return make_lists(check, given || !spells_null(initial), error);
   if (given) {
     struct jscan json = jscan_make(given, strlen(given));
     jscan_skip(&json, &initial);
   }
+  if (family == TRANSACTION_FAMILY)
+    return make_lists(check, initial, error);
   if (verified_calls_read(history, initial, &check->calls, &why) != 0 ||
       verified_objects_new(&check->calls, initial, &check->objects, &why) != 0) {
     error_set(error, ERR_UNSUPPORTED, "%s", why.message);

@@ -122,7 +122,9 @@ void checked_add_isolation(json_t *object, const struct check_result *result) {
   if (!consistency_is_of_transactions(result->consistency))
     return;
   json_t *levels = json_object(), *strongest = json_array(), *cycle = json_array();
-  for (int rank = 0; rank < TRANSACTION_LEVELS; rank++) {
+  for (int i = 0; i < TRANSACTION_LEVELS; i++) {
+    const int rank =
+        (i + TRANSACTION_ORDERS) % TRANSACTION_LEVELS; /* Programs may expect read-committed first. */
     const struct consistency_text name = consistency_name(consistency_at_rank(rank));
     json_object_set_new(levels, name.text, json_string(verdicts[result->levels[rank]]));
     if (result->strongest_levels >> rank & 1)

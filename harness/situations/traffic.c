@@ -211,11 +211,11 @@ static void take_transaction(struct pass *pass) {
   const struct transaction_step *steps = pass->transaction.steps;
   unsigned of_reads = READS;
   for (size_t i = 0; i < pass->transaction.count; i++)
-    if (steps[i].is_append)
+    if (steps[i].is_write)
       of_reads = 0;
   for (size_t i = 0; i < pass->transaction.count; i++)
     take_access(pass, checksum(steps[i].key.data, steps[i].key.size),
-                steps[i].is_append ? STORES | IS_PLAIN : of_reads, steps[i].value);
+                steps[i].is_write ? STORES | IS_PLAIN : of_reads, steps[i].value);
 }
 
 /* Hashes the key, or the first path or name. */

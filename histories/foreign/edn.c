@@ -383,7 +383,7 @@ static bool write_transaction(struct jscan *json, struct bytes *out) {
       jscan_skip(&after, &value) && is_transaction(value) && !transaction_parse(value, true, &transaction);
   for (size_t i = 0; is_one && i < transaction.count; i++) {
     const struct transaction_step *step = &transaction.steps[i];
-    bytes_append_format(out, "%c[:%s ", i > 0 ? ' ' : '[', step->is_append ? "append" : "r");
+    bytes_append_format(out, "%c[:%s ", i > 0 ? ' ' : '[', transaction_step_name(step));
     edn_write(step->key, out);
     bytes_append_u8(out, ' ');
     edn_write(step->value.data ? step->value : text_of("null"), out);

@@ -6,7 +6,10 @@
 enum model_family history_family(const struct history *history) {
   if (history->model.data)
     return model_traits(history->model)->family;
-  return history_has_lists(history) ? TRANSACTION_FAMILY : OBJECT_FAMILY;
+  for (size_t i = 0; i < history->count; i++)
+    if (operation_is_transaction(&history->operations[i]))
+      return TRANSACTION_FAMILY;
+  return OBJECT_FAMILY;
 }
 
 int meaning_settle(const struct history *history, const struct model_entry *model, struct text initial,

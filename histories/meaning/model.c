@@ -3,7 +3,6 @@
 
 #include "histories/jscan.h"
 #include "histories/meaning/internal.h"
-#include "histories/transaction.h"
 
 /* ---- Unsupported workloads ---- */
 
@@ -15,10 +14,9 @@ static const struct {
   const char *functions; /* Functions that only this workload has */
 } unsupported[WORKLOAD_COUNT] = {
     [TRANSACTIONS] =
-        {"transactions of several reads and writes",
-         "Elle and elle-cli check them (--model rw-register, long-fork); Assay checks those that "
-         "append to lists (--model list-append)",
-         " txn rw-register long-fork txn-rw-register ", " txn "},
+        {"transactions in an unknown form",
+         "record lists of steps such as [[\"r\", key, value], [\"w\", key, value]] (--model rw-register or list-append)",
+         " txn ", " txn "},
     [MULTI_REGISTER] =
         {"accesses to several registers at once",
          "Knossos checks them (its model multi-register); for one key per operation, pass flags such as --member value.k=key",
@@ -37,8 +35,6 @@ static const struct {
  * function alone need be considered only once. */
 static enum workload workload_of(const struct operation *operation, bool is_new_function) {
   const struct text argument = operation_input(operation);
-  if (argument.data && *argument.data == '[' && is_transaction(argument))
-    return TRANSACTIONS;
   if (argument.data && *argument.data == '{' && is_called(operation, "read"))
     return MULTI_REGISTER;
   enum workload workload = is_new_function ? 0 : WORKLOAD_COUNT;
@@ -64,6 +60,8 @@ static const struct relaxed_workload {
     {" broadcast g-set ", BROADCAST_FUNCTION, MODEL_SET, CONSISTENCY_EVENTUAL},
     {" g-counter pn-counter ", NULL, MODEL_COUNTER, CONSISTENCY_EVENTUAL},
     {" bank ", "transfer", MODEL_BANK, CONSISTENCY_BALANCES},
+    {" " LONG_FORK_NAME " ", NULL, MODEL_RW_REGISTER,
+     CONSISTENCY_OF_TRANSACTIONS + ISOLATION_SNAPSHOT *TRANSACTION_ORDERS},
 };
 
 struct history history_as_intended(const struct history *history) {

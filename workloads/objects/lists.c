@@ -89,8 +89,7 @@ static unsigned variants_of_pair(const struct transaction_step *first,
   static const unsigned on_one_key[2][2] = {{0, 1u << READ_APPEND}, {1u << APPEND_READ, 1u << APPEND_TWICE}},
                         on_two_keys[2][2] = {{1u << MULTI_READ, 1u << CROSS_KEY},
                                              {1u << CROSS_KEY, 1u << MULTI_APPEND}};
-  return (text_equal(first->key, second->key) ? on_one_key
-                                              : on_two_keys)[first->is_append][second->is_append];
+  return (text_equal(first->key, second->key) ? on_one_key : on_two_keys)[first->is_write][second->is_write];
 }
 
 static unsigned variants_of(struct text steps) {
@@ -99,7 +98,7 @@ static unsigned variants_of(struct text steps) {
   unsigned found = 0;
   size_t appends = 0;
   for (size_t i = 0; i < count; i++) {
-    appends += transaction.steps[i].is_append;
+    appends += transaction.steps[i].is_write;
     for (size_t earlier = 0; earlier < i; earlier++)
       found |= variants_of_pair(&transaction.steps[earlier], &transaction.steps[i]);
   }

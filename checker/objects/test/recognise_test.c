@@ -202,9 +202,8 @@ Test(recognise, unsupported_workloads_are_named) {
   static const struct {
     const char *text, *part;
   } others[] = {
-      {DID("txn", "[[:w :x 2]]", "[[:w :x 2]]"), "transactions"},
-      {DID("read", "[[:r 0 nil] [:r 1 nil]]", "[[:r 0 1] [:r 1 1]]"), "transactions"},
-      {DID("write", "[3 [[:w 0 4]]]", "[3 [[:w 0 4]]]"), "transactions"},
+      {DID("txn", "{:x 2}", "{:x 2}"), "transactions in an unknown form"},
+      {DID("write", "[3 [[:w 0 4]]]", "[3 [[:w 0 4]]]"), "each step of a transaction"},
       {DID("read", "nil", "{0 10, 1 10}"), "bank"},
       {DID("increment", "nil", "nil"), "counter, pass --function increment=incr"},
       {DID("read", "nil", "nil") DID("read", "{:x nil}", "{:x 1}"), "several registers"},
@@ -223,7 +222,7 @@ Test(recognise, unsupported_workloads_are_named) {
   struct history *history = history_new();
   struct check_result result;
   struct error error = {0};
-  history->model = text_of("rw-register");
+  history->model = text_of("txn");
   cr_assert_eq(check_history(history, &(struct check_options){0}, &result, &error), ERR_BAD_INPUT);
   cr_assert(strstr(error.message, "transactions"), "%s", error.message);
   history_free(history);

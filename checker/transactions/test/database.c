@@ -27,6 +27,7 @@ struct simulation {
   struct random random;
   struct history *history;
   struct list *lists;
+  struct client *clients;
   unsigned *live, *used, next_key, commits;
 };
 
@@ -47,7 +48,8 @@ static void invoke(struct simulation *simulation, struct client *client) {
     client->steps[i].key = key;
     client->steps[i].element = chance(simulation, database->reads) ? 0 : ++simulation->used[slot];
     if (client->steps[i].element > 0)
-      bytes_append_format(&json, "%c[\"append\",%u,%u]", i ? ',' : '[', key, client->steps[i].element);
+      bytes_append_format(&json, "%c[\"%s\",%u,%u]", i ? ',' : '[', database->has_registers ? "w" : "append",
+                          key, client->steps[i].element);
     else
       bytes_append_format(&json, "%c[\"r\",%u,null]", i ? ',' : '[', key);
     if (simulation->used[slot] == database->most_appends) {
@@ -74,6 +76,12 @@ static void damage(struct simulation *simulation, struct list *list) {
     list->elements[list->count++] = 1 + below(simulation, 4);
 }
 
+static void add_pending(struct list *list, unsigned key, const struct client *client, unsigned step_count) {
+  for (unsigned i = 0; i < step_count; i++)
+    if (client->steps[i].key == key && client->steps[i].element > 0)
+      list->elements[list->count++] = client->steps[i].element;
+}
+
 static void append_read(struct simulation *simulation, struct client *client, unsigned step) {
   struct list list = simulation->lists[client->steps[step].key];
   unsigned snapshot = client->snapshot;
@@ -81,11 +89,19 @@ static void append_read(struct simulation *simulation, struct client *client, un
     snapshot = below(simulation, simulation->commits + 1);
   while (list.count > 0 && list.commits[list.count - 1] > snapshot)
     list.count--;
-  for (unsigned i = 0; i < step; i++)
-    if (client->steps[i].key == client->steps[step].key && client->steps[i].element > 0)
-      list.elements[list.count++] = client->steps[i].element;
+  if (simulation->database->dirty > 0 && chance(simulation, simulation->database->dirty)) {
+    const struct client *other = &simulation->clients[below(simulation, simulation->database->clients)];
+    if (other != client && (other->phase == INVOKED || other->phase == EXECUTED))
+      add_pending(&list, client->steps[step].key, other, 1 + below(simulation, other->step_count));
+  }
+  add_pending(&list, client->steps[step].key, client, step);
   if (chance(simulation, simulation->database->nonsense))
     damage(simulation, &list);
+  if (simulation->database->has_registers) {
+    bytes_append_format(&client->result, "[\"r\",%u,%.0u%s]", client->steps[step].key,
+                        list.count > 0 ? list.elements[list.count - 1] : 0, list.count > 0 ? "" : "null");
+    return;
+  }
   bytes_append_format(&client->result, "[\"r\",%u,[", client->steps[step].key);
   for (unsigned i = 0; i < list.count; i++)
     bytes_append_format(&client->result, "%s%u", i ? "," : "", list.elements[i]);
@@ -100,7 +116,8 @@ static void execute(struct simulation *simulation, struct client *client) {
   for (unsigned i = 0; i < client->step_count; i++) {
     bytes_append_u8(&client->result, i ? ',' : '[');
     if (client->steps[i].element > 0)
-      bytes_append_format(&client->result, "[\"append\",%u,%u]", client->steps[i].key,
+      bytes_append_format(&client->result, "[\"%s\",%u,%u]",
+                          simulation->database->has_registers ? "w" : "append", client->steps[i].key,
                           client->steps[i].element);
     else
       append_read(simulation, client, i);
@@ -115,11 +132,14 @@ static void roll_back(struct simulation *simulation) {
 }
 
 static void commit(struct simulation *simulation, struct client *client) {
+  bool checks_reads = false;
+  for (unsigned i = 0; i < client->step_count; i++)
+    checks_reads |= simulation->database->checks_reads && client->steps[i].element > 0;
   client->has_failed = false;
   for (unsigned i = 0; i < client->step_count; i++) {
     const struct list *list = &simulation->lists[client->steps[i].key];
-    client->has_failed |=
-        client->steps[i].element > 0 && list->count > 0 && list->commits[list->count - 1] > client->snapshot;
+    client->has_failed |= (client->steps[i].element > 0 || checks_reads) && list->count > 0 &&
+                          list->commits[list->count - 1] > client->snapshot;
   }
   client->has_failed &= !chance(simulation, simulation->database->no_abort);
   if (client->has_failed && !chance(simulation, simulation->database->nonsense))
@@ -176,8 +196,9 @@ struct history *database_run(const struct database *database, uint64_t seed) {
       .live = xcalloc(database->keys, sizeof(unsigned)),
       .used = xcalloc(database->keys, sizeof(unsigned))};
   struct client *clients = xcalloc(database->clients, sizeof *clients);
+  simulation.clients = clients;
   random_seed(&simulation.random, seed);
-  simulation.history->model = text_of("list-append");
+  simulation.history->model = text_of(database->has_registers ? "rw-register" : "list-append");
   for (; simulation.next_key < database->keys; simulation.next_key++)
     simulation.live[simulation.next_key] = simulation.next_key;
   for (unsigned i = 0; i < database->clients; i++)

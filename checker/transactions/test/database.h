@@ -8,12 +8,15 @@
 /* It takes snapshots, and aborts the second of two overlapping writers of a key. Each probability weakens it.
  */
 struct database {
+  bool has_registers; /* A read shows only the last element */
+  bool checks_reads; /* A writer also aborts if a key that it read has changed, which makes it serializable */
   unsigned transactions, clients, keys;
   unsigned most_steps, most_appends; /* Of a transaction; of a key, which is then replaced */
   double reads;                      /* The share of the steps */
   double unknown;                    /* A transaction's outcome is withheld, and it may commit later */
   double old_snapshot;               /* A transaction takes a snapshot from before its invocation */
   double any_version;                /* A read returns any committed list */
+  double dirty;                      /* A read also shows the appends of a running transaction */
   double no_abort;                   /* A conflict is ignored */
   double nonsense;                   /* A list is damaged, or a failed transaction commits */
   double dropped;                    /* A commit is acknowledged and has no effect */

@@ -41,7 +41,7 @@ static unsigned compare_with_all_orders(const struct database *database, uint64_
   unsigned holds = 0;
   history->conventions.consistency = level_at(seed);
   const struct check_options options = {
-      .minimise = true, .surveys = seed % 4 == 0, .weaker_budget_ns = 60 * NS_PER_S};
+      .minimise = true, .surveys = seed % 5 == 0, .weaker_budget_ns = 60 * NS_PER_S};
   REQUIRE(check_history(history, &options, &result, NULL) == 0, history, seed);
   for (unsigned rank = 0; rank < TRANSACTION_LEVELS; rank++) {
     const bool is_valid = some_order_explains(history, level_at(rank));
@@ -71,15 +71,17 @@ static uint64_t seed_count(uint64_t usual) {
   return more ? strtoull(more, NULL, 10) : usual;
 }
 
-Test(isolation, small_histories_agree_with_all_orders_at_all_levels) {
+static void compare_small_histories(bool has_registers) {
   unsigned alone[TRANSACTION_LEVELS] = {0}; /* How often a level fails although all weaker ones hold */
   struct random random;
   random_seed(&random, 1);
   for (uint64_t seed = 0; seed < seed_count(100000); seed++) {
     const uint64_t bits = random_next(&random);
-    const struct database database = {.transactions = 2 + (unsigned)(seed / 9 % 4),
+    const struct database database = {.has_registers = has_registers,
+                                      .dirty = (bits >> 8 & 3) == 0 ? 0.7 : 0,
+                                      .transactions = 2 + (unsigned)(seed / 12 % 4),
                                       .clients = 1 + (bits & 3),
-                                      .keys = 1 + (unsigned)(seed / 36 % 3),
+                                      .keys = 1 + (unsigned)(seed / 48 % 3),
                                       .most_steps = bits & 4 ? 4 : 2,
                                       .most_appends = 32,
                                       .reads = 0.5,
@@ -97,6 +99,14 @@ Test(isolation, small_histories_agree_with_all_orders_at_all_levels) {
     cr_expect_gt(alone[rank], 0, "no history separates %s", consistency_name(level_at(rank)).text);
 }
 
+Test(isolation, small_histories_agree_with_all_orders_at_all_levels) {
+  compare_small_histories(false);
+}
+
+Test(isolation, small_histories_on_registers_agree_with_all_orders_at_all_levels) {
+  compare_small_histories(true);
+}
+
 /* Most reads show nothing here, so snapshot isolation depends on the search for an order of the appends. */
 Test(isolation, unseen_appends_agree_with_all_orders) {
   unsigned valid = 0, invalid = 0;
@@ -109,10 +119,29 @@ Test(isolation, unseen_appends_agree_with_all_orders) {
                                       .reads = 0.4,
                                       .old_snapshot = 1,
                                       .no_abort = 1};
-    const unsigned holds =
-        compare_with_all_orders(&database, TRANSACTION_LEVELS * i + TRANSACTION_ORDERS + i % 3);
-    valid += (holds >> 3 & 1) && !(holds >> 6 & 1);
-    invalid += !(holds >> 3 & 1);
+    const unsigned holds = compare_with_all_orders(&database, TRANSACTION_LEVELS * i + 6 + i % 3);
+    valid += (holds >> 6 & 1) && !(holds >> 9 & 1);
+    invalid += !(holds >> 6 & 1);
+  }
+  cr_assert(valid > 100 && invalid > 100, "%u, %u", valid, invalid);
+}
+
+/* Many writers of few keys leave the verdict to the search. */
+Test(isolation, blind_writes_agree_with_all_orders) {
+  unsigned valid = 0, invalid = 0;
+  for (uint64_t seed = 0; seed < seed_count(100000) / 25; seed++) {
+    const struct database database = {.has_registers = true,
+                                      .transactions = 7,
+                                      .clients = 2,
+                                      .keys = 3 + (unsigned)(seed % 5),
+                                      .most_steps = 4,
+                                      .most_appends = 32,
+                                      .reads = 0.4,
+                                      .old_snapshot = 0.3,
+                                      .no_abort = 1};
+    const unsigned holds = compare_with_all_orders(&database, seed);
+    valid += (holds >> 9 & 1) && !(holds >> 11 & 1);
+    invalid += !(holds >> 9 & 1);
   }
   cr_assert(valid > 100 && invalid > 100, "%u, %u", valid, invalid);
 }
@@ -133,7 +162,7 @@ static void check_large(const struct database *database, uint64_t seed, struct c
     REQUIRE(accepts(history, &result), history, seed);
   } else {
     struct check_result again;
-    REQUIRE(result.counterexample->count <= 6, result.counterexample, seed);
+    REQUIRE(result.counterexample->count <= (database->has_registers ? 12 : 6), result.counterexample, seed);
     REQUIRE(check_history(result.counterexample, &(struct check_options){0}, &again, NULL) == 0, history,
             seed);
     REQUIRE(again.verdict == VERDICT_INVALID, result.counterexample, seed);
@@ -164,5 +193,24 @@ Test(isolation, large_histories_have_the_level_of_their_database) {
                 VERDICT_INVALID);
     database.no_abort = 0.5;
     check_large(&database, seed, consistency_of_transactions(ISOLATION_SNAPSHOT, ORDER_FREE), if_shown);
+  }
+}
+
+Test(isolation, large_histories_on_registers_have_the_level_of_their_database) {
+  for (uint64_t seed = 0; seed < seed_count(100000) / 4000; seed++) {
+    struct database database = {.has_registers = true,
+                                .checks_reads = seed % 2,
+                                .transactions = 2000,
+                                .clients = 5 + 10 * (unsigned)(seed % 3),
+                                .keys = 8u << (seed / 2 % 4),
+                                .most_steps = 4,
+                                .most_appends = 32,
+                                .reads = 0.5,
+                                .unknown = 0.05};
+    const enum isolation isolation = database.checks_reads ? ISOLATION_SERIALIZABLE : ISOLATION_SNAPSHOT;
+    check_large(&database, seed, consistency_of_transactions(isolation, ORDER_OF_TIME), VERDICT_VALID);
+    database.old_snapshot = 0.3;
+    check_large(&database, seed, consistency_of_transactions(isolation, ORDER_FREE), VERDICT_VALID);
+    check_large(&database, seed, consistency_of_transactions(isolation, ORDER_OF_TIME), VERDICT_INVALID);
   }
 }

@@ -13,6 +13,8 @@
 #define INFO(process, steps) BEGIN(process, steps) EVENT(process, "info", steps)
 #define KILL "{:process :nemesis :type :info :f :kill}\n"
 #define A(key, element) "[:append " #key " " #element "]"
+#define W(key, value) "[:w " #key " " #value "]"
+#define V(key, value) "[:r " #key " " #value "]"
 #define R(key, elements) "[:r " #key " [" #elements "]]"
 
 static struct history *at_level(const char *text, const char *level) {
@@ -86,6 +88,32 @@ Test(transactions, anomalies_have_their_names) {
        "T3 precedes T1", 3},
       {"lost append (G0-realtime)", "yynyynyyn", OK(1, A(1, 1)) OK(2, A(1, 2)) OK(3, R(1, 2)), "but not 1",
        3},
+      {"dirty read (G1a)", "yyynnnnnnnnn", FAIL(1, W(x, 1)) OK(2, V(x, 1)), "but T1, which wrote it, failed",
+       2},
+      {"intermediate read (G1b)", "yyynnnnnnnnn", OK(1, W(x, 1) W(x, 2)) OK(2, V(x, 1)),
+       "not the last write of T1", 2},
+      {"read of a value that was never written (garbage-read)", "nnnnnnnnnnnn", OK(1, V(x, 0) W(y, 0)),
+       "--initial", 1},
+      {"own write unseen (internal)", "nnnnnnnnnnnn", OK(1, W(x, 1)) OK(2, W(x, 2) V(x, 1)),
+       "had just written 2", 2},
+      {"read of a future write (future-read)", "nnnnnnnnnnnn", OK(1, V(x, 1) W(x, 1)), "only afterwards", 1},
+      {"circular information flow (G1c)", "yyynnnnnnnnn", OK(1, W(x, 1) V(y, 1)) OK(2, W(y, 1) V(x, 1)),
+       "which T2 wrote", 2},
+      {"lost update (G-single)", "yyynnnnnn", OK(1, W(x, 1)) OK(1, V(x, 1) W(x, 2)) OK(2, V(x, 1) W(x, 3)),
+       "which T3 read and replaced with 3", 3},
+      {"non-repeatable read (G-single)", "yyynnnnnn", OK(1, W(x, 1)) OK(2, W(x, 2)) OK(3, V(x, 1) V(x, 2)),
+       "If instead 2 was written to key \"x\" before 1", 3},
+      {"fractured read (G-single)", "yyynnnnnn",
+       OK(1, W(x, 1) W(y, 1)) OK(2, W(x, 2) W(y, 2)) OK(3, V(x, 1) V(y, 2)), "\n  If also ", 3},
+      {"long fork (G-nonadjacent)", "yyynnnnnn",
+       OK(1, W(x, 1)) OK(2, W(y, 1)) OK(3, V(x, 1) V(y, nil)) OK(4, V(x, nil) V(y, 1)),
+       "saw null, not the newer 1", 4},
+      {"write skew (G2-item)", "yyyyynnnn",
+       OK(1, V(x, nil) W(x, 1)) OK(2, W(x, 2) V(y, nil)) OK(3, V(x, 1) W(y, 1)),
+       "T1 wrote 1 to key \"x\" after T2 wrote 2", 3},
+      {"stale read (G-single-realtime)", "yyyyynyyn", OK(1, W(x, 1)) OK(2, W(x, 2)) OK(3, V(x, 1)),
+       "T1 completed before T2 began", 3},
+      {NULL, "yyyyyyyyyyyy", INFO(1, W(x, 1)) OK(2, W(x, [2])) OK(3, V(x, [2.0])) OK(3, V(x, 1))},
       {NULL, "yyyyyyyyy", OK(1, "[:append #{2 1} #{3}] [:r #{1 2} [#{3}]]")},
       {NULL, "yyyyyyyyy", INFO(1, "[:r 1 #{7}]" A(1, 1))},
       {NULL, "yyyyyyyyy", INFO(1, A(1, 1)) OK(1, R(1, )) OK(2, R(1, 1))},
@@ -98,7 +126,9 @@ Test(transactions, anomalies_have_their_names) {
     char levels[TRANSACTION_LEVELS + 1] = "";
     for (int rank = 0; rank < TRANSACTION_LEVELS; rank++)
       levels[rank] = "?yn"[result.levels[rank]];
-    cr_expect_str_eq(levels, cases[i].levels, "case %zu: %s", i, levels);
+    /* Nine letters leave out read uncommitted. */
+    cr_expect_str_eq(levels + sizeof levels - 1 - strlen(cases[i].levels), cases[i].levels, "case %zu: %s", i,
+                     levels);
     if (cases[i].title) {
       const struct anomaly_title title = anomaly_title(result.anomaly, result.phenomenon);
       cr_expect_str_eq(title.text, cases[i].title, "case %zu: %s", i, title.text);
@@ -125,6 +155,52 @@ Test(transactions, a_search_without_time_is_unknown) {
   struct history *history = at_level(OK(1, R(1, ) A(1, 1)) OK(2, R(1, ) A(1, 2)), "snapshot-isolation");
   struct check_result result = checked(history, (struct check_options){.time_budget_ns = 1});
   cr_assert(result.verdict == VERDICT_UNKNOWN && strstr(result.explanation, "--time-budget"));
+  check_result_free(&result);
+  history_free(history);
+}
+
+Test(transactions, a_search_on_registers_without_time_or_memory_is_unknown) {
+  struct history *history = parsed(OK(1, W(x, 1)) OK(2, W(x, 2)) OK(3, V(x, 1)));
+  struct check_result late = checked(history, (struct check_options){.time_budget_ns = 1});
+  struct check_result full = checked(history, (struct check_options){.memory_budget = late.peak_bytes});
+  cr_expect(late.verdict == VERDICT_UNKNOWN && full.verdict == VERDICT_UNKNOWN);
+  cr_expect(strstr(full.explanation, "ordering the writes"));
+  check_result_free(&late);
+  check_result_free(&full);
+  history_free(history);
+}
+
+Test(transactions, read_uncommitted_forbids_cycles_of_writes) {
+  struct history *history =
+      at_level(OK(1, W(y, 1) V(x, 2) W(x, 1)) OK(2, W(x, 2) V(y, 1) W(y, 2)), "read-uncommitted");
+  struct check_result result = checked(history, thorough);
+  cr_assert_eq(result.verdict, VERDICT_INVALID);
+  cr_expect_str_eq(result.anomaly, "dirty write");
+  check_result_free(&result);
+  history_free(history);
+}
+
+Test(transactions, a_counterexample_keeps_the_initial_value) {
+  struct history *history = parsed(OK(1, V(x, 0) W(x, 1)) OK(2, V(x, 0) W(x, 2)));
+  struct check_result result = checked(history, (struct check_options){.initial = "0"}),
+                      again = checked(result.counterexample, thorough);
+  cr_expect_str_eq(again.anomaly, "lost update");
+  check_result_free(&again);
+  struct error error;
+  cr_expect_eq(check_history(history, &(struct check_options){.initial = "1"}, &again, &error),
+               ERR_BAD_INPUT);
+  cr_expect(strstr(error.message, "index 0: the initial value 1 is written"));
+  check_result_free(&result);
+  history_free(history);
+}
+
+Test(transactions, long_fork_allows_a_stale_read_with_a_warning) {
+  struct history *history = parsed(OK(1, W(x, 1)) OK(2, V(x, nil)));
+  history->model = text_of("long-fork");
+  struct check_result result = checked(history, thorough);
+  cr_assert_eq(result.verdict, VERDICT_VALID);
+  cr_expect_eq(consistency_isolation(result.consistency), ISOLATION_SNAPSHOT);
+  cr_expect_eq(result.warnings.count, 2);
   check_result_free(&result);
   history_free(history);
 }
@@ -193,8 +269,13 @@ Test(transactions, what_cannot_be_checked_is_refused) {
        "index 2: the element 1.0 is appended to key \"x\" again, as in index 0"},
       {OK(1, A(1, 1) A(1, 1)), NULL, "must be unique"},
       {OK(1, A(1, nil)), NULL, "other than null"},
-      {OK(1, "[:w 1 1]") OK(1, A(1, 1)), NULL, "no model supports"},
-      {OK(1, A(1, 1)) OK(1, "[:w 1 1]"), NULL, "index 2: these operations are transactions"},
+      {OK(1, "[:w 1 1]") OK(1, A(1, 1)), NULL, "index 2: the model rw-register has no step \"append\""},
+      {OK(1, W(x, 1)) FAIL(2, W(x, 1.0)), NULL,
+       "index 2: the value 1.0 is written to key \"x\" again, as in index 0"},
+      {OK(1, W(x, 1) W(x, 1)), "read-uncommitted", "must be unique"},
+      {OK(1, W(x, nil)), NULL, "other than null"},
+      {BEGIN(1, W(x, 1)) END(1, A(x, 1)), NULL, "differ"},
+      {OK(1, A(1, 1)) OK(1, "[:w 1 1]"), NULL, "index 2: the model list-append has no step \"w\""},
       {OK(1, A(1, 1)) OK(1, "[:r 1 1]"), NULL, "must return a list"},
       {OK(1, A(1, 1)) OK(1, "[:r 1 [] 1]"), NULL, "each step"},
       {OK(1, A(1, 2) A(1, 1)) BEGIN(1, R(1, )) END(1, "[:r 1 #{2 1}]"), NULL, "line 4: a set has no order"},
@@ -243,6 +324,10 @@ Test(transactions, the_verifier_refuses_wrong_certificates) {
       {blind, "snapshot-isolation", "2+\n0\n2\n", "after its snapshot"},
       {blind, "strong-session-serializable", "2\n0\n", "completed before"},
       {FAIL(1, A(1, 1)) OK(2, R(1, 1)), "read-committed", "0\n2\n", "cannot read"},
+      {FAIL(1, A(1, 1)) OK(2, R(1, 1)), "read-uncommitted", "2\n", NULL},
+      {OK(1, R(1, 2)) OK(2, A(1, 1)) OK(3, A(1, 2)), "read-uncommitted", "0\n2\n4\n", "another element"},
+      {OK(1, W(x, 1)) OK(2, W(x, 2)) OK(3, V(x, 1)), "serializable", "0\n2\n4\n", "cannot read"},
+      {OK(1, W(x, 1)) OK(2, W(x, 2)) OK(3, V(x, 1)), "serializable", "2\n0\n4\n", NULL},
   };
   for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
     struct history *history = at_level(cases[i].lines, cases[i].level);

@@ -22,7 +22,7 @@ static bool take_appends(struct losses *losses, struct transaction *transaction)
     if (transaction_parse(operation_input(operation), false, transaction))
       continue;
     for (size_t i = 0; i < transaction->count; i++) {
-      if (!transaction->steps[i].is_append)
+      if (!transaction->steps[i].is_write)
         continue;
       struct object *list = ledger_object(losses, transaction->steps[i].key);
       struct item *item = ledger_item(losses, list, transaction->steps[i].value);
@@ -79,10 +79,10 @@ void losses_take_transactions(struct losses *losses) {
         transaction_parse(operation_output(at), true, &transaction))
       continue;
     for (size_t i = 0; i < transaction.count; i++)
-      if (!transaction.steps[i].is_append && transaction.steps[i].value.data)
+      if (!transaction.steps[i].is_write && transaction.steps[i].value.data)
         note_observations(losses, at, &transaction.steps[i], observations);
     for (size_t i = 0; i < transaction.count && is_final(losses, at); i++)
-      if (!transaction.steps[i].is_append)
+      if (!transaction.steps[i].is_write)
         take_final_read(losses, at, &transaction.steps[i], observations);
   }
   free(observations);

@@ -377,6 +377,7 @@ static bool count_model(struct losses *losses) {
       take_set_call(losses, &losses->history->operations[i]);
     count_elements(losses);
     break;
+  case MODEL_RW_REGISTER:
   case MODEL_LIST_APPEND:
     losses_take_transactions(losses);
     count_elements(losses);
