@@ -186,6 +186,18 @@ static uint32_t find_updater(const struct key_order *order) {
   return NONE;
 }
 
+/* Notes the first transaction that appended to a list after another one had changed what it read. */
+static void note_lost_update(struct key_order *order, uint32_t read, uint32_t append) {
+  struct dependencies *graph = order->graph;
+  const struct list_step *steps = order->lists->steps;
+  const uint32_t reader = steps[read].transaction, missed = writer_at(order, steps[read].position);
+  if (graph->lost_update != NONE || append == NONE || missed == NONE || missed == reader)
+    return;
+  graph->lost_update = graph->edge_count;
+  dependencies_link(graph, reader, missed, EDGE_RW, read);
+  dependencies_link(graph, missed, reader, EDGE_WW, append);
+}
+
 static void link_reads(struct key_order *order, const struct visit *visit) {
   const bool appends = appends_unseen(order, visit);
   uint32_t earlier = NONE, later = next_append(order, visit, visit->begin);
@@ -199,6 +211,7 @@ static void link_reads(struct key_order *order, const struct visit *visit) {
     const uint32_t writer = check_read(order, *step, earlier, later);
     if (!order->lists->allows_dirty_reads || earlier != NONE)
       dependencies_link(order->graph, writer, visit->transaction, EDGE_WR, *step);
+    note_lost_update(order, *step, later);
     if (read->position < order->length)
       dependencies_link(order->graph, visit->transaction, writer_at(order, read->position), EDGE_RW, *step);
     else
@@ -248,6 +261,7 @@ static void link_key(struct key_order *order) {
     link_reads(order, &visit);
   if (order->has_flaw) {
     graph->edge_count = first_edge;
+    graph->lost_update = graph->lost_update < first_edge ? graph->lost_update : NONE;
     graph->unseen_count = order->first_unseen;
   }
   find_losses(order, seen_length);

@@ -45,8 +45,8 @@ struct dependencies {
   struct write_chain *chains; /* Grouped by key */
   uint32_t *members;          /* Transactions */
   uint32_t chain_count, chain_capacity, member_count, member_capacity;
-  uint32_t lost_update; /* The first of two edges between transactions that updated the same value of a
-                           register, or NONE */
+  uint32_t
+      lost_update; /* The first of the two edges of a lost update, which is the clearest cycle, or NONE */
 };
 
 /* Fails like lists_read(). Broken keys get no edges. The graph serves either read uncommitted or all other
