@@ -12,6 +12,7 @@ foreach(name consul dqlite etcd galera mongodb nats patroni rabbitmq ratis redis
 endforeach()
 assay_script_test(systems-zookeeper-levels COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/zookeeper_levels_test.sh LABELS e2e TIMEOUT 600)
 assay_script_test(systems-postgresql COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/postgresql_test.sh LABELS e2e TIMEOUT 600)
+assay_script_test(systems-mariadb COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/mariadb_test.sh LABELS e2e TIMEOUT 900)
 assay_script_test(systems-recorded COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/recorded_test.sh)
 function(assay_fetched_test name)
   assay_script_test(systems-fetched-${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/fetched_test.sh ${name} ${ARGN}

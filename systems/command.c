@@ -263,6 +263,10 @@ static const char *system_level(const struct system_description *system) {
   return is_default ? "strict-serializable" : system->consistency;
 }
 
+bool system_has_transactions(const struct system_description *system) {
+  return model_traits(text_of(system->model))->family == TRANSACTION_FAMILY;
+}
+
 struct words system_client_command(const struct system_description *system, const char *command,
                                    const char *const *addresses, size_t address_count, size_t node) {
   const char *address = addresses[node], *port = strrchr(address, ':');
@@ -273,8 +277,10 @@ struct words system_client_command(const struct system_description *system, cons
   words_add(&variables, "PORT=%s", port + 1);
   add_list(&variables, "NODES", addresses, address_count);
   add_inherited(&variables, "RUN");
-  if (model_traits(text_of(system->model))->family == TRANSACTION_FAMILY)
+  if (system_has_transactions(system)) {
     words_add(&variables, "LEVEL=%s", getenv(SYSTEM_LEVEL) ?: system_level(system));
+    words_add(&variables, "ASSAY_WORKLOAD=%s", model_traits(text_of(system->model))->name);
+  }
   for (size_t i = 0; i < system->role_count && system->roles[i].name; i++) {
     char *name = role_variable("NODES", &system->roles[i]);
     add_inherited(&variables, name);

@@ -92,7 +92,9 @@ int system_open(const char *directory, struct system_description **system, struc
 int system_find(const char *name, struct system_description **system, struct error *error);
 /* Loads the description behind a flag such as --s3, from the shipped folder endpoints/. */
 int system_find_endpoint(const char *kind, struct system_description **system, struct error *error);
-/* Gives a system with mounts the model of one of its workloads. Changes nothing for another system or name.
+bool system_has_transactions(const struct system_description *system);
+/* Gives a system with mounts or transactions the model of one of its workloads. Changes nothing for another
+ * system or name.
  */
 void system_use_workload(const struct system_description *system, const char *workload);
 void system_free(struct system_description *system); /* accepts NULL */

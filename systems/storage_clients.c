@@ -70,10 +70,13 @@ int use_builtin_posix(const struct description_source *source, int line, struct 
 
 void system_use_workload(const struct system_description *system, const char *workload) {
   const enum mount_workload found = mount_workload_named(workload);
-  if (!system->has_mounts || found == MOUNT_WORKLOADS)
+  const struct model_entry *model = model_traits(text_of(workload));
+  if (system->has_mounts && found != MOUNT_WORKLOADS)
+    model = &model_table[mount_workloads[found].model];
+  else if (!system_has_transactions(system) || model->family != TRANSACTION_FAMILY)
     return;
   struct system_description *loaded =
       (struct system_description *)system; /* Only system_own() is constant. */
   free(loaded->model);
-  loaded->model = xstrdup(model_table[mount_workloads[found].model].name);
+  loaded->model = xstrdup(model->name);
 }

@@ -235,8 +235,10 @@ static const char *check_steps(const struct adapter *adapter, const struct adapt
       transaction_parse_result(call->steps, value, &transaction)
           ?: transaction_misfit(&transaction, has_registers ? MODEL_RW_REGISTER : MODEL_LIST_APPEND);
   for (size_t i = 0; !problem && i < transaction.count; i++)
-    if (transaction.steps[i].is_short)
-      problem = has_registers ? "a read must return a value or null" : "a read must return a list or null";
+    if (transaction.steps[i].is_short ||
+        (has_registers && transaction.steps[i].value.data && *transaction.steps[i].value.data == '['))
+      problem = has_registers ? "with the workload rw-register, a read must return one value or null"
+                              : "a read must return a list or null";
   free(transaction.steps);
   return problem;
 }

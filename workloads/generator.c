@@ -539,10 +539,11 @@ void generator_leave_frozen_keys(struct generator *generator) {
 }
 
 bool workload_is_write(const struct arguments *operation) {
-  static const char append[] = "\"append\"";
+  static const char append[] = "\"append\"", write[] = "[\"w\"";
   if (operation->kind == OPERATION_CALL && text_equal(operation->function, text_of(TRANSACTION_FUNCTION)))
     return operation->value.data &&
-           memmem(operation->value.data, operation->value.size, append, strlen(append));
+           (memmem(operation->value.data, operation->value.size, append, strlen(append)) ||
+            memmem(operation->value.data, operation->value.size, write, strlen(write)));
   return operation->kind == OPERATION_CALL ? !function_answers(operation->function)
                                            : operation_is_mutation(operation->kind);
 }

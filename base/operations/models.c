@@ -97,7 +97,7 @@ const struct model_entry model_table[MODEL_COUNT] = {
     [MODEL_LIST_APPEND] = {"list-append", FUNCTIONS({"txn", EFFECT_ANY}), .alias = "txn-list-append",
                            .family = TRANSACTION_FAMILY, .runs = true, .final_reads = {"txn"}},
     [MODEL_RW_REGISTER] = {"rw-register", FUNCTIONS({"txn", EFFECT_ANY}), .alias = "txn-rw-register",
-                           .family = TRANSACTION_FAMILY, .final_reads = {"txn"}},
+                           .family = TRANSACTION_FAMILY, .runs = true, .final_reads = {"txn"}},
 };
 
 /* The first byte decides most comparisons, of which every operation causes hundreds. */

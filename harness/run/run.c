@@ -202,7 +202,7 @@ static int begin(const struct settings *settings, const char *run) {
   const struct system_description *system = settings->cluster.system;
   /* With --schedule and no --nemesis there are no random faults to mention. */
   const bool random_faults = !settings->schedule || settings->nemesis_given;
-  const bool names_workload = system->has_mounts && settings->given.workload;
+  const bool names_workload = !system->file_system && settings->given.workload;
   fprintf(out, "%lld nodes (%s), %lld clients in %lld processes, %s %s%s%s%s%s%s%s%s, seed %lld\n",
           (long long)settings->cluster.nodes, provider_name(settings->cluster.provider),
           (long long)settings->clients, (long long)settings->client_processes,

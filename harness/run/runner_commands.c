@@ -48,7 +48,7 @@ void command_of_nemesis(struct words *words, const struct runner_plan *plan) {
   if (!resolved.fault_duration_given)
     words_add(words, "--await-failover=%" PRId64 "ns",
               system_scale_ns(cluster->system, FAILOVER_WAIT_MAX_NS));
-  if (cluster->system->has_mounts)
+  if (cluster->system->has_mounts || system_has_transactions(cluster->system))
     words_add(words, "--workload=%s", resolved.workload);
   if (resolved.schedule)
     words_add(words, "--schedule=%s", resolved.schedule);
@@ -86,7 +86,7 @@ void command_of_client(struct words *words, const struct runner_plan *plan, cons
     words_add(words, "--address=%s", all[i]);
   if (settings->tls)
     words_add(words, "--tls=%s/tls", plan->run);
-  if (system->file_system || system->has_mounts)
+  if (system->file_system || system->has_mounts || system_has_transactions(system))
     words_add(words, "--workload=%s", settings_recorded_workload(settings));
   if (!settings->cluster.system->ours)
     words_add(words, "--system=%s", settings->cluster.system->directory);

@@ -130,7 +130,7 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
       {"time", FLAG_DURATION, &s->time_ns, "TIME", "duration of the load under faults (default 30s)", 1e9,
        86400e9},
       {"workload", FLAG_STRING, &s->workload, "NAME",
-       "workload: mixed, register, names, moves, blocks, batches or data (default mixed); for mounts: " MOUNT_WORKLOAD_NAMES
+       "workload: mixed, register, names, moves, blocks, batches or data (default mixed); for transactions: list-append or rw-register; for mounts: " MOUNT_WORKLOAD_NAMES
        " (default posix)",
        0, 0},
       LEAVE_OUT_FLAG(&s->leave_out),
@@ -363,7 +363,7 @@ static const char *name_of_system(const struct system_description *system) {
 }
 
 /* Validates the settings for a system other than the reference master. Its model determines the workload,
- * except that the fs model and mounts have several workloads. */
+ * except that the fs model, transactions and mounts have several workloads. */
 static int check_system(struct settings *s, struct error *error) {
   static const char *const of_masters[] = {"reads", "bug", "cache-size", "tls", NULL};
   const struct system_description *system = s->cluster.system;
@@ -378,10 +378,19 @@ static int check_system(struct settings *s, struct error *error) {
     return 0;
   if (s->given.workload && mounts_have_workloads(s))
     return mounts_select_workload(s, error);
+  if (s->given.workload && system_has_transactions(system)) {
+    system_use_workload(system, s->workload);
+    return strcmp(system->model, s->workload) == 0
+               ? 0
+               : error_set(
+                     error, ERR_BAD_INPUT,
+                     "--workload: transactions have no workload '%.60s'; use list-append or rw-register",
+                     shown(s->workload));
+  }
   if (s->given.workload)
     return error_set(
         error, ERR_BAD_INPUT,
-        "--workload applies only to the model fs and the built-in client posix, and the model of %s is %s: omit "
+        "--workload applies only to the model fs, transactions and the built-in client posix, and the model of %s is %s: omit "
         "the flag",
         system->name, system->model);
   s->workload = system->model;

@@ -19,6 +19,8 @@ struct words settings_arguments(const struct settings *settings) {
   usual.cluster.nodes = usual.time_ns = 0;
   const bool ours = given.cluster.system->ours;
   usual.workload = given.cluster.system->file_system ? "" : given.workload;
+  if (system_has_transactions(given.cluster.system) && given.given.workload)
+    usual.workload = "";
   if (given.cluster.system->has_mounts)
     usual.workload = mount_workloads[MOUNT_POSIX].name;
   usual.clients = settings_usual_clients(settings);

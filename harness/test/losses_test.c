@@ -20,7 +20,8 @@ static int64_t number_of(const json_t *counts, const char *name) {
 static struct history *history_of(const char *model, const char *script) {
   struct bytes lines = {0};
   bytes_append_format(&lines, "{\"history\":1,\"model\":\"%s\"}\n", model);
-  const char *key = model_traits(text_of(model))->family != OBJECT_FAMILY ? "" : "\"key\":\"k\",";
+  const char *key =
+      model_traits(text_make(model, strcspn(model, "\"")))->family != OBJECT_FAMILY ? "" : "\"key\":\"k\",";
   int time_ns = 1;
   for (const char *at = script; *at; at = strchr(at, '\n') + 1, time_ns += 2) {
     char function[20], argument[100], outcome[10], result[100];
@@ -46,6 +47,9 @@ static struct history *history_of(const char *model, const char *script) {
 #define UNKNOWN_APPENDS "txn [[\"append\",1,7],[\"append\",2,8]] info null\n"
 #define LISTS(first, second)                                                                                 \
   "txn [[\"r\",1,null],[\"r\",2,null]] ok [[\"r\",1," first "],[\"r\",2," second "]]\n"
+#define UNKNOWN_WRITES "txn [[\"w\",1,7],[\"w\",2,8]] info null\n"
+#define COMMITTED(steps) "txn [" steps "] ok [" steps "]\n"
+#define AT(level) "\",\"consistency\":\"" level
 #define EMPTY "dequeue null fail \"empty\"\n"
 
 Test(losses, examples) {
@@ -65,6 +69,20 @@ Test(losses, examples) {
       {"list-append", UNKNOWN_APPENDS LISTS("[7]", "[]") "final\n" LISTS("[7]", "[8]"), {0, 0, 0, 0, 2}},
       {"list-append", UNKNOWN_APPENDS "final\n" LISTS("[]", "[]") LISTS("[7]", "[8]"), {0, 0, 0, 0, 2}},
       {"list-append", UNKNOWN_APPENDS "final\n" LISTS("[7]", "[8]") LISTS("[]", "[]"), {0, 2, 0, 0, 2}},
+      {"list-append" AT("read-uncommitted"),
+       UNKNOWN_APPENDS LISTS("[7]", "[]") "final\n" LISTS("[]", "[]"),
+       {0}},
+      {"rw-register", UNKNOWN_WRITES "final\n" LISTS("null", "null"), {0}},
+      {"rw-register", UNKNOWN_WRITES "final\n" LISTS("null", "8"), {0, 1, 0, 0, 1}},
+      {"rw-register",
+       COMMITTED("[\"w\",1,1]") COMMITTED("[\"w\",1,2]") "final\n" LISTS("1", "5"),
+       {1, 1, 0, 1}},
+      {"rw-register" AT("serializable"),
+       COMMITTED("[\"w\",1,1]") COMMITTED("[\"w\",1,2]") "final\n" LISTS("1", "null"),
+       {1}},
+      {"rw-register" AT("serializable"),
+       COMMITTED("[\"w\",1,1],[\"w\",2,1]") COMMITTED("[\"r\",1,1],[\"w\",1,2]") "final\n" LISTS("1", "null"),
+       {2, 2}},
       {"cas-register", "write 1 ok 1\ncas [1,2] ok [1,2]\nfinal\nread null ok 1\n", {1, 1}},
       {"key-value", "put 1 ok 1\ndelete null info null\nfinal\nget null ok \"\"\n", {1}},
       {"key-value", "put 1 ok 1\nfinal\nget null ok \"1\"\n", {1}},

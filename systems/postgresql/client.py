@@ -1,4 +1,4 @@
-"""Client for transactions in PostgreSQL. A list is a row with an array."""
+"""Client for transactions in PostgreSQL. A list is a row with an array, and a register one with an array of one element."""
 
 import json
 import os
@@ -9,8 +9,10 @@ from typing import Any
 import psycopg2
 
 READ = "SELECT elements FROM lists WHERE key = %s"
-APPEND = "INSERT INTO lists VALUES (%s, ARRAY[%s]) ON CONFLICT (key) DO UPDATE SET elements = lists.elements || excluded.elements"
-ISOLATIONS = {"read-committed": "read committed", "snapshot-isolation": "repeatable read", "serializable": "serializable"}
+INSERT = "INSERT INTO lists VALUES (%s, ARRAY[%s]) ON CONFLICT (key) DO UPDATE SET elements = "
+WRITES = {"append": INSERT + "lists.elements || excluded.elements", "w": INSERT + "excluded.elements"}
+# By the end of the level's name. PostgreSQL has nothing weaker than read committed.
+ISOLATIONS = {"committed": "read committed", "snapshot-isolation": "repeatable read", "serializable": "serializable"}
 # serialization_failure and deadlock_detected. Their class also has "completion unknown".
 ROLLED_BACK = ("40001", "40P01")
 
@@ -29,11 +31,13 @@ def connect() -> Any:
 def execute(cursor: Any, steps: list[list[Any]]) -> None:
     """Executes the steps, and stores the result of each read in its step."""
     for step in steps:
-        if step[0] == "append":
-            cursor.execute(APPEND, step[1:])
+        if step[0] in WRITES:
+            cursor.execute(WRITES[step[0]], step[1:])
         else:
             cursor.execute(READ, step[1:2])
             step[2] = (cursor.fetchone() or [[]])[0]
+            if os.environ["ASSAY_WORKLOAD"] == "rw-register":
+                step[2] = step[2][0] if step[2] else None
 
 
 class Client:

@@ -13,6 +13,7 @@ run() { "$ASSAY_BIN/assay" run --system postgresql --store "$scratch" --json "$@
 for level in serializable strong-snapshot-isolation strong-read-committed; do
   run --consistency $level --nemesis kill --time 20s | jq -e '.verdict == "valid"'
 done
+run --workload rw-register --nemesis kill --time 20s | jq -e '.verdict == "valid"'
 result=$(ISOLATION='repeatable read' run --nemesis none --time 5s) || true
 jq -e '.verdict == "invalid" and .phenomenon == "G2-item" and .strongest == ["strong-snapshot-isolation"]' <<<"$result"
 

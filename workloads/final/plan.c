@@ -91,7 +91,7 @@ static bool reads_elements(const struct read_plan *plan) {
 }
 
 static size_t items_per_set(const struct read_plan *plan) {
-  return plan->model == &model_table[MODEL_LIST_APPEND] ? 1 : KEYS_PER_SET;
+  return plan->model && plan->model->family == TRANSACTION_FAMILY ? 1 : KEYS_PER_SET;
 }
 
 size_t read_plan_finish(struct read_plan *plan) {

@@ -7,7 +7,7 @@
  *   set               a key                      one read
  *   set without read  an element that was added  one contains
  *   queue, stack      a key                      dequeue or pop until it is empty
- *   list-append       a working set              one transaction that reads its keys
+ *   transactions      a working set              one transaction that reads its keys
  *   fs                a working set              stat, list and blocks of the whole tree
  *   lock              none */
 #ifndef ASSAY_WORKLOADS_FINAL_PLAN_H

@@ -1,5 +1,5 @@
-/* lists.c: the workload of the model list-append: transactions of a few reads and appends on the keys of a
- * working set.
+/* lists.c: the workloads of the models list-append and rw-register: transactions of a few reads and writes on
+ * the keys of a working set.
  *
  * The sets are short-lived. That keeps the reads short, and some faults need rows that are still being
  * inserted. */
@@ -22,13 +22,15 @@ static void begin(struct working_set *set) {
   set->usual_length = set_lengths[set->number % ARRAY_SIZE(set_lengths)];
 }
 
-/* Appends a read, or an append if `element` is not 0, to the transaction in `text`. */
-static struct arguments add_step(struct drawn_text *text, const char *key, uint64_t element) {
+/* Appends a read, or the step `write` if `element` is not 0, to the transaction in `text`. */
+static struct arguments add_step(struct drawn_text *text, const char *key, const char *write,
+                                 uint64_t element) {
   const size_t used = strlen(text->value) - (text->value[0] != '\0'), left = sizeof text->value - used;
   char *end = text->value + used;
   const char before = used == 0 ? '[' : ',';
-  const int size = element == 0 ? snprintf(end, left, "%c[\"r\",%s,null]]", before, key)
-                                : snprintf(end, left, "%c[\"append\",%s,%" PRIu64 "]]", before, key, element);
+  const int size = element == 0
+                       ? snprintf(end, left, "%c[\"r\",%s,null]]", before, key)
+                       : snprintf(end, left, "%c[\"%s\",%s,%" PRIu64 "]]", before, write, key, element);
   assert(size > 0 && (size_t)size < left);
   return (struct arguments){
       .kind = OPERATION_CALL, .function = text_of(TRANSACTION_FUNCTION), .value = text_of(text->value)};
@@ -38,20 +40,24 @@ struct arguments lists_read_set(const char *top, bool is_probe, struct drawn_tex
   struct arguments read = {0};
   text->value[0] = '\0';
   for (int object = is_probe ? KEYS_PER_SET : 0; object < KEYS_PER_SET + is_probe; object++)
-    read = add_step(text, objects_key(top, object, text).data, 0);
+    read = add_step(text, objects_key(top, object, text).data, "", 0);
   return read;
+}
+
+static const char *write_name(const struct draw *draw) {
+  return workload_overwrites(draw->workload) ? "w" : "append";
 }
 
 void lists_draw_append(struct draw *draw, int object) {
   draw->text->value[0] = '\0';
-  *draw->arguments = add_step(draw->text, draw->set->keys[object], draw_number(draw));
+  *draw->arguments = add_step(draw->text, draw->set->keys[object], write_name(draw), draw_number(draw));
 }
 
 static void draw_transaction(struct draw *draw) {
   draw->text->value[0] = '\0';
   for (int64_t left = random_between(draw->random, 1, STEPS_MAX); left > 0; left--) {
     const char *key = draw->set->keys[random_below(draw->random, KEYS_PER_SET)];
-    *draw->arguments = add_step(draw->text, key,
+    *draw->arguments = add_step(draw->text, key, write_name(draw),
                                 draw->only_reads || random_chance(draw->random, 0.5) ? 0 : draw_number(draw));
   }
 }
@@ -69,19 +75,23 @@ enum {
   LONGEST
 };
 
-static const struct shape variants[] = {
-    [READ_ONLY] = {"txn:read-only", "transaction that only reads", .need = SHAPE_NEEDS_OK_IF_BUSY},
-    [MULTI_READ] = {"txn:multi-read", "read-only transaction on several keys"},
-    [APPEND_ONLY] = {"txn:append-only", "transaction that only appends"},
-    [MULTI_APPEND] = {"txn:multi-append", "transaction that appends to several keys",
-                      .need = SHAPE_NEEDS_OK_IF_BUSY},
-    [MIXED] = {"txn:mixed", "transaction that both reads and appends", .need = SHAPE_NEEDS_OK_IF_BUSY},
-    [READ_APPEND] = {"txn:read-append", "transaction that reads a key and then appends to it"},
-    [APPEND_READ] = {"txn:append-read", "transaction that reads its own append"},
-    [APPEND_TWICE] = {"txn:append-twice", "transaction that appends twice to one key"},
-    [CROSS_KEY] = {"txn:cross-key", "transaction that reads one key and appends to another"},
-    [LONGEST] = {"txn:long", "transaction of four steps with an append"},
-    {.phrase = NULL}};
+#define VARIANTS(write, a_write)                                                                             \
+  {                                                                                                          \
+    [READ_ONLY] = {"txn:read-only", "transaction that only reads", .need = SHAPE_NEEDS_OK_IF_BUSY},          \
+    [MULTI_READ] = {"txn:multi-read", "read-only transaction on several keys"},                              \
+    [APPEND_ONLY] = {"txn:" write "-only", "transaction that only " write "s"},                              \
+    [MULTI_APPEND] = {"txn:multi-" write, "transaction that " write "s to several keys",                     \
+                      .need = SHAPE_NEEDS_OK_IF_BUSY},                                                       \
+    [MIXED] = {"txn:mixed", "transaction that both reads and " write "s", .need = SHAPE_NEEDS_OK_IF_BUSY},   \
+    [READ_APPEND] = {"txn:read-" write, "transaction that reads a key and then " write "s to it"},           \
+    [APPEND_READ] = {"txn:" write "-read", "transaction that reads its own " write},                         \
+    [APPEND_TWICE] = {"txn:" write "-twice", "transaction that " write "s twice to one key"},                \
+    [CROSS_KEY] = {"txn:cross-key", "transaction that reads one key and " write "s to another"},             \
+    [LONGEST] = {"txn:long", "transaction of four steps with " a_write}, {.phrase = NULL},                   \
+  }
+
+static const struct shape variants[] = VARIANTS("append", "an append"),
+                          register_variants[] = VARIANTS("write", "a write");
 
 static unsigned variants_of_pair(const struct transaction_step *first,
                                  const struct transaction_step *second) {
@@ -113,4 +123,10 @@ static unsigned variants_of(struct text steps) {
 const struct object_workload workload_lists = {
     .workload = {.description = {"list-append", "txn"}, .begin = begin, .draw = draw_transaction},
     .functions = {{TRANSACTION_FUNCTION, 1, .variants = variants, variants_of}},
+};
+
+const struct object_workload workload_rw_registers = {
+    .workload = {.description = {"rw-register", "txn"}, .begin = begin, .draw = draw_transaction},
+    .overwrites = true,
+    .functions = {{TRANSACTION_FUNCTION, 1, .variants = register_variants, variants_of}},
 };

@@ -55,7 +55,7 @@ struct arguments workload_read(const struct workload *workload, const char *top,
                                struct text function, struct drawn_text *text) {
   if (workload == &workload_posix.workload)
     return posix_read(top, object, function, text);
-  if (workload == &workload_lists.workload)
+  if (workload == &workload_lists.workload || workload == &workload_rw_registers.workload)
     return lists_read_set(top, object == KEYS_PER_SET, text);
   const struct object_workload *objects = CONTAINER_OF(workload, struct object_workload, workload);
   const struct text key =
@@ -113,7 +113,7 @@ static void draw_call_of(struct draw *draw, const struct call_function *function
 void draw_plain_write(struct draw *draw, int object) {
   if (draw->workload == &workload_posix.workload)
     posix_draw_write(draw, object);
-  else if (draw->workload == &workload_lists.workload)
+  else if (draw->workload == &workload_lists.workload || draw->workload == &workload_rw_registers.workload)
     lists_draw_append(draw, object);
   else if (draw->workload == &workload_s3.workload)
     s3_draw_put(draw, object);
@@ -254,7 +254,8 @@ const struct workload *workload_of_model(const char *model) {
   if (model_named(text_of(model)) == MODEL_S3)
     return &workload_s3.workload;
   if (model_traits(text_of(model))->family == TRANSACTION_FAMILY)
-    return &workload_lists.workload;
+    return model_named(text_of(model)) == MODEL_RW_REGISTER ? &workload_rw_registers.workload
+                                                            : &workload_lists.workload;
   return NULL;
 }
 

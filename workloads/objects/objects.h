@@ -64,7 +64,7 @@ void s3_draw_put(struct draw *draw, int object);
 
 /* ---- lists.c ---- */
 
-extern const struct object_workload workload_lists;
+extern const struct object_workload workload_lists, workload_rw_registers;
 
 /* These implement workload_read() and draw_plain_write(). One transaction reads a whole set. */
 struct arguments lists_read_set(const char *top, bool is_probe, struct drawn_text *text);

@@ -148,7 +148,16 @@ void ledger_count(struct losses *losses, enum finding finding, const struct obje
 void losses_take_set_read(struct losses *losses, struct object *object, const struct operation *read,
                           struct text elements);
 
-/* Records the appends and final reads of all transactions (lists.c). */
+void losses_write_register(struct losses *losses, struct object *object, struct text value,
+                           const struct operation *operation);
+/* Counts what a final read of this item shows. */
+void losses_read_register(struct losses *losses, struct object *object, const struct item *item);
+/* Sets `is_replaced`. The entry of a session and a register holds the index of the item that it last wrote or
+ * read. */
+void losses_follow(struct losses *losses, struct hash_table *sessions, int64_t session, struct object *object,
+                   struct text value, bool writes);
+
+/* Records the writes and final reads of all transactions (lists.c). */
 void losses_take_transactions(struct losses *losses);
 
 /* Counts the findings of a file system (paths.c). */

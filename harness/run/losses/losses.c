@@ -156,7 +156,7 @@ static struct text second_of(struct losses *losses, struct text pair) {
   return second;
 }
 
-static void write_register(struct losses *losses, struct object *object, struct text value,
+void losses_write_register(struct losses *losses, struct object *object, struct text value,
                            const struct operation *operation) {
   ledger_write(ledger_item(losses, object, value), operation);
   object->acknowledged |= operation->outcome == OUTCOME_OK;
@@ -170,7 +170,7 @@ static void take_register_write(struct losses *losses, const struct operation *o
     return;
   struct object *object = ledger_object(losses, operation->arguments->key);
   const struct text value = operation_input(operation);
-  write_register(losses, object, cas ? second_of(losses, value) : value, operation);
+  losses_write_register(losses, object, cas ? second_of(losses, value) : value, operation);
   if ((losses->key_value || is(losses->history->model, "s3")) && !deletes)
     ledger_write(any_value(losses, object), operation);
 }
@@ -182,25 +182,31 @@ static void count_key_once(struct losses *losses, enum finding finding, struct o
   object->findings |= 1u << finding;
 }
 
-/* Sets `is_replaced`. The entry of a process holds the index of the item that it last wrote or read. */
+void losses_follow(struct losses *losses, struct hash_table *sessions, int64_t session, struct object *object,
+                   struct text value, bool writes) {
+  struct slot *last =
+      hash_table_add(sessions, sizeof *last, checksum_fold(object->hash, &session, sizeof session));
+  if (writes && last->index != 0)
+    ledger_item_at(losses, last->index)->is_replaced = true;
+  const struct item *item = ledger_item(losses, object, value);
+  last->index = (uint32_t)(item - losses->items) + 1;
+}
+
 static void follow_session(struct losses *losses, struct hash_table *sessions,
                            const struct operation *operation) {
   const bool reads = calls(operation, "read") || calls(operation, "get");
   if (!is_settled(losses, operation) || (!reads && function_answers(operation->arguments->function)))
     return;
   struct object *object = ledger_object(losses, operation->arguments->key);
-  struct slot *last = hash_table_add(
-      sessions, sizeof *last, checksum_fold(object->hash, &operation->process, sizeof operation->process));
   const struct text value = reads ? operation_output(operation) : operation_input(operation);
-  if (!reads && last->index != 0)
-    ledger_item_at(losses, last->index)->is_replaced = true;
-  const struct item *item =
-      ledger_item(losses, object, calls(operation, "cas") ? second_of(losses, value) : value);
-  last->index = (uint32_t)(item - losses->items) + 1;
+  losses_follow(losses, sessions, operation->process, object,
+                calls(operation, "cas") ? second_of(losses, value) : value, !reads);
 }
 
 static bool ignores_real_time(const struct losses *losses) {
-  return losses->history->conventions.consistency.level == CONSISTENCY_SEQUENTIAL;
+  const struct consistency level = losses->history->conventions.consistency;
+  return consistency_is_of_transactions(level) ? consistency_order(level) != ORDER_OF_TIME
+                                               : level.level == CONSISTENCY_SEQUENTIAL;
 }
 
 static bool was_overwritten(const struct losses *losses, const struct object *object,
@@ -210,7 +216,7 @@ static bool was_overwritten(const struct losses *losses, const struct object *ob
   return item->may_write < object->written;
 }
 
-static void read_register(struct losses *losses, struct object *object, const struct item *item) {
+void losses_read_register(struct losses *losses, struct object *object, const struct item *item) {
   const bool initial = is_null(item->value);
   object->is_intact_somewhere |= !was_overwritten(losses, object, item);
   if (item->writes == 0 && !initial)
@@ -237,7 +243,12 @@ static void take_register_read(struct losses *losses, const struct operation *op
     item = any_value(losses, object);
   else
     item = ledger_item(losses, object, exists ? text_of("null") : value);
-  read_register(losses, object, item);
+  losses_read_register(losses, object, item);
+}
+
+static void count_written_keys(struct losses *losses) {
+  for (size_t i = 0; i < losses->object_count; i++)
+    losses->acknowledged += losses->objects[i].acknowledged;
 }
 
 static void count_registers(struct losses *losses) {
@@ -251,8 +262,7 @@ static void count_registers(struct losses *losses) {
   for (size_t i = 0; i < history->count; i++)
     if (history->operations[i].outcome == OUTCOME_OK && is_final(losses, &history->operations[i]))
       take_register_read(losses, &history->operations[i]);
-  for (size_t i = 0; i < losses->object_count; i++)
-    losses->acknowledged += losses->objects[i].acknowledged;
+  count_written_keys(losses);
 }
 
 /* ---- The model posix: each name is a register, in which a rename may have left any file of its key. ---- */
@@ -276,11 +286,11 @@ static void take_name_change(struct losses *losses, const struct operation *chan
   else if (calls(change, "create") || calls(change, "mkdir"))
     left = text_of(calls(change, "create") ? "\"\"" : "{}");
   ledger_write(ledger_item(losses, ledger_object(losses, change->arguments->key), left), change);
-  write_register(losses, name_of(losses, change, 0), left, change);
+  losses_write_register(losses, name_of(losses, change, 0), left, change);
   if (!calls(change, "rename"))
     return;
   struct object *target = name_of(losses, change, 1);
-  write_register(losses, target, text_of("true"), change);
+  losses_write_register(losses, target, text_of("true"), change);
   raise_to(&target->may_move_here, end_of(change));
 }
 
@@ -300,7 +310,7 @@ static void take_name_read(struct losses *losses, const struct operation *read) 
   if (item->writes == 0 && may_be_moved)
     count_key_once(losses, LOST, object, item);
   else
-    read_register(losses, object, item);
+    losses_read_register(losses, object, item);
 }
 
 static void count_names(struct losses *losses) {
@@ -311,8 +321,7 @@ static void count_names(struct losses *losses) {
   for (const struct operation *at = history->operations; at < history->operations + history->count; at++)
     if (is_final(losses, at) && function_answers(at->arguments->function) && operation_observes_state(at))
       take_name_read(losses, at);
-  for (size_t i = 0; i < losses->object_count; i++)
-    losses->acknowledged += losses->objects[i].acknowledged;
+  count_written_keys(losses);
 }
 
 /* ---- Counters. The workload only adds small positive amounts. ---- */
@@ -378,6 +387,9 @@ static bool count_model(struct losses *losses) {
     count_elements(losses);
     break;
   case MODEL_RW_REGISTER:
+    losses_take_transactions(losses);
+    count_written_keys(losses);
+    break;
   case MODEL_LIST_APPEND:
     losses_take_transactions(losses);
     count_elements(losses);

@@ -15,11 +15,11 @@ static json_t *last_of(const json_t *list) {
   return json_array_get(list, json_array_size(list) - 1);
 }
 
-static json_t *transact(json_t *store, json_t *steps) {
+static json_t *transact(json_t *store, json_t *steps, bool has_lists) {
   for (size_t i = 0; i < json_array_size(steps); i++) {
     json_t *step = json_array_get(steps, i), *list = list_of(store, "", json_array_get(step, 1));
     if (json_is_null(last_of(step)))
-      json_array_set_new(step, 2, json_copy(list));
+      json_array_set_new(step, 2, has_lists ? json_copy(list) : json_incref(last_of(list) ?: json_null()));
     else
       json_array_append(list, last_of(step));
   }
@@ -105,8 +105,8 @@ const char *objects_execute(json_t *store, enum model_id model, const struct arg
   json_t *value = json_loadb(call->value.data, call->value.size, JSON_DECODE_ANY, NULL);
   const char *error = NULL;
   *result = NULL;
-  if (model == MODEL_LIST_APPEND)
-    *result = transact(store, value);
+  if (model == MODEL_LIST_APPEND || model == MODEL_RW_REGISTER)
+    *result = transact(store, value, model == MODEL_LIST_APPEND);
   else if (model == MODEL_POSIX)
     error = use_name(store, call, value, result);
   else

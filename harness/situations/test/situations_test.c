@@ -234,6 +234,7 @@ Test(situations, a_lack_of_contention_is_reported) {
   expect((struct scenario){"register", .refuses_second_writes = true}, "vacuous", "second-write");
   expect((struct scenario){"key-value", .refuses_second_writes = true}, "vacuous", "second-write");
   expect((struct scenario){"list-append", .has_one_writer = true}, "vacuous", "shared-write");
+  expect((struct scenario){"rw-register", .has_one_writer = true}, "vacuous", "shared-write");
   expect((struct scenario){"list-append", .is_serial = true}, "valid", "overlap");
   expect((struct scenario){"cas-register", .is_serial = true}, "valid", "cas:refused");
 }
@@ -244,6 +245,7 @@ Test(situations, a_node_that_serves_nothing_beside_others_is_reported) {
 
 Test(situations, only_long_lived_keys_reach_a_replica_that_lags) {
   static const struct scenario stores[] = {{"list-append", .consistency = "serializable"},
+                                           {"rw-register", .consistency = "serializable"},
                                            {"register", .consistency = "sequential"},
                                            {"counter", .consistency = "stale:9s"},
                                            {"set", .consistency = "stale:9s"}};

@@ -123,7 +123,9 @@ static json_t *fill_reads(json_t *steps, const struct bytes *values) {
       continue;
     const struct bytes list = {.data = values->data + at + sizeof(uint64_t),
                                .size = le64_load(values->data + at) * sizeof(uint64_t)};
-    json_array_set_new(step, 2, make_result(RESULT_LIST, &list));
+    json_array_set_new(
+        step, 2,
+        make_result(setting_is("ASSAY_WORKLOAD", "rw-register") ? RESULT_VALUE : RESULT_LIST, &list));
     at += sizeof(uint64_t) + list.size;
   }
   return steps;

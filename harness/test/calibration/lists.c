@@ -1,4 +1,5 @@
-/* lists.c: the store's server for the model list-append, on one node.
+/* lists.c: the store's server for transactions, on one node. For a register, the client takes the last
+ * element.
  *
  * It executes one transaction at a time. Read-only transactions see the state of LAG_MS ago, as at a replica.
  * The tag of a log record is the number of its append within the transaction, plus IS_LAST. */

@@ -295,7 +295,7 @@ static void leave_leader(void) {
 }
 
 void store_main(void) {
-  if (setting_is("MODEL", "list-append"))
+  if (setting_is("MODEL", "list-append") || setting_is("MODEL", "rw-register"))
     lists_main();
   struct sockaddr_in nodes[NODES_MAX];
   addresses_parse("PEERS", nodes);
