@@ -81,6 +81,28 @@ static struct history *history_of(struct puzzle *puzzle) {
   return history;
 }
 
+/* The same puzzle as serializability on registers: each vertex is a transaction, and a commit reads what its
+ * snapshot wrote. */
+static struct history *registers_of(struct puzzle *puzzle) {
+  struct bytes lines = {0};
+  struct history *history = NULL;
+  for (unsigned vertex = 0; vertex < 2 * TRANSACTIONS; vertex++) {
+    bytes_append_format(&lines, "{\"type\":\"ok\",\"value\":[[\"w\",%u,1]", CONFLICTS + vertex);
+    for (unsigned other = 0; other < 2 * TRANSACTIONS; other++)
+      if (puzzle->closure.after[other] >> vertex & 1)
+        bytes_append_format(&lines, ",[\"r\",%u,1]", CONFLICTS + other);
+    for (unsigned i = 0; i < 2 * CONFLICTS; i++)
+      if (puzzle->conflicts[i / 2][i % 2] == vertex / 2)
+        bytes_append_format(&lines, ",[\"%c\",%u,%u]", "wr"[vertex % 2], i / 2, i % 2);
+    bytes_append_format(&lines, "]}\n");
+    bytes_free(&puzzle->steps[vertex / 2]);
+  }
+  if (history_parse("h", (const char *)lines.data, lines.size, &history, NULL, NULL) != 0)
+    cr_assert_fail("%s", lines.data);
+  bytes_free(&lines);
+  return history;
+}
+
 static bool is_proved(const struct history *history, const struct check_result *result) {
   struct check_result again = {0};
   struct verification verification = {0};
@@ -106,7 +128,7 @@ Test(snapshots, the_search_is_complete) {
     struct puzzle puzzle = {0};
     struct check_result result;
     draw_puzzle(&random, &puzzle);
-    struct history *history = history_of(&puzzle);
+    struct history *history = i % 3 == 0 ? registers_of(&puzzle) : history_of(&puzzle);
     const bool is_valid = can_separate(&puzzle, &puzzle.closure, 0);
     if (check_history(history, &(struct check_options){.minimise = i % 20 == 0}, &result, NULL) != 0 ||
         result.verdict != (is_valid ? VERDICT_VALID : VERDICT_INVALID) || !is_proved(history, &result))
