@@ -182,6 +182,8 @@ struct model_names model_names(bool only_runnable) {
     if (model->alias && !only_runnable)
       bytes_append_format(&text, " (or %s)", model->alias);
   }
+  if (!only_runnable)
+    bytes_append_format(&text, ", " LONG_FORK_NAME);
   assert(text.size < sizeof names.text);
   snprintf(names.text, sizeof names.text, "%s", (const char *)text.data);
   bytes_free(&text);

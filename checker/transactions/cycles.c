@@ -68,18 +68,9 @@ struct sorting view_sort(const struct view *view) {
       .view = view,
       .sorting = {.order = xmalloc((view->vertex_count + (size_t)1) * sizeof(uint32_t)),
                   .component = xcalloc(view->vertex_count + (size_t)1, sizeof(uint32_t))}};
-  /* Servers mostly commit in the order of the completions, so that is the best start for writers_separate().
-   */
-  uint32_t *events = history_events(lists->history);
-  for (uint32_t i = 0; i < lists->history->event_count; i++) {
-    const uint32_t transaction = events[i] / 2, commit = (transaction << view->split) + view->split;
-    if (events[i] % 2 == 1 && tarjan.sorting.component[commit] == 0 &&
-        lists->history->operations[transaction].outcome == OUTCOME_OK)
-      sort_from(&tarjan, commit);
-  }
-  free(events);
-  for (uint32_t transaction = 0; transaction < lists->history->count; transaction++) {
-    const uint32_t commit = view->split ? 2 * transaction + 1 : transaction;
+  for (uint32_t i = 0; i < lists->history->count; i++) {
+    const uint32_t transaction = view->graph->likely_order[i],
+                   commit = view->split ? 2 * transaction + 1 : transaction;
     if (tarjan.sorting.component[commit] == 0 && lists_has_committed(lists, transaction))
       sort_from(&tarjan, commit);
   }

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "checker/common/records.h"
+
 void dependencies_link(struct dependencies *graph, uint32_t from, uint32_t to, enum edge_kind kind,
                        uint32_t step) {
   if (from == to || from == NONE || to == NONE)
@@ -328,6 +330,39 @@ static void link_times(struct dependencies *graph) {
   free(events);
 }
 
+/* A file without invocations may list one process after another. They probably ran side by side, so this
+ * spreads each over all `moments`. Returns false if their lines alternate. */
+static bool spread_processes(const struct history *history, uint32_t *moments) {
+  struct key_table firsts = {0};
+  bool is_grouped = history->lacks_invocations && history_records_order(history, ORDER_OF_SESSIONS);
+  for (uint32_t first = 0, end = 0; first < history->count && is_grouped; first = end) {
+    uint32_t *known = key_table_place(&firsts, (uint64_t)history->operations[first].process);
+    is_grouped = *known == NONE;
+    *known = first;
+    while (end < history->count && history->operations[end].process == history->operations[first].process)
+      end++;
+    for (uint32_t i = first; i < end; i++)
+      moments[i] = (uint32_t)((i - first) * history->count / (end - first));
+  }
+  key_table_free(&firsts);
+  return is_grouped;
+}
+
+/* Servers mostly commit in the order of the completions. An info comes last, so that a sorting puts it just
+ * before its first reader. */
+static uint32_t *guess_order(const struct history *history) {
+  uint32_t *moments = xcalloc(history->count + 1, sizeof *moments);
+  const bool is_spread = spread_processes(history, moments);
+  for (uint32_t i = 0; i < history->count; i++)
+    if (history->operations[i].outcome == OUTCOME_INFO)
+      moments[i] = NONE;
+    else if (!is_spread)
+      moments[i] = history->operations[i].complete_event;
+  uint32_t *order = numbers_by_key(moments, (uint32_t)history->count);
+  free(moments);
+  return order;
+}
+
 int dependencies_make(const struct history *history, enum isolation isolation, struct dependencies *graph,
                       struct error *error) {
   *graph = (struct dependencies){.node_count = (uint32_t)history->count, .lost_update = NONE};
@@ -338,6 +373,7 @@ int dependencies_make(const struct history *history, enum isolation isolation, s
     dependencies_link_registers(graph);
   else
     link_keys(graph);
+  graph->likely_order = guess_order(history);
   link_sessions(graph);
   if (history_records_order(history, ORDER_OF_TIME))
     link_times(graph);
@@ -350,6 +386,7 @@ void dependencies_free(struct dependencies *graph) {
   free(graph->edges);
   free(graph->unseen);
   free(graph->is_lost);
+  free(graph->likely_order);
   free(graph->chains);
   free(graph->members);
   groups_free(&graph->incoming);

@@ -42,6 +42,7 @@ struct dependencies {
   uint32_t *unseen;
   uint32_t unseen_count, unseen_capacity;
   bool *is_lost;              /* For each step: true if it counts as a FLAW_LOST_APPEND; NULL if none does */
+  uint32_t *likely_order;     /* All transactions. A sorting follows it as far as the edges allow */
   struct write_chain *chains; /* Grouped by key */
   uint32_t *members;          /* Transactions */
   uint32_t chain_count, chain_capacity, member_count, member_capacity;

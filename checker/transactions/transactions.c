@@ -191,7 +191,7 @@ static void describe_levels(const struct lists *lists, struct check_result *resu
   }
   struct bytes findings = {0};
   if (result->strongest_levels == 0 && result->levels[0] == GUARANTEE_HOLDS)
-    bytes_append_format(&findings, "No level holds above read-uncommitted, not even read-committed.");
+    bytes_append_format(&findings, "Only read-uncommitted holds, not even read-committed.");
   else if (result->strongest_levels == 0)
     bytes_append_format(&findings, "No level holds, not even read-%scommitted.",
                         is_dirty(result->consistency) ? "un" : "");

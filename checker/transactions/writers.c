@@ -30,7 +30,9 @@ struct separation {
   struct groups begun_by;     /* The chains of which a transaction is the first writer */
   uint32_t *order, *position; /* Of the vertices */
   uint32_t *sorted, *rank;    /* Of the chains: by key, and then by the position of their first commit */
-  uint32_t *first_rank;
+  uint32_t *first_rank;       /* Before any choice */
+  uint32_t *next_rank;        /* For each key; NONE outside rank_chains() */
+  struct index_list ranked;
   struct index_list pending; /* The chains that may overlap the one before them */
   bool *is_pending;
   struct mark *marks;
@@ -78,24 +80,32 @@ static void add_pending(struct separation *search, uint32_t chain) {
   index_list_add(&search->pending, chain);
 }
 
-/* Handles a chain whose first writer has moved to an earlier position. No other move makes chains overlap. */
-static void update_rank(struct separation *search, uint32_t chain) {
-  for (uint32_t before = neighbour_of(search, chain, -1);
-       before != NONE && start_of(search, before) > start_of(search, chain);
-       before = neighbour_of(search, chain, -1)) {
-    add_pending(search, neighbour_of(search, chain, 1));
-    add_pending(search, before);
-    search->sorted[++search->rank[before]] = before;
-    search->sorted[--search->rank[chain]] = chain;
-  }
-  add_pending(search, chain);
-}
-
 /* Returns the chains that the vertex's transaction begins, and sets `end`. */
 static const uint32_t *chains_at(const struct separation *search, uint32_t vertex, const uint32_t **end) {
   const uint32_t *first = search->begun_by.first + (vertex >> search->view->split);
   *end = search->begun_by.items + first[1];
   return search->begun_by.items + first[0];
+}
+
+/* Redistributes the ranks among the chains that start in this part of the order. */
+static void rank_chains(struct separation *search, uint32_t first_place, uint32_t end_place) {
+  struct index_list *ranked = &search->ranked;
+  for (uint32_t place = first_place; place < end_place; place++) {
+    if ((search->order[place] & search->view->split) != search->view->split)
+      continue;
+    for (const uint32_t *end, *chain = chains_at(search, search->order[place], &end); chain < end; chain++) {
+      uint32_t *next = &search->next_rank[search->chains[*chain].key];
+      *next = search->rank[*chain] < *next ? search->rank[*chain] : *next;
+      index_list_add(ranked, *chain);
+    }
+  }
+  for (uint32_t i = 0; i < ranked->count; i++) {
+    const uint32_t chain = ranked->all[i];
+    search->rank[chain] = search->next_rank[search->chains[chain].key]++;
+    search->sorted[search->rank[chain]] = chain;
+  }
+  while (ranked->count > 0)
+    search->next_rank[search->chains[ranked->all[--ranked->count]].key] = NONE;
 }
 
 /* ---- Adding the edges of a choice ---- */
@@ -138,6 +148,20 @@ static bool mark_predecessors(struct separation *search, uint32_t choice, uint32
   return search->marks[target].successor != NONE;
 }
 
+/* A move to an earlier position makes chains overlap only if it concerns a first writer. Returns true if one
+ * is marked. */
+static bool disturb_marked(struct separation *search) {
+  bool has_writer = false;
+  for (uint32_t i = search->reached.count; i-- > 0;)
+    for (const uint32_t *end, *chain = chains_at(search, search->reached.all[i], &end); chain < end;
+         chain++) {
+      add_pending(search, neighbour_of(search, *chain, 1));
+      add_pending(search, *chain);
+      has_writer = true;
+    }
+  return has_writer;
+}
+
 /* Moves the marked vertices directly before `target`. */
 static void move_marked(struct separation *search, uint32_t target) {
   const struct index_list *moved = &search->reached;
@@ -151,9 +175,10 @@ static void move_marked(struct separation *search, uint32_t target) {
   memcpy(search->order + lowest, moved->all, moved->count * sizeof *search->order);
   for (uint32_t place = lowest; place <= highest; place++)
     search->position[search->order[place]] = place;
-  for (uint32_t i = 0; i < moved->count; i++)
-    for (const uint32_t *end, *chain = chains_at(search, moved->all[i], &end); chain < end; chain++)
-      update_rank(search, *chain);
+  if (!disturb_marked(search))
+    return;
+  rank_chains(search, lowest, highest + 1);
+  disturb_marked(search);
 }
 
 static uint32_t note_cycle(struct separation *search, uint32_t target) {
@@ -236,19 +261,14 @@ static enum guarantee separate_all(struct separation *search, const struct sorti
   return found;
 }
 
-static void rank_chains(struct separation *search) {
+static void index_chains(struct separation *search, const struct sorting *sorting) {
   for (groups_begin(&search->begun_by, search->view->graph->node_count); groups_next_pass(&search->begun_by);)
     for (uint32_t i = 0; i < search->chain_count; i++)
       groups_add(&search->begun_by, search->members[search->chains[i].begin], i);
-  for (uint32_t first = 0, end = 0; first < search->chain_count; first = end) {
-    for (; end < search->chain_count && search->chains[end].key == search->chains[first].key; end++) {
-      search->sorted[end] = end;
-      search->rank[end] = start_of(search, end);
-    }
-    numbers_sort(search->sorted + first, end - first, search->rank, sizeof *search->rank);
-  }
   for (uint32_t i = 0; i < search->chain_count; i++)
-    search->rank[search->sorted[i]] = search->first_rank[search->sorted[i]] = i;
+    search->rank[i] = i;
+  rank_chains(search, 0, sorting->count);
+  memcpy(search->first_rank, search->rank, search->chain_count * sizeof *search->rank);
 }
 
 static void find_involved(struct separation *search, bool *involved) {
@@ -283,13 +303,14 @@ enum guarantee writers_separate(const struct view *view, struct sorting *sorting
                               .sorted = make_nones(size),
                               .rank = make_nones(size),
                               .first_rank = make_nones(size),
+                              .next_rank = make_nones(graph->lists.key_count * sizeof(uint32_t)),
                               .is_pending = xcalloc(graph->chain_count, sizeof(bool)),
                               .marks = make_nones(view->vertex_count * sizeof(struct mark)),
                               .choices = {.latest = make_nones(size)},
                               .budget = budget};
   for (uint32_t place = 0; place < sorting->count; place++)
     search.position[sorting->order[place]] = place;
-  rank_chains(&search);
+  index_chains(&search, sorting);
   enum guarantee found = separate_all(&search, sorting, false);
   if (found == GUARANTEE_HOLDS)
     found = separate_all(&search, sorting, true);
@@ -301,6 +322,8 @@ enum guarantee writers_separate(const struct view *view, struct sorting *sorting
   groups_free(&search.begun_by);
   free(search.sorted);
   free(search.rank);
+  free(search.next_rank);
+  free(search.ranked.all);
   free(search.first_rank);
   free(search.pending.all);
   free(search.is_pending);
