@@ -292,8 +292,9 @@ static void decide_valid(const struct run_evidence *evidence, const json_t *situ
   bytes_free(&missed);
   if (evidence->check && evidence->check->weaker.findings)
     append_text(decision, " %s", evidence->check->weaker.findings);
-  for (size_t i = 0;
-       evidence->check && consistency_is_invariant(consistency) && i < evidence->check->warnings.count; i++)
+  const bool has_warnings =
+      consistency_is_invariant(consistency) || consistency_is_of_transactions(consistency);
+  for (size_t i = 0; evidence->check && has_warnings && i < evidence->check->warnings.count; i++)
     append_text(decision, " Warning: %s.", evidence->check->warnings.all[i]);
   append_data_counts(evidence, decision);
   const struct flag_list *left_out = &evidence->settings->leave_out;

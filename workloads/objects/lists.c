@@ -48,8 +48,16 @@ static const char *write_name(const struct draw *draw) {
   return workload_overwrites(draw->workload) ? "w" : "append";
 }
 
+/* Later writes hide what a register has lost. So of the four cold transactions of a set, one writes two keys
+ * and one updates what it reads, and the final read can prove at any level that a part of them is missing. */
 void lists_draw_append(struct draw *draw, int object) {
   draw->text->value[0] = '\0';
+  if (workload_overwrites(draw->workload) && object == 1)
+    add_step(draw->text, draw->set->keys[2], "w", draw_number(draw));
+  if (workload_overwrites(draw->workload) && object == 2) {
+    object = 0;
+    add_step(draw->text, draw->set->keys[object], "", 0);
+  }
   *draw->arguments = add_step(draw->text, draw->set->keys[object], write_name(draw), draw_number(draw));
 }
 

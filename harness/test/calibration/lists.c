@@ -80,6 +80,9 @@ static enum status execute(const struct call *call, struct bytes *values) {
     }
     if (is_unknown && has_bug("half-transaction") && pairs == 2 && done == 1)
       break;
+    if (has_bug("first-write-only") && appends == call->step_count && done == 1 &&
+        step->key != call->steps[0].key)
+      break;
     const int64_t tear_ns = has_bug("torn-replica") ? (int64_t)(step->key % (uint64_t)TEAR_NS) : 0;
     storage_append((struct record){step->key, step->element, done + (done + 1 == appends ? IS_LAST : 0)});
     append(step->key, step->element, now_ns + setting_number("LAG_MS") * NS_PER_MS + tear_ns);
