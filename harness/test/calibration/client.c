@@ -103,6 +103,8 @@ static json_t *make_result(enum result result, const struct bytes *values) {
     return json_integer((json_int_t)sum);
   if (result == RESULT_VALUE && values->size > 0 && setting_is("MODEL", "versioned-key-value"))
     return json_pack("[II]", (json_int_t)(values->size / sizeof last), (json_int_t)last);
+  if (result == RESULT_VALUE && values->size > 0 && setting_is("ASSAY_WORKLOAD", "rw-register"))
+    return json_integer((json_int_t)last);
   if (result == RESULT_PRESENT)
     return json_boolean(values->size > 0);
   if (result == RESULT_IS_LEADER)
