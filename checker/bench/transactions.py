@@ -1,6 +1,7 @@
 """Compares the checks of the same 100 000 transactions on lists and on registers: transactions.py PATH-OF-ASSAY
 
 Prints the medians of seven pairs of whole processes. Exits with 1 if registers take more than 3 times as long, or 300 MB.
+Needs GNU time.
 """
 
 import json
