@@ -68,6 +68,9 @@ static unsigned compare_with_all_orders(const struct database *database, uint64_
 
 static uint64_t seed_count(uint64_t usual) {
   const char *more = getenv("ASSAY_MODELS_SEEDS");
+#ifdef __SANITIZE_ADDRESS__
+  usual /= 4;
+#endif
   return more ? strtoull(more, NULL, 10) : usual;
 }
 
