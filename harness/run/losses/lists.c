@@ -91,10 +91,11 @@ static void note_observations(struct losses *losses, const struct operation *rea
 }
 
 /* Returns true if the item's transaction has an unknown outcome, but this read or an earlier one shows it. */
-static bool is_observed(const struct item *item, const struct operation *read,
+static bool is_observed(const struct losses *losses, const struct item *item, const struct operation *read,
                         const struct observation *observations) {
   if (item->unknown_writer == 0)
     return false;
+  assert(item->unknown_writer <= losses->history->count);
   const struct observation *observation = &observations[item->unknown_writer - 1];
   return observation->first_end != 0 &&
          (observation->first_end < start_of(read) || observation->last_start == start_of(read));
@@ -106,7 +107,7 @@ static void take_final_list(struct losses *losses, const struct operation *read,
   losses_take_set_read(losses, list, read, step->value);
   for (struct item *item = ledger_item_at(losses, list->first_item); item;
        item = ledger_item_at(losses, item->next))
-    if (item->seen_at != start_of(read) && !item->lost && is_observed(item, read, observations)) {
+    if (item->seen_at != start_of(read) && !item->lost && is_observed(losses, item, read, observations)) {
       item->lost = true;
       losses->lost_unacknowledged++;
     }
@@ -117,7 +118,7 @@ static void take_final_register(struct losses *losses, const struct operation *r
   struct object *key = ledger_object(losses, step->key);
   for (const struct item *item = ledger_item_at(losses, key->first_item); item;
        item = ledger_item_at(losses, item->next))
-    if (key->written == 0 && is_null(step->value) && is_observed(item, read, observations)) {
+    if (key->written == 0 && is_null(step->value) && is_observed(losses, item, read, observations)) {
       key->written = 1; /* Only the initial value is certainly older. */
       losses->lost_unacknowledged++;
     }
