@@ -93,9 +93,12 @@ static bool forbids_lost_update(const struct dependencies *graph, struct consist
 enum guarantee dependencies_decide(const struct dependencies *graph, struct consistency level,
                                    struct search_budget budget, struct sorting *sorting) {
   assert(graph->lists.allows_dirty_reads == (consistency_isolation(level) == ISOLATION_READ_UNCOMMITTED));
+  *sorting = (struct sorting){0};
+  if (forbids_lost_update(graph, level))
+    return GUARANTEE_FAILS;
   const struct view view = view_of(graph, level);
   *sorting = view_sort(&view);
-  if (sorting->cyclic_count > 0 || forbids_lost_update(graph, level))
+  if (sorting->cyclic_count > 0)
     return GUARANTEE_FAILS;
   const bool may_overlap =
       view.split || (graph->lists.are_registers && consistency_isolation(level) == ISOLATION_SERIALIZABLE);

@@ -97,11 +97,10 @@ static void decide_levels(struct transactions_check *check) {
   const struct consistency attempts[] = {consistency_of_transactions(ISOLATION_SERIALIZABLE, ORDER_OF_TIME),
                                          consistency_of_transactions(isolation, ORDER_OF_TIME),
                                          consistency_of_transactions(isolation, ORDER_OF_SESSIONS), wanted};
-  for (size_t i = 0; i < 2 && !check->graph.lists.are_registers; i++)
-    decide_level(check,
-                 consistency_of_transactions(ISOLATION_SERIALIZABLE,
-                                             i == 0 ? ORDER_OF_TIME : consistency_order(wanted)),
-                 0);
+  if (!check->graph.lists.are_registers) {
+    decide_level(check, consistency_of_transactions(ISOLATION_SERIALIZABLE, ORDER_OF_TIME), 0);
+    decide_level(check, consistency_of_transactions(ISOLATION_SERIALIZABLE, consistency_order(wanted)), 0);
+  }
   for (size_t i = isolation < ISOLATION_SNAPSHOT; i < ARRAY_SIZE(attempts); i++)
     if (implies(attempts[i], wanted) && check->of_graph[consistency_rank(wanted)] == GUARANTEE_UNDECIDED)
       decide_level(check, attempts[i],
