@@ -12,7 +12,7 @@ struct nogood {
 
 static struct nogood *nogood_at(const struct chain_choices *choices, uint32_t offset) {
   assert(offset < choices->nogoods.count);
-  return (struct nogood *)(void *)(choices->nogoods.all + offset);
+  return (struct nogood *)(void *)(choices->nogoods.items + offset);
 }
 
 static void add_choice(struct chain_choices *choices, uint32_t first, uint32_t second) {
@@ -52,7 +52,7 @@ void chain_choices_make(struct chain_choices *choices, uint32_t choice, uint32_t
   choices->all[choice].reason = reason;
   choices->all[choice].depth = reason == NONE ? ++choices->guess_count : depth_of(choices, reason);
   if (choices->all[choice].depth > 0)
-    index_list_add(&choices->made, choice);
+    numbers_add(&choices->made, choice);
 }
 
 /* ---- Nogoods ---- */
@@ -60,13 +60,13 @@ void chain_choices_make(struct chain_choices *choices, uint32_t choice, uint32_t
 static uint32_t add_nogood(struct chain_choices *choices, bool is_learnt) {
   const uint32_t offset = choices->nogoods.count;
   for (size_t size = 0; size < sizeof(struct nogood); size += sizeof offset)
-    index_list_add(&choices->nogoods, 0);
+    numbers_add(&choices->nogoods, 0);
   *nogood_at(choices, offset) =
       (struct nogood){choices->members.count, choices->premises.count, NONE, is_learnt, false};
   for (uint32_t i = 0; i < choices->members.count; i++)
-    index_list_add(&choices->nogoods, choices->members.all[i]);
+    numbers_add(&choices->nogoods, choices->members.items[i]);
   for (uint32_t i = 0; i < choices->premises.count; i++)
-    index_list_add(&choices->nogoods, choices->premises.all[i]);
+    numbers_add(&choices->nogoods, choices->premises.items[i]);
   choices->members.count = choices->premises.count = 0;
   return offset;
 }
@@ -104,7 +104,7 @@ uint32_t chain_choices_find_nogood(struct chain_choices *choices, uint32_t choic
 static uint32_t add_premise(struct chain_choices *choices, uint32_t offset, uint32_t depth) {
   const struct nogood *nogood = nogood_at(choices, offset);
   uint32_t count = 0;
-  index_list_add(&choices->premises, offset);
+  numbers_add(&choices->premises, offset);
   for (uint32_t i = 0; i < nogood->member_count; i++) {
     struct chain_choice *member = &choices->all[nogood->items[i]];
     if (member->depth == NONE || member->depth == 0 || member->is_marked)
@@ -112,21 +112,21 @@ static uint32_t add_premise(struct chain_choices *choices, uint32_t offset, uint
     member->is_marked = true;
     count += member->depth == depth;
     if (member->depth < depth)
-      index_list_add(&choices->members, nogood->items[i]);
+      numbers_add(&choices->members, nogood->items[i]);
   }
   return count;
 }
 
 static void undo(struct chain_choices *choices, uint32_t depth) {
-  struct index_list *made = &choices->made;
+  struct numbers *made = &choices->made;
   uint32_t kept = made->count;
   while (choices->guess_count >= depth)
-    choices->guess_count -= choices->all[made->all[--kept]].reason == NONE;
+    choices->guess_count -= choices->all[made->items[--kept]].reason == NONE;
   for (uint32_t i = kept; i < made->count; i++)
-    if (choices->all[made->all[i]].depth < depth)
-      made->all[kept++] = made->all[i];
+    if (choices->all[made->items[i]].depth < depth)
+      made->items[kept++] = made->items[i];
     else
-      choices->all[made->all[i]].depth = NONE;
+      choices->all[made->items[i]].depth = NONE;
   made->count = kept;
 }
 
@@ -138,7 +138,7 @@ uint32_t chain_choices_resolve(struct chain_choices *choices, uint32_t one, uint
     return NONE;
   for (uint32_t at = choices->made.count; open > 0;) {
     assert(at > 0);
-    culprit = choices->made.all[--at];
+    culprit = choices->made.items[--at];
     struct chain_choice *choice = &choices->all[culprit];
     if (!choice->is_marked || choice->depth != depth)
       continue;
@@ -147,16 +147,16 @@ uint32_t chain_choices_resolve(struct chain_choices *choices, uint32_t one, uint
       open += add_premise(choices, choice->reason, depth);
   }
   for (uint32_t i = 0; i < choices->members.count; i++)
-    choices->all[choices->members.all[i]].is_marked = false;
-  index_list_add(&choices->members, culprit);
+    choices->all[choices->members.items[i]].is_marked = false;
+  numbers_add(&choices->members, culprit);
   undo(choices, depth);
   watch(choices, add_nogood(choices, true), culprit);
   return culprit;
 }
 
 void chain_choices_trace(struct chain_choices *choices, bool *transactions, bool *chains) {
-  for (struct index_list *pending = &choices->premises; pending->count > 0;) {
-    struct nogood *nogood = nogood_at(choices, pending->all[--pending->count]);
+  for (struct numbers *pending = &choices->premises; pending->count > 0;) {
+    struct nogood *nogood = nogood_at(choices, pending->items[--pending->count]);
     if (nogood->is_traced)
       continue;
     nogood->is_traced = true;
@@ -164,25 +164,26 @@ void chain_choices_trace(struct chain_choices *choices, bool *transactions, bool
       const struct chain_choice *member = &choices->all[nogood->items[i]];
       chains[member->first] = chains[member->second] = true;
       if (member->depth == 0)
-        index_list_add(pending, member->reason);
+        numbers_add(pending, member->reason);
     }
     for (uint32_t i = nogood->member_count; i < nogood->member_count + nogood->premise_count; i++)
       if (nogood->is_learnt)
-        index_list_add(pending, nogood->items[i]);
+        numbers_add(pending, nogood->items[i]);
       else
         transactions[nogood->items[i]] = true;
   }
 }
 
 uint64_t chain_choices_bytes(const struct chain_choices *choices) {
-  return choices->capacity * sizeof *choices->all + choices->nogoods.capacity * sizeof *choices->nogoods.all;
+  return choices->capacity * sizeof *choices->all +
+         choices->nogoods.capacity * sizeof *choices->nogoods.items;
 }
 
 void chain_choices_free(struct chain_choices *choices) {
   free(choices->all);
   free(choices->latest);
-  free(choices->made.all);
-  free(choices->nogoods.all);
-  free(choices->members.all);
-  free(choices->premises.all);
+  free(choices->made.items);
+  free(choices->nogoods.items);
+  free(choices->members.items);
+  free(choices->premises.items);
 }

@@ -8,6 +8,7 @@
 #define ASSAY_CHECKER_TRANSACTIONS_CHOICES_H
 
 #include "checker/common/intern.h"
+#include "checker/common/number_list.h"
 
 /* The opposite of choice n is n ^ 1. */
 struct chain_choice {
@@ -20,25 +21,15 @@ struct chain_choice {
   bool is_marked;
 };
 
-struct index_list {
-  uint32_t *all;
-  uint32_t count, capacity;
-};
-
-static inline void index_list_add(struct index_list *list, uint32_t index) {
-  ARRAY_MAKE_ROOM(list->all, list->count, list->capacity);
-  list->all[list->count++] = index;
-}
-
 struct chain_choices {
   struct chain_choice *all;
   uint32_t count, capacity;
   uint32_t *latest; /* For each chain: the latest choice with it as `second`, or NONE */
-  struct index_list made, nogoods;
+  struct numbers made, nogoods;
   uint32_t guess_count;
   /* The next nogood: its choices, and the transactions of its cycle or the nogoods from which it was learnt
    */
-  struct index_list members, premises;
+  struct numbers members, premises;
 };
 
 /* Returns the choice that puts `first` before `second`. */

@@ -32,11 +32,11 @@ struct separation {
   uint32_t *sorted, *rank;    /* Of the chains: by key, and then by the position of their first commit */
   uint32_t *first_rank;       /* Before any choice */
   uint32_t *next_rank;        /* For each key; NONE outside rank_chains() */
-  struct index_list ranked;
-  struct index_list pending; /* The chains that may overlap the one before them */
+  struct numbers ranked;
+  struct numbers pending; /* The chains that may overlap the one before them */
   bool *is_pending;
   struct mark *marks;
-  struct index_list reached;
+  struct numbers reached;
   struct chain_choices choices;
   struct search_budget budget;
 };
@@ -77,7 +77,7 @@ static void add_pending(struct separation *search, uint32_t chain) {
   if (chain == NONE || search->is_pending[chain])
     return;
   search->is_pending[chain] = true;
-  index_list_add(&search->pending, chain);
+  numbers_add(&search->pending, chain);
 }
 
 /* Returns the chains that the vertex's transaction begins, and sets `end`. */
@@ -89,23 +89,23 @@ static const uint32_t *chains_at(const struct separation *search, uint32_t verte
 
 /* Redistributes the ranks among the chains that start in this part of the order. */
 static void rank_chains(struct separation *search, uint32_t first_place, uint32_t end_place) {
-  struct index_list *ranked = &search->ranked;
+  struct numbers *ranked = &search->ranked;
   for (uint32_t place = first_place; place < end_place; place++) {
     if ((search->order[place] & search->view->split) != search->view->split)
       continue;
     for (const uint32_t *end, *chain = chains_at(search, search->order[place], &end); chain < end; chain++) {
       uint32_t *next = &search->next_rank[search->chains[*chain].key];
       *next = search->rank[*chain] < *next ? search->rank[*chain] : *next;
-      index_list_add(ranked, *chain);
+      numbers_add(ranked, *chain);
     }
   }
   for (uint32_t i = 0; i < ranked->count; i++) {
-    const uint32_t chain = ranked->all[i];
+    const uint32_t chain = ranked->items[i];
     search->rank[chain] = search->next_rank[search->chains[chain].key]++;
     search->sorted[search->rank[chain]] = chain;
   }
   while (ranked->count > 0)
-    search->next_rank[search->chains[ranked->all[--ranked->count]].key] = NONE;
+    search->next_rank[search->chains[ranked->items[--ranked->count]].key] = NONE;
 }
 
 /* ---- Adding the edges of a choice ---- */
@@ -114,7 +114,7 @@ static void reach(struct separation *search, uint32_t vertex, uint32_t lowest, s
   if (vertex == NONE || search->position[vertex] < lowest || search->marks[vertex].successor != NONE)
     return;
   search->marks[vertex] = (struct mark){mark.successor == NONE ? vertex : mark.successor, mark.choice};
-  index_list_add(&search->reached, vertex);
+  numbers_add(&search->reached, vertex);
 }
 
 /* Reaches the vertices that the mark's choice puts directly before `target`, a vertex of the writer that
@@ -134,10 +134,10 @@ static bool mark_predecessors(struct separation *search, uint32_t choice, uint32
   const struct chain_choice *choices = search->choices.all;
   const uint32_t lowest = search->position[target];
   while (search->reached.count > 0)
-    search->marks[search->reached.all[--search->reached.count]].successor = NONE;
+    search->marks[search->reached.items[--search->reached.count]].successor = NONE;
   reach_chosen(search, target, lowest, (struct mark){NONE, choice});
   for (uint32_t head = 0; head < search->reached.count && search->marks[target].successor == NONE; head++) {
-    const uint32_t vertex = search->reached.all[head], *end;
+    const uint32_t vertex = search->reached.items[head], *end;
     for (uint32_t slot = view_first_slot(view, vertex); slot <= view_last_slot(view, vertex); slot++)
       reach(search, view_predecessor(view, vertex, slot), lowest, (struct mark){vertex, NONE});
     for (const uint32_t *chain = chains_at(search, vertex, &end); chain < end; chain++)
@@ -153,7 +153,7 @@ static bool mark_predecessors(struct separation *search, uint32_t choice, uint32
 static bool disturb_marked(struct separation *search) {
   bool has_writer = false;
   for (uint32_t i = search->reached.count; i-- > 0;)
-    for (const uint32_t *end, *chain = chains_at(search, search->reached.all[i], &end); chain < end;
+    for (const uint32_t *end, *chain = chains_at(search, search->reached.items[i], &end); chain < end;
          chain++) {
       add_pending(search, neighbour_of(search, *chain, 1));
       add_pending(search, *chain);
@@ -164,15 +164,16 @@ static bool disturb_marked(struct separation *search) {
 
 /* Moves the marked vertices directly before `target`. */
 static void move_marked(struct separation *search, uint32_t target) {
-  const struct index_list *moved = &search->reached;
-  numbers_sort(moved->all, moved->count, search->position, sizeof *search->position);
-  const uint32_t lowest = search->position[target], highest = search->position[moved->all[moved->count - 1]];
+  const struct numbers *moved = &search->reached;
+  numbers_sort(moved->items, moved->count, search->position, sizeof *search->position);
+  const uint32_t lowest = search->position[target],
+                 highest = search->position[moved->items[moved->count - 1]];
   uint32_t free_place = highest + 1;
   for (uint32_t place = highest + 1; place-- > lowest;)
     if (search->marks[search->order[place]].successor == NONE)
       search->order[--free_place] = search->order[place];
   assert(lowest + moved->count == free_place);
-  memcpy(search->order + lowest, moved->all, moved->count * sizeof *search->order);
+  memcpy(search->order + lowest, moved->items, moved->count * sizeof *search->order);
   for (uint32_t place = lowest; place <= highest; place++)
     search->position[search->order[place]] = place;
   if (!disturb_marked(search))
@@ -184,9 +185,9 @@ static void move_marked(struct separation *search, uint32_t target) {
 static uint32_t note_cycle(struct separation *search, uint32_t target) {
   for (uint32_t vertex = target, last = NONE; vertex != last; vertex = search->marks[vertex].successor) {
     if (vertex >> search->view->split < search->transaction_count)
-      index_list_add(&search->choices.premises, vertex >> search->view->split);
+      numbers_add(&search->choices.premises, vertex >> search->view->split);
     if (search->marks[vertex].choice != NONE)
-      index_list_add(&search->choices.members, search->marks[vertex].choice);
+      numbers_add(&search->choices.members, search->marks[vertex].choice);
     last = vertex;
   }
   return chain_choices_add_cycle(&search->choices);
@@ -248,7 +249,7 @@ static enum guarantee separate_all(struct separation *search, const struct sorti
       add_pending(search, *chain);
   enum guarantee found = GUARANTEE_HOLDS;
   while (search->pending.count > 0 && found == GUARANTEE_HOLDS) {
-    const uint32_t chain = search->pending.all[--search->pending.count];
+    const uint32_t chain = search->pending.items[--search->pending.count];
     search->is_pending[chain] = false;
     for (int distance = 1; distance <= (guesses ? 1 : (int)NEIGHBOURS) && found == GUARANTEE_HOLDS &&
                            !search->is_pending[chain];
@@ -323,11 +324,11 @@ enum guarantee writers_separate(const struct view *view, struct sorting *sorting
   free(search.sorted);
   free(search.rank);
   free(search.next_rank);
-  free(search.ranked.all);
+  free(search.ranked.items);
   free(search.first_rank);
-  free(search.pending.all);
+  free(search.pending.items);
   free(search.is_pending);
   free(search.marks);
-  free(search.reached.all);
+  free(search.reached.items);
   return found;
 }

@@ -3,6 +3,7 @@
 #ifndef ASSAY_CHECKER_FS_SOLVER_SAT_INTERNAL_H
 #define ASSAY_CHECKER_FS_SOLVER_SAT_INTERNAL_H
 
+#include "checker/common/number_list.h"
 #include "checker/fs/solver/closure.h"
 #include "checker/fs/solver/sat.h"
 
@@ -50,16 +51,6 @@ struct sat_level {
   uint32_t trail_count, pair_count, parked_count; /* values at the start of this level */
   uint32_t stamp;
 };
-
-struct numbers {
-  uint32_t *items;
-  uint32_t count, capacity;
-};
-
-static inline void numbers_add(struct numbers *numbers, uint32_t number) {
-  ARRAY_MAKE_ROOM(numbers->items, numbers->count, numbers->capacity);
-  numbers->items[numbers->count++] = number;
-}
 
 struct sat {
   struct region memory;
