@@ -33,7 +33,7 @@ struct node_options {
   int64_t worker_lease_ns;
   const char *http;               /* "host:port" for metrics and health, or NULL */
   bool recover, accept_loss;      /* force `members` as the configuration in the log, then exit; see
-                                     docs/how-to/operate-the-master.md */
+                                     docs/master/operate-the-master.md */
   const char *restore;            /* backup directory to restore before exiting; NULL for a normal start */
   bool same_cluster;              /* allow a restore under the cluster id of the backup */
   struct under_roots mount_roots; /* directories that may be mounted; point into argv */

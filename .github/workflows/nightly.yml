@@ -1,4 +1,4 @@
-# Runs ci/nightly as a matrix with one job per task (docs/how-to/nightly.md).
+# Runs ci/nightly as a matrix with one job per task (docs/master/nightly.md).
 name: Nightly
 
 on:

@@ -199,7 +199,7 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
       {"cache-size", FLAG_SIZE, &s->cache_size, "SIZE",
        "size of each master's row cache; 0 disables it (default: the master's own)", 0, 1e15},
       {"tls", FLAG_BOOL, &s->tls, NULL,
-       "use TLS on all connections, with certificates generated for the run (docs/how-to/operate-the-master.md)",
+       "use TLS on all connections, with certificates generated for the run (docs/master/operate-the-master.md)",
        0, 0},
       {"floor", FLAG_INT, &s->floor, "N",
        "minimum number of ok operations for a pass; half must be writes (default 100)", 0, 1e15},

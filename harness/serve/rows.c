@@ -248,7 +248,7 @@ bool job_is_green(const json_t *job) {
 }
 
 /* Returns the overall verdict of a nightly run, with the same precedence as its exit codes
- * (docs/how-to/nightly.md). */
+ * (docs/master/nightly.md). */
 static const char *nightly_verdict(const json_t *night, const json_t *counts) {
   if (json_object_get(counts, "invalid"))
     return "invalid";

@@ -3,7 +3,7 @@
  * Raft.
  *
  * An election does not stop the previous primary from writing, because it may not have noticed the election
- * yet. Stopping it takes a *fence*. docs/internals/master.md explains which of the fences below are safe, and
+ * yet. Stopping it takes a *fence*. docs/master/design.md explains which of the fences below are safe, and
  * what breaks the others. */
 #ifndef ASSAY_MASTER_SHARED_JOURNAL_H
 #define ASSAY_MASTER_SHARED_JOURNAL_H

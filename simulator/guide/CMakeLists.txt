@@ -1,4 +1,4 @@
-# assay-guide: the guided search, which keeps a corpus of plans and mutates them (docs/how-to/simulate.md).
+# assay-guide: the guided search, which keeps a corpus of plans and mutates them (docs/master/simulate.md).
 add_library(assay-branches STATIC branches.c)
 add_library(assay-guide STATIC guide.c corpus.c kept.c states.c vary.c)
 target_link_libraries(assay-guide PUBLIC assay-simulator PRIVATE assay-branches m)

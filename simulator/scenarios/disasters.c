@@ -1,5 +1,5 @@
 /* disasters.c: the scenarios in which an operator rebuilds the cluster, by the steps in
- * docs/how-to/operate-the-master.md. The node or backup that survives has every committed entry, so the
+ * docs/master/operate-the-master.md. The node or backup that survives has every committed entry, so the
  * invariants and the clients' history must hold across the disaster. */
 #include "simulator/cluster/service.h"
 #include "simulator/plan/faults.h"

@@ -32,12 +32,12 @@ expect 1 'fault +partition-stalled n[0-9]' "$assay" explain "$directory/history.
 ! "$assay" explain "$directory/shrunk.jsonl" | grep -q partition-stalled || fail "the shrunk history is explained with the events of the full one"
 ! "$assay" list --store "$store" 2>&1 | grep -q local-reads || fail "a seed is listed as a run"
 
-# The simulator output in docs/how-to/simulate.md matches the real output, except for the timing.
-tour=$(awk '/^\$ .*assay sim / { shown = 1 } shown && /^```$/ { exit } shown' "$(dirname "$0")/../../../docs/how-to/simulate.md")
+# The simulator output in docs/master/simulate.md matches the real output, except for the timing.
+tour=$(awk '/^\$ .*assay sim / { shown = 1 } shown && /^```$/ { exit } shown' "$(dirname "$0")/../../../docs/master/simulate.md")
 read -ra command < <(head -n 1 <<<"$tour")
 printed=$("$assay" "${command[@]:2}" --store "$store" 2>/dev/null </dev/null | sed -E "s|$store/|store/|; s|'?$assay_regex'? |${command[1]} |")
 difference=$(diff <(tail -n +2 <<<"$tour" | grep -v '^time') <(grep -v '^time' <<<"$printed")) ||
-  fail "docs/how-to/simulate.md differs from the real output: $difference"
+  fail "docs/master/simulate.md differs from the real output: $difference"
 
 expect 0 '1 of 1 defects found' "$assay" bugs --bug early-ack --ranges 2 --seeds 100 --store "$store"
 # The counterexample of seed 10038 is an unsatisfiable core, which gives a different reason when it is checked alone.

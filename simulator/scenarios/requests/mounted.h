@@ -1,7 +1,7 @@
 /* mounted.h: mounts, uses and unmounts under-store directories, in addition to any workload.
  *
  * The specification has no mounts. A mount is equivalent to a batch that creates its directories and
- * completed files, and an unmount to a recursive delete (docs/how-to/workers-and-mounts.md). The history
+ * completed files, and an unmount to a recursive delete (docs/master/workers-and-mounts.md). The history
  * records them that way, so the checker verifies that lazy loading is invisible. No other operation creates
  * or moves a mount point or renames out of a mount, because a history cannot express the resulting errors. */
 #ifndef ASSAY_SIMULATOR_SCENARIOS_REQUESTS_MOUNTED_H
