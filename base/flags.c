@@ -1,6 +1,5 @@
 #include "base/flags.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
@@ -8,7 +7,7 @@
 #include <string.h>
 
 #include "base/base.h"
-#include "base/manual/manual.h"
+#include "base/manual/help.h"
 
 #define NAME_SIZE 64 /* longer names are never suggested as corrections */
 
@@ -184,43 +183,8 @@ int flag_assign(const struct flag *flag, const char *text, struct error *error) 
   return 0;
 }
 
-static void print_flag(const struct flag *flag) {
-  char left[80];
-  snprintf(left, sizeof left, "--%s%s%s", flag->name, flag->placeholder ? " " : "",
-           flag->placeholder ? flag->placeholder : "");
-  printf("  %-28s %s\n", left, flag->help);
-}
-
-static void print_group(const struct flag_set *set, const struct flag_group *group, bool *shown) {
-  printf("\nflags for %s:\n", group->title);
-  char *names = xstrdup(group->names), *rest = names;
-  for (const char *name; (name = strsep(&rest, " "));) {
-    const struct flag *flag = flags_find(set->flags, set->count, name);
-    assert(flag);
-    print_flag(flag);
-    shown[flag - set->flags] = true;
-  }
-  free(names);
-}
-
-static void print_help(const struct flag_set *set) {
-  printf("usage: %s%s%s%s\n\n%s\n", set->program, set->count ? " [flags]" : "", set->positional ? " " : "",
-         set->positional ? set->positional : "", set->summary);
-  manual_print_places(stdout, set->summary);
-  if (set->count == 0)
-    return;
-  bool *shown = xcalloc(set->count, sizeof *shown);
-  for (const struct flag_group *group = set->groups; group && group->title; group++)
-    print_group(set, group, shown);
-  printf("\nflags%s:\n", set->groups ? " for the output" : "");
-  for (size_t i = 0; i < set->count; i++)
-    if (set->flags[i].help && !shown[i])
-      print_flag(&set->flags[i]);
-  free(shown);
-  printf("  %-28s %s\n", "--help", "print this help");
-  for (size_t i = 0; i < set->count; i++)
-    if (set->flags[i].help)
-      manual_print_places(stdout, set->flags[i].help);
+bool flag_is_help(const char *argument) {
+  return strcmp(argument, "--help") == 0 || strcmp(argument, "-h") == 0;
 }
 
 int flags_parse(const struct flag_set *set, int argc, char **argv, int *positional_count, bool *help,
@@ -243,7 +207,7 @@ int flags_parse(const struct flag_set *set, int argc, char **argv, int *position
     }
     if (strcmp(argument, "--help") == 0) {
       *help = true;
-      print_help(set);
+      (strcmp(argv[i], "-h") == 0 ? help_print_short : help_print)(stdout, set);
       return 0;
     }
     char name[64];

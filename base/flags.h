@@ -47,6 +47,15 @@ struct flag_group {
   const char *names; /* names of its flags in the order of --help, separated by spaces */
 };
 
+struct flag_example {
+  const char *command, *purpose; /* Both must fit on one line. */
+};
+
+/* A flag that -h lists, with a shorter text. */
+struct main_flag {
+  const char *name, *help;
+};
+
 struct flag_set {
   const char *program;    /* command name, such as "assay run" */
   const char *summary;    /* one-line description of the command */
@@ -57,7 +66,12 @@ struct flag_set {
       /* Sections of --help, ending with a NULL title; may be NULL. Flags that are in no group are listed
        * last, under "flags for the output". */
       *groups;
+  const struct flag_example *examples; /* These two lists end with a zeroed entry, and may be NULL. */
+  const struct main_flag *main_flags;
 };
+
+/* Returns true for --help and -h. */
+bool flag_is_help(const char *argument);
 
 /* Returns the flag that has this name or old name, or NULL. The name ends at a '=' or a NUL. */
 const struct flag *flags_find(const struct flag *flags, size_t count, const char *name);

@@ -28,12 +28,12 @@ assay_embed(serve/serve.css serve_serve_css assets)
 assay_embed(serve/serve.js serve_serve_js assets)
 
 # The code that `assay sim` shares with the other commands.
-add_library(assay-harness-common STATIC document.c table.c terminal.c live.c journal_flags.c stops.c bugs/bugs.c)
+add_library(assay-harness-common STATIC document.c table.c terminal.c live.c journal_flags.c stops.c bugs/bugs.c help/texts.c)
 target_link_libraries(assay-harness-common PUBLIC assay-version assay-histories assay-master-bugs assay-master-fence-names assay-base
   PkgConfig::jansson m)
 
 add_library(assay-harness STATIC
-  dispatch.c words.c masters.c secure.c program.c
+  dispatch.c words.c masters.c secure.c program.c help/values.c
   availability/bounds.c availability/watch.c
   store/store.c store/find.c store/recover.c store/parts.c store/list.c store/prune.c store/compress.c store/excerpt.c store/pack.c store/pack_readme.c
   store/whole.c store/pack_report.c
@@ -43,7 +43,7 @@ add_library(assay-harness STATIC
   check/export.c check/follow.c check/model_process.c check/recheck.c
   replay/recorded_schedule.c replay/rerun.c replay/replay.c replay/shrink.c replay/class.c replay/command.c
   replay/confirm.c replay/fault_search.c replay/recurrence.c replay/shrink_schedule.c replay/tries.c
-  compare/compare.c compare/gaps.c system/copy.c system/version.c system/system.c system/try.c system/try_files.c
+  compare/compare.c compare/gaps.c system/copy.c system/version.c system/system.c system/new.c system/try.c system/try_files.c
   cluster/cluster.c cluster/owner.c cluster/settings.c cluster/state.c cluster/status.c cluster/supervisor.c cluster/workers.c cluster/zookeeper.c
   fs/fs.c fs/batch.c fs/data.c fs/explain.c fs/ls.c fs/put.c fs/get.c fs/persist.c
   data/client.c data/files.c

@@ -36,6 +36,7 @@ int sim_command(int argc, char **argv);
 int compare_command(int argc, char **argv);
 int system_command(int argc, char **argv);
 int bugs_command(int argc, char **argv);
+int values_command(int argc, char **argv);
 
 /* Dispatches a command that has subcommands, such as "cluster up": looks up argv[1] in `commands` and calls
  * its function with argv + 1. Prints the list of subcommands if there is no argument or it is --help, and
@@ -44,6 +45,7 @@ struct command {
   const char *name;
   const char *summary; /* one line for --help; NULL hides the command */
   int (*run)(int argc, char **argv);
+  const char *group; /* If not NULL, this command begins the section "commands GROUP:". */
 };
 int command_dispatch(const char *program, const char *summary, const struct command *commands, size_t count,
                      int argc, char **argv);
@@ -58,6 +60,7 @@ struct command_frame {
   const char *usage_error; /* error message for a wrong number of arguments; NULL for a generic one */
   const struct flag *flags;
   size_t flag_count;
+  const struct flag_example *examples;
   /* Returns an exit code, or a negative status with a message in `error`. ERR_BAD_INPUT becomes EXIT_USAGE,
    * and any other error becomes EXIT_HARNESS. */
   int (*run)(void *context, struct error *error);

@@ -2,15 +2,24 @@
 #include <string.h>
 
 #include "base/base.h"
+#include "base/manual/help.h"
 #include "base/manual/manual.h"
 #include "harness/commands.h"
 
+#define SUMMARY_COLUMN 16
+
 static void print_commands(FILE *out, const char *program, const char *summary,
                            const struct command *commands, size_t count) {
-  fprintf(out, "usage: %s COMMAND [flags]\n\n%s\n\ncommands:\n", program, summary);
-  for (size_t i = 0; i < count; i++)
+  fprintf(out, "usage: %s COMMAND [flags]\n\n", program);
+  help_print_text(out, summary);
+  for (size_t i = 0; i < count; i++) {
+    if (commands[i].group)
+      fprintf(out, "\ncommands %s:\n", commands[i].group);
+    else if (i == 0)
+      fprintf(out, "\ncommands:\n");
     if (commands[i].summary)
-      fprintf(out, "  %-10s %s\n", commands[i].name, commands[i].summary);
+      help_print_row(out, commands[i].name, SUMMARY_COLUMN, commands[i].summary);
+  }
   fprintf(out, "\n%s COMMAND --help shows the flags of a command.\n", program);
 }
 
@@ -18,7 +27,8 @@ static int unknown_command(const char *program, const struct command *commands, 
                            const char *name) {
   struct name_guess guess = {.given = name};
   for (size_t i = 0; i < count; i++)
-    name_guess_try(&guess, commands[i].name);
+    if (commands[i].summary)
+      name_guess_try(&guess, commands[i].name);
   if (guess.nearest)
     fprintf(stderr, "%s: unknown command '%s'; did you mean '%s %s'? (%s --help lists all)\n", program,
             shown(name), program, guess.nearest, program);
@@ -41,7 +51,7 @@ int command_dispatch(const char *program, const char *summary, const struct comm
     return EXIT_USAGE;
   }
   const char *name = argv[1];
-  if (strcmp(name, "--help") == 0 || strcmp(name, "help") == 0) {
+  if (flag_is_help(name) || strcmp(name, "help") == 0) {
     if (argc < 3) {
       print_commands(stdout, program, summary, commands, count);
       return 0;
@@ -74,6 +84,7 @@ int command_run(const struct command_frame *command, int argc, char **argv) {
   const struct flag_set set = {.program = command->program,
                                .summary = command->summary,
                                .positional = command->positional,
+                               .examples = command->examples,
                                .flags = command->flags,
                                .count = command->flag_count};
   struct error error = {0};

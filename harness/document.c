@@ -1,5 +1,6 @@
 #include "harness/document.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -102,6 +103,17 @@ const char *count_text(int64_t count, char out[COUNT_TEXT_SIZE]) {
   }
   out[used] = '\0';
   return out;
+}
+
+struct quantity quantity_of(int64_t count, const char *noun) {
+  const size_t length = strlen(noun);
+  assert(length > 0 && length < COUNT_TEXT_SIZE - strlen(" es"));
+  const char *plural = noun[length - 1] == 's' ? "es" : "s";
+  struct quantity quantity;
+  char number[COUNT_TEXT_SIZE];
+  snprintf(quantity.text, sizeof quantity.text, "%s %s%s", count_text(count, number), noun,
+           count == 1 ? "" : plural);
+  return quantity;
 }
 
 const char *duration_text(int64_t duration_ns, char out[COUNT_TEXT_SIZE]) {

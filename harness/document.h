@@ -43,6 +43,12 @@ void document_print(json_t *object);
 #define COUNT_TEXT_SIZE 32
 const char *count_text(int64_t count, char out[COUNT_TEXT_SIZE]);
 
+/* Formats a count with a regular noun: "1 node", "2 processes". */
+struct quantity {
+  char text[2 * COUNT_TEXT_SIZE];
+};
+struct quantity quantity_of(int64_t count, const char *noun);
+
 /* Formats a duration in a suitable unit ("830 µs", "4.21 ms", "12.3 s"). Returns `out`. */
 const char *duration_text(int64_t duration_ns, char out[COUNT_TEXT_SIZE]);
 

@@ -36,7 +36,7 @@ static size_t add_shortened(struct bytes *line, size_t room, const char *text) {
 }
 
 static void describe_primary(const struct live_status *facts, bool narrow, char *out, size_t size) {
-  if (facts->omits_primary)
+  if (facts->leaderless && !facts->primary)
     *out = '\0';
   else if (facts->primary && facts->term == 0)
     snprintf(out, size, "primary %s", facts->primary);
@@ -44,7 +44,7 @@ static void describe_primary(const struct live_status *facts, bool narrow, char 
     snprintf(out, size, "%s%s term %llu", narrow ? "" : "primary ", facts->primary,
              (unsigned long long)facts->term);
   else
-    snprintf(out, size, "%s", facts->leaderless ? "primary unknown" : "no primary");
+    snprintf(out, size, "no primary");
 }
 
 /* Returns the name of the phase or, during the main load phase, the active faults. */
@@ -73,7 +73,7 @@ char *live_text(const struct live_status *facts, size_t columns) {
   const size_t reserved = 2 + text_columns(primary);
   const bool both = room >= reserved + 2 + SHORTENED_MIN;
   room = add_shortened(&line, both ? room - reserved : room, activity) + (both ? reserved : 0);
-  if (!facts->omits_primary)
+  if (primary[0])
     room = add(&line, room, primary);
   snprintf(text, sizeof text, "%s/s", count_text(facts->rate, rate));
   const struct {

@@ -23,10 +23,7 @@ struct live_status {
   int64_t rate;      /* operations per second */
   int64_t ok, fail, info;
   const char *primary; /* name of the primary; NULL if there is none */
-  /* True if the system under test has no way to report its primary. The line then shows "primary unknown"
-   * instead of "no primary". */
-  bool leaderless;
-  bool omits_primary; /* the line does not mention a primary, because Assay does not see the servers */
+  bool leaderless;     /* The system has no way to report its primary, so the line mentions none. */
   uint64_t term;
   const char *faults; /* names of the active faults; "" if none */
 };

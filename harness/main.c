@@ -11,35 +11,44 @@
 #include "harness/commands.h"
 #include "harness/stops.h"
 
+static const char summary[] =
+    "Tests whether a replicated service, an S3 store, a mounted file system or a database with transactions keeps "
+    "its guarantees under faults. To begin:\n"
+    "  assay system new my-db      write a small example system\n"
+    "  assay run --system ./my-db  test it\n"
+    "  assay run -h                see examples for real systems";
+
 static const struct command commands[] = {
-    {"run", "run a test: start a cluster, apply load and faults, check the history", run_command},
-    {"doctor", "show which faults this machine and user can inject, and how to enable the others",
-     doctor_command},
-    {"sim", "simulate clusters on virtual time, one per seed; save, shrink and show failures", sim_command},
-    {"compare", "compare journal designs under the same faults", compare_command},
-    {"system", "list, create or try out descriptions of other systems under test", system_command},
-    {"bugs", "build the known defects and report which tests find each one, and how fast", bugs_command},
-    {"check", "check whether recorded histories are linearizable", check_command},
-    {"explain", "explain why a history is not linearizable", explain_command},
+    {"run", "test a cluster, an S3 store, a mount or a database", run_command, "to test a system"},
+    {"system", "list the shipped systems, or describe and try your own", system_command},
+    {"doctor", "show which faults work on this machine, and how to get more", doctor_command},
+    {"nemesis", "list the faults, or inject them without a test", nemesis_command},
+    {"check", "decide whether operations or transactions keep a guarantee", check_command,
+     "to check a recorded history"},
+    {"explain", "show the few operations that contradict each other", explain_command},
+    {"report", "draw a history or a run as an HTML page", report_command},
     {"export", "convert a history to another tool's format", export_command},
-    {"replay", "repeat a stored run with its recorded faults", replay_command},
-    {"shrink", "reduce a failing history or fault schedule to a minimal one", shrink_command},
-    {"list", "list the runs in a store", list_command},
-    {"serve", "browse a store on the web: finished and live runs, nightly runs, comparisons", serve_command},
-    {"prune", "remove old runs from a store", prune_command},
-    {"compress", "compress the histories of runs that are still uncompressed", compress_command},
-    {"report", "regenerate the HTML report of a run", report_command},
+    {"replay", "repeat a run with its recorded faults, or confirm a fix", replay_command,
+     "to reproduce a failure"},
+    {"shrink", "reduce a failing history or fault schedule", shrink_command},
     {"pack", "pack a run into one file for a bug report", pack_command},
-    {"cluster", "start, stop or inspect a local cluster for experiments", cluster_command},
-    {"fs", "run file-system operations on the local cluster or any other", fs_command},
+    {"list", "list the runs", list_command, "to manage stored runs"},
+    {"serve", "browse finished and live runs on the web", serve_command},
+    {"prune", "remove old runs", prune_command},
+    {"compress", "compress the histories that are still uncompressed", compress_command},
+    {"cluster", "start, stop or inspect a local cluster", cluster_command, "for the reference master"},
+    {"fs", "run file-system operations on a cluster", fs_command},
     {"admin", "administer running masters", admin_command},
-    {"bench", "measure the throughput and latency of a new cluster", bench_command},
-    {"nemesis", "list faults, inject or heal them by hand, or run a cluster under faults", nemesis_command},
-    {"agent", "run one node on this host and inject its faults (started by the ssh provider)", agent_command},
-    {"client", "apply load to a cluster and record a history (started by `assay run`)", client_command},
-    {"data-client", "write and verify file data (started by `assay run --workload data`)",
-     data_client_command},
-    {"follow", "check histories as they are written (started by `assay run --online`)", follow_command},
+    {"sim", "simulate clusters on virtual time, one per seed", sim_command},
+    {"compare", "compare journal designs under the same faults", compare_command},
+    {"bugs", "search for the planted defects (needs a build that has them)", bugs_command},
+    {"bench", "measure the speed of the master, or of the checker", bench_command},
+    {"agent", "run one node on an SSH host and inject its faults", agent_command,
+     "that a run starts by itself"},
+    {"client", "apply load and record a history", client_command},
+    {"data-client", "write and verify file data", data_client_command},
+    {"follow", "check histories as they are written", follow_command},
+    {"values", NULL, values_command},
 };
 
 /* Opens /dev/null in place of a closed stdin, stdout or stderr. Otherwise the next file opened would get that
@@ -67,8 +76,7 @@ int main(int argc, char **argv) {
   find_own_programs();
   if (version_print_if_requested("assay", argc, argv))
     return 0;
-  const int code = command_dispatch("assay", "Tests whether a replicated service is linearizable.", commands,
-                                    ARRAY_SIZE(commands), argc, argv);
+  const int code = command_dispatch("assay", summary, commands, ARRAY_SIZE(commands), argc, argv);
   if ((fflush(stdout) == 0 && !ferror(stdout)) || !stops_has_reader(STDOUT_FILENO))
     return code;
   fprintf(stderr, "assay: cannot write to standard output: %s\n", strerror(errno));

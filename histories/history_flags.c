@@ -17,7 +17,9 @@ void history_flags_declare(struct history_flags *history, struct flag *flags) {
        "input format: lines, edn, elle, log, etcd or records (default: detect from the content)", 0, 0},
       {"model", FLAG_STRING, &history->reading.model, "MODEL", model_help, 0, 0},
       {"consistency", FLAG_STRING, &history->consistency, "LEVEL",
-       "the guarantee: " CONSISTENCY_NAMES " (default: from the history, or linearizable)", 0, 0},
+       "the guarantee: " CONSISTENCY_NAMES
+       " (default: from the history, else linearizable or strict-serializable)",
+       0, 0},
       {"keys", FLAG_STRING, &history->keys, "PLACE",
        "in-values: each value is [key, value]; none: values have no keys (default: detect from "
        "the values)",

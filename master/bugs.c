@@ -21,7 +21,7 @@ bool journal_may_contradict;
 #define SLOTS "slots", "session", NULL
 
 /* Columns: name, summary, origin, detecting check, missing feature and, for the shared journal, one of the
- * macros above. docs/reference/bugs-found.md describes each defect in detail. */
+ * macros above. */
 static const struct bug_description catalogue[] = {
     [BUG_LOCAL_READS] = {"local-reads", "the primary answers reads without confirming its leadership",
                          "Alluxio #14563, etcd before 3.0, Consul's default mode", HISTORY, NULL},

@@ -2,7 +2,7 @@
  *
  * Only a build with -DASSAY_BUGS=ON (preset `bugs`, never installed) contains them. In every other build
  * bug_active() is the constant false and the names are not in the binary (a test searches for them).
- * docs/reference/bugs-found.md describes each defect and the real system that it comes from. */
+ * The catalogue in bugs.c describes each defect and the real system that it comes from. */
 #ifndef ASSAY_MASTER_BUGS_H
 #define ASSAY_MASTER_BUGS_H
 

@@ -7,16 +7,29 @@
 
 #define SUFFIX ".md"
 
-static void print_place(FILE *out, const char *page, int size) {
-  char *programs = program_directory(), *path = NULL;
+/* Returns the absolute path of an installed page, which the caller frees, or NULL. */
+static char *find_page(const char *page, int size) {
+  char *programs = program_directory(), *path = NULL, *found = NULL;
   if (programs && asprintf(&path, "%s/../share/doc/assay/%.*s", programs, size, page) > 0) {
-    char *found = realpath(path, NULL);
-    if (found)
-      fprintf(out, "%.*s is %s\n", size, page, found);
-    free(found);
+    found = realpath(path, NULL);
     free(path);
   }
   free(programs);
+  return found;
+}
+
+static void print_place(FILE *out, const char *page, int size) {
+  char *found = find_page(page, size);
+  if (found)
+    fprintf(out, "%.*s is %s\n", size, page, found);
+  free(found);
+}
+
+void manual_print_folder(FILE *out, const char *text) {
+  char *found = strstr(text, "docs/") ? find_page("docs", (int)strlen("docs")) : NULL;
+  if (found)
+    fprintf(out, "\ndocs/ is %s/\n", found);
+  free(found);
 }
 
 void manual_print_places(FILE *out, const char *text) {

@@ -10,6 +10,9 @@
  * Prints nothing if the program is not installed. */
 void manual_print_places(FILE *out, const char *text);
 
+/* Does the same with one line for all pages, after an empty line: "docs/ is /usr/share/doc/assay/docs/". */
+void manual_print_folder(FILE *out, const char *text);
+
 /* Prints "PROGRAM: MESSAGE" to standard error, followed by the locations of the pages that the message
  * mentions. */
 void manual_print_error(const char *program, const char *message);

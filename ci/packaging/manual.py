@@ -62,9 +62,18 @@ def page(command: Command, related: list[Command], version: str, date: str) -> s
     for usage in command.usages:
         lines += [rf"\fB{_escaped(command.name)}\fR {_escaped(usage)}", ".br"]
     lines[-1:] = [".SH DESCRIPTION", *_description(command.text)]
+    examples = command.examples or [example for below in command.commands for example in below.examples[:1]]
+    if examples:
+        lines.append(".SH EXAMPLES")
+    for example, purpose in examples:
+        lines += [".TP", rf"\fB{_escaped(example)}\fR", _escaped(purpose)]
     if command.commands:
         lines.append(".SH COMMANDS")
+    heading = "commands"
     for below in command.commands:
+        if below.heading != heading:
+            heading = below.heading
+            lines.append(f".SS {_escaped(heading.capitalize())}")
         lines += [".TP", rf"\fB{_escaped(page_name(below))}\fR(1)", _escaped(below.line)]
     if command.flags:
         lines.append(".SH OPTIONS")

@@ -9,7 +9,7 @@ from helps import Command, Flag, output_of
 
 FILES = {"FILE", "OUT", "PAGE", "PROGRAM", "HISTORY", "CERTIFICATE", "LOCAL"}
 FOLDERS = {"DIR", "DIRECTORY"}
-CHOSEN = {"NAME", "KIND", "MODE", "MODEL", "FORMAT", "PLACE", "WHERE", "NAME,…"}
+CHOSEN = {"NAME", "KIND", "MODE", "MODEL", "FORMAT", "PLACE", "WHERE", "UNIT", "NAME,…"}
 WORD = r"[a-z][a-z0-9-]*"
 
 
@@ -46,11 +46,13 @@ class Known:
 
     def __init__(self, programs: Path, commands: list[Command], examples: list[str]) -> None:
         listed = output_of(programs, "assay", "nemesis", "list")
-        self._choices = tuple(dict.fromkeys([*re.findall(rf"^ *(?!mixes$)({WORD})", listed, re.MULTILINE), "all", "none"]))
+        self._choices = tuple(dict.fromkeys([*re.findall(rf"^ *(?!mixes$)({WORD})", listed, re.MULTILINE), "all", "none",
+                                             "swarm"]))
         faults = output_of(programs, "assay", "nemesis", "list", "--json").splitlines()
         self._faults = tuple(json.loads(line)["fault"] for line in faults)
         shipped = [system["system"] for system in json.loads(output_of(programs, "assay", "system", "list", "--json"))]
         self._systems = Values((*shipped, *examples), ("folders",))
+        self._tabled = sorted({tuple(line.split()) for line in output_of(programs, "assay", "values").splitlines()})
         # Not every command's help lists a flag's values. Those that do not use the first list found for the same flag.
         self._listed_values: dict[tuple[str, str], tuple[str, ...]] = {}
         for flag in (flag for command in commands for flag in command.flags if flag.placeholder in CHOSEN):
@@ -61,6 +63,9 @@ class Known:
     def of_flag(self, flag: Flag) -> Values:
         if flag.name == "system":
             return self._systems
+        if flag.placeholder in ("LEVEL", "NAMES"):
+            words = tuple(value for name, value in self._tabled if name == flag.name)
+            return Values(words, ("list",) if flag.placeholder == "NAMES" else ())
         if flag.placeholder == "FAULTS":
             own = _own_families(flag)
             return Values((*own, "all", "none") if own else self._choices, ("list",))

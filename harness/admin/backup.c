@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/manual/help.h"
 #include "harness/admin/admin.h"
 #include "harness/document.h"
 
@@ -331,8 +332,10 @@ int admin_backup_command(int argc, char **argv) {
 /* -- restore: delegated to assay-master, which knows the data format ------------------------------------- */
 
 static void print_restore_help(void) {
-  printf(
-      "usage: assay admin restore DIRECTORY --id N --data DIR --cluster-id N --member ID=HOST:PEER:CLIENT ...\n\n"
+  printf("usage: assay admin restore DIRECTORY --id N --data DIR --cluster-id N\n"
+         "       --member ID=HOST:PEER:CLIENT ...\n\n");
+  help_print_text(
+      stdout,
       "Creates the data directory of one node from a backup (assay admin backup). No master needs to be running.\n"
       "Pass the flags that the node will be started with (assay-master --help). Restore every node from the same\n"
       "backup, with the same members, before you start any of them. The data directory must be empty or not\n"
@@ -359,7 +362,7 @@ int admin_exec_master(const char *program_name, const char *first_flag, int argc
 }
 
 int admin_restore_command(int argc, char **argv) {
-  if (argc < 2 || strcmp(argv[1], "--help") == 0) {
+  if (argc < 2 || flag_is_help(argv[1])) {
     print_restore_help();
     return argc < 2 ? EXIT_USAGE : 0;
   }

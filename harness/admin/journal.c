@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/manual/help.h"
 #include "harness/admin/admin.h"
 #include "harness/document.h"
 #include "harness/table.h"
@@ -316,11 +317,12 @@ static int quorum_command(int argc, char **argv) {
 
 /* Delegates recovery to assay-master, which knows the data format. */
 static int recover_command(int argc, char **argv) {
-  if (argc >= 2 && strcmp(argv[1], "--help") != 0)
+  if (argc >= 2 && !flag_is_help(argv[1]))
     return admin_exec_master("assay admin journal recover", "--recover", argc, argv);
-  printf(
-      "usage: assay admin journal recover --id N --data DIR --cluster-id N --member "
-      "ID=HOST:PEER:CLIENT ... [--accept-loss]\n\n"
+  printf("usage: assay admin journal recover --id N --data DIR --cluster-id N\n"
+         "       --member ID=HOST:PEER:CLIENT ... [--accept-loss]\n\n");
+  help_print_text(
+      stdout,
       "Recovers a cluster that has permanently lost a majority of its voters. It replaces the members in this\n"
       "node's journal with the given ones, which must include this node. No master may be running on the data.\n"
       "Without --accept-loss it only prints the node's state: choose the node with the highest term and the\n"

@@ -173,7 +173,7 @@ static void print_finding(FILE *out, const struct finding *finding) {
   fflush(out);
 }
 
-/* -- Markdown output for docs/reference/bugs-found.md ---------------------------------------------------- */
+/* -- Markdown output ------------------------------------------------------------------------------------- */
 
 static void print_markdown_simulator(FILE *out, const struct finding *finding) {
   const struct detection *median = finding_median(finding), *worst = finding_worst(finding);
@@ -303,7 +303,7 @@ int bugs_command(int argc, char **argv) {
       .summary = "Searches for each defect in the catalogue. This needs a build with defects:\n"
                  "run ci/build bugs programs in a source checkout, then build/bugs/bin/assay bugs.",
       .positional = "…"};
-  if (argc == 2 && strcmp(argv[1], "--help") == 0) {
+  if (argc == 2 && flag_is_help(argv[1])) {
     int positional;
     return flags_parse_or_exit_code(&set, argc, argv, &positional);
   }

@@ -13,6 +13,7 @@
 #include "harness/check/checked.h"
 #include "harness/commands.h"
 #include "harness/document.h"
+#include "harness/help/texts.h"
 #include "harness/junit/junit.h"
 #include "harness/store/store.h"
 #include "harness/words.h"
@@ -298,10 +299,15 @@ int check_command(int argc, char **argv) {
   check_flags_declare(&settings.check, flags + OWN_FLAGS);
   const struct flag_set set = {
       .program = "assay check",
-      .summary = "Decides whether recorded histories are linearizable. Exit codes: 0 valid, 1 invalid,\n"
-                 "2 unknown (also if a run's history is truncated) or vacuous (no operation succeeded),\n"
-                 "3 a history is unreadable or ambiguous, 64 wrong usage. With several files, the first of\n"
-                 "1, 3, 2 and 0 applies.",
+      .examples = check_examples,
+      .main_flags = check_main_flags,
+      .groups = check_flag_groups,
+      .summary =
+          "Decides whether recorded histories are linearizable, or keep a weaker guarantee or an isolation level.\n"
+          "Exit codes: 0 valid, 1 invalid,\n"
+          "2 unknown (also if a run's history is truncated) or vacuous (no operation succeeded),\n"
+          "3 a history is unreadable or ambiguous, 64 wrong usage. With several files, the first of\n"
+          "1, 3, 2 and 0 applies.",
       .positional = "FILE|RUN…",
       .flags = flags,
       .count = ARRAY_SIZE(flags),

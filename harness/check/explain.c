@@ -10,6 +10,7 @@
 #include "harness/check/explanation.h"
 #include "harness/commands.h"
 #include "harness/document.h"
+#include "harness/help/texts.h"
 #include "harness/run/losses/losses.h"
 #include "harness/store/store.h"
 #include "harness/verdict/focus.h"
@@ -202,6 +203,7 @@ int explain_command(int argc, char **argv) {
   check_flags_declare(&settings.check, flags + 2);
   const struct command_frame command = {
       .program = "assay explain",
+      .examples = explain_examples,
       .summary =
           "Explains why a history is not linearizable: the few results that contradict each other, which\n"
           "clients got them, and when. For a run, also shows which nodes responded, which node was primary\n"

@@ -39,9 +39,12 @@ bool explanation_has_two_writers(const json_t *explanation);
 void explanation_print_events(FILE *out, const json_t *explanation, const struct history *counterexample);
 
 /* explanation_time() formats a time such as "4.703 s" into `out`, and returns `out`. Times below 10 ms get
- * more precision. */
+ * more precision. A negative one becomes "1.486 s before the load", or TIME_OF_START_UP in the narrow cell of
+ * a table. */
+#define TIME_OF_START_UP "start-up"
 #define EXPLANATION_TIME_SIZE 64
 const char *explanation_time(int64_t at_ns, char out[EXPLANATION_TIME_SIZE]);
+const char *explanation_time_cell(int64_t at_ns, char out[EXPLANATION_TIME_SIZE]);
 
 struct wall_time {
   char full[80];   /* As in RFC 3339, in the time zone of the run */

@@ -1,5 +1,6 @@
 /* explanation_text.c: formats the times, nodes and events of an explanation as text. */
 #include <inttypes.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,22 +9,34 @@
 #include "harness/check/explanation.h"
 #include "harness/document.h"
 
+#define BEFORE_LOAD " before the load"
+
+/* Operations that test whether the nodes are ready precede time 0. */
+static bool is_before_load(int64_t at_ns) {
+  return at_ns <= -NS_PER_MS / 2;
+}
+
 const char *explanation_time(int64_t at_ns, char out[EXPLANATION_TIME_SIZE]) {
   if (at_ns > 0 && at_ns < 10 * NS_PER_MS)
     duration_text(at_ns, out);
   else
-    snprintf(out, EXPLANATION_TIME_SIZE, "%.3f s",
-             at_ns < 0 && at_ns > -NS_PER_MS / 2 ? 0 : (double)at_ns / 1e9);
+    snprintf(out, EXPLANATION_TIME_SIZE, "%.3f s%s", fabs((double)at_ns) / 1e9,
+             is_before_load(at_ns) ? BEFORE_LOAD : "");
   return out;
+}
+
+const char *explanation_time_cell(int64_t at_ns, char out[EXPLANATION_TIME_SIZE]) {
+  return is_before_load(at_ns) ? TIME_OF_START_UP : explanation_time(at_ns, out);
 }
 
 const char *explanation_span(int64_t from_ns, int64_t to_ns, char out[EXPLANATION_TIME_SIZE]) {
   char to[EXPLANATION_TIME_SIZE];
   explanation_time(from_ns, out);
   explanation_time(to_ns, to);
-  const size_t used = strlen(out);
+  const size_t used =
+      strlen(out) - (is_before_load(from_ns) && is_before_load(to_ns) ? strlen(BEFORE_LOAD) : 0);
   if (strcmp(out, to) != 0)
-    snprintf(out + used, EXPLANATION_TIME_SIZE - used, " to %.30s", to);
+    snprintf(out + used, EXPLANATION_TIME_SIZE - used, " to %.32s", to);
   return out;
 }
 
@@ -70,7 +83,7 @@ void explanation_print_events(FILE *out, const json_t *explanation, const struct
     if (strcmp(kind, "invoke") == 0)
       continue;
     const char *wall = strchr(document_string(event, "wall_time", ""), 'T');
-    fprintf(out, "%12s  ", explanation_time(document_integer(event, "at_ns", 0), time));
+    fprintf(out, "%12s  ", explanation_time_cell(document_integer(event, "at_ns", 0), time));
     if (wall)
       fprintf(out, "%s  ", shown(wall + 1));
     fprintf(out, "%-8s", shown(kind));

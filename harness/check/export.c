@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "harness/commands.h"
+#include "harness/help/texts.h"
 #include "harness/store/store.h"
 #include "histories/export.h"
 
@@ -73,6 +74,7 @@ int export_command(int argc, char **argv) {
   flags[OWN_FLAGS].name = "from";
   const struct command_frame command = {
       .program = "assay export",
+      .examples = export_examples,
       .summary = "Converts a history to another format. Exit codes: 0 success, 3 read or write error, "
                  "64 wrong usage.",
       .positional = "FILE|RUN",

@@ -389,8 +389,9 @@ int compare_command(int argc, char **argv) {
                             .fault_duration_ns = 6 * NS_PER_S,
                             .seed = 1};
   const struct flag flags[] = {
-      {"designs", FLAG_STRING, &compare.designs_text, "LIST",
-       "designs to compare: raft, or fences of the shared journal (default names,slots,raft)", 0, 0},
+      {"designs", FLAG_STRING, &compare.designs_text, "NAME,…",
+       "designs to compare: raft, or fences of the shared journal: none, names, quiet, epoch, look, slots (default names,slots,raft)",
+       0, 0},
       {"seeds", FLAG_STRING, &compare.seeds, "A..B", "range of simulator seeds (default 1..1000)", 0, 0},
       {"no-processes", FLAG_BOOL, &compare.no_processes, NULL, "use only the simulator", 0, 0},
       {"time", FLAG_DURATION, &compare.time_ns, "TIME",

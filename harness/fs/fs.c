@@ -175,7 +175,7 @@ static void print_text(const struct fs_session *session, const struct reply *rep
     print_places(reply);
     break;
   case OPERATION_BATCH:
-    printf("%zu operations done\n", session->request.item_count);
+    printf("%s done\n", quantity_of((int64_t)session->request.item_count, "operation").text);
     break;
   default:
     break;

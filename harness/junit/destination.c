@@ -19,7 +19,7 @@ static const char *scan(const struct flag_set *set, int argc, char **argv, struc
   bool flags_ended = false;
   for (int i = 1; i < argc; i++) {
     const char *word = argv[i];
-    if (!flags_ended && (strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0))
+    if (!flags_ended && flag_is_help(word))
       return NULL;
     if (flags_ended || strncmp(word, "--", 2) != 0) {
       words_add(files, "%s", strcmp(word, "-") == 0 ? "/dev/stdin" : word);

@@ -15,6 +15,7 @@
 #include "harness/cluster/owner.h"
 #include "harness/cluster/zookeeper.h"
 #include "harness/document.h"
+#include "harness/help/texts.h"
 #include "harness/nemesis/availability.h"
 
 #define EVERY_FAULT "all,zookeeper,store"
@@ -319,8 +320,9 @@ static void print_selections(const json_t *report, const char *member, const cha
 static void print_report(const json_t *report) {
   const json_t *item;
   size_t i;
-  printf("system %s, %d nodes, provider %s, uid %lld\n\nrequirements\n",
-         shown(document_string(report, "system", "")), (int)document_integer(report, "nodes", 0),
+  printf("system %s, %s, provider %s, uid %lld\n\nrequirements\n",
+         shown(document_string(report, "system", "")),
+         quantity_of(document_integer(report, "nodes", 0), "node").text,
          document_string(report, "provider", ""), (long long)document_integer(report, "uid", 0));
   json_array_foreach(json_object_get(report, "requirements"), i, item) {
     const char *reason = document_string(item, "reason", NULL);
@@ -410,6 +412,7 @@ int doctor_command(int argc, char **argv) {
   };
   const struct flag_set set = {
       .program = "assay doctor",
+      .examples = doctor_examples,
       .summary =
           "Shows which faults this machine and user can inject, and the cause and the fix for the others.\n"
           "FAULTS are families, mixes or single faults. Exit codes: 0 the report was printed, 2 one of\n"

@@ -206,7 +206,7 @@ static int run(void *context, struct error *error) {
 int nemesis_command(int argc, char **argv) {
   if (argc > 1 && argv[1][0] != '-')
     return nemesis_by_hand_command(argc, argv);
-  if (argc == 2 && strcmp(argv[1], "--help") == 0) { /* print the help of both forms of the command */
+  if (argc == 2 && flag_is_help(argv[1])) { /* print the help of both forms of the command */
     nemesis_by_hand_command(argc, argv);
     putchar('\n');
   }

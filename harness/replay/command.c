@@ -4,6 +4,7 @@
 
 #include "harness/commands.h"
 #include "harness/document.h"
+#include "harness/help/texts.h"
 #include "harness/replay/class.h"
 #include "harness/replay/confirm.h"
 #include "harness/replay/tries.h"
@@ -138,6 +139,7 @@ int replay_command(int argc, char **argv) {
   const int exit_code = command_run(
       &(struct command_frame){
           .program = "assay replay",
+          .examples = replay_examples,
           .summary =
               "Repeats a stored run with the same workload, system and recorded faults. Each fault starts\n"
               "after the same election and hits the same nodes relative to the primary. The exit codes are\n"

@@ -6,6 +6,7 @@
 #include "harness/check/checked.h"
 #include "harness/commands.h"
 #include "harness/document.h"
+#include "harness/help/texts.h"
 #include "harness/replay/shrink_schedule.h"
 #include "histories/histories.h"
 
@@ -83,6 +84,7 @@ int shrink_command(int argc, char **argv) {
   return command_run(
       &(struct command_frame){
           .program = "assay shrink",
+          .examples = shrink_examples,
           .summary =
               "Reduces a history to a few operations that are not linearizable by themselves. With --schedule,\n"
               "finds a few faults of an invalid run that cause the same class of violation, and measures how often\n"

@@ -5,6 +5,7 @@
 
 #include "harness/commands.h"
 #include "harness/document.h"
+#include "harness/help/texts.h"
 #include "harness/report/history_page.h"
 #include "harness/report/page.h"
 #include "harness/report/report.h"
@@ -107,6 +108,7 @@ int report_command(int argc, char **argv) {
   return command_run(
       &(struct command_frame){
           .program = "assay report",
+          .examples = report_examples,
           .summary =
               "Regenerates report.html for a run (a directory, TEST/TIME, or latest). For any other\n"
               "history, or - for standard input, checks it and writes a page with the verdict, the\n"

@@ -222,7 +222,7 @@ void lifelines_append(struct bytes *page, const json_t *diagnosis, const struct 
     char time[EXPLANATION_TIME_SIZE];
     html_format(page, "<div class=\"step%s\"><div class=\"time\">%s</div>",
                 document_integer(event, "operation", 0) == (int64_t)contradicted + 1 ? " impossible" : "",
-                explanation_time(at_ns, time));
+                explanation_time_cell(at_ns, time));
     append_cells(page, &lines, event, at_ns + zero_ns);
     append_words(page, &lines, event);
     html_raw(page, "</div>\n");

@@ -152,14 +152,14 @@ static bool ended_well(const json_t *result) {
 
 /* Prints the summary. `refused` means that the run did not start because a required fault is unavailable. The
  * fault table is then omitted, because the headline already gives all reasons. */
-static void print_summary(FILE *out, json_t *result, bool refused) {
+static void print_summary(FILE *out, json_t *result, bool refused, bool is_verbose) {
   json_t *printed = json_copy(result);
   if (refused) {
     json_object_del(printed, "faults");
     json_object_del(printed, "faults_missing");
     json_object_del(printed, "check_seconds");
   }
-  summary_print(out, printed);
+  summary_print(out, printed, is_verbose);
   json_decref(printed);
 }
 
@@ -189,7 +189,7 @@ static int finish(const struct settings *settings, const struct recorded_run *re
     copy_system(settings, recorded->run, true);
   }
   stops_release();
-  print_summary(out, result, refused);
+  print_summary(out, result, refused, settings->verbose);
   if (settings->observer)
     settings->observer->on_result(settings->observer->context, result, out);
   if (settings->json)
@@ -203,14 +203,15 @@ static int begin(const struct settings *settings, const char *run) {
   /* With --schedule and no --nemesis there are no random faults to mention. */
   const bool random_faults = !settings->schedule || settings->nemesis_given;
   const bool names_workload = !system->file_system && settings->given.workload;
-  fprintf(out, "%lld nodes (%s), %lld clients in %lld processes, %s %s%s%s%s%s%s%s%s, seed %lld\n",
-          (long long)settings->cluster.nodes, provider_name(settings->cluster.provider),
-          (long long)settings->clients, (long long)settings->client_processes,
-          system->ours ? "workload" : "system", system->ours ? settings->workload : shown(system->name),
-          names_workload ? ", workload " : "", names_workload ? settings->workload : "",
-          settings->reads_any ? ", reads at any node" : "", random_faults ? ", nemesis " : "",
-          random_faults ? settings->nemesis : "", settings->schedule ? ", schedule " : "",
-          settings->schedule ? shown(settings->schedule) : "", (long long)settings->seed);
+  fprintf(out, "%s (%s), %s in %s, %s %s%s%s%s%s%s%s%s, seed %lld\n",
+          quantity_of(settings->cluster.nodes, "node").text, provider_name(settings->cluster.provider),
+          quantity_of(settings->clients, "client").text,
+          quantity_of(settings->client_processes, "process").text, system->ours ? "workload" : "system",
+          system->ours ? settings->workload : shown(system->name), names_workload ? ", workload " : "",
+          names_workload ? settings->workload : "", settings->reads_any ? ", reads at any node" : "",
+          random_faults ? ", nemesis " : "", random_faults ? settings->nemesis : "",
+          settings->schedule ? ", schedule " : "", settings->schedule ? shown(settings->schedule) : "",
+          (long long)settings->seed);
   if (settings->cluster.provider_reason[0] != '\0')
     fprintf(out, "no partitions: nodes run as plain processes on loopback because: %s\n",
             shown(settings->cluster.provider_reason));

@@ -13,6 +13,7 @@
 #include "harness/attach/target.h"
 #include "harness/bugs/bugs.h"
 #include "harness/cluster/workers.h"
+#include "harness/help/texts.h"
 #include "harness/nemesis/vagrant.h"
 #include "harness/seeds/range.h"
 #include "harness/situations/situations.h"
@@ -229,24 +230,8 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
   return ARRAY_SIZE(flags);
 }
 
-static const struct flag_group flag_groups[] = {
-    {"the system under test", "system s3 dir nodes old"},
-    {"a search", "for known"},
-    {"the load",
-     "time seed seeds clients client-processes rate workload leave-out operations-per-set request-timeout"},
-    {"faults", "nemesis schedule inject heal fault-interval fault-duration fault-every"},
-    {"the verdict",
-     "consistency settle final live-within crashes floor availability availability-response availability-transfer "
-     "availability-errors online stop-at-first time-budget memory-budget"},
-    {"the machines that run the nodes",
-     "provider link host ssh ssh-config agent remote-directory clocks vagrant-directory"},
-    {"the reference master only", "workers reads tls cache-size journal fence session-policy session-timeout "
-                                  "master old-master master-flag bug"},
-    {NULL, NULL},
-};
-
 static int parse_flags(struct settings *s, int argc, char **argv) {
-  struct flag flags[SETTINGS_FLAGS_MAX + 4];
+  struct flag flags[SETTINGS_FLAGS_MAX + 5];
   const char *junit_path = NULL;
   size_t count = settings_flags(s, flags);
   flags[count++] = (struct flag){"seeds",
@@ -273,16 +258,21 @@ static int parse_flags(struct settings *s, int argc, char **argv) {
                     "findings that do not fail the search (default: known in the system's folder)",
                     0,
                     0};
+  flags[count++] = FLAG("verbose", FLAG_BOOL, &s->verbose, NULL,
+                        "print the tables of a single run even if it passes", 0, 0);
   flags[count++] = JUNIT_FLAG(&junit_path);
   const struct flag_set set = {
       .program = "assay run",
+      .examples = run_examples,
       .summary =
-          "Starts a cluster, records the operations of concurrent clients while the nemesis injects faults,\n"
-          "and checks whether the history is linearizable. Exit codes: 0 valid, 1 invalid,\n"
+          "Starts a cluster, or uses a running S3 store or mount. Records the operations of concurrent clients\n"
+          "while the nemesis injects faults, and checks whether that history is linearizable or keeps another\n"
+          "guarantee. Exit codes: 0 valid, 1 invalid,\n"
           "2 unknown or vacuous, 3 the harness failed, 64 usage error.",
       .flags = flags,
       .count = count,
-      .groups = flag_groups,
+      .groups = run_flag_groups,
+      .main_flags = run_main_flags,
   };
   int positional;
   return junit_parse_flags(&s->junit, &set, argc, argv, &positional);

@@ -72,7 +72,7 @@ struct settings {
   bool stop_at_first; /* check online, and end the load at the first violation */
   bool tls;           /* use TLS on all connections, with certificates generated for the run */
   bool no_compress;   /* do not compress the history after checking it */
-  bool json;
+  bool json, verbose;
   /* The following fields apply to the whole command, not to one run, so settings_flags() and
    * settings_command() omit them. */
   const char *seeds;              /* "A..B"; NULL for a single run */

@@ -1,5 +1,6 @@
 #include "harness/run/summary.h"
 
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -130,8 +131,7 @@ static void print_evidence(FILE *out, const json_t *result) {
   if (!evidence || document_integer(result, "operations", 0) == 0)
     return;
   const int64_t faults = document_integer(evidence, "faults", 0),
-                on_leader = document_integer(evidence, "faults_on_leader", -1),
-                exits = document_integer(evidence, "client_exits", 0);
+                on_leader = document_integer(evidence, "faults_on_leader", -1);
   const json_t *situations = json_object_get(result, "situations"),
                *failover = situations_find(situations, "failover");
   size_t reached = 0;
@@ -146,10 +146,16 @@ static void print_evidence(FILE *out, const json_t *result) {
   if (faults > 0 && on_leader >= 0)
     fprintf(out, " · faults that hit the leader %lld of %lld", (long long)on_leader, (long long)faults);
   else if (faults > 0)
-    fprintf(out, " · leader unknown, so no failover was counted");
+    fprintf(out, " · no leader was reported, so no failover was counted");
   if (failover)
     fprintf(out, " · failovers %lld", (long long)document_integer(failover, "count", 0));
   fputc('\n', out);
+}
+
+static void print_warnings(FILE *out, const json_t *result) {
+  const json_t *evidence = json_object_get(result, "evidence");
+  const int64_t exits = document_integer(evidence, "client_exits", 0);
+  char count[COUNT_TEXT_SIZE];
   const json_t *silent = json_object_get(evidence, "nodes_not_serving");
   if (json_object_get(result, "system") && json_array_size(silent) > 0 &&
       !document_boolean(evidence, "all_nodes_responded", false) && document_boolean(result, "live", false)) {
@@ -195,9 +201,11 @@ static void print_crashes(FILE *out, const json_t *result) {
     fprintf(out, "crashes %lld · without a fault %lld\n", (long long)document_integer(crashes, "count", 0),
             (long long)document_integer(crashes, "without_fault", 0));
   for (size_t i = 0; i < json_array_size(listed) && i < CRASHES_SHOWN_MAX; i++) {
+    char time[EXPLANATION_TIME_SIZE];
     const json_t *crash = json_array_get(listed, i);
-    fprintf(out, "  %s at %.3f s: %s (%s)\n", shown(document_string(crash, "node", "?")),
-            (double)document_integer(crash, "at_ms", 0) / 1e3, shown(document_string(crash, "reason", "?")),
+    fprintf(out, "  %s at %s: %s (%s)\n", shown(document_string(crash, "node", "?")),
+            explanation_time(document_integer(crash, "at_ms", 0) * NS_PER_MS, time),
+            shown(document_string(crash, "reason", "?")),
             shown(document_string(crash, "fault",
                                   document_boolean(crash, "at_start", false) ? "start-up" : "no fault")));
   }
@@ -263,25 +271,28 @@ static void print_online(FILE *out, const json_t *result) {
   const int64_t lost = document_integer(online, "parts_lost", 0);
   if (operation)
     fprintf(out, "online   found at %.1f s, %.2f s after the completion of %s\n",
-            document_number(online, "found_at_seconds", 0), document_number(online, "found_after_seconds", 0),
-            shown(operation));
+            fmax(0, document_number(online, "found_at_seconds", 0)),
+            document_number(online, "found_after_seconds", 0), shown(operation));
   else
     fprintf(out, "online   %s", document_string(online, "verdict", "unknown"));
   if (!operation && lost > 0)
-    fprintf(out, ": %lld working sets were left for the final check", (long long)lost);
+    fprintf(out, ": %s left for the final check", quantity_of(lost, "working set").text);
   if (!operation)
     fputc('\n', out);
 }
 
-static void print_places(FILE *out, const json_t *result) {
-  const char *run = document_string(result, "run", "");
-  char path[4096 + 32];
+static void print_check(FILE *out, const json_t *result) {
   fputc('\n', out);
   if (json_is_number(json_object_get(result, "check_seconds")))
     fprintf(out, "check    %.2f s %s (read in %.2f s)\n", document_number(result, "check_seconds", 0),
             method_words(document_string(result, "method", "search")),
             document_number(result, "parse_seconds", 0));
   print_online(out, result);
+}
+
+static void print_places(FILE *out, const json_t *result) {
+  const char *run = document_string(result, "run", "");
+  char path[4096 + 32];
   fprintf(out, "run      %s\n", shown(run));
   snprintf(path, sizeof path, "%s/report.html", run);
   if (file_exists(path))
@@ -303,28 +314,100 @@ static const char *colour(FILE *out, const json_t *result) {
   return strcmp(verdict, "invalid") == 0 ? "\033[1;31m" : "\033[1;33m";
 }
 
-static void print_details(FILE *out, const json_t *result) {
+static void print_tables(FILE *out, const json_t *result) {
   static const struct table_column errors[] = {
       {"count", "count"}, {"outcome", "outcome"}, {"varies", "varies"}, {"commonest errors", "text"}};
-  print_counterexample(out, result);
   print_rows(out, summary_operation_columns, ARRAY_SIZE(summary_operation_columns),
              summary_operations(result));
   print_rows(out, errors, ARRAY_SIZE(errors), json_incref(json_object_get(result, "errors")));
   print_rows(out, summary_fault_columns, ARRAY_SIZE(summary_fault_columns), summary_faults(result));
   print_cluster(out, result);
   print_evidence(out, result);
+  print_warnings(out, result);
   print_final_read(out, result);
   print_crashes(out, result);
   print_availability(out, result);
   features_print(out, json_object_get(result, "features"));
-  print_places(out, result);
 }
 
-void summary_print(FILE *out, const json_t *result) {
+/* ---- The short form, for a pass ---- */
+
+static int64_t total_of(const json_t *result, const char *outcome) {
+  const char *function;
+  const json_t *counts;
+  int64_t total = 0;
+  json_object_foreach(json_object_get(result, "per_operation"), function, counts) {
+    total += document_integer(counts, outcome, 0);
+  }
+  return total;
+}
+
+static void print_load_line(FILE *out, const json_t *result) {
+  const int64_t ok = total_of(result, "ok"), fail = total_of(result, "fail"), info = total_of(result, "info");
+  char texts[3][COUNT_TEXT_SIZE];
+  fprintf(out, "load     %s: %s succeeded, %s had no effect, %s had an unknown outcome\n",
+          quantity_of(ok + fail + info, "operation").text, count_text(ok, texts[0]),
+          count_text(fail, texts[1]), count_text(info, texts[2]));
+}
+
+static void print_fault_lines(FILE *out, const json_t *result) {
+  const json_t *evidence = json_object_get(result, "evidence"),
+               *failover = situations_find(json_object_get(result, "situations"), "failover");
+  const int64_t faults = document_integer(evidence, "faults", 0),
+                on_leader = document_integer(evidence, "faults_on_leader", -1);
+  char gap[COUNT_TEXT_SIZE];
+  if (faults == 0)
+    return;
+  fprintf(out, "faults   %lld took effect", (long long)faults);
+  if (on_leader >= 0)
+    fprintf(out, ", %lld on the leader", (long long)on_leader);
+  else
+    fprintf(out, "; no leader was reported, so no failover was counted");
+  if (on_leader >= 0 && failover)
+    fprintf(out, ", with %s", quantity_of(document_integer(failover, "count", 0), "failover").text);
+  fprintf(out, "\noutage   at most %s without a successful operation\n",
+          duration_text(document_integer(result, "longest_gap_ms", 0) * NS_PER_MS, gap));
+}
+
+static void print_data_line(FILE *out, const json_t *result) {
+  static const char *const doubts[] = {"unread", "lost", "duplicated", "unexpected", "missing"};
+  const json_t *counts = json_object_get(result, "final_read");
+  const int64_t items = document_integer(counts, "items", 0);
+  bool is_clean = items > 0;
+  for (size_t i = 0; i < ARRAY_SIZE(doubts); i++)
+    is_clean &= document_integer(counts, doubts[i], 0) == 0;
+  if (is_clean)
+    fprintf(out, "data     %s read back at the end%s\n", quantity_of(items, "item").text,
+            json_is_integer(json_object_get(counts, "lost")) ? ", no acknowledged write lost" : "");
+  else
+    print_final_read(out, result);
+}
+
+static void print_pass(FILE *out, const json_t *result) {
+  features_print(out, json_object_get(result, "features"));
+  fputc('\n', out);
+  print_load_line(out, result);
+  print_fault_lines(out, result);
+  print_data_line(out, result);
+  print_crashes(out, result);
+  print_warnings(out, result);
+  print_online(out, result);
+}
+
+/* ---- The summary ---- */
+
+void summary_print(FILE *out, const json_t *result, bool is_verbose) {
+  if (!is_verbose && strcmp(document_string(result, "verdict", ""), "valid") == 0) {
+    print_pass(out, result);
+  } else {
+    print_tables(out, result);
+    print_counterexample(out, result);
+    print_check(out, result);
+  }
+  print_places(out, result);
   const char *start = colour(out, result);
   fprintf(out, "\n%s%s%s\n", start, shown_lines(document_string(result, "sentence", "")),
           start[0] ? "\033[0m" : "");
-  print_details(out, result);
   fflush(out);
 }
 
@@ -363,7 +446,10 @@ void summary_add_to_junit_as(const struct settings *settings, const json_t *resu
   size_t size;
   FILE *out = open_memstream(&details, &size);
   if (out) {
-    print_details(out, result);
+    print_counterexample(out, result);
+    print_tables(out, result);
+    print_check(out, result);
+    print_places(out, result);
     print_rows(out, situation_columns, ARRAY_SIZE(situation_columns),
                json_incref(json_object_get(result, "situations")));
     fclose(out);

@@ -14,9 +14,10 @@ json_t *summary_operations(const json_t *result);
 json_t *summary_faults(const json_t *result);
 extern const struct table_column summary_operation_columns[7], summary_fault_columns[5];
 
-/* Prints the headline, any counterexample, the tables of operations and faults, the run's directory and the
- * command that reproduces it. All of this comes from result.json. */
-void summary_print(FILE *out, const json_t *result);
+/* Prints the tables of operations and faults, any counterexample, the run's directory, the command that
+ * reproduces it, and last the verdict. A pass gets a few lines instead of the tables, unless `is_verbose`.
+ * All of this comes from result.json. */
+void summary_print(FILE *out, const json_t *result, bool is_verbose);
 
 /* Adds the summary to settings->junit as the test case for settings->seed. Does nothing without --junit. */
 void summary_add_to_junit(const struct settings *settings, const json_t *result, int64_t elapsed_ns);

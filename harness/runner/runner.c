@@ -510,7 +510,6 @@ static void on_tick(uv_timer_t *timer) {
       .primary = runner->primary[0] ? runner->primary : NULL,
       .term = runner->term,
       .leaderless = !runner->plan->settings->cluster.system->reports_primary,
-      .omits_primary = target_of(runner->plan->settings) != NULL,
   };
   for (size_t i = 0; i < runner->client_count; i++) {
     status.ok += runner->clients[i].ok;

@@ -2,6 +2,7 @@
  * events. */
 #include <math.h>
 
+#include "harness/check/explanation.h"
 #include "harness/serve/pages.h"
 
 #define EVENTS_TAIL_BYTES (64 << 10)
@@ -13,14 +14,14 @@ static void figures(struct bytes *page, const json_t *now) {
   char text[COUNT_TEXT_SIZE], primary[80];
   const char *node = document_string(now, "primary", NULL), *faults = document_string(now, "faults", "");
   const int64_t term = document_integer(now, "term", 0);
-  const char *no_primary = document_boolean(now, "leaderless", false) ? "unknown" : "none";
-  snprintf(primary, sizeof primary, "%.32s", node ? node : no_primary);
+  snprintf(primary, sizeof primary, "%.32s", node ? node : "none");
   if (node && term > 0)
     snprintf(primary, sizeof primary, "%.32s, term %lld", node, (long long)term);
   html_raw(page, "<dl class=\"facts large\" id=\"now\">");
   for (size_t i = 0; i < ARRAY_SIZE(counts); i++)
     layout_fact(page, counts[i], layout_figure(now, counts[i], text));
-  layout_fact(page, "primary", primary);
+  if (node || !document_boolean(now, "leaderless", false))
+    layout_fact(page, "primary", primary);
   layout_fact(page, "faults", *faults ? faults : "none");
   html_raw(page, "</dl>\n");
 }
@@ -89,8 +90,11 @@ static void last_events(struct bytes *page, const struct place *run, double zero
     const json_t *event = json_array_get(events, i);
     const size_t before = page->size;
     const double tenths = round((document_number(event, "time_ns", 0) - zero_ns) / 1e8);
-    /* avoid printing -0.0 */
-    html_format(page, "<tr><td>%.1f s</td><td class=\"text\">", tenths == 0 ? 0 : tenths / 10);
+    if (tenths < 0)
+      html_raw(page, "<tr><td>" TIME_OF_START_UP);
+    else
+      html_format(page, "<tr><td>%.1f s", fabs(tenths) / 10);
+    html_raw(page, "</td><td class=\"text\">");
     if (describe(page, event)) {
       html_raw(page, "</td></tr>\n");
       shown_count++;

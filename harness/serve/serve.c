@@ -10,6 +10,7 @@
 
 #include "harness/commands.h"
 #include "harness/document.h"
+#include "harness/help/texts.h"
 #include "harness/serve/http_library.h"
 #include "harness/serve/site.h"
 #include "harness/stops.h"
@@ -292,6 +293,7 @@ int serve_command(int argc, char **argv) {
   return command_run(
       &(struct command_frame){
           .program = "assay serve",
+          .examples = serve_examples,
           .summary =
               "Serves a read-only web view of a store: finished and live runs, nightly runs, "
               "comparisons and failed\n"

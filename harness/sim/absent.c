@@ -11,7 +11,7 @@
   "or newer and RocksDB, and build with -DASSAY_MASTER=ON (docs/how-to/install.md)."
 
 int sim_command(int argc, char **argv) {
-  if (argc == 2 && strcmp(argv[1], "--help") == 0) {
+  if (argc == 2 && flag_is_help(argv[1])) {
     const struct flag_set set = {.program = "assay sim", .summary = EXPLANATION, .positional = "…"};
     int positional;
     return flags_parse_or_exit_code(&set, argc, argv, &positional);

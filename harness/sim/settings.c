@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "harness/bugs/bugs.h"
+#include "harness/help/texts.h"
 #include "harness/seeds/range.h"
 #include "harness/sim/sim.h"
 #include "harness/terminal.h"
@@ -39,7 +40,8 @@ static int parse_flags(struct sim_settings *s, int argc, char **argv, int *posit
        SIMULATOR_NODES_MAX},
       {"time", FLAG_DURATION, &s->time_ns, "TIME",
        "simulated duration of the load and faults (default: random)", 1e6, 86400e9},
-      {"workload", FLAG_STRING, &s->workload, "NAME", "workload of the clients (default: random)", 0, 0},
+      {"workload", FLAG_STRING, &s->workload, "NAME",
+       "workload: mixed, register, names, moves, blocks or batches (default: random)", 0, 0},
       {"reads", FLAG_STRING, &s->reads, "WHERE", "node to read from: primary or any (default: random)", 0, 0},
       {"faults", FLAG_STRING, &s->faults, "FAULTS",
        "faults or families to choose from: network, process, disk, clock, membership, snapshot, "
@@ -92,6 +94,7 @@ static int parse_flags(struct sim_settings *s, int argc, char **argv, int *posit
   };
   const struct flag_set set = {
       .program = s->design->program,
+      .examples = sim_examples,
       .summary =
           "Simulates whole clusters on virtual time, one per seed, with masters, clients and faults, and checks\n"
           "invariants and histories. Saves and shrinks failures. Exit codes: 0 no violation, 1 a seed failed,\n"

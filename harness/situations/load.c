@@ -21,8 +21,8 @@ static bool is_expected(const struct census *census, int64_t chances) {
 
 void count_operations(struct census *census) {
   const struct situation_row row = {census->evidence->statistics->ok, census->settings->floor, true};
-  census_add(census, row, "only %s operations succeeded, and --floor requires %s", NUMBER(row.count),
-             NUMBER(row.minimum));
+  census_add(census, row, "only %s succeeded, and --floor requires %s",
+             quantity_of(row.count, "operation").text, NUMBER(row.minimum));
 }
 
 void count_writes(struct census *census) {

@@ -178,14 +178,25 @@ static bool is_row_of(const struct situation *situation, const char *name, const
   return false;
 }
 
-static void add_shape_names(const struct settings *settings, struct words *names) {
-  struct shapes shapes;
-  settings_shapes(settings, &shapes);
-  for (const struct shape *shape = shapes.all; shape < shapes.all + shapes.count; shape++) {
+void situations_add_names(const struct settings *settings, struct words *names) {
+  words_add(names, "all");
+  for (const struct situation *at = situations; at < situations + ARRAY_SIZE(situations); at++)
+    if (at->name && !(settings && obstacle_to(at, settings)))
+      words_add(names, "%s", at->name);
+}
+
+void situations_add_shape_names(const struct shapes *shapes, struct words *names) {
+  for (const struct shape *shape = shapes->all; shape < shapes->all + shapes->count; shape++) {
     words_add(names, "%s", shape->name);
     if (shape->is_conditional)
       words_add(names, "%s:refused", shape->name);
   }
+}
+
+static void add_shape_names(const struct settings *settings, struct words *names) {
+  struct shapes shapes;
+  settings_shapes(settings, &shapes);
+  situations_add_shape_names(&shapes, names);
 }
 
 static int check_name(const struct settings *settings, const char *name, struct error *error) {
@@ -199,10 +210,7 @@ static int check_name(const struct settings *settings, const char *name, struct 
                : 0;
   }
   struct words known = {0};
-  words_add(&known, "all");
-  for (const struct situation *at = situations; at < situations + ARRAY_SIZE(situations); at++)
-    if (at->name && !obstacle_to(at, settings))
-      words_add(&known, "%s", at->name);
+  situations_add_names(settings, &known);
   add_shape_names(settings, &known);
   for (enum mount_workload other = MOUNT_POSIX + 1; other < MOUNT_WORKLOADS; other++) {
     struct settings of_other = *settings;

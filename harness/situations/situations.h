@@ -15,6 +15,11 @@ json_t *situations_count(const struct run_evidence *evidence);
 /* Returns ERR_BAD_INPUT if --require names a situation that is unknown, or that the settings rule out. */
 int situations_check_required(const struct settings *settings, struct error *error);
 
+/* These add names that --require accepts: those of the table that apply to `settings` (all if NULL), and
+ * those of a workload. */
+void situations_add_names(const struct settings *settings, struct words *names);
+void situations_add_shape_names(const struct shapes *shapes, struct words *names);
+
 /* ---- Rows as JSON (rows.c) ---- */
 
 json_t *situations_find(const json_t *rows, const char *name);

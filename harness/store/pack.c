@@ -15,6 +15,7 @@
 #include "base/containers/words.h"
 #include "harness/commands.h"
 #include "harness/document.h"
+#include "harness/help/texts.h"
 #include "harness/program.h"
 #include "harness/stops.h"
 #include "harness/store/pack_list.h"
@@ -272,7 +273,7 @@ int pack_command(int argc, char **argv) {
        "./TEST-TIME.tar.gz)",
        0, 0},
       {"with-data", FLAG_BOOL, &settings.with.data, NULL,
-       "include the masters' data directories, if they were kept", 0, 0},
+       "include the nodes' data directories, if they were kept", 0, 0},
       {"with-cores", FLAG_BOOL, &settings.with.cores, NULL,
        "include core dumps and Java heap dumps, which hold the environment and its secrets", 0, 0},
       {"force", FLAG_BOOL, &settings.force, NULL, "overwrite an existing file", 0, 0},
@@ -282,6 +283,7 @@ int pack_command(int argc, char **argv) {
   return command_run(
       &(struct command_frame){
           .program = "assay pack",
+          .examples = pack_examples,
           .summary =
               "Archives a run (a directory, TEST/TIME, or latest) in one file for a bug report, with the system's\n"
               "description and a REPORT.md to paste. Exit codes: 0 written, 3 not written, 64 wrong usage.",

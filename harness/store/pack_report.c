@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "harness/check/explanation.h"
 #include "harness/document.h"
 #include "harness/replay/class.h"
 #include "harness/replay/recurrence.h"
@@ -124,9 +125,11 @@ static void append_timeline(struct bytes *page, const json_t *events) {
     char answer[80];
     snprintf(answer, sizeof answer, "n%" PRId64 " answers [%" PRId64 "]", document_integer(event, "node", 0),
              document_integer(event, "operation", 0));
+    char time[EXPLANATION_TIME_SIZE];
     const bool is_answer = strcmp(kind, "answer") == 0 && json_object_get(event, "node");
     if (strcmp(kind, "invoke") != 0 && rows++ < ROWS_MAX)
-      append_line(page, "%8.3f s  %s  %-7s  %s", document_number(event, "at_ns", 0) / 1e9,
+      append_line(page, "%10s  %s  %-7s  %s",
+                  explanation_time_cell(document_integer(event, "at_ns", 0), time),
                   document_string(event, "wall_time", ""), kind,
                   is_answer ? answer : document_string(event, "text", ""));
   }

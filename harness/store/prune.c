@@ -12,6 +12,7 @@
 #include "base/base.h"
 #include "harness/commands.h"
 #include "harness/document.h"
+#include "harness/help/texts.h"
 #include "harness/stops.h"
 #include "harness/store/store.h"
 
@@ -262,6 +263,7 @@ int prune_command(int argc, char **argv) {
   return command_run(
       &(struct command_frame){
           .program = "assay prune",
+          .examples = prune_examples,
           .summary =
               "Removes the runs of a store that meet all given conditions. Keeps runs that are still running,\n"
               "runs that contain a file named 'pinned', and damaged runs unless --verdict selects them.\n"

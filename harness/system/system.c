@@ -5,10 +5,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/operations/models.h"
 #include "harness/commands.h"
 #include "harness/document.h"
 #include "harness/program.h"
+#include "harness/system/new.h"
 #include "harness/system/try.h"
 #include "harness/table.h"
 #include "nemesis/nemesis.h"
@@ -124,91 +124,6 @@ static int list_system_command(int argc, char **argv) {
                               .run = list_systems,
                               .context = &json},
       argc, argv);
-}
-
-/* ---- new ---- */
-
-struct new_system {
-  const char *directory, *model;
-};
-
-/* Replaces the model in the example's description with `model`. */
-static void set_model(struct bytes *content, const char *model) {
-  struct bytes changed = {0};
-  char *text = (char *)content->data, *line = strstr(text, "\nmodel");
-  if (!line)
-    return;
-  char *value = line + strlen("\nmodel");
-  value += strspn(value, " ");
-  bytes_append_format(&changed, "%.*s%s%s", (int)(value - text), text, model, value + strcspn(value, "\n"));
-  bytes_free(content);
-  *content = changed;
-}
-
-static int copy_example(const char *from, const char *name, const struct new_system *new,
-                        struct error *error) {
-  char *source = path_join(from, name), *target = path_join(new->directory, name);
-  struct bytes content = {0};
-  int status = file_read(source, &content, error);
-  if (status == 0 && strcmp(name, "system") == 0) {
-    bytes_append_u8(&content, 0);
-    content.size--;
-    set_model(&content, new->model);
-  }
-  if (status == 0)
-    status = file_replace(target, content.data, content.size, error);
-  bytes_free(&content);
-  free(target);
-  free(source);
-  return status;
-}
-
-static int make_system(void *context, struct error *error) {
-  static const char *const files[] = {"server.py", "client.py", "system"};
-  const struct new_system *new = context;
-  if (file_exists(new->directory))
-    return error_set(error, ERR_BAD_INPUT, "%s already exists: specify a new folder", new->directory);
-  const bool has_own = strcmp(new->model, "lock") == 0 || strcmp(new->model, "fs") == 0;
-  char *systems = system_shipped_directory(), *examples = path_join(systems, "../examples"),
-       *example = path_join(examples, has_own ? new->model : "toy");
-  int status = directory_make(new->directory, error);
-  for (size_t i = 0; i < ARRAY_SIZE(files) && status == 0; i++)
-    status = copy_example(example, files[i], new, error);
-  struct system_description *made = NULL;
-  if (status == 0)
-    status = system_find(new->directory, &made, error);
-  const char *knows = has_own || strcmp(new->model, "register") == 0
-                          ? ""
-                          : " for registers, which supports only write and read";
-  if (status == 0)
-    printf("%s now contains a small example server and its client%s. Replace them with yours, then run:\n"
-           "  assay system try %s\n"
-           "  assay run --system %s\n",
-           new->directory, knows, shell_word(new->directory), shell_word(new->directory));
-  else
-    directory_remove(new->directory, NULL);
-  system_free(made);
-  free(example);
-  free(examples);
-  free(systems);
-  return status;
-}
-
-static int new_system_command(int argc, char **argv) {
-  struct new_system new = {.model = "register"};
-  char help[sizeof(struct model_names) + 40];
-  snprintf(help, sizeof help, "data model: %s (default register)", model_names(true).text);
-  const struct flag flags[] = {{"model", FLAG_STRING, &new.model, "MODEL", help, 0, 0}};
-  return command_run(&(struct command_frame){.program = "assay system new",
-                                             .summary =
-                                                 "Creates a folder with an example system description, as a "
-                                                 "starting point for your own.",
-                                             .positional = "DIR",
-                                             .values = {&new.directory},
-                                             FLAGS(flags),
-                                             .run = make_system,
-                                             .context = &new},
-                     argc, argv);
 }
 
 /* ---- fetch ---- */

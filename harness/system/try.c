@@ -10,6 +10,7 @@
 
 #include "harness/commands.h"
 #include "harness/document.h"
+#include "harness/help/texts.h"
 #include "harness/stops.h"
 #include "harness/store/store.h"
 #include "harness/system/trial.h"
@@ -534,6 +535,7 @@ int try_system_command(int argc, char **argv) {
   return command_run(
       &(struct command_frame){
           .program = "assay system try",
+          .examples = system_try_examples,
           .summary =
               "Starts the nodes of a system without faults and calls each function of its model, checking that\n"
               "writes can be read at every node. Exit codes: 0 all results are correct, 1 a result is wrong,\n"

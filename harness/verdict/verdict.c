@@ -248,7 +248,8 @@ static bool decide_vacuous(const struct run_evidence *evidence, const json_t *si
   append_text(decision, "Vacuous: ");
   if (document_boolean(missed, "required", false))
     append_text(decision, "%s is required and was not exercised: ", document_string(missed, "name", ""));
-  append_text(decision, "%s.", missed ? document_string(missed, "reason", "") : evidence->check->explanation);
+  const char *reason = missed ? document_string(missed, "reason", "") : evidence->check->explanation;
+  append_text(decision, "%s%s", reason, reason[0] && reason[strlen(reason) - 1] == '.' ? "" : ".");
   append_data_counts(evidence, decision);
   if (checked_operations(evidence) > 0)
     append_history_verdict(evidence, decision);

@@ -40,7 +40,7 @@ Injects defects into a copy of the master, one at a time, and reports those that
   ci/tools/mutate --show NAME…            print these mutants as patches; --list prints one line for each
   ci/tools/mutate --again DIR             retest the survivors recorded in DIR, for example after adding tests
   ci/tools/mutate --summary DIR…          summarise existing results
-  ci/tools/mutate --patches DIR|FILE…     test handwritten defects, and print the first simulator seed that finds each
+  ci/tools/mutate --patches DIR|FILE…     test the defects in patches, and print the first simulator seed that finds each
 
 To resume after an interruption, even by kill -9, repeat the command."""
 ENDS = """\

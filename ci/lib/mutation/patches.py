@@ -1,4 +1,4 @@
-"""Tests handwritten defects, which are patches, and reports the first simulator seed that finds each."""
+"""Tests defects that are patches, and reports the first simulator seed that finds each."""
 import json
 import math
 import re

@@ -178,7 +178,7 @@ def gallery(seed: int) -> Job:
     return Job(f"gallery/{name}", 240, f"{TOOLS}/gallery {name} --runs 3")
 
 
-# The simulator must find each of the handwritten defects.
+# The simulator must find the defect of each patch.
 DEFECTS = Job("defects/written", 600, f"{TOOLS}/mutate --patches simulator/defects simulator/defects/reach")
 # Every fault must take effect, and must be gone after healing.
 FAULT_TABLE = Job("table/faults", 280, f"{SCRIPTS}/faults")

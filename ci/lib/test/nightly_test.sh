@@ -154,7 +154,7 @@ expect_verdict tests/asan valid
 expect_verdict tests/tsan failed
 contains summary.md 'to enable: get a disk no disk: a'
 
-# Every handwritten defect must be found. A few mutants of a sample may survive, and the summary lists them.
+# The defect of every patch must be found. A few mutants of a sample may survive, and the summary lists them.
 mutate() { # EXIT-CODE OUTPUT
   printf '%s\n' "$2" >"$scratch/mutate.out"
   printf '#!/bin/sh\ncat "%s"\necho "no compiler" >&2\nexit %s\n' "$scratch/mutate.out" "$1" >"$scratch/legs/mutate" && chmod +x "$scratch/legs/mutate"

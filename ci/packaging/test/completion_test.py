@@ -73,9 +73,9 @@ def main(name: str, prefix: Path) -> int:
     Path("history.edn").touch()
     faults = [json.loads(line)["fault"] for line in output_of("assay", "nemesis", "list", "--json").splitlines()]
     every = {
-        "assay ": re.findall(r"^  ([a-z-]+) ", output_of("assay", "--help"), re.MULTILINE),
-        "assay run --": re.findall(r"^  (--[a-z0-9-]+) ", output_of("assay", "run", "--help"), re.MULTILINE),
-        "assay-worker --": re.findall(r"^  (--[a-z0-9-]+) ", output_of("assay-worker", "--help"), re.MULTILINE),
+        "assay ": re.findall(r"^  ([a-z-]+)  ", output_of("assay", "--help"), re.MULTILINE),
+        "assay run --": re.findall(r"^  (--[a-z0-9-]+)", output_of("assay", "run", "--help"), re.MULTILINE),
+        "assay-worker --": re.findall(r"^  (--[a-z0-9-]+)", output_of("assay-worker", "--help"), re.MULTILINE),
         "assay admin journal quorum ": ["info", "add", "promote", "demote", "remove", "elect"],
         "assay nemesis ": ["list", "start", "heal", "status"],
         "assay nemesis start ": faults,
@@ -83,6 +83,8 @@ def main(name: str, prefix: Path) -> int:
         "assay run --reads ": ["primary", "any"],
         "assay sim --workload m": ["mixed", "moves"],
         "assay-master --session-policy ": ["session", "standard"],
+        "assay check --time-unit ": ["s", "ms", "us", "ns"],
+        "assay check --consistency se": ["sequential", "serializable"],
         "assay check --model set": ["set", "set-full"],
     }
     one = {
@@ -91,9 +93,14 @@ def main(name: str, prefix: Path) -> int:
         "assay run --workload=reg": "--workload=register",
         "assay run --nemesis kill,partition-hal": "kill,partition-halves",
         "assay run --nemesis bru": "brutal",
+        "assay run --consistency strong-session-sn": "strong-session-snapshot-isolation",
+        "assay run --leave-out list,multip": "list,multipart",
+        "assay run --leave-out mkdir:par": "mkdir:parents",
+        "assay run --require failo": "failover",
+        "assay compare --designs raft,sl": "raft,slots",
         "assay sim --faults netw": "network",
         "assay run --system etc": "etcd",
-        "assay system try examples/t": "examples/toy",
+        "assay system try examples/to": "examples/toy",
         "assay check lat": "latest",
         "assay check hist": "history.edn",
         "assay replay mix": "mixed/20260101T000000Z",

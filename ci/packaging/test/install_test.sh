@@ -22,13 +22,13 @@ assay=$prefix/bin/assay
 echo nonsense >history
 expect 3 "docs/reference/history-formats.md is $prefix/share/doc/assay/docs/reference/history-formats.md" "$assay" check history
 expect 64 "is $prefix/share/doc/assay/docs/reference/system-description.md" "$assay" run --system nowhere
-expect 0 "is $prefix/share/doc/assay/docs/reference/faults-and-schedules.md" "$assay" run --help
+expect 0 "is $prefix/share/doc/assay/docs/" "$assay" run --help
 expect 0 zookeeper "$assay" system list
 [ -e "$prefix/share/assay/examples/toy/system" ] || fail "the examples are missing"
 pages=$prefix/share/doc/assay
 grep -q 'Permission is hereby granted' "$pages/LICENSE" || fail "the README's link to LICENSE leads nowhere"
 expect 1 invalid "$assay" check "$pages/histories/examples/queue-twice.jsonl"
-expect 0 "is $pages/docs/how-to/inspect-and-reproduce.md" "$assay" serve --help
+expect 0 "is $pages/docs/" "$assay" serve --help
 expect 0 Linearizable "$assay" "${clocks[@]}"
 rm parts/lib/assay/libassay-clock.so
 parts/bin/assay "${clocks[@]}" >output 2>&1 && fail "the run is valid although its clock faults could not be injected"

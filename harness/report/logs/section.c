@@ -155,7 +155,7 @@ static void read_slices(struct section *section) {
 static void begin_row(struct bytes *page, const struct section *section, int64_t time_ns, const char *class) {
   char time[EXPLANATION_TIME_SIZE];
   html_format(page, "<small>%s · %s</small><pre class=\"%s\">",
-              explanation_time(time_ns - section->zero_ns, time),
+              explanation_time_cell(time_ns - section->zero_ns, time),
               explanation_wall_time(section->timeline, time_ns).of_day, class);
 }
 

@@ -80,7 +80,7 @@ const axis = {
     for (const time of times) {
       const x = view.x(time);
       painter.fill("edge", Math.round(x), 19, 1, 5);
-      if (x < view.width - 36 && !(marked && Math.abs(x - flag) < 115))
+      if (time >= 0 && x < view.width - 36 && !(marked && Math.abs(x - flag) < 115))
         painter.text(timeText(time, step), x, 11, {name: "dim", align: "center"});
     }
     painter.fill("edge", view.left, 23, view.plotWidth, 1);

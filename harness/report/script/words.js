@@ -28,7 +28,8 @@ function durationText(duration) {
 // Formats a time with enough digits to distinguish it from one `step` later.
 function timeText(time, step = 1e3) {
   if (!data.timed) return `event ${countText(time)}`;
-  return `${(time / 1e9).toFixed(clamp(9 - Math.floor(Math.log10(step) + 1e-9), 0, 9))} s`;
+  const seconds = Math.abs(time / 1e9).toFixed(clamp(9 - Math.floor(Math.log10(step) + 1e-9), 0, 9));
+  return time < 0 && Number(seconds) > 0 ? `${seconds} s before the load` : `${seconds} s`;
 }
 
 function labelText(number) {

@@ -108,7 +108,7 @@ static json_t *group_row(const struct error_group *group, bool timed, int64_t ze
                           "outcome", group->key.operation->outcome == OUTCOME_FAIL ? "fail" : "info", "text",
                           text_json(group->key.text), "count", count_text((int64_t)group->count, count),
                           "nodes", (const char *)nodes.data, "last",
-                          timed ? explanation_time(group->last_ns - zero_ns, last) : NULL);
+                          timed ? explanation_time_cell(group->last_ns - zero_ns, last) : NULL);
   bytes_free(&nodes);
   return row;
 }

@@ -46,7 +46,7 @@ static json_t *crash_row(const json_t *crash) {
   const bool is_timed = at_ms > -limit_ms && at_ms < limit_ms;
   const char *no_fault = document_boolean(crash, "at_start", false) ? "none (start-up)" : "none";
   return json_pack("{s:s, s:s?, s:s, s:s}", "node", document_string(crash, "node", "?"), "at",
-                   is_timed ? explanation_time(at_ms * NS_PER_MS, at) : NULL, "reason",
+                   is_timed ? explanation_time_cell(at_ms * NS_PER_MS, at) : NULL, "reason",
                    document_string(crash, "reason", "?"), "fault", document_string(crash, "fault", no_fault));
 }
 

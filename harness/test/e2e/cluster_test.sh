@@ -57,11 +57,11 @@ odd() { # CODE PATTERN LINE: runs LINE, expanded by printf, as a batch
   printf "$3\\n" >"$scratch/odd"
   expect "$1" "$2" fs batch "$scratch/odd"
 }
-odd 0 '1 operations done' '{"f":"create","value":{"path":"/kept"}}'
+odd 0 '1 operation done' '{"f":"create","value":{"path":"/kept"}}'
 odd 64 'odd:1: column 37, in "path": control character' '{"f":"delete","value":{"path":"/kept\033[31m"}}'
 odd 64 'odd:1: column 37, in "path": invalid UTF-8' '{"f":"delete","value":{"path":"/kept\377"}}'
 odd 64 'odd:1: names and values must not contain NUL' '{"f":"set","value":{"path":"/kept","value":"a\\u0000b"}}'
-odd 0 '1 operations done' '{"f":"create","value":{"path":"/no\302\240break"}}'
+odd 0 '1 operation done' '{"f":"create","value":{"path":"/no\302\240break"}}'
 expect 0 '^false$' fs exists "/no break"
 expect 0 '' fs set /kept $'a\377b'
 expect 0 '"value": ?"a.{1,3}xffb"' fs stat /kept --json

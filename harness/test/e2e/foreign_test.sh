@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Tests two risks with third-party systems: faults that have no effect, and false alarms.
 source "$(dirname "$0")/lib.sh"
+lock_example=$(realpath "$(dirname "$0")/../../../examples/lock")
 needs python3
 cd "$scratch" || exit 1
 
@@ -45,7 +46,7 @@ grep -rqs --include=log 'nobody came' "$store/shy" || fail "the nodes' logs are 
 grep -rqs --include=log 'somebody came' "$store/shy" && fail "the harness connected to a node"
 
 # A client's locks are released when it exits, at an unknown time.
-expect 0 '' "$assay" system new locks --model lock
+cp -r "$lock_example" locks
 expect 0 'right +n1 +release' "$assay" system try ./locks
 if have namespaces; then
   run 1 'Not linearizable' locks --time 10s --nemesis partition

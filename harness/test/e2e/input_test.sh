@@ -4,7 +4,7 @@ source "$(dirname "$0")/lib.sh"
 h=$scratch/h.jsonl
 
 expect 64 'usage: assay COMMAND' "$assay"
-expect 0 'commands:' "$assay" --help
+expect 0 'commands to test a system:' "$assay" --help
 expect 0 'assay [0-9]' "$assay" --version
 expect 0 '--nemesis FAULTS' "$assay" help run
 expect 64 "did you mean 'assay check'" "$assay" chek

@@ -2,13 +2,14 @@
 # Tests the environment of the nodes of a described system (host names, temporary directories, variables, roles), and external
 # systems.
 source "$(dirname "$0")/lib.sh"
+toy=$(realpath "$(dirname "$0")/../../../examples/toy")
 cd "$scratch" || exit 1
 mkdir out
 export TMPDIR=$scratch OUT=$scratch/out MARK=assay-private-$$
 
 # describe NAME: creates a system from the toy example; standard input is its description.
 describe() {
-  "$assay" system new "$1" >/dev/null || fail "cannot create $1"
+  cp -r "$toy" "$1" || fail "cannot create $1"
   cat >"$1/system"
 }
 has() { grep -qxF -- "$2" "$1" || fail "$1 has no line '$2': $(cat "$1")"; }

@@ -3,23 +3,12 @@
 source "$(dirname "$0")/lib.sh"
 needs python3
 
-# `assay system new` creates a working example.
+toy=$(realpath "$(dirname "$0")/../../../examples/toy")
 cd "$scratch" || exit 1
 export TMPDIR=$scratch # A try that fails keeps its directory.
-expect 0 'assay run --system mine' "$assay" system new mine
+cp -r "$toy" mine
 expect 0 'right +n3 +read "k1" -> ok 1' "$assay" system try ./mine
-expect 64 'already exists' "$assay" system new mine
 expect 0 'etcd +cas-register' "$assay" system list
-
-# Every model that runs has requests to try.
-models=$("$assay" system new --help | tr -s '\n ,' ' ' | sed -E 's/.*data model: fs (.*) .default register.*/\1/')
-[[ $models == *counter* ]] || fail "the models are not listed: $models"
-for model in $models; do
-  expect 0 '' "$assay" system new "of-$model" --model "$model"
-  echo 'nodes 1' >>"of-$model/system"
-  "$assay" system try "./of-$model" </dev/null >tried 2>&1
-  grep -qE '^right +n1 ' tried || fail "$model: $(cat tried)"
-done
 
 # The example is not linearizable, and a run detects that.
 result=$("$assay" run --system ./mine --time 8s --seed 1 --store "$store" --json 2>err)

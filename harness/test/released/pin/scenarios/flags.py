@@ -87,7 +87,7 @@ def list_commands(session: Session) -> str:
     def visit(command: str) -> str:
         text = session.must(command, "--help").text
         flags = sorted({*re.findall(r"^  (--[a-z0-9-]+)", text, re.MULTILINE), *ALIASES.get(command, [])})
-        listed = text.partition("\ncommands:\n")[2].partition("\n\n")[0]
+        listed = "".join(re.findall(r"^commands.*:\n((?: .*\n)+)", text, re.MULTILINE))
         below = re.findall(r"^  ([a-z-]+) ", listed, re.MULTILINE)
         return " ".join([command, *flags]) + "\n" + "".join(visit(f"{command} {name}") for name in below)
 
@@ -154,7 +154,7 @@ def _candidates(session: Session, command: str, arguments: str, refusal: str) ->
     if not flag.startswith("--"):
         text = text.partition("\nflags:")[0]
     elif (command, flag) != ("assay bench checker", "--case"):
-        text = "".join(re.findall(rf"^  {flag} .*", text, re.MULTILINE))
+        text = "".join(re.findall(rf"^  {flag} .*(?:\n    .*)*", text, re.MULTILINE))
     if flag in ("--nemesis", "--faults"):
         text += " ".join(re.findall(r"^ *(\S+)", session.call("assay nemesis list").text, re.MULTILINE))
     if flag == "--consistency":  # The help lists the prefixes and the isolation levels separately.
