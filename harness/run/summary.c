@@ -390,6 +390,8 @@ static void print_pass(FILE *out, const json_t *result) {
   print_fault_lines(out, result);
   print_data_line(out, result);
   print_crashes(out, result);
+  if (json_array_size(json_object_get(json_object_get(result, "calm"), "broken")) > 0)
+    print_availability(out, result);
   print_warnings(out, result);
   print_online(out, result);
 }

@@ -4,7 +4,7 @@
 source "$(dirname "$0")/lib.sh"
 flags=(--provider host --rate 300 --clients 16 --floor 10 --final 0 --store "$store")
 
-json=$("$assay" run "${flags[@]}" --time 4s --nemesis membership-transfer --fault-interval 300ms --fault-duration 100ms --seed 1 --json 2>"$scratch/text")
+json=$("$assay" run "${flags[@]}" --time 4s --nemesis membership-transfer --fault-interval 300ms --fault-duration 100ms --seed 1 --verbose --json 2>"$scratch/text")
 jq -e '.verdict == "valid" and (.calm | .required and .verdict != "broken" and .hand_overs > 0 and .judged + .excused > 0)' <<<"$json" >/dev/null ||
   fail "leadership transfers: $(cat "$scratch/text")"
 grep -q '^availability without faults' "$scratch/text" || fail "the availability bounds are not printed: $(cat "$scratch/text")"

@@ -30,7 +30,7 @@ expect 64 "unknown function 'list'" run --leave-out cas --leave-out list
 
 # One node delivers the last item of a queue, and another reports it empty. That must not hide a loss.
 describe at-least-once-queue
-ANSWERED_BY=n2 expect 0 ' lost 0' run
+ANSWERED_BY=n2 expect 0 ' lost 0' run --verbose
 ANSWERED_BY=n2 LOSE=yes expect 1 ' lost [1-9]' run
 
 # The trial's only complaint is that this client works without its nodes.

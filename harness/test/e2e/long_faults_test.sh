@@ -16,6 +16,6 @@ expect 2 'failover is required' run "${pauses[@]}" --seed 1 --fault-duration 1s 
 
 # TCP retransmits about 13 s after the partition began. Until then n2 lags, but has lost nothing.
 echo '{"schedule": 1, "faults": [{"fault": "partition-one", "targets": ["n2"], "at_ms": 1000, "for_ms": 7500}]}' >"$scratch/cut.json"
-STREAMS=yes expect 0 ' lost 0' run --schedule "$scratch/cut.json" --time 9s --final 0s --consistency writes --settle 1s
+STREAMS=yes expect 0 ' lost 0' run --verbose --schedule "$scratch/cut.json" --time 9s --final 0s --consistency writes --settle 1s
 expect_nothing_left "after the runs"
 finish

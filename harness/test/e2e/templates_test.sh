@@ -12,7 +12,7 @@ expect 64 'use one of fs, register' "$assay" system new bank --model bank
 
 models=$("$assay" system new --help | tr -s '\n ,' ' ' | sed -E 's/.*data model: (.*) .default register.*/\1/')
 [[ $models == fs*counter*rw-register ]] || fail "the models are not listed: $models"
-briefly=(--clients 6 --rate 400 --floor 10 --store "$store")
+briefly=(--clients 3 --rate 300 --floor 10 --store "$store")
 for model in $models; do
   expect 0 '' "$assay" system new "$model" --model "$model"
   expect 0 '^right +n1 ' "$assay" system try "./$model"

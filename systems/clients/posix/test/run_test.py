@@ -223,14 +223,14 @@ class Runs(Fixture):
         self.assertIn("link is unsupported", self.expect(0, *TWICE, *SHORT, DEFECT="no-links"))
 
     def test_links_stay_in_use_if_only_some_fail_with_eperm(self):
-        output = self.expect(0, *TWICE, *SHORT, DEFECT="vague-links")
+        output = self.expect(0, *TWICE, *SHORT, "--verbose", DEFECT="vague-links")
         self.assertNotIn("unsupported", output)
         self.assertRegex(output, r"\nlink +[1-9][\d ]*?  +0  +[1-9]")
 
     def test_calls_that_hang_or_fail_during_faults_are_no_violation(self):
         for defect in "hang", "unknown-outcome":
             output = self.expect(0, *TWICE, *FAULTS, "--time=2s", "--final=0s", "--floor=10", "--request-timeout=500ms",
-                                 '--inject=test -d "$DIR" && touch on', "--heal=rm on",
+                                 '--inject=test -d "$DIR" && touch on', "--heal=rm on", "--verbose",
                                  DEFECT=defect, DEFECT_WHILE=str(self.here / "on"))
             self.assertRegex(output, r"\nre(place|name) +\d[\d ]*?  +\d[\d ]*?  +[1-9]\d*  ")
 
