@@ -23,8 +23,8 @@ def perform(server: TextIO, operation: dict[str, Any]) -> dict[str, Any]:
     steps = steps_of(operation)
     print(json.dumps(steps), file=server, flush=True)
     line = server.readline()
-    if not line.endswith("\n"):  # After an exit, Assay records an unknown outcome and starts a new client.
-        sys.exit("the server has closed the connection")
+    if not line.endswith("\n"):
+        raise ConnectionError("the server has closed the connection")
     response = json.loads(line)
     if "refused" in response:  # Respond with fail only if the operation certainly had no effect.
         return {"type": "fail", "error": response["refused"]}
@@ -44,5 +44,9 @@ for text in sys.stdin:
         time.sleep(0.1)
         answer = {"type": "fail", "error": str(error)}
     else:
-        answer = perform(server, operation)
+        try:
+            answer = perform(server, operation)
+        except OSError as error:  # The request may have arrived, so it must not be repeated.
+            server = None
+            answer = {"type": "info", "error": str(error)}
     print(json.dumps(answer), flush=True)

@@ -155,8 +155,8 @@ const struct operation *trial_call(struct trial *trial, size_t node, const struc
 static void await_node(struct trial *trial, size_t node, const struct arguments *read, int64_t deadline_ns) {
   while (!trial->failure[0]) {
     const struct operation *operation = trial_call(trial, node, read);
-    if (operation->outcome == OUTCOME_OK || answer_is_observation(operation->answer->code) ||
-        operation->answer->code == ANSWER_UNSUPPORTED || time_monotonic_ns() >= deadline_ns)
+    if (operation_observes_state(operation) || operation->answer->code == ANSWER_UNSUPPORTED ||
+        time_monotonic_ns() >= deadline_ns)
       return;
   }
 }

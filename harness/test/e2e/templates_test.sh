@@ -19,6 +19,10 @@ for model in $models; do
   expect 0 '' "$assay" run --system "./$model" --nemesis none --time 2s --final 0s "${briefly[@]}"
 done
 
+# ENOENT shows that a mount is ready. Otherwise the trial would wait for 30 s times the scale.
+echo 'time-scale 10' >>posix/system
+expect 0 '^right +n1 ' timeout 100 "$assay" system try ./posix
+
 # The same fault is harmless without the planted bug.
 echo '{"schedule": 1, "faults": [{"at_ms": 500, "fault": "kill-one", "targets": ["n1"], "for_ms": 2000}]}' >kill.json
 expect 0 Linearizable "$assay" run --system ./register --schedule kill.json --time 4s "${briefly[@]}"
