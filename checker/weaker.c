@@ -152,7 +152,8 @@ static char *describe(const struct history *history, const struct check_result *
                             ? "; assay check --consistency writes shows why"
                             : "");
   } else if (weaker->writes == GUARANTEE_HOLDS) {
-    bytes_append_format(&text, "Writes are%s", is_elliptical ? "" : " linearizable");
+    bytes_append_format(&text, "Writes are%s",
+                        is_elliptical && weaker->stale == GUARANTEE_HOLDS ? "" : " linearizable");
     append_staleness(&text, weaker,
                      anomaly_is_loss(result->anomaly) ||
                          survey_find(&result->survey, anomaly_name(ANOMALY_LOST_WRITE), NULL) ||

@@ -108,16 +108,29 @@ static void add_unobserved(const struct objects *objects, struct warnings *warni
                  "no read succeeded and no result of a write was checked, so the verdict says little");
 }
 
+/* An empty dequeue is always legal in a queue that redelivers. */
+static void add_missing_drain(const struct history *history, const struct object_model *model,
+                              struct warnings *warnings) {
+  if (!model->entry->redelivers)
+    return;
+  for (const struct operation *at = history->operations; at < history->operations + history->count; at++)
+    if (at->outcome == OUTCOME_OK && model_function(model->entry, at->arguments->function) == model->drain)
+      return;
+  warnings_add(warnings, "no drain succeeded, so lost items were not looked for; %s",
+               history->conventions.is_of_run ? "only the verdict of the run covers them"
+                                              : "end the test with a drain");
+}
+
 /* A word such as :exhausted says that the items were not recorded. Anything else probably holds them. */
 static void add_drains(const struct history *history, const struct objects *objects,
                        struct warnings *warnings) {
   for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
-    /* A drain with a list has been expanded into calls of another function. */
     if (call->function != objects->model->drain || call->outcome != OUTCOME_OK)
       continue;
     const struct operation *drain = &history->operations[call->operation];
     const struct text result = operation_output(drain);
-    if (result.data && *result.data == '"' && isalpha((unsigned char)result.data[1]))
+    if (result.data &&
+        (*result.data == '[' || (*result.data == '"' && isalpha((unsigned char)result.data[1]))))
       continue;
     warnings_add(warnings,
                  "index %" PRIu64 ": the drain returned no list, so it may have taken any items and no loss "
@@ -200,6 +213,7 @@ void caveats_add(const struct history *history, const struct objects *objects, s
   caveats_add_results(history, objects, warnings);
   if (history->conventions.consistency.level != CONSISTENCY_WRITES)
     add_unobserved(objects, warnings);
+  add_missing_drain(history, objects->model, warnings);
   if (history->keys != KEYS_NONE)
     add_arguments(history, objects, warnings);
   if (objects->model->drain != 0)
