@@ -66,7 +66,7 @@ class Known:
         if flag.placeholder in ("LEVEL", "NAMES"):
             words = tuple(value for name, value in self._tabled if name == flag.name)
             return Values(words, ("list",) if flag.placeholder == "NAMES" else ())
-        if flag.placeholder == "FAULTS":
+        if flag.placeholder in ("FAULTS", "FAULTS=TIME"):
             own = _own_families(flag)
             return Values((*own, "all", "none") if own else self._choices, ("list",))
         if flag.placeholder == "WORD,…":  # "only runs that are valid, invalid or unknown"

@@ -1,6 +1,6 @@
 """A store on several nodes: server.py MODEL. The first node keeps the data in SQLite, and the others relay requests to it.
 
-The store is correct. With SPLIT_BRAIN=yes, a node that cannot reach the first one uses its own data, and assay run finds that bug.
+The store is correct. With SPLIT_BRAIN=yes, a node that cannot reach the first one uses its own data; assay run finds that.
 """
 
 import json

@@ -54,8 +54,8 @@ static int print_values(void *context, struct error *error) {
   struct values values = {0};
   (void)context;
   (void)error;
-  for (int level = CONSISTENCY_LINEARIZABLE; level < CONSISTENCY_OF_TRANSACTIONS + TRANSACTION_LEVELS;
-       level++) {
+  for (enum consistency_level level = CONSISTENCY_LINEARIZABLE;
+       level < CONSISTENCY_OF_TRANSACTIONS + TRANSACTION_LEVELS; level++) {
     const struct consistency consistency = {level, level == CONSISTENCY_STALE ? NS_PER_S : 0};
     words_add(&values.levels, "%s", consistency_name(consistency).text);
   }

@@ -83,9 +83,11 @@ static void print_cluster(FILE *out, const json_t *result) {
   if (json_object_size(json_object_get(result, "faults")) > 0)
     fprintf(out, " · longest from a heal to an ok %s",
             duration_text(document_integer(result, "longest_recovery_ms", 0) * NS_PER_MS, recovery));
-  const bool has_probe_failed = strcmp(document_string(result, "violation", ""), "probe") == 0;
+  const char *violation = document_string(result, "violation", "");
+  const bool has_wrong_data = strcmp(violation, "probe") == 0 || strcmp(violation, "final-read") == 0 ||
+                              strcmp(violation, "data") == 0;
   fprintf(out, "\nsafety %s · liveness %s",
-          has_probe_failed ? "invalid" : document_string(result, "history_verdict", "not checked"),
+          has_wrong_data ? "invalid" : document_string(result, "history_verdict", "not checked"),
           document_string(result, "liveness", "unknown"));
   const json_t *nodes = json_object_get(result, "replica_nodes");
   if (ours || nodes)
@@ -332,18 +334,9 @@ static void print_tables(FILE *out, const json_t *result) {
 
 /* ---- The short form, for a pass ---- */
 
-static int64_t total_of(const json_t *result, const char *outcome) {
-  const char *function;
-  const json_t *counts;
-  int64_t total = 0;
-  json_object_foreach(json_object_get(result, "per_operation"), function, counts) {
-    total += document_integer(counts, outcome, 0);
-  }
-  return total;
-}
-
 static void print_load_line(FILE *out, const json_t *result) {
-  const int64_t ok = total_of(result, "ok"), fail = total_of(result, "fail"), info = total_of(result, "info");
+  const int64_t ok = document_integer(result, "ok", 0), fail = document_integer(result, "fail", 0),
+                info = document_integer(result, "info", 0);
   char texts[3][COUNT_TEXT_SIZE];
   fprintf(out, "load     %s: %s succeeded, %s had no effect, %s had an unknown outcome\n",
           quantity_of(ok + fail + info, "operation").text, count_text(ok, texts[0]),
@@ -365,22 +358,21 @@ static void print_fault_lines(FILE *out, const json_t *result) {
     fprintf(out, "; no leader was reported, so no failover was counted");
   if (on_leader >= 0 && failover)
     fprintf(out, ", with %s", quantity_of(document_integer(failover, "count", 0), "failover").text);
-  fprintf(out, "\noutage   at most %s without a successful operation\n",
+  fprintf(out, "\noutage   at most %s without a success at any node\n",
           duration_text(document_integer(result, "longest_gap_ms", 0) * NS_PER_MS, gap));
 }
 
 static void print_data_line(FILE *out, const json_t *result) {
-  static const char *const doubts[] = {"unread", "lost", "duplicated", "unexpected", "missing"};
+  static const char *const doubts[] = {"unread", "lost", "duplicated", "unexpected"};
   const json_t *counts = json_object_get(result, "final_read");
-  const int64_t items = document_integer(counts, "items", 0);
-  bool is_clean = items > 0;
+  bool is_clean = document_integer(counts, "items", 0) > 0;
   for (size_t i = 0; i < ARRAY_SIZE(doubts); i++)
     is_clean &= document_integer(counts, doubts[i], 0) == 0;
-  if (is_clean)
-    fprintf(out, "data     %s read back at the end%s\n", quantity_of(items, "item").text,
-            json_is_integer(json_object_get(counts, "lost")) ? ", no acknowledged write lost" : "");
-  else
+  /* The verdict itself explains items that are missing. */
+  if (!is_clean)
     print_final_read(out, result);
+  else if (document_integer(counts, "lost", -1) == 0 && document_integer(counts, "missing", 0) == 0)
+    fprintf(out, "data     the final read found no lost write\n");
 }
 
 static void print_pass(FILE *out, const json_t *result) {

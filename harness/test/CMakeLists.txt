@@ -1,9 +1,10 @@
 add_library(harness-test STATIC scratch.c)
 target_link_libraries(harness-test PUBLIC assay-harness test-scratch-directory)
 foreach(name analysis live store prune explanation timeline statistics availability report history_page longest_order members_record program stacks
-    summary diagnose bench bench_load bench_report)
+    diagnose bench bench_load bench_report)
   assay_test(harness-${name} ${name}_test.c LINK harness-test)
 endforeach()
+assay_test(harness-summary ../run/test/summary_test.c LINK harness-test)
 assay_test(harness-verdict ../verdict/test/verdict_test.c LINK harness-test)
 assay_test(harness-causes ../verdict/test/causes_test.c LINK harness-test)
 assay_test(harness-evidence ../verdict/test/evidence_test.c LINK harness-test)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/operations/models.h"
 #include "harness/check/explanation.h"
 #include "harness/document.h"
 #include "harness/features/probe.h"
@@ -264,6 +265,15 @@ static void append_idle_faults(const struct timeline *timeline, struct decision 
     append_text(decision, " %zu more %s had no effect.", count, count == 1 ? "fault" : "faults");
 }
 
+/* After an unknown outcome, the history lets all locks of that client lapse (workloads/leases.h). */
+static void append_lock_limit(const struct run_evidence *evidence, struct decision *decision) {
+  if (model_traits(text_of(evidence->settings->cluster.system->model))->kind == OBJECT_LOCK &&
+      evidence->statistics->info > 0)
+    append_text(
+        decision,
+        " Not checked: whether a client keeps its locks after an unknown outcome, so a server that forgets them in a crash can pass.");
+}
+
 static void decide_valid(const struct run_evidence *evidence, const json_t *situations,
                          struct decision *decision) {
   char count[COUNT_TEXT_SIZE], faults[300];
@@ -291,6 +301,7 @@ static void decide_valid(const struct run_evidence *evidence, const json_t *situ
   if (missed.size > 0)
     append_text(decision, "%s", (const char *)missed.data);
   bytes_free(&missed);
+  append_lock_limit(evidence, decision);
   if (evidence->check && evidence->check->weaker.findings)
     append_text(decision, " %s", evidence->check->weaker.findings);
   const bool has_warnings =

@@ -414,3 +414,12 @@ Test(verdict, a_required_situation_must_be_reached) {
   fixture->strength = (struct strength){.faults_on_leader = -1};
   expect(fixture, "vacuous", EXIT_UNKNOWN, "the leader is unknown");
 }
+
+Test(verdict, a_pass_says_that_locks_may_have_been_forgotten) {
+  struct fixture *fixture = fixture_new();
+  struct system_description locks = *system_own();
+  locks.model = (char[]){"lock"};
+  fixture->settings.cluster.system = &locks;
+  fixture->statistics.info = 1;
+  expect(fixture, "valid", EXIT_VALID, "Not checked: whether a client keeps its locks");
+}

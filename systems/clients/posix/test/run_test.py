@@ -55,7 +55,7 @@ class Fixture(unittest.TestCase):
 class Quick(Fixture):
     def test_a_local_file_system_is_valid(self):
         output = self.expect(0, *TWICE, *SHORT, "--no-compress", "--pcap")
-        self.assertIn("read back at the end, no acknowledged write lost", output)
+        self.assertIn("the final read found no lost write", output)
         self.assertRegex(output, r"\nLinearizable.* Warning: .* and other share one cache")
         self.assertEqual(output.count("--pcap does not apply"), 1, output)
         self.assertNotIn("primary", output)

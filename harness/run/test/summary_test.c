@@ -10,10 +10,10 @@ static char text[4096];
 /* Summarises a passing result after `changes` has replaced some of its members. */
 static const char *summarise(json_t *changes, bool is_verbose) {
   json_t *result =
-      json_pack("{s:s, s:s, s:s, s:s, s:i, s:i, s:{s:{s:i, s:i, s:i}}, s:{s:i, s:i, s:i}, s:{s:i}}",
-                "verdict", "valid", "sentence", "The verdict.", "run", "store/x", "command", "assay run",
-                "operations", 1203, "longest_gap_ms", 500, "per_operation", "read", "ok", 1200, "fail", 2,
-                "info", 1, "final_read", "items", 1, "acknowledged", 9, "lost", 0, "evidence", "faults", 0);
+      json_pack("{s:s, s:s, s:s, s:s, s:i, s:i, s:i, s:i, s:i, s:{s:i, s:i, s:i}, s:{s:i}}", "verdict",
+                "valid", "sentence", "The verdict.", "run", "store/x", "command", "assay run", "operations",
+                1203, "longest_gap_ms", 500, "ok", 1200, "fail", 2, "info", 1, "final_read", "items", 1,
+                "acknowledged", 9, "lost", 0, "evidence", "faults", 0);
   if (changes)
     json_object_update_new(result, changes);
   FILE *out = fmemopen(text, sizeof text, "w");
@@ -27,7 +27,7 @@ static const char *summarise(json_t *changes, bool is_verbose) {
 Test(summary, of_a_pass_is_short) {
   cr_expect_str_eq(summarise(NULL, false),
                    "\nload     1 203 operations: 1 200 succeeded, 2 had no effect, 1 had an unknown outcome\n"
-                   "data     1 item read back at the end, no acknowledged write lost\n"
+                   "data     the final read found no lost write\n"
                    "run      store/x\n"
                    "again    assay run\n"
                    "\nThe verdict.\n");
@@ -36,6 +36,13 @@ Test(summary, of_a_pass_is_short) {
 Test(summary, has_tables_on_request_or_without_a_pass) {
   cr_expect_not_null(strstr(summarise(NULL, true), "safety"));
   cr_expect_not_null(strstr(summarise(json_pack("{s:s}", "verdict", "vacuous"), false), "safety"));
+}
+
+Test(summary, lost_data_is_not_safe) {
+  summarise(json_pack("{s:s, s:s, s:s}", "verdict", "invalid", "violation", "final-read", "history_verdict",
+                      "valid"),
+            false);
+  cr_expect_not_null(strstr(text, "safety invalid"), "%s", text);
 }
 
 Test(summary, of_a_pass_hides_no_doubt) {
