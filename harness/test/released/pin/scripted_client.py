@@ -38,6 +38,10 @@ def transaction(steps: list[list[Any]]) -> dict[str, object]:
         elements = lists.setdefault(step[1], [])
         if step[0] == "append":
             elements.append(step[2])
+        elif step[0] == "w":
+            registers[step[1]] = step[2]
+        elif os.environ.get("MODEL") == "rw-register":
+            step[2] = registers.get(step[1])
         else:
             step[2] = [-1] if MODE == "wrong" else list(elements)
     return {"type": "ok", "value": steps}

@@ -20,7 +20,7 @@ UNLISTED = {"assay prune": ["--older-than", "--valid"]}
 ALIASES = {"assay run": ["--calm", "--calm-answer", "--calm-errors", "--calm-hand-over"]}
 SHORT = {"--help": "-h", "--long": "-l", "--output": "-o", "--parents": "-p", "--quiet": "-q", "--recursive": "-r"}
 # The first accepted sample stands for the type of a flag: text, duration, size or number.
-SAMPLES = ("text", "2s", "64M", "4K", "1", "3", "100", "1000")
+SAMPLES = ("text", "2s", "64M", "4K", "1", "3", "100", "1000", "0.01")
 USAGE = 64
 
 # A store below /dev/null cannot be created, so a command that accepts its arguments fails before it starts anything.
@@ -46,6 +46,7 @@ VALUE_PROBES = [
     ("assay run", f"{RUN} --system {{}}"),
     ("assay run", f"{RUN} --consistency {{}}"),
     ("assay run", f"{RUN} --leave-out {{}}"),
+    ("assay check", "absent --time-unit {}"),
     ("assay cluster up", "--store /dev/null/store --faults {,}"),
     ("assay sim", f"{SIM} --faults {{,}}"),
     ("assay sim", f"{SIM} {SHARED} --faults {{,}}"),

@@ -25,10 +25,11 @@ def _stored_histories(session: Session, release: Path) -> None:
     shutil.copytree(release / "histories", session.scratch / release.name)
     for line in (release / "histories/cases.txt").read_text().splitlines():
         case = f"{release.name}/{line}"
-        code = session.pin(case, "assay check", f"{case} --json --weaker-budget 0 --certificate proof", FINDINGS).code
+        proof = "" if line.startswith("invariants/") else "--certificate proof"  # These levels have no certificate.
+        code = session.pin(case, "assay check", f"{case} --json --weaker-budget 0 {proof}", FINDINGS).code
         # A refusal must not become a fact, because a later reader may accept more.
         session.require(code in (0, 1) or not session.recording, f"`{case}` is neither valid nor invalid")
-        if code == 0:
+        if code == 0 and proof:
             session.pin(case, "assay-verify", f"{case} proof")
     for path in sorted((session.scratch / release.name).glob("*/*.certificate")):
         certificate = path.relative_to(session.scratch)

@@ -96,7 +96,7 @@ def system_runs(session: Session) -> None:
     session.pin("interrupted run", "assay list", "--store interrupted --json", Filter(only=r"^\.(verdict|state) "))
 
 
-def _pin_junit(session: Session, scenario: str, path: str) -> None:
+def pin_junit(session: Session, scenario: str, path: str) -> None:
     """Pins the elements and attributes of a JUnit report. Warnings depend on the machine."""
     for element in ElementTree.parse(session.scratch / path).iter():
         if element.tag != "system-err":
@@ -115,9 +115,9 @@ def series(session: Session) -> None:
     for case, answers in (("valid", "correct"), ("invalid", "wrong"), ("failed", "garbage")):
         session.pin(f"{case} series", "assay run", f"{flags} --store {case} --junit {case}.xml", totals,
                     ANSWERS=answers, LOG=folder)
-        _pin_junit(session, f"JUnit report: {case} series", f"{case}.xml")
+        pin_junit(session, f"JUnit report: {case} series", f"{case}.xml")
     session.pin("JUnit report", "assay check", "valid/latest invalid/latest --junit check.xml")
-    _pin_junit(session, "JUnit report: assay check", "check.xml")
+    pin_junit(session, "JUnit report: assay check", "check.xml")
 
 
 def nodes(session: Session) -> None:

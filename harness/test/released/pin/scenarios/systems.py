@@ -84,6 +84,10 @@ def model_protocol(session: Session) -> None:
         return
     for model in ("counter", "versioned-key-value", "s3", "posix", "list-append"):
         _pin_client(session, model, [f"model {model}"], 600)
+    if session.has("assay run", "--for"):
+        _pin_client(session, "rw-register", ["model rw-register"], 600)
+        for line in ("version echo 1.0", "access protected", "access open"):
+            _pin_description(session, line)
     folder = describe(session, "failover")
     session.must("assay client", f"--system {folder} --address 127.0.0.1:1 --address 127.0.0.1:2 --clients 1 --operations 20 "
                  "--request-timeout 60s --history failover.jsonl", STAYS_OPEN, ANSWERS="correct", ANSWERING_NODE="n2", LOG=folder)
