@@ -28,6 +28,8 @@
 #include "nemesis/disk/sync/sync_filter.h"
 #include "nemesis/nemesis.h"
 
+#define BOOT_ID "/proc/sys/kernel/random/boot_id"
+
 enum start_step {
   STEP_NETWORK,
   STEP_HOST_NAME,
@@ -35,6 +37,7 @@ enum start_step {
   STEP_FILTER,
   STEP_OUTPUT,
   STEP_DIRECTORY,
+  STEP_BOOT_ID,
   STEP_RUN
 };
 
@@ -102,6 +105,9 @@ __attribute__((noreturn)) static void child_main(const struct process_start *sta
   spawn_reset_signals();
   if (start->reach == REACH_NAMESPACE)
     tree_run();
+  /* This must follow tree_run(), which mounts a new /proc. */
+  if (options->boot_id && mount(options->boot_id, BOOT_ID, NULL, MS_BIND, NULL) != 0)
+    child_fail(start, STEP_BOOT_ID);
   /* Do not let the node inherit any other descriptors. */
   syscall(SYS_close_range, 3u, ~0u, 4u /* CLOSE_RANGE_CLOEXEC */);
   execve(options->argv[0], options->argv, start->environment);
@@ -124,6 +130,8 @@ static int explain(const struct start_failure *failure, const struct process_sta
     return error_set_errno(error, ERR_IO, "cannot redirect a node's input and output");
   case STEP_DIRECTORY:
     return error_set_errno(error, ERR_IO, "cannot change to the directory %s", start->options->directory);
+  case STEP_BOOT_ID:
+    return error_set_errno(error, ERR_IO, "cannot mount a node's new boot id over " BOOT_ID);
   case STEP_RUN:
     return error_set_errno(error, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, "cannot run %s",
                            start->options->argv[0]);

@@ -41,6 +41,7 @@ struct process_options {
   /* Pairs of a source and a target directory, ending with NULL; may be NULL. They are bind-mounted in this
    * order in a mount namespace of the process. */
   char *const *binds;
+  const char *boot_id; /* A file that the process sees as the kernel's boot id, or NULL. Needs `binds`. */
   /* The socket from disk_sync_listener(), or NULL to leave sync(2) and syncfs(2) to the kernel. */
   const int *sync_listener;
 };

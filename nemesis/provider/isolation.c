@@ -1,6 +1,7 @@
 /* isolation.c: see isolation.h. Everything is on one tmpfs in the sandbox:
  *
  *   hosts      mounted over /etc/hosts for the whole sandbox
+ *   n1-boot    the boot id of n1, from its first reboot on
  *   tmp/       in a node's mount namespace, the machine's /tmp
  *   n1-tmp/    the /tmp of n1, with a symbolic link to each entry of tmp/
  *
@@ -9,6 +10,7 @@
  * instead, so that realpath() does not change their paths. */
 #include "nemesis/provider/isolation.h"
 
+#include <assert.h>
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
@@ -29,6 +31,7 @@ struct isolation {
   char root[32];
   bool mounted, hosts_mounted, host_names;
   bool private[ARRAY_SIZE(temporary)];
+  char boot_ids[CLUSTER_NODES_MAX][64]; /* The path of each node's boot id; empty before its first reboot. */
 };
 
 /* ---- Host names ---- */
@@ -202,6 +205,14 @@ static int prepare_directory(const struct isolation *isolation, const struct clu
   return status != 0 ? status : link_entries(directory, shared, own, error);
 }
 
+/* The kernel lets a user namespace mount /proc only if some /proc has nothing mounted over its files. This
+ * keeps such a copy, so that a node with its own boot id can still start a container. */
+static int keep_plain_proc(const struct isolation *isolation, struct words *binds, struct error *error) {
+  words_add(binds, "/proc");
+  words_add(binds, "%s/proc", isolation->root);
+  return directory_make(binds->items[binds->count - 1], error);
+}
+
 int isolation_prepare(const struct isolation *isolation, const struct cluster_node *node,
                       struct process_options *options, struct words *binds, struct error *error) {
   static char *const no_binds[] = {NULL};
@@ -209,11 +220,38 @@ int isolation_prepare(const struct isolation *isolation, const struct cluster_no
   for (size_t i = 0; i < ARRAY_SIZE(temporary) && status == 0; i++)
     if (isolation->private[i])
       status = prepare_directory(isolation, node, temporary[i], binds, error);
+  if (status == 0 && isolation->boot_ids[node->index][0] != '\0') {
+    options->boot_id = isolation->boot_ids[node->index];
+    status = keep_plain_proc(isolation, binds, error);
+  }
   options->host_name = isolation->host_names ? node->name : NULL;
   options->binds = binds->items;
   if (!options->binds && node->cluster->system->has_node_mounts) /* Its mounts must end with it. */
     options->binds = no_binds;
   return status;
+}
+
+/* ---- Reboots ---- */
+
+int isolation_reboot(struct isolation *isolation, const struct cluster_node *node, struct error *error) {
+  assert(node->pid < 0);
+  if (!isolation->mounted)
+    return 0;
+  char path[sizeof isolation->boot_ids[0]], memory[64];
+  struct bytes id = {0};
+  snprintf(path, sizeof path, "%s/%s-boot", isolation->root, node->name);
+  snprintf(memory, sizeof memory, "%s/%s-shm", isolation->root, node->name);
+  int status = file_read("/proc/sys/kernel/random/uuid", &id, error);
+  if (status == 0)
+    status = file_replace(path, id.data, id.size, error);
+  bytes_free(&id);
+  if (status == 0 && chmod(path, 0444) != 0)
+    status = error_set_errno(error, ERR_IO, "cannot change the mode of %s", path);
+  if (status != 0)
+    return status;
+  memcpy(isolation->boot_ids[node->index], path, sizeof path);
+  /* Outside the node's mount namespace, shared entries are only links and empty directories. */
+  return directory_remove(memory, error);
 }
 
 /* ---- Opening and closing ---- */

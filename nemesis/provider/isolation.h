@@ -3,7 +3,7 @@
  *
  * Users keep programs, descriptions and runs below /tmp. Entries that exist in the machine's directory when a
  * node starts therefore stay visible and shared; only the entries that the node creates are private. They are
- * in memory and survive a restart of the node. */
+ * in memory and survive a restart of the node, but those in /dev/shm do not survive a reboot. */
 #ifndef ASSAY_NEMESIS_PROVIDER_ISOLATION_H
 #define ASSAY_NEMESIS_PROVIDER_ISOLATION_H
 
@@ -20,5 +20,8 @@ void isolation_close(struct isolation *isolation); /* Accepts NULL. */
  * start of a node. */
 int isolation_prepare(const struct isolation *isolation, const struct cluster_node *node,
                       struct process_options *options, struct words *binds, struct error *error);
+
+/* Gives a node that is down a new boot id, and removes its private entries from /dev/shm. */
+int isolation_reboot(struct isolation *isolation, const struct cluster_node *node, struct error *error);
 
 #endif

@@ -62,6 +62,11 @@ void local_isolate(struct cluster *cluster) {
   cluster->local->isolation = isolation_open(cluster);
 }
 
+int local_reboot(struct cluster *cluster, size_t node, struct error *error) {
+  struct isolation *isolation = cluster->local->isolation;
+  return isolation ? isolation_reboot(isolation, &cluster->nodes[node], error) : 0;
+}
+
 void local_release(struct cluster *cluster) {
   struct local *local = cluster->local;
   isolation_close(local->isolation);

@@ -11,6 +11,8 @@
 void local_prepare(struct cluster *cluster, const struct cluster_options *options);
 /* Gives the nodes host names and private temporary directories (isolation.h). Only inside a sandbox. */
 void local_isolate(struct cluster *cluster);
+/* Calls isolation_reboot() if the nodes are isolated. */
+int local_reboot(struct cluster *cluster, size_t node, struct error *error);
 void local_release(struct cluster *cluster);
 struct local_disks *local_disks(const struct cluster *cluster);
 /* Returns NULL if clock faults are possible, or the reason why not. */

@@ -101,8 +101,10 @@ int local_set_disk(struct cluster *cluster, size_t node, const struct disk_fault
 int local_lose_power(struct cluster *cluster, size_t node, const struct disk_loss *loss,
                      struct error *error) {
   struct local_disks *disks = local_disks(cluster);
-  const int status = begin(disks, node, error);
-  return status != 0 ? status : disk_lose_power(disks->disks[node], loss, error);
+  int status = begin(disks, node, error);
+  if (status == 0)
+    status = disk_lose_power(disks->disks[node], loss, error);
+  return status != 0 ? status : local_reboot(cluster, node, error);
 }
 
 bool local_can_rot(const struct cluster *cluster, size_t node, const struct disk_rot *rot,
