@@ -11,6 +11,7 @@ add_library(assay-nemesis STATIC
   link/tap_switch.c link/netem.c
   disk/disk.c disk/fuse_helper.c disk/daemon.c disk/mount.c disk/requests.c disk/switch.c disk/calls.c disk/loss.c disk/file.c disk/sectors.c disk/names.c
   disk/inodes.c disk/local_requests.c disk/device.c disk/rot.c disk/counters.c disk/ranges.c disk/reservations.c
+  disk/contents.c disk/descriptor.c disk/file_undo.c disk/page_cache.c
   disk/sync/sync_all.c disk/sync/sync_filter.c disk/sync/sync_listener.c
   share/share.c share/daemon.c share/requests.c share/listings.c
   clock/clock.c clock/host_clock.c)

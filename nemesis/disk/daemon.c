@@ -11,8 +11,6 @@
 #include "nemesis/disk/control.h"
 #include "nemesis/disk/volume.h"
 
-#define THREADS 8
-
 struct daemon {
   struct volume volume;
   struct volume_mount mount;
@@ -29,6 +27,8 @@ static void count(struct daemon *daemon, struct disk_counters *counters) {
   volume_mount_count(&daemon->mount, counters);
   counters->bytes_lost = daemon->volume.bytes_lost;
   counters->names_lost = daemon->volume.names_lost;
+  counters->writes_torn = daemon->volume.writes_torn;
+  counters->syncs_torn = daemon->volume.syncs_torn;
   inodes_visit(&daemon->volume.inodes, add_dirty, &counters->bytes_dirty);
 }
 
@@ -94,7 +94,7 @@ void daemon_run(int control, const char *data, const char *hidden, enum disk_nam
   daemon->volume.durable_names = names;
   const bool lacking =
       volume_open(&daemon->volume, data, hidden, &answer.done) ||
-      volume_mount_open(&daemon->mount, &daemon->volume, data, false, &requests, THREADS, &answer.done);
+      volume_mount_open(&daemon->mount, &daemon->volume, data, false, &requests, DISK_THREADS, &answer.done);
   ssize_t sent = send(control, &answer, sizeof answer, MSG_NOSIGNAL);
   while (!lacking && sent == sizeof answer &&
          recv(control, &question, sizeof question, 0) == sizeof question) {

@@ -11,7 +11,8 @@
  *
  * The fault model follows POSIX:
  *
- *   - Bytes are durable after a successful fsync(), fdatasync(), msync() or synchronous write of their file.
+ *   - Bytes are durable after a successful fsync(), fdatasync() or msync() of their file, or a synchronous
+ *     write to their page.
  *     close() and sync_file_range() make nothing durable. sync() and syncfs() need disk_sync_listener().
  *     Directory entries and extended attributes are durable as enum disk_names specifies.
  *   - A file is written back without a sync once it has more than 32 MiB of overwritten data or more than
@@ -19,10 +20,11 @@
  *   - At a power loss, the unsynced changes that survive are none, a prefix, or a random subset. Each
  *     512-byte sector survives independently, so a write can be torn inside a block. Changes to one
  *     directory survive only in order (names.h). A truncation may be lost too (file.h). A surviving sector
- *     has the data that was last written to it.
- *   - After a failed fsync(), the data that it covered is lost unless it is written again. Reads still return
- *     it until the power loss, and no later fsync() covers it, because Linux marks such pages clean.
- *     Directory changes are retried by the next fsync() of their directory.
+ *     has the data that was last written to it. Data is unsynced until its sync has returned.
+ *   - After a failed fsync(), the data that it covered is lost unless it is written again. Only the page
+ * cache still has it, and no later fsync() covers it, because Linux marks such pages clean. Each open
+ * descriptor reports the failure once (descriptor.h). Directory changes are retried by the next fsync() of
+ * their directory.
  *   - A full disk rejects writes that need new space or, like a copy-on-write file system, all writes.
  *     A write into a range that fallocate() has reserved needs no new space.
  *
@@ -137,6 +139,8 @@ struct disk_counters {
   uint64_t bytes_dirty; /* Bytes that are currently unsynced. */
   uint64_t bytes_lost;  /* Bytes discarded by power losses. */
   uint64_t names_lost;
+  uint64_t writes_torn;  /* Writes of which power losses kept only a part. */
+  uint64_t syncs_torn;   /* Files that had such a write while they were being synced. */
   uint64_t bytes_rotten; /* Bytes that were flipped or truncated and have not been restored. */
   uint64_t syncs, syncs_delayed, reads_delayed;
   uint64_t read_errors, write_errors, sync_errors, no_space; /* Numbers of injected errors. */

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/base.h"
+#include "nemesis/disk/file_internal.h"
 
 /* Like the kernel, write a file back without a sync once its unsynced state exceeds these limits. */
 #define KEPT_LIMIT (32u << 20)
@@ -24,13 +25,15 @@ static uint64_t sectors_up_to(uint64_t offset) {
   return (offset + SECTOR_SIZE - 1) / SECTOR_SIZE;
 }
 
-static uint64_t least(uint64_t a, uint64_t b) {
-  return a < b ? a : b;
+/* Extends a range to whole pages, which are the unit of writeback. */
+static struct byte_range pages_of(struct byte_range range) {
+  const uint64_t mask = (uint64_t)getpagesize() - 1;
+  assert(range.from <= range.to && range.to <= WHOLE_FILE.to);
+  return (struct byte_range){range.from & ~mask, (range.to + mask) & ~mask};
 }
 
 void file_init(struct volume_file *file, struct orders *orders, int fd, uint64_t size) {
-  *file = (struct volume_file){
-      .orders = orders, .fd = fd, .size = size, .durable_size = size, .allocates_from = UINT64_MAX};
+  *file = (struct volume_file){.orders = orders, .fd = fd, .size = size, .durable_size = size};
   /* Like ext4, assume that the running transaction has changed an inode that was not in memory. */
   file->changed_in = file->layout_in = orders->transaction;
   pthread_mutex_init(&file->mutex, NULL);
@@ -40,6 +43,9 @@ void file_free(struct volume_file *file) {
   sectors_free(&file->sectors);
   ranges_free(&file->reserved);
   ranges_free(&file->durable_reserved);
+  ranges_free(&file->allocating);
+  ranges_free(&file->continued);
+  ranges_free(&file->partial_pages);
   pthread_mutex_destroy(&file->mutex);
 }
 
@@ -84,9 +90,7 @@ static void make_reserved_durable(struct volume_file *file) {
   file->reserved_changed = false;
 }
 
-/* Applies a power loss that leaves `size` bytes. An unsynced reservation survives below that size, because a
- * program may conclude from the size that its fallocate() has survived. */
-static void lose_reserved(struct volume_file *file, uint64_t size) {
+void file_lose_reserved(struct volume_file *file, uint64_t size) {
   if (file->cut && file->cut_survives)
     ranges_remove(&file->durable_reserved, round_up_to_block(file->cut_to), UINT64_MAX);
   release(file, size, UINT64_MAX);
@@ -122,7 +126,7 @@ static void set_size(struct volume_file *file, uint64_t size) {
 static void make_size_durable(struct volume_file *file, uint64_t size) {
   if (file->cut)
     sectors_blank(&file->sectors, file->cut_to);
-  sectors_clean(&file->sectors, SECTOR_CUT);
+  sectors_clean(&file->sectors, SECTOR_CUT, 0, UINT64_MAX);
   file->durable_size = size;
   file->cut = file->resized = false;
 }
@@ -202,26 +206,52 @@ static int make_dirty(struct volume_file *file, uint64_t offset, uint64_t size) 
   return keep(file, from, to, SECTOR_DIRTY, order);
 }
 
-static uint64_t settle(struct volume_file *file) {
-  make_size_durable(file, file->size);
+/* Ends the writeback of these pages, with or without success. */
+static void forget_writes(struct volume_file *file, struct byte_range pages) {
+  ranges_remove(&file->partial_pages, pages.from, pages.to);
+  ranges_remove(&file->continued, sector_of(pages.from), sector_of(pages.to) + 1);
+}
+
+/* Makes these pages durable, with the size and the blocks that they need. Returns the number of synced bytes.
+ */
+static uint64_t settle(struct volume_file *file, struct byte_range pages) {
+  const uint64_t size = file->resized ? file->resized_to : file->durable_size;
+  const uint64_t needed = least(pages.to, file->size);
+  make_size_durable(file, needed > size ? needed : size);
   make_reserved_durable(file);
-  if (file->allocates_from != UINT64_MAX)
+  if (ranges_next(&file->allocating, pages.from) < pages.to)
     touch_layout(file);
-  file->allocates_from = UINT64_MAX;
-  return sectors_clean(&file->sectors, SECTOR_DIRTY) * SECTOR_SIZE;
+  ranges_remove(&file->allocating, pages.from, pages.to);
+  forget_writes(file, pages);
+  return sectors_clean(&file->sectors, SECTOR_DIRTY, sector_of(pages.from), sector_of(pages.to)) *
+         SECTOR_SIZE;
+}
+
+/* Updates `continued` and `partial_pages` for a write. */
+static void note_bounds(struct volume_file *file, struct byte_range write, bool is_buffered) {
+  const struct byte_range pages = pages_of(write);
+  const uint64_t page_size = (uint64_t)getpagesize();
+  ranges_add(&file->continued, sector_of(write.from) + 1, sectors_up_to(write.to));
+  ranges_remove(&file->partial_pages, pages.from, pages.to);
+  if (is_buffered && write.from > pages.from)
+    ranges_add(&file->partial_pages, pages.from, pages.from + page_size);
+  if (is_buffered && write.to < pages.to)
+    ranges_add(&file->partial_pages, pages.to - page_size, pages.to);
 }
 
 static void write_back(struct volume_file *file) {
   if (file->sectors.kept_bytes > KEPT_LIMIT || file->sectors.count > EXTENTS_LIMIT)
-    settle(file);
+    settle(file, WHOLE_FILE);
 }
 
-ssize_t file_write(struct volume_file *file, const void *data, size_t size, uint64_t offset) {
+ssize_t file_write(struct volume_file *file, const void *data, size_t size, uint64_t offset,
+                   bool is_buffered) {
   lock(file);
   ssize_t written = make_dirty(file, offset, size);
   if (written == 0) {
-    if (offset < file->allocates_from && may_allocate(file, offset, size))
-      file->allocates_from = offset;
+    if (may_allocate(file, offset, size))
+      ranges_add(&file->allocating, offset, offset + size);
+    note_bounds(file, (struct byte_range){offset, offset + size}, is_buffered);
     written = pwrite(file->fd, data, size, (off_t)offset);
     if (written < 0)
       written = -errno;
@@ -273,8 +303,8 @@ int file_resize(struct volume_file *file, uint64_t size) {
       release(file, size, UINT64_MAX);
     set_size(file, size);
     file->written_end = least(file->written_end, size);
-    if (size <= file->allocates_from)
-      file->allocates_from = UINT64_MAX;
+    ranges_remove(&file->allocating, size, UINT64_MAX);
+    ranges_remove(&file->continued, sectors_up_to(size), UINT64_MAX);
   }
   write_back(file);
   pthread_mutex_unlock(&file->mutex);
@@ -325,29 +355,41 @@ void file_restore_reserved(struct volume_file *file, struct byte_range range) {
   ranges_add(&file->durable_reserved, range.from, range.to);
 }
 
-int file_sync(struct volume_file *file, uint64_t *synced) {
+int file_sync(struct volume_file *file, struct byte_range range, uint64_t *synced) {
   lock(file);
   /* Hold the lock during the sync, because concurrent writes could not be distinguished from the synced
    * ones. */
   const int status = fdatasync(file->fd) == 0 ? 0 : -errno;
   if (status == 0)
-    *synced = settle(file);
+    *synced = settle(file, pages_of(range));
   pthread_mutex_unlock(&file->mutex);
   return status;
 }
 
-void file_doom(struct volume_file *file) {
+void file_doom(struct volume_file *file, struct byte_range range, int number) {
+  assert(number > 0);
+  const struct byte_range pages = pages_of(range);
   lock(file);
-  sectors_turn(&file->sectors, SECTOR_DIRTY, SECTOR_DOOMED);
+  if (sectors_doom(&file->sectors, sector_of(pages.from), sector_of(pages.to))) {
+    file->failure_errno = number;
+    file->failures++;
+  }
+  forget_writes(file, pages);
   pthread_mutex_unlock(&file->mutex);
 }
 
-void file_doom_unreported(struct volume_file *file) {
+bool file_take_partial_page(struct volume_file *file, struct byte_range range, struct byte_range *page) {
+  const struct byte_range pages = pages_of(range);
   lock(file);
-  if (sectors_count(&file->sectors, SECTOR_DIRTY) > 0)
-    file->unreported_failure = true;
-  sectors_turn(&file->sectors, SECTOR_DIRTY, SECTOR_DOOMED);
+  const uint64_t from = ranges_next(&file->partial_pages, pages.from);
+  const bool found = from < least(pages.to, file->size);
+  if (found) {
+    *page = pages_of((struct byte_range){from, from + 1});
+    ranges_remove(&file->partial_pages, page->from, page->to);
+    page->to = least(page->to, file->size);
+  }
   pthread_mutex_unlock(&file->mutex);
+  return found;
 }
 
 bool file_is_clean(struct volume_file *file) {
@@ -364,46 +406,4 @@ uint64_t file_dirty_bytes(struct volume_file *file) {
       sectors_count(&file->sectors, SECTOR_DIRTY) + sectors_count(&file->sectors, SECTOR_DOOMED);
   pthread_mutex_unlock(&file->mutex);
   return count * SECTOR_SIZE;
-}
-
-/* -- Power loss ------------------------------------------------------------------------------------------ */
-
-/* Restores the durable content of one sector, with zeros from offset `end` on. */
-static int restore(const struct volume_file *file, const struct extent *extent, uint64_t i, uint64_t end) {
-  static const unsigned char zeros[SECTOR_SIZE];
-  unsigned char bytes[SECTOR_SIZE];
-  const uint64_t offset = (extent->first + i) * SECTOR_SIZE;
-  memcpy(bytes, extent->kept ? extent->kept + i * SECTOR_SIZE : zeros, SECTOR_SIZE);
-  if (end < offset + SECTOR_SIZE) {
-    const uint64_t left = end > offset ? end - offset : 0;
-    memset(bytes + left, 0, SECTOR_SIZE - left);
-  }
-  if (pwrite(file->fd, bytes, SECTOR_SIZE, (off_t)offset) == SECTOR_SIZE)
-    return 0;
-  return errno ? -errno : -EIO;
-}
-
-int file_lose(struct volume_file *file, uint64_t *lost) {
-  const bool cut = file->cut && file->cut_survives, whole = !file->cut || cut;
-  const uint64_t end = cut ? file->cut_to : UINT64_MAX;
-  uint64_t size = cut ? file->cut_to : file->durable_size;
-  int status = 0;
-  for (size_t e = 0; e < file->sectors.count && status == 0; e++) {
-    const struct extent *extent = &file->sectors.extents[e];
-    for (uint64_t i = 0; i < extent->count && status == 0; i++) {
-      const uint64_t sector_end = (extent->first + i + 1) * SECTOR_SIZE;
-      if (whole && extent->state == SECTOR_DIRTY && extent->survives && extent->survives[i]) {
-        if (least(sector_end, file->size) > size)
-          size = least(sector_end, file->size);
-        continue;
-      }
-      *lost += extent->state == SECTOR_CUT ? 0 : SECTOR_SIZE;
-      if (extent->state != SECTOR_CUT || !cut)
-        status = restore(file, extent, i, end);
-    }
-  }
-  if (status == 0 && ftruncate(file->fd, (off_t)size) != 0)
-    status = -errno;
-  lose_reserved(file, size);
-  return status;
 }

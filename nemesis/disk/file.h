@@ -18,6 +18,8 @@
 #include "nemesis/disk/ranges.h"
 #include "nemesis/disk/sectors.h"
 
+#define WHOLE_FILE ((struct byte_range){0, UINT64_C(1) << 63})
+
 /* Assigns sequence numbers to unsynced changes, of both files and directories, in the order of writing. */
 struct orders {
   _Atomic uint64_t next;
@@ -40,23 +42,38 @@ struct volume_file {
   /* Transaction of the last change of the size or the allocation. Both fsync() and fdatasync() commit that
    * transaction. */
   _Atomic uint64_t layout_in;
-  /* Lowest offset of an unsynced write that needs new blocks; UINT64_MAX if there is none. */
-  uint64_t allocates_from;
-  uint64_t written_end; /* All blocks before this offset are known to be allocated and written. */
-  bool resized;         /* The size `resized_to` becomes durable when transaction `resized_in` commits. */
+  struct ranges allocating; /* The unsynced writes that need new blocks. */
+  uint64_t written_end;     /* All blocks before this offset are known to be allocated and written. */
+  bool resized;             /* The size `resized_to` becomes durable when transaction `resized_in` commits. */
   uint64_t resized_to, resized_in;
   /* The blocks that fallocate() has reserved, now and as of the last sync. They may lie beyond `size`. */
   struct ranges reserved, durable_reserved;
   bool reserved_changed; /* `reserved` becomes durable when transaction `reserved_in` commits. */
   uint64_t reserved_in;
-  _Atomic bool unreported_failure; /* The next fsync() of the file must fail. */
+  /* The number of failed writebacks, and how many of them some descriptor has reported. */
+  _Atomic uint64_t failures, failures_reported;
+  _Atomic int failure_errno;
+  /* A write from a mapping has failed. The kernel reports that itself, and then omits an FSYNC request. */
+  _Atomic bool may_skip_syncs;
+  struct ranges partial_pages; /* Dirty pages of which the last write() covered only a part. */
+  struct ranges
+      continued; /* Numbers of the sectors into which an unsynced write continues from the one before. */
+  _Atomic bool sync_interrupted; /* The power failed during a sync of the file. */
+  uint64_t writes_torn;          /* Set by file_lose(). Writes that share a sector count as one. */
 };
 
 void file_init(struct volume_file *file, struct orders *orders, int fd, uint64_t size);
 void file_free(struct volume_file *file);
 
-/* Like pwrite(), ftruncate() and fallocate(), but return -errno on failure. */
-ssize_t file_write(struct volume_file *file, const void *data, size_t size, uint64_t offset);
+/* Like pread(), but returns -errno on failure. SECTOR_DOOMED sectors give their durable content. Unless the
+ * read is direct, the cache has dropped their lost data, so a later write to a part of them does not bring it
+ * back. */
+ssize_t file_read_uncached(struct volume_file *file, void *buffer, size_t size, uint64_t offset,
+                           bool is_direct);
+/* Like pwrite(), ftruncate() and fallocate(), but return -errno on failure. A write is buffered unless it is
+ * direct or comes from a mapping. */
+ssize_t file_write(struct volume_file *file, const void *data, size_t size, uint64_t offset,
+                   bool is_buffered);
 int file_resize(struct volume_file *file, uint64_t size);
 int file_allocate(struct volume_file *file, int mode, uint64_t offset, uint64_t size);
 /* Returns true if a write to this range would allocate new blocks. */
@@ -64,17 +81,19 @@ bool file_needs_space(struct volume_file *file, uint64_t offset, uint64_t size);
 /* Records a durable reservation that an earlier process of the disk has made. */
 void file_restore_reserved(struct volume_file *file, struct byte_range range);
 
-/* Makes all changes durable, except SECTOR_DOOMED sectors. Stores the number of synced bytes in `*synced`. */
-int file_sync(struct volume_file *file, uint64_t *synced);
+/* Makes the pages that overlap `range` durable, except SECTOR_DOOMED sectors, and with them all truncations
+ * and reservations. Stores the number of synced bytes in `*synced`. */
+int file_sync(struct volume_file *file, struct byte_range range, uint64_t *synced);
 /* Records a change of metadata that fdatasync() does not cover: times, mode, links, attributes. */
 void file_touch(struct volume_file *file);
 /* Returns true if the sync that file_sync() has just done must also commit the journal. */
 bool file_needs_commit(const struct volume_file *file, bool data_only);
-/* Simulates a failed sync. Reads still return the dirty sectors, but they will be lost at the next power
- * loss. */
-void file_doom(struct volume_file *file);
-/* Like file_doom(), for a failed sync of the whole disk. Sets `unreported_failure` if the file loses data. */
-void file_doom_unreported(struct volume_file *file);
+/* Fails the writeback of the pages that overlap `range` with the errno `number`. Their dirty sectors become
+ * SECTOR_DOOMED. Counts a failure if there were any. */
+void file_doom(struct volume_file *file, struct byte_range range, int number);
+/* Removes the first of `partial_pages` that overlaps `range`, and stores its part within the file. Returns
+ * false if there is none. */
+bool file_take_partial_page(struct volume_file *file, struct byte_range range, struct byte_range *page);
 /* Returns true if the file has no unsynced changes. Also applies a committed resize, so call it before
  * reading the fields of a file directly. */
 bool file_is_clean(struct volume_file *file);

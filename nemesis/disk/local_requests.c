@@ -1,5 +1,5 @@
-/* local_requests.c: symbolic links, O_TMPFILE, extended attributes and DISK_SYNC_ALL. The local disk of a
- * node serves these requests; the shared store, which only the reference master uses, does not. */
+/* local_requests.c: descriptors, symbolic links, O_TMPFILE, extended attributes and DISK_SYNC_ALL. The local
+ * disk of a node serves these requests; the shared store, which only the reference master uses, does not. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -8,6 +8,24 @@
 
 #include "nemesis/disk/control.h"
 #include "nemesis/disk/volume.h"
+
+static void attach_descriptor(struct disk_inode *inode, struct fuse_file_info *file) {
+  file->fh = (uintptr_t)descriptor_open(&inode->file);
+  file->keep_cache = 1;
+}
+
+/* If the reply to an open fails, the kernel will not release the file. */
+static void open_file(fuse_req_t request, fuse_ino_t number, struct fuse_file_info *file) {
+  attach_descriptor(inode_of(request, number), file);
+  if (fuse_reply_open(request, file) != 0)
+    descriptor_close(descriptor_of(file));
+}
+
+static void release_file(fuse_req_t request, fuse_ino_t number, struct fuse_file_info *file) {
+  (void)number;
+  descriptor_close(descriptor_of(file));
+  fuse_reply_err(request, 0);
+}
 
 static void make_symlink(fuse_req_t request, const char *target, fuse_ino_t parent, const char *name) {
   struct volume_mount *mount = mount_of(request);
@@ -43,10 +61,13 @@ static void create_unnamed(fuse_req_t request, fuse_ino_t parent, const char *na
   }
   if (status == 0)
     status = volume_entry(mount, 0, inode, &entry);
-  if (status != 0)
+  if (status != 0) {
     fuse_reply_err(request, -status);
-  else
-    fuse_reply_create(request, &entry, file);
+    return;
+  }
+  attach_descriptor(inode, file);
+  if (fuse_reply_create(request, &entry, file) != 0)
+    descriptor_close(descriptor_of(file));
 }
 
 static void set_attribute(fuse_req_t request, fuse_ino_t number, const char *name, const char *value,
@@ -102,6 +123,8 @@ static void serve_ioctl(fuse_req_t request, fuse_ino_t number, unsigned command,
 
 struct fuse_lowlevel_ops local_disk_requests(void) {
   struct fuse_lowlevel_ops requests = volume_requests;
+  requests.open = open_file;
+  requests.release = release_file;
   requests.symlink = make_symlink;
   requests.readlink = read_symlink;
   requests.create = create_unnamed;

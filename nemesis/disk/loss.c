@@ -4,6 +4,7 @@
  * seeded choice decides whether each one survives. The lost changes are then undone by file.c and names.c. */
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "nemesis/disk/volume.h"
 
@@ -107,6 +108,22 @@ static void lose_file(void *context, struct disk_inode *inode) {
   losing->status = losing->status ? losing->status : status;
 }
 
+/* Counts the torn writes of a file, unless it has lost its name, so that the node cannot see them. */
+static void count_torn(void *context, struct disk_inode *inode) {
+  struct volume *volume = context;
+  char root[PATH_MAX], path[PATH_MAX];
+  if (inode->directory || inode->file.writes_torn == 0)
+    return;
+  const size_t size = descriptor_path(volume->root->fd, root);
+  if (descriptor_path(inode->fd, path) <= size || strncmp(path, root, size) != 0 || path[size] != '/')
+    return;
+  const bool was_syncing = inode->file.sync_interrupted || volume->unfinished_syncs > 0;
+  volume->writes_torn += inode->file.writes_torn;
+  volume->syncs_torn += was_syncing;
+  log_info("the power loss tore a write to %s%s", shown(path + size + 1),
+           was_syncing ? " during its sync" : "");
+}
+
 int volume_lose(struct volume *volume, const struct disk_loss *loss) {
   struct units units = {0};
   inodes_visit(&volume->inodes, add_file, &units);
@@ -122,5 +139,6 @@ int volume_lose(struct volume *volume, const struct disk_loss *loss) {
   struct losing losing = {.volume = volume};
   inodes_visit(&volume->inodes, lose_file, &losing);
   const int status = names_lose(&volume->names, &volume->names_lost);
+  inodes_visit(&volume->inodes, count_torn, volume);
   return losing.status ? losing.status : status;
 }

@@ -48,6 +48,13 @@ void ranges_add_all(struct ranges *ranges, const struct ranges *other) {
     ranges_add(ranges, other->items[i].from, other->items[i].to);
 }
 
+uint64_t ranges_next(const struct ranges *ranges, uint64_t from) {
+  const size_t next = COUNT_WHILE(i, ranges->count, ranges->items[i].to <= from);
+  if (next == ranges->count)
+    return UINT64_MAX;
+  return ranges->items[next].from > from ? ranges->items[next].from : from;
+}
+
 bool ranges_next_gap(const struct ranges *ranges, uint64_t from, uint64_t to, struct byte_range *gap) {
   size_t next = COUNT_WHILE(i, ranges->count, ranges->items[i].to <= from);
   *gap = (struct byte_range){from, to};

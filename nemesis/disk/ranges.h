@@ -20,6 +20,8 @@ struct ranges {
 void ranges_add(struct ranges *ranges, uint64_t from, uint64_t to);
 void ranges_remove(struct ranges *ranges, uint64_t from, uint64_t to);
 void ranges_add_all(struct ranges *ranges, const struct ranges *other);
+/* Returns the lowest member that is at least `from`, or UINT64_MAX if there is none. */
+uint64_t ranges_next(const struct ranges *ranges, uint64_t from);
 /* Finds the first part of [from, to) that is not in the set. Returns false if there is none. */
 bool ranges_next_gap(const struct ranges *ranges, uint64_t from, uint64_t to, struct byte_range *gap);
 /* Frees the memory and leaves an empty set. */

@@ -51,6 +51,11 @@ static void release(struct sectors *sectors, struct extent *extent) {
   free(extent->survives);
 }
 
+const struct extent *sectors_find(const struct sectors *sectors, uint64_t sector) {
+  const size_t at = find(sectors, sector);
+  return at < sectors->count && sectors->extents[at].first <= sector ? &sectors->extents[at] : NULL;
+}
+
 bool sectors_next_clean(const struct sectors *sectors, uint64_t from, uint64_t to, uint64_t *first,
                         uint64_t *count) {
   size_t at = find(sectors, from);
@@ -106,18 +111,25 @@ void sectors_forget(struct sectors *sectors, uint64_t from) {
   sectors->count = first;
 }
 
-void sectors_turn(struct sectors *sectors, enum sector_state state, enum sector_state other) {
-  for (size_t i = 0; i < sectors->count; i++)
-    if (sectors->extents[i].state == state)
-      sectors->extents[i].state = other;
+bool sectors_doom(struct sectors *sectors, uint64_t from, uint64_t to) {
+  const size_t first = split(sectors, from), end = split(sectors, to);
+  bool any = false;
+  for (size_t i = first; i < end; i++) {
+    if (sectors->extents[i].state != SECTOR_DIRTY)
+      continue;
+    sectors->extents[i].state = SECTOR_DOOMED;
+    any = true;
+  }
+  return any;
 }
 
-uint64_t sectors_clean(struct sectors *sectors, enum sector_state state) {
+uint64_t sectors_clean(struct sectors *sectors, enum sector_state state, uint64_t from, uint64_t to) {
+  const size_t first = split(sectors, from), end = split(sectors, to);
   uint64_t cleaned = 0;
-  size_t left = 0;
-  for (size_t i = 0; i < sectors->count; i++) {
+  size_t left = first;
+  for (size_t i = first; i < sectors->count; i++) {
     struct extent *extent = &sectors->extents[i];
-    if (extent->state == state) {
+    if (i < end && extent->state == state) {
       cleaned += extent->count;
       release(sectors, extent);
     } else {

@@ -36,6 +36,8 @@ struct sectors {
   uint64_t kept_bytes;
 };
 
+/* Returns the extent of a sector, or NULL if the sector is clean. */
+const struct extent *sectors_find(const struct sectors *sectors, uint64_t sector);
 /* Finds the first run of clean sectors in [from, to). Returns false if there is none. */
 bool sectors_next_clean(const struct sectors *sectors, uint64_t from, uint64_t to, uint64_t *first,
                         uint64_t *count);
@@ -47,10 +49,10 @@ void sectors_revive(struct sectors *sectors, uint64_t from, uint64_t to, uint64_
 void sectors_cut(struct sectors *sectors, uint64_t from);
 /* Marks every sector from `from` on as clean. */
 void sectors_forget(struct sectors *sectors, uint64_t from);
-/* Changes every sector in `state` to `other`. */
-void sectors_turn(struct sectors *sectors, enum sector_state state, enum sector_state other);
-/* Marks every sector in `state` as clean, and returns their number. */
-uint64_t sectors_clean(struct sectors *sectors, enum sector_state state);
+/* Changes the DIRTY sectors in [from, to) to DOOMED. Returns false if there are none. */
+bool sectors_doom(struct sectors *sectors, uint64_t from, uint64_t to);
+/* Marks the sectors in [from, to) that are in `state` as clean, and returns their number. */
+uint64_t sectors_clean(struct sectors *sectors, enum sector_state state, uint64_t from, uint64_t to);
 uint64_t sectors_count(const struct sectors *sectors, enum sector_state state);
 /* Zeroes the saved content from byte `offset` on, after a truncation to that size has become durable. */
 void sectors_blank(struct sectors *sectors, uint64_t offset);

@@ -107,7 +107,12 @@ int switch_allocate(struct volume_mount *mount, struct disk_inode *inode, int mo
 }
 
 bool switch_is_off(struct volume_mount *mount) {
-  return present_fault(mount).off;
+  return present_fault(mount).off || mount->calls.off;
+}
+
+/* The kernel truncates a direct append that fails, which must not remove one that a power loss interrupts. */
+int switch_resize(struct volume_mount *mount, const struct disk_inode *inode) {
+  return switch_is_off(mount) ? EIO : calls_record(mount, CALL_RESIZE, inode, NULL);
 }
 
 bool switch_reports_full(struct volume_mount *mount) {

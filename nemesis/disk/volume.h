@@ -8,6 +8,7 @@
 #include <fuse3/fuse_lowlevel.h>
 #include <limits.h>
 
+#include "nemesis/disk/descriptor.h"
 #include "nemesis/disk/disk.h"
 #include "nemesis/disk/fuse_helper.h"
 #include "nemesis/disk/names.h"
@@ -33,7 +34,7 @@ struct disk_calls {
   int64_t drawn_ns; /* When the site of `once` was selected at random; 0 if not yet. */
   uint64_t met;     /* Number of calls at the site of `once` so far. */
   /* The call that `once.last` selected has been made, so all further changes and syncs fail with EIO. */
-  bool off;
+  _Atomic bool off;
   _Atomic int64_t full_until_ns;
 };
 
@@ -48,11 +49,13 @@ struct volume {
   struct names names;
   struct disk_inode *root;
   enum disk_names durable_names;
-  uint64_t bytes_lost, names_lost;
-  _Atomic int failed_syncs; /* Number of failed syncs of the whole volume. */
+  uint64_t bytes_lost, names_lost, writes_torn, syncs_torn;
+  _Atomic int failed_syncs;     /* Number of failed syncs of a file or of the whole volume, for syncfs(2). */
+  _Atomic int unfinished_syncs; /* Number of syncs of the whole volume that are running or lost power. */
 };
 
 #define KEPT_FOR_EVER INT64_MAX
+#define DISK_THREADS 8
 
 struct volume_mount {
   struct volume *volume;
@@ -64,6 +67,7 @@ struct volume_mount {
   /* `kept_ns` is how long the kernel may cache names and attributes, or KEPT_FOR_EVER. `kept_until_ns` is the
    * time at which the last cached response expires. */
   _Atomic int64_t kept_ns, kept_until_ns;
+  _Atomic int cache_fillers; /* Number of threads that are putting pages into the kernel's cache. */
   struct disk_calls calls;
   struct fault_switch faults;
   struct disk_tally tally;
@@ -94,6 +98,7 @@ void switch_list(struct volume_mount *mount);
 int switch_write(struct volume_mount *mount, struct disk_inode *inode, uint64_t offset, size_t size);
 int switch_allocate(struct volume_mount *mount, struct disk_inode *inode, int mode, uint64_t offset,
                     uint64_t size);
+int switch_resize(struct volume_mount *mount, const struct disk_inode *inode);
 /* Injects faults into a call that creates a name or an attribute. */
 int switch_grow(struct volume_mount *mount, enum disk_call call, const struct disk_inode *inode,
                 const char *name);
@@ -150,6 +155,26 @@ int volume_entry(struct volume_mount *mount, int status, struct disk_inode *inod
                  struct fuse_entry_param *entry);
 /* Replies with the result of volume_entry(). */
 void reply_entry(fuse_req_t request, int status, struct disk_inode *inode);
+
+/* ---- contents.c: the handlers of READ, WRITE and FSYNC ---- */
+
+/* Returns the descriptor of a request, or NULL on a shared store. */
+static inline struct disk_descriptor *descriptor_of(const struct fuse_file_info *info) {
+  return (struct disk_descriptor *)(uintptr_t)info->fh;
+}
+void contents_read(fuse_req_t request, fuse_ino_t number, size_t size, off_t offset,
+                   struct fuse_file_info *info);
+void contents_write(fuse_req_t request, fuse_ino_t number, const char *data, size_t size, off_t offset,
+                    struct fuse_file_info *info);
+void contents_sync(fuse_req_t request, fuse_ino_t number, int data_only, struct fuse_file_info *info);
+
+/* ---- page_cache.c ---- */
+
+/* Puts the partly written pages of `range` into the kernel's cache, so that reads return them after their
+ * writeback has failed. A page that is left out looks evicted. The kernel must hold the inode's lock. */
+void page_cache_fill(struct volume_mount *mount, struct disk_inode *inode, struct byte_range range);
+/* Removes the data of a buffered write from the kernel's cache. Call it before refusing the write. */
+void page_cache_drop_refused(struct volume_mount *mount, fuse_ino_t number, off_t offset, size_t size);
 
 /* ---- local_requests.c ---- */
 

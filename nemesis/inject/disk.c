@@ -23,7 +23,9 @@ static size_t measure(struct cluster *cluster, const struct aim *aim,
   case FAULT_POWER_LOSS:
     evidence[0] = (struct aim_number){"bytes_lost", (double)sum.bytes_lost};
     evidence[1] = (struct aim_number){"names_lost", (double)sum.names_lost};
-    return 2;
+    evidence[2] = (struct aim_number){"writes_torn", (double)sum.writes_torn};
+    evidence[3] = (struct aim_number){"syncs_torn", (double)sum.syncs_torn};
+    return 4;
   case FAULT_DISK_FULL:
   case FAULT_DISK_QUOTA:
     evidence[0] = (struct aim_number){"calls_refused", (double)sum.no_space};

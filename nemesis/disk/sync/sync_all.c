@@ -21,8 +21,9 @@ static void pin_if_dirty(void *context, struct disk_inode *inode) {
 /* A failure is counted before data is marked as lost, so that no concurrent sync can miss both. */
 int volume_sync_all(struct volume_mount *mount) {
   struct volume *volume = mount->volume;
+  volume->unfinished_syncs++;
   bool failed = switch_sync(mount, volume->root) != 0;
-  if (switch_is_off(mount))
+  if (failed && switch_is_off(mount))
     return -ESHUTDOWN;
   if (failed)
     volume->failed_syncs++;
@@ -31,17 +32,18 @@ int volume_sync_all(struct volume_mount *mount) {
   for (size_t i = 0; i < files.count; i++) {
     struct volume_file *file = &files.items[i]->file;
     uint64_t synced = 0;
-    if (!failed && file_sync(file, &synced) != 0) {
+    if (!failed && file_sync(file, WHOLE_FILE, &synced) != 0) {
       failed = true;
       volume->failed_syncs++;
     }
     if (failed)
-      file_doom_unreported(file);
+      file_doom(file, WHOLE_FILE, EIO);
     mount->tally.bytes_synced += synced;
     inodes_unpin(&volume->inodes, files.items[i]);
   }
   free((void *)files.items);
   if (!failed)
     names_commit(&volume->names);
+  volume->unfinished_syncs--;
   return volume->failed_syncs;
 }

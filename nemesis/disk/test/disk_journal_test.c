@@ -11,6 +11,7 @@
 #include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <sys/wait.h>
 #include <sys/xattr.h>
 
@@ -35,21 +36,27 @@ static void await_tick(void) {
   } while (now.tv_sec * NS_PER_S + now.tv_nsec <= start.tv_sec * NS_PER_S + start.tv_nsec);
 }
 
-static int write_block(int fd, off_t offset, int byte) {
+static int write_block(int fd, off_t offset, int byte, int flags) {
   char block[BLOCK];
   memset(block, byte, sizeof block);
   await_tick();
-  return pwrite(fd, block, sizeof block, offset) == BLOCK ? 0 : -1;
+  return pwritev2(fd, &(struct iovec){block, sizeof block}, 1, offset, flags) == BLOCK ? 0 : -1;
 }
 
 static int run_on_descriptor(int fd, const char *verb, int byte) {
   const off_t size = lseek(fd, 0, SEEK_END);
   if (strcmp(verb, "append") == 0)
-    return write_block(fd, size, byte);
+    return write_block(fd, size, byte, 0);
   if (strcmp(verb, "append-zeros") == 0)
-    return write_block(fd, size, 0);
+    return write_block(fd, size, 0, 0);
   if (strcmp(verb, "overwrite") == 0)
-    return write_block(fd, 0, byte);
+    return write_block(fd, 0, byte, 0);
+  if (strcmp(verb, "append-dsync") == 0)
+    return write_block(fd, size, byte, RWF_DSYNC);
+  if (strcmp(verb, "overwrite-dsync") == 0)
+    return write_block(fd, 0, byte, RWF_DSYNC);
+  if (strcmp(verb, "overwrite-sync") == 0)
+    return write_block(fd, 0, byte, RWF_SYNC);
   if (strcmp(verb, "allocate") == 0)
     return fallocate(fd, 0, size, BLOCK);
   if (strcmp(verb, "extend") == 0)
@@ -163,6 +170,13 @@ static const struct scenario {
     {"shrink log, fsync .", "log", 0},
     {"shrink log, append log, fsync .", "log", 0},
     {"allocate old, append log, fdatasync log", "old", BLOCK},
+    {"append log, overwrite-dsync log", "log", BLOCK},
+    {"append log, overwrite-sync log", "log", BLOCK},
+    {"append log, append-dsync log", "log", (off_t)3 * BLOCK},
+    {"extend log, overwrite-dsync log", "log", (off_t)2 * BLOCK},
+    {"rename old new, append log, overwrite-dsync log", "new", MISSING},
+    {"rename old new, overwrite-sync log", "new", 0},
+    {"rename old new, append-dsync log", "new", 0},
 };
 
 /* Runs each scenario in a directory of its own below `mount_point`. */
@@ -209,13 +223,62 @@ TEST_WITH_FUSE(disk_journal, entries_survive_in_order_across_directories) {
   disk_unmake(disk);
 }
 
+/* ---- A failed writeback ---- */
+
+static char first_byte(const char *path, int flags) {
+  static _Alignas(BLOCK) char block[BLOCK];
+  const int fd = must_open(path, O_RDONLY | flags);
+  CHECK(read(fd, block, BLOCK) == BLOCK, "%s", strerror(errno));
+  close(fd);
+  return block[0];
+}
+
+/* `set_failing` makes the writeback of the first block of `fd`, which holds zeros, fail or work again. */
+static void check_failed_writeback(const char *directory,
+                                   void (*set_failing)(void *context, int fd, bool fails), void *context) {
+  char *path = path_join(directory, "f");
+  run_script(directory, "create f, append-zeros f, fsync f", true);
+  const int writer = must_open(path, O_RDWR), other = must_open(path, O_RDONLY), copy = dup(other);
+  set_failing(context, writer, true);
+  CHECK(posix_fadvise(writer, 0, 0, POSIX_FADV_DONTNEED) == 0 && write(writer, "x", 1) == 1, "%s",
+        strerror(errno));
+  CHECK(fdatasync(other) != 0, "the sync succeeded");
+  set_failing(context, writer, false);
+  const int later = must_open(path, O_RDWR);
+  CHECK(fdatasync(copy) == 0 && fdatasync(later) == 0,
+        "a duplicate or a later descriptor reports the failure");
+  CHECK(fdatasync(writer) != 0, "the writer's descriptor misses the failure");
+  CHECK(fdatasync(writer) == 0, "the failure is reported twice");
+  CHECK(first_byte(path, O_DIRECT) == 0, "a direct read returns the lost byte");
+  CHECK(first_byte(path, 0) == 'x', "the cache lacks the lost byte");
+  CHECK(posix_fadvise(writer, 0, 0, POSIX_FADV_DONTNEED) == 0, "%s", path);
+  CHECK(first_byte(path, 0) == 0, "the lost byte outlives the cache");
+  close(later);
+  close(copy);
+  close(other);
+  close(writer);
+  free(path);
+}
+
+static void fail_disk(void *disk, int fd, bool fails) {
+  (void)fd;
+  set_fault(disk, &(struct disk_fault){.sync_error = fails});
+}
+
+DISK_TEST(disk_journal, a_failed_writeback_has_the_effects_observed_on_ext4) {
+  check_failed_writeback(disk_mount_point(), fail_disk, disk);
+}
+
 /* ---- A real ext4 ---- */
 
 /* From fs/ext4/ext4.h; older kernel headers do not export them. */
 #define EXT4_SHUTDOWN _IOR('X', 125, uint32_t)
 #define EXT4_SHUTDOWN_WITHOUT_FLUSH 2
 
-static char ext4_image[PATH_MAX], ext4_root[PATH_MAX];
+#define BLOCK_OF_FILE _IO(0, 1) /* FIBMAP, whose header conflicts with <sys/mount.h>. */
+
+/* The image is alone on a tmpfs. */
+static char ext4_device[PATH_MAX], ext4_image[PATH_MAX + 8], ext4_root[PATH_MAX];
 
 static bool run_program(char *const *arguments) {
   pid_t pid;
@@ -243,9 +306,12 @@ static void ext4_crash(void *unused) {
 
 /* Mounts a new ext4 in a mount namespace that ends with this process. */
 static void ext4_create(void) {
-  snprintf(ext4_image, sizeof ext4_image, "%s.image", disk_mount_point());
+  snprintf(ext4_device, sizeof ext4_device, "%s.device", disk_mount_point());
+  snprintf(ext4_image, sizeof ext4_image, "%s/image", ext4_device);
   snprintf(ext4_root, sizeof ext4_root, "%s.ext4", disk_mount_point());
   CHECK(unshare(CLONE_NEWNS) == 0 && mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0, "%s",
+        strerror(errno));
+  CHECK(mkdir(ext4_device, 0755) == 0 && mount("tmpfs", ext4_device, "tmpfs", 0, "size=128m") == 0, "%s",
         strerror(errno));
   close(must_open(ext4_image, O_CREAT | O_WRONLY));
   CHECK(mkdir(ext4_root, 0755) == 0, "%s", strerror(errno));
@@ -271,13 +337,38 @@ TEST_BY(disk_ext4, ext4_has_the_outcomes_in_the_table, run_as, USER_AS_IS, missi
   check_scenarios(ext4_root, ext4_crash, NULL);
 }
 
+/* Turns the block into the only hole of the image, and leaves no space to fill it. */
+static void fail_ext4(void *unused, int fd, bool fails) {
+  (void)unused;
+  char *filler = path_join(ext4_device, "filler");
+  const int image = must_open(ext4_image, O_RDWR), rest = must_open(filler, O_CREAT | O_TRUNC | O_WRONLY);
+  int block = 0;
+  if (fails) {
+    CHECK(ioctl(fd, BLOCK_OF_FILE, &block) == 0 && block > 0, "%s", strerror(errno));
+    CHECK(fallocate(image, 0, 0, lseek(image, 0, SEEK_END)) == 0 &&
+              fallocate(image, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)block * BLOCK, BLOCK) ==
+                  0 &&
+              fallocate(rest, 0, 0, BLOCK) == 0,
+          "%s", strerror(errno));
+  }
+  close(rest);
+  close(image);
+  free(filler);
+}
+
+TEST_BY(disk_ext4, ext4_has_those_effects_of_a_failed_writeback, run_as, USER_AS_IS, missing_ext4()) {
+  ext4_create();
+  check_failed_writeback(ext4_root, fail_ext4, NULL);
+}
+
 static const char *const file_names[] = {"old", "log", "zeroed", "reserved", "sparse", "new", "dir/new"};
 
 static char *random_script(uint64_t seed) {
-  static const char *const verbs[] = {"create",    "unlink",    "link",      "rename",    "rename",
-                                      "exchange",  "append",    "overwrite", "overwrite", "allocate",
-                                      "extend",    "shrink",    "setxattr",  "chmod",     "fsync",
-                                      "fdatasync", "fdatasync", "fdatasync"};
+  static const char *const verbs[] = {
+      "create",       "unlink",          "link",          "rename",    "rename",    "exchange",
+      "append",       "overwrite",       "overwrite",     "allocate",  "extend",    "shrink",
+      "setxattr",     "chmod",           "fsync",         "fdatasync", "fdatasync", "fdatasync",
+      "append-dsync", "overwrite-dsync", "overwrite-sync"};
   struct bytes script = {0};
   struct random random;
   random_seed(&random, seed);

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define SECTOR 512u
 
@@ -167,13 +168,15 @@ void oracle_resize(struct oracle *oracle, int object, size_t size) {
       file->cut_to = size;
     }
   }
-  file->size = size;
+  file->size = file->least_synced_size = size;
 }
 
-static void sync_bytes(struct oracle_object *file, bool fails) {
+static void sync_bytes(struct oracle_object *file, size_t from, size_t to, bool fails) {
   if (!fails && file->cut)
     memset(file->durable + file->cut_to, 0, ORACLE_FILE_SIZE - file->cut_to);
   for (size_t i = 0; i < ORACLE_SECTORS; i++) {
+    if (file->states[i] == STATE_DIRTY && (i * SECTOR < from || i * SECTOR >= to))
+      continue;
     if (fails) {
       file->states[i] = file->states[i] == STATE_DIRTY ? STATE_DOOMED : file->states[i];
     } else if (file->states[i] != STATE_DOOMED) {
@@ -183,16 +186,31 @@ static void sync_bytes(struct oracle_object *file, bool fails) {
   }
   if (fails)
     return;
-  file->durable_size = file->size;
+  if (to > file->least_synced_size)
+    file->least_synced_size = to < file->size ? to : file->size;
+  file->durable_size = file->least_synced_size;
   file->cut = false;
 }
 
 void oracle_sync(struct oracle *oracle, int object, bool fails) {
   struct oracle_object *synced = object_of(oracle, object);
   if (!synced->directory)
-    sync_bytes(synced, fails);
+    sync_bytes(synced, 0, ORACLE_FILE_SIZE, fails);
   else if (!fails)
     sync_names(oracle, object);
+}
+
+void oracle_sync_write(struct oracle *oracle, int object, size_t size, size_t offset, bool fails) {
+  const size_t page = (size_t)getpagesize();
+  sync_bytes(object_of(oracle, object), offset / page * page, (offset + size + page - 1) / page * page,
+             fails);
+}
+
+void oracle_evict(struct oracle *oracle, int object) {
+  struct oracle_object *file = object_of(oracle, object);
+  for (size_t i = 0; i < file->size; i++)
+    if (file->states[i / SECTOR] == STATE_DOOMED)
+      file->bytes[i] = file->cut && i >= file->cut_to ? 0 : file->durable[i];
 }
 
 /* -- Power loss ------------------------------------------------------------------------------------------ */
@@ -273,7 +291,7 @@ static void lose_bytes(struct oracle_object *file, const bool *survives, bool cu
   memset(left + size, 0, ORACLE_FILE_SIZE - size);
   memcpy(file->bytes, left, sizeof left);
   memcpy(file->durable, left, sizeof left);
-  file->size = file->durable_size = size;
+  file->size = file->durable_size = file->least_synced_size = size;
   file->cut = false;
   memset(file->states, 0, sizeof file->states);
 }

@@ -21,6 +21,7 @@ struct oracle_object {
    * -1. */
   int durable_names[ORACLE_NAMES];
   size_t size, durable_size;
+  size_t least_synced_size; /* The size that any successful sync makes durable. */
   unsigned char bytes[ORACLE_FILE_SIZE], durable[ORACLE_FILE_SIZE];
   enum oracle_state states[ORACLE_SECTORS];
   uint64_t orders[ORACLE_SECTORS];
@@ -59,6 +60,10 @@ void oracle_move(struct oracle *oracle, int directory, int name, int to_director
 void oracle_write(struct oracle *oracle, int object, const void *data, size_t size, size_t offset);
 void oracle_resize(struct oracle *oracle, int object, size_t size);
 void oracle_sync(struct oracle *oracle, int object, bool fails);
+/* Syncs the pages of a file that overlap a write. */
+void oracle_sync_write(struct oracle *oracle, int object, size_t size, size_t offset, bool fails);
+/* Drops the file's clean pages from the cache. */
+void oracle_evict(struct oracle *oracle, int object);
 void oracle_lose_power(struct oracle *oracle, const struct disk_loss *loss);
 
 #endif

@@ -126,6 +126,25 @@ static void move_something(struct play *play) {
     oracle_move(play->oracle, directory, name, to_directory, to_name);
 }
 
+static void compare_file(const struct oracle_object *expected, const char *path) {
+  unsigned char bytes[ORACLE_FILE_SIZE + 1] = {0};
+  const int fd = must_open(path, O_RDONLY);
+  const ssize_t size = read(fd, bytes, sizeof bytes);
+  close(fd);
+  CHECK(size == (ssize_t)expected->size, "%s has %zd bytes, not %zu", path, size, expected->size);
+  for (size_t i = 0; i < expected->size; i++)
+    CHECK(bytes[i] == expected->bytes[i], "byte %zu of %s is %02x, not %02x", i, path, bytes[i],
+          expected->bytes[i]);
+}
+
+static void evict(struct play *play, int object, const char *path) {
+  const int fd = must_open(path, O_RDONLY);
+  CHECK(posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED) == 0, "%s", path);
+  close(fd);
+  oracle_evict(play->oracle, object);
+  compare_file(&play->oracle->objects[object], path);
+}
+
 static void write_something(struct play *play) {
   char path[PATH_SIZE];
   unsigned char data[ORACLE_FILE_SIZE];
@@ -140,10 +159,16 @@ static void write_something(struct play *play) {
     return;
   for (size_t i = 0; i < size; i++)
     data[i] = (unsigned char)random_next(&play->random);
-  const int fd = must_open(path, O_WRONLY);
-  CHECK(pwrite(fd, data, size, (off_t)offset) == (ssize_t)size, "%s: %s", path, strerror(errno));
+  const bool syncs = below(play, 4) == 0, fails = syncs && below(play, 4) == 0;
+  const int fd = must_open(path, syncs ? O_WRONLY | O_DSYNC : O_WRONLY);
+  set_fault(play->disk, &(struct disk_fault){.sync_error = fails});
+  CHECK(pwrite(fd, data, size, (off_t)offset) == (fails ? -1 : (ssize_t)size), "%s: %s", path,
+        strerror(errno));
+  set_fault(play->disk, NULL);
   close(fd);
   oracle_write(play->oracle, object, data, size, offset);
+  if (syncs)
+    oracle_sync_write(play->oracle, object, size, offset, fails);
 }
 
 static void resize_something(struct play *play) {
@@ -154,6 +179,7 @@ static void resize_something(struct play *play) {
     return;
   CHECK(truncate(path, (off_t)size) == 0, "%s: %s", path, strerror(errno));
   oracle_resize(play->oracle, object, size);
+  evict(play, object, path); /* FUSE drops the cache of a file whose size changes. */
 }
 
 static void sync_something(struct play *play) {
@@ -174,17 +200,6 @@ static void sync_something(struct play *play) {
 }
 
 /* ---- Comparing ---- */
-
-static void compare_file(const struct oracle_object *expected, const char *path) {
-  unsigned char bytes[ORACLE_FILE_SIZE + 1] = {0};
-  const int fd = must_open(path, O_RDONLY);
-  const ssize_t size = read(fd, bytes, sizeof bytes);
-  close(fd);
-  CHECK(size == (ssize_t)expected->size, "%s has %zd bytes, not %zu", path, size, expected->size);
-  for (size_t i = 0; i < expected->size; i++)
-    CHECK(bytes[i] == expected->bytes[i], "byte %zu of %s is %02x, not %02x", i, path, bytes[i],
-          expected->bytes[i]);
-}
 
 static void compare(const struct play *play, int directory, const char *path) {
   DIR *stream = opendir(path);
