@@ -41,10 +41,19 @@ static void take_failed_act(struct timeline *timeline, const json_t *event) {
   snprintf(open->reason, sizeof open->reason, "%s", reason);
 }
 
+/* Returns a count of a heal's evidence, or 0 if it is absent or out of range. */
+static int64_t evidence_count(const json_t *evidence, const char *name) {
+  const double count = json_number_value(json_object_get(evidence, name));
+  return count > 0 && count <= INT32_MAX ? (int64_t)count : 0;
+}
+
 static void take_heal(struct timeline_fault *fault, const json_t *event, int64_t time_ns) {
   const char *no_effect = document_string(event, "no_effect", NULL);
   fault->healed_ns = time_ns;
   fault->ended_ns = document_integer(event, "drift_ended_ns", time_ns);
+  const json_t *evidence = json_object_get(event, "evidence");
+  fault->writes_torn = evidence_count(evidence, "writes_torn");
+  fault->syncs_torn = evidence_count(evidence, "syncs_torn");
   fault->idle = no_effect != NULL;
   if (no_effect)
     snprintf(fault->reason, sizeof fault->reason, "%s", no_effect);

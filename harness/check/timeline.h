@@ -20,8 +20,9 @@ struct timeline_fault {
   int64_t ended_ns; /* Like `healed_ns`, but before a drifted clock returned to the true time */
   /* Number of the schedule entry that requested the fault, from 1; 0 for a random fault */
   int64_t schedule_entry;
-  bool optional; /* True if the schedule marks that entry as optional */
-  json_t *event; /* The event that the nemesis logged */
+  bool optional;                   /* True if the schedule marks that entry as optional */
+  int64_t writes_torn, syncs_torn; /* From the evidence of a power loss */
+  json_t *event;                   /* The event that the nemesis logged */
 };
 
 struct timeline_primary {

@@ -158,3 +158,44 @@ void count_disk_data(struct census *census) {
       census, (struct situation_row){count, 1, is_essential},
       "no node has a file in $DATA, the only place that disk faults reach; make the system keep its state there");
 }
+
+struct tears {
+  int64_t losses;
+  int64_t chances; /* The power losses that could keep unsynced data */
+  int64_t writes, syncs;
+};
+
+static struct tears tears_of(const struct timeline *timeline) {
+  struct tears tears = {0};
+  for (size_t i = 0; i < timeline->fault_count; i++) {
+    const struct timeline_fault *fault = &timeline->faults[i];
+    if (!timeline_fault_counts(fault) || !text_begins(text_of(fault->name), text_of("disk-power-loss")))
+      continue;
+    tears.losses++;
+    tears.chances +=
+        json_number_value(json_object_get(json_object_get(fault->event, "numbers"), "keeps")) > 0;
+    tears.writes += fault->writes_torn;
+    tears.syncs += fault->syncs_torn;
+  }
+  return tears;
+}
+
+void count_torn_writes(struct census *census) {
+  const struct tears tears = tears_of(census->evidence->timeline);
+  if (tears.losses > 0)
+    census_add(census, (struct situation_row){tears.writes, 1},
+               "no power loss kept only a part of a write; try %s",
+               tears.chances == 0 && census->settings->schedule
+                   ? "`keeps` 1 or 2 in the schedule"
+                   : "more power losses or clients, because a write within one 512-byte sector cannot tear");
+}
+
+/* A torn file of messages says nothing about the recovery of a journal, which is synced. */
+void count_torn_syncs(struct census *census) {
+  const struct tears tears = tears_of(census->evidence->timeline);
+  if (tears.writes > 0)
+    census_add(census, (struct situation_row){tears.syncs, 1},
+               "only files that were not being synced were torn; try more power losses or clients");
+  else if (tears.losses > 0)
+    census_add_required(census, "torn-sync", "no write was torn; try more power losses or clients");
+}

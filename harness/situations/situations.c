@@ -54,6 +54,8 @@ static const struct situation {
      FAULTS | DATA},
     {"restart-read", "reads of data from before the node's restart", count_restart_reads, FAULTS | DATA},
     {"disk-data", "nodes with files that disk faults could reach", count_disk_data, FAULTS},
+    {"torn-write", "writes of which a power loss kept only a part", count_torn_writes, FAULTS},
+    {"torn-sync", "files with a write that was torn during their sync", count_torn_syncs, FAULTS},
     {"overlap", "overlaps with a write on one key", count_overlaps, CLIENTS},
 };
 
