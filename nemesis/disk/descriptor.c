@@ -44,7 +44,8 @@ int descriptor_take_error(struct disk_descriptor *descriptor) {
   pthread_mutex_lock(&file->mutex);
   assert(descriptor->failures_reported <= file->failures);
   const int number = descriptor->failures_reported < file->failures ? file->failure_errno : 0;
-  descriptor->failures_reported = file->failures_reported = file->failures;
+  descriptor->failures_reported = file->failures;
+  file->failures_reported = descriptor->failures_reported;
   pthread_mutex_unlock(&file->mutex);
   return number;
 }
