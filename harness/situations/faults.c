@@ -159,6 +159,34 @@ void count_disk_data(struct census *census) {
       "no node has a file in $DATA, the only place that disk faults reach; make the system keep its state there");
 }
 
+static bool took_effect_as(const struct timeline_fault *fault, const char *prefix) {
+  return timeline_fault_counts(fault) && text_begins(text_of(fault->name), text_of(prefix));
+}
+
+/* The cache keeps the data of a failed sync, so a system that ignores the error is right until it loses
+ * power. */
+void count_failed_sync_losses(struct census *census) {
+  const struct timeline *timeline = census->evidence->timeline;
+  int64_t count = 0;
+  if (requested_count_installed(timeline, "disk-error-sync") == 0)
+    return;
+  for (int32_t node = 1; node <= CLUSTER_NODES_MAX; node++) {
+    bool has_failed = false;
+    for (size_t i = 0; i < timeline->fault_count; i++) {
+      const struct timeline_fault *fault = &timeline->faults[i];
+      if (took_effect_as(fault, "disk-error-sync") && timeline_fault_hits(timeline, fault, node)) {
+        has_failed = true;
+      } else if (took_effect_as(fault, "disk-power-loss") && timeline_fault_hits(timeline, fault, node)) {
+        count += has_failed;
+        has_failed = false;
+      }
+    }
+  }
+  census_add(
+      census, (struct situation_row){count, 1},
+      "no node lost power after a failed sync, so an ignored error stays hidden; try --nemesis disk-error-sync,disk-power-loss-all");
+}
+
 struct tears {
   int64_t losses;
   int64_t chances; /* The power losses that could keep unsynced data */
@@ -169,7 +197,7 @@ static struct tears tears_of(const struct timeline *timeline) {
   struct tears tears = {0};
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
-    if (!timeline_fault_counts(fault) || !text_begins(text_of(fault->name), text_of("disk-power-loss")))
+    if (!took_effect_as(fault, "disk-power-loss"))
       continue;
     tears.losses++;
     tears.chances +=

@@ -56,6 +56,7 @@ static const struct situation {
     {"disk-data", "nodes with files that disk faults could reach", count_disk_data, FAULTS},
     {"torn-write", "writes of which a power loss kept only a part", count_torn_writes, FAULTS},
     {"torn-sync", "files with a write that was torn during their sync", count_torn_syncs, FAULTS},
+    {"failed-sync-loss", "power losses of a node after a failed sync", count_failed_sync_losses, FAULTS},
     {"overlap", "overlaps with a write on one key", count_overlaps, CLIENTS},
 };
 

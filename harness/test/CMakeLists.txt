@@ -8,7 +8,7 @@ assay_test(harness-summary ../run/test/summary_test.c LINK harness-test)
 assay_test(harness-verdict ../verdict/test/verdict_test.c LINK harness-test)
 assay_test(harness-causes ../verdict/test/causes_test.c LINK harness-test)
 assay_test(harness-evidence ../verdict/test/evidence_test.c LINK harness-test)
-assay_test(harness-situations ../situations/test/situations_test.c ../situations/test/objects.c
+assay_test(harness-situations ../situations/test/situations_test.c ../situations/test/disk_test.c ../situations/test/objects.c
   ${CMAKE_SOURCE_DIR}/workloads/test/file_system.c LINK harness-test assay-check-oracle)
 assay_test(harness-replay ../replay/test/class_test.c ../replay/test/recurrence_test.c ../replay/test/fault_search_test.c
   LINK harness-test)

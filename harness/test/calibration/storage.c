@@ -8,17 +8,22 @@
  * fallocate() and panic if a write finds none. LAYOUT=sparse is a planted bug: it relies on ftruncate()
  * instead.
  *
+ * With PADDING=log a record is followed by more sectors, so that its write can be torn. With PADDING=messages
+ * they go to a file that is never synced or read.
+ *
  * At every start the node writes what it has read to a new file. It must not trust the old one: the last
  * record may be visible and yet not durable, after a kill or a failed fsync. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include "harness/test/calibration/calibration.h"
 
 #define SECTOR 512
+#define PADDED 8192
 #define FIXED_RECORDS 8192
 #define CHECKED_BYTES offsetof(struct record, checksum)
 
@@ -26,7 +31,7 @@ static const struct durable_method *method;
 static struct bytes content; /* The records of the log, without the zero padding after them. */
 static size_t stride;        /* Distance between two records, in bytes. */
 static size_t fixed_size;    /* File size in bytes; 0 if the file grows. */
-static int directory, file;
+static int directory, file, messages;
 
 static void require(bool succeeded, const char *action) {
   if (!succeeded)
@@ -101,6 +106,8 @@ static bool read_record(size_t offset, struct record *record) {
 
 /* Returns true if a crash can explain the bytes that follow the last valid record, which ends at `end`. */
 static bool tail_is_intact(size_t end) {
+  if (has_bug("torn-tail-is-fatal"))
+    return content.size == end;
   if (fixed_size == 0)
     return content.size <= end + stride;
   if (setting_is("SYNC", "msync")) /* A kill can interrupt the copy into the mapping. */
@@ -121,10 +128,15 @@ bool storage_open(void (*apply)(const struct record *record)) {
   stride = (method->open_flags & O_DIRECT) || is_preallocated() ? SECTOR : sizeof(struct record);
   if (has_bug("no-checksum"))
     stride = CHECKED_BYTES;
+  if (setting_is("PADDING", "log"))
+    stride = PADDED;
   if (setting_is("LAYOUT", "fixed") || (is_preallocated() && !setting_is("LAYOUT", "keep-size")))
     fixed_size = FIXED_RECORDS * stride;
   directory = open(setting("DATA", ""), O_RDONLY | O_DIRECTORY);
   require(directory >= 0, "open DATA");
+  messages = setting_is("PADDING", "messages")
+                 ? openat(directory, "messages", O_WRONLY | O_CREAT | O_APPEND, 0644)
+                 : -1;
 
   const bool restarted = read_file();
   if (restarted) {
@@ -143,15 +155,21 @@ bool storage_open(void (*apply)(const struct record *record)) {
 }
 
 void storage_append(struct record record) {
-  static _Alignas(4096) unsigned char sector[SECTOR];
+  static _Alignas(4096) unsigned char sector[PADDED];
   const off_t offset = (off_t)content.size;
   if (fixed_size > 0 && content.size + 2 * stride > fixed_size)
     stop(1, "the log is full: shorten the run, or lower its rate");
   record.checksum = checksum(&record, CHECKED_BYTES);
   memcpy(sector, &record, sizeof record);
+  memset(sector + SECTOR, '-', PADDED - SECTOR);
+  require(messages < 0 || write(messages, sector, PADDED) == PADDED, "write a message");
   bytes_append(&content, sector, stride);
   if (has_bug("no-sync"))
     require(pwrite(file, sector, stride, offset) == (ssize_t)stride, "write the log");
+  else if (has_bug("sync-only-header"))
+    require(pwrite(file, sector, stride, offset) == (ssize_t)stride &&
+                pwritev2(file, &(struct iovec){content.data, 1}, 1, 0, RWF_DSYNC) == 1,
+            "write the log");
   else if (method->write && is_preallocated())
     write_preallocated(sector, offset);
   else if (method->write)
