@@ -43,7 +43,7 @@ static void take_failed_act(struct timeline *timeline, const json_t *event) {
 
 /* Returns a count of a heal's evidence, or 0 if it is absent or out of range. */
 static int64_t evidence_count(const json_t *evidence, const char *name) {
-  const double count = json_number_value(json_object_get(evidence, name));
+  const double count = document_number(evidence, name, 0);
   return count > 0 && count <= INT32_MAX ? (int64_t)count : 0;
 }
 

@@ -200,8 +200,7 @@ static struct tears tears_of(const struct timeline *timeline) {
     if (!took_effect_as(fault, "disk-power-loss"))
       continue;
     tears.losses++;
-    tears.chances +=
-        json_number_value(json_object_get(json_object_get(fault->event, "numbers"), "keeps")) > 0;
+    tears.chances += document_number(json_object_get(fault->event, "numbers"), "keeps", 0) > 0;
     tears.writes += fault->writes_torn;
     tears.syncs += fault->syncs_torn;
   }

@@ -22,7 +22,7 @@ const char *disk_call_name(enum disk_call call) {
 
 void calls_init(struct disk_calls *calls, const struct disk_inode *root) {
   pthread_mutex_init(&calls->mutex, NULL);
-  calls->root_size = descriptor_path(root->fd, calls->root);
+  descriptor_path(root->fd, calls->root);
 }
 
 void calls_set(struct disk_calls *calls, const struct disk_fault *fault) {
@@ -43,17 +43,6 @@ void calls_copy(struct disk_calls *calls, struct disk_places *places) {
 
 /* -- Call sites ------------------------------------------------------------------------------------------ */
 
-/* Returns the inode's path relative to the data directory, with a leading '/'. Returns "" for the data
- * directory itself, and NULL if the inode is no longer under it. */
-static const char *path_below(const struct disk_calls *calls, const struct disk_inode *inode,
-                              char path[PATH_MAX]) {
-  const size_t size = descriptor_path(inode->fd, path);
-  const char *below = path + calls->root_size;
-  if (size < calls->root_size || memcmp(path, calls->root, calls->root_size) != 0)
-    return NULL;
-  return *below == '/' || *below == '\0' ? below : NULL;
-}
-
 /* Appends `path` with each number replaced by '#': "journal/log-17" becomes "journal/log-#". */
 static void append_kind(char *files, size_t size, const char *path) {
   size_t used = strlen(files);
@@ -68,7 +57,7 @@ static void append_kind(char *files, size_t size, const char *path) {
 static bool place_of(const struct disk_calls *calls, enum disk_call call, const struct disk_inode *inode,
                      const char *name, struct disk_place *place) {
   char buffer[PATH_MAX];
-  const char *path = path_below(calls, inode, buffer);
+  const char *path = inode_path_below(inode, calls->root, buffer);
   *place = (struct disk_place){.call = call};
   if (!path)
     return false;

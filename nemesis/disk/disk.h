@@ -22,9 +22,9 @@
  *     directory survive only in order (names.h). A truncation may be lost too (file.h). A surviving sector
  *     has the data that was last written to it. Data is unsynced until its sync has returned.
  *   - After a failed fsync(), the data that it covered is lost unless it is written again. Only the page
- * cache still has it, and no later fsync() covers it, because Linux marks such pages clean. Each open
- * descriptor reports the failure once (descriptor.h). Directory changes are retried by the next fsync() of
- * their directory.
+ *     cache still has it, and no later fsync() covers it, because Linux marks such pages clean. Each open
+ *     descriptor reports the failure once (descriptor.h). Directory changes are retried by the next fsync()
+ *     of their directory.
  *   - A full disk rejects writes that need new space or, like a copy-on-write file system, all writes.
  *     A write into a range that fallocate() has reserved needs no new space.
  *

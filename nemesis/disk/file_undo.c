@@ -45,16 +45,17 @@ static bool replace_doomed(const struct volume_file *file, unsigned char *buffer
   return any;
 }
 
+static ssize_t read_current(const struct volume_file *file, void *buffer, size_t size, uint64_t offset) {
+  const ssize_t got = pread(file->fd, buffer, size, (off_t)offset);
+  return got < 0 ? -errno : got;
+}
+
 ssize_t file_read_uncached(struct volume_file *file, void *buffer, size_t size, uint64_t offset,
                            bool is_direct) {
-  const bool has_failed = file->failures > 0; /* Otherwise the read need not wait for a running sync. */
-  if (has_failed)
-    pthread_mutex_lock(&file->mutex);
-  ssize_t got = pread(file->fd, buffer, size, (off_t)offset);
-  if (got < 0)
-    got = -errno;
-  if (!has_failed)
-    return got;
+  if (file->failures == 0) /* No sector is doomed, so the read need not wait for a running sync. */
+    return read_current(file, buffer, size, offset);
+  pthread_mutex_lock(&file->mutex);
+  const ssize_t got = read_current(file, buffer, size, offset);
   int status = 0;
   if (got > 0 && replace_doomed(file, buffer, offset, offset + (uint64_t)got) && !is_direct)
     status = write_exactly(file, buffer, (size_t)got, offset);
@@ -106,10 +107,11 @@ int file_lose(struct volume_file *file, uint64_t *lost) {
         size = end > size ? end : size;
         continue;
       }
+      if (extent->state == SECTOR_CUT && cut)
+        continue;
       *lost += extent->state == SECTOR_CUT ? 0 : SECTOR_SIZE;
       copy_durable(extent, sector, cut ? file->cut_to : UINT64_MAX, durable);
-      if (extent->state != SECTOR_CUT || !cut)
-        status = write_exactly(file, durable, SECTOR_SIZE, sector * SECTOR_SIZE);
+      status = write_exactly(file, durable, SECTOR_SIZE, sector * SECTOR_SIZE);
     }
   }
   if (status == 0 && ftruncate(file->fd, (off_t)size) != 0)

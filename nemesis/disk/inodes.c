@@ -25,6 +25,14 @@ size_t descriptor_path(int fd, char path[PATH_MAX]) {
   return strlen(path);
 }
 
+const char *inode_path_below(const struct disk_inode *inode, const char *root, char path[PATH_MAX]) {
+  const size_t root_size = strlen(root);
+  if (descriptor_path(inode->fd, path) < root_size || memcmp(path, root, root_size) != 0)
+    return NULL;
+  const char *below = path + root_size;
+  return *below == '/' || *below == '\0' ? below : NULL;
+}
+
 void inodes_init(struct inodes *inodes, struct orders *orders) {
   *inodes = (struct inodes){.orders = orders};
   pthread_mutex_init(&inodes->mutex, NULL);

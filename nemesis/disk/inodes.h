@@ -38,6 +38,9 @@ struct descriptor_link descriptor_link(int fd);
 
 /* Stores the path of an open descriptor and returns its length. */
 size_t descriptor_path(int fd, char path[PATH_MAX]);
+/* Returns the inode's path relative to the directory `root`, with a leading '/', as a pointer into `path`.
+ * Returns "" for `root` itself, and NULL if the inode is no longer under it. */
+const char *inode_path_below(const struct disk_inode *inode, const char *root, char path[PATH_MAX]);
 
 void inodes_init(struct inodes *inodes, struct orders *orders);
 

@@ -4,7 +4,6 @@
  * seeded choice decides whether each one survives. The lost changes are then undone by file.c and names.c. */
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "nemesis/disk/volume.h"
 
@@ -114,14 +113,14 @@ static void count_torn(void *context, struct disk_inode *inode) {
   char root[PATH_MAX], path[PATH_MAX];
   if (inode->directory || inode->file.writes_torn == 0)
     return;
-  const size_t size = descriptor_path(volume->root->fd, root);
-  if (descriptor_path(inode->fd, path) <= size || strncmp(path, root, size) != 0 || path[size] != '/')
+  descriptor_path(volume->root->fd, root);
+  const char *below = inode_path_below(inode, root, path);
+  if (!below)
     return;
   const bool was_syncing = inode->file.sync_interrupted || volume->unfinished_syncs > 0;
   volume->writes_torn += inode->file.writes_torn;
   volume->syncs_torn += was_syncing;
-  log_info("the power loss tore a write to %s%s", shown(path + size + 1),
-           was_syncing ? " during its sync" : "");
+  log_info("the power loss tore a write to %s%s", shown(below + 1), was_syncing ? " during its sync" : "");
 }
 
 int volume_lose(struct volume *volume, const struct disk_loss *loss) {

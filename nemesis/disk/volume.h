@@ -26,7 +26,6 @@ struct fault_switch {
 struct disk_calls {
   pthread_mutex_t mutex;
   char root[PATH_MAX]; /* Path of the volume's root directory. */
-  size_t root_size;
   struct disk_places seen;
   int64_t last_ns[DISK_PLACES_MAX]; /* Time of the last call at each site. */
   struct disk_once once;
