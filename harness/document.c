@@ -67,6 +67,10 @@ const char *document_string(const json_t *object, const char *member, const char
   return json_is_string(value) ? json_string_value(value) : otherwise;
 }
 
+bool document_is(const json_t *object, const char *member, const char *value) {
+  return strcmp(document_string(object, member, ""), value) == 0;
+}
+
 json_t *document_text(const char *text) {
   const size_t size = strlen(text);
   json_t *string = NULL;

@@ -28,6 +28,9 @@ double document_number(const json_t *object, const char *member, double otherwis
 bool document_boolean(const json_t *object, const char *member, bool otherwise);
 const char *document_string(const json_t *object, const char *member, const char *otherwise);
 
+/* Returns true if the member is the string `value`. */
+bool document_is(const json_t *object, const char *member, const char *value);
+
 /* Sets a member to an integer of any type. */
 #define document_set(object, member, value)                                                                  \
   json_object_set_new(object, member, json_integer((json_int_t)(value)))
@@ -42,6 +45,9 @@ void document_print(json_t *object);
 /* Formats a count with spaces between groups of three digits ("1 234 567"). Returns `out`. */
 #define COUNT_TEXT_SIZE 32
 const char *count_text(int64_t count, char out[COUNT_TEXT_SIZE]);
+#define COUNT_TEXT(count)                                                                                    \
+  count_text(count, (char[COUNT_TEXT_SIZE]){0}) /* Valid until the end of the block                          \
+                                                 */
 
 /* Formats a count with a regular noun: "1 node", "2 processes". */
 struct quantity {

@@ -33,6 +33,7 @@ static const struct command commands[] = {
     {"shrink", "reduce a failing history or fault schedule", shrink_command},
     {"pack", "pack a run into one file for a bug report", pack_command},
     {"list", "list the runs", list_command, "to manage stored runs"},
+    {"judge", "apply all checks to a run again", judge_command},
     {"serve", "browse finished and live runs on the web", serve_command},
     {"prune", "remove old runs", prune_command},
     {"compress", "compress the histories that are still uncompressed", compress_command},

@@ -329,8 +329,3 @@ json_t *bounds_check(const struct history *history, const struct timeline *timel
   free(state.one_node_clients);
   return object;
 }
-
-const char *bounds_violation(const json_t *result) {
-  const json_t *first = json_array_get(json_object_get(result, "broken"), 0);
-  return document_boolean(result, "required", false) ? document_string(first, "sentence", NULL) : NULL;
-}

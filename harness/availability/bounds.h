@@ -25,8 +25,4 @@ static inline int64_t bounds_stall_ns(int64_t answer_ns) {
 json_t *bounds_check(const struct history *history, const struct timeline *timeline,
                      const struct availability_bounds *bounds, bool required);
 
-/* Returns the description of the first exceeded bound if it makes the run invalid, else NULL. `result` comes
- * from bounds_check() and may be NULL. The string belongs to `result`. */
-const char *bounds_violation(const json_t *result);
-
 #endif

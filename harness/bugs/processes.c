@@ -10,9 +10,8 @@
 #include "harness/document.h"
 #include "harness/replay/rerun.h"
 #include "harness/stops.h"
+#include "harness/verdict/reader.h"
 
-/* Time allowed for a run in addition to its load: startup, healing, checking and the report. */
-#define OVERHEAD_NS (180 * NS_PER_S)
 #define ARGUMENTS_MAX 32
 
 #define SHORT_SNAPSHOTS "--master-flag=--snapshot-threshold=400", "--master-flag=--snapshot-trailing=40"
@@ -142,7 +141,7 @@ static struct arguments_list arguments_of(const struct bugs_settings *settings, 
 static json_t *run_once(const struct bugs_settings *settings, const char *bug, const struct recipe *recipe,
                         int64_t seed, struct error *error) {
   struct arguments_list list = arguments_of(settings, bug, recipe, seed);
-  json_t *result = rerun(list.items, settings->time_ns + OVERHEAD_NS, error);
+  json_t *result = rerun(list.items, error);
   for (size_t i = 0; i < list.count; i++)
     free(list.items[i]);
   return result;
@@ -151,10 +150,9 @@ static json_t *run_once(const struct bugs_settings *settings, const char *bug, c
 /* -- Repeating runs until the defect is found ------------------------------------------------------------ */
 
 static bool is_found(const json_t *result, struct detection *detection) {
-  if (strcmp(document_string(result, "verdict", ""), "invalid") != 0)
+  if (result_verdict(result) != RUN_INVALID)
     return false;
-  snprintf(detection->evidence, sizeof detection->evidence, "%s",
-           document_string(result, "violation", "history"));
+  snprintf(detection->evidence, sizeof detection->evidence, "%s", check_names[result_check(result)]);
   detection->counterexample = json_array_size(json_object_get(result, "counterexample"));
   detection->doubtful =
       detection->counterexample > 0 &&

@@ -16,6 +16,7 @@
 #include "harness/help/texts.h"
 #include "harness/junit/junit.h"
 #include "harness/store/store.h"
+#include "harness/verdict/reader.h"
 #include "harness/words.h"
 #include "histories/histories.h"
 #include "histories/history_flags.h"
@@ -141,19 +142,17 @@ static void add_verdict(const struct check_settings *settings, const struct chec
 /* If a valid history belongs to a stored run whose own verdict is not valid, prints a line about that and
  * adds a JUnit case with the run's verdict. The exit code does not change. */
 static void report_run(const struct check_settings *settings, const struct checked *checked) {
-  const char *path = checked->path;
-  json_t *objection = checked_run_objection(checked);
-  if (!objection)
+  const char *verdict = result_verdict_name(checked->run, NULL);
+  if (!result_has_verdict(checked->run) || result_verdict(checked->run) == RUN_VALID)
     return;
-  const char *sentence = document_string(objection, "sentence", "");
+  const struct reason reason = result_reason(checked->run);
+  char sentence[sizeof reason + 64], *path = checked_sibling_path(checked->path, "result.json");
+  snprintf(sentence, sizeof sentence, "But the run itself %s%s: %s", verdict ? "is " : "failed",
+           verdict ?: "", verdict ? reason.text : document_string(checked->run, "error", reason.text));
   if (!settings->json)
     printf("%s\n", shown_lines(sentence));
-  char *result_path = checked_sibling_path(path, "result.json");
-  junit_add(settings->junit, &(struct junit_case){.name = result_path,
-                                                  .verdict = document_string(objection, "verdict", NULL),
-                                                  .message = sentence});
-  free(result_path);
-  json_decref(objection);
+  junit_add(settings->junit, &(struct junit_case){.name = path, .verdict = verdict, .message = sentence});
+  free(path);
 }
 
 static int write_files(const struct check_settings *settings, const struct history *history,

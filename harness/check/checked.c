@@ -12,6 +12,7 @@
 #include "harness/run/losses/losses.h"
 #include "harness/store/store.h"
 #include "harness/store/whole.h"
+#include "harness/verdict/reader.h"
 
 /* Changes a valid verdict to VERDICT_VACUOUS, with an explanation, if no operation succeeded and none failed
  * with an error that shows the state, such as "not-found" or "mismatch". Such a history has next to nothing
@@ -232,21 +233,26 @@ void checked_give_up(struct checked *checked, const struct check_flags *flags, c
 }
 
 /* Returns result.json if `path` is the history of a stored run, or NULL. */
-static json_t *read_run_result(const char *path) {
+static json_t *read_run_result(const char *program, const char *path) {
   const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
   if (strcmp(name, STORE_HISTORY) != 0 && strcmp(name, STORE_HISTORY PACKED_SUFFIX) != 0)
     return NULL;
-  char *result_path = checked_sibling_path(path, "result.json");
-  json_t *result = file_exists(result_path) ? document_read(result_path, NULL) : NULL;
+  char *result_path = checked_sibling_path(path, "result.json"),
+       *test = checked_sibling_path(path, "test.json");
+  json_t *result = document_read(result_path, NULL);
+  if (!result_has_verdict(result) && file_exists(test))
+    fprintf(
+        stderr,
+        "%s: warning: the run of %s has no verdict, and this checks only its history; assay judge also checks crashes, recovery and the final read\n",
+        program, shown(path));
+  free(test);
   free(result_path);
   return result;
 }
 
 /* A history does not say which of its reads were final. */
 static void take_final_read(struct checked *checked) {
-  json_t *run = read_run_result(checked->path);
-  const json_t *losses = json_object_get(run, "final_read");
-  checked->run = run;
+  const json_t *run = checked->run, *losses = json_object_get(run, "final_read");
   checked->loss = losses_title(losses, explanation_has_two_writers(json_object_get(run, "story")));
   if (checked->result.verdict == VERDICT_INVALID)
     losses_correct_levels(losses, &checked->result);
@@ -271,7 +277,8 @@ int checked_read(const char *program, const char *path, const struct check_flags
   warnings_print(status == 0 ? &checked->result.warnings : &checked->history->warnings, program);
   if (status == 0) {
     demand_answers(checked->history, &checked->result);
-    store_demand_whole(path, checked->history, &checked->result);
+    checked->run = read_run_result(program, path);
+    store_demand_whole(checked->run, checked->history, &checked->result);
     take_final_read(checked);
   }
   return status;
@@ -321,27 +328,6 @@ char *checked_sibling_path(const char *path, const char *name) {
   char *other = path_join(slash ? directory : ".", name);
   free(directory);
   return other;
-}
-
-/* Returns the sentence without a leading "Vacuous: " or "Unknown: " that repeats the verdict. */
-static const char *without_verdict(const char *sentence, const char *verdict) {
-  const size_t length = strlen(verdict);
-  if (strncasecmp(sentence, verdict, length) == 0 && strncmp(sentence + length, ": ", 2) == 0)
-    return sentence + length + 2;
-  return sentence;
-}
-
-json_t *checked_run_objection(const struct checked *checked) {
-  json_t *result = checked->run, *objection = NULL;
-  const char *verdict = document_string(result, "verdict", "valid"),
-             *sentence = document_string(result, "sentence", "");
-  if (json_is_null(json_object_get(result, "verdict")))
-    objection = json_pack("{s:n, s:s+}", "verdict", "sentence",
-                          "But the run itself failed: ", document_string(result, "error", sentence));
-  else if (strcmp(verdict, "valid") != 0)
-    objection = json_pack("{s:s, s:s+++}", "verdict", verdict, "sentence", "But the run itself is ", verdict,
-                          ": ", without_verdict(sentence, verdict));
-  return objection;
 }
 
 json_t *checked_indexes(const struct history *counterexample) {

@@ -68,8 +68,4 @@ json_t *checked_indexes(const struct history *counterexample);
 /* Returns the path of the file `name` in the same directory as `path`. The caller frees it. */
 char *checked_sibling_path(const char *path, const char *name);
 
-/* Returns {"verdict", "sentence"} if the history is that of a stored run whose own result is not valid, or
- * NULL. The verdict is null if the harness failed. The caller json_decref()s the object. */
-json_t *checked_run_objection(const struct checked *checked);
-
 #endif

@@ -14,6 +14,7 @@
 #include "harness/run/losses/losses.h"
 #include "harness/store/store.h"
 #include "harness/verdict/focus.h"
+#include "harness/verdict/reader.h"
 #include "histories/recorded.h"
 
 #define SHOWN_MAX 30
@@ -143,19 +144,14 @@ static void print_counterexample(const struct checked *checked, const struct sur
 
 /* Prints a violation outside the history: a run with a valid history is still invalid if its replicas
  * diverged or it did not recover. */
-static void print_other_violation(const char *history_path) {
-  char *result_path = checked_sibling_path(history_path, "result.json");
-  json_t *result = file_exists(result_path) ? document_read(result_path, NULL) : NULL;
+static void print_other_violation(const json_t *result) {
   const json_t *explanation = json_object_get(result, "story");
-  if (json_is_string(json_object_get(result, "violation")))
-    printf("\nThe run is invalid for another reason: %s\n",
-           shown_lines(document_string(result, "sentence", "")));
+  if (result_is_invalid(result))
+    printf("\nThe run is invalid for another reason: %s\n", shown_lines(result_reason(result).text));
   if (explanation) {
     printf("\n%s.\n\n", shown(document_string(explanation, "sentence", "")));
     explanation_print_events(stdout, explanation, NULL);
   }
-  json_decref(result);
-  free(result_path);
 }
 
 struct explain_settings {
@@ -187,7 +183,7 @@ static int explain(void *context, struct error *error) {
     timeline_free(&around.timeline);
   } else {
     checked_print_good(&checked);
-    print_other_violation(checked.path);
+    print_other_violation(checked.run);
   }
   exit_code = verdict_exit_code(checked.result.verdict);
   checked_close(&checked);

@@ -16,6 +16,7 @@
 #include "harness/document.h"
 #include "harness/program.h"
 #include "harness/store/store.h"
+#include "harness/verdict/reader.h"
 #include "master/shared/shared_journal.h"
 #include "nemesis/nemesis.h"
 
@@ -159,7 +160,7 @@ static int try_on_raft(const struct compare *compare, const char *plan, bool *fa
 static void read_result(struct design *design, const json_t *result) {
   const json_t *create = json_object_get(json_object_get(result, "per_operation"), "create"), *fault;
   const char *name;
-  snprintf(design->verdict, sizeof design->verdict, "%s", document_string(result, "verdict", "unknown"));
+  snprintf(design->verdict, sizeof design->verdict, "%s", result_verdict_name(result, "unknown"));
   snprintf(design->run, sizeof design->run, "%s", document_string(result, "run", ""));
   const double seconds = json_number_value(json_object_get(result, "seconds"));
   design->creates = seconds > 0 ? (double)document_integer(create, "ok", 0) / seconds : 0;

@@ -39,6 +39,11 @@ const struct flag_example replay_examples[] = {
     {0},
 };
 
+const struct flag_example judge_examples[] = {
+    {"assay judge latest --time-budget 10m", "decide an unknown run"},
+    {0},
+};
+
 const struct flag_example shrink_examples[] = {
     {"assay shrink history.edn", "keep the fewest operations"},
     {"assay shrink latest --schedule", "keep the fewest faults"},

@@ -4,19 +4,10 @@
 #ifndef ASSAY_HARNESS_REPLAY_CLASS_H
 #define ASSAY_HARNESS_REPLAY_CLASS_H
 
-#include <jansson.h>
-#include <stdbool.h>
-
-#include "harness/run/settings.h"
-
-struct class_name {
-  char text[300];
-};
-
-bool result_is_invalid(const json_t *result);
+#include "harness/verdict/reader.h"
 
 /* Returns the class of an invalid result in words, such as "log error". */
-const char *class_title(const json_t *result);
+struct class_name class_title(const json_t *result);
 /* Adds the details to the title, which may quote a node's log. */
 struct class_name class_name(const json_t *result);
 
@@ -28,7 +19,8 @@ bool class_recurs(const json_t *original, const json_t *result);
 bool class_exists(const char *name);
 
 /* Returns a new array with a copy of the result for each violation in it, the worst first. Each copy has that
- * violation as its own. The classes also tell the features of S3 and the phenomena of transactions apart. */
-json_t *class_split(const json_t *result, enum crash_policy policy);
+ * violation as its own. The classes also tell the features of S3 and the phenomena of transactions apart.
+ * Omits the checks in the bit set `excused`. */
+json_t *class_split(const json_t *result, unsigned excused);
 
 #endif

@@ -28,8 +28,7 @@ static void compare_with_original(const void *context, json_t *result, FILE *out
   const bool recurred = class_recurs(replayed->violation, result);
   json_object_set_new(result, "recurred", json_integer(recurred));
   tries_print_class(out, replayed, result, "\nThis is ", ".\n");
-  if (!recurred &&
-      (result_is_invalid(result) || strcmp(document_string(result, "verdict", ""), "valid") == 0))
+  if (!recurred && (result_is_invalid(result) || result_verdict(result) == RUN_VALID))
     fprintf(out,
             "\nThe original violation (%s) did not recur. One try does not confirm a fix; use --confirm.\n",
             shown(class_name(replayed->violation).text));
@@ -82,7 +81,7 @@ static int replay_often(const struct replayed *replayed, const struct replay_set
     if (!settings->json)
       tries_print_last(stdout, &tries);
     if (tries.refused || outcome == TRY_FAILED)
-      fprintf(stderr, "%s\n", shown_lines(document_string(tries.last, "sentence", "")));
+      fprintf(stderr, "%s\n", shown_lines(result_reason(tries.last).text));
   }
   if (tries.error.code != 0)
     fprintf(stderr, "assay replay: %s\n", tries.error.message);

@@ -58,8 +58,8 @@ static bool misses(const json_t *result, const char *situation) {
 /* The description of another commit may check less than the one that found the violation. */
 static int check_clean(const struct replayed *replayed, const json_t *result, const json_t *test,
                        struct error *gap) {
-  const char *violation = document_string(replayed->violation, "violation", ""),
-             *fault = skipped_fault(replayed, result),
+  const enum check check = result_check(replayed->violation);
+  const char *fault = skipped_fault(replayed, result),
              *level = document_string(replayed->violation, "consistency", NULL),
              *new_level = document_string(result, "consistency", level);
   if (fault)
@@ -67,12 +67,12 @@ static int check_clean(const struct replayed *replayed, const json_t *result, co
   if (misses(result, "disk-data") && !misses(replayed->violation, "disk-data"))
     return error_set(gap, ERR_UNAVAILABLE,
                      "no node had a file in $DATA, the only place that disk faults reach");
-  if (strcmp(violation, "history") == 0 && level && strcmp(level, new_level) != 0)
+  if (check == CHECK_HISTORY && level && strcmp(level, new_level) != 0)
     return error_set(gap, ERR_UNAVAILABLE, "it checked the level %s instead of %s", new_level, level);
-  if (strcmp(violation, "log") == 0 && !finds_log_error(replayed, test))
+  if (check == CHECK_LOG && !finds_log_error(replayed, test))
     return error_set(gap, ERR_UNAVAILABLE,
                      "its description has no log-errors that matches the original line");
-  if (strcmp(violation, "replicas") == 0 && strcmp(document_string(result, "replicas", ""), "equal") != 0)
+  if (check == CHECK_REPLICAS && !document_is(result, "replicas", "equal"))
     return error_set(gap, ERR_UNAVAILABLE, "it did not compare the replicas");
   return 0;
 }
@@ -160,7 +160,7 @@ static int decide(struct confirmation *state) {
     bytes_append_format(text, "the last try was valid, but %s.", tries->gap.message);
   } else if (state->useless > 0) {
     bytes_append_format(text, "%" PRId64 " of %" PRId64 " tries were clean. The last one: %s", clean,
-                        tries->count, document_string(tries->last, "sentence", ""));
+                        tries->count, result_reason(tries->last).text);
   } else if (tries->ended[TRY_OTHER] > 0) {
     bytes_append_format(text,
                         "the violation (%s) did not recur in %" PRId64 " tries, but %" PRId64

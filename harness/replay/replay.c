@@ -18,8 +18,6 @@
 #include "harness/store/recover.h"
 #include "harness/store/store.h"
 
-#define OVERHEAD_NS (300 * NS_PER_S)
-
 static int read_parts(const char *schedule, struct replayed *replayed, struct error *error) {
   char *own = path_join(replayed->run, "schedule.json"), absolute[PATH_MAX];
   struct error why = {0};
@@ -179,10 +177,6 @@ struct words replayed_words(const struct replayed *replayed, const char *schedul
 
 double replayed_time_scale(const struct replayed *replayed) {
   return fmin(fmax(document_number(replayed->parameters, "time_scale", 1), 1), TIME_SCALE_MAX);
-}
-
-int64_t replayed_timeout_ns(const struct replayed *replayed, int64_t time_ns) {
-  return time_ns + (int64_t)((double)OVERHEAD_NS * replayed_time_scale(replayed));
 }
 
 /* Returns how long the recorded load lasted, plus a margin if it ended before `planned_ns`. */

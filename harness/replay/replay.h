@@ -54,7 +54,4 @@ struct words replayed_words(const struct replayed *replayed, const char *schedul
 /* Returns the system's `time-scale`, but at least 1. */
 double replayed_time_scale(const struct replayed *replayed);
 
-/* Returns the time after which a replay with a load of `time_ns` is interrupted. */
-int64_t replayed_timeout_ns(const struct replayed *replayed, int64_t time_ns);
-
 #endif

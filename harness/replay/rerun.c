@@ -37,11 +37,9 @@ static pid_t start(const char *program, char *const *words, int errors, int *out
   return pid;
 }
 
-/* Collects the child's output until it ends. After the timeout, sends SIGTERM and later SIGKILL. Forwards
- * every stop request, because the child treats the first differently from later ones. */
-static void collect_output(pid_t pid, int output, int64_t timeout_ns, struct bytes *captured) {
-  int64_t end_ns = time_monotonic_ns() + timeout_ns;
-  bool sent_sigterm = false;
+/* Collects the child's output until it ends. Forwards every stop request, because the child treats the first
+ * differently from later ones. */
+static void collect_output(pid_t pid, int output, struct bytes *captured) {
   int forwarded = 0;
   for (;;) {
     struct pollfd waiting = {.fd = output, .events = POLLIN};
@@ -56,11 +54,6 @@ static void collect_output(pid_t pid, int output, int64_t timeout_ns, struct byt
       forwarded = stops_count();
       kill(pid, SIGTERM);
     }
-    if (time_monotonic_ns() > end_ns) {
-      kill(pid, sent_sigterm ? SIGKILL : SIGTERM);
-      sent_sigterm = true;
-      end_ns = time_monotonic_ns() + 15 * NS_PER_S;
-    }
   }
 }
 
@@ -74,9 +67,9 @@ static json_t *last_object(const struct bytes *captured) {
   return end > begin ? json_loadb((const char *)captured->data + begin, end - begin, 0, NULL) : NULL;
 }
 
-json_t *rerun(char *const *words, int64_t timeout_ns, struct error *error) {
+json_t *rerun(char *const *words, struct error *error) {
   const int errors = memfd_create("errors", MFD_CLOEXEC);
-  json_t *result = rerun_with_errors(words, errors, timeout_ns, error);
+  json_t *result = rerun_with_errors(words, errors, error);
   if (errors >= 0)
     close(errors);
   return result;
@@ -99,14 +92,14 @@ static void explain_missing_result(char *const *words, int errors, struct error 
   free(tail);
 }
 
-json_t *rerun_with_errors(char *const *words, int errors, int64_t timeout_ns, struct error *error) {
+json_t *rerun_with_errors(char *const *words, int errors, struct error *error) {
   struct bytes captured = {0};
   int output = -1, ended = 0;
   char *directory = program_directory(), *program = path_join(directory ? directory : ".", "assay");
   const pid_t pid = start(program, words, errors, &output);
   json_t *result = NULL;
   if (pid > 0) {
-    collect_output(pid, output, timeout_ns, &captured);
+    collect_output(pid, output, &captured);
     close(output);
     while (waitpid(pid, &ended, 0) < 0 && errno == EINTR)
       continue;

@@ -86,7 +86,7 @@ static json_t *schedule_of(const struct shrink *shrink, const struct candidate *
 static void print_try(const struct shrink *shrink, const struct candidate *candidate,
                       enum try_outcome outcome) {
   static const char *const words[TRY_OUTCOMES] = {"recurred", "not found", "not found", NULL, "failed"};
-  const char *word = words[outcome] ?: document_string(shrink->tries.last, "verdict", ""), *separator = ": ";
+  const char *word = words[outcome] ?: result_verdict_name(shrink->tries.last, ""), *separator = ": ";
   if (outcome == TRY_INCONCLUSIVE && stops_count() > 0)
     word = "interrupted";
   else if (outcome == TRY_INCONCLUSIVE && candidate->size == 0) /* An empty schedule is always vacuous. */
@@ -206,7 +206,7 @@ static void print_text(const struct shrink *shrink) {
         runs);
   else if (tries->refused || tries->ended[TRY_CLEAN] + tries->ended[TRY_OTHER] == 0)
     printf("not reproduced in %s, which were inconclusive. The last one: %s\n", runs,
-           shown_lines(document_string(tries->last, "sentence", "")));
+           shown_lines(result_reason(tries->last).text));
   else
     printf("not reproduced in %s: more --tries may help\n", runs);
 }
@@ -226,7 +226,7 @@ static int finish(struct shrink *shrink, struct error *error) {
     return error_set(error, ERR_IO, "%s", shrink->tries.error.message);
   if (stops_count() == 0 && shrink->failures >= (best ? FAILURES_MAX : 1))
     return error_set(error, ERR_IO, "%s: %s", document_string(shrink->tries.last, "run", ""),
-                     document_string(shrink->tries.last, "sentence", ""));
+                     result_reason(shrink->tries.last).text);
   if (shrink->settings->result)
     *shrink->settings->result = result_json(shrink);
   else if (shrink->settings->json)

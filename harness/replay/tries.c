@@ -12,7 +12,8 @@
 #include "harness/store/store.h"
 
 void tries_begin(struct tries *tries, const struct replayed *replayed) {
-  *tries = (struct tries){.replayed = replayed, .others = json_object(), .situations = json_array()};
+  *tries = (struct tries){
+      .replayed = replayed, .others = json_object(), .situations = json_array(), .caveats = json_array()};
   stops_catch();
 }
 
@@ -26,6 +27,7 @@ void tries_end(struct tries *tries) {
   json_decref(tries->last);
   json_decref(tries->others);
   json_decref(tries->situations);
+  json_decref(tries->caveats);
   free(tries->version);
 }
 
@@ -36,16 +38,11 @@ bool tries_can_continue(const struct tries *tries) {
 /* ---- One try ---- */
 
 static enum try_outcome outcome_of(const struct replayed *replayed, const json_t *result) {
-  switch (verdict_result_exit_code(result)) {
-  case EXIT_INVALID:
-    return !replayed->violation || class_recurs(replayed->violation, result) ? TRY_RECURRED : TRY_OTHER;
-  case EXIT_VALID:
-    return TRY_CLEAN;
-  case EXIT_UNKNOWN:
-    return TRY_INCONCLUSIVE;
-  default:
-    return TRY_FAILED;
-  }
+  static const enum try_outcome outcomes[RUN_CLASSES] = {TRY_RECURRED, TRY_FAILED, TRY_INCONCLUSIVE,
+                                                         TRY_INCONCLUSIVE, TRY_CLEAN};
+  const bool is_other =
+      result_is_invalid(result) && replayed->violation && !class_recurs(replayed->violation, result);
+  return is_other ? TRY_OTHER : outcomes[result_verdict(result)];
 }
 
 static bool member_differs(const json_t *first, const json_t *second, const char *member) {
@@ -67,7 +64,7 @@ bool tries_run(struct tries *tries, const char *schedule, int64_t time_ns, enum 
   const struct replayed *replayed = tries->replayed;
   struct words words = replayed_words(replayed, schedule, time_ns, true);
   struct error error = {0};
-  json_t *result = rerun(words.items, replayed_timeout_ns(replayed, time_ns), &error);
+  json_t *result = rerun(words.items, &error);
   words_free(&words);
   if (!result) {
     if (stops_count() == 0)
@@ -90,6 +87,7 @@ bool tries_run(struct tries *tries, const char *schedule, int64_t time_ns, enum 
   tries->refused = document_boolean(result, "refused", false);
   if (*outcome == TRY_CLEAN)
     situations_add_up(tries->situations, json_object_get(result, "situations"));
+  caveats_add_up(tries->caveats, result);
   if (*outcome == TRY_OTHER) {
     const struct class_name name = class_name(result);
     document_set(tries->others, name.text, document_integer(tries->others, name.text, 0) + 1);
@@ -125,8 +123,7 @@ void tries_print_class(FILE *out, const struct replayed *replayed, const json_t 
 }
 
 void tries_print_last(FILE *out, const struct tries *tries) {
-  fprintf(out, "%2" PRId64 "  %-8s  %s", tries->count,
-          shown(document_string(tries->last, "verdict", "failed")),
+  fprintf(out, "%2" PRId64 "  %-8s  %s", tries->count, shown(result_verdict_name(tries->last, "failed")),
           shown(document_string(tries->last, "run", "")));
   tries_print_class(out, tries->replayed, tries->last, "  ", "");
   fputc('\n', out);
@@ -136,6 +133,7 @@ void tries_print_last(FILE *out, const struct tries *tries) {
 void tries_print_others(FILE *out, const struct tries *tries) {
   const char *name;
   json_t *count;
+  caveats_print(out, tries->caveats);
   json_object_foreach(tries->others, name, count) {
     fprintf(out, "another violation in %lld of %" PRId64 " tries: %s\n", json_integer_value(count),
             tries->count, shown(name));
@@ -151,6 +149,7 @@ json_t *tries_json(const struct tries *tries) {
 
 json_t *tries_counts_json(const struct tries *tries) {
   json_t *object = tries_json(tries);
+  json_object_set(object, "caveats", tries->caveats);
   document_set(object, "tries", tries->count);
   document_set(object, "invalid", tries->ended[TRY_RECURRED] + tries->ended[TRY_OTHER]);
   document_set(object, "recurred", tries->replayed->violation ? tries->ended[TRY_RECURRED] : 0);

@@ -26,6 +26,7 @@ struct tries {
   json_t *last;        /* The result of the last try that had one */
   json_t *others;      /* The number of tries with each other class */
   json_t *situations;  /* The sum over the clean tries */
+  json_t *caveats;     /* The sum over all tries */
   char *version;       /* The system's version in the last try; NULL if unknown */
   bool system_differs; /* A try had another version, folder or variable than the original */
   bool refused;        /* A fault cannot be injected here, so further tries are pointless */
@@ -53,7 +54,7 @@ void tries_print_class(FILE *out, const struct replayed *replayed, const json_t 
 
 /* Prints the number, verdict, directory and class of the last try. */
 void tries_print_last(FILE *out, const struct tries *tries);
-/* Prints a line for each other class. */
+/* Prints a line for each caveat and each other class. */
 void tries_print_others(FILE *out, const struct tries *tries);
 
 /* Returns a new object with the members that the JSON of replay and shrink have in common. */

@@ -17,6 +17,7 @@
 #include "harness/run/summary.h"
 #include "harness/store/pack_readme.h"
 #include "harness/store/store.h"
+#include "harness/verdict/reader.h"
 
 #define WARNINGS_BEGIN "<div id=\"lacks\" class=\"warning\">"
 
@@ -37,13 +38,11 @@ struct material {
 /* ---- Sections ---- */
 
 static void append_head(struct bytes *page, const struct material *material) {
-  page_begin(page, document_string(material->result, "verdict", "failed"),
+  page_begin(page, result_verdict_name(material->result, "failed"),
              document_string(material->test, "name", "run"));
-  char *headline = findings_headline(material->result);
   const char *absent =
       material->has_result ? "This run's result cannot be read." : "This run ended without a result.";
-  html_text(page, headline ? headline : absent);
-  free(headline);
+  html_text(page, document_string(material->result, "sentence", absent));
   html_raw(page, "</h1>\n<p class=\"dim\">");
   html_text(page, document_string(material->test, "name", material->run));
   if (json_is_string(json_object_get(material->test, "began"))) {
@@ -53,6 +52,7 @@ static void append_head(struct bytes *page, const struct material *material) {
   if (json_is_integer(json_object_get(material->test, "seed")))
     html_format(page, " · seed %" PRId64, document_integer(material->test, "seed", 0));
   html_raw(page, "</p>\n");
+  findings_append_remarks(page, material->result);
 }
 
 static void append_warnings(struct bytes *page, const struct bytes *warnings) {
@@ -73,7 +73,7 @@ static struct explanation_source input_of(const struct material *material) {
 }
 
 static void append_history(struct bytes *page, const struct material *material) {
-  const bool valid = strcmp(document_string(material->result, "history_verdict", ""), "valid") == 0;
+  const bool valid = result_history_verdict(material->result) == RUN_VALID;
   explorer_append(page,
                   &(struct explorer_source){
                       .input = input_of(material),
@@ -200,10 +200,9 @@ static void append_errors(struct bytes *page, const struct material *material) {
 /* Returns true if the table of errors belongs before the charts, because it is the likely explanation: the
  * run is vacuous, or it is not live and its history is not invalid. */
 static bool errors_come_first(const json_t *result) {
-  const bool not_live = json_is_false(json_object_get(result, "live")) ||
-                        strcmp(document_string(result, "violation", ""), "liveness") == 0;
-  return (not_live && strcmp(document_string(result, "history_verdict", ""), "invalid") != 0) ||
-         strcmp(document_string(result, "verdict", ""), "vacuous") == 0;
+  const bool not_live =
+      json_is_false(json_object_get(result, "live")) || result_violates(result, CHECK_LIVENESS);
+  return (not_live && result_history_verdict(result) != RUN_INVALID) || result_verdict(result) == RUN_VACUOUS;
 }
 
 static void append_page(struct bytes *page, const struct material *material) {
@@ -324,8 +323,7 @@ static void read_events(struct material *material) {
 static json_t *find_diagnosis(const struct material *material) {
   json_t *stored = json_object_get(material->result, "story");
   const struct explanation_source source = input_of(material);
-  const bool wrong =
-      material->counterexample || json_is_string(json_object_get(material->result, "violation"));
+  const bool wrong = material->counterexample || result_is_invalid(material->result);
   if (stored)
     return json_incref(stored);
   return wrong ? explanation_make(&source) : NULL;

@@ -2,7 +2,6 @@
  * for the sandbox to exit, and starts the analysis of what was recorded. */
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,6 +21,7 @@
 #include "harness/run/analysis.h"
 #include "harness/run/collect.h"
 #include "harness/run/diagnose.h"
+#include "harness/run/evidence.h"
 #include "harness/run/run.h"
 #include "harness/run/summary.h"
 #include "harness/runner/runner.h"
@@ -33,7 +33,6 @@
 #include "harness/store/store.h"
 #include "harness/system/copy.h"
 #include "harness/system/version.h"
-#include "harness/verdict/verdict.h"
 
 /* -- Before the run -------------------------------------------------------------------------------------- */
 
@@ -122,48 +121,52 @@ static int run_phase(struct runner_plan *plan, struct error *error) {
 
 /* -- After the run --------------------------------------------------------------------------------------- */
 
-static void remove_data_of(const char *run, const char *owner) {
-  char path[PATH_MAX];
-  struct error error = {0};
-  snprintf(path, sizeof path, "%s/nodes/%s/data", run, owner);
-  if (directory_remove(path, &error) != 0)
-    log_warn("%s", error.message);
+/* Returns the data directories of the nodes, and of as many workers. */
+static struct words data_directories(const struct cluster_settings *cluster, const char *run,
+                                     int64_t workers) {
+  struct words paths = {0};
+  for (int i = 1; i <= cluster->nodes; i++)
+    words_add(&paths, "%s/nodes/n%d/data", run, i);
+  for (int i = 1; i <= workers; i++)
+    words_add(&paths, "%s/nodes/worker-%d/data", run, i);
+  if (cluster->system->shares_directory)
+    words_add(&paths, "%s/nodes/shared/data", run);
+  return paths;
+}
+
+/* Counts each data directory unless it can be read and is empty. */
+static int count_data(const struct settings *settings, const char *run) {
+  struct words paths = data_directories(&settings->cluster, run, 0);
+  int count = 0;
+  for (size_t i = 0; i < paths.count; i++) {
+    int status = 0;
+    DIR *directory = opendir(paths.items[i]);
+    count += !directory || directory_next(directory, paths.items[i], &status, NULL) || status != 0;
+    if (directory)
+      closedir(directory);
+  }
+  words_free(&paths);
+  return count;
 }
 
 /* Removes the data directories of masters and workers, which are useful only for debugging a failure. */
 static void remove_data(const struct settings *settings, const char *run) {
-  const int64_t nodes = settings->cluster.nodes, all = nodes + settings->cluster.workers;
-  for (int64_t i = 0; i < all; i++) {
-    char name[32];
-    snprintf(name, sizeof name, "%s%d", i < nodes ? "n" : "worker-", (int)(i < nodes ? i : i - nodes) + 1);
-    remove_data_of(run, name);
-  }
-  if (settings->cluster.system->shares_directory)
-    remove_data_of(run, "shared");
+  struct words paths = data_directories(&settings->cluster, run, settings->cluster.workers);
+  struct error error = {0};
+  for (size_t i = 0; i < paths.count; i++)
+    if (directory_remove(paths.items[i], &error) != 0)
+      log_warn("%s", error.message);
+  words_free(&paths);
 }
 
 /* Returns true if the run needs no diagnostics: it passed, or its verdict is unknown but its history is
  * valid, as after an interrupt. */
 static bool ended_well(const json_t *result) {
-  const char *history = document_string(result, "history_verdict", ""),
-             *verdict = document_string(result, "verdict", "");
-  return strcmp(verdict, "valid") == 0 || (strcmp(verdict, "unknown") == 0 && strcmp(history, "valid") == 0);
+  const enum run_class verdict = result_verdict(result);
+  return verdict == RUN_VALID || (verdict == RUN_UNKNOWN && result_history_verdict(result) == RUN_VALID);
 }
 
-/* Prints the summary. `refused` means that the run did not start because a required fault is unavailable. The
- * fault table is then omitted, because the headline already gives all reasons. */
-static void print_summary(FILE *out, json_t *result, bool refused, bool is_verbose) {
-  json_t *printed = json_copy(result);
-  if (refused) {
-    json_object_del(printed, "faults");
-    json_object_del(printed, "faults_missing");
-    json_object_del(printed, "check_seconds");
-  }
-  summary_print(out, printed, is_verbose);
-  json_decref(printed);
-}
-
-static int finish(const struct settings *settings, const struct recorded_run *recorded,
+static int finish(const struct settings *settings, const struct run_evidence *recorded,
                   struct diagnosis *diagnosis, int64_t began_ns) {
   FILE *out = settings->json ? stderr : stdout;
   const bool refused = recorded->outcome->refused;
@@ -189,7 +192,7 @@ static int finish(const struct settings *settings, const struct recorded_run *re
     copy_system(settings, recorded->run, true);
   }
   stops_release();
-  print_summary(out, result, refused, settings->verbose);
+  summary_print(out, result, settings->verbose);
   if (settings->observer)
     settings->observer->on_result(settings->observer->context, result, out);
   if (settings->json)
@@ -248,6 +251,10 @@ static int run(const struct settings *settings, const struct guard *guard, json_
   if (outcome == MAP_FAILED)
     return error_set_errno(error, ERR_NO_MEMORY, "cannot map memory to share with the run");
   snprintf(outcome->mount_warning, sizeof outcome->mount_warning, "%s", guard->warning);
+  outcome->has_session_token = *(getenv("AWS_SESSION_TOKEN") ?: "") != '\0';
+  const struct run_evidence recorded = {
+      .settings = settings, .run = *directory, .command = command, .outcome = outcome};
+  evidence_write(&recorded);
   begin(settings, *directory);
   copy_system(settings, *directory, false);
   if (!settings->tls)
@@ -270,8 +277,9 @@ static int run(const struct settings *settings, const struct guard *guard, json_
   fault_commands_finish(&commands);
   directory_remove(certificates, NULL); /* all processes that used the keys have exited */
   free(certificates);
-  const struct recorded_run recorded = {
-      .settings = settings, .run = *directory, .command = command, .outcome = outcome};
+  if (outcome->teardown.code == 0) /* A stuck mount may be in a data directory. */
+    outcome->data_directories = count_data(settings, *directory);
+  evidence_write(&recorded);
   const int exit_code = finish(settings, &recorded, &diagnosis, began_ns);
   munmap(outcome, sizeof *outcome);
   return exit_code;

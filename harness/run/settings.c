@@ -84,7 +84,7 @@ bool settings_keys_stay_at_one_node(const struct settings *settings) {
 
 void settings_coverage_fix(const struct settings *settings, char *out, size_t size) {
   const int64_t needed = clients_needed_per_process(settings);
-  snprintf(out, size, "Use --clients %" PRId64 " or more%s.", needed * settings->client_processes,
+  snprintf(out, size, "use --clients %" PRId64 " or more%s", needed * settings->client_processes,
            settings->clients >= needed ? ", or leave out --client-processes" : "");
 }
 
@@ -95,7 +95,7 @@ static void warn_about_coverage(const struct settings *s) {
   settings_coverage_fix(s, fix, sizeof fix);
   fprintf(stderr,
           "assay run: warning: a client process has too few clients to use its keys at all %" PRId64
-          " nodes, so %s. %s\n",
+          " nodes, so %s; %s\n",
           client_nodes(s),
           settings_keys_stay_at_one_node(s) ? "this run cannot be valid"
                                             : "this run can miss differences between nodes",
@@ -435,6 +435,13 @@ int64_t settings_settle_ns(const struct settings *settings) {
   return given_ns > bound_ns ? given_ns : bound_ns;
 }
 
+int settings_resolve_names(struct settings *s, struct error *error) {
+  int status = choose_availability(s, error) ?: choose_crash_policy(s, error) ?: settings_choose_reads(s->reads_name, &s->reads_any, error);
+  for (size_t i = 0; i < s->paces.count && status == 0; i++)
+    status = fault_pace_check(s->paces.items[i], error);
+  return status;
+}
+
 static int choose_consistency(struct settings *s, struct error *error) {
   const struct system_description *system = s->cluster.system;
   const char *name = s->consistency_name ?: system->consistency,
@@ -525,24 +532,18 @@ static int check(struct settings *s, struct error *error) {
   if (status == 0)
     status =
         settings_check_workload(s->cluster.system, settings_recorded_workload(s), s->leave_out.items, error);
+  if (s->clients == 0)
+    s->clients = settings_usual_clients(s);
   if (status == 0)
-    status = settings_choose_reads(s->reads_name, &s->reads_any, error);
+    status = check_seeds(s, error) ?: choose_consistency(s, error) ?: choose_faults(s, error);
   if (status == 0)
-    status = check_seeds(s, error);
-  if (status == 0)
-    status = choose_crash_policy(s, error) ?: choose_consistency(s, error);
-  if (status == 0)
-    status = choose_faults(s, error);
-  for (size_t i = 0; i < s->paces.count && status == 0; i++)
-    status = fault_pace_check(s->paces.items[i], error);
+    status = settings_resolve_names(s, error);
   const struct nemesis_options faults = {
       .families = s->nemesis, .paces = s->paces.items, .schedule = s->schedule};
   if (status == 0)
     status = nemesis_check_roles(s->cluster.system, (size_t)s->cluster.nodes, &faults, error);
   if (status != 0)
     return status;
-  if (s->clients == 0)
-    s->clients = settings_usual_clients(s);
   if (s->client_processes == 0)
     s->client_processes = settings_usual_client_processes(s);
   if (s->clients < s->client_processes)
@@ -561,7 +562,7 @@ static int check(struct settings *s, struct error *error) {
   if (s->seed < 0)
     s->seed = (int64_t)(random_seed_from_system() & ((1 << 30) - 1));
   s->cluster_id = (int64_t)(random_seed_from_system() >> 12);
-  return choose_availability(s, error) ?: situations_check_required(s, error);
+  return situations_check_required(s, error);
 }
 
 /* Sets the durations that the command line left at 0. Emulated machines need longer timeouts. */

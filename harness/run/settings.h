@@ -104,7 +104,7 @@ bool settings_keys_stay_at_one_node(const struct settings *settings);
 /* Returns true if every client process has a client at every node. */
 bool settings_covers_all_nodes(const struct settings *settings);
 
-/* Writes a sentence with the flags that give every client process a client at every node. */
+/* Writes a clause with the flags that give every client process a client at every node. */
 void settings_coverage_fix(const struct settings *settings, char *out, size_t size);
 
 /* Returns true for the workload `data`, which adds workers and data clients (harness/data/) to the run. */
@@ -129,6 +129,12 @@ int64_t settings_settle_ns(const struct settings *settings);
 
 /* Returns all settings as JSON, for test.json. */
 json_t *settings_to_json(const struct settings *settings);
+/* Reads them back into `settings`, which has the defaults and a system. Its strings then point into `test`.
+ */
+int settings_from_json(const json_t *test, struct settings *settings, struct error *error);
+
+/* Parses the values of --availability, --crashes and --reads, and checks those of --fault-every. */
+int settings_resolve_names(struct settings *s, struct error *error);
 
 /* Returns the words that repeat the run, starting with "assay" and "run". The caller frees them. */
 struct words settings_arguments(const struct settings *settings);

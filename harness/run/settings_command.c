@@ -5,6 +5,7 @@
 
 #include "harness/attach/mounts.h"
 #include "harness/attach/target.h"
+#include "harness/document.h"
 #include "harness/run/settings.h"
 #include "harness/words.h"
 
@@ -100,7 +101,7 @@ static json_t *value_json(const struct flag *flag) {
     return json_real(*(const double *)flag->target);
   case FLAG_STRING:
     text = *(const char *const *)flag->target;
-    return text ? json_string(text) : json_null();
+    return text ? document_text(text) : json_null();
   case FLAG_LIST:
     return list_json(list->items, list->count);
   default:
@@ -164,4 +165,50 @@ json_t *settings_to_json(const struct settings *settings) {
   json_object_set_new(object, "arguments", list_json((const char *const *)words.items, words.count));
   words_free(&words);
   return object;
+}
+
+/* Returns false if the value has another type than the flag. */
+static bool assign_json(const struct flag *flag, const json_t *value) {
+  switch (flag->kind) {
+  case FLAG_BOOL:
+    *(bool *)flag->target = json_is_true(value);
+    return json_is_boolean(value);
+  case FLAG_DOUBLE:
+    *(double *)flag->target = json_number_value(value);
+    return json_is_number(value);
+  case FLAG_STRING:
+  case FLAG_LIST:
+    for (size_t i = 0; i < json_array_size(value); i++)
+      if (!assign_json(flag, json_array_get(value, i)))
+        return false;
+    return json_is_string(value) ? flag_assign(flag, json_string_value(value), NULL) == 0
+                                 : json_is_array(value);
+  default:
+    *(int64_t *)flag->target = json_integer_value(value);
+    return json_is_integer(value) && (uint64_t)json_integer_value(value) <= UINT64_C(1) << 53;
+  }
+}
+
+int settings_from_json(const json_t *test, struct settings *settings, struct error *error) {
+  struct cluster_settings *cluster = &settings->cluster;
+  struct flag flags[SETTINGS_FLAGS_MAX];
+  settings->availability_name = "off"; /* The first release had no bounds. */
+  for (size_t i = 0, count = settings_flags(settings, flags); i < count; i++) {
+    char name[64];
+    name_member(&flags[i], name);
+    const json_t *value = json_object_get(test, name);
+    if (value && !json_is_null(value) && !assign_json(&flags[i], value))
+      return error_set(error, ERR_CORRUPT, "\"%s\" has a wrong value", name);
+  }
+  if (!settings->nemesis || cluster->nodes < 1 || cluster->nodes > FLAG_LIST_MAX ||
+      settings->client_processes < 1)
+    return error_set(error, ERR_CORRUPT,
+                     "\"nemesis\", \"nodes\" or \"client_processes\" is missing or wrong");
+  while (cluster->provider < PROVIDER_SSH && !document_is(test, "provider", provider_name(cluster->provider)))
+    cluster->provider++;
+  snprintf(cluster->provider_reason, sizeof cluster->provider_reason, "%s",
+           document_string(test, "provider_reason", ""));
+  return settings_resolve_names(settings, error)
+             ?: consistency_parse("consistency", text_of(settings->consistency_name ?: "linearizable"),
+                                  &settings->consistency, error);
 }

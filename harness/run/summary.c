@@ -12,8 +12,6 @@
 #include "harness/terminal.h"
 
 #define CRASHES_SHOWN_MAX 5
-#define CLIENT_EXITS_WARNING 10
-#define UNKNOWNS_WARNING 100
 
 const struct table_column summary_operation_columns[] = {
     {"operation", "operation"}, {"ok", "ok"},      {"fail", "fail"}, {"info", "info"},
@@ -83,11 +81,11 @@ static void print_cluster(FILE *out, const json_t *result) {
   if (json_object_size(json_object_get(result, "faults")) > 0)
     fprintf(out, " · longest from a heal to an ok %s",
             duration_text(document_integer(result, "longest_recovery_ms", 0) * NS_PER_MS, recovery));
-  const char *violation = document_string(result, "violation", "");
-  const bool has_wrong_data = strcmp(violation, "probe") == 0 || strcmp(violation, "final-read") == 0 ||
-                              strcmp(violation, "data") == 0;
-  fprintf(out, "\nsafety %s · liveness %s",
-          has_wrong_data ? "invalid" : document_string(result, "history_verdict", "not checked"),
+  const bool has_wrong_data = result_violates(result, CHECK_PROBE) ||
+                              result_violates(result, CHECK_FINAL_READ) ||
+                              result_violates(result, CHECK_DATA);
+  const enum run_class safety = has_wrong_data ? RUN_INVALID : result_history_verdict(result);
+  fprintf(out, "\nsafety %s · liveness %s", safety == RUN_FAILED ? "not checked" : run_class_names[safety],
           document_string(result, "liveness", "unknown"));
   const json_t *nodes = json_object_get(result, "replica_nodes");
   if (ours || nodes)
@@ -109,22 +107,10 @@ static void print_availability(FILE *out, const json_t *result) {
     return;
   const bool required = document_boolean(availability, "required", false);
   fprintf(out, "availability without faults (%s): %s\n",
-          required ? document_string(availability, "verdict", "?") : "not part of the verdict",
+          required ? result_verdict_name(availability, "?") : "not part of the verdict",
           document_string(availability, "sentence", ""));
   for (size_t i = 0; required && i < json_array_size(broken); i++)
     fprintf(out, "  %s\n", shown(document_string(json_array_get(broken, i), "sentence", "")));
-}
-
-static void print_stopped_functions(FILE *out, const json_t *result) {
-  const char *function;
-  const json_t *counts;
-  char count[COUNT_TEXT_SIZE];
-  json_object_foreach(json_object_get(result, "per_operation"), function, counts) {
-    const int64_t unknowns = document_integer(counts, "unknown_since_ok", 0);
-    if (unknowns >= UNKNOWNS_WARNING && document_boolean(result, "live", false))
-      fprintf(out, "warning: %s stopped working: since its last success, %s calls had an unknown outcome\n",
-              shown(function), count_text(unknowns, count));
-  }
 }
 
 static void print_evidence(FILE *out, const json_t *result) {
@@ -152,26 +138,6 @@ static void print_evidence(FILE *out, const json_t *result) {
   if (failover)
     fprintf(out, " · failovers %lld", (long long)document_integer(failover, "count", 0));
   fputc('\n', out);
-}
-
-static void print_warnings(FILE *out, const json_t *result) {
-  const json_t *evidence = json_object_get(result, "evidence");
-  const int64_t exits = document_integer(evidence, "client_exits", 0);
-  char count[COUNT_TEXT_SIZE];
-  const json_t *silent = json_object_get(evidence, "nodes_not_serving");
-  if (json_object_get(result, "system") && json_array_size(silent) > 0 &&
-      !document_boolean(evidence, "all_nodes_responded", false) && document_boolean(result, "live", false)) {
-    fprintf(out, "warning: no request was served at the end of the run by");
-    for (size_t i = 0; i < json_array_size(silent); i++)
-      fprintf(out, " %s", json_string_value(json_array_get(silent, i)));
-    fprintf(out, "; Assay cannot distinguish a follower that refuses requests from a node that is dead\n");
-  }
-  if (exits >= CLIENT_EXITS_WARNING)
-    fprintf(out,
-            "warning: %s operations have an unknown outcome because a client exited, and each can "
-            "hide a bug; make the client return \"fail\" when it sent nothing\n",
-            count_text(exits, count));
-  print_stopped_functions(out, result);
 }
 
 static void print_final_read(FILE *out, const json_t *result) {
@@ -261,7 +227,7 @@ static void print_counterexample(FILE *out, const json_t *result) {
   if (json_array_size(indexes) > json_array_size(texts))
     fprintf(out, "  … and %zu more, in counterexample.jsonl\n",
             json_array_size(indexes) - json_array_size(texts));
-  if (explanation && strcmp(document_string(result, "history_verdict", ""), "valid") != 0)
+  if (explanation && result_history_verdict(result) != RUN_VALID)
     fprintf(out, "\n%s\n", explanation);
 }
 
@@ -276,7 +242,7 @@ static void print_online(FILE *out, const json_t *result) {
             fmax(0, document_number(online, "found_at_seconds", 0)),
             document_number(online, "found_after_seconds", 0), shown(operation));
   else
-    fprintf(out, "online   %s", document_string(online, "verdict", "unknown"));
+    fprintf(out, "online   %s", result_verdict_name(online, "unknown"));
   if (!operation && lost > 0)
     fprintf(out, ": %s left for the final check", quantity_of(lost, "working set").text);
   if (!operation)
@@ -302,7 +268,7 @@ static void print_places(FILE *out, const json_t *result) {
   snprintf(path, sizeof path, "%s/diagnostics.txt", run);
   if (file_exists(path))
     fprintf(out, "details  %s (cores, stacks, kernel messages)\n", shown(path));
-  fprintf(out, "again    %s\n", document_string(result, "command", ""));
+  fprintf(out, "again    %s\n", shown(document_string(result, "command", "")));
 }
 
 /* Returns the escape sequence for the verdict's colour (green, red or yellow), or "" if the output has no
@@ -310,10 +276,9 @@ static void print_places(FILE *out, const json_t *result) {
 static const char *colour(FILE *out, const json_t *result) {
   if (!terminal_colours(out))
     return "";
-  const char *verdict = document_string(result, "verdict", "");
-  if (strcmp(verdict, "valid") == 0)
+  if (result_verdict(result) == RUN_VALID)
     return "\033[1;32m";
-  return strcmp(verdict, "invalid") == 0 ? "\033[1;31m" : "\033[1;33m";
+  return result_is_invalid(result) ? "\033[1;31m" : "\033[1;33m";
 }
 
 static void print_tables(FILE *out, const json_t *result) {
@@ -325,7 +290,6 @@ static void print_tables(FILE *out, const json_t *result) {
   print_rows(out, summary_fault_columns, ARRAY_SIZE(summary_fault_columns), summary_faults(result));
   print_cluster(out, result);
   print_evidence(out, result);
-  print_warnings(out, result);
   print_final_read(out, result);
   print_crashes(out, result);
   print_availability(out, result);
@@ -382,25 +346,24 @@ static void print_pass(FILE *out, const json_t *result) {
   print_fault_lines(out, result);
   print_data_line(out, result);
   print_crashes(out, result);
-  if (json_array_size(json_object_get(json_object_get(result, "calm"), "broken")) > 0)
-    print_availability(out, result);
-  print_warnings(out, result);
   print_online(out, result);
 }
 
 /* ---- The summary ---- */
 
 void summary_print(FILE *out, const json_t *result, bool is_verbose) {
-  if (!is_verbose && strcmp(document_string(result, "verdict", ""), "valid") == 0) {
+  if (!is_verbose && result_verdict(result) == RUN_VALID) {
     print_pass(out, result);
-  } else {
+  } else if (!document_boolean(result, "refused", false)) { /* A run that never started has no figures. */
     print_tables(out, result);
     print_counterexample(out, result);
     print_check(out, result);
   }
   print_places(out, result);
   const char *start = colour(out, result);
-  fprintf(out, "\n%s%s%s\n", start, shown_lines(document_string(result, "sentence", "")),
+  fputc('\n', out);
+  result_print_remarks(out, result, IS_HELD, "");
+  fprintf(out, "%s%s%s\n", start, shown_lines(document_string(result, "sentence", "")),
           start[0] ? "\033[0m" : "");
   fflush(out);
 }
@@ -429,17 +392,15 @@ static char *notices_text(const json_t *result) {
 }
 
 void summary_add_to_junit(const struct settings *settings, const json_t *result, int64_t elapsed_ns) {
-  summary_add_to_junit_as(settings, result, document_string(result, "verdict", NULL), elapsed_ns);
-}
-
-void summary_add_to_junit_as(const struct settings *settings, const json_t *result, const char *verdict,
-                             int64_t elapsed_ns) {
   if (!settings->junit)
     return;
+  const bool is_skipped = settings->search_ns > 0 && result_verdict(result) != RUN_VALID;
+  const char *verdict = is_skipped ? "skipped" : result_verdict_name(result, NULL);
   char name[32], *details = NULL, *notices = notices_text(result);
   size_t size;
   FILE *out = open_memstream(&details, &size);
   if (out) {
+    result_print_remarks(out, result, IS_HELD, "");
     print_counterexample(out, result);
     print_tables(out, result);
     print_check(out, result);

@@ -19,11 +19,9 @@ extern const struct table_column summary_operation_columns[7], summary_fault_col
  * All of this comes from result.json. */
 void summary_print(FILE *out, const json_t *result, bool is_verbose);
 
-/* Adds the summary to settings->junit as the test case for settings->seed. Does nothing without --junit. */
+/* Adds the summary to settings->junit as the test case for settings->seed. Does nothing without --junit. The
+ * runs of a search do not fail, because its findings have their own cases. */
 void summary_add_to_junit(const struct settings *settings, const json_t *result, int64_t elapsed_ns);
-/* Does the same with another verdict for the case (junit.h). */
-void summary_add_to_junit_as(const struct settings *settings, const json_t *result, const char *verdict,
-                             int64_t elapsed_ns);
 
 /* Returns the "notice" events that the run of `result` has stored, or NULL if there is none. Each has a
  * "message", and "crash": true if it reports an unexpected node exit. The caller json_decref()s the array. */

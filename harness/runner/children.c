@@ -341,7 +341,7 @@ static void on_follower_line(struct child *child, const char *text) {
   json_t *event = json_loads(text, 0, NULL);
   if (event) {
     runner_note(child->context, json_incref(event));
-    if (strcmp(document_string(event, "event", ""), "violation") == 0)
+    if (document_is(event, "event", "violation"))
       handle_violation(child->context, event);
   }
   json_decref(event);

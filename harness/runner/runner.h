@@ -34,9 +34,11 @@ enum runner_ending {
 
 struct runner_outcome {
   enum runner_ending ending;
-  bool cluster_made; /* the nodes' directories exist, possibly on other hosts */
-  bool refused;      /* no node was started, because a required fault cannot be injected */
-  bool interrupted;  /* the user interrupted the run; a second interrupt kills it */
+  bool cluster_made;      /* the nodes' directories exist, possibly on other hosts */
+  bool refused;           /* no node was started, because a required fault cannot be injected */
+  bool interrupted;       /* the user interrupted the run; a second interrupt kills it */
+  bool has_session_token; /* the credentials for S3 can expire */
+  int data_directories;   /* the number of those that were not empty at the end */
   char message[4000];
   char mount_warning[1024]; /* why the run cannot compare all mounts of --dir, or "" */
   struct error teardown;    /* names the processes that SIGKILL did not end; code 0 if there are none */

@@ -4,9 +4,6 @@
 #include <string.h>
 
 #include "harness/document.h"
-#include "harness/verdict/log_message.h"
-
-#define LOG_CLASS "log error: "
 
 struct finding_key finding_key_of(const json_t *violation) {
   struct finding_key key = {class_name(violation)};
@@ -20,13 +17,12 @@ struct finding_key finding_key_of(const json_t *violation) {
 }
 
 bool finding_depends_on_faults(const struct finding_key *key) {
-  return !text_begins(text_of(key->class.text), text_of(LOG_CLASS));
+  return !text_begins(text_of(key->class.text), text_of(CLASS_LOG));
 }
 
 static bool covers(const struct finding_key *key, const struct finding_key *other) {
-  if (!finding_depends_on_faults(key) && !finding_depends_on_faults(other))
-    return log_messages_are_alike(key->class.text + strlen(LOG_CLASS), other->class.text + strlen(LOG_CLASS));
-  return strcmp(key->class.text, other->class.text) == 0 && kinds_include(other->kinds, key->kinds);
+  return classes_are_alike(key->class.text, other->class.text) &&
+         (!finding_depends_on_faults(key) || kinds_include(other->kinds, key->kinds));
 }
 
 /* Prefers a known finding, and among those the one with the most kinds. */

@@ -19,9 +19,7 @@ struct search {
   int64_t began_ns, shrinking_ns;
   int64_t overhead_ns; /* The shortest time that a run took beyond its load */
   uint64_t inconclusive, failures_in_row;
-  uint64_t runs_with_crash;  /* Valid runs in which a node exited during a fault */
   uint64_t runs_with_unread; /* Vacuous runs whose final read was incomplete */
-  json_t *mount_warnings;    /* Of the first valid run that had the most, or NULL */
   bool has_hung;             /* The system stopped serving in the trial of many clients. */
   const char *failure;       /* Why the search cannot go on, or NULL */
   bool is_finished;

@@ -110,10 +110,11 @@ static void print_coverage(FILE *out, const json_t *summary) {
     print_member(out, "again", item, "command");
   }
   json_array_foreach(json_object_get(summary, "runs"), i, item) {
-    const enum run_class class = series_class_of(item);
+    const enum run_class class = result_verdict(item);
     if (class != RUN_VALID && class != RUN_INVALID && listed[class]++ < RUNS_KEPT)
       series_print_details(out, item);
   }
+  caveats_print(out, json_object_get(summary, "caveats"));
 }
 
 /* Prints a part of the summary, and makes the same text the details of a test case. */
@@ -138,7 +139,7 @@ void search_report(const struct search *search, const json_t *summary) {
   const json_t *finding;
   size_t i;
   /* The findings have failing cases of their own. */
-  const char *verdict = result_is_invalid(summary) ? "skipped" : document_string(summary, "verdict", NULL);
+  const char *verdict = result_is_invalid(summary) ? "skipped" : result_verdict_name(summary, NULL);
   report_part(search, print_coverage, summary,
               (struct junit_case){.name = "search", .verdict = verdict, .message = sentence});
   json_array_foreach(json_object_get(summary, "findings"), i, finding) {

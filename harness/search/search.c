@@ -10,10 +10,8 @@
 #include "harness/replay/shrink_schedule.h"
 #include "harness/run/summary.h"
 #include "harness/search/internal.h"
-#include "harness/situations/situations.h"
 #include "harness/stops.h"
 #include "harness/store/store.h"
-#include "harness/verdict/files.h"
 
 #define FAILURES_IN_ROW_MAX 5
 #define SHRINK_PART 3 /* Shrinking gets at most this part of the budget. */
@@ -47,8 +45,8 @@ static void note_hiding(struct search *search) {
 
 /* Adds the violations of a result, and returns true if its run is worth keeping. A try of the shrinker adds
  * only what is new. */
-static bool add_violations(struct search *search, const json_t *result) {
-  json_t *violations = class_split(result, search->settings->crashes), *violation;
+static bool add_violations(struct search *search, const json_t *result, unsigned excused) {
+  json_t *violations = class_split(result, excused), *violation;
   const struct finding *shrinking = search->shrinking;
   bool keeps = false;
   size_t rank;
@@ -72,7 +70,7 @@ static bool add_violations(struct search *search, const json_t *result) {
 /* ---- Shrinking ---- */
 
 static void on_try(void *context, json_t *result) {
-  if (!add_violations(context, result))
+  if (!add_violations(context, result, 0))
     discard(result);
 }
 
@@ -173,55 +171,29 @@ static void note_setting(struct search *search, const char *name, json_t *value)
   json_decref(value);
 }
 
-/* A known log error or crash must not turn a run that tested nothing into evidence. */
+/* A known violation must not turn a run that tested nothing into evidence. An invalid history is evidence in
+ * itself. */
 static bool is_conclusive(const json_t *result) {
-  const char *violation = document_string(result, "violation", "");
-  if (!result_is_invalid(result))
-    return verdict_result_exit_code(result) == EXIT_VALID;
-  if (strcmp(violation, "log") != 0 && strcmp(violation, "crash") != 0)
-    return document_integer(result, "ok", 0) > 0;
-  return strcmp(document_string(result, "history_verdict", ""), "valid") == 0 &&
-         !situations_first_essential_miss(json_object_get(result, "situations"));
-}
-
-/* Each run is narrow on purpose, so only the summary says what was not exercised. */
-static void print_run(struct series *series, int64_t seed, json_t *result) {
-  const char *sentence = document_string(result, "sentence", ""),
-             *missed = strstr(sentence, " Not exercised: ") ?: strstr(sentence, ONE_WORKLOAD);
-  json_t *brief = json_copy(result);
-  if (missed && series_class_of(result) == RUN_VALID)
-    json_object_set_new(brief, "sentence", json_stringn(sentence, (size_t)(missed - sentence)));
-  series_print_run(series, seed, brief);
-  json_decref(brief);
-}
-
-static bool has_crash_under_fault(const json_t *result) {
-  const json_t *crashes = json_object_get(json_object_get(result, "crashes"), "nodes");
-  for (size_t i = 0; i < json_array_size(crashes); i++)
-    if (document_string(json_array_get(crashes, i), "fault", NULL))
-      return true;
-  return false;
+  struct judgement judgement = result_judgement(result);
+  bool has_doubt = false;
+  FOR_EACH_ENTRY (entry, &judgement)
+    has_doubt |= entry_verdict(entry) != RUN_INVALID && entry_verdict(entry) != RUN_VALID;
+  judgement_free(&judgement);
+  return (!has_doubt || result_violates(result, CHECK_HISTORY)) && document_integer(result, "ok", 0) > 0;
 }
 
 static void record(struct search *search, const struct settings *settings, json_t *result,
                    int64_t elapsed_ns) {
   struct series *series = &search->series;
-  const enum run_class class = series_class_of(result);
-  print_run(series, settings->seed, result);
-  bool keeps = class == RUN_INVALID ? add_violations(search, result) : series->counts[class] < RUNS_KEPT;
-  if (class == RUN_VALID && has_crash_under_fault(result))
-    keeps |= search->runs_with_crash++ < RUNS_KEPT;
+  const enum run_class class = result_verdict(result);
+  series_print_run(series, settings->seed, result);
+  bool keeps = class == RUN_INVALID ? add_violations(search, result, 0) : series->counts[class] < RUNS_KEPT;
   if (class == RUN_VACUOUS && document_integer(json_object_get(result, "final_read"), "unread", 0) > 0)
     keeps |= search->runs_with_unread++ < RUNS_KEPT;
-  json_t *warnings = json_object_get(result, "mount_warnings");
-  if (class == RUN_VALID && json_array_size(warnings) > json_array_size(search->mount_warnings)) {
-    json_decref(search->mount_warnings);
-    search->mount_warnings = json_incref(warnings);
-    keeps = true;
-  }
+  keeps |= caveats_add_up(series->caveats, result);
   if (!keeps)
     discard(result);
-  summary_add_to_junit_as(settings, result, class == RUN_VALID ? "valid" : "skipped", elapsed_ns);
+  summary_add_to_junit(settings, result, elapsed_ns);
   series_add(series, settings->seed, result, is_conclusive(result));
   if (is_conclusive(result)) {
     pool_count(&search->strategy.pool, result, class == RUN_VALID);
@@ -243,9 +215,10 @@ static void record(struct search *search, const struct settings *settings, json_
 }
 
 /* A system that does not serve under a variation may just not support it. Any other violation counts. */
+#define CHECKS_OF_SERVICE (1u << CHECK_LIVENESS | 1u << CHECK_CALM)
 static bool passes_trial(const json_t *result) {
-  const char *violation = document_string(result, "violation", "");
-  return is_conclusive(result) && strcmp(violation, "liveness") != 0 && strcmp(violation, "calm") != 0;
+  return is_conclusive(result) && !result_violates(result, CHECK_LIVENESS) &&
+         !result_violates(result, CHECK_CALM);
 }
 
 /* A limit on connections leaves some clients served, and an overloaded system responds within a longer
@@ -263,10 +236,10 @@ static bool hangs(struct search *search, struct settings settings) {
                 : document_integer(result, "longest_gap_ms", 0) * NS_PER_MS >= settings.request_timeout_ns;
   const bool has_hung =
       was_silent && !passes_trial(result) && document_integer(result, "ok", 0) > 0 && stops_count() == 0;
-  search->has_hung = has_hung && !result_is_invalid(result);
+  search->has_hung = has_hung && !result_violates(result, CHECK_LIVENESS);
   if (has_hung || (passes_trial(result) && result_is_invalid(result)))
     record(search, &settings, result, time_monotonic_ns() - began_ns);
-  else
+  else if (!add_violations(search, result, CHECKS_OF_SERVICE))
     discard(result);
   json_decref(result);
   return has_hung;
@@ -278,20 +251,22 @@ static void try_variation(struct search *search, enum variation variation, int64
   char title[100];
   snprintf(title, sizeof title, "trial of %s", variation_name(variation));
   json_t *result = perform(search, settings, title);
-  const char *sentence = document_string(result, "sentence", "");
-  const bool works = passes_trial(result);
+  const struct reason reason = result_reason(result);
+  const bool works = passes_trial(result),
+             keeps = !works && add_violations(search, result, CHECKS_OF_SERVICE);
   search->strategy.variations[variation] = works ? VARIATION_WORKS : VARIATION_FAILS;
   if (works && result_is_invalid(result)) {
     record(search, &settings, result, time_monotonic_ns() - began_ns);
   } else if (works || stops_count() > 0 || (variation == VARIATION_MANY_CLIENTS && hangs(search, settings))) {
-    discard(result);
+    if (!keeps)
+      discard(result);
   } else {
     fprintf(search->series.out, "  continuing without %s: %s\n", variation_name(variation),
-            shown_lines(sentence));
+            shown_lines(reason.text));
     json_array_append_new(search->failed_variations,
                           json_pack("{s:s, s:s, s:s, s:s}", "name", variation_name(variation), "sentence",
-                                    sentence, "run", document_string(result, "run", ""), "command",
-                                    document_string(result, "command", "")));
+                                    as_utf8(reason.text), "run", document_string(result, "run", ""),
+                                    "command", document_string(result, "command", "")));
   }
   json_decref(result);
 }
@@ -302,9 +277,9 @@ static void run_planned(struct search *search, const struct planned_run *run) {
   const int64_t elapsed_ns = time_monotonic_ns() - began_ns, overhead_ns = elapsed_ns - run->settings.time_ns;
   if (strcmp(search->settings->cluster.provider_name, "host") != 0) /* That is the user's choice. */
     json_object_update(search->unavailable, json_object_get(result, "faults_unavailable"));
-  if (pool_note_lacks(&search->strategy.pool, result) && series_class_of(result) == RUN_VACUOUS) {
+  if (pool_note_lacks(&search->strategy.pool, result) && result_verdict(result) == RUN_VACUOUS) {
     fprintf(search->series.out, "  continuing with other faults: %s\n",
-            shown_lines(document_string(result, "sentence", "")));
+            shown_lines(result_reason(result).text));
     discard(result);
   } else if (rotation_drop_unsupported(&search->strategy.rotation, &run->settings, result)) {
     fprintf(search->series.out, "  continuing without the workload %s, which the mount does not support\n",
@@ -420,7 +395,6 @@ int search_for_findings(const struct settings *settings) {
   findings_free(&search.findings);
   json_decref(search.tried_settings);
   json_decref(search.unavailable);
-  json_decref(search.mount_warnings);
   json_decref(search.failed_variations);
   free(search.known_directory);
   bytes_free(&path);

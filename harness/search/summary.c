@@ -35,7 +35,8 @@ static json_t *mark_command(const struct search *search, const struct finding *f
   struct bytes text = {0};
   bytes_append_format(&text, "mkdir -p %s && cp %s %s/", shell_word(directory), shell_word(file),
                       shell_word(directory));
-  for (const char *at = class_title(finding->document); *at; at++)
+  const struct class_name title = class_title(finding->document);
+  for (const char *at = title.text; *at; at++)
     bytes_append_format(&text, "%c", isalpha((unsigned char)*at) ? *at : '-');
   bytes_append_format(&text, "-%" PRId64 "%s%s", document_integer(finding->document, "seed", 0),
                       finding_file(finding, "").text,
@@ -227,10 +228,6 @@ static void append_gaps(const struct search *search, const json_t *situations, s
   if (search->runs_with_unread > 0)
     bytes_append_format(text, " Some data could not be read at the end of %" PRIu64 " of the runs.",
                         search->runs_with_unread);
-  if (search->runs_with_crash > 0)
-    bytes_append_format(
-        text, " Nodes crashed under faults in %" PRIu64 " of the valid runs; --crashes fail forbids that.",
-        search->runs_with_crash);
   if (series->counts[RUN_INVALID] > 0 && series->counts[RUN_VALID] == 0)
     bytes_append_format(text, " No run was valid, so the known findings may hide others.");
   else
@@ -247,9 +244,10 @@ static void append_gaps(const struct search *search, const json_t *situations, s
   for (size_t i = 0; i < json_array_size(search->failed_variations); i++)
     bytes_append_format(text, " Not tested with %s, which failed its trial.",
                         document_string(json_array_get(search->failed_variations, i), "name", ""));
-  for (size_t i = 0; i < json_array_size(search->mount_warnings); i++)
-    bytes_append_format(text, " Warning in a run: %s.",
-                        json_string_value(json_array_get(search->mount_warnings, i)) ?: "");
+  for (size_t i = 0, count = json_array_size(series->caveats); i < count; i++)
+    bytes_append_format(text, "%s %s%s", i == 0 ? " Caveats:" : "",
+                        document_string(json_array_get(series->caveats, i), "name", ""),
+                        i + 1 == count ? "." : ",");
 }
 
 static json_t *search_summary(const struct search *search) {

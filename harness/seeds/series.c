@@ -15,26 +15,6 @@
 #include "harness/store/store.h"
 #include "harness/verdict/verdict.h"
 
-/* Wait for a child indefinitely, because a run enforces its own timeouts. */
-#define NO_TIMEOUT_NS (INT64_MAX / 2)
-
-static const struct {
-  const char *name;
-  int exit_code;
-} classes[RUN_CLASSES] = {[RUN_INVALID] = {"invalid", EXIT_INVALID},
-                          [RUN_FAILED] = {"failed", EXIT_HARNESS},
-                          [RUN_UNKNOWN] = {"unknown", EXIT_UNKNOWN},
-                          [RUN_VACUOUS] = {"vacuous", EXIT_UNKNOWN},
-                          [RUN_VALID] = {"valid", EXIT_VALID}};
-
-enum run_class series_class_of(const json_t *result) {
-  const char *verdict = document_string(result, "verdict", "");
-  for (enum run_class i = 0; i < RUN_CLASSES; i++)
-    if (strcmp(verdict, classes[i].name) == 0)
-      return i;
-  return RUN_FAILED;
-}
-
 /* ---- One run ---- */
 
 /* Returns the directory of the run that a child started at `began_ns` has created, or NULL. */
@@ -58,11 +38,8 @@ static json_t *recover_result(const struct settings *settings, int64_t began_ns,
   json_t *result = directory ? document_read_in(directory, "result.json", NULL) : NULL;
   if (!result) {
     char *command = settings_command(settings);
-    result = verdict_failure(directory ? directory : "", command, settings->seed, error->message);
-    if (stops_count() > 0)
-      json_object_update_new(result, json_pack("{s:s, s:s, s:b, s:n}", "verdict", "unknown", "sentence",
-                                               "Interrupted before the run had a result.", "interrupted",
-                                               true, "error"));
+    result =
+        verdict_failure(directory ?: "", command, settings->seed, stops_count() > 0 ? NULL : error->message);
     free(command);
   }
   free(directory);
@@ -76,8 +53,7 @@ json_t *series_perform(const struct settings *settings, int text) {
   words_add(&words, "--json");
   struct error error = {.message = "the run ended without a result"};
   const int64_t began_ns = time_monotonic_ns();
-  json_t *result = text < 0 ? rerun(words.items, NO_TIMEOUT_NS, &error)
-                            : rerun_with_errors(words.items, text, NO_TIMEOUT_NS, NULL);
+  json_t *result = text < 0 ? rerun(words.items, &error) : rerun_with_errors(words.items, text, NULL);
   if (!result)
     result = recover_result(settings, began_ns, &error);
   words_free(&arguments);
@@ -104,20 +80,6 @@ int series_run_single(const struct settings *settings) {
 }
 
 /* ---- The series ---- */
-
-/* Returns `text` as one line without indentation. The caller frees it. */
-static char *join_lines(const char *text) {
-  struct bytes joined = {0};
-  char *copy = xstrdup(text), *state = NULL;
-  const char *separator = "";
-  for (char *line = strtok_r(copy, "\n", &state); line; line = strtok_r(NULL, "\n", &state)) {
-    bytes_append_format(&joined, "%s%s", separator, line + strspn(line, " "));
-    separator = strchr(":.", line[strlen(line) - 1]) ? " " : "; ";
-  }
-  bytes_append_u8(&joined, 0);
-  free(copy);
-  return (char *)joined.data;
-}
 
 /* Prints the notices that no earlier run of the series had, other than crashes. */
 static void print_new_notices(struct series *series, const json_t *notices) {
@@ -146,36 +108,38 @@ static void print_crashes(const struct series *series, const json_t *notices) {
 
 void series_print_run(struct series *series, int64_t seed, const json_t *result) {
   const int width = snprintf(NULL, 0, "%" PRIu64, series->settings->last_seed);
-  char *sentence = join_lines(document_string(result, "sentence", ""));
+  /* Each run of a search is narrow on purpose, so only the summary says what was not exercised. */
+  const bool is_brief = series->settings->search_ns > 0 && result_verdict(result) == RUN_VALID;
   json_t *notices = summary_notices(result);
   print_new_notices(series, notices);
-  fprintf(series->out, "seed %*" PRId64 "  %-7s  %s\n", width, seed, classes[series_class_of(result)].name,
-          shown(sentence));
+  fprintf(series->out, "seed %*" PRId64 "  %-7s  %s\n", width, seed, run_class_names[result_verdict(result)],
+          shown(is_brief ? result_reason(result).text : document_string(result, "sentence", "")));
   print_crashes(series, notices);
   if (json_object_get(result, "teardown_error"))
     fprintf(series->out, "  warning: %s\n", shown(document_string(result, "teardown_error", "")));
   fflush(series->out);
   json_decref(notices);
-  free(sentence);
 }
 
 void series_add(struct series *series, int64_t seed, json_t *result, bool is_evidence) {
+  json_t *findings = result_verdict(result) == RUN_VALID ? NULL : json_object_get(result, "findings");
   series->done++;
-  series->counts[series_class_of(result)]++;
+  series->counts[result_verdict(result)]++;
   if (is_evidence)
     situations_add_up(series->situations, json_object_get(result, "situations"));
   features_add_up(series->features, json_object_get(result, "features"));
-  json_array_append_new(series->runs, json_pack("{s:I, s:s?, s:s, s:s, s:s}", "seed", (json_int_t)seed,
-                                                "verdict", document_string(result, "verdict", NULL),
-                                                "sentence", document_string(result, "sentence", ""), "run",
-                                                document_string(result, "run", ""), "command",
-                                                document_string(result, "command", "")));
+  json_array_append_new(series->runs,
+                        json_pack("{s:I, s:s?, s:s, s:s, s:s, s:O*}", "seed", (json_int_t)seed, "verdict",
+                                  result_verdict_name(result, NULL), "sentence",
+                                  document_string(result, "sentence", ""), "run",
+                                  document_string(result, "run", ""), "command",
+                                  document_string(result, "command", ""), "findings", findings));
   if (series->settings->json)
     document_print(json_incref(result));
 }
 
 static void decide_whether_to_stop(struct series *series, const json_t *result) {
-  const bool invalid = series_class_of(result) == RUN_INVALID;
+  const bool invalid = result_verdict(result) == RUN_INVALID;
   series->interrupted =
       document_boolean(result, "interrupted", false) || (stops_count() > 0 && series->done < series->total);
   if (series->interrupted)
@@ -200,6 +164,7 @@ static void run_next(struct series *series) {
   json_t *result = run_child(&one, -1);
   live_close(&live);
   series_print_run(series, one.seed, result);
+  caveats_add_up(series->caveats, result);
   series_add(series, one.seed, result, true);
   decide_whether_to_stop(series, result);
   json_decref(result);
@@ -219,7 +184,7 @@ void series_append_counts(const struct series *series, struct bytes *text) {
   for (enum run_class i = 0; i < RUN_CLASSES; i++) {
     if (series->counts[i] == 0)
       continue;
-    bytes_append_format(text, "%s%" PRIu64 " %s", separator, series->counts[i], classes[i].name);
+    bytes_append_format(text, "%s%" PRIu64 " %s", separator, series->counts[i], run_class_names[i]);
     separator = ", ";
   }
   if (consistency_is_weak(series->settings->consistency))
@@ -254,6 +219,7 @@ void series_print_details(FILE *out, const json_t *run) {
   const char *directory = document_string(run, "run", "");
   fprintf(out, "\nseed %" PRId64 ": %s\n", document_integer(run, "seed", 0),
           shown_lines(document_string(run, "sentence", "")));
+  result_print_remarks(out, run, IS_UNEXERCISED, "  ");
   if (directory[0] != '\0')
     fprintf(out, "  run      %s\n", shown(directory));
   fprintf(out, "  again    %s\n", document_string(run, "command", ""));
@@ -265,26 +231,28 @@ static void print_summary(const struct series *series, const char *sentence) {
   if (series->counts[RUN_VALID] > 0)
     series_print_situations(series->out, series->situations);
   json_array_foreach(series->runs, i, run) {
-    if (series_class_of(run) != RUN_VALID)
+    if (result_verdict(run) != RUN_VALID)
       series_print_details(series->out, run);
   }
   features_print(series->out, series->features);
+  caveats_print(series->out, series->caveats);
   fprintf(series->out, "\n%s\n", sentence);
   fflush(series->out);
 }
 
 json_t *series_json(const struct series *series, const char *sentence) {
   const enum run_class worst = worst_class(series);
-  json_t *summary = json_pack("{s:s?, s:s}", "verdict", worst == RUN_FAILED ? NULL : classes[worst].name,
+  json_t *summary = json_pack("{s:s?, s:s}", "verdict", worst == RUN_FAILED ? NULL : run_class_names[worst],
                               "sentence", sentence);
   document_set(summary, "seeds", series->done);
   for (enum run_class i = 0; i < RUN_CLASSES; i++)
-    document_set(summary, classes[i].name, series->counts[i]);
+    document_set(summary, run_class_names[i], series->counts[i]);
   document_set(summary, "not_run", series->total - series->done);
   json_object_set_new(summary, "interrupted", json_boolean(series->interrupted));
   json_object_set(summary, "situations", series->situations);
   if (json_array_size(series->features) > 0)
     json_object_set(summary, "features", series->features);
+  json_object_set(summary, "caveats", series->caveats);
   json_object_set(summary, "runs", series->runs);
   return summary;
 }
@@ -312,6 +280,7 @@ void series_begin(struct series *series, const struct settings *settings) {
                             .runs = json_array(),
                             .situations = json_array(),
                             .features = json_array(),
+                            .caveats = json_array(),
                             .printed_notices = json_object()};
   stops_catch();
 }
@@ -321,6 +290,7 @@ void series_end(struct series *series) {
   json_decref(series->runs);
   json_decref(series->situations);
   json_decref(series->features);
+  json_decref(series->caveats);
   json_decref(series->printed_notices);
 }
 
@@ -333,9 +303,12 @@ int series_run(const struct settings *settings) {
   if (series.done < series.total)
     report_remaining_seeds(&series, sentence);
   print_summary(&series, sentence);
+  json_t *summary = series_json(&series, sentence);
+  const int exit_code = verdict_result_exit_code(summary);
   if (settings->json)
-    document_print(series_json(&series, sentence));
+    document_print(json_incref(summary));
+  json_decref(summary);
   free(sentence);
   series_end(&series);
-  return classes[worst_class(&series)].exit_code;
+  return exit_code;
 }

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "harness/run/settings.h"
+#include "harness/verdict/reader.h"
 
 /* Runs the seeds in order. Returns the most severe exit code of the runs. From most to least severe, the
  * codes are 1 (invalid), 3 (harness failure), 2 (unknown, vacuous or interrupted) and 0. */
@@ -17,16 +18,13 @@ int series_run_single(const struct settings *settings);
 
 /* ---- The parts of a series, which a search shares ---- */
 
-/* Outcomes of a run, ordered from the most severe to the least. */
-enum run_class { RUN_INVALID, RUN_FAILED, RUN_UNKNOWN, RUN_VACUOUS, RUN_VALID, RUN_CLASSES };
-
 struct series {
   const struct settings *settings;
   FILE *out; /* for human-readable text */
   uint64_t total, done, counts[RUN_CLASSES];
-  json_t *runs;                  /* the member "runs" of the summary */
-  json_t *situations, *features; /* the sums over all runs */
-  json_t *printed_notices;       /* set of the messages printed so far, as object keys */
+  json_t *runs;                            /* the member "runs" of the summary */
+  json_t *situations, *features, *caveats; /* the sums over all runs */
+  json_t *printed_notices;                 /* set of the messages printed so far, as object keys */
   bool interrupted;
   const char *stop_reason; /* why no further run starts; NULL while the series continues */
 };
@@ -38,8 +36,6 @@ void series_end(struct series *series);
 /* Performs a run in a child process. The child's human-readable output goes to the descriptor `text`, or is
  * dropped if that is -1. The caller frees the result. */
 json_t *series_perform(const struct settings *settings, int text);
-
-enum run_class series_class_of(const json_t *result);
 
 /* Prints the verdict of a run, with the notices in its directory. */
 void series_print_run(struct series *series, int64_t seed, const json_t *result);

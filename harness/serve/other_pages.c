@@ -4,6 +4,7 @@
 
 #include "harness/compare/compare.h"
 #include "harness/serve/pages.h"
+#include "harness/verdict/reader.h"
 
 static void files_and_end(struct bytes *page, const struct place *place) {
   html_raw(page, "<h2 id=\"files\">Files</h2>\n");
@@ -73,7 +74,7 @@ static void job_links(struct bytes *page, const struct place *night, const json_
 
 static void failed_job(struct bytes *page, const struct place *night, const json_t *job) {
   html_raw(page, "<article><h3>");
-  layout_state(page, document_string(job, "verdict", "failed"));
+  layout_state(page, result_verdict_name(job, "failed"));
   html_raw(page, " ");
   html_text(page, document_string(job, "cell", "?"));
   html_raw(page, "</h3>");
@@ -95,7 +96,7 @@ static void job_table(struct bytes *page, const struct place *night, const json_
   figure_headings(page, columns, ARRAY_SIZE(columns));
   html_raw(page, "<th></th><th></th></tr>\n");
   json_array_foreach(jobs, i, job) {
-    const char *verdict = document_string(job, "verdict", "failed");
+    const char *verdict = result_verdict_name(job, "failed");
     html_raw(page, "<tr>");
     html_element(page, "td", NULL, document_string(job, "cell", "?"));
     html_raw(page, "<td class=\"text\">");

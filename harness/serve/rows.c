@@ -8,9 +8,9 @@
 #include "harness/compare/compare.h"
 #include "harness/document.h"
 #include "harness/live.h"
-#include "harness/report/tables/findings.h"
 #include "harness/serve/layout.h"
 #include "harness/store/store.h"
+#include "harness/verdict/reader.h"
 
 #define JOBS_MAX_BYTES (64 << 20)
 #define PROGRESS_TAIL_BYTES (32 << 10) /* about three minutes of records */
@@ -158,9 +158,7 @@ static void set_faults(json_t *row, const json_t *result) {
 static void set_result(json_t *row, const json_t *result) {
   const double seconds = document_number(result, "seconds", 0);
   copy_text(row, "sentence", result, "sentence");
-  char *headline = findings_headline(result);
-  set_text(row, "headline", headline);
-  free(headline);
+  copy_text(row, "headline", result, "sentence");
   copy_text(row, "anomaly", result, "anomaly");
   copy_text(row, "story", json_object_get(result, "story"), "sentence");
   copy_text(row, "system", result, "system");
@@ -243,7 +241,7 @@ json_t *nightly_jobs(const struct place *night) {
 }
 
 bool job_is_green(const json_t *job) {
-  const char *verdict = document_string(job, "verdict", "");
+  const char *verdict = result_verdict_name(job, "");
   return strcmp(verdict, "valid") == 0 || strcmp(verdict, "found") == 0 || strcmp(verdict, "skipped") == 0;
 }
 
@@ -272,7 +270,7 @@ static void read_nightly(json_t *row, const struct place *place, const char *dir
   double seconds = 0;
   size_t i;
   json_array_foreach(jobs, i, job) {
-    add_count(counts, document_string(job, "verdict", "failed"), 1);
+    add_count(counts, result_verdict_name(job, "failed"), 1);
     red += !job_is_green(job);
     seconds += fmin(fmax(document_number(job, "seconds", 0), 0), 1e6);
   }
@@ -303,8 +301,7 @@ static void read_comparison(json_t *row, const struct place *place) {
   json_t *comparison = place_document(place, COMPARISON_FILE, &error), *design;
   size_t i;
   json_array_foreach(json_object_get(comparison, "designs"), i, design) {
-    const bool broke = document_integer(design, "violations", 0) > 0 ||
-                       strcmp(document_string(design, "verdict", ""), "invalid") == 0;
+    const bool broke = document_integer(design, "violations", 0) > 0 || result_verdict(design) == RUN_INVALID;
     bytes_append_format(&designs, "%s%s %s", i > 0 ? ", " : "", document_string(design, "title", "?"),
                         broke ? "broke" : "held");
   }
@@ -322,7 +319,7 @@ static void read_seed(json_t *row, const struct place *place) {
   struct error error = {0};
   json_t *result = place_document(place, "result.json", &error);
   set_text(row, "name", place_name(place));
-  set_text(row, "state", result ? document_string(result, "verdict", "invalid") : "unfinished");
+  set_text(row, "state", result ? result_verdict_name(result, "invalid") : "unfinished");
   copy_text(row, "kind", result, "kind");
   copy_text(row, "bug", result, "bug");
   copy_text(row, "sentence", result, "text");

@@ -5,6 +5,7 @@
 #include "harness/report/tables/findings.h"
 #include "harness/run/summary.h"
 #include "harness/serve/pages.h"
+#include "harness/verdict/reader.h"
 
 #define SCHEDULE_SHOWN_MAX 200
 #define LINES_BEFORE 10 /* context lines when linking to an operation in the history */
@@ -77,7 +78,7 @@ static void counterexample(struct bytes *page, const json_t *result) {
   }
   if (json_array_size(texts) > 0)
     html_raw(page, "</ol>\n");
-  if (explanation && strcmp(document_string(result, "history_verdict", ""), "valid") != 0)
+  if (explanation && result_history_verdict(result) != RUN_VALID)
     html_element(page, "pre", NULL, explanation);
 }
 
@@ -151,7 +152,7 @@ static void reproduce_section(struct bytes *page, const struct place *run, const
   if (place_has(run, "schedule.json"))
     command(page, "replay", run, "To replay the recorded faults:");
   if (strcmp(state, "unfinished") == 0)
-    command(page, "check", run, "The clients' records are intact. To merge and check them:");
+    command(page, "judge", run, "The clients' records are intact. To merge and judge them:");
 }
 
 void run_page(struct bytes *page, const struct place *run, const json_t *row) {
@@ -163,6 +164,7 @@ void run_page(struct bytes *page, const struct place *run, const json_t *row) {
   layout_begin_row(page, run, ROW_RUN, row, document_string(row, "headline", sentence));
   if (reason)
     html_element(page, "p", "class=\"reason\"", reason);
+  findings_append_remarks(page, result);
   actions(page, run, running);
   if (!result)
     progress_section(page, run, test, running);

@@ -1,6 +1,5 @@
 /* faults.c: counts the situations that faults bring about. */
 #include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -126,36 +125,17 @@ void count_restart_reads(struct census *census) {
                "no restarted node returned data from before its restart; try --nemesis kill-all");
 }
 
-/* Returns false only if the data directory of `owner` can be read and is empty. */
-static bool may_have_data(const char *run, const char *owner) {
-  char path[PATH_MAX];
-  int status = 0;
-  snprintf(path, sizeof path, "%s/nodes/%s/data", run, owner);
-  DIR *directory = opendir(path);
-  const bool is_empty = directory && !directory_next(directory, path, &status, NULL) && status == 0;
-  if (directory)
-    closedir(directory);
-  return !is_empty;
-}
-
 /* A system may keep its state in memory. But if it survives a power loss of all nodes without a file, it
  * keeps it where no disk fault reaches. After a failed teardown, a stuck mount may be in a data directory. */
 void count_disk_data(struct census *census) {
   const struct run_evidence *evidence = census->evidence;
-  const struct cluster_settings *cluster = &census->settings->cluster;
   const size_t faults = requested_count_installed(evidence->timeline, "disk");
-  if (faults == 0 || !evidence->run || evidence->outcome->teardown.code != 0)
+  if (faults == 0 || evidence->outcome->teardown.code != 0)
     return;
-  int64_t count = cluster->system->shares_directory && may_have_data(evidence->run, "shared");
-  for (int64_t i = 1; i <= cluster->nodes; i++) {
-    char node[32];
-    snprintf(node, sizeof node, "n%" PRId64, i);
-    count += may_have_data(evidence->run, node);
-  }
   const bool is_essential = faults == requested_count_installed(evidence->timeline, "all") &&
                             requested_count_installed(evidence->timeline, "disk-power-loss-all") > 0;
   census_add(
-      census, (struct situation_row){count, 1, is_essential},
+      census, (struct situation_row){evidence->outcome->data_directories, 1, is_essential},
       "no node has a file in $DATA, the only place that disk faults reach; make the system keep its state there");
 }
 

@@ -10,7 +10,6 @@
 
 #define MORE_LOAD "use a longer --time, a higher --rate or fewer faults"
 #define MORE_RACES "try a higher --rate or more --clients"
-#define NUMBER(count) count_text(count, (char[COUNT_TEXT_SIZE]){0})
 
 static bool is_expected(const struct census *census, int64_t chances) {
   return !census->settings->cluster.system->ours && chances >= CHANCES_MIN &&
@@ -22,13 +21,13 @@ static bool is_expected(const struct census *census, int64_t chances) {
 void count_operations(struct census *census) {
   const struct situation_row row = {census->evidence->statistics->ok, census->settings->floor, true};
   census_add(census, row, "only %s succeeded, and --floor requires %s",
-             quantity_of(row.count, "operation").text, NUMBER(row.minimum));
+             quantity_of(row.count, "operation").text, COUNT_TEXT(row.minimum));
 }
 
 void count_writes(struct census *census) {
   const struct situation_row row = {census->evidence->strength->writes_ok, census->settings->floor / 2, true};
   census_add(census, row, "too few writes succeeded (%s; the minimum is %s, half of --floor); " MORE_LOAD,
-             NUMBER(row.count), NUMBER(row.minimum));
+             COUNT_TEXT(row.count), COUNT_TEXT(row.minimum));
 }
 
 void count_exposed_writes(struct census *census) {
@@ -38,7 +37,7 @@ void count_exposed_writes(struct census *census) {
     census_add(
         census, row,
         "too few writes succeeded before the last fault healed (%s; the minimum is %s, a tenth of --floor); " MORE_LOAD,
-        NUMBER(row.count), NUMBER(row.minimum));
+        COUNT_TEXT(row.count), COUNT_TEXT(row.minimum));
 }
 
 void count_checked(struct census *census) {
@@ -48,7 +47,7 @@ void count_checked(struct census *census) {
   census_add(
       census, (struct situation_row){strength->checked, minimum, true},
       "only %s of %s operations had a result that can be checked, and only %s writes succeeded; " MORE_LOAD,
-      NUMBER(strength->checked), NUMBER(strength->operations), NUMBER(strength->writes_ok));
+      COUNT_TEXT(strength->checked), COUNT_TEXT(strength->operations), COUNT_TEXT(strength->writes_ok));
 }
 
 /* ---- Shapes ---- */
@@ -143,10 +142,8 @@ void count_shared_keys(struct census *census) {
     return;
   settings_coverage_fix(settings, fix, sizeof fix);
   const int64_t clients = (settings->clients + settings->client_processes - 1) / settings->client_processes;
-  census_add(
-      census, (struct situation_row){clients, 2, true},
-      "each key had only one client, which was assigned to one node, so only the final read compared the nodes. %.*s",
-      (int)strlen(fix) - 1, fix);
+  census_add(census, (struct situation_row){clients, 2, true},
+             "each key had only one client, at one node, so only the final read compared the nodes; %s", fix);
 }
 
 void count_overlaps(struct census *census) {
@@ -186,7 +183,7 @@ static void count_nodes(struct census *census, const struct occurrences *nodes, 
       census_add(
           census, row,
           "no read at %s returned %s during the load, although %s could have; if it lags, use a longer --time",
-          name, what, NUMBER(nodes[node].chances));
+          name, what, COUNT_TEXT(nodes[node].chances));
   }
 }
 
@@ -230,7 +227,7 @@ void count_final_read(struct census *census) {
   const struct situation_row row = {read->items - read->unread, read->items + has_stalled, true};
   if (read->unread > 0) {
     census_add(census, row, "the final read got no response for %s of %s items; the last error of %s was %s",
-               NUMBER(read->unread), NUMBER(read->items), read->node, read->error);
+               COUNT_TEXT(read->unread), COUNT_TEXT(read->items), read->node, read->error);
   } else if (row.minimum > 0) {
     census_add(census, row, "the final read stopped making progress; see %s/logs", census->evidence->run);
   }

@@ -3,8 +3,6 @@
 
 #include "harness/situations/situations.h"
 
-#define REASONS_SHOWN_MAX 3
-
 const struct table_column situation_columns[] = {{"situation", "name"},
                                                  {"count", "count"},
                                                  {"minimum", "minimum"},
@@ -43,19 +41,16 @@ const json_t *situations_first_essential_miss(const json_t *rows) {
 
 void situations_append_missed(struct bytes *text, const char *title, const json_t *rows) {
   const char *last = NULL;
-  size_t count = 0;
   for (size_t i = 0; i < json_array_size(rows); i++) {
     const json_t *row = json_array_get(rows, i);
     if (!is_missed(row) || (last && situation_is_within(name_of(row), last)))
       continue;
-    last = name_of(row);
-    if (count == 0)
+    if (!last)
       bytes_append_format(text, " %s:", title);
-    bytes_append_format(text, "%s %s", count > 0 ? "," : "", last);
-    if (count++ < REASONS_SHOWN_MAX && json_object_get(row, "reason"))
-      bytes_append_format(text, " (%s)", document_string(row, "reason", ""));
+    bytes_append_format(text, "%s %s", last ? "," : "", name_of(row));
+    last = name_of(row);
   }
-  if (count > 0)
+  if (last)
     bytes_append_format(text, ".");
 }
 

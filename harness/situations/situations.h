@@ -30,7 +30,7 @@ bool situation_is_within(const char *name, const char *group);
 /* Returns the first essential row that was missed, or NULL. */
 const json_t *situations_first_essential_miss(const json_t *rows);
 
-/* Appends " TITLE: failover (reason), …." if any row was missed. */
+/* Appends " TITLE: failover, …." if any row was missed. */
 void situations_append_missed(struct bytes *text, const char *title, const json_t *rows);
 
 /* Adds the rows of one run to those of a series. */

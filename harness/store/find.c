@@ -114,6 +114,7 @@ static int check_file(const char *directory, const char *name, bool allows_link,
 static int check_known_files(const char *directory, const char *except, struct error *error) {
   static const char *const names[] = {"test.json",
                                       "result.json",
+                                      STORE_EVIDENCE,
                                       "schedule.json",
                                       "events.jsonl",
                                       "report.html",
@@ -132,6 +133,8 @@ int store_run_check_files(const char *directory, struct error *error) {
   int status = check_known_files(directory, "", error);
   if (status == 0)
     status = check_file(directory, "parts", false, error);
+  for (char log[] = "nodes/n1/log", *digit = strchr(log, '1'); status == 0 && *digit <= '9'; ++*digit)
+    status = check_file(directory, log, true, error);
   char *parts = path_join(directory, "parts");
   struct dirent **entries = NULL;
   const int count = status == 0 ? scandir(parts, &entries, NULL, NULL) : 0;

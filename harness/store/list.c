@@ -8,6 +8,7 @@
 #include "harness/document.h"
 #include "harness/store/store.h"
 #include "harness/table.h"
+#include "harness/verdict/reader.h"
 
 struct list_settings {
   const char *store;
@@ -17,8 +18,8 @@ struct list_settings {
 static json_t *verdict_json(const struct store_run *run, const char *state) {
   if (!run->result || store_run_damage(run))
     return json_null();
-  return strcmp(state, "interrupted") == 0 ? json_string("unknown")
-                                           : json_incref(json_object_get(run->result, "verdict"));
+  return json_pack("s?",
+                   strcmp(state, "interrupted") == 0 ? "unknown" : result_verdict_name(run->result, NULL));
 }
 
 static json_t *run_json(const struct store_run *run, uint64_t bytes) {

@@ -23,6 +23,7 @@ const struct run_file run_files[] = {
     {"recurrence.json", "how often the violation recurred under each schedule"},
     {"system", "the system's description, and the client and scripts that it mentions"},
     {"events.jsonl", "the events that the runner, the nemesis and the clients logged"},
+    {"evidence.json", "how the run ended; to apply all checks again: assay judge ."},
     {"logs", "standard error of the nemesis and the clients; stacks-….txt: stack traces of hung processes"},
     {"nodes",
      "a directory for each master and worker: its log, and core dumps (packed only with --with-cores)"},

@@ -10,7 +10,7 @@
 struct run_file {
   const char *name, *what;
 };
-extern const struct run_file run_files[18];
+extern const struct run_file run_files[19];
 
 /* Reads a JSON file of a run. Returns NULL if it is unreadable, or a link, which a pack leaves out. */
 json_t *pack_document(const char *run, const char *name);

@@ -188,8 +188,12 @@ void pack_report(const char *run, const char *name, struct bytes *page) {
   if (report.result) {
     const bool is_invalid = result_is_invalid(report.result);
     bytes_append_format(page, "# Result of a test with Assay: %s\n\n",
-                        is_invalid ? class_title(report.result) : "no violation was found");
+                        is_invalid ? class_title(report.result).text : "no violation was found");
     append_paragraph(page, document_string(report.result, "sentence", ""));
+    char *remarks = result_remarks(report.result, IS_HELD, ""), *state = NULL;
+    for (char *line = strtok_r(remarks, "\n", &state); line; line = strtok_r(NULL, "\n", &state))
+      append_paragraph(page, line);
+    free(remarks);
     append_setting(&report);
     append_faults(&report);
     if (is_invalid)

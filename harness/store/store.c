@@ -14,6 +14,7 @@
 #include "base/error.h"
 #include "harness/document.h"
 #include "harness/store/excerpt.h"
+#include "harness/verdict/reader.h"
 
 #define TIME_FORMAT "%Y%m%dT%H%M%SZ"
 
@@ -200,7 +201,7 @@ int store_list(const char *store, struct store_run **runs, size_t *count, struct
 const char *store_run_damage(const struct store_run *run) {
   if (!run->parameters)
     return "test.json";
-  return run->has_result && !json_object_get(run->result, "verdict") ? "result.json" : NULL;
+  return run->has_result && !result_has_verdict(run->result) ? "result.json" : NULL;
 }
 
 /* Earlier releases gave an interrupted run the verdict of its partial history, so "interrupted" is checked
@@ -210,7 +211,7 @@ const char *store_run_state(const struct store_run *run) {
     return "damaged";
   if (!run->result)
     return store_run_is_running(run->directory) ? "running" : "unfinished";
-  const char *verdict = document_string(run->result, "verdict", "failed");
+  const char *verdict = result_verdict_name(run->result, "failed");
   const bool is_inconclusive = strcmp(verdict, "valid") == 0 || strcmp(verdict, "unknown") == 0;
   return is_inconclusive && document_boolean(run->result, "interrupted", false) ? "interrupted" : verdict;
 }

@@ -7,6 +7,7 @@
  *   history.jsonl.zst     the merged history; history.jsonl until it is checked, with --no-compress,
  *                         and in old runs
  *   events.jsonl          the events that the runner, the nemesis and the clients logged
+ *   evidence.json         what else the verdict needs (harness/run/evidence.h)
  *   schedule.json         the faults that were actually injected, with their times
  *   result.json           the verdict and all counters
  *   certificate           if valid: a linearization
@@ -27,6 +28,7 @@
 
 /* The name of a run's history, without PACKED_SUFFIX. */
 #define STORE_HISTORY "history.jsonl"
+#define STORE_EVIDENCE "evidence.json"
 /* The run's copy of its system's folder. */
 #define STORE_SYSTEM "system"
 /* The sizes of the nodes' logs over time. */

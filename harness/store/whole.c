@@ -1,22 +1,6 @@
 #include "harness/store/whole.h"
 
 #include <stdlib.h>
-#include <string.h>
-
-#include "harness/check/checked.h"
-#include "harness/document.h"
-#include "harness/store/store.h"
-
-/* Returns the run's result.json, or NULL if `path` is not the history of a run that has one. */
-static json_t *read_run_result(const char *path) {
-  const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
-  if (strcmp(name, STORE_HISTORY) != 0 && strcmp(name, STORE_HISTORY PACKED_SUFFIX) != 0)
-    return NULL;
-  char *result_path = checked_sibling_path(path, "result.json");
-  json_t *result = document_read(result_path, NULL);
-  free(result_path);
-  return result;
-}
 
 static void report_truncation(struct check_result *result, int64_t has, int64_t had, const char *what) {
   char has_text[COUNT_TEXT_SIZE], had_text[COUNT_TEXT_SIZE];
@@ -33,8 +17,7 @@ static void report_truncation(struct check_result *result, int64_t has, int64_t 
   result->explanation = (char *)why.data;
 }
 
-void store_demand_whole(const char *path, const struct history *history, struct check_result *result) {
-  json_t *of_run = read_run_result(path);
+void store_demand_whole(const json_t *of_run, const struct history *history, struct check_result *result) {
   if (!of_run)
     return;
   int64_t operations = 0, ok = 0, fail = 0;
@@ -54,5 +37,4 @@ void store_demand_whole(const char *path, const struct history *history, struct 
     report_truncation(result, ok, run_ok, "completions of type ok");
   else if (fail < run_fail)
     report_truncation(result, fail, run_fail, "completions of type fail");
-  json_decref(of_run);
 }

@@ -4,10 +4,11 @@
 #define ASSAY_HARNESS_STORE_WHOLE_H
 
 #include "checker/checker.h"
+#include "harness/document.h"
 
-/* If `path` is a run's history and has fewer operations or completions than its result.json counts, adds that
+/* If a run's history has fewer operations or completions than its result.json counts, adds that
  * to the explanation and changes a valid verdict to VERDICT_UNKNOWN. An invalid verdict stays. Has no effect
- * for a killed run, which has no counts, or for a file outside a run. */
-void store_demand_whole(const char *path, const struct history *history, struct check_result *result);
+ * if that result, `of_run`, is NULL. */
+void store_demand_whole(const json_t *of_run, const struct history *history, struct check_result *result);
 
 #endif

@@ -27,7 +27,7 @@ static int run_analysis(const char *run) {
   const struct settings settings = {
       .name = "t", .workload = "mixed", .nemesis = "none", .time_budget_ns = NS_PER_S};
   const struct runner_outcome outcome = {.ending = RUNNER_FINISHED};
-  const struct recorded_run recorded = {
+  const struct run_evidence recorded = {
       .settings = &settings, .run = run, .command = "assay run", .outcome = &outcome};
   stops_catch();
   json_t *result = analyse_run(&recorded);

@@ -116,7 +116,7 @@ Test(availability, an_operation_is_checked_only_in_the_fault_free_period) {
     const json_t *first = json_array_get(json_object_get(availability, "broken"), 0);
     const char *found = document_string(first, "promise", document_string(availability, "verdict", ""));
     cr_expect_str_eq(found, cases[i].expected, "%s: %s", cases[i].what, found);
-    cr_expect_eq(bounds_violation(availability) != NULL, first != NULL, "%s", cases[i].what);
+    cr_expect_eq(document_is(availability, "verdict", "broken"), first != NULL, "%s", cases[i].what);
     json_decref(availability);
   }
 }

@@ -228,13 +228,15 @@ Test(report, errors_are_counted_by_text_and_come_first_if_the_run_is_not_live) {
 Test(report, findings_of_the_result_are_shown_as_text) {
   scratch_write(
       "result.json",
-      "{\"verdict\":\"invalid\",\"sentence\":\"Not linearizable.\",\"anomaly\":\"stale <read>\","
+      "{\"verdict\":\"invalid\",\"sentence\":\"Not linearizable.\","
+      "\"findings\":[{\"status\":\"violated\"},{\"status\":\"caveat\",\"text\":\"stale <read>\"}],"
       "\"system\":\"toy\",\"elections\":0,\"calm\":{\"verdict\":\"broken\",\"required\":false},"
       "\"crashes\":{\"count\":1,\"without_fault\":1,\"nodes\":[{\"node\":\"n1\",\"at_ms\":1500,"
       "\"reason\":\"<signal>\",\"fault\":null}]},\"log_errors\":[{\"node\":\"n2\",\"line\":\"<panic>\",\"count\":2}],"
       "\"evidence\":{\"checked\":1234,\"faults_on_leader\":null},\"final_read\":{\"lost\":7}}");
   char *page = render(NULL);
-  static const char *const texts[] = {"stale &lt;read&gt;. Not linearizable.</h1>",
+  static const char *const texts[] = {"Not linearizable.</h1>",
+                                      "Caveat: stale &lt;read&gt;",
                                       "1.500 s</td><td class=\"text\">&lt;signal&gt;",
                                       "&lt;panic&gt;",
                                       "checked</td><td>1 234<",

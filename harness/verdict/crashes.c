@@ -121,7 +121,7 @@ static const char *cause_of_slow_abort(const struct settings *settings, const st
 
 json_t *crashes_find(const struct settings *settings, const struct timeline *timeline,
                      const struct history *history) {
-  json_t *listed = json_array();
+  json_t *listed = json_array(), *reasons = json_object();
   struct last_crash last_crashes[CLUSTER_NODES_MAX + 1] = {0};
   json_int_t count = 0, without_fault = 0;
   for (size_t i = 0; i < json_array_size(timeline->notices); i++) {
@@ -142,28 +142,16 @@ json_t *crashes_find(const struct settings *settings, const struct timeline *tim
     const bool unprovoked = !cause && !retried_start;
     count++;
     without_fault += unprovoked;
-    if (count > CRASHES_LISTED_MAX && !(unprovoked && without_fault == 1))
-      continue;
+    if (count > CRASHES_LISTED_MAX && document_integer(reasons, reason, -1) >= unprovoked)
+      continue; /* A crash loop must not crowd out another class. */
+    document_set(reasons, reason, unprovoked || document_integer(reasons, reason, 0) > 0);
     const int64_t at_ns = timeline->load_began_ns != 0 ? time_ns - timeline->load_began_ns : 0;
     json_array_append_new(listed, json_pack("{s:s, s:I, s:s, s:s?, s:b}", "node", node, "at_ms",
                                             (json_int_t)(at_ns / NS_PER_MS), "reason", reason, "fault", cause,
                                             "at_start", retried_start));
   }
+  json_decref(reasons);
   return json_pack("{s:I, s:I, s:o}", "count", count, "without_fault", without_fault, "nodes", listed);
-}
-
-bool crash_is_unexplained(const json_t *crash) {
-  return !document_string(crash, "fault", NULL) && !document_boolean(crash, "at_start", false);
-}
-
-const json_t *crashes_first_failing(const json_t *crashes, enum crash_policy policy) {
-  const json_t *listed = json_object_get(crashes, "nodes");
-  for (size_t i = 0; i < json_array_size(listed) && policy != CRASHES_IGNORE; i++) {
-    const json_t *crash = json_array_get(listed, i);
-    if (policy == CRASHES_FAIL || crash_is_unexplained(crash))
-      return crash;
-  }
-  return NULL;
 }
 
 static void add_message(json_t *messages, const char *text) {

@@ -20,12 +20,6 @@ int32_t node_number_of(const char *node);
 json_t *crashes_find(const struct settings *settings, const struct timeline *timeline,
                      const struct history *history);
 
-/* Returns true for a listed crash that neither a fault nor a retried start explains. */
-bool crash_is_unexplained(const json_t *crash);
-
-/* Returns the first crash that fails the run under the policy, or NULL. */
-const json_t *crashes_first_failing(const json_t *crashes, enum crash_policy policy);
-
 /* Returns [{"node", "line", "count", "messages"}]: for each node, the first line of its log that matches the
  * extended regular expression, the number of such lines, and their first different messages (log_message.h).
  * Returns NULL with an error if a log cannot be searched. */

@@ -1,18 +1,15 @@
 /* credentials.c: notices that an S3 store has stopped accepting the user's credentials. Many stores report an
  * expired token like a wrong key, and so does a node that has just restarted. Only the end of the history can
  * tell these apart. */
-#include <stdlib.h>
-
 #include "harness/verdict/verdict.h"
 
 #define REFUSALS_MIN 8
 
 int verdict_check_credentials(const struct run_evidence *evidence, struct error *error) {
   const struct system_description *system = evidence->settings->cluster.system;
-  const bool are_temporary = *(getenv("AWS_SESSION_TOKEN") ?: "") != '\0';
   /* After a fault, a store that has forgotten a permanent key has not recovered. */
   if (!system->probe || system->has_mounts || !system->external ||
-      (evidence->strength->faults > 0 && !are_temporary))
+      (evidence->strength->faults > 0 && !evidence->outcome->has_session_token))
     return 0;
   int refusals = 0;
   for (size_t i = evidence->history->count;

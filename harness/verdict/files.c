@@ -84,46 +84,46 @@ const char *files_describe_limit(const struct run_evidence *evidence) {
   return NULL;
 }
 
-bool files_decide_unsupported(const struct run_evidence *evidence, struct decision *decision) {
-  if (mounts_can_run(evidence->settings, evidence->timeline->probe))
-    return false;
-  conclude(decision, VERDICT_VACUOUS, VIOLATION_NONE);
-  append_text(decision, "Vacuous: the workload %s is unsupported", evidence->settings->workload);
-  struct probe_finding finding;
-  for (size_t i = 0; probe_finding(evidence->timeline->probe, i, &finding); i++)
-    append_text(decision, "%s %s", i == 0 ? ":" : ";", finding.message);
-  append_text(decision, ". Use another --workload, or --for to test the rest.");
-  return true;
-}
-
 static void append_violation(const struct run_evidence *evidence, enum mount_workload workload,
-                             struct decision *decision) {
+                             struct entry *entry) {
   struct bytes text = {0};
   files_describe_violation(workload, evidence->check, &text);
   if (text.size > 0)
-    append_text(decision, " %s", (const char *)text.data);
+    entry_say(entry, "%s", (const char *)text.data);
   bytes_free(&text);
   const bool held_locks = relies_on_locks(workload) && !files_describe_limit(evidence);
   if (held_locks)
-    append_text(
-        decision,
-        " Each call held a fcntl lock; --workload lock tests those, and --leave-out fcntl does without them.");
+    entry_say(
+        entry,
+        "Each call held a fcntl lock; --workload lock tests those, and --leave-out fcntl does without them.");
   if ((held_locks || workload == MOUNT_LOCK) && evidence->strength->faults > 0)
-    append_text(decision, " A server may revoke a lock if a fault is longer than its lease.");
+    entry_say(entry, "A server may revoke a lock if a fault is longer than its lease.");
 }
 
-void files_complete_sentence(const struct run_evidence *evidence, struct decision *decision) {
+bool judge_file_workload(const struct run_evidence *evidence, struct judgement *judgement) {
   const struct settings *settings = evidence->settings;
   const enum mount_workload workload = mounts_workload(settings);
-  if (workload == MOUNT_WORKLOADS || !mounts_can_run(settings, evidence->timeline->probe))
-    return;
-  if (decision->violation == VIOLATION_HISTORY || decision->violation == VIOLATION_FINAL_READ)
-    append_violation(evidence, workload, decision);
+  struct entry *entry = judgement_find(judgement, CHECK_HISTORY, IS_VIOLATED)
+                            ?: judgement_find(judgement, CHECK_FINAL_READ, IS_VIOLATED);
+  if (workload == MOUNT_WORKLOADS || !evidence->check)
+    return false;
+  if (!mounts_can_run(settings, evidence->timeline->probe)) {
+    struct probe_finding finding;
+    entry = add_gap(judgement, "workload", "the workload %s is unsupported", settings->workload);
+    for (size_t i = 0; probe_finding(evidence->timeline->probe, i, &finding); i++)
+      entry_append(entry, "%s %s", i == 0 ? ":" : ";", finding.message);
+    entry_say(entry_append(entry, "."), "Use another --workload, or --for to test the rest.")->is_essential =
+        true;
+    return false;
+  }
+  if (entry)
+    append_violation(evidence, workload, entry);
   if (files_describe_limit(evidence))
-    append_text(decision, " The load ran %s.", files_describe_limit(evidence));
-  if (decision->verdict != VERDICT_VALID)
-    return;
+    add_caveat(judgement, workload == MOUNT_POSIX ? "no replace" : "no locks", "The load ran %s.",
+               files_describe_limit(evidence));
   if (workload == MOUNT_OVERWRITE && consistency_is_weak(settings->consistency))
-    append_text(decision, " This level does not check the size from fstat.");
-  append_text(decision, ONE_WORKLOAD "%s; --for runs the others too.", settings->workload);
+    add_caveat(judgement, "unchecked size", "This level does not check the size from fstat.");
+  add_gap(judgement, "other workloads", "this covers only the workload %s; --for runs the others too.",
+          settings->workload);
+  return false;
 }

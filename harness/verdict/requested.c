@@ -4,8 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/document.h"
-
 /* -- Words of a fault list: families, faults and mixes --------------------------------------------------- */
 
 static const char *mix_of(const char *word) {
@@ -102,31 +100,28 @@ static const char *separator_before(size_t index, size_t count) {
   return index + 1 == count ? " and " : ", ";
 }
 
-void requested_describe(const struct timeline *timeline, char *out, size_t size) {
-  struct {
-    const char *family;
-    size_t count;
-  } families[16];
-  size_t count = 0;
+struct quantity requested_describe(const struct timeline *timeline) {
+  json_t *families = json_object(), *count;
+  struct bytes list = {0};
+  const char *family;
+  size_t index = 0;
   for (size_t i = 0; i < timeline->fault_count; i++) {
-    const struct timeline_fault *fault = &timeline->faults[i];
-    size_t at = 0;
-    while (at < count && strcmp(families[at].family, fault->family) != 0)
-      at++;
-    if (!timeline_fault_counts(fault) || at == ARRAY_SIZE(families))
-      continue;
-    if (at == count) {
-      families[count].family = fault->family;
-      families[count++].count = 0;
-    }
-    families[at].count++;
+    family = timeline->faults[i].family;
+    if (timeline_fault_counts(&timeline->faults[i]))
+      document_set(families, family, document_integer(families, family, 0) + 1);
   }
-  size_t used = (size_t)snprintf(out, size, "%s", count == 0 ? "no fault" : "");
-  for (size_t i = 0; i < count && used < size; i++)
-    used +=
-        (size_t)snprintf(out + used, size - used, "%s%zu %s%s%s", separator_before(i, count),
-                         families[i].count, families[i].family,
-                         is_countable(families[i].family) ? "" : " fault", families[i].count == 1 ? "" : "s");
+  json_object_foreach(families, family, count) {
+    bytes_append_format(&list, "%s%lld %s%s%s", separator_before(index++, json_object_size(families)),
+                        json_integer_value(count), family, is_countable(family) ? "" : " fault",
+                        json_integer_value(count) == 1 ? "" : "s");
+  }
+  struct quantity text = {"no fault"};
+  if (list.size > 0 && snprintf(text.text, sizeof text.text, "%s", list.data) >= (int)sizeof text.text)
+    snprintf(text.text, sizeof text.text, "%zu faults of %zu families",
+             requested_count_installed(timeline, "all"), index);
+  bytes_free(&list);
+  json_decref(families);
+  return text;
 }
 
 /* -- Faults that did not take effect --------------------------------------------------------------------- */
@@ -171,11 +166,10 @@ json_t *requested_unavailable(const struct settings *settings, const struct time
   const char *word, *fallback = settings->cluster.provider_reason;
   json_object_foreach(missing, word, value) {
     const char *reason = unavailable_reason(timeline, word);
-    /* The advice to choose another provider is useless if that provider could not be set up. */
-    if (reason && fallback[0] != '\0' && strstr(reason, "provider"))
-      reason = fallback;
     if (reason)
-      json_object_set_new(unavailable, word, document_text(reason));
+      json_object_set_new(unavailable, word,
+                          json_sprintf("%s%s%s", reason, *fallback ? "; namespaces are unavailable: " : "",
+                                       as_utf8(fallback)));
   }
   json_decref(missing);
   return unavailable;

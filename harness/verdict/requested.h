@@ -9,6 +9,7 @@
 #include <jansson.h>
 
 #include "harness/check/timeline.h"
+#include "harness/document.h"
 #include "harness/run/settings.h"
 
 /* Returns true if any fault was requested. */
@@ -26,7 +27,7 @@ size_t requested_count_installed(const struct timeline *timeline, const char *wo
 const char *requested_skip_reason(const struct timeline *timeline, const char *word);
 
 /* Summarises the injected faults, such as "4 partitions, 1 pause and 3 link faults" or "no fault". */
-void requested_describe(const struct timeline *timeline, char *out, size_t size);
+struct quantity requested_describe(const struct timeline *timeline);
 
 /* Returns the requested families and faults that never took effect, as {"partition": reason}. The caller must
  * json_decref() it. */

@@ -118,17 +118,11 @@ static const char *liveness_name(const struct run_evidence *evidence) {
   return timeline->liveness_known && compared ? "live" : "unknown";
 }
 
-static const char *violation_name(enum violation violation) {
-  static const char *const names[] = {NULL,    "history", "replicas",   "members", "liveness", "calm",
-                                      "crash", "log",     "final-read", "ids",     "data",     "probe"};
-  return names[violation];
-}
-
 /* Returns the online checker's verdict, and how soon it detected a violation. */
 static json_t *online_json(const struct timeline *timeline) {
   json_t *online =
       json_pack("{s:s, s:I, s:I}", "verdict",
-                timeline->violation ? "invalid" : document_string(timeline->followed, "verdict", "unknown"),
+                timeline->violation ? "invalid" : result_verdict_name(timeline->followed, "unknown"),
                 "operations", (json_int_t)document_integer(timeline->followed, "operations", 0), "parts_lost",
                 (json_int_t)document_integer(timeline->followed, "parts_lost", 0));
   if (!timeline->violation)
@@ -191,9 +185,6 @@ static void add_statistics(json_t *result, const struct run_evidence *evidence) 
 
 static void add_findings(json_t *result, const struct run_evidence *evidence) {
   const struct timeline_final_read *read = &evidence->timeline->final_read;
-  json_t *warnings = mount_warnings(evidence);
-  if (warnings)
-    json_object_set_new(result, "mount_warnings", warnings);
   if (mounts_have_workloads(evidence->settings))
     json_object_set_new(result, "workload", json_string(evidence->settings->workload));
   if (!mounts_can_run(evidence->settings, evidence->timeline->probe))
@@ -226,32 +217,22 @@ static void add_findings(json_t *result, const struct run_evidence *evidence) {
 }
 
 json_t *verdict_result(const struct run_evidence *evidence) {
-  struct decision decision;
-  json_t *situations = situations_count(evidence);
-  verdict_decide(evidence, situations, &decision);
-  json_t *result = json_object();
-  json_object_set_new(result, "verdict",
-                      decision.decided ? json_string(verdict_name(decision.verdict)) : json_null());
-  json_object_set_new(result, "sentence", document_text(decision.sentence));
-  json_object_set_new(result, "run", json_string(as_utf8(evidence->run)));
+  json_t *result = json_pack("{s:n, s:n, s:s}", "verdict", "sentence", "run", as_utf8(evidence->run));
   add_statistics(result, evidence);
   add_timeline(result, evidence);
   add_check(result, evidence);
   add_findings(result, evidence);
+  json_t *situations = evidence->lacking ? json_incref(json_object_get(evidence->recorded, "situations"))
+                                         : situations_count(evidence);
+  const bool has_ended_early =
+      harness_failure(evidence) || was_interrupted(evidence) || evidence->timeline->not_live;
   json_object_set_new(result, "situations", situations);
-  json_t *features =
-      features_decide(evidence, situations,
-                      harness_failure(evidence) || was_interrupted(evidence) || evidence->timeline->not_live);
-  if (features)
-    json_object_set_new(result, "features", features);
+  json_object_set_new(result, "features",
+                      evidence->lacking ? json_incref(json_object_get(evidence->recorded, "features"))
+                                        : features_decide(evidence, situations, has_ended_early));
   json_object_set_new(result, "errors", errors_commonest(evidence->history));
   if (evidence->availability)
     json_object_set(result, "calm", evidence->availability);
-  json_t *explanation =
-      evidence->check && decision.violation != VIOLATION_NONE ? explain_violation(evidence) : NULL;
-  if (explanation)
-    json_object_set_new(result, "story", explanation);
-  json_object_set_new(result, "violation", json_pack("s?", violation_name(decision.violation)));
   json_object_set_new(result, "error",
                       harness_failure(evidence) ? document_text(harness_failure(evidence)) : json_null());
   if (evidence->outcome->teardown.code != 0)
@@ -263,38 +244,33 @@ json_t *verdict_result(const struct run_evidence *evidence) {
   json_object_set_new(result, "link",
                       evidence->outcome->link[0] ? json_string(evidence->outcome->link) : json_null());
   json_object_set_new(result, "command", json_string(evidence->command));
+  struct run_evidence complete = *evidence;
+  complete.result = result;
+  if (result_history_verdict(result) == RUN_INVALID) /* Its class depends on the story. */
+    json_object_set_new(result, "story", explain_violation(evidence));
+  struct judgement judgement = judge_run(&complete);
+  judgement_conclude(&judgement, result);
+  if (evidence->check && result_is_invalid(result) && result_history_verdict(result) != RUN_INVALID)
+    json_object_set_new(result, "story", explain_violation(evidence));
   return result;
 }
 
 json_t *verdict_failure(const char *run, const char *command, int64_t seed, const char *error) {
-  char sentence[1500];
-  snprintf(sentence, sizeof sentence, "No verdict, the test itself failed: %s", error);
-  return json_pack("{s:n, s:s, s:s, s:i, s:i, s:i, s:i, s:{}, s:i, s:i, s:n, s:n, s:s, s:I, s:s}", "verdict",
-                   "sentence", sentence, "run", as_utf8(run), "operations", 0, "ok", 0, "fail", 0, "info", 0,
-                   "faults", "elections", 0, "longest_gap_ms", 0, "check_seconds", "counterexample", "error",
-                   error, "seed", (json_int_t)seed, "command", command);
-}
-
-json_t *verdict_interrupted(const char *run, const char *command, int64_t seed) {
-  char sentence[5000];
-  snprintf(sentence, sizeof sentence,
-           "Interrupted while the history was being checked, so its verdict is unknown. To check "
-           "it, run assay check %s",
-           shell_word(run));
-  json_t *result = verdict_failure(run, command, seed, "");
-  json_object_set_new(result, "verdict", json_string(verdict_name(VERDICT_UNKNOWN)));
-  json_object_set_new(result, "sentence", json_string(sentence));
-  json_object_set_new(result, "interrupted", json_true());
-  json_object_set_new(result, "error", json_null());
+  json_t *result =
+      json_pack("{s:n, s:n, s:s, s:i, s:i, s:i, s:i, s:{}, s:i, s:i, s:n, s:n, s:s?, s:I, s:s}", "verdict",
+                "sentence", "run", as_utf8(run), "operations", 0, "ok", 0, "fail", 0, "info", 0, "faults",
+                "elections", 0, "longest_gap_ms", 0, "check_seconds", "counterexample", "error",
+                as_utf8(error), "seed", (json_int_t)seed, "command", as_utf8(command));
+  struct judgement judgement = {.check = error ? CHECK_HARNESS : CHECK_COMPLETION};
+  if (error) {
+    add_doubt(&judgement, "failed harness", "No verdict, the test itself failed: %s", error);
+  } else {
+    add_doubt(&judgement, "interruption",
+              *run ? "Interrupted before the run was judged; to finish that, run assay judge %s"
+                   : "Interrupted before the run had a result.",
+              shell_word(run));
+    json_object_set_new(result, "interrupted", json_true());
+  }
+  judgement_conclude(&judgement, result);
   return result;
-}
-
-int verdict_result_exit_code(const json_t *result) {
-  const char *verdict = document_string(result, "verdict", NULL);
-  if (!verdict)
-    return EXIT_HARNESS;
-  for (int i = VERDICT_VALID; i <= VERDICT_VACUOUS; i++)
-    if (strcmp(verdict, verdict_name((enum verdict)i)) == 0)
-      return verdict_exit_code((enum verdict)i);
-  return EXIT_HARNESS;
 }

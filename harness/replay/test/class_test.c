@@ -83,8 +83,8 @@ Test(class, a_log_error_of_a_release_is_compared_by_its_line) {
   cr_expect_not(recurs("'violation': 'log', 'log_errors': [{'line': '09:30 ERROR full'}]", replay));
 }
 
-static void expect_split(const char *members, enum crash_policy policy, const char *expected) {
-  json_t *result = invalid(members), *parts = class_split(result, policy);
+static void expect_split(const char *members, unsigned excused, const char *expected) {
+  json_t *result = invalid(members), *parts = class_split(result, excused);
   struct bytes names = {0};
   for (size_t i = 0; i < json_array_size(parts); i++) {
     const json_t *part = json_array_get(parts, i);
@@ -101,15 +101,19 @@ static void expect_split(const char *members, enum crash_policy policy, const ch
 Test(class, the_worst_violation_hides_no_other) {
   const char *all =
       HISTORY("lost write") READ("'lost': 1") CRASH("SIGSEGV", "null") LOG("'ERROR late', 'PANIC now'");
-  expect_split(all, CRASHES_WITHOUT_FAULT,
-               "lost data;crash: SIGSEGV;log error: ERROR late;log error: PANIC now;");
-  expect_split(all, CRASHES_IGNORE, "lost data;log error: ERROR late;log error: PANIC now;");
-  expect_split("'violation': 'log'" LOG("'ERROR no peer a', 'ERROR no peer b', 'PANIC'"), CRASHES_FAIL,
+  expect_split(all, 0, "lost data;crash: SIGSEGV;log error: ERROR late;log error: PANIC now;");
+  expect_split(all, 1u << CHECK_CRASH, "lost data;log error: ERROR late;log error: PANIC now;");
+  expect_split("'violation': 'log'" LOG("'ERROR no peer a', 'ERROR no peer b', 'PANIC'"), 0,
                "log error: ERROR no peer a;log error: PANIC;");
-  expect_split(NOT_LIVE("crashing") CRASH("exit status 1", "null"), CRASHES_FAIL, "failed restart;");
-  expect_split(HISTORY("write skew") ", 'phenomenon': 'G2-item', 'liveness': 'not live'", CRASHES_FAIL,
+  expect_split(NOT_LIVE("crashing") CRASH("exit status 1", "'kill-one'"), 0, "failed restart;");
+  expect_split(NOT_LIVE("crashing") CRASH("SIGSEGV", "null"), 0, "failed restart;crash: SIGSEGV;");
+  expect_split(HISTORY("stale read") READ("'unexpected': 1"), 0, "inconsistent responses;unexpected data;");
+  expect_split(
+      HISTORY("lost write") ", 'workload': 'append', 'features': [{'name': 'appends', 'result': 'violated'}]",
+      0, "lost data: appends;");
+  expect_split(HISTORY("write skew") ", 'phenomenon': 'G2-item', 'liveness': 'not live'", 0,
                "inconsistent responses: G2-item;no recovery;");
   expect_split("'violation': 'probe', 'features': [{'name': 'list', 'result': 'violated'},"
                "{'name': 'put', 'result': 'holds'}, {'name': 'If-Match', 'result': 'ignored'}]",
-               CRASHES_FAIL, "broken feature: list;broken feature: If-Match;");
+               0, "broken feature: list;broken feature: If-Match;");
 }

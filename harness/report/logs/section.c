@@ -9,6 +9,7 @@
 #include "harness/report/html.h"
 #include "harness/report/logs/excerpts.h"
 #include "harness/store/store.h"
+#include "harness/verdict/reader.h"
 #include "nemesis/nemesis.h"
 
 #define AROUND_NS (3 * NS_PER_S)
@@ -219,7 +220,7 @@ static void append_node(struct bytes *page, const struct section *section, size_
 
 void logs_append(struct bytes *page, const char *run, const json_t *result, const json_t *diagnosis,
                  const struct explanation_source *source) {
-  if (!source->timeline || strcmp(document_string(result, "verdict", ""), "invalid") != 0)
+  if (!source->timeline || result_verdict(result) != RUN_INVALID)
     return;
   struct section section = {.run = run,
                             .timeline = source->timeline,

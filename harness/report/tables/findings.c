@@ -1,6 +1,7 @@
 #include "harness/report/tables/findings.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "harness/check/explanation.h"
 #include "harness/document.h"
@@ -10,16 +11,11 @@
 
 #define CRASHES_SHOWN_MAX 50
 
-char *findings_headline(const json_t *result) {
-  const char *sentence = document_string(result, "sentence", NULL),
-             *anomaly = document_string(result, "anomaly", "");
-  if (!sentence)
-    return NULL;
-  struct bytes headline = {0};
-  if (!strcasestr(sentence, anomaly) && !strcasestr(sentence, "lost"))
-    bytes_append_format(&headline, "Anomaly: %s. ", anomaly);
-  bytes_append(&headline, sentence, strlen(sentence) + 1);
-  return (char *)headline.data;
+void findings_append_remarks(struct bytes *page, const json_t *result) {
+  char *lines = result_remarks(result, IS_HELD, "");
+  if (lines[0] != '\0')
+    html_element(page, "p", "id=\"findings\"", lines);
+  free(lines);
 }
 
 /* Only results of systems other than the reference master have the member "system". */
@@ -32,7 +28,7 @@ bool findings_leader_is_known(const json_t *result) {
 
 const char *findings_availability(const json_t *result) {
   const json_t *period = json_object_get(result, "calm");
-  const char *verdict = document_string(period, "verdict", NULL);
+  const char *verdict = result_verdict_name(period, NULL);
   if (verdict && strcmp(verdict, "kept") == 0)
     return "within bounds";
   if (!verdict || strcmp(verdict, "broken") != 0)

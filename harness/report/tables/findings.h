@@ -7,9 +7,8 @@
 
 #include "base/base.h"
 
-/* Returns the run's sentence, preceded by the anomaly unless the sentence names it. Returns NULL if there is
- * no sentence. The caller frees the text. */
-char *findings_headline(const json_t *result);
+/* Appends the findings that the sentence does not state in full. */
+void findings_append_remarks(struct bytes *page, const json_t *result);
 
 /* Returns true if the system reports its leader, so that the number of elections is known. */
 bool findings_leader_is_known(const json_t *result);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "harness/search/findings.h"
+#include "nemesis/nemesis.h"
 
 static bool covers(const struct finding *one, const struct finding *other) {
   return strcmp(one->key.class.text, other->key.class.text) == 0 && (one->key.kinds & ~other->key.kinds) == 0;

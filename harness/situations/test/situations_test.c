@@ -5,6 +5,7 @@
 #include "harness/features/features.h"
 #include "harness/situations/situations.h"
 #include "harness/situations/test/objects.h"
+#include "harness/verdict/test/printed.h"
 #include "workloads/test/file_system.h"
 
 #define CLIENTS 8
@@ -190,8 +191,8 @@ static json_t *run(struct scenario scenario) {
 /* Expects the verdict, and that the situation `missed`, or none if it is NULL, was missed. */
 static void expect(struct scenario scenario, const char *verdict, const char *missed) {
   json_t *result = run(scenario);
-  const char *sentence = document_string(result, "sentence", ""),
-             *found = document_string(result, "verdict", ""), *list = strstr(sentence, "Not exercised:");
+  const char *sentence = printed(result), *found = document_string(result, "verdict", ""),
+             *list = strstr(sentence, "Not exercised:");
   const bool is_said = missed ? strcmp(found, "vacuous") == 0 || (list && strstr(list, missed)) : !list;
   const json_t *row = situations_find(json_object_get(result, "situations"), missed ?: "operations");
   cr_expect(is_said && (!verdict || strcmp(found, verdict) == 0) && row &&

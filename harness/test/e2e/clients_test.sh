@@ -35,16 +35,16 @@ expect_no_warning() { ! grep -q warning errors || fail "unexpected warning: $(ca
 # If each key has only one client, only the final read compares the nodes.
 check 1 'Not linearizable' --clients 1
 check 1 'Not linearizable' --clients 2
-expect_warning 'all 3 nodes.*can miss differences.*Use --clients 3 or more'
+expect_warning 'all 3 nodes.*can miss differences.*use --clients 3 or more'
 check 1 'Not linearizable' --clients 3 --client-processes 2
-expect_warning 'Use --clients 6 or more, or leave out --client-processes'
+expect_warning 'use --clients 6 or more, or leave out --client-processes'
 check 1 'Not linearizable' --clients 4
 expect_no_warning
 
 export REPLICATED=yes
-check 2 'Vacuous: each key had only one client.*Use --clients 3 or more\.' --clients 1
+check 2 'Vacuous: each key had only one client.*use --clients 3 or more\.' --clients 1
 expect_warning 'cannot be valid'
-check 2 'Vacuous: .*Use --clients 9 or more, or leave out --client-processes' --clients 3 --client-processes 3
+check 2 'Vacuous: .*use --clients 9 or more, or leave out --client-processes' --clients 3 --client-processes 3
 expect_warning 'cannot be valid'
 check 0 'Linearizable' --clients 2
 check 0 'Linearizable' --clients 1 --nodes 1

@@ -35,7 +35,7 @@ expect 1 'Not ordered-sequential' "$assay" run "${briefly[@]}"
 sed -i 's/cas-register/register/' lagging/system
 expect 0 'Consistent in writes alone' "$assay" run "${briefly[@]}" --consistency writes
 for level in stale:400ms writes ordered-sequential sequential; do
-  expect 1 'acknowledged items: [1-9][0-9]* lost' env SESSIONS=yes LOSES=yes "$assay" run "${briefly[@]}" --operations-per-set 20 --consistency $level
+  expect 1 'final read lacks [1-9][0-9 ]* of' env SESSIONS=yes LOSES=yes "$assay" run "${briefly[@]}" --operations-per-set 20 --consistency $level
 done
 
 expect 64 "unknown level 'causal'" "$assay" run "${briefly[@]}" --consistency causal

@@ -28,6 +28,12 @@ results = {
     "silent": {"longest_gap_ms": 9000},
     "unread": {"final_read": {"items": 5, "unread": 5}},
     "exits": {"crashes": {"nodes": [{"fault": "pause-one"}]}},
+    "segfault": {"verdict": "invalid", "violation": "crash", "crashes": {"nodes": [{"node": "n1", "reason": "signal 11"}]}},
+    "down": {"not_recovered": [{"node": "n1", "state": "crashing"}]},
+    "undecided": {"history_verdict": "unknown"},
+    "duplicate": {"findings": [{"check": "log", "status": "violated", "class": "log error: ALARM late"},
+                               {"check": "ids", "status": "violated", "class": "duplicate id"}]},
+    "locks": {"findings": [{"check": "history", "status": "held"}, {"status": "caveat", "class": "locks", "text": "Unchecked."}]},
     "failed": {"verdict": None, "ok": 0},
     "refused": {"verdict": "vacuous", "ok": 0, "faults": {}, "faults_unavailable": {"partition-one": "no namespaces"}}}
 for pattern, name in (bug.split(":") for bug in os.environ["BUGS"].split()):
@@ -70,6 +76,9 @@ given "$bugs" 0 'recurred: 3 of 3. Known findings may hide others under: kill, p
 given '' 0 '^Known finding, in 0 runs: lost data .kill' --seeds 1
 given 'stop-one:lost' 1 '^New finding.*lost data .stop'
 given '.:vacuous .:alarm' 2 'more than a fifth' --seeds 1..2
+given '.:undecided .:alarm' 2 '^Undecided in 2 runs' --seeds 1..2
+given '.:alarm .:duplicate' 1 '^New finding.*duplicate id' --seeds 1
+given 'nodes_5:alarm nodes_5:dead' 0 'Not tested with another cluster size'
 for mistake in 'del(.faults)' '.faults = ["kil"]' '.faults = "kill"' '.class = "loss"' '.finding = 2' '.fault = []'; do
   jq -n "{finding: 1, class: \"lost data\", faults: []} | $mistake" >'my db/known/mine.json'
   given '' 64 'known/mine.json'
@@ -86,12 +95,17 @@ given 'seed_[23]_:vacuous' 2 'most runs of the episode outage' --seeds 1..10
 given '.:failed' 3 'in 1 run: 1 failed'
 given 'seed_[2-9]:failed' 3 'five runs in a row'
 given 'nodes_5:dead' 0 'Not tested with another cluster size'
+given 'nodes_5:segfault nodes_5:dead nodes_5:down' 1 '^New finding.*crash: signal 11'
+findings 'new crash: signal 11 '
+given 'nodes_5:vacuous nodes_5:segfault' 1 '^New finding.*crash: signal 11'
+given '.:locks' 0 '^Caveat in 2 runs, such as seed 1: Unchecked\.$' --seeds 1..2
+expect 0 'Caveats: locks' jq .sentence $summary
 many=(--nemesis pause-one --seeds 1..20)
 given 'clients_48:dead' 0 'Not tested with many clients' "${many[@]}"
 given 'clients_48:dead clients_48:silent' 1 'New finding.*no recovery' "${many[@]}"
 given 'clients_48:vacuous clients_48:unread' 2 'stopped serving.*could not be read' "${many[@]}"
 given 'seed_1_:vacuous' 2 'in 2 runs' --for 1s
-given '.:exits' 0 'crashed under faults in 1 of' --seeds 1
+given '.:exits' 0 '^Caveat in 1 run.*A node crashed once' --seeds 1
 given 'nodes_5:lost' 1 'again .*--nodes 5'
 given 'partition:refused' 0 '2 valid.*Cannot be injected: partition' --seeds 1..2
 given 'partition:refused' 2 'no fault of --nemesis partition-one' --seeds 1 --nemesis partition-one,kill-all

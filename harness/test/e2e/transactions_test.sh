@@ -28,7 +28,7 @@ expect 1 'write skew' "$assay" check all.edn
 expect 1 'Not strictly serializable: write skew \(G2-item\)' env PROVIDES=snapshot-isolation "$assay" run "${briefly[@]}"
 expect 0 '<div id="cycle"><svg' cat "$run/report.html"
 # A stale read is serializable, so only the final read can show this.
-expect 1 'acknowledged items: [1-9][0-9]* lost' env LOSES=yes "$assay" run "${briefly[@]}" --consistency serializable --settle 1ms
+expect 1 'final read lacks [1-9][0-9 ]* of' env LOSES=yes "$assay" run "${briefly[@]}" --consistency serializable --settle 1ms
 expect 64 'not defined for transactions' "$assay" run "${briefly[@]}" --consistency writes
 expect 64 'several meanings' "$assay" run "${briefly[@]}" --consistency repeatable-read
 expect 0 'right.*\[1, 2\]' "$assay" system try ./lists

@@ -8,6 +8,7 @@
 #include "harness/run/analysis.h"
 #include "harness/store/store.h"
 #include "harness/test/scratch.h"
+#include "harness/verdict/test/printed.h"
 
 TestSuite(causes, SCRATCH);
 
@@ -90,11 +91,10 @@ static const char *headline(void) {
                                     .cluster = {.system = &system, .nodes = 3}};
   scratch_write("parts/client-0.jsonl", (const char *)lines.data);
   scratch_write("events.jsonl", (const char *)events.data);
-  result = analyse_run(&(struct recorded_run){&settings, scratch, "assay run",
+  result = analyse_run(&(struct run_evidence){&settings, scratch, "assay run",
                                               &(struct runner_outcome){.ending = RUNNER_FINISHED}});
-  cr_assert_str_eq(document_string(result, "verdict", ""), "invalid", "%s",
-                   document_string(result, "sentence", ""));
-  return document_string(result, "sentence", "");
+  cr_assert_str_eq(document_string(result, "verdict", ""), "invalid", "%s", printed(result));
+  return printed(result);
 }
 
 static const char *diagnosis(void) {
@@ -128,7 +128,7 @@ Test(causes, two_nodes_that_claim_the_role_and_serve_are_a_split_brain) {
   load(3000, 4200, "yyy");
   stale_read(4300, 1, 2);
   const char *text = headline();
-  begins(text, "Split brain: n1 and n2 both served as primary. Not linearizable: stale read.");
+  begins(text, "Split brain: n1 and n2 both served as primary · Not linearizable: stale read among");
   lacks(text, "Writes are");
   has(diagnosis(), "The last fault was partition-primary n1, from 2.000 s to 4.000 s");
   char *json = scratch_read("result.json"), *page = scratch_read("report.html");
@@ -146,14 +146,14 @@ Test(causes, a_deposed_leader_that_serves_nothing_is_no_split_brain) {
   load(3000, 4200, "nyy");
   stale_read(4300, 2, 3);
   load(5800, 7000, "yyy");
-  begins(headline(), "Not linearizable: stale read.");
+  begins(headline(), "Not linearizable: stale read among");
 }
 
 Test(causes, a_split_brain_long_before_the_violation_is_not_its_cause) {
   two_claims();
   load(3000, 12000, "yyy");
   stale_read(12000, 2, 1);
-  begins(headline(), "Not linearizable: stale read.");
+  begins(headline(), "Not linearizable: stale read among");
 }
 
 Test(causes, a_deposed_leader_that_reads_like_any_follower_is_no_split_brain) {
@@ -161,7 +161,7 @@ Test(causes, a_deposed_leader_that_reads_like_any_follower_is_no_split_brain) {
   load(3000, 4200, "nyy");
   stale_read(4300, 2, 1);
   load(4400, 5000, "nyy");
-  begins(headline(), "Not linearizable: stale read.");
+  begins(headline(), "Not linearizable: stale read among");
 }
 
 Test(causes, a_lagging_follower_does_not_hide_a_split_brain) {
@@ -238,13 +238,13 @@ static const char *with_missing_write(int ms, int holders) {
 
 Test(causes, a_loss_leads_the_headline_and_no_level_holds) {
   const char *text = with_missing_write(1500, 0);
-  begins(text, "Lost data. Of 2 acknowledged items: 1 lost");
+  begins(text, "Lost data · Not linearizable: lost write");
   has(diagnosis(), "write 7");
   lacks(text, "stale");
   lacks(text, "Writes are");
   cr_expect(json_is_null(json_object_get(json_object_get(result, "weaker"), "stale_ns")));
   char *page = scratch_read("report.html"), *path = scratch_path(STORE_HISTORY);
-  has(page, ">Lost data. Of 2");
+  has(page, "The final read lacks 1 of 2");
   struct checked again;
   struct check_flags flags = check_flags_default();
   cr_assert_eq(checked_open("", "", path, &flags, &again, NULL), 0);
@@ -267,25 +267,25 @@ Test(causes, the_example_of_a_loss_is_not_a_write_that_may_still_arrive) {
   write_at(FINAL_MS - 10, 1, 1, 8);
   read_at(FINAL_MS, 2, 1, 1);
   read_at(FINAL_MS + 10, 2, 2, 0);
-  begins(headline(), "Lost data.");
+  begins(headline(), "Lost data · ");
   has(diagnosis(), "write 7");
 }
 
 Test(causes, a_long_lag_is_not_a_certain_loss) {
-  begins(with_missing_write(FINAL_MS - 8000, 0), "Lost or delayed data.");
+  begins(with_missing_write(FINAL_MS - 8000, 0), "Lost or delayed data · ");
   cr_expect(json_is_null(json_object_get(json_object_get(result, "weaker"), "writes")));
 }
 
 Test(causes, data_that_one_node_still_has_may_only_be_delayed) {
   const char *text = with_missing_write(1500, 1);
-  begins(text, "Lost or delayed data.");
+  begins(text, "Lost or delayed data · ");
   has(text, "--settle");
   lacks(text, "Writes are");
 }
 
 Test(causes, a_lagging_store_that_misses_its_last_write_has_lost_nothing) {
   const char *text = with_missing_write(FINAL_MS - 100, 0);
-  begins(text, "Not linearizable: stale read.");
+  begins(text, "Not linearizable: stale read among");
   has(text, "Writes are linearizable");
   lacks(text, "lost");
 }

@@ -4,6 +4,7 @@
 #include "harness/document.h"
 #include "harness/test/scratch.h"
 #include "harness/verdict/crashes.h"
+#include "harness/verdict/internal.h"
 #include "harness/verdict/strength.h"
 
 #define MS(n) ((int64_t)(n)*NS_PER_MS)
@@ -30,6 +31,32 @@ static struct timeline one_kill(void) {
   static struct timeline_fault kill = {
       .name = "kill-one", .family = "kill", .targets = "n2", .installed_ns = MS(5000), .healed_ns = MS(7000)};
   return (struct timeline){.faults = &kill, .fault_count = 1, .node_count = 3, .load_began_ns = MS(1000)};
+}
+
+static int count_violations(json_t *crashes, enum crash_policy policy) {
+  struct judgement judgement = {.check = CHECK_CRASH};
+  json_t *result = json_pack("{s:O}", "crashes", crashes);
+  int count = 0;
+  judge_crashes(&(struct run_evidence){&(struct settings){.crashes = policy}, .result = result}, &judgement);
+  FOR_EACH_ENTRY (entry, &judgement)
+    count += entry->status == IS_VIOLATED;
+  judgement_free(&judgement);
+  json_decref(result);
+  return count;
+}
+
+Test(crashes, a_crash_loop_hides_no_later_class) {
+  const struct settings settings = {.cluster.system = system_own()};
+  struct timeline timeline = {.load_began_ns = 1, .notices = json_array()};
+  for (int i = 0; i < 300; i++)
+    json_array_append_new(timeline.notices,
+                          json_pack("{s:b, s:s, s:s, s:i}", "crash", true, "node", "n1", "reason",
+                                    i == 250 ? "signal 11" : "exit 1", "time_ns", 2 + i));
+  json_t *crashes = crashes_find(&settings, &timeline, NULL);
+  cr_expect_eq(json_array_size(json_object_get(crashes, "nodes")), 101);
+  cr_expect_eq(count_violations(crashes, CRASHES_WITHOUT_FAULT), 2);
+  json_decref(crashes);
+  json_decref(timeline.notices);
 }
 
 Test(evidence, a_fault_explains_a_crash_loop_until_recovery_is_confirmed) {
@@ -72,10 +99,9 @@ Test(evidence, a_crash_fails_the_run_unless_a_fault_explains_it) {
     json_t *crashes = crashes_find(&settings, &timeline, history);
     cr_expect_eq(document_integer(crashes, "count", 0), 1);
     cr_expect_eq(document_integer(crashes, "without_fault", -1), cases[i].fails, "case %zu", i);
-    cr_expect_eq(crashes_first_failing(crashes, CRASHES_WITHOUT_FAULT) != NULL, cases[i].fails, "case %zu",
-                 i);
-    cr_expect_not_null(crashes_first_failing(crashes, CRASHES_FAIL));
-    cr_expect_null(crashes_first_failing(crashes, CRASHES_IGNORE));
+    cr_expect_eq(count_violations(crashes, CRASHES_WITHOUT_FAULT), cases[i].fails, "case %zu", i);
+    cr_expect_eq(count_violations(crashes, CRASHES_FAIL), 1);
+    cr_expect_eq(count_violations(crashes, CRASHES_IGNORE), 0);
     json_decref(crashes);
     json_decref(timeline.notices);
   }

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "harness/document.h"
+#include "harness/verdict/test/printed.h"
 #include "harness/verdict/verdict.h"
 
 /* A run in which everything went well. Each test changes one thing. */
@@ -56,7 +57,7 @@ static struct fixture *fixture_new(void) {
 static void expect(struct fixture *fixture, const char *verdict, int exit_code, const char *part) {
   json_t *result = verdict_result(&fixture->evidence);
   const char *found = document_string(result, "verdict", "none");
-  const char *sentence = document_string(result, "sentence", "");
+  const char *sentence = printed(result);
   cr_expect_str_eq(found, verdict, "%s: %s", found, sentence);
   cr_expect_eq(verdict_result_exit_code(result), exit_code);
   cr_expect_not_null(strstr(sentence, part), "%s", sentence);
@@ -157,7 +158,7 @@ Test(verdict, an_interruption_is_mentioned_with_any_verdict) {
   fixture->timeline.interrupted_ns = 9 * NS_PER_S;
   fixture->settings.time_ns = 8 * NS_PER_S;
   expect(fixture, "unknown", EXIT_UNKNOWN, "after the 8.00 s load phase");
-  json_t *result = verdict_interrupted("/run", "assay run", 3);
+  json_t *result = verdict_failure("/run", "assay run", 3, NULL);
   cr_expect_eq(verdict_result_exit_code(result), EXIT_UNKNOWN);
   cr_expect(document_boolean(result, "interrupted", false));
   json_decref(result);
@@ -198,7 +199,8 @@ Test(verdict, every_scripted_fault_is_required) {
   cr_assert_eq(json_array_size(unmet), 1);
   cr_expect_eq(document_integer(json_array_get(unmet, 0), "entry", 0), 2);
   json_decref(result);
-  expect(fixture, "vacuous", EXIT_UNKNOWN, "took effect: kill-one (no target). The 900 checked operations");
+  expect(fixture, "vacuous", EXIT_UNKNOWN,
+         "took effect: kill-one (no target).\nHeld: The 900 checked operations");
   fixture = fixture_new();
   fixture->settings.schedule = "scripted.json";
   fixture->faults[0].schedule_entry = 1;
@@ -216,11 +218,15 @@ Test(verdict, every_scripted_fault_is_required) {
 Test(verdict, a_random_fault_is_required_if_it_was_named_and_is_unavailable) {
   struct fixture *fixture = fixture_new();
   skip_fault(&fixture->faults[0], "no packet filter");
-  expect(fixture, "valid", EXIT_VALID, "with 1 kill. Not exercised: fault:partition (no partition occurred");
+  expect(
+      fixture, "valid", EXIT_VALID,
+      "with 1 kill; not exercised: fault:partition.\nNot exercised: fault:partition (no partition occurred");
   fixture = fixture_new();
   skip_fault(&fixture->faults[0], "no packet filter");
   fixture->faults[0].lacking = true;
-  expect(fixture, "valid", EXIT_VALID, "with 1 kill. Not exercised: fault:partition (no partition occurred");
+  expect(
+      fixture, "valid", EXIT_VALID,
+      "with 1 kill; not exercised: fault:partition.\nNot exercised: fault:partition (no partition occurred");
   fixture = fixture_new();
   skip_fault(&fixture->faults[0], "no packet filter");
   fixture->faults[0].lacking = true;
@@ -231,7 +237,7 @@ Test(verdict, a_random_fault_is_required_if_it_was_named_and_is_unavailable) {
   fixture->faults[0].lacking = true;
   fixture->settings.nemesis_given = true;
   fixture->settings.nemesis = "standard";
-  expect(fixture, "valid", EXIT_VALID, "no packet filter), fault:pause (no pause occurred");
+  expect(fixture, "valid", EXIT_VALID, "no packet filter).\nNot exercised: fault:pause (no pause occurred");
 }
 
 Test(verdict, diverged_replicas_and_a_dead_cluster_are_findings) {
@@ -243,7 +249,7 @@ Test(verdict, diverged_replicas_and_a_dead_cluster_are_findings) {
   fixture->timeline.replica_nodes =
       json_pack("[{s:s, s:s}, {s:s, s:s}, {s:s}, {s:s, s:s}]", "node", "n1", "hash", "a", "node", "n2",
                 "hash", "b", "node", "n3", "node", "n4", "hash", "b");
-  expect(fixture, "invalid", EXIT_INVALID, "diverged: n1, n3 differs from n2, n4. ");
+  expect(fixture, "invalid", EXIT_INVALID, "diverged: n1, n3 differs from n2, n4, although");
   fixture = fixture_new();
   snprintf(fixture->timeline.members, sizeof fixture->timeline.members, "n1 reports one list, n2 another");
   expect(fixture, "invalid", EXIT_INVALID, "disagree on the membership: n1 reports one list");
@@ -337,12 +343,12 @@ Test(verdict, a_failure_before_the_analysis_still_gives_a_complete_result) {
 Test(verdict, an_exceeded_availability_bound_counts_only_if_required) {
   for (int required = 0; required < 2; required++) {
     struct fixture *fixture = fixture_new();
-    json_t *availability =
-        json_pack("{s:b, s:[{s:s}]}", "required", required, "broken", "sentence", "it waited");
+    json_t *availability = json_pack("{s:s, s:b, s:[{s:s}]}", "verdict", "broken", "required", required,
+                                     "broken", "sentence", "it waited");
     fixture->evidence.availability = availability;
     if (required)
       expect(fixture, "invalid", EXIT_INVALID,
-             "An availability bound was exceeded: it waited. The 900 checked operations");
+             "An availability bound was exceeded: it waited.\nHeld: The 900 checked operations");
     else
       expect(fixture, "valid", EXIT_VALID, "Linearizable");
     json_decref(availability);
@@ -396,7 +402,7 @@ static struct fixture *fixture_with_election(const char *next, int elected_s, co
 Test(verdict, a_pass_says_which_faults_caused_no_failover) {
   static const char none[] =
       "Not exercised: failover (2 faults stopped or isolated the leader for up to 2.00 s, but caused no "
-      "failover; try --fault-duration 9s and a longer --time), fault-write (no write succeeded";
+      "failover; try --fault-duration 9s and a longer --time).\nNot exercised: fault-write (no write succeeded";
   expect(fixture_with_election("n1", 6, NULL), "valid", EXIT_VALID, none);
   expect(fixture_with_election("n2", 20, NULL), "valid", EXIT_VALID, none);
   expect(fixture_with_election("n2", 6, "failover"), "valid", EXIT_VALID,
@@ -422,4 +428,67 @@ Test(verdict, a_pass_says_that_locks_may_have_been_forgotten) {
   fixture->settings.cluster.system = &locks;
   fixture->statistics.info = 1;
   expect(fixture, "valid", EXIT_VALID, "Not checked: whether a client keeps its locks");
+}
+
+static void plant(struct fixture *fixture, enum check check) {
+  struct run_evidence *evidence = &fixture->evidence;
+  if (check == CHECK_HISTORY)
+    fixture->check.verdict = VERDICT_INVALID;
+  if (check == CHECK_FINAL_READ) {
+    fixture->timeline.final_read.began_ns = 1;
+    evidence->losses = json_pack("{s:i}", "unexpected", 1);
+  }
+  if (check == CHECK_REPLICAS)
+    fixture->timeline.replicas = REPLICAS_DIVERGED;
+  if (check == CHECK_DATA)
+    fixture->timeline.data.loss[0] = 'x';
+  if (check == CHECK_IDS)
+    fixture->timeline.duplicate_id[0] = 'x';
+  if (check == CHECK_MEMBERS)
+    fixture->timeline.members[0] = 'x';
+  if (check == CHECK_LIVENESS)
+    fixture->timeline.live = false;
+  if (check == CHECK_CRASH)
+    evidence->crashes = json_pack("{s:[{s:s}]}", "nodes", "reason", "signal 11");
+  if (check == CHECK_LOG)
+    evidence->log_errors = json_pack("[{s:[s]}]", "messages", "PANIC");
+  if (check == CHECK_CALM)
+    evidence->availability = json_pack("{s:s, s:b}", "verdict", "broken", "required", true);
+}
+
+Test(verdict, no_violation_hides_another) {
+  for (unsigned planted = 1 << CHECK_HISTORY; planted < 2 << CHECK_CALM; planted += 1 << CHECK_HISTORY) {
+    struct fixture *fixture = fixture_new();
+    for (enum check check = 0; check < CHECKS; check++)
+      if (planted >> check & 1)
+        plant(fixture, check);
+    json_t *result = verdict_result(&fixture->evidence);
+    for (enum check check = 0; check < CHECKS; check++)
+      cr_assert_eq(result_violates(result, check), planted >> check & 1, "%s: %s", check_names[check],
+                   printed(result));
+    cr_assert(document_is(result, "violation", check_names[__builtin_ctz(planted)]));
+    json_t *const made[] = {result, fixture->evidence.losses, fixture->evidence.crashes,
+                            fixture->evidence.log_errors, fixture->evidence.availability};
+    for (size_t i = 0; i < ARRAY_SIZE(made); i++)
+      json_decref(made[i]);
+    history_free(fixture->history);
+    free(fixture);
+  }
+}
+
+Test(verdict, a_violation_beside_a_failed_harness_is_undecided_but_shown) {
+  struct fixture *fixture = fixture_new();
+  plant(fixture, CHECK_LIVENESS);
+  fixture->evidence.error = "disk full";
+  expect(fixture, "none", EXIT_HARNESS, "Undecided: Not live");
+}
+
+Test(verdict, a_violation_after_scattered_sectors_says_how_to_rule_them_out) {
+  struct fixture *fixture = fixture_new();
+  json_t *event = json_pack("{s:{s:i}}", "numbers", "keeps", 2);
+  plant(fixture, CHECK_LIVENESS);
+  fixture->faults[1].event = event;
+  fixture->faults[1].writes_torn = 1;
+  expect(fixture, "invalid", EXIT_INVALID, "with `keeps` 1");
+  json_decref(event);
 }

@@ -15,7 +15,7 @@ run_with() { # DIR COMMAND FLAG…
 
 expect 0 '^Linearizable.* with 1 kill' run_with 'node:$PLAIN' 'sleep 0.5 && mount --bind "$SHARED" "$PLAIN"'
 [ -z "$(ls plain)" ] || fail "the run worked in the plain directory"
-expect 1 "Warning: without 'processes one'" run_with node:here 'rm -rf "$SHARED"/*/*; mkdir -p here && mount --bind "$SHARED" here'
+expect 1 "Caveat: without 'processes one'" run_with node:here 'rm -rf "$SHARED"/*/*; mkdir -p here && mount --bind "$SHARED" here'
 expect 3 'write builtin posix node:DIR' run_with '$PLAIN' 'mount -t tmpfs none "$PLAIN"'
 expect 64 'needs the provider netns' run_with node:here true --provider host
 expect_nothing_left "after the runs"

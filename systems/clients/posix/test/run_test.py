@@ -56,7 +56,7 @@ class Quick(Fixture):
     def test_a_local_file_system_is_valid(self):
         output = self.expect(0, *TWICE, *SHORT, "--no-compress", "--pcap")
         self.assertIn("the final read found no lost write", output)
-        self.assertRegex(output, r"\nLinearizable.* Warning: .* and other share one cache")
+        self.assertRegex(output, r"\nCaveat: .* and other share one cache")
         self.assertEqual(output.count("--pcap does not apply"), 1, output)
         self.assertNotIn("primary", output)
         subprocess.run([BIN + "/assay-verify", "history.jsonl", "certificate"], cwd=self.latest, check=True)
@@ -193,7 +193,7 @@ class Workloads(Fixture):
             ("omitted-entry", "posix", "listings", "a listing omitted"),
         ]:
             self.expect(1, *TWICE, *UNTIL_FOUND, "--workload", workload, *flags, DEFECT=defect)
-            self.assertIn(words, json.loads((self.latest / "result.json").read_text())["sentence"])
+            self.assertIn(words, json.loads((self.latest / "result.json").read_text())["findings"][0]["detail"])
             self.assertEqual([name for name, result in self.results().items() if result == "violated"], [row])
             self.finish(self.start("check", "store/latest/"), 1)
 
@@ -306,15 +306,15 @@ class NetworkMounts(Fixture):
 
     def test_a_search_repeats_the_warnings_of_its_runs(self):
         self.assertRegex(self.expect(0, *TWICE, *SHORT, FEW_FUNCTIONS, "--for=1s", "--workload=posix"),
-                         "No new finding in 1 run.* share one cache")
+                         "Caveat in 1 run.* share one cache")
 
     def test_a_pass_at_the_level_writes_counts_corrupt_reads(self):
         output = self.expect(0, *TWICE, *SHORT, FEW_FUNCTIONS, "--consistency=writes", "--settle=1ms", DEFECT="corrupt-once")
-        self.assertRegex(output, r"Warning: \d+ reads? returned corrupt contents")
+        self.assertRegex(output, r"Caveat: \d+ reads? returned corrupt contents")
 
     def test_a_pass_counts_the_retransmissions(self):
         output = self.expect(0, *TWICE, *SHORT, FEW_FUNCTIONS, "--rate=300", DEFECT="repeated")
-        self.assertRegex(output, r"Warning: \d+ changes returned an error but may have taken effect")
+        self.assertRegex(output, r"Caveat: \d+ changes returned an error but may have taken effect")
 
 
 if __name__ == "__main__":
