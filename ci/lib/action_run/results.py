@@ -13,7 +13,7 @@ from xml.etree import ElementTree
 
 from nightly_run.escape import printable
 from nightly_run.files import Record, read_document, replace_file, scan_records
-from nightly_run.records import run_warnings
+from nightly_run.records import run_account, run_warnings
 from nightly_run.stored import recover_result, stored_runs
 
 EMPTY_JUNIT = '<testsuites name="assay" failures="0" errors="0"><testsuite name="assay" failures="0" errors="0"/></testsuites>'
@@ -47,7 +47,7 @@ def run_row(result: Record) -> Row:
     if settings and settings.get("provider") == "host" and not settings.get("provider_reason"):
         result = result | {"faults_unavailable": {}}  # The user chose to do without them.
     verdict = result.get("verdict") or "failed"
-    return Row(str(result.get("seed")), verdict, result.get("sentence", ""), result.get("run", ""), run_warnings(result))
+    return Row(str(result.get("seed")), verdict, run_account(result), result.get("run", ""), run_warnings(result))
 
 
 def run_rows(assay: str, output: Path, store: Path) -> list[Row]:

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from nightly_run.escape import markdown, one_line
 from nightly_run.files import Record, read_document, scan_records
-from nightly_run.records import run_warnings
+from nightly_run.records import run_account, run_warnings
 
 from .results import Row
 
@@ -19,13 +19,14 @@ def search_rows(search: Record, output: Path) -> list[Row]:
     """Returns a row for the search, and one for each run that explains why it did not pass."""
     verdict = search["verdict"] or "failed"
     warnings = [warning for result in scan_records(output) for warning in run_warnings(result)]
-    rows = [Row("search", verdict, search["sentence"], warnings=warnings)]
+    caveats = [f"{caveat['status']} ({caveat['name']}): {caveat['text']}" for caveat in search.get("caveats", [])]
+    rows = [Row("search", verdict, "\n".join([search["sentence"], *caveats]), warnings=warnings)]
     for finding in search["findings"]:
         if not finding["known"]:
             rows.append(Row(str(finding["seed"]), "invalid", f"{finding['title']}: {finding['sentence']}", finding["run"]))
     for run in search["runs"]:
         if verdict not in ("valid", "invalid") and run["verdict"] not in ("valid", "invalid") and run["run"]:
-            rows.append(Row(str(run["seed"]), verdict, run["sentence"], run["run"]))
+            rows.append(Row(str(run["seed"]), verdict, run_account(run), run["run"]))
     return rows
 
 

@@ -63,11 +63,21 @@ def run_warnings(result: Record) -> list[str]:
     return warnings + [result[member] for member in ("disk_warning", "teardown_error") if result.get(member)]
 
 
+def run_account(result: Record) -> str:
+    """Returns the sentence of a run, and a line for each violation, doubt and caveat. A pass also lists its gaps."""
+    lines = [result.get("sentence") or ""]
+    for finding in result.get("findings", []):
+        is_minor = finding["status"] == "not exercised" and not finding.get("essential") and result.get("verdict") != "valid"
+        if finding["status"] != "held" and not is_minor:
+            lines.append(f"{finding['status']} ({finding['class']}): {finding['text']} {finding.get('detail', '')}".rstrip())
+    return "\n".join(lines)
+
+
 def run_record(result: Record) -> Record:
     warnings = run_warnings(result)
     return {
         "verdict": result.get("verdict") or "failed",
-        "sentence": result.get("error") or result.get("sentence"),
+        "sentence": result.get("error") or run_account(result),
         "operations": result.get("operations"),
         "faults": sum(fault.get("installed") or 0 for fault in fault_counts(result)),
         **{member: result.get(member) for member in ("run", "live", "replicas")},
