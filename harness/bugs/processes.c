@@ -1,18 +1,16 @@
 /* processes.c: measures how long it takes to find a defect on a real cluster, by repeating `assay run` with
  * new seeds. */
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/containers/words.h"
 #include "harness/bugs/bugs.h"
 #include "harness/document.h"
 #include "harness/replay/rerun.h"
 #include "harness/stops.h"
 #include "harness/verdict/reader.h"
-
-#define ARGUMENTS_MAX 32
 
 #define SHORT_SNAPSHOTS "--master-flag=--snapshot-threshold=400", "--master-flag=--snapshot-trailing=40"
 
@@ -94,56 +92,40 @@ static const struct recipe *recipe_of(const char *bug) {
 
 /* ---- One run of `assay run` ---- */
 
-struct arguments_list {
-  char *items[ARGUMENTS_MAX + 1];
-  size_t count;
-};
-
-static void add(struct arguments_list *list, const char *format, ...) __attribute__((format(printf, 2, 3)));
-static void add(struct arguments_list *list, const char *format, ...) {
-  va_list values;
-  va_start(values, format);
-  if (list->count < ARGUMENTS_MAX && vasprintf(&list->items[list->count], format, values) >= 0)
-    list->count++;
-  va_end(values);
-}
-
 /* Adds the journal flags if `bug` is a defect of the shared journal. */
-static void add_journal(struct arguments_list *list, const char *bug) {
+static void add_journal(struct words *list, const char *bug) {
   struct journal_flags journal = {0};
   struct error error;
   if (bugs_apply_defaults(bug, &journal, NULL, &error) != 0 || !journal.kind)
     return;
-  add(list, "--journal=%s", journal.kind);
-  add(list, "--fence=%s", journal.fence);
-  add(list, "--session-policy=%s", journal.policy);
+  words_add(list, "--journal=%s", journal.kind);
+  words_add(list, "--fence=%s", journal.fence);
+  words_add(list, "--session-policy=%s", journal.policy);
 }
 
-static struct arguments_list arguments_of(const struct bugs_settings *settings, const char *bug,
-                                          const struct recipe *recipe, int64_t seed) {
-  struct arguments_list list = {0};
-  add(&list, "assay");
-  add(&list, "run");
-  add(&list, "--json");
-  add(&list, "--bug=%s", bug);
-  add(&list, "--name=bug-%s", bug);
-  add(&list, "--seed=%" PRId64, seed);
-  add(&list, "--nemesis=%s", recipe->nemesis);
-  add(&list, "--time=%" PRId64 "ns", settings->time_ns);
-  add(&list, "--store=%s", settings->store);
+static struct words arguments_of(const struct bugs_settings *settings, const char *bug,
+                                 const struct recipe *recipe, int64_t seed) {
+  struct words list = {0};
+  words_add(&list, "assay");
+  words_add(&list, "run");
+  words_add(&list, "--json");
+  words_add(&list, "--bug=%s", bug);
+  words_add(&list, "--name=bug-%s", bug);
+  words_add(&list, "--seed=%" PRId64, seed);
+  words_add(&list, "--nemesis=%s", recipe->nemesis);
+  words_add(&list, "--time=%" PRId64 "ns", settings->time_ns);
+  words_add(&list, "--store=%s", settings->store);
   add_journal(&list, bug);
-  for (size_t i = 0; recipe->arguments[i]; i++)
-    add(&list, "%s", recipe->arguments[i]);
+  words_add_all(&list, recipe->arguments);
   return list;
 }
 
 /* Runs `assay run` once and returns its result, or NULL with an error. */
 static json_t *run_once(const struct bugs_settings *settings, const char *bug, const struct recipe *recipe,
                         int64_t seed, struct error *error) {
-  struct arguments_list list = arguments_of(settings, bug, recipe, seed);
+  struct words list = arguments_of(settings, bug, recipe, seed);
   json_t *result = rerun(list.items, error);
-  for (size_t i = 0; i < list.count; i++)
-    free(list.items[i]);
+  words_free(&list);
   return result;
 }
 

@@ -177,8 +177,7 @@ void etcd_client_files_add(struct etcd_client_files *clients, const char *path,
   clients->count++;
   if (name) {
     *name = '\0';
-    client = strrchr(folder, '/');
-    client = client ? client + 1 : folder;
+    client = basename(folder);
   }
   if (client && !clients->folder && strncmp(client, "client-", strlen("client-")) == 0) {
     glob_t found = {0};
@@ -234,7 +233,7 @@ void checked_give_up(struct checked *checked, const struct check_flags *flags, c
 
 /* Returns result.json if `path` is the history of a stored run, or NULL. */
 static json_t *read_run_result(const char *program, const char *path) {
-  const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
+  const char *name = basename(path);
   if (strcmp(name, STORE_HISTORY) != 0 && strcmp(name, STORE_HISTORY PACKED_SUFFIX) != 0)
     return NULL;
   char *result_path = checked_sibling_path(path, "result.json"),

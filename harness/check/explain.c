@@ -29,9 +29,8 @@ struct surroundings {
 /* Returns true if the history is in the directory of a shrunk simulator seed and is not that seed's original
  * history.jsonl. The stored events describe only the original. */
 static bool is_of_shrunk_plan(const char *history_path) {
-  const char *slash = strrchr(history_path, '/');
   char *shrunk = checked_sibling_path(history_path, "shrunk.json");
-  const bool is = file_exists(shrunk) && strcmp(slash ? slash + 1 : history_path, STORE_HISTORY) != 0;
+  const bool is = file_exists(shrunk) && strcmp(basename(history_path), STORE_HISTORY) != 0;
   free(shrunk);
   return is;
 }

@@ -363,10 +363,8 @@ static int compare_all(void *context, struct error *error) {
     if (!compare->json)
       print_design(compare, design);
   }
-  if (status == 0 && compare->json) {
-    json_dumpf(all, stdout, JSON_COMPACT);
-    printf("\n");
-  }
+  if (status == 0 && compare->json)
+    document_print(json_incref(all));
   json_decref(all);
   if (status == 0)
     status = keep(compare, began, expected, error);

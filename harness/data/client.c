@@ -35,13 +35,6 @@ struct data_client {
   bool load_ended, stopped;
 };
 
-static void print_event(json_t *event) {
-  json_dumpf(event, stdout, JSON_COMPACT);
-  json_decref(event);
-  putchar('\n');
-  fflush(stdout);
-}
-
 /* Waits for standard input for at most `timeout_ns`. */
 static void await_input(struct data_client *client, int64_t timeout_ns) {
   struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
@@ -61,7 +54,7 @@ static void forget_file(struct data_client *client, size_t index) {
 static void report_loss(struct data_client *client, const char *message) {
   log_error("%s", message);
   if (client->lost++ == 0)
-    print_event(json_pack("{s:s, s:o}", "event", "data-lost", "message", document_text(message)));
+    document_print(json_pack("{s:s, s:o}", "event", "data-lost", "message", document_text(message)));
 }
 
 /* ---- The load ---- */
@@ -85,7 +78,7 @@ static void write_file(struct data_client *client) {
   for (size_t i = 0; i < file->block_count; i++)
     client->unused_workers &= ~(UINT64_C(1) << file->blocks[i].worker);
   if (client->unused_workers == 0)
-    print_event(json_pack("{s:s}", "event", "data-ready"));
+    document_print(json_pack("{s:s}", "event", "data-ready"));
 }
 
 /* Reads a file, and sometimes deletes it if it is intact, so that workers remove blocks. A missing block is
@@ -140,9 +133,9 @@ static void read_all_files(struct data_client *client) {
     progress_ns = time_monotonic_ns();
   }
   if (!client->stopped)
-    print_event(json_pack("{s:s, s:I, s:I, s:I, s:o*}", "event", "data-read", "intact", client->intact,
-                          "lost", client->lost, "unread", (json_int_t)client->file_count, "error",
-                          client->file_count > 0 ? document_text(reading.message) : NULL));
+    document_print(json_pack("{s:s, s:I, s:I, s:I, s:o*}", "event", "data-read", "intact", client->intact,
+                             "lost", client->lost, "unread", (json_int_t)client->file_count, "error",
+                             client->file_count > 0 ? document_text(reading.message) : NULL));
 }
 
 /* ---- The command ---- */

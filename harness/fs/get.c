@@ -65,29 +65,15 @@ static struct reply locate(struct get_command *get) {
 
 /* ---- one block ---- */
 
-static bool write_all(struct get_command *get, const unsigned char *at, size_t size) {
-  while (size > 0) {
-    const ssize_t done = write(get->target, at, size);
-    if (done < 0 && errno == EINTR)
-      continue;
-    if (done < 0) {
-      get->cannot_write = true;
-      get->write_error = errno;
-      return false;
-    }
-    at += done;
-    size -= (size_t)done;
-  }
-  return true;
-}
-
 static bool on_chunk(void *context, const void *data, size_t size) {
   struct get_command *get = context;
-  const bool written = write_all(get, data, size);
   get->got += size;
-  if (!written)
-    get->stream = NULL; /* returning false ends the stream */
-  return written;
+  if (file_write_all(get->target, data, size) == 0)
+    return true;
+  get->cannot_write = true;
+  get->write_error = errno;
+  get->stream = NULL; /* returning false ends the stream */
+  return false;
 }
 
 static void on_ended(void *context, enum data_status status, const char *message) {

@@ -44,12 +44,10 @@ static void on_child(void *context, const struct reply *reply);
 
 static void stat_next(struct fs_listing *listing) {
   struct fs_listed *entry = &listing->entries[listing->requested++];
-  struct bytes path = {0};
-  bytes_append_format(&path, "%s/%s", listing->directory, entry->name);
-  bytes_append_u8(&path, 0);
-  const struct request request = {.args.kind = OPERATION_STAT, .args.path = text_of((const char *)path.data)};
+  char *path = path_join(listing->directory, entry->name);
+  const struct request request = {.args.kind = OPERATION_STAT, .args.path = text_of(path)};
   master_client_submit(listing->client, &request, on_child, entry);
-  bytes_free(&path);
+  free(path);
 }
 
 /* Stores the attributes of one entry. If the entry was removed or changed its kind after the listing, its

@@ -1,6 +1,7 @@
 #include "harness/junit/destination.h"
 
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
@@ -42,15 +43,11 @@ static const char *scan(const struct flag_set *set, int argc, char **argv, struc
 
 /* ---- The file ---- */
 
-static bool ends_with(const char *text, const char *end) {
-  return strlen(text) >= strlen(end) && strcmp(text + strlen(text) - strlen(end), end) == 0;
-}
-
 /* Returns true if the report must not replace `path`: its name does not end in .xml, and either its first
  * byte is not '<' or a compressed PATH.zst exists, which the new file would hide. This protects the first
  * history in a mistyped `assay check --junit *.jsonl`. */
 static bool holds_other_data(const char *path) {
-  if (ends_with(path, ".xml"))
+  if (fnmatch("*.xml", path, 0) == 0)
     return false;
   struct bytes packed = {0};
   bytes_append_format(&packed, "%s" PACKED_SUFFIX, path);
@@ -67,7 +64,7 @@ static bool holds_other_data(const char *path) {
 
 static int check_name(const char *path, struct error *error) {
   struct stat info;
-  if (path[0] == '\0' || path[0] == '-' || ends_with(path, "/") ||
+  if (path[0] == '\0' || path[0] == '-' || fnmatch("*/", path, 0) == 0 ||
       (stat(path, &info) == 0 && !S_ISREG(info.st_mode)))
     return error_set(error, ERR_BAD_INPUT, "--junit must name a regular file, not '%s'", path);
   if (holds_other_data(path))

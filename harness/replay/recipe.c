@@ -188,8 +188,7 @@ static void add_recorded_master(struct recipe *recipe) {
   const char *master = document_string(recipe->request->parameters, "master", "");
   if (recipe->settings.cluster.master || access(master, X_OK) != 0 || is_default_master(master))
     return;
-  const char *slash = strrchr(master, '/');
-  if (!recipe->trusted && !recipe->settings.bug && strcmp(slash ? slash + 1 : master, MASTER_NAME) == 0) {
+  if (!recipe->trusted && !recipe->settings.bug && strcmp(basename(master), MASTER_NAME) == 0) {
     fprintf(stderr, "%s: using the master of this installation; --trust uses the recorded one, %s\n",
             recipe->request->program, shell_word(master));
     return;

@@ -162,8 +162,7 @@ struct words replayed_words(const struct replayed *replayed, const char *schedul
                             bool json) {
   struct words words = {0};
   words_add_all(&words, (const char *const[]){"assay", "run", NULL});
-  for (size_t i = 0; i < replayed->flags.count; i++)
-    words_add(&words, "%s", replayed->flags.items[i]);
+  words_add_all(&words, (const char *const *)replayed->flags.items);
   if (schedule)
     words_add_flag(&words, "--schedule", "%s", schedule);
   else if (!replayed->keeps_faults)

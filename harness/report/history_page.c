@@ -84,7 +84,7 @@ static int64_t duration_of(const struct history *history) {
 
 static void append_head(struct bytes *page, const struct checked *checked) {
   const char *verdict = verdict_name(checked->result.verdict);
-  const char *slash = strrchr(checked->path, '/'), *name = slash ? slash + 1 : checked->path;
+  const char *name = basename(checked->path);
   const int64_t duration_ns = history_is_timed(checked->history) ? duration_of(checked->history) : 0;
   const size_t processes = count_processes(checked->history);
   char duration[COUNT_TEXT_SIZE];
@@ -119,9 +119,8 @@ static void append_reading(struct bytes *page, const struct history *history) {
 /* Reads the faults and elections from events.jsonl, which runs and the simulator write next to the
  * history. */
 static bool read_timeline(const char *history, struct timeline *timeline) {
-  const char *slash = strrchr(history, '/');
   char *events = checked_sibling_path(history, "events.jsonl");
-  const bool known = text_begins(text_of(slash ? slash + 1 : history), text_of("history.jsonl")) &&
+  const bool known = text_begins(text_of(basename(history)), text_of("history.jsonl")) &&
                      timeline_read(events, timeline, NULL) == 0;
   free(events);
   return known;

@@ -89,8 +89,7 @@ bool place_has(const struct place *directory, const char *relative) {
 }
 
 const char *place_name(const struct place *place) {
-  const char *slash = strrchr(place->path, '/');
-  return slash ? slash + 1 : place->path;
+  return basename(place->path);
 }
 
 char *place_on_disk(const struct place *place) {

@@ -79,8 +79,7 @@ static json_t *row_begin(const char *path, const struct stat *info) {
   struct tm utc = {0};
   char time[32];
   json_t *row = json_object();
-  const char *slash = strrchr(path, '/');
-  const int64_t named_s = store_time_of_name(slash ? slash + 1 : path);
+  const int64_t named_s = store_time_of_name(basename(path));
   const time_t time_s = named_s >= 0 ? (time_t)named_s : info->st_mtime;
   gmtime_r(&time_s, &utc);
   strftime(time, sizeof time, "%Y-%m-%dT%H:%M:%SZ", &utc);

@@ -132,8 +132,7 @@ static int answer_pack(struct site *site, const struct place *run, struct site_a
   char *slash = strrchr(name, '/');
   if (slash)
     *slash = '-';
-  slash = strrchr(name, '/');
-  attach(answer, slash ? slash + 1 : name);
+  attach(answer, basename(name));
   answer->type = "application/gzip";
   answer->download = download_pack(run, &site->stopping, error);
   return answer->download ? 0 : error->code;

@@ -291,8 +291,7 @@ json_t *sim_record_json(const struct sim_settings *settings, const struct seed_r
                            (double)record->at_ns / 1e9, "digest", digest, "simulated_seconds",
                            (double)record->simulated_ns / 1e9, "operations", (json_int_t)record->operations,
                            "command", as_utf8(sim_rerun_command(settings, record->seed, command)));
-  json_object_update(object, rest);
-  json_decref(rest);
+  json_object_update_new(object, rest);
   if (directory) {
     json_object_set_new(object, "trace", json_string(as_utf8(directory)));
     json_object_set_new(
@@ -301,10 +300,9 @@ json_t *sim_record_json(const struct sim_settings *settings, const struct seed_r
   }
   if (details) {
     json_object_set_new(object, "shrunk", json_boolean(details->shrunk));
-    json_object_set_new(object, "plan_faults", json_integer((json_int_t)details->faults));
-    json_object_set_new(object, "plan_operations", json_integer((json_int_t)details->operations));
-    json_object_set_new(object, "counterexample_operations",
-                        json_integer((json_int_t)details->counterexample));
+    document_set(object, "plan_faults", details->faults);
+    document_set(object, "plan_operations", details->operations);
+    document_set(object, "counterexample_operations", details->counterexample);
     json_object_set_new(object, "note", json_string(details->note));
   }
   return object;

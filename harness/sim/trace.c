@@ -24,15 +24,8 @@ static const int fatal_signals[] = {SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL};
 static struct trace_file *current;
 
 static bool write_out(struct trace_file *file) {
-  size_t done = 0;
-  while (done < file->used) {
-    const ssize_t written = write(file->handle, file->buffer + done, file->used - done);
-    if (written < 0 && errno == EINTR)
-      continue;
-    if (written <= 0)
-      return false;
-    done += (size_t)written;
-  }
+  if (file_write_all(file->handle, file->buffer, file->used) != 0)
+    return false;
   file->used = 0;
   return true;
 }

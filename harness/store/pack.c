@@ -2,6 +2,7 @@
  * The archive gets its final name only when it is complete. */
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
@@ -47,11 +48,6 @@ struct pack {
   bool streams;           /* True if the archive goes to standard output */
 };
 
-static bool ends_with(const char *text, const char *end) {
-  const size_t size = strlen(text), length = strlen(end);
-  return size > length && strcmp(text + size - length, end) == 0;
-}
-
 /* Names the archive TEST-TIME, using only characters that are safe in every file system and in tar's
  * --transform. */
 static void name_pack(struct pack *pack) {
@@ -74,9 +70,9 @@ static int name_output(struct pack *pack, struct error *error) {
   if (pack->streams && (pack->settings->json || isatty(STDOUT_FILENO)))
     return error_set(error, ERR_BAD_INPUT,
                      "--output - cannot write to a terminal or be combined with --json");
-  if (pack->streams || ends_with(pack->output, ".tar.gz") || ends_with(pack->output, ".tgz"))
+  if (pack->streams || fnmatch("?*.tar.gz", pack->output, 0) == 0 || fnmatch("?*.tgz", pack->output, 0) == 0)
     pack->compress = "--gzip";
-  else if (ends_with(pack->output, ".tar.zst"))
+  else if (fnmatch("?*.tar.zst", pack->output, 0) == 0)
     pack->compress = "--zstd";
   else
     return error_set(error, ERR_BAD_INPUT, "--output %s: the name must end with .tar.gz or .tar.zst", wanted);

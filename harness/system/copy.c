@@ -29,11 +29,6 @@ struct copy {
   int64_t small_bytes, large_bytes;
 };
 
-static const char *base_name(const char *path) {
-  const char *slash = strrchr(path, '/');
-  return slash ? slash + 1 : path;
-}
-
 static bool is_within(const char *path, const char *directory) {
   return directory && text_begins(text_of(path), text_of(directory)) && path[strlen(directory)] == '/';
 }
@@ -94,7 +89,7 @@ static bool has_all_words(const struct copy *copy, const char *name) {
 }
 
 static bool is_mentioned(const struct copy *copy, const char *path) {
-  const char *name = base_name(path), *dot = strrchr(name, '.');
+  const char *name = basename(path), *dot = strrchr(name, '.');
   for (const char *at = path; at < name; at = strchr(at, '/') + 1)
     if (has_mention(copy, "", at, strcspn(at, "/"), "/"))
       return true;
@@ -106,7 +101,7 @@ static bool is_mentioned(const struct copy *copy, const char *path) {
 /* ---- Entries ---- */
 
 static bool is_private(const struct copy *copy, const char *path, const struct stat *info) {
-  const char *name = base_name(path);
+  const char *name = basename(path);
   return privacy_of_entry(-1, "", name, info) != PRIVACY_PUBLIC || privacy_name_suggests_secret(name) ||
          (copy->is_readable && (info->st_mode & 0044) == 0);
 }
