@@ -40,9 +40,9 @@ static bool is_shipped_system(const char *name) {
   if (folder[0] == '.' || folder[0] == '\0' || strchr(folder, '/'))
     return false;
   char *systems = system_shipped_directory(), *parent = path_join(systems, is_example ? ".." : "."),
-       *directory = path_join(parent, name), *description = path_join(directory, "system");
-  const bool shipped = file_exists(description) && (!system_is_local(name) || file_is_same(name, directory));
-  free(description);
+       *directory = path_join(parent, name);
+  const bool shipped =
+      directory_holds(directory, "system") && (!system_is_local(name) || file_is_same(name, directory));
   free(directory);
   free(parent);
   free(systems);

@@ -1,6 +1,5 @@
 #include "harness/replay/replay.h"
 
-#include <dirent.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <math.h>
@@ -58,16 +57,12 @@ static int check_store(const char *store, const char *run, struct error *error) 
   if (store[0] == '/' || strchr(store, '/') || !realpath(".", here) || strncmp(here, run, size) != 0 ||
       (here[size] != '\0' && here[size] != '/'))
     return 0;
-  struct dirent **entries = NULL;
-  const int count = scandir(store, &entries, NULL, NULL);
+  struct words paths = {0};
+  directory_list(store, NULL, &paths);
   bool has_link = is_link(store);
-  for (int i = 0; i < count; i++) {
-    char *path = path_join(store, entries[i]->d_name);
-    has_link |= strcmp(entries[i]->d_name, "latest") != 0 && is_link(path);
-    free(path);
-    free(entries[i]);
-  }
-  free((void *)entries);
+  for (size_t i = 0; i < paths.count; i++)
+    has_link |= strcmp(basename(paths.items[i]), "latest") != 0 && is_link(paths.items[i]);
+  words_free(&paths);
   if (!has_link)
     return 0;
   return error_set(error, ERR_BAD_INPUT,

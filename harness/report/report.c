@@ -183,13 +183,10 @@ static void append_parameters(struct bytes *page, const struct material *materia
 /* Appends links to the other files of the run. */
 static void append_files(struct bytes *page, const struct material *material) {
   html_raw(page, "<h2>Files</h2>\n<table>\n");
-  for (size_t i = 1; i < ARRAY_SIZE(run_files); i++) { /* skip the report itself */
-    char *path = path_join(material->run, run_files[i].name);
-    if (file_exists(path))
+  for (size_t i = 1; i < ARRAY_SIZE(run_files); i++) /* skip the report itself */
+    if (directory_holds(material->run, run_files[i].name))
       html_format(page, "<tr><td><a href=\"%s\">%s</a></td><td class=\"text\">%s</td></tr>\n",
                   run_files[i].name, run_files[i].name, run_files[i].what);
-    free(path);
-  }
   html_raw(page, "</table>\n");
 }
 

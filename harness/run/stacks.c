@@ -13,6 +13,7 @@
 
 #include "harness/program.h"
 #include "harness/stops.h"
+#include "harness/store/store.h"
 
 #define TOTAL_TIMEOUT_NS (10 * NS_PER_S)
 #define PROC_ONLY_NS (500 * NS_PER_MS) /* How long nodes are still dumped from /proc after the deadline */
@@ -86,30 +87,19 @@ static void print_thread(FILE *out, const char *directory, const char *number) {
   print_kernel_stack(out, directory);
 }
 
-static int is_number(const struct dirent *entry) {
-  return isdigit((unsigned char)entry->d_name[0]);
-}
-
 static void print_threads(FILE *out, pid_t pid) {
   char path[64];
-  struct dirent **threads;
+  struct words threads = {0};
   snprintf(path, sizeof path, "/proc/%d/task", (int)pid);
-  const int count = scandir(path, &threads, is_number, versionsort);
-  if (count < 0) {
+  if (directory_list(path, versionsort, &threads) != 0) {
     fprintf(out, "  the process has exited: cannot read %s: %s\n", path, strerror(errno));
     return;
   }
-  for (int i = 0; i < count; i++) {
-    if (i < THREADS_MAX) {
-      char *directory = path_join(path, threads[i]->d_name);
-      print_thread(out, directory, threads[i]->d_name);
-      free(directory);
-    }
-    free(threads[i]);
-  }
-  free(threads);
-  if (count > THREADS_MAX)
-    fprintf(out, "  and %d more threads\n", count - THREADS_MAX);
+  for (size_t i = 0; i < threads.count && i < THREADS_MAX; i++)
+    print_thread(out, threads.items[i], basename(threads.items[i]));
+  if (threads.count > THREADS_MAX)
+    fprintf(out, "  and %zu more threads\n", threads.count - THREADS_MAX);
+  words_free(&threads);
 }
 
 /* ---- Call stacks ---- */
@@ -195,16 +185,17 @@ static const char *master_name(const struct stacks *stacks, const char *pid, cha
 }
 
 void stacks_write_masters(const struct stacks *stacks, const char *wanted) {
-  struct dirent **processes;
-  const int count = scandir("/proc", &processes, is_number, versionsort);
-  for (int i = 0; i < count; i++) {
+  struct words paths = {0};
+  directory_list("/proc", versionsort, &paths);
+  for (size_t i = 0; i < paths.count; i++) {
+    const char *pid = basename(paths.items[i]);
+    if (!isdigit((unsigned char)pid[0]))
+      continue;
     char where[PATH_MAX];
     const bool has_time = stops_count() == 0 && time_monotonic_ns() < stacks->deadline_ns + PROC_ONLY_NS;
-    const char *name = has_time ? master_name(stacks, processes[i]->d_name, where, sizeof where) : NULL;
+    const char *name = has_time ? master_name(stacks, pid, where, sizeof where) : NULL;
     if (name && (!wanted || strcmp(name, wanted) == 0))
-      stacks_write(stacks, name, (pid_t)atoi(processes[i]->d_name));
-    free(processes[i]);
+      stacks_write(stacks, name, (pid_t)atoi(pid));
   }
-  if (count >= 0)
-    free(processes);
+  words_free(&paths);
 }

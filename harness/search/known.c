@@ -6,6 +6,7 @@
 
 #include "harness/document.h"
 #include "harness/search/findings.h"
+#include "harness/store/store.h"
 
 json_t *known_document(const struct finding *violation) {
   return json_pack("{s:i, s:o, s:o, s:s, s:s}", "finding", 1, "class",
@@ -57,18 +58,13 @@ static int load_file(struct findings *findings, const char *path, struct error *
 }
 
 int known_load(struct findings *findings, const char *directory, struct error *error) {
-  struct dirent **entries = NULL;
-  const int count = scandir(directory, &entries, NULL, alphasort);
-  if (count < 0)
+  struct words paths = {0};
+  if (directory_list(directory, alphasort, &paths) != 0)
     return error_set_errno(error, ERR_BAD_INPUT, "cannot read the directory of known findings %s", directory);
   int status = 0;
-  for (int i = 0; i < count; i++) {
-    char *path = path_join(directory, entries[i]->d_name);
-    if (status == 0 && fnmatch("*.json", entries[i]->d_name, FNM_PERIOD | FNM_CASEFOLD) == 0)
-      status = load_file(findings, path, error);
-    free(path);
-    free(entries[i]);
-  }
-  free((void *)entries);
+  for (size_t i = 0; i < paths.count && status == 0; i++)
+    if (fnmatch("*.json", basename(paths.items[i]), FNM_PERIOD | FNM_CASEFOLD) == 0)
+      status = load_file(findings, paths.items[i], error);
+  words_free(&paths);
   return status;
 }

@@ -12,13 +12,6 @@
 #include "harness/store/recover.h"
 #include "harness/store/store.h"
 
-static bool holds(const char *directory, const char *name) {
-  char *path = path_join(directory, name);
-  const bool found = file_exists(path);
-  free(path);
-  return found;
-}
-
 static bool is_directory(const char *path) {
   struct stat info;
   return stat(path, &info) == 0 && S_ISDIR(info.st_mode);
@@ -27,18 +20,13 @@ static bool is_directory(const char *path) {
 /* ---- Runs ---- */
 
 char *store_newest_run(const char *test_directory) {
-  struct dirent **entries = NULL;
+  struct words paths = {0};
   char *newest = NULL;
-  const int count = scandir(test_directory, &entries, NULL, alphasort);
-  for (int i = count - 1; i >= 0; i--) {
-    char *run = path_join(test_directory, entries[i]->d_name);
-    if (!newest && entries[i]->d_name[0] != '.' && holds(run, "test.json"))
-      newest = run;
-    else
-      free(run);
-    free(entries[i]);
-  }
-  free(entries);
+  directory_list(test_directory, alphasort, &paths);
+  for (size_t i = paths.count; !newest && i-- > 0;)
+    if (basename(paths.items[i])[0] != '.' && directory_holds(paths.items[i], "test.json"))
+      newest = xstrdup(paths.items[i]);
+  words_free(&paths);
   return newest;
 }
 
@@ -48,7 +36,7 @@ static char *run_at(const char *place) {
   static const char latest[] = "/latest";
   char absolute[PATH_MAX];
   const size_t size = strlen(place), end = sizeof latest - 1;
-  if (realpath(place, absolute) && holds(absolute, "test.json"))
+  if (realpath(place, absolute) && directory_holds(absolute, "test.json"))
     return xstrdup(absolute);
   if (size <= end || strcmp(place + size - end, latest) != 0)
     return NULL;
@@ -136,14 +124,12 @@ int store_run_check_files(const char *directory, struct error *error) {
   for (char log[] = "nodes/n1/log", *digit = strchr(log, '1'); status == 0 && *digit <= '9'; ++*digit)
     status = check_file(directory, log, true, error);
   char *parts = path_join(directory, "parts");
-  struct dirent **entries = NULL;
-  const int count = status == 0 ? scandir(parts, &entries, NULL, NULL) : 0;
-  for (int i = 0; i < count; i++) {
-    if (status == 0)
-      status = check_file(parts, entries[i]->d_name, false, error);
-    free(entries[i]);
-  }
-  free(entries);
+  struct words paths = {0};
+  if (status == 0)
+    directory_list(parts, NULL, &paths);
+  for (size_t i = 0; i < paths.count && status == 0; i++)
+    status = check_file(parts, basename(paths.items[i]), false, error);
+  words_free(&paths);
   free(parts);
   return status;
 }
@@ -219,7 +205,7 @@ static int find_in_directory(const char *directory, char **path, struct error *e
   if (*path)
     return check_known_files(directory, "", error)
                ?: check_file(directory, strrchr(*path, '/') + 1, true, error);
-  if (!holds(directory, "test.json"))
+  if (!directory_holds(directory, "test.json"))
     return error_set(error, ERR_NOT_FOUND, "%s contains no history: neither history.jsonl nor history.edn",
                      directory);
   const int status = recover_run(directory, error);
@@ -234,8 +220,8 @@ static int find_history(const char *store, const char *argument, char **path, st
   if (*path)
     return check_siblings(argument, error);
   char *own = directory ? history_in(argument) : NULL,
-       *run =
-           own || (directory && holds(argument, "test.json")) ? xstrdup(argument) : find_run(store, argument);
+       *run = own || (directory && directory_holds(argument, "test.json")) ? xstrdup(argument)
+                                                                           : find_run(store, argument);
   free(own);
   if (!run && !directory)
     return no_run(store, argument, "cannot be opened: there is no such file, and no run of that name", error);

@@ -1,7 +1,7 @@
 #include "harness/store/parts.h"
 
-#include <dirent.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,22 +12,14 @@
 #include "harness/store/store.h"
 #include "histories/histories.h"
 
-static int is_part(const struct dirent *entry) {
-  const size_t size = strlen(entry->d_name);
-  return size > 6 && strcmp(entry->d_name + size - 6, ".jsonl") == 0;
-}
-
-/* Stores the paths of the parts, sorted by name, and returns their number. The caller frees each path. */
-static size_t find_parts(const char *parts, char *paths[CLIENT_PROCESSES_MAX + 1]) {
-  struct dirent **entries = NULL;
-  size_t found = 0;
-  const int count = scandir(parts, &entries, is_part, alphasort);
-  for (int i = 0; i < count; i++) {
-    if (found < CLIENT_PROCESSES_MAX + 1)
-      paths[found++] = path_join(parts, entries[i]->d_name);
-    free(entries[i]);
-  }
-  free(entries);
+/* Returns the paths of the parts, sorted by name. The caller frees them. */
+static struct words find_parts(const char *parts) {
+  struct words paths = {0}, found = {0};
+  directory_list(parts, alphasort, &paths);
+  for (size_t i = 0; i < paths.count && found.count < CLIENT_PROCESSES_MAX + 1; i++)
+    if (fnmatch("?*.jsonl", basename(paths.items[i]), 0) == 0)
+      words_add(&found, "%s", paths.items[i]);
+  words_free(&paths);
   return found;
 }
 
@@ -72,19 +64,18 @@ static int merge_into(char *const *paths, size_t count, const char *run, struct 
 }
 
 int parts_merge(const char *run, struct error *error) {
-  char *parts = path_join(run, "parts"), *paths[CLIENT_PROCESSES_MAX + 1];
-  const size_t count = find_parts(parts, paths);
+  char *parts = path_join(run, "parts");
+  struct words paths = find_parts(parts);
   struct error cause = {0};
-  int status = count == 0
+  int status = paths.count == 0
                    ? error_set(error, ERR_NOT_FOUND, "nothing was recorded: %s contains no history", parts)
-                   : merge_into(paths, count, run, &cause);
-  if (count > 0 && status != 0)
+                   : merge_into(paths.items, paths.count, run, &cause);
+  if (paths.count > 0 && status != 0)
     error_set(error, (enum error_code)status, "%.400s; the recorded parts are kept in %s", cause.message,
               parts);
   if (status == 0 && directory_remove(parts, &cause) != 0)
     log_warn("%s", cause.message);
-  for (size_t i = 0; i < count; i++)
-    free(paths[i]);
+  words_free(&paths);
   free(parts);
   return status;
 }

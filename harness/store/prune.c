@@ -1,7 +1,6 @@
 /* prune.c: `assay prune` removes old runs from a store. It removes only a run directory that `assay run`
  * created and named after its time, and that is not a symbolic link, has no file `pinned` and is not in
  * use. */
-#include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -77,13 +76,6 @@ static bool is_own_directory(const char *path) {
   return lstat(path, &info) == 0 && S_ISDIR(info.st_mode);
 }
 
-static bool is_pinned(const char *run) {
-  char *pin = path_join(run, "pinned");
-  const bool pinned = file_exists(pin);
-  free(pin);
-  return pinned;
-}
-
 /* Returns true if the run is one of `named`, the targets of symbolic links in the store. A run that a user
  * has linked to is kept. */
 static bool is_among(const char *run, const struct stat *named, size_t count) {
@@ -109,7 +101,7 @@ static bool should_remove(const struct prune *prune, const struct store_run *run
   const int64_t time_s = store_time_of_name(run->time);
   return time_s >= 0 && newer >= prune->keep &&
          (prune->older_than_ns < 0 || time(NULL) - time_s > prune->older_than_ns / NS_PER_S) &&
-         has_chosen_state(prune, run) && !run->is_link && !is_pinned(run->directory);
+         has_chosen_state(prune, run) && !run->is_link && !directory_holds(run->directory, "pinned");
 }
 
 /* Returns a flag for each run that is true if it is to be removed. The caller frees the array. */
@@ -130,47 +122,36 @@ static bool *choose_runs(const struct prune *prune, const struct store_run *runs
 
 /* ---- Removing runs ---- */
 
-static int is_plain_content(const struct dirent *entry) {
-  static const char *const last[] = {".", "..", "test.json", "result.json"};
-  for (size_t i = 0; i < ARRAY_SIZE(last); i++)
-    if (strcmp(entry->d_name, last[i]) == 0)
-      return 0;
-  return 1;
-}
-
 /* Removes a run. The files that mark it as a run go last, so that an interrupted removal can be resumed. */
 static int remove_run(const char *run, struct error *error) {
-  struct dirent **entries = NULL;
-  const int count = scandir(run, &entries, is_plain_content, NULL);
+  struct words paths = {0};
+  directory_list(run, NULL, &paths);
   int status = 0;
-  for (int i = 0; i < count; i++) {
-    char *path = path_join(run, entries[i]->d_name);
-    if (status == 0)
-      status = directory_remove(path, error);
-    free(path);
-    free(entries[i]);
+  for (size_t i = 0; i < paths.count && status == 0; i++) {
+    const char *name = basename(paths.items[i]);
+    if (strcmp(name, "test.json") != 0 && strcmp(name, "result.json") != 0)
+      status = directory_remove(paths.items[i], error);
   }
-  free(entries);
+  words_free(&paths);
   return status == 0 ? directory_remove(run, error) : status;
 }
 
 /* Removes the nodes' data directories, and adds their size to `bytes`. */
 static int remove_data(const struct prune *prune, const char *run, uint64_t *bytes, struct error *error) {
   char *nodes = path_join(run, "nodes");
-  struct dirent **entries = NULL;
-  const int count = is_own_directory(nodes) ? scandir(nodes, &entries, NULL, NULL) : 0;
+  struct words paths = {0};
+  if (is_own_directory(nodes))
+    directory_list(nodes, NULL, &paths);
   int status = 0;
-  for (int i = 0; i < count; i++) {
-    char *node = path_join(nodes, entries[i]->d_name), *data = path_join(node, "data");
-    if (status == 0 && entries[i]->d_name[0] != '.' && is_own_directory(node)) {
-      *bytes += directory_size(data);
-      status = prune->dry_run ? 0 : directory_remove(data, error);
-    }
+  for (size_t i = 0; i < paths.count && status == 0; i++) {
+    if (basename(paths.items[i])[0] == '.' || !is_own_directory(paths.items[i]))
+      continue;
+    char *data = path_join(paths.items[i], "data");
+    *bytes += directory_size(data);
+    status = prune->dry_run ? 0 : directory_remove(data, error);
     free(data);
-    free(node);
-    free(entries[i]);
   }
-  free(entries);
+  words_free(&paths);
   free(nodes);
   return status;
 }

@@ -93,16 +93,6 @@ int store_run_new(const char *store, const char *test, char **run, struct error 
   return status;
 }
 
-static int not_hidden(const struct dirent *entry) {
-  return entry->d_name[0] != '.';
-}
-
-static void free_names(struct dirent **names, int count) {
-  for (int i = 0; i < count; i++)
-    free(names[i]);
-  free(names);
-}
-
 struct run_list {
   struct store_run *runs;
   size_t count, capacity;
@@ -130,25 +120,23 @@ static bool may_hold(const char *directory, const char *name) {
   return !absent;
 }
 
-static void add_run(struct run_list *list, const char *test, const char *time, char *directory) {
+static void add_run(struct run_list *list, const char *test, const char *directory) {
   static const char *const of_test[] = {"seed", NULL}, *const of_result[] = {"verdict", "interrupted",
                                                                              "operations", "seconds", NULL};
   const char *const *mark = store_run_marks;
   while (*mark && !may_hold(directory, *mark))
     mark++;
-  if (!*mark || (may_hold(directory, STORE_SEED_MARK) && !may_hold(directory, "test.json"))) {
-    free(directory);
+  if (!*mark || (may_hold(directory, STORE_SEED_MARK) && !may_hold(directory, "test.json")))
     return;
-  }
   struct stat info;
   /* Check that result.json exists before reading it. In the other order, a run that wrote the file in between
    * would look damaged. */
   const bool has_result = may_hold(directory, "result.json");
   ARRAY_MAKE_ROOM(list->runs, list->count, list->capacity);
   list->runs[list->count++] =
-      (struct store_run){.directory = directory,
+      (struct store_run){.directory = xstrdup(directory),
                          .test = xstrdup(test),
-                         .time = xstrdup(time),
+                         .time = xstrdup(basename(directory)),
                          .is_link = lstat(directory, &info) == 0 && S_ISLNK(info.st_mode),
                          .parameters = read_members(directory, "test.json", of_test),
                          .result = has_result ? read_members(directory, "result.json", of_result) : NULL,
@@ -171,25 +159,23 @@ static int by_time(const void *a, const void *b) {
 }
 
 int store_list(const char *store, struct store_run **runs, size_t *count, struct error *error) {
-  struct dirent **tests;
-  const int test_count = scandir(store, &tests, not_hidden, alphasort);
-  if (test_count < 0)
+  struct words tests = {0};
+  if (directory_list(store, alphasort, &tests) != 0)
     return error_set_errno(error, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO,
                            "no store at %s (assay run creates one; --store selects another)", store);
   struct run_list list = {0};
-  for (int i = 0; i < test_count; i++) {
-    if (!store_name_valid(tests[i]->d_name))
+  for (size_t i = 0; i < tests.count; i++) {
+    const char *test = basename(tests.items[i]);
+    if (!store_name_valid(test))
       continue;
-    char *parent = path_join(store, tests[i]->d_name);
-    struct dirent **times;
-    const int time_count = scandir(parent, &times, not_hidden, alphasort);
-    for (int j = 0; j < time_count; j++)
-      add_run(&list, tests[i]->d_name, times[j]->d_name, path_join(parent, times[j]->d_name));
-    if (time_count >= 0)
-      free_names(times, time_count);
-    free(parent);
+    struct words paths = {0};
+    directory_list(tests.items[i], alphasort, &paths);
+    for (size_t j = 0; j < paths.count; j++)
+      if (basename(paths.items[j])[0] != '.')
+        add_run(&list, test, paths.items[j]);
+    words_free(&paths);
   }
-  free_names(tests, test_count);
+  words_free(&tests);
   if (list.count > 1)
     qsort(list.runs, list.count, sizeof *list.runs, by_time);
   *runs = list.runs;
@@ -214,6 +200,28 @@ const char *store_run_state(const struct store_run *run) {
   const char *verdict = result_verdict_name(run->result, "failed");
   const bool is_inconclusive = strcmp(verdict, "valid") == 0 || strcmp(verdict, "unknown") == 0;
   return is_inconclusive && document_boolean(run->result, "interrupted", false) ? "interrupted" : verdict;
+}
+
+int directory_list(const char *directory, int (*order)(const struct dirent **, const struct dirent **),
+                   struct words *paths) {
+  struct dirent **entries;
+  const int count = scandir(directory, &entries, NULL, order);
+  if (count < 0)
+    return -1;
+  for (int i = 0; i < count; i++) {
+    if (strcmp(entries[i]->d_name, ".") != 0 && strcmp(entries[i]->d_name, "..") != 0)
+      words_add(paths, "%s/%s", directory, entries[i]->d_name);
+    free(entries[i]);
+  }
+  free((void *)entries);
+  return 0;
+}
+
+bool directory_holds(const char *directory, const char *name) {
+  char *path = path_join(directory, name);
+  const bool found = file_exists(path);
+  free(path);
+  return found;
 }
 
 uint64_t directory_size(const char *path) {

@@ -24,6 +24,7 @@
 #include <jansson.h>
 
 #include "base/base.h"
+#include "base/containers/words.h"
 #include "histories/packed/packed_file.h"
 
 /* The name of a run's history, without PACKED_SUFFIX. */
@@ -112,6 +113,14 @@ const char *store_run_damage(const struct store_run *run);
 #define STORE_ENDED_STATES                                                                                   \
   "valid", "invalid", "unknown", "vacuous", "failed", "interrupted", "unfinished", "damaged"
 const char *store_run_state(const struct store_run *run);
+
+/* Appends DIRECTORY/NAME to `paths` for each entry other than "." and "..". `order` is as for scandir(), and
+ * may be NULL. Returns 0, or -1 with errno set. */
+int directory_list(const char *directory, int (*order)(const struct dirent **, const struct dirent **),
+                   struct words *paths);
+
+/* Returns true if DIRECTORY/NAME exists. */
+bool directory_holds(const char *directory, const char *name);
 
 /* Returns the disk usage of a directory, in bytes. */
 uint64_t directory_size(const char *path);

@@ -8,6 +8,7 @@
 #include "harness/commands.h"
 #include "harness/document.h"
 #include "harness/program.h"
+#include "harness/store/store.h"
 #include "harness/system/new.h"
 #include "harness/system/try.h"
 #include "harness/table.h"
@@ -77,25 +78,18 @@ static json_t *describe(const char *directory) {
   return row;
 }
 
-static int is_visible(const struct dirent *entry) {
-  return entry->d_name[0] != '.';
-}
-
 static json_t *shipped_systems(void) {
   char *directory = system_shipped_directory();
-  struct dirent **entries = NULL;
+  struct words paths = {0};
   json_t *rows = json_array();
-  const int count = scandir(directory, &entries, is_visible, alphasort);
-  for (int i = 0; i < count; i++) {
-    char *path = path_join(directory, entries[i]->d_name), *file = path_join(path, "system");
-    json_t *row = file_exists(file) ? describe(path) : NULL;
+  directory_list(directory, alphasort, &paths);
+  for (size_t i = 0; i < paths.count; i++) {
+    const char *path = paths.items[i];
+    json_t *row = basename(path)[0] != '.' && directory_holds(path, "system") ? describe(path) : NULL;
     if (row)
       json_array_append_new(rows, row);
-    free(file);
-    free(path);
-    free(entries[i]);
   }
-  free((void *)entries);
+  words_free(&paths);
   free(directory);
   return rows;
 }
