@@ -23,6 +23,14 @@ char *program_find(const char *name) {
   return NULL;
 }
 
+void program_add_own(struct words *words, const char *name, const char *command) {
+  char *directory = program_directory();
+  words_add(words, "%s/%s", directory ? directory : ".", name);
+  if (command)
+    words_add(words, "%s", command);
+  free(directory);
+}
+
 int program_run(char *const *argv, const char *where, int output, int errors, int64_t timeout_ns,
                 int *wait_status, struct error *error) {
   pid_t pid;

@@ -8,6 +8,7 @@
 
 #include "base/process/spawn.h"
 #include "harness/attach/target.h"
+#include "harness/program.h"
 
 #define READY "ready "
 
@@ -46,14 +47,12 @@ int guard_start(const struct settings *settings, struct guard *guard, struct err
   if (!target)
     return 0;
   guard->program = target->guard;
-  char *programs = program_directory(), line[4096] = "";
+  char line[4096] = "";
   struct words command = {0};
-  words_add(&command, "%s/%s", programs ?: ".", guard->program);
-  words_add(&command, "guard");
+  program_add_own(&command, guard->program, "guard");
   target->prepare(settings, &command);
   const int status = spawn_guard(command.items, guard, error);
   words_free(&command);
-  free(programs);
   if (status != 0)
     return status;
   const bool has_spoken = TEMP_FAILURE_RETRY(read(guard->socket, line, sizeof line - 1)) > 0;

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "harness/program.h"
 #include "harness/secure.h"
 #include "workloads/child.h"
 
@@ -79,9 +80,7 @@ const char *worker_name(size_t number, char out[WORKER_NAME_SIZE]) {
 static struct words command_of(const struct workers_options *options) {
   struct words words = {0};
   struct secure_files files;
-  char *bin = program_directory();
-  words_add(&words, "%s/assay-worker", bin ? bin : ".");
-  free(bin);
+  program_add_own(&words, "assay-worker", NULL);
   for (size_t i = 0; i < options->master_count; i++)
     words_add(&words, "--master=%s", options->masters[i]);
   for (size_t i = 0; options->mount_roots && i < options->mount_roots->count; i++)

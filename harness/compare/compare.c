@@ -50,13 +50,6 @@ struct compare {
 
 /* -- Running other assay commands ------------------------------------------------------------------------ */
 
-static void add_program(struct words *words, const char *command) {
-  char *directory = program_directory();
-  words_add(words, "%s/assay", directory ? directory : ".");
-  words_add(words, "%s", command);
-  free(directory);
-}
-
 static void add_journal(struct words *words, const struct design *design) {
   if (design->is_raft)
     return;
@@ -118,7 +111,7 @@ static int simulate_design(const struct compare *compare, struct design *design,
   struct words words = {0};
   json_t *objects, *found;
   size_t i;
-  add_program(&words, "sim");
+  program_add_own(&words, "assay", "sim");
   words_add(&words, "--seeds=%s", compare->seeds);
   words_add(&words, "--nodes=3");
   words_add(&words, "--faults=network,process");
@@ -143,7 +136,7 @@ static int simulate_design(const struct compare *compare, struct design *design,
 static int try_on_raft(const struct compare *compare, const char *plan, bool *failed, struct error *error) {
   struct words words = {0};
   json_t *objects;
-  add_program(&words, "sim");
+  program_add_own(&words, "assay", "sim");
   words_add(&words, "--plan=%s", plan);
   words_add(&words, "--store=%s/compare/raft", compare->store);
   words_add(&words, "--details=0");
@@ -173,7 +166,7 @@ static int run_design(const struct compare *compare, struct design *design, stru
   struct words words = {0};
   json_t *objects;
   const int64_t detect_ms = compare->detect_ns / NS_PER_MS;
-  add_program(&words, "run");
+  program_add_own(&words, "assay", "run");
   words_add(&words, "--nodes=3");
   words_add(&words, "--time=%" PRId64 "ns", compare->time_ns);
   words_add(&words, "--nemesis=%s", compare->families);

@@ -7,16 +7,10 @@
 
 #include "harness/bugs/bugs.h"
 #include "harness/document.h"
+#include "harness/program.h"
 #include "harness/secure.h"
 #include "harness/words.h"
 #include "nemesis/schedule/schedule.h"
-
-static void add_program(struct words *words, const char *command) {
-  char *directory = program_directory();
-  words_add(words, "%s/assay", directory ? directory : ".");
-  words_add(words, "%s", command);
-  free(directory);
-}
 
 /* Passes on the cluster flags of `assay run`, with names and paths already resolved. */
 void command_of_nemesis(struct words *words, const struct runner_plan *plan) {
@@ -30,7 +24,7 @@ void command_of_nemesis(struct words *words, const struct runner_plan *plan) {
   const struct flag flags[] = {
       CLUSTER_FLAGS(cluster),
       PACE_FLAGS(&resolved.paces, &resolved.fault_interval_ns, &resolved.fault_duration_ns)};
-  add_program(words, "nemesis");
+  program_add_own(words, "assay", "nemesis");
   words_add(words, "--wait");
   if (cluster->provider == PROVIDER_NETNS)
     words_add(words, "--inside");
@@ -81,7 +75,7 @@ void command_of_client(struct words *words, const struct runner_plan *plan, cons
      * assignment. */
     words_add_all(words, (const char *const[]){"/bin/sh", "-c", "exec \"$0\" \"$@\"", NULL});
   }
-  add_program(words, "client");
+  program_add_own(words, "assay", "client");
   for (size_t i = 0; i < system_serving_nodes(system, nodes); i++)
     words_add(words, "--address=%s", all[i]);
   if (settings->tls)
@@ -113,7 +107,7 @@ void command_of_client(struct words *words, const struct runner_plan *plan, cons
 void command_of_data_client(struct words *words, const struct runner_plan *plan, const json_t *addresses,
                             size_t index) {
   const struct settings *settings = plan->settings;
-  add_program(words, "data-client");
+  program_add_own(words, "assay", "data-client");
   for (size_t i = 0; i < json_array_size(addresses); i++) {
     words_add(words, "--address=%s", document_string(json_array_get(addresses, i), "address", ""));
     words_add(words, "--worker=%s", document_string(json_array_get(addresses, i), "worker", ""));
@@ -133,7 +127,7 @@ void command_of_data_client(struct words *words, const struct runner_plan *plan,
 }
 
 void command_of_follower(struct words *words, const struct runner_plan *plan) {
-  add_program(words, "follow");
+  program_add_own(words, "assay", "follow");
   if (!plan->settings->cluster.system->file_system)
     words_add(words, "--calls");
   if (consistency_is_weak(plan->settings->consistency))
