@@ -141,7 +141,8 @@ int members_open(uv_loop_t *loop, struct cluster *cluster, struct tls_context *t
   return 0;
 }
 
-static void part_closed(struct members_client *asker) {
+static void part_closed(void *owner) {
+  struct members_client *asker = owner;
   if (--asker->handles > 0)
     return;
   void (*closed)(void *) = asker->closed;
@@ -149,10 +150,6 @@ static void part_closed(struct members_client *asker) {
   free(asker);
   if (closed)
     closed(closed_context);
-}
-
-static void client_closed(void *context) {
-  part_closed(context);
 }
 
 static void timer_closed(uv_handle_t *handle) {
@@ -166,6 +163,6 @@ void members_close(struct members_client *client, void (*closed)(void *context),
   client->closed_context = context;
   client->disagree = NULL;
   cluster_set_members_interface(client->cluster, NULL);
-  master_client_close(client->client, client_closed, client);
+  master_client_close(client->client, part_closed, client);
   uv_close((uv_handle_t *)&client->timer, timer_closed);
 }

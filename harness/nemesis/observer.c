@@ -242,7 +242,8 @@ void observer_compare(struct observer *observer, int64_t timeout_ns,
       .running = true, .done = done, .context = context, .deadline_ns = time_monotonic_ns() + timeout_ns};
 }
 
-static void part_closed(struct observer *observer) {
+static void part_closed(void *owner) {
+  struct observer *observer = owner;
   if (--observer->handles_open > 0)
     return;
   void (*closed)(void *) = observer->closed;
@@ -250,10 +251,6 @@ static void part_closed(struct observer *observer) {
   free(observer);
   if (closed)
     closed(context);
-}
-
-static void client_closed(void *context) {
-  part_closed(context);
 }
 
 static void timer_closed(uv_handle_t *handle) {
@@ -266,7 +263,7 @@ void observer_close(struct observer *observer, void (*closed)(void *context), vo
   observer->closed = closed;
   observer->closed_context = context;
   observer->handles_open = 3;
-  master_client_close(observer->client, client_closed, observer);
-  master_client_close(observer->hasher, client_closed, observer);
+  master_client_close(observer->client, part_closed, observer);
+  master_client_close(observer->hasher, part_closed, observer);
   uv_close((uv_handle_t *)&observer->timer, timer_closed);
 }

@@ -200,7 +200,7 @@ static int finish(const struct settings *settings, const struct run_evidence *re
   return exit_code;
 }
 
-static int begin(const struct settings *settings, const char *run) {
+static void begin(const struct settings *settings, const char *run) {
   FILE *out = settings->json ? stderr : stdout;
   const struct system_description *system = settings->cluster.system;
   /* With --schedule and no --nemesis there are no random faults to mention. */
@@ -220,7 +220,6 @@ static int begin(const struct settings *settings, const char *run) {
             shown(settings->cluster.provider_reason));
   fprintf(out, "%s\n", shown(run));
   fflush(out);
-  return 0;
 }
 
 /* Locks the run until this process exits. With the host provider, children inherit the lock, because clients

@@ -172,8 +172,7 @@ static void cell(struct bytes *page, const struct list_field *column, const json
 
 /* Appends one row. Unless its state is valid, a second line shows the reason. */
 static void table_row(struct bytes *page, const struct list *list, const json_t *row) {
-  const char *why = document_string(row, "headline", document_string(row, "sentence", NULL)),
-             *detail = document_string(row, "story", NULL);
+  const char *why = document_string(row, "sentence", NULL), *detail = document_string(row, "story", NULL);
   size_t count = 0;
   html_raw(page, "<tbody><tr>");
   for (; list->columns[count].name; count++)

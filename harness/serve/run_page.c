@@ -161,7 +161,7 @@ void run_page(struct bytes *page, const struct place *run, const json_t *row) {
   json_t *test = place_document(run, "test.json", NULL),
          *result = running ? NULL : place_document(run, "result.json", NULL);
   const char *sentence = document_string(row, "sentence", document_string(row, "name", ""));
-  layout_begin_row(page, run, ROW_RUN, row, document_string(row, "headline", sentence));
+  layout_begin_row(page, run, ROW_RUN, row, sentence);
   if (reason)
     html_element(page, "p", "class=\"reason\"", reason);
   findings_append_remarks(page, result);

@@ -43,7 +43,8 @@ int peer_start(struct peer *peer, const char *name, const struct system_options 
   return status;
 }
 
-int peer_check(const struct peer *peer, struct error *error) {
+/* Returns ERR_UNAVAILABLE, with the last lines of the log, if a node has exited. */
+static int peer_check(const struct peer *peer, struct error *error) {
   for (size_t i = 0; i < peer->options->nodes; i++) {
     if (cluster_node_state(peer->nodes, i) == NODE_RUNNING)
       continue;

@@ -21,9 +21,6 @@ int peer_need_program(const char *peer, const char *program, struct error *error
 int peer_start(struct peer *peer, const char *name, const struct system_options *options,
                const char *const *variables, const char *const *arguments, struct error *error);
 
-/* Returns ERR_UNAVAILABLE, with the last lines of the log, if a node has exited. */
-int peer_check(const struct peer *peer, struct error *error);
-
 size_t peer_pids(const struct peer *peer, pid_t pids[CLUSTER_NODES_MAX]);
 
 /* Kills all nodes, waits for them to exit and releases their ports. */
