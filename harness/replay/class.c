@@ -26,16 +26,26 @@ bool class_exists(const char *name) {
   return exists;
 }
 
-struct class_name class_name(const json_t *result) {
+/* Returns the violation that a result stands for, without its texts. */
+static struct entry violation_of(const json_t *result) {
   assert(result_is_invalid(result));
   struct judgement judgement = result_judgement(result);
   const size_t chosen = (size_t)document_integer(result, CHOSEN, -1);
-  struct class_name name =
-      (chosen < judgement.count ? &judgement.entries[chosen] : judgement_lead(&judgement))->class;
-  if (chosen >= judgement.count && is_of_data(name.text))
-    *strchrnul(name.text, ':') = '\0';
+  const struct entry *entry =
+      chosen < judgement.count ? &judgement.entries[chosen] : judgement_lead(&judgement);
+  struct entry violation = {entry->check, .class = entry->class};
+  if (chosen >= judgement.count && is_of_data(violation.class.text))
+    *strchrnul(violation.class.text, ':') = '\0';
   judgement_free(&judgement);
-  return name;
+  return violation;
+}
+
+struct class_name class_name(const json_t *result) {
+  return violation_of(result).class;
+}
+
+enum check class_check(const json_t *result) {
+  return violation_of(result).check;
 }
 
 struct class_name class_title(const json_t *result) {

@@ -10,6 +10,7 @@
 struct class_name class_title(const json_t *result);
 /* Adds the details to the title, which may quote a node's log. */
 struct class_name class_name(const json_t *result);
+enum check class_check(const json_t *result);
 
 /* Returns true if `result` shows the class of the invalid result `original`, even beside a worse
  * violation. */

@@ -127,6 +127,8 @@ int replay_command(int argc, char **argv) {
        "the accepted probability that --confirm misses the bug (default 0.01)", 1e-9, 0.5},
       {"schedule", FLAG_STRING, &settings.request.schedule, "FILE",
        "use this schedule (default: the recorded one; --confirm prefers the shrunk one)", 0, 0},
+      {"class", FLAG_STRING, &settings.request.class, "NAME",
+       "look for this violation of the run (default: that of its headline)", 0, 0},
       SYSTEM_FLAG(&settings.request.system),
       TRUST_FLAG(&settings.request.trust),
       RUNS_FLAG(&settings.request.store),

@@ -58,7 +58,7 @@ static bool misses(const json_t *result, const char *situation) {
 /* The description of another commit may check less than the one that found the violation. */
 static int check_clean(const struct replayed *replayed, const json_t *result, const json_t *test,
                        struct error *gap) {
-  const enum check check = result_check(replayed->violation);
+  const enum check check = class_check(replayed->violation);
   const char *fault = skipped_fault(replayed, result),
              *level = document_string(replayed->violation, "consistency", NULL),
              *new_level = document_string(result, "consistency", level);
@@ -67,7 +67,7 @@ static int check_clean(const struct replayed *replayed, const json_t *result, co
   if (misses(result, "disk-data") && !misses(replayed->violation, "disk-data"))
     return error_set(gap, ERR_UNAVAILABLE,
                      "no node had a file in $DATA, the only place that disk faults reach");
-  if (check == CHECK_HISTORY && level && strcmp(level, new_level) != 0)
+  if ((check == CHECK_HISTORY || check == CHECK_FEATURE) && level && strcmp(level, new_level) != 0)
     return error_set(gap, ERR_UNAVAILABLE, "it checked the level %s instead of %s", new_level, level);
   if (check == CHECK_LOG && !finds_log_error(replayed, test))
     return error_set(gap, ERR_UNAVAILABLE,
@@ -198,7 +198,8 @@ int confirm(const struct replayed *replayed, const struct confirm_settings *sett
                      "%s has no violation to look for: name the invalid run (assay list shows the runs)",
                      replayed->run);
   FILE *out = settings->json ? stderr : stdout;
-  json_t *stored = document_read_in(replayed->run, RECURRENCE_FILE, NULL);
+  json_t *stored =
+      replayed_owns_rate(replayed) ? document_read_in(replayed->run, RECURRENCE_FILE, NULL) : NULL;
   struct confirmation state = {.measured = recurrence_find(stored, replayed->schedule)};
   json_decref(stored);
   state.needed = recurrence_tries_needed(state.measured, settings->risk);

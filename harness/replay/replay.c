@@ -101,6 +101,25 @@ static bool was_faultless(const struct replayed *replayed) {
          !json_object_get(replayed->parameters, "told_faults");
 }
 
+static int choose_class(struct replayed *replayed, struct error *error) {
+  json_t *all = class_split(replayed->violation, 0);
+  struct bytes names = {0};
+  json_decref(replayed->violation);
+  replayed->violation = NULL;
+  for (size_t i = 0; i < json_array_size(all); i++) {
+    const struct class_name name = class_name(json_array_get(all, i));
+    bytes_append_format(&names, " %s", shell_word(name.text));
+    if (strcmp(name.text, replayed->request->class) == 0)
+      replayed->violation = json_incref(json_array_get(all, i));
+  }
+  if (!replayed->violation)
+    error_set(error, ERR_BAD_INPUT, "--class: the run has no such violation; it has%s",
+              (const char *)names.data ?: " none");
+  bytes_free(&names);
+  json_decref(all);
+  return replayed->violation ? 0 : ERR_BAD_INPUT;
+}
+
 int replayed_open(const struct replay_request *request, struct replayed *replayed, struct error *error) {
   *replayed = (struct replayed){.request = request};
   int status = store_run_find(request->store, request->run, &replayed->run, error);
@@ -115,7 +134,7 @@ int replayed_open(const struct replay_request *request, struct replayed *replaye
         !request->schedule && (document_boolean(result, "refused", false) || was_faultless(replayed));
     replayed->violation = result_is_invalid(result) ? json_incref(result) : NULL;
     json_decref(result);
-    if (request->confirms && !request->schedule)
+    if (request->confirms && !request->schedule && !request->class)
       prefer_shrunk(replayed);
     note_latest(replayed);
     status = recipe_prepare(&(struct recipe_request){.program = request->program,
@@ -127,6 +146,8 @@ int replayed_open(const struct replay_request *request, struct replayed *replaye
                                                      .is_own = request->is_own},
                             &replayed->flags, error);
   }
+  if (status == 0 && request->class)
+    status = choose_class(replayed, error);
   if (status != 0)
     replayed_close(replayed);
   return status;

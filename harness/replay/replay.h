@@ -14,6 +14,7 @@ struct replay_request {
   const char *run;      /* The run as the user named it */
   const char *schedule; /* Replaces the recorded schedule; may be NULL */
   const char *system;   /* Replaces the recorded system; may be NULL */
+  const char *class;    /* The violation to look for; NULL for that of the headline */
   bool confirms;        /* True for --confirm, which may choose the shrunk schedule */
   bool trust;           /* True if the user passed --trust */
   bool is_own;          /* True if this command has made the run, which then needs no review */
@@ -39,6 +40,11 @@ struct replayed {
  * run, and ERR_BAD_INPUT if it is malformed, too old or needs --trust. */
 int replayed_open(const struct replay_request *request, struct replayed *replayed, struct error *error);
 void replayed_close(struct replayed *replayed);
+
+/* The stored rate of the recorded schedule is that of the headline's violation, not of another class. */
+static inline bool replayed_owns_rate(const struct replayed *replayed) {
+  return !replayed->request->class || !replayed->is_recorded_schedule;
+}
 
 /* Returns the path of the schedule for a replay, or NULL if it needs none. */
 const char *replayed_schedule(const struct replayed *replayed);

@@ -102,7 +102,7 @@ void tries_measure(enum try_outcome outcome, struct recurrence *measured) {
 
 void tries_store(const struct tries *tries, const json_t *schedule, struct recurrence measured) {
   struct error error = {0};
-  if (tries->replayed->violation && !tries->refused &&
+  if (tries->replayed->violation && !tries->refused && replayed_owns_rate(tries->replayed) &&
       recurrence_store(tries->replayed->run, schedule, measured, !tries->system_differs, &error) != 0)
     fprintf(stderr, "%s: warning: the recurrence is not stored: %s\n", tries->replayed->request->program,
             error.message);
@@ -127,6 +127,7 @@ void tries_print_last(FILE *out, const struct tries *tries) {
           shown(document_string(tries->last, "run", "")));
   tries_print_class(out, tries->replayed, tries->last, "  ", "");
   fputc('\n', out);
+  result_print_remarks(out, tries->last, IS_VIOLATED, "    ");
   fflush(out);
 }
 

@@ -20,6 +20,7 @@ struct search {
   int64_t overhead_ns; /* The shortest time that a run took beyond its load */
   uint64_t inconclusive, failures_in_row;
   uint64_t runs_with_unread; /* Vacuous runs whose final read was incomplete */
+  char *run_with_crash;      /* The first run with an undecided crash that is not known, or NULL */
   bool has_hung;             /* The system stopped serving in the trial of many clients. */
   const char *failure;       /* Why the search cannot go on, or NULL */
   bool is_finished;

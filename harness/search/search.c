@@ -146,6 +146,16 @@ static bool shrink_next(struct search *search, bool has_more_runs) {
 
 /* ---- Runs ---- */
 
+/* A node that crashes at every start makes the test itself fail, which a search would otherwise tolerate. */
+static void note_undecided_crash(struct search *search, const json_t *result) {
+  struct judgement judgement = result_judgement(result);
+  FOR_EACH_ENTRY (entry, &judgement)
+    if (entry->check == CHECK_CRASH && entry->status == IS_UNDECIDED && !search->run_with_crash &&
+        !findings_cover(&search->findings, &(struct finding_key){entry->class, ~0u}))
+      search->run_with_crash = xstrdup(document_string(result, "run", ""));
+  judgement_free(&judgement);
+}
+
 static json_t *perform(struct search *search, struct settings settings, const char *title) {
   const int64_t elapsed_s = (time_monotonic_ns() - search->began_ns) / NS_PER_S;
   const int64_t budget_s = settings.search_ns / NS_PER_S;
@@ -155,7 +165,9 @@ static json_t *perform(struct search *search, struct settings settings, const ch
           (int)(elapsed_s % 60), budget_s / 60, (int)(budget_s % 60), title, command);
   fflush(search->series.out);
   free(command);
-  return series_perform(&settings, -1);
+  json_t *result = series_perform(&settings, -1);
+  note_undecided_crash(search, result);
+  return result;
 }
 
 static void note_setting(struct search *search, const char *name, json_t *value) {
@@ -397,6 +409,7 @@ int search_for_findings(const struct settings *settings) {
   json_decref(search.unavailable);
   json_decref(search.failed_variations);
   free(search.known_directory);
+  free(search.run_with_crash);
   bytes_free(&path);
   return exit_code;
 }

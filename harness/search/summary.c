@@ -63,12 +63,16 @@ static json_t *finding_json(const struct search *search, const struct finding *f
   }
   const char *run = document_string(object, "run", ""),
              *schedule = document_string(finding->shrunk, "schedule", NULL);
+  const bool is_further =
+      finding->rank > 0 || class_check(finding->document) != result_check(finding->document);
   char *file = path_join(run, finding_file(finding, "finding").text);
   json_object_set_new(object, "file", document_text(file));
   json_object_set_new(object, "mark", mark_command(search, finding, file));
   json_object_set_new(object, "replay",
-                      json_sprintf("%s replay %s%s%s", shell_word(program_invocation_name), shell_word(run),
-                                   schedule ? " --schedule " : "", schedule ? shell_word(schedule) : ""));
+                      json_sprintf("%s replay %s%s%s%s%s", shell_word(program_invocation_name),
+                                   shell_word(run), schedule ? " --schedule " : "",
+                                   schedule ? shell_word(schedule) : "", is_further ? " --class " : "",
+                                   is_further ? shell_word(finding->key.class.text) : ""));
   json_object_set(object, "shrunk", finding->shrunk ?: json_null());
   free(file);
   return object;
@@ -180,6 +184,9 @@ static const char *decide(const struct search *search, const json_t *situations,
     bytes_append_format(text, " The search stopped, because %s.", search->failure);
   else if (findings_count_new(&search->findings) > 0)
     return "invalid";
+  else if (search->run_with_crash)
+    bytes_append_format(text, " Inconclusive: a node crashed in %s, where the test itself failed too.",
+                        search->run_with_crash);
   else if (workload)
     bytes_append_format(text, " Inconclusive: every run of the workload %s tested too little or failed.",
                         workload);
@@ -196,7 +203,8 @@ static const char *decide(const struct search *search, const json_t *situations,
     return append_unmet(search, situations, text) ? "vacuous" : "valid";
   if (series->counts[RUN_FAILED] > 0 && (search->failure || series->counts[RUN_FAILED] == series->done))
     return NULL;
-  return series->counts[RUN_VACUOUS] * 2 >= search->inconclusive ? "vacuous" : "unknown";
+  return !search->run_with_crash && series->counts[RUN_VACUOUS] * 2 >= search->inconclusive ? "vacuous"
+                                                                                            : "unknown";
 }
 
 static void append_counts(const struct search *search, struct bytes *text) {

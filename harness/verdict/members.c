@@ -15,9 +15,9 @@ static struct class_name class_with(const char *title, const char *detail) {
   return name;
 }
 
-static bool has_violation(const struct judgement *judgement, const char *class) {
+static bool has_class(const struct judgement *judgement, const char *class) {
   FOR_EACH_ENTRY (entry, judgement)
-    if (entry->status == IS_VIOLATED && classes_are_alike(entry->class.text, class))
+    if (classes_are_alike(entry->class.text, class))
       return true;
   return false;
 }
@@ -114,31 +114,26 @@ const char *class_of_recovery(const json_t *result) {
 bool judge_crashes(const struct run_evidence *evidence, struct judgement *judgement) {
   const enum crash_policy policy = evidence->settings->crashes;
   const json_t *crashes = json_object_get(evidence->result, "crashes"), *crash;
-  bool has_excuse = false;
   size_t i;
   json_array_foreach(json_object_get(crashes, "nodes"), i, crash) {
     const char *node = document_string(crash, "node", "?"), *fault = document_string(crash, "fault", NULL),
                *reason = document_string(crash, "reason", "?");
-    const struct class_name class = class_with(usual_classes[CHECK_CRASH], reason);
     const double at = (double)document_integer(crash, "at_ms", 0) / 1e3;
     const bool is_explained = fault || document_boolean(crash, "at_start", false),
                is_excused = policy == CRASHES_IGNORE || (policy != CRASHES_FAIL && is_explained);
-    has_excuse |= is_excused;
-    if (is_excused || (is_explained && cannot_restart(evidence->result, node)) ||
-        has_violation(judgement, class.text))
+    const struct class_name class =
+        class_with(is_excused ? "excused crash" : usual_classes[CHECK_CRASH], reason);
+    if ((is_explained && cannot_restart(evidence->result, node)) || has_class(judgement, class.text))
       continue;
-    struct entry *entry = add_violation(judgement, class.text, "Crash: %s exited (%s) ", node, reason);
+    struct entry *entry = judgement_add(judgement, is_excused ? IS_CAVEAT : IS_VIOLATED, class.text);
+    entry_append(entry, "%s%s exited (%s) ", is_excused ? "" : "Crash: ", node, reason);
     entry_append(entry, at > 0 ? "at %.3f s" : "before the load began", at);
-    entry_append(entry, ", %s%s.", fault ? "during or after " : "while no fault was active", fault ?: "");
+    entry_append(entry, ", %s%s", fault ? "during or after " : "while no fault was active", fault ?: "");
+    entry_append(entry, is_excused ? "; use --crashes fail to forbid that." : ".");
     entry_say(entry, "See %s/nodes/%s/log.", document_string(evidence->result, "run", "."), node);
   }
-  const int64_t count = document_integer(crashes, "count", 1);
-  if (has_excuse)
-    entry_append(add_caveat(judgement, "excused crashes",
-                            count == 1 ? "A node crashed once" : "Nodes crashed %s times", COUNT_TEXT(count)),
-                 "; --crashes fail forbids every crash.");
   return evidence->timeline && evidence->timeline->load_began_ns != 0 &&
-         !evidence->settings->cluster.system->external && count == 0;
+         !evidence->settings->cluster.system->external && document_integer(crashes, "count", 1) == 0;
 }
 
 /* Early releases stored only the first line, without messages. */
@@ -150,9 +145,9 @@ bool judge_logs(const struct run_evidence *evidence, struct judgement *judgement
     for (size_t k = 0; k == 0 || k < json_array_size(messages); k++) {
       const char *message = json_string_value(json_array_get(messages, k)) ?: "";
       const struct class_name class = class_with(usual_classes[CHECK_LOG], message);
-      if (!has_violation(judgement, class.text))
-        add_violation(judgement, class.text, "Log error: %s logged \"%s\", which matches log-errors.",
-                      document_string(node, "node", "?"),
+      if (!has_class(judgement, class.text))
+        add_violation(judgement, class.text, "Log error: %s logged %s\"%s\", which matches log-errors.",
+                      document_string(node, "node", "?"), k == 0 ? "" : "a line with the words ",
                       k == 0 ? document_string(node, "line", message) : message);
     }
   }
@@ -167,7 +162,7 @@ bool judge_bounds(const struct run_evidence *evidence, struct judgement *judgeme
     entry_say(judgement_add(judgement, is_required ? IS_VIOLATED : IS_CAVEAT, usual_classes[CHECK_CALM]),
               "An availability bound was exceeded: %s%s.",
               document_string(json_array_get(json_object_get(calm, "broken"), 0), "sentence", "?"),
-              is_required ? "" : "; --availability require forbids that");
+              is_required ? "" : "; use --availability require to forbid that");
   else if (is_required && strcmp(state, "kept") != 0)
     add_gap(judgement, "availability", "%s.", document_string(calm, "sentence", "?"));
   return strcmp(state, "kept") == 0;

@@ -29,8 +29,9 @@ struct reason {
 struct reason entry_reason(const struct entry *entry);
 struct reason result_reason(const json_t *result);
 
-/* Returns a line for each finding down to the status `last` that the sentence does not state in full. The
- * lines are escaped for a terminal. The caller frees them. */
+/* Returns a line for each finding down to the status `last` that the sentence does not state in full.
+ * IS_VIOLATED gives only the further violations. The lines are escaped for a terminal. The caller frees them.
+ */
 char *result_remarks(const json_t *result, enum entry_status last, const char *indent);
 void result_print_remarks(FILE *out, const json_t *result, enum entry_status last, const char *indent);
 

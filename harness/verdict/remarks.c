@@ -44,7 +44,7 @@ char *result_remarks(const json_t *result, enum entry_status last, const char *i
         bytes_append_format(&lines, "%s\n", text);
     }
   const bool is_cut = json_object_get(result, "findings") && judgement_sentence(&judgement).is_cut;
-  if (is_cut || *lead->detail)
+  if (last > IS_VIOLATED && (is_cut || *lead->detail))
     bytes_append_format(&lines, "%sDetail: %s\n", indent,
                         shown_lines(is_cut ? entry_reason(lead).text : lead->detail));
   bytes_append_u8(&lines, 0);

@@ -65,6 +65,14 @@ for text in '^# .*lost data' 'version  db 1.2' '18.300 s  pause-one' 'shrunk .* 
 done
 ! tr '\r' '\n' <report | grep -v '^    ' | grep -e '<b>' -e @name -e '```' || fail "the report has the run's text as markup"
 
+# A run with two violations.
+jq -cs '.[0] + .[1]' results/alarm results/lost | tee results/both >$run/result.json
+given both 2 1 'Also violated: Log error' replay latest --tries 2
+given 'lost alarm' 2 1 'ALARM late. recurred in try 2' replay latest --confirm --class 'log error: ALARM late'
+given clean 3 125 'no log-errors' replay latest --confirm --class 'log error: ALARM late'
+given clean 0 64 "it has 'lost data' 'log error: ALARM late'" replay latest --class crash
+cp results/lost $run/result.json
+
 # Valid tries confirm nothing if they could not have shown the violation.
 echo '{"schedule":1,"faults":[{"fault":"stop-one"}]}' >other.json
 given clean 8 125 'never occurred under this schedule' replay latest --confirm --schedule other.json --risk 0.5

@@ -34,6 +34,7 @@ results = {
     "duplicate": {"findings": [{"check": "log", "status": "violated", "class": "log error: ALARM late"},
                                {"check": "ids", "status": "violated", "class": "duplicate id"}]},
     "locks": {"findings": [{"check": "history", "status": "held"}, {"status": "caveat", "class": "locks", "text": "Unchecked."}]},
+    "unstartable": {"verdict": None, "findings": [{"check": name, "status": "undecided"} for name in ("harness", "crash")]},
     "failed": {"verdict": None, "ok": 0},
     "refused": {"verdict": "vacuous", "ok": 0, "faults": {}, "faults_unavailable": {"partition-one": "no namespaces"}}}
 for pattern, name in (bug.split(":") for bug in os.environ["BUGS"].split()):
@@ -77,7 +78,7 @@ given '' 0 '^Known finding, in 0 runs: lost data .kill' --seeds 1
 given 'stop-one:lost' 1 '^New finding.*lost data .stop'
 given '.:vacuous .:alarm' 2 'more than a fifth' --seeds 1..2
 given '.:undecided .:alarm' 2 '^Undecided in 2 runs' --seeds 1..2
-given '.:alarm .:duplicate' 1 '^New finding.*duplicate id' --seeds 1
+given '.:alarm .:duplicate' 1 "replay .* --class 'duplicate id'" --seeds 1
 given 'nodes_5:alarm nodes_5:dead' 0 'Not tested with another cluster size'
 for mistake in 'del(.faults)' '.faults = ["kil"]' '.faults = "kill"' '.class = "loss"' '.finding = 2' '.fault = []'; do
   jq -n "{finding: 1, class: \"lost data\", faults: []} | $mistake" >'my db/known/mine.json'
@@ -98,6 +99,7 @@ given 'nodes_5:dead' 0 'Not tested with another cluster size'
 given 'nodes_5:segfault nodes_5:dead nodes_5:down' 1 '^New finding.*crash: signal 11'
 findings 'new crash: signal 11 '
 given 'nodes_5:vacuous nodes_5:segfault' 1 '^New finding.*crash: signal 11'
+given 'nodes_5:unstartable' 2 'Inconclusive: a node crashed in'
 given '.:locks' 0 '^Caveat in 2 runs, such as seed 1: Unchecked\.$' --seeds 1..2
 expect 0 'Caveats: locks' jq .sentence $summary
 many=(--nemesis pause-one --seeds 1..20)
@@ -105,7 +107,7 @@ given 'clients_48:dead' 0 'Not tested with many clients' "${many[@]}"
 given 'clients_48:dead clients_48:silent' 1 'New finding.*no recovery' "${many[@]}"
 given 'clients_48:vacuous clients_48:unread' 2 'stopped serving.*could not be read' "${many[@]}"
 given 'seed_1_:vacuous' 2 'in 2 runs' --for 1s
-given '.:exits' 0 '^Caveat in 1 run.*A node crashed once' --seeds 1
+given '.:exits' 0 '^Caveat in 1 run.*during or after pause-one' --seeds 1
 given 'nodes_5:lost' 1 'again .*--nodes 5'
 given 'partition:refused' 0 '2 valid.*Cannot be injected: partition' --seeds 1..2
 given 'partition:refused' 2 'no fault of --nemesis partition-one' --seeds 1 --nemesis partition-one,kill-all
