@@ -143,7 +143,9 @@ json_t *analyse(const struct run_evidence *recorded, bool stores) {
   if (timeline_read(events, &analysis.timeline, &error) != 0 &&
       (!recorded->outcome->interrupted || file_exists(events)))
     analysis.error = error;
-  const int merged = stored ? 0 : parts_merge(recorded->run, &analysis.error);
+  int merged = 0;
+  if (!stored) /* Merging would hide that a part is missing. */
+    merged = recorded->damage ? ERR_CORRUPT : parts_merge(recorded->run, &analysis.error);
   if (merged == 0)
     read_history(&analysis, stored ?: history);
   else if (merged == ERR_NOT_FOUND && recorded->outcome->interrupted)
@@ -164,7 +166,7 @@ json_t *analyse(const struct run_evidence *recorded, bool stores) {
   find_crashes(&analysis);
   if (stores && evidence->check)
     write_proof(&analysis);
-  evidence->error = analysis.error.code != 0 ? analysis.error.message : NULL;
+  evidence->error = analysis.error.code != 0 && !evidence->damage ? analysis.error.message : NULL;
   json_t *result = verdict_result(evidence);
   if (stores)
     store_result(&analysis, result,

@@ -7,6 +7,7 @@
 #include "harness/store/store.h"
 
 #define FORMAT_VERSION 1
+#define PARTS "parts/"
 
 /* A check may use only these properties of the system, because its folder can change or vanish. */
 #define TRUTH(part, name)                                                                                    \
@@ -35,6 +36,8 @@ static json_t *file_sizes(const char *run, bool has_log_errors) {
   words_add(&names, "events.jsonl");
   for (int node = 1; has_log_errors && node <= CLUSTER_NODES_MAX; node++)
     words_add(&names, "nodes/n%d/log", node);
+  for (int process = 0; process < CLIENT_PROCESSES_MAX; process++)
+    words_add(&names, PARTS "client-%d.jsonl", process);
   for (size_t i = 0; i < names.count; i++) {
     char *path = path_join(run, names.items[i]);
     struct stat info;
@@ -131,12 +134,15 @@ static void take_document(struct stored_run *stored) {
   snprintf(outcome->link, sizeof outcome->link, "%s", document_string(document, "link", ""));
   stored->evidence.responses = document_integer(document, "responses", 0);
   json_t *sizes = file_sizes(stored->evidence.run, true), *size;
+  char *history = store_run_history(stored->evidence.run);
   const char *name;
   json_object_foreach(json_object_get(document, "sizes"), name, size) {
-    if (document_integer(sizes, name, 0) < json_integer_value(size))
+    const bool is_merged = history && text_begins(text_of(name), text_of(PARTS));
+    if (!is_merged && document_integer(sizes, name, 0) < json_integer_value(size))
       stored->evidence.damage = name;
   }
   json_decref(sizes);
+  free(history);
 }
 
 int evidence_load(const char *run, struct stored_run *stored, struct error *error) {

@@ -25,7 +25,11 @@ static int judge_loaded(const struct judge_settings *settings, struct stored_run
     return error_set(error, ERR_IO, "%s is still running: wait until it ends", evidence->run);
   stored->settings.time_budget_ns = settings->time_budget_ns ?: stored->settings.time_budget_ns;
   stored->settings.memory_budget = settings->memory_budget ?: stored->settings.memory_budget;
-  json_t *result = analyse(evidence, is_open && !evidence->lacking && access(evidence->run, W_OK) == 0);
+  const bool can_store = !evidence->lacking && access(evidence->run, W_OK) == 0;
+  if (is_open && !can_store)
+    fprintf(stderr, "assay judge: warning: the result is not stored, because the run is %s\n",
+            evidence->lacking ? "from an older version" : "read-only");
+  json_t *result = analyse(evidence, is_open && can_store);
   const int exit_code = verdict_result_exit_code(result);
   if (!is_open && result_verdict(result) != before)
     fprintf(stderr, "assay judge: warning: the stored verdict is %s, and stays so\n",

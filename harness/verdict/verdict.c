@@ -17,7 +17,7 @@ const char *harness_failure(const struct run_evidence *evidence) {
 }
 
 static bool judge_harness(const struct run_evidence *evidence, struct judgement *judgement) {
-  if (harness_failure(evidence) || (!evidence->check && !was_interrupted(evidence)))
+  if (harness_failure(evidence) || (!evidence->check && !was_interrupted(evidence) && !evidence->damage))
     add_doubt(judgement, "failed harness", "No verdict, the test itself failed: %s",
               harness_failure(evidence) ?: "the history was not checked");
   return false;
@@ -143,6 +143,16 @@ static void add_recorded(const json_t *recorded, struct judgement *judgement) {
   judgement_free(&old);
 }
 
+/* An older run has no record of its files' sizes, so a violation may have vanished with a part of them. */
+static void add_vanished(const json_t *recorded, struct judgement *judgement) {
+  judgement->check = CHECK_COMPLETION;
+  if (result_is_invalid(recorded) && !judgement_find(judgement, result_check(recorded), IS_VIOLATED))
+    add_doubt(
+        judgement, "damaged run",
+        "Unknown: this older run failed the check '%s', but its files do not show that; they may be incomplete.",
+        check_names[result_check(recorded)]);
+}
+
 /* A failure of the harness, such as a full disk, can itself crash a node or cut the final read short. So can
  * missing evidence seem to. Only what the clients saw remains certain. */
 static void withdraw_doubtful(struct judgement *judgement) {
@@ -169,6 +179,8 @@ struct judgement judge_run(const struct run_evidence *evidence) {
       entry_say(judgement_add(&judgement, IS_HELD, NULL), "%s", row->held);
     }
   }
+  if (evidence->lacking)
+    add_vanished(evidence->recorded, &judgement);
   if (!is_whole)
     withdraw_doubtful(&judgement);
   return judgement;

@@ -24,6 +24,10 @@ wait $pid
 [ $? -eq 3 ] || fail "a killed analysis has a verdict: $(cat output)"
 expect 0 'retry with assay judge' tail -n 1 output
 rm -r mine
+cp -r store/latest/ unmerged
+rm unmerged/parts/client-1.jsonl
+expect 2 'client-1.jsonl is missing' "$assay" judge unmerged
+[ ! -e unmerged/history.jsonl ] || fail "incomplete parts were merged"
 expect 1 '^Also violated: Log error' "$assay" judge latest
 expect 0 '^log error: PANIC,lost data$' jq -r '[.findings[] | select(.status == "violated").class] | unique | join(",")' store/latest/result.json
 expect 0 'Also violated: Log error' cat store/latest/report.html
@@ -41,13 +45,14 @@ diff -r --no-dereference good copy >&2 || fail "a run with a verdict was changed
 after 'echo PANIC >>nodes/n1/log' 1 'the stored verdict is valid'
 after 'rm result.json; ln -sf ../victim certificate' 0 '^Consistent'
 [ -e copy/result.json ] && [ ! -e victim ] || fail "the result is missing, or was written through a link"
-for damage in 'rm nodes/n1/log' "sed -i '5,\$d' events.jsonl" "sed -i '100,\$d' history.jsonl"; do
+for damage in 'rm history.jsonl' 'rm nodes/n1/log' "sed -i '5,\$d' events.jsonl" "sed -i '100,\$d' history.jsonl"; do
   after "rm result.json; $damage" 2 '^Unknown: .* is missing or truncated'
   [ ! -e copy/result.json ] || fail "a result was stored after: $damage"
 done
 expect 0 'warning: .*assay judge also checks' "$assay" check copy
 after 'change evidence .finished=false' 3 'killed'
 after 'rm result.json evidence.json' 2 "'situations' cannot be repeated"
+after 'rm evidence.json; change result ".verdict=\"invalid\" | .violation=\"log\""' 2 "failed the check 'log'"
 after 'rm evidence.json events.jsonl' 3 'events.jsonl'
 after 'rm nodes/n1/log; mkfifo nodes/n1/log' 3 'FIFO'
 for mistake in .evidence=2 'del(.interrupted)' .sizes=1; do
