@@ -84,13 +84,17 @@ static json_t *reconstruct(const json_t *test, struct run_evidence *evidence) {
                              (result ? json_object_get(result, "log_errors") != NULL : !ours);
   /* The time scale, on which the cause of a crash depends, has been stored as long as the level. */
   const bool lacks_crashes = !json_object_get(test, ours ? "crashes" : "consistency");
-  evidence->lacking = 1u << CHECK_SITUATIONS | (unsigned)has_features << CHECK_FEATURE |
-                      (unsigned)lacks_pattern << CHECK_LOG | (unsigned)lacks_crashes << CHECK_CRASH |
-                      (unsigned)!result << CHECK_COMPLETION;
-  json_object_update_new(
-      document,
-      json_pack("{s:b, s:b, s:s, s:I}", "ours", ours, "finished", true, "model", workload, "responses",
-                (json_int_t)(document_integer(result, "ok", 0) + document_integer(result, "fail", 0))));
+  const bool lacks[CHECKS] = {[CHECK_SITUATIONS] = true,
+                              [CHECK_FEATURE] = has_features,
+                              [CHECK_LOG] = lacks_pattern,
+                              [CHECK_CRASH] = lacks_crashes,
+                              [CHECK_COMPLETION] = !result};
+  for (enum check check = 0; check < CHECKS; check++)
+    if (lacks[check])
+      evidence->lacking |= 1u << check;
+  const json_int_t responses = document_integer(result, "ok", 0) + document_integer(result, "fail", 0);
+  json_object_update_new(document, json_pack("{s:b, s:b, s:s, s:I}", "ours", ours, "finished", true, "model",
+                                             workload, "responses", responses));
   return document;
 }
 

@@ -127,7 +127,7 @@ static void append_classes(const struct judgement *judgement, const struct entry
 
 struct sentence judgement_sentence(const struct judgement *judgement) {
   const struct entry *lead = judgement_lead(judgement);
-  struct sentence sentence = {0};
+  struct sentence sentence = {.is_cut = strchr(lead->text, '\n') != NULL};
   const enum run_class verdict = entry_verdict(lead);
   struct bytes text = {0}, tail = {0};
   int64_t caveats = 0;

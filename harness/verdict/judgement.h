@@ -61,9 +61,9 @@ struct judgement {
   enum check check; /* That of the next entries */
 };
 
-#define FOR_EACH_ENTRY(entry, judgement)                                                                     \
-  for (struct entry *entry = (judgement)->entries;                                                           \
-       entry && entry < (judgement)->entries + (judgement)->count; entry++)
+#define FOR_EACH_ENTRY(name, judgement)                                                                      \
+  for (struct entry * (name) = (judgement)->entries;                                                         \
+       (name) && (name) < (judgement)->entries + (judgement)->count; (name)++)
 
 /* Adds an entry without text, and returns it until the next call. A NULL `class` is that of the check. */
 struct entry *judgement_add(struct judgement *judgement, enum entry_status status, const char *class);
@@ -93,7 +93,7 @@ struct entry *judgement_lead(const struct judgement *judgement);
 /* Returns the lead's text as one line, with a mention of the other findings. */
 struct sentence {
   char text[SENTENCE_MAX + 1];
-  bool is_cut;
+  bool is_cut; /* It lacks the end of that text, or its line breaks. */
 };
 struct sentence judgement_sentence(const struct judgement *judgement);
 

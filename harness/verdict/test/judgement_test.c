@@ -5,8 +5,8 @@
 
 static const char *add_random(struct judgement *judgement, struct random *random) {
   static const char *const words[] = {" word", "é€", "\n  ", "\033", ".", "\xff", "unbrokenunbroken"};
-  const enum entry_status status = random_below(random, STATUSES);
-  judgement->check = random_below(random, CHECKS);
+  const enum entry_status status = (enum entry_status)random_below(random, STATUSES);
+  judgement->check = (enum check)random_below(random, CHECKS);
   struct entry *entry = judgement_add(judgement, status, NULL);
   for (uint64_t left = random_below(random, 90); left > 0; left--)
     entry_append(entry, "%s", words[random_below(random, ARRAY_SIZE(words))]);
