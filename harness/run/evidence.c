@@ -10,24 +10,22 @@
 #define PARTS "parts/"
 
 /* A check may use only these properties of the system, because its folder can change or vanish. */
-#define TRUTH(part, name)                                                                                    \
-  { #name, offsetof(struct stored_run, part.name) }
 static const struct {
   const char *name;
   size_t offset;
-} truths[] = {TRUTH(system, ours),
-              TRUTH(system, file_system),
-              TRUTH(system, external),
-              TRUTH(system, has_mounts),
-              TRUTH(system, has_node_mounts),
-              TRUTH(system, has_uploads),
-              TRUTH(system, one_process),
-              TRUTH(system, reports_primary),
-              TRUTH(settings, nemesis_given),
-              TRUTH(settings, fault_duration_given),
-              TRUTH(outcome, refused),
-              TRUTH(outcome, interrupted),
-              TRUTH(outcome, has_session_token)};
+} truths[] = {{"ours", offsetof(struct stored_run, system.ours)},
+              {"file_system", offsetof(struct stored_run, system.file_system)},
+              {"external", offsetof(struct stored_run, system.external)},
+              {"has_mounts", offsetof(struct stored_run, system.has_mounts)},
+              {"has_node_mounts", offsetof(struct stored_run, system.has_node_mounts)},
+              {"has_uploads", offsetof(struct stored_run, system.has_uploads)},
+              {"one_process", offsetof(struct stored_run, system.one_process)},
+              {"reports_primary", offsetof(struct stored_run, system.reports_primary)},
+              {"nemesis_given", offsetof(struct stored_run, settings.nemesis_given)},
+              {"fault_duration_given", offsetof(struct stored_run, settings.fault_duration_given)},
+              {"refused", offsetof(struct stored_run, outcome.refused)},
+              {"interrupted", offsetof(struct stored_run, outcome.interrupted)},
+              {"has_session_token", offsetof(struct stored_run, outcome.has_session_token)}};
 
 /* Returns the sizes of the files that could look harmless if they were missing or truncated. */
 static json_t *file_sizes(const char *run, bool has_log_errors) {
