@@ -183,13 +183,15 @@ static void note_setting(struct search *search, const char *name, json_t *value)
   json_decref(value);
 }
 
-/* A known violation must not turn a run that tested nothing into evidence. An invalid history is evidence in
- * itself. */
+/* A known violation must not turn a run that tested nothing into evidence. But wrong data is evidence in
+ * itself, and a system that stays down explains why situations were missed. */
 static bool is_conclusive(const json_t *result) {
   struct judgement judgement = result_judgement(result);
+  const bool needs_situations =
+      !result_violates(result, CHECK_LIVENESS) && !result_violates(result, CHECK_FINAL_READ);
   bool has_doubt = false;
   FOR_EACH_ENTRY (entry, &judgement)
-    has_doubt |= entry_verdict(entry) != RUN_INVALID && entry_verdict(entry) != RUN_VALID;
+    has_doubt |= entry->status == IS_UNDECIDED || (entry->is_essential && needs_situations);
   judgement_free(&judgement);
   return (!has_doubt || result_violates(result, CHECK_HISTORY)) && document_integer(result, "ok", 0) > 0;
 }

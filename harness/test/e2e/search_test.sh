@@ -80,6 +80,9 @@ given '.:vacuous .:alarm' 2 'more than a fifth' --seeds 1..2
 given '.:undecided .:alarm' 2 '^Undecided in 2 runs' --seeds 1..2
 given '.:alarm .:duplicate' 1 "replay .* --class 'duplicate id'" --seeds 1
 given 'nodes_5:alarm nodes_5:dead' 0 'Not tested with another cluster size'
+echo '{"finding": 1, "class": "no recovery", "faults": []}' >'my db/known/mine.json'
+given '.:vacuous .:dead' 0 'No run was valid' --seeds 1
+given '.:undecided .:dead' 2 'more than a fifth' --seeds 1
 for mistake in 'del(.faults)' '.faults = ["kil"]' '.faults = "kill"' '.class = "loss"' '.finding = 2' '.fault = []'; do
   jq -n "{finding: 1, class: \"lost data\", faults: []} | $mistake" >'my db/known/mine.json'
   given '' 64 'known/mine.json'
