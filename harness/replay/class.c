@@ -105,12 +105,12 @@ static bool is_covered(const struct judgement *judgement, const struct entry *en
   return is_of_data(feature->class.text) || !has_title(entry->class.text, CLASS_LOST);
 }
 
-json_t *class_split(const json_t *result, unsigned excused) {
+json_t *class_split(const json_t *result, unsigned exempt) {
   struct judgement judgement = result_judgement(result);
   json_t *copies = json_array();
   FOR_EACH_ENTRY (entry, &judgement) {
     bool is_new =
-        entry->status == IS_VIOLATED && !(excused >> entry->check & 1) && !is_covered(&judgement, entry);
+        entry->status == IS_VIOLATED && !(exempt >> entry->check & 1) && !is_covered(&judgement, entry);
     for (size_t i = 0; is_new && i < json_array_size(copies); i++)
       is_new = strcmp(entry->class.text, class_name(json_array_get(copies, i)).text) != 0;
     if (!is_new)

@@ -21,7 +21,7 @@ bool class_exists(const char *name);
 
 /* Returns a new array with a copy of the result for each violation in it, the worst first. Each copy has that
  * violation as its own. The classes also tell the features of S3 and the phenomena of transactions apart.
- * Omits the checks in the bit set `excused`. */
-json_t *class_split(const json_t *result, unsigned excused);
+ * Omits the checks in the bit set `exempt`. */
+json_t *class_split(const json_t *result, unsigned exempt);
 
 #endif

@@ -45,8 +45,8 @@ static void note_hiding(struct search *search) {
 
 /* Adds the violations of a result, and returns true if its run is worth keeping. A try of the shrinker adds
  * only what is new. */
-static bool add_violations(struct search *search, const json_t *result, unsigned excused) {
-  json_t *violations = class_split(result, excused), *violation;
+static bool add_violations(struct search *search, const json_t *result, unsigned exempt) {
+  json_t *violations = class_split(result, exempt), *violation;
   const struct finding *shrinking = search->shrinking;
   bool keeps = false;
   size_t rank;

@@ -120,16 +120,16 @@ bool judge_crashes(const struct run_evidence *evidence, struct judgement *judgem
                *reason = document_string(crash, "reason", "?");
     const double at = (double)document_integer(crash, "at_ms", 0) / 1e3;
     const bool is_explained = fault || document_boolean(crash, "at_start", false),
-               is_excused = policy == CRASHES_IGNORE || (policy != CRASHES_FAIL && is_explained);
+               is_tolerated = policy == CRASHES_IGNORE || (policy != CRASHES_FAIL && is_explained);
     const struct class_name class =
-        class_with(is_excused ? "excused crash" : usual_classes[CHECK_CRASH], reason);
+        class_with(is_tolerated ? "tolerated crash" : usual_classes[CHECK_CRASH], reason);
     if ((is_explained && cannot_restart(evidence->result, node)) || has_class(judgement, class.text))
       continue;
-    struct entry *entry = judgement_add(judgement, is_excused ? IS_CAVEAT : IS_VIOLATED, class.text);
-    entry_append(entry, "%s%s exited (%s) ", is_excused ? "" : "Crash: ", node, reason);
+    struct entry *entry = judgement_add(judgement, is_tolerated ? IS_CAVEAT : IS_VIOLATED, class.text);
+    entry_append(entry, "%s%s exited (%s) ", is_tolerated ? "" : "Crash: ", node, reason);
     entry_append(entry, at > 0 ? "at %.3f s" : "before the load began", at);
     entry_append(entry, ", %s%s", fault ? "during or after " : "while no fault was active", fault ?: "");
-    entry_append(entry, is_excused ? "; use --crashes fail to forbid that." : ".");
+    entry_append(entry, is_tolerated ? "; use --crashes fail to forbid that." : ".");
     entry_say(entry, "See %s/nodes/%s/log.", document_string(evidence->result, "run", "."), node);
   }
   return evidence->timeline && evidence->timeline->load_began_ns != 0 &&

@@ -83,8 +83,8 @@ Test(class, a_log_error_of_a_release_is_compared_by_its_line) {
   cr_expect_not(recurs("'violation': 'log', 'log_errors': [{'line': '09:30 ERROR full'}]", replay));
 }
 
-static void expect_split(const char *members, unsigned excused, const char *expected) {
-  json_t *result = invalid(members), *parts = class_split(result, excused);
+static void expect_split(const char *members, unsigned exempt, const char *expected) {
+  json_t *result = invalid(members), *parts = class_split(result, exempt);
   struct bytes names = {0};
   for (size_t i = 0; i < json_array_size(parts); i++) {
     const json_t *part = json_array_get(parts, i);
