@@ -1,13 +1,11 @@
 import com.google.gson.JsonObject;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.net.ConnectException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.hadoop.ha.HAServiceProtocol.HAServiceState;
 import org.apache.hadoop.hdfs.protocol.ClientProtocol;
 import org.apache.hadoop.ipc.RemoteException;
-import org.apache.hadoop.net.ConnectTimeoutException;
 
 /** The client process. By default, each client stays with one NameNode and sends each request once. */
 final class Client {
@@ -35,7 +33,7 @@ final class Client {
       return response;
     } catch (IOException e) {
       // If the library retries, its last error says nothing about the earlier attempts.
-      if (IS_PINNED && isRejection(e)) {
+      if (IS_PINNED && Connections.isRejection(e)) {
         return Responder.refuse(e instanceof RemoteException ? "not-primary" : "refused");
       }
       System.err.println(request + ": " + e.toString().lines().findFirst().orElse(""));
@@ -45,11 +43,5 @@ final class Client {
 
   private static Operations connect() {
     return new Operations(IS_PINNED ? Connections.pinned(HOME, CALL_MS) : Connections.failingOver(CALL_MS));
-  }
-
-  /** A NameNode checks its role and its safe mode before it changes anything. */
-  private static boolean isRejection(IOException error) {
-    return error instanceof ConnectException || error instanceof ConnectTimeoutException
-        || error instanceof RemoteException remote && remote.getClassName().matches(".*\\.(Standby|SafeMode|Retriable)Exception");
   }
 }

@@ -3,6 +3,7 @@ import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.List;
@@ -17,7 +18,9 @@ import org.apache.hadoop.hdfs.server.namenode.ha.ConfiguredFailoverProxyProvider
 import org.apache.hadoop.hdfs.server.namenode.ha.ObserverReadProxyProvider;
 import org.apache.hadoop.ipc.Client.ConnectionId;
 import org.apache.hadoop.ipc.RPC;
+import org.apache.hadoop.ipc.RemoteException;
 import org.apache.hadoop.ipc.RpcInvocationHandler;
+import org.apache.hadoop.net.ConnectTimeoutException;
 import org.apache.hadoop.net.NetUtils;
 import org.apache.hadoop.security.UserGroupInformation;
 
@@ -72,6 +75,12 @@ final class Connections {
         : new ConfiguredFailoverProxyProvider<>(settings, service, ClientProtocol.class, new RecordingFactory())).getProxy();
   }
 
+  /** A NameNode checks its role and its safe mode before it changes anything. */
+  static boolean isRejection(Throwable error) {
+    return error instanceof ConnectException || error instanceof ConnectTimeoutException
+        || error instanceof RemoteException remote && remote.getClassName().matches(".*\\.(Standby|SafeMode|Retriable)Exception");
+  }
+
   private static Configuration settings(long timeoutMs) {
     Configuration settings = new Configuration(DEFAULTS);
     settings.setLong("ipc.client.rpc-timeout.ms", timeoutMs);
@@ -101,6 +110,10 @@ final class Connections {
       try {
         return method.invoke(target, arguments);
       } catch (InvocationTargetException e) {
+        // The NameNodes' retry cache omits mkdirs, so a retry could fail after a success, or undo another client's delete.
+        if (method.getName().equals("mkdirs") && !isRejection(e.getCause())) {
+          throw new IllegalStateException("mkdirs is not retried", e.getCause()); // The library retries an IOException.
+        }
         throw e.getCause();
       }
     }
