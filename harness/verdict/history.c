@@ -110,6 +110,10 @@ bool judge_probe(const struct run_evidence *evidence, struct judgement *judgemen
   else if (text.size > 0)
     add_caveat(judgement, "incomplete probe", "%s", text.data + 1);
   bytes_free(&text);
+  struct probe_finding finding;
+  for (size_t i = 0; probe_finding(evidence->timeline->probe, i, &finding); i++)
+    if (finding.result == PROBE_WORKS)
+      add_caveat(judgement, finding.shape, "The probe found that %s.", finding.message);
   return evidence->timeline->probe != NULL;
 }
 

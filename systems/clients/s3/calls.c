@@ -124,6 +124,7 @@ static bool is_unknown_key(const char *key, const char *listed) {
 static const char *read_pages(struct s3_client *client, struct s3_request request, const char *key,
                               json_t *values, int *pages) {
   struct s3_response *response = &client->connection.response;
+  char previous[64] = "";
   for (*pages = 1; *pages <= PAGES_MAX; ++*pages) {
     client->send(&client->connection, &request);
     const json_t *page = s3_result(response, "ListBucketResult"), *entry;
@@ -131,6 +132,10 @@ static const char *read_pages(struct s3_client *client, struct s3_request reques
       return response->error;
     for (size_t i = 0; (entry = xml_child(page, "Contents", i)); i++) {
       const char *listed = s3_listed_key(client->connection.endpoint, entry) ?: "";
+      if (listed[0] != '\0') {
+        client->saw_disorder |= strcmp(listed, previous) < 0;
+        snprintf(previous, sizeof previous, "%s", listed);
+      }
       if (strcmp(listed, key) == 0) {
         json_array_append_new(values, listed_value(key, entry));
       } else if (is_unknown_key(key, listed)) {

@@ -14,6 +14,7 @@ struct s3_client {
   bool has_mixed_bodies;
   bool has_bare_etags; /* If-Match is sent without quotes. */
   unsigned listings;
+  bool saw_disorder;            /* A listing had a key after a greater one. */
   char *upload_key, *upload_id; /* The upload that the last call may have left unfinished, or NULL */
 };
 

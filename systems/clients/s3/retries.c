@@ -1,5 +1,6 @@
 #include "systems/clients/s3/retries.h"
 
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -10,7 +11,12 @@
 #define PAUSE_MAX_NS (2 * NS_PER_S)
 
 bool s3_is_busy(const struct s3_response *response) {
-  return response->status == 429 || (response->status >= 500 && response->status != 501);
+  /* These codes may come with the status 400. */
+  static const char codes[] = "@(RequestTimeout*|PriorRequestNotComplete|OperationAborted|SlowDown|*Throttl*|"
+                              "TooManyRequests*|RequestLimitExceeded|BandwidthLimitExceeded)";
+  return response->status == 408 || response->status == 429 ||
+         (response->status >= 500 && response->status != 501) ||
+         fnmatch(codes, response->error, FNM_EXTMATCH) == 0;
 }
 
 static bool adopt_region(struct s3_connection *connection) {

@@ -4,7 +4,7 @@
 
 #include "systems/clients/s3/http.h"
 
-/* Returns true for a status that a later attempt may not get. */
+/* Returns true for an error that a later attempt may not get. */
 bool s3_is_busy(const struct s3_response *response);
 
 /* Like s3_send(), but sets its own deadline, backs off while the server is busy, and adopts the region that

@@ -20,7 +20,7 @@ struct probe {
   /* Of the last call: */
   json_t *reply;
   long status;
-  bool has_begun_upload;
+  bool has_begun_upload, was_busy;
 };
 
 struct trial {
@@ -56,6 +56,7 @@ static bool succeeds(struct probe *probe, json_t *reply) {
   json_decref(probe->reply);
   probe->reply = reply;
   probe->status = probe->client.connection.response.status;
+  probe->was_busy = s3_is_busy(&probe->client.connection.response);
   probe->has_begun_upload = probe->client.upload_id != NULL;
   s3_abort_upload(&probe->client);
   return has_error(probe, "");
@@ -75,7 +76,8 @@ static void conclude_failure(const struct probe *probe, struct trial *trial) {
 /* The status 400 is a refusal of the feature only in the first request that uses it. */
 static void conclude_error(const struct probe *probe, struct trial *trial, bool is_first_use) {
   const long status = probe->status;
-  if (status == 403 || status == 405 || status == 413 || status == 501 || (status == 400 && is_first_use))
+  if (!probe->was_busy &&
+      (status == 403 || status == 405 || status == 413 || status == 501 || (status == 400 && is_first_use)))
     conclude(trial, "unsupported", "this store refuses %s (%s)", trial->subject,
              text_in_reply(probe, "error"));
   else
@@ -168,15 +170,22 @@ static void try_upload(struct probe *probe, struct trial *trial) {
 }
 
 static void try_pages(struct probe *probe, struct trial *trial) {
+  static const int numbers[] = {3, 10, 4, 2,
+                                1}; /* Neither their age nor their value gives the right order. */
   char key[48];
-  for (int i = 3; i > 0; i--) {
-    snprintf(key, sizeof key, "%s-%d", trial->key, i);
+  for (size_t i = 0; i < ARRAY_SIZE(numbers); i++) {
+    snprintf(key, sizeof key, "%s-%d", trial->key, numbers[i]);
     puts_value(probe, key, BODY_SMALL, (struct s3_pair){0});
   }
   if (!succeeds(probe, s3_list(&probe->client, key, NULL, "1")))
     conclude_failure(probe, trial);
   else if (*text_in_reply(probe, "value"))
     conclude(trial, "violated", "in a listing of several pages, a key was %s", text_in_reply(probe, "value"));
+  else
+    succeeds(probe, s3_list(&probe->client, key, NULL, NULL)); /* Shows the order within a page. */
+  if (!trial->result && probe->client.saw_disorder)
+    conclude(trial, "works",
+             "this store does not list keys in lexicographical order, on which some clients rely");
 }
 
 /* ---- The sequence ---- */

@@ -61,6 +61,18 @@ class ServiceTest(unittest.TestCase):
             self.assertEqual(self.store.uploads, {})
             self.assertEqual(self.probe(ASSAY_SHAPES=" put get "), [])
 
+    def test_a_listing_in_another_order_is_a_warning(self):
+        for self.store.defect in "descends", "reverses pages":
+            self.assertEqual(self.probe(), ["works list"])
+
+    def test_a_transient_error_is_no_refusal(self):
+        for code in "RequestTimeout", "Throttling":
+            errors = [error(400, code)] * 2
+            self.store.intercept = lambda request, errors=errors: "uploads" in request.query and errors and errors.pop()
+            self.assertEqual(self.probe(), [])
+        self.store.intercept = refusing(lambda request: "uploads" in request.query, 400, "RequestTimeout")
+        self.assertEqual(self.probe(), ["failed multipart"])
+
     def test_a_lost_response_is_no_defect(self):
         self.probe(S3_BODIES="small")
         for lost in range(1, len(self.store.requests) + 1):

@@ -83,10 +83,14 @@ class Store(ThreadingHTTPServer):
                 for key, number, kind in self.versions if key.startswith(prefix)][:50]))
         after = query.get("continuation-token", "")[len("+/="):]
         keys = sorted(key for key in self.objects if key.startswith(prefix) and key > after)
+        if self.defect == "descends":
+            keys = sorted((key for key in self.objects if key.startswith(prefix) and key < (after or "~")), reverse=True)
         page = keys[:int(query.get("max-keys", 20))]
         end = f"<NextContinuationToken>+/={page[-1]}</NextContinuationToken>" if page != keys else ""
         if after and self.defect == "repeats":
             page.insert(0, after)
+        if self.defect == "reverses pages":
+            page.reverse()
         return document("ListBucketResult", f"<IsTruncated>{str(bool(end)).lower()}</IsTruncated>{end}" + "".join(
             f"<Contents><Key>{key}</Key><ETag>&#34;{self.objects[key][1]['ETag'][1:-1]}&quot;</ETag></Contents>"
             for key in page if key in self.objects))
