@@ -5,8 +5,9 @@
 
 #include "harness/check/explanation.h"
 #include "harness/document.h"
+#include "harness/logs/errors.h"
+#include "harness/logs/message.h"
 #include "harness/run/losses/losses.h"
-#include "harness/verdict/log_message.h"
 
 #define CHOSEN "chosen_finding" /* A member that class_split() adds: an index into the findings */
 
@@ -75,7 +76,18 @@ static bool wrong_data_recurs(const json_t *original, const char *wanted, const 
 
 static struct log_message first_line(const json_t *result, size_t node) {
   return log_message_of(
-      document_string(json_array_get(json_object_get(result, "log_errors"), node), "line", ""));
+      document_string(json_array_get(json_object_get(result, "log_errors"), node), "line", ""), 0);
+}
+
+/* A result without details names a log error by its words. */
+static bool is_same_class(const json_t *original, const char *wanted, const json_t *result,
+                          const char *found) {
+  const char *pattern = class_message(wanted), *message = class_message(found);
+  if (!pattern || !message)
+    return strcmp(wanted, found) == 0;
+  return log_message_matches(pattern, message) ||
+         (!json_object_get(json_array_get(json_object_get(original, "log_errors"), 0), "details") &&
+          log_error_had_words(result, message, pattern));
 }
 
 bool class_recurs(const json_t *original, const json_t *result) {
@@ -85,12 +97,12 @@ bool class_recurs(const json_t *original, const json_t *result) {
   FOR_EACH_ENTRY (entry, &judgement)
     if (entry->status == IS_VIOLATED)
       recurs |= is_of_data(wanted.text) ? wrong_data_recurs(original, wanted.text, result, entry->class.text)
-                                        : classes_are_alike(wanted.text, entry->class.text);
+                                        : is_same_class(original, wanted.text, result, entry->class.text);
   /* Early releases stored only the whole line. */
   if (strcmp(wanted.text, usual_classes[CHECK_LOG]) == 0 &&
       judgement_find(&judgement, CHECK_LOG, IS_VIOLATED))
     for (size_t node = 0; node < json_array_size(json_object_get(result, "log_errors")); node++)
-      recurs |= log_messages_are_alike(first_line(original, 0).text, first_line(result, node).text);
+      recurs |= strcmp(first_line(original, 0).text, first_line(result, node).text) == 0;
   judgement_free(&judgement);
   return recurs;
 }
@@ -112,10 +124,12 @@ json_t *class_split(const json_t *result, unsigned exempt) {
     bool is_new =
         entry->status == IS_VIOLATED && !(exempt >> entry->check & 1) && !is_covered(&judgement, entry);
     for (size_t i = 0; is_new && i < json_array_size(copies); i++)
-      is_new = strcmp(entry->class.text, class_name(json_array_get(copies, i)).text) != 0;
+      is_new =
+          strcmp(entry->class.text,
+                 judgement.entries[document_integer(json_array_get(copies, i), CHOSEN, 0)].class.text) != 0;
     if (!is_new)
       continue;
-    json_t *copy = json_deep_copy(result);
+    json_t *copy = json_copy((json_t *)result);
     document_set(copy, CHOSEN, entry - judgement.entries);
     json_object_set_new(copy, "sentence", document_text(entry_reason(entry).text));
     json_array_append_new(copies, copy);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "harness/document.h"
+#include "harness/logs/errors.h"
 #include "harness/replay/class.h"
 #include "harness/replay/tries.h"
 #include "harness/situations/situations.h"
@@ -40,12 +41,16 @@ static const char *skipped_fault(const struct replayed *replayed, const json_t *
 /* The stored line may be truncated, so an unchanged pattern is not tried on it. */
 static bool finds_log_error(const struct replayed *replayed, const json_t *test) {
   const char *pattern = document_string(test, "log_errors", NULL);
-  const json_t *first = json_array_get(json_object_get(replayed->violation, "log_errors"), 0);
+  const json_t *nodes = json_object_get(replayed->violation, "log_errors");
+  const struct class_name class = class_name(replayed->violation);
+  const char *line = document_string(json_array_get(nodes, 0), "line", "");
+  for (size_t i = 0; i < json_array_size(nodes); i++)
+    line = log_error_line(json_array_get(nodes, i), class_message(class.text) ?: "") ?: line;
   regex_t compiled;
   if (!pattern || regcomp(&compiled, pattern, REG_EXTENDED | REG_NOSUB) != 0)
     return false;
   const bool finds = strcmp(pattern, document_string(replayed->parameters, "log_errors", "")) == 0 ||
-                     regexec(&compiled, document_string(first, "line", ""), 0, NULL, 0) == 0;
+                     regexec(&compiled, line, 0, NULL, 0) == 0;
   regfree(&compiled);
   return finds;
 }

@@ -11,6 +11,7 @@
 #include "harness/availability/bounds.h"
 #include "harness/check/checked.h"
 #include "harness/document.h"
+#include "harness/logs/errors.h"
 #include "harness/replay/recorded_schedule.h"
 #include "harness/report/report.h"
 #include "harness/run/evidence.h"

@@ -4,9 +4,11 @@
 #include <string.h>
 
 #include "harness/document.h"
+#include "harness/logs/errors.h"
+#include "harness/logs/message.h"
 
 struct finding_key finding_key_of(const json_t *violation) {
-  struct finding_key key = {class_name(violation)};
+  struct finding_key key = {class_name(violation), .result = violation};
   const char *name;
   json_t *row;
   json_object_foreach(json_object_get(violation, "faults"), name, row) {
@@ -17,26 +19,37 @@ struct finding_key finding_key_of(const json_t *violation) {
 }
 
 bool finding_depends_on_faults(const struct finding_key *key) {
-  return !text_begins(text_of(key->class.text), text_of(CLASS_LOG));
+  return !class_message(key->class.text);
 }
 
-static bool covers(const struct finding_key *key, const struct finding_key *other) {
-  return classes_are_alike(key->class.text, other->class.text) &&
-         (!finding_depends_on_faults(key) || kinds_include(other->kinds, key->kinds));
+static bool covers(const struct finding *finding, const struct finding_key *key) {
+  const char *own = class_message(finding->key.class.text), *message = class_message(key->class.text);
+  if (strcmp(finding->key.class.text, key->class.text) == 0)
+    return message || kinds_include(key->kinds, finding->key.kinds);
+  if (!finding->known || !own || !message)
+    return false;
+  return document_integer(finding->document, "finding", 1) == 1
+             ? log_error_had_words(key->result, message, own)
+             : log_message_matches(own, message);
 }
 
 /* Prefers a known finding, and among those the one with the most kinds. */
-static struct finding *find_leader(const struct findings *findings, const struct finding_key *key) {
+struct finding *findings_cover(const struct findings *findings, const struct finding_key *key) {
   struct finding *best = NULL;
   for (struct finding *at = findings->first; at && (at->known || !best); at = at->next)
-    if (at->leader == at && covers(&at->key, key) &&
+    if (at->leader == at && covers(at, key) &&
         (!best || __builtin_popcount(at->key.kinds) > __builtin_popcount(best->key.kinds)))
       best = at;
   return best;
 }
 
-bool findings_cover(const struct findings *findings, const struct finding_key *key) {
-  return find_leader(findings, key) != NULL;
+void finding_absorb(struct finding *finding, const struct finding_key *key) {
+  const char *message = class_message(key->class.text);
+  if (!finding->known || !message)
+    return;
+  finding->messages = finding->messages ?: json_object();
+  if (!json_object_get(finding->messages, message))
+    json_object_set(finding->messages, message, json_object_get(key->result, "sentence"));
 }
 
 /* Violations with fewer kinds lead, and among those the shrunk ones. */
@@ -55,7 +68,7 @@ void findings_regroup(struct findings *findings) {
     for (struct finding *at = findings->first; at; at = at->next) {
       if (at->leader || precedence_of(at) != precedence)
         continue;
-      at->leader = find_leader(findings, &at->key) ?: at;
+      at->leader = findings_cover(findings, &at->key) ?: at;
       at->leader->runs++;
     }
 }
@@ -83,6 +96,7 @@ void findings_free(struct findings *findings) {
     findings->first = finding->next;
     json_decref(finding->document);
     json_decref(finding->shrunk);
+    json_decref(finding->messages);
     free(finding->known);
     free(finding);
   }

@@ -12,6 +12,7 @@
 struct finding_key {
   struct class_name class;
   unsigned kinds;
+  const json_t *result; /* That of a violation; may be NULL */
 };
 
 /* A violation in a run, or a known finding. */
@@ -23,6 +24,7 @@ struct finding {
   json_t *shrunk;         /* The result of shrinking; NULL if that was not tried */
   struct finding *leader; /* The entry that stands for its group; may be itself */
   int64_t runs;           /* For a leader, the number of violations in the group */
+  json_t *messages;       /* For a known log error, the different messages that it absorbed */
   struct finding *next;
 };
 
@@ -36,7 +38,11 @@ struct finding *findings_add(struct findings *findings, struct finding entry);
 void findings_free(struct findings *findings);
 
 struct finding_key finding_key_of(const json_t *violation);
-bool findings_cover(const struct findings *findings, const struct finding_key *key);
+/* Returns the finding that covers a violation, or NULL. */
+struct finding *findings_cover(const struct findings *findings, const struct finding_key *key);
+
+/* Lists the message of a violation in the known log error that covers it. Does nothing for other findings. */
+void finding_absorb(struct finding *finding, const struct finding_key *key);
 
 /* Call this after a key has changed. */
 void findings_regroup(struct findings *findings);

@@ -8,10 +8,12 @@
 #include "harness/search/findings.h"
 #include "harness/store/store.h"
 
+/* Version 1 names a log error by log_words_of(), and version 2 by its message. */
 json_t *known_document(const struct finding *violation) {
-  return json_pack("{s:i, s:o, s:o, s:s, s:s}", "finding", 1, "class",
-                   document_text(violation->key.class.text), "faults", kinds_json(violation->key.kinds),
-                   "note", "", "command", document_string(violation->document, "command", ""));
+  return json_pack("{s:i, s:o, s:o, s:s, s:s}", "finding", class_message(violation->key.class.text) ? 2 : 1,
+                   "class", document_text(violation->key.class.text), "faults",
+                   kinds_json(violation->key.kinds), "note", "", "command",
+                   document_string(violation->document, "command", ""));
 }
 
 /* A mistake must not widen a finding, so "faults" is required. */
@@ -26,8 +28,9 @@ static int read_key(const char *path, json_t *document, struct finding_key *key,
         error, ERR_BAD_INPUT,
         "%s is not a finding (%s): copy the finding.json that a search names (docs/reference/search.md)",
         path, cause.text);
-  if (version != 1)
-    return error_set(error, ERR_BAD_INPUT, "%s: \"finding\" is not 1: use the version of Assay that wrote it",
+  if (version != 1 && !(version == 2 && class_message(class)))
+    return error_set(error, ERR_BAD_INPUT,
+                     "%s: \"finding\" is not 1, or 2 for a log error: use the version of Assay that wrote it",
                      path);
   if (!class_exists(class) || strlen(class) >= sizeof key->class.text)
     return error_set(error, ERR_BAD_INPUT,

@@ -43,6 +43,11 @@ static void print_finding(FILE *out, const json_t *finding) {
   else
     fprintf(out, "  %s\n", shown_lines(document_string(finding, "sentence", "")));
   print_member(out, "note", finding, "note");
+  const char *message;
+  json_t *sentence;
+  json_object_foreach(json_object_get(finding, "messages"), message, sentence) {
+    fprintf(out, "  absorbed %s\n", shown(message));
+  }
   print_member(out, "run", finding, "run");
   print_member(out, "again", finding, "command");
   if (!is_known && json_array_size(json_object_get(finding, "faults")) > 0)

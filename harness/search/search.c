@@ -14,6 +14,7 @@
 #include "harness/store/store.h"
 
 #define FAILURES_IN_ROW_MAX 5
+#define NEW_FINDINGS_MAX 100
 #define SHRINK_PART 3 /* Shrinking gets at most this part of the budget. */
 #define SHRINK_MAX_NS (600 * NS_PER_S)
 
@@ -46,14 +47,21 @@ static void note_hiding(struct search *search) {
 /* Adds the violations of a result, and returns true if its run is worth keeping. A try of the shrinker adds
  * only what is new. */
 static bool add_violations(struct search *search, const json_t *result, unsigned exempt) {
-  json_t *violations = class_split(result, exempt), *violation;
+  json_t *violations = class_split(result, exempt), *counted = json_object(), *violation;
   const struct finding *shrinking = search->shrinking;
   bool keeps = false;
   size_t rank;
   json_array_foreach(violations, rank, violation) {
     const struct finding_key key = finding_key_of(violation);
-    if (shrinking &&
-        (findings_cover(&search->findings, &key) || strcmp(key.class.text, shrinking->key.class.text) == 0))
+    struct finding *cover = findings_cover(&search->findings, &key);
+    if (cover)
+      finding_absorb(cover, &key);
+    if (cover && cover->messages) { /* A run counts once, however many messages it has. */
+      if (json_object_get(counted, cover->key.class.text))
+        continue;
+      json_object_set_new(counted, cover->key.class.text, json_true());
+    }
+    if (shrinking && (cover || strcmp(key.class.text, shrinking->key.class.text) == 0))
       continue;
     const struct finding *added = findings_add(
         &search->findings, (struct finding){key, .document = json_incref(violation), .rank = rank});
@@ -63,6 +71,10 @@ static bool add_violations(struct search *search, const json_t *result, unsigned
             shown(leader->key.class.text), kinds_text(leader->key.kinds).text,
             leader->runs > 1 ? ", as in an earlier run" : "");
   }
+  if (findings_count_new(&search->findings) >= NEW_FINDINGS_MAX)
+    search->failure =
+        "it has too many findings; if log errors differ only in a name, mark one with a * in its place";
+  json_decref(counted);
   json_decref(violations);
   return keeps;
 }

@@ -59,6 +59,7 @@ static json_t *finding_json(const struct search *search, const struct finding *f
   if (finding->known) {
     json_object_set_new(object, "file", document_text(finding->known));
     json_object_set(object, "note", json_object_get(finding->document, "note"));
+    json_object_set(object, "messages", finding->messages);
     return object;
   }
   const char *run = document_string(object, "run", ""),
@@ -209,10 +210,11 @@ static const char *decide(const struct search *search, const json_t *situations,
 
 static void append_counts(const struct search *search, struct bytes *text) {
   const size_t new_count = findings_count_new(&search->findings);
-  size_t known = 0, seen = 0;
+  size_t known = 0, seen = 0, broad = 0;
   for (const struct finding *at = search->findings.first; at && at->known; at = at->next) {
     known++;
     seen += at->runs > 0;
+    broad += json_object_size(at->messages) > 1;
   }
   if (new_count == 0)
     bytes_append_format(text, "No new finding");
@@ -223,6 +225,8 @@ static void append_counts(const struct search *search, struct bytes *text) {
   series_append_counts(&search->series, text);
   if (known > 0)
     bytes_append_format(text, " Known findings that recurred: %zu of %zu.", seen, known);
+  if (broad > 0)
+    bytes_append_format(text, " Known log errors with several messages: %zu.", broad);
 }
 
 static void append_gaps(const struct search *search, const json_t *situations, struct bytes *text) {

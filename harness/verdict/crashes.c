@@ -1,20 +1,14 @@
 #include "harness/verdict/crashes.h"
 
-#include <errno.h>
-#include <regex.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "harness/document.h"
-#include "harness/verdict/log_message.h"
 #include "nemesis/schedule/fault.h"
 
 #define INSTALL_NS (250 * NS_PER_MS)
 #define ABORT_MAX_NS (60 * NS_PER_S) /* How long a node may take for its backtrace and core dump */
 #define CRASHES_LISTED_MAX 100
-#define MESSAGES_MAX 20
-#define LINE_SHOWN_MAX 500
 #define ANY_NODE (-1)
 
 /* The last crash of a node. */
@@ -152,71 +146,4 @@ json_t *crashes_find(const struct settings *settings, const struct timeline *tim
   }
   json_decref(reasons);
   return json_pack("{s:I, s:I, s:o}", "count", count, "without_fault", without_fault, "nodes", listed);
-}
-
-static void add_message(json_t *messages, const char *text) {
-  json_t *message = document_text(log_message_of(text).text);
-  bool is_new = json_array_size(messages) < MESSAGES_MAX;
-  for (size_t i = 0; i < json_array_size(messages) && is_new; i++)
-    is_new = !json_equal(json_array_get(messages, i), message);
-  if (is_new)
-    json_array_append(messages, message);
-  json_decref(message);
-}
-
-static int search_log(const char *run, const char *node, const regex_t *pattern, json_t *found,
-                      struct error *error) {
-  struct bytes path = {0};
-  bytes_append_format(&path, "%s/nodes/%s/log", run, node);
-  FILE *log = fopen((const char *)path.data, "re");
-  int status =
-      log || errno == ENOENT ? 0 : error_set_errno(error, ERR_IO, "cannot open %s", (const char *)path.data);
-  char *line = NULL;
-  size_t size = 0;
-  ssize_t length;
-  json_t *entry = NULL;
-  while (log && (length = getline(&line, &size, log)) > 0) {
-    while (length > 0 && (line[length - 1] == '\n' || line[length - 1] == '\r'))
-      line[--length] = '\0';
-    for (char *zero = line; (zero = memchr(zero, '\0', (size_t)(line + length - zero)));)
-      *zero = ' ';
-    regmatch_t match;
-    if (regexec(pattern, line, 1, &match, 0) != 0)
-      continue;
-    json_t *messages = entry ? json_object_get(entry, "messages") : json_array();
-    add_message(messages, line + match.rm_so);
-    if (!entry) {
-      line[length > LINE_SHOWN_MAX ? LINE_SHOWN_MAX : length] = '\0';
-      entry = json_pack("{s:s, s:o, s:o}", "node", node, "line", document_text(line), "messages", messages);
-      json_array_append_new(found, entry);
-    }
-    document_set(entry, "count", document_integer(entry, "count", 0) + 1);
-  }
-  if (log && ferror(log))
-    status = error_set_errno(error, ERR_IO, "cannot read %s", (const char *)path.data);
-  if (log)
-    fclose(log);
-  free(line);
-  bytes_free(&path);
-  return status;
-}
-
-json_t *log_errors_find(const char *run, const char *pattern, struct error *error) {
-  regex_t compiled;
-  if (regcomp(&compiled, pattern, REG_EXTENDED) != 0) {
-    error_set(error, ERR_BAD_INPUT, "log-errors is not an extended regular expression: %s", pattern);
-    return NULL;
-  }
-  json_t *found = json_array();
-  int status = 0;
-  for (int number = 1; number <= CLUSTER_NODES_MAX && status == 0; number++) {
-    char node[16];
-    snprintf(node, sizeof node, "n%d", number);
-    status = search_log(run, node, &compiled, found, error);
-  }
-  regfree(&compiled);
-  if (status == 0)
-    return found;
-  json_decref(found);
-  return NULL;
 }

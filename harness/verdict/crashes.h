@@ -1,4 +1,4 @@
-/* crashes.h: finds node exits that Assay did not cause, and log lines that match a system's error pattern. */
+/* crashes.h: finds node exits that Assay did not cause. */
 #ifndef ASSAY_HARNESS_VERDICT_CRASHES_H
 #define ASSAY_HARNESS_VERDICT_CRASHES_H
 
@@ -19,10 +19,5 @@ int32_t node_number_of(const char *node);
  * NULL. */
 json_t *crashes_find(const struct settings *settings, const struct timeline *timeline,
                      const struct history *history);
-
-/* Returns [{"node", "line", "count", "messages"}]: for each node, the first line of its log that matches the
- * extended regular expression, the number of such lines, and their first different messages (log_message.h).
- * Returns NULL with an error if a log cannot be searched. */
-json_t *log_errors_find(const char *run, const char *pattern, struct error *error);
 
 #endif

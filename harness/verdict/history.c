@@ -2,10 +2,10 @@
 #include "base/operations/models.h"
 #include "harness/check/explanation.h"
 #include "harness/features/probe.h"
+#include "harness/logs/message.h"
 #include "harness/run/losses/losses.h"
 #include "harness/verdict/focus.h"
 #include "harness/verdict/internal.h"
-#include "harness/verdict/log_message.h"
 #include "harness/verdict/requested.h"
 
 json_t *explain_violation(const struct run_evidence *evidence) {
@@ -157,6 +157,6 @@ bool judge_pass(const struct run_evidence *evidence, struct judgement *judgement
         "Not checked: whether a client keeps its locks after an unknown outcome, so a server that forgets them in a crash can pass.");
   for (size_t i = 0; i < check->warnings.count; i++)
     if (consistency_is_invariant(level) || consistency_is_of_transactions(level))
-      add_caveat(judgement, log_message_of(check->warnings.all[i]).text, "%s.", check->warnings.all[i]);
+      add_caveat(judgement, log_words_of(check->warnings.all[i]).text, "%s.", check->warnings.all[i]);
   return false;
 }

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "harness/document.h"
-#include "harness/verdict/log_message.h"
 
 const char *const run_class_names[] = {"invalid", "failed", "unknown", "vacuous", "valid"};
 const char *const status_names[] = {"violated", "undecided", "not exercised", "caveat", "held"};
@@ -24,10 +23,10 @@ const char *const usual_classes[CHECKS] = {[CHECK_HISTORY] = "inconsistent respo
                                            [CHECK_PROBE] = "failed probe",
                                            [CHECK_FEATURE] = "broken feature"};
 
-bool classes_are_alike(const char *first, const char *second) {
-  if (text_begins(text_of(first), text_of(CLASS_LOG)) && text_begins(text_of(second), text_of(CLASS_LOG)))
-    return log_messages_are_alike(first + strlen(CLASS_LOG), second + strlen(CLASS_LOG));
-  return strcmp(first, second) == 0;
+const char *class_message(const char *class) {
+  if (strcmp(class, usual_classes[CHECK_LOG]) == 0)
+    return "";
+  return text_begins(text_of(class), text_of(CLASS_LOG)) ? class + strlen(CLASS_LOG) : NULL;
 }
 
 struct entry *judgement_add(struct judgement *judgement, enum entry_status status, const char *class) {

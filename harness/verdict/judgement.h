@@ -45,7 +45,8 @@ extern const char *const usual_classes[CHECKS];
 struct class_name {
   char text[300];
 };
-bool classes_are_alike(const char *first, const char *second);
+/* Returns the message of a log error, and NULL for another class. */
+const char *class_message(const char *class);
 
 struct entry {
   enum check check;

@@ -1,6 +1,7 @@
 /* members.c: the checks whose evidence is in the members of result.json. */
 #include "harness/check/explanation.h"
 #include "harness/features/features.h"
+#include "harness/logs/errors.h"
 #include "harness/run/losses/losses.h"
 #include "harness/situations/situations.h"
 #include "harness/verdict/internal.h"
@@ -17,7 +18,7 @@ static struct class_name class_with(const char *title, const char *detail) {
 
 static bool has_class(const struct judgement *judgement, const char *class) {
   FOR_EACH_ENTRY (entry, judgement)
-    if (classes_are_alike(entry->class.text, class))
+    if (strcmp(entry->class.text, class) == 0)
       return true;
   return false;
 }
@@ -144,12 +145,17 @@ bool judge_logs(const struct run_evidence *evidence, struct judgement *judgement
     const json_t *messages = json_object_get(node, "messages");
     for (size_t k = 0; k == 0 || k < json_array_size(messages); k++) {
       const char *message = json_string_value(json_array_get(messages, k)) ?: "";
+      const char *line = log_error_line(node, message) ?: document_string(k == 0 ? node : NULL, "line", NULL);
       const struct class_name class = class_with(usual_classes[CHECK_LOG], message);
       if (!has_class(judgement, class.text))
         add_violation(judgement, class.text, "Log error: %s logged %s\"%s\", which matches log-errors.",
-                      document_string(node, "node", "?"), k == 0 ? "" : "a line with the words ",
-                      k == 0 ? document_string(node, "line", message) : message);
+                      document_string(node, "node", "?"), line ? "" : "a line with the words ",
+                      line ?: message);
     }
+    if (document_boolean(node, "truncated", false))
+      add_doubt(judgement, "unlisted log errors",
+                "%s logged more than %zu different errors, and the rest are not listed; narrow log-errors.",
+                document_string(node, "node", "?"), json_array_size(messages));
   }
   return nodes != NULL;
 }

@@ -1,6 +1,6 @@
 /* verdict.c: the table of checks, and the checks of the run as a whole. */
+#include "harness/logs/message.h"
 #include "harness/verdict/internal.h"
-#include "harness/verdict/log_message.h"
 #include "harness/verdict/requested.h"
 
 bool was_interrupted(const struct run_evidence *evidence) {
@@ -208,7 +208,7 @@ struct judgement judge_members(const json_t *result, enum check lead, bool is_in
   judgement.check = CHECK_FEATURE;
   for (size_t i = 0; i < json_array_size(warnings); i++) {
     const char *warning = json_string_value(json_array_get(warnings, i)) ?: "";
-    add_caveat(&judgement, log_message_of(warning).text, "%s.", warning);
+    add_caveat(&judgement, log_words_of(warning).text, "%s.", warning);
   }
   for (const struct row *row = rows; row < rows + ARRAY_SIZE(rows); row++) {
     judgement.check = row->check;

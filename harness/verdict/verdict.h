@@ -26,7 +26,7 @@ struct run_evidence {
   const struct check_result *check; /* NULL if the history was not checked */
   json_t *availability;             /* from bounds_check(); NULL with --availability off */
   /* Each of the next three fields is NULL if it was not determined. */
-  json_t *crashes, *log_errors; /* from crashes.h */
+  json_t *crashes, *log_errors; /* from crashes.h and harness/logs/errors.h */
   json_t *losses;               /* from losses_count() */
   double parse_seconds, count_seconds;
   const char *error; /* error during the analysis; NULL if none */

@@ -10,6 +10,8 @@ from nightly_run.records import run_account, run_warnings
 
 from .results import Row
 
+MESSAGES_MAX = 50
+
 
 def read_search(store: Path) -> Record | None:
     return next(map(read_document, store.glob("search-*.json")), None)
@@ -36,8 +38,13 @@ def search_lines(findings: list[Record]) -> Iterator[str]:
         state = "Known" if finding["known"] else "New"
         yield from ("", f"### {state}: {markdown(one_line(finding['title']))}", "")
         yield f"Runs with this finding: {finding['count']}. {markdown(one_line(finding.get('note', '')))}".rstrip()
+        if messages := list(finding.get("messages", {})):
+            yield from ("", "It absorbed these messages:", "", *(f"    {one_line(text)}" for text in messages[:MESSAGES_MAX]))
+            if len(messages) > MESSAGES_MAX:
+                yield f"    and {len(messages) - MESSAGES_MAX} more, which search.json lists"
         if not finding["known"]:
-            mark = json.dumps({"finding": 1, "class": finding["class"], "faults": finding["faults"]})
+            version = 2 if finding["class"].startswith("log error") else 1
+            mark = json.dumps({"finding": version, "class": finding["class"], "faults": finding["faults"]})
             yield from ("", "To run it again:", "", f"    {one_line(finding['command'])}")
             yield from ("", "To mark it as known, commit this as `known/NAME.json` in the system's folder (see `--known`):")
             yield from ("", f"    {mark}")

@@ -48,7 +48,7 @@ Test(class, results_match_exactly_within_their_group) {
       {4, "'violation': 'crash'" CRASH("signal 11", "'pause-all'")},
       {5, "'violation': 'crash'" CRASH("signal 6", "null")},
       {6, "'violation': 'log'" LOG("'ERROR cannot sync table users'")},
-      {6, "'violation': 'log'" LOG("'ERROR cannot sync table orders'")},
+      {13, "'violation': 'log'" LOG("'ERROR cannot sync table orders'")},
       {7, "'violation': 'log'" LOG("'FATAL cannot sync table users'")},
       {8, "'violation': 'log'" LOG("'ERROR cannot reach the leader'")},
       {9, NOT_LIVE("crashing")},
@@ -83,6 +83,14 @@ Test(class, a_log_error_of_a_release_is_compared_by_its_line) {
   cr_expect_not(recurs("'violation': 'log', 'log_errors': [{'line': '09:30 ERROR full'}]", replay));
 }
 
+Test(class, a_log_error_without_details_is_compared_by_its_words) {
+  const char *replay = "'violation': 'log', 'log_errors': [{'messages': ['sync failed'],"
+                       "'details': {'sync failed': {'words': ['failed']}}}]";
+  cr_expect(recurs("'violation': 'log'" LOG("'failed'"), replay));
+  cr_expect_not(
+      recurs("'violation': 'log', 'log_errors': [{'messages': ['failed'], 'details': {}}]", replay));
+}
+
 static void expect_split(const char *members, unsigned exempt, const char *expected) {
   json_t *result = invalid(members), *parts = class_split(result, exempt);
   struct bytes names = {0};
@@ -104,7 +112,7 @@ Test(class, the_worst_violation_hides_no_other) {
   expect_split(all, 0, "lost data;crash: SIGSEGV;log error: ERROR late;log error: PANIC now;");
   expect_split(all, 1u << CHECK_CRASH, "lost data;log error: ERROR late;log error: PANIC now;");
   expect_split("'violation': 'log'" LOG("'ERROR no peer a', 'ERROR no peer b', 'PANIC'"), 0,
-               "log error: ERROR no peer a;log error: PANIC;");
+               "log error: ERROR no peer a;log error: ERROR no peer b;log error: PANIC;");
   expect_split(NOT_LIVE("crashing") CRASH("exit status 1", "'kill-one'"), 0, "failed restart;");
   expect_split(NOT_LIVE("crashing") CRASH("SIGSEGV", "null"), 0, "failed restart;crash: SIGSEGV;");
   expect_split(HISTORY("stale read") READ("'unexpected': 1"), 0, "inconsistent responses;unexpected data;");

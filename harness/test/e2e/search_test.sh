@@ -23,6 +23,8 @@ result = {"verdict": "valid", "history_verdict": "valid", "sentence": "<b>", "ok
 results = {
     "lost": {"verdict": "invalid", "violation": "history", "final_read": {"lost": 1}},
     "alarm": {"verdict": "invalid", "violation": "log", "log_errors": [{"messages": ["ALARM late"]}]},
+    "alarms": {"verdict": "invalid", "violation": "log", "log_errors": [
+        {"messages": ["ALARM late", "ALARM lost"], "details": {"ALARM lost": {"words": ["level ALARM msg lost"]}}}]},
     "dead": {"verdict": "invalid", "violation": "liveness", "liveness": "not live"},
     "vacuous": {"verdict": "vacuous", "situations": [{"name": "final-read", "reached": False, "essential": True}]},
     "silent": {"longest_gap_ms": 9000},
@@ -80,6 +82,16 @@ given '.:vacuous .:alarm' 2 'more than a fifth' --seeds 1..2
 given '.:undecided .:alarm' 2 '^Undecided in 2 runs' --seeds 1..2
 given '.:alarm .:duplicate' 1 "replay .* --class 'duplicate id'" --seeds 1
 given 'nodes_5:alarm nodes_5:dead' 0 'Not tested with another cluster size'
+given '.:alarms' 1 '^New finding.*ALARM lost' --seeds 1
+mkdir mine
+known() { jq -n "{finding: $2, class: \"log error: $3\", faults: []}" >"$1/mine.json"; }
+known 'my db/known' 1 'level ALARM msg lost'
+given '.:alarms' 0 '^  absorbed ALARM lost$' --seeds 1
+known 'my db/known' 2 'level ALARM msg lost'
+given '.:alarms' 1 '^New finding.*ALARM lost' --seeds 1
+known mine 2 'ALARM *'
+given '.:alarms' 0 'with several messages: 1' --seeds 1 --known mine
+expect 0 '^1 ALARM late,ALARM lost$' jq -r '.findings[] | "\(.count) \(.messages | keys | join(","))"' $summary
 echo '{"finding": 1, "class": "no recovery", "faults": []}' >'my db/known/mine.json'
 given '.:vacuous .:dead' 0 'No run was valid' --seeds 1
 given '.:undecided .:dead' 2 'more than a fifth' --seeds 1

@@ -1,4 +1,4 @@
-/* Tests the handling of crashes, log errors and the strength of a pass, on small recorded runs. */
+/* Tests the handling of crashes and the strength of a pass, on small recorded runs. */
 #include <criterion/criterion.h>
 
 #include "harness/document.h"
@@ -150,27 +150,6 @@ Test(evidence, a_fault_explains_an_abort_that_began_during_it) {
     json_decref(timeline.notices);
     history_free(history);
   }
-}
-
-Test(evidence, log_lines_that_match_are_counted_per_node) {
-  scratch_write("nodes/n1/log", "fine\n");
-  scratch_write("nodes/n3/log", "no panic\npanic: \xff\r\nfine\nFATAL");
-  json_t *found = log_errors_find(scratch, "^panic|FATAL$", NULL);
-  cr_assert_eq(json_array_size(found), 1);
-  cr_expect_str_eq(document_string(json_array_get(found, 0), "node", ""), "n3");
-  cr_expect_eq(strncmp(document_string(json_array_get(found, 0), "line", ""), "panic: ", 7), 0);
-  cr_expect_eq(document_integer(json_array_get(found, 0), "count", 0), 2);
-  json_decref(found);
-}
-
-Test(evidence, log_messages_begin_at_the_match_and_omit_what_varies) {
-  scratch_write("nodes/n1/log",
-                "Fri ERROR: late by 3ms\nSat ERROR: late by 12ms\nSat ERROR: cannot open /a/b\n");
-  json_t *found = log_errors_find(scratch, "ERROR", NULL),
-         *expected = json_pack("[s, s]", "ERROR late by", "ERROR cannot open");
-  cr_expect(json_equal(json_object_get(json_array_get(found, 0), "messages"), expected));
-  json_decref(expected);
-  json_decref(found);
 }
 
 Test(evidence, only_checked_results_count_and_the_final_read_does_not) {
