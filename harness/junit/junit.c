@@ -22,7 +22,7 @@ struct junit {
   const char *program; /* name of the command, such as "assay run" */
   time_t began;
   int64_t began_ns, saved_ns;
-  struct case_list cases;
+  struct case_list cases, drafts;
 };
 
 /* ---- XML ---- */
@@ -100,23 +100,28 @@ static void append_case(struct case_list *list, const char *program, const struc
 static int save(struct junit *report, bool finished, struct error *error) {
   const struct case_list *cases = &report->cases;
   struct case_list pending = {0};
-  if (!finished)
+  if (!finished) {
+    pending = report->drafts;
+    pending.xml = (struct bytes){0};
+    bytes_append(&pending.xml, report->drafts.xml.data, report->drafts.xml.size);
     append_case(&pending, report->program,
                 &(struct junit_case){.name = "unfinished",
                                      .message = "The command did not finish: it was interrupted or killed, "
                                                 "or it is still running."});
+  }
   char timestamp[32];
   struct tm utc;
   strftime(timestamp, sizeof timestamp, "%Y-%m-%dT%H:%M:%S", gmtime_r(&report->began, &utc));
   struct bytes totals = {0}, out = {0};
   append_attribute(&totals, "name", report->program);
   bytes_append_format(&totals, " tests=\"%zu\" failures=\"%zu\" errors=\"%zu\" time=\"%.3f\"",
-                      cases->tests + pending.tests, cases->failures, cases->errors + pending.errors,
-                      (double)(time_monotonic_ns() - report->began_ns) / 1e9);
+                      cases->tests + pending.tests, cases->failures + pending.failures,
+                      cases->errors + pending.errors, (double)(time_monotonic_ns() - report->began_ns) / 1e9);
   bytes_append_format(&out,
                       "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites%s>\n"
                       "  <testsuite%s skipped=\"%zu\" timestamp=\"%s\">\n",
-                      (const char *)totals.data, (const char *)totals.data, cases->skipped, timestamp);
+                      (const char *)totals.data, (const char *)totals.data, cases->skipped + pending.skipped,
+                      timestamp);
   bytes_append(&out, cases->xml.data, cases->xml.size);
   bytes_append(&out, pending.xml.data, pending.xml.size);
   bytes_append_format(&out, "  </testsuite>\n</testsuites>\n");
@@ -130,6 +135,7 @@ static int save(struct junit *report, bool finished, struct error *error) {
 
 static void report_free(struct junit *report) {
   bytes_free(&report->cases.xml);
+  bytes_free(&report->drafts.xml);
   free(report->path);
   free(report);
 }
@@ -174,6 +180,16 @@ void junit_add(struct junit *report, const struct junit_case *result) {
   /* If this write fails, the previous unfinished report stays, and junit_finish() reports the error. */
   if (report->cases.tests <= EAGER_CASES || time_monotonic_ns() - report->saved_ns >= SAVE_INTERVAL_NS)
     save(report, false, NULL);
+}
+
+void junit_set_drafts(struct junit *report, const struct junit_case *results, size_t count) {
+  if (!report)
+    return;
+  bytes_free(&report->drafts.xml);
+  report->drafts = (struct case_list){0};
+  for (size_t i = 0; i < count; i++)
+    append_case(&report->drafts, report->program, &results[i]);
+  save(report, false, NULL);
 }
 
 void junit_add_error(struct junit *report, const char *message) {

@@ -39,6 +39,9 @@ int junit_parse_flags(struct junit **report, const struct flag_set *set, int arg
 
 void junit_add(struct junit *report, const struct junit_case *result);
 
+/* Replaces the cases that only an unfinished report has, and writes it at once. */
+void junit_set_drafts(struct junit *report, const struct junit_case *results, size_t count);
+
 /* Adds an error case for a failure of the command as a whole. */
 void junit_add_error(struct junit *report, const char *message);
 

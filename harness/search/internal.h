@@ -30,9 +30,17 @@ struct search {
   json_t *failed_variations; /* [{"name", "sentence", "run", "command"}] */
 };
 
-/* Writes the summary, and the file that marks each new finding as known. Warns if that fails. Returns the
- * summary, which the caller frees. Until the search is finished, it is that of an interrupted one. */
+/* Sets `summary_path` to a new file that no other search uses. */
+int search_claim_summary(struct search *search, struct error *error);
+
+/* Writes the summary, the JUnit drafts, and the file that marks each new finding as known. Warns if that
+ * fails. Returns the summary, which the caller frees. Until the search is finished, it is that of an
+ * interrupted one. */
 json_t *search_store(const struct search *search);
+
+/* Puts the new findings into the unfinished JUnit report (report.c). Shrinking may still rename or merge
+ * them. */
+void search_draft(const struct search *search, const json_t *summary);
 
 /* Prints a summary, and adds it to the JUnit report (report.c). */
 void search_report(const struct search *search, const json_t *summary);

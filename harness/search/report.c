@@ -122,21 +122,39 @@ static void print_coverage(FILE *out, const json_t *summary) {
   caveats_print(out, json_object_get(summary, "caveats"));
 }
 
-/* Prints a part of the summary, and makes the same text the details of a test case. */
-static void report_part(const struct search *search, void (*print)(FILE *, const json_t *),
-                        const json_t *part, struct junit_case result) {
-  char *details = NULL;
+/* The caller frees the text, which is NULL without memory. */
+static char *text_of_part(void (*print)(FILE *, const json_t *), const json_t *part) {
+  char *text = NULL;
   size_t size;
-  FILE *memory = open_memstream(&details, &size);
-  print(search->series.out, part);
+  FILE *memory = open_memstream(&text, &size);
   if (memory) {
     print(memory, part);
     fclose(memory);
   }
-  result.group = search->settings->name;
-  result.details = details;
+  return text;
+}
+
+static struct junit_case case_of_finding(const struct search *search, const json_t *finding) {
+  return (struct junit_case){search->settings->name, document_string(finding, "title", ""), "invalid",
+                             document_string(finding, "sentence", ""), text_of_part(print_finding, finding)};
+}
+
+void search_draft(const struct search *search, const json_t *summary) {
+  const size_t count = findings_count_new(&search->findings); /* They come first. */
+  struct junit_case *cases = xcalloc(count + 1, sizeof *cases);
+  for (size_t i = 0; i < count; i++)
+    cases[i] = case_of_finding(search, json_array_get(json_object_get(summary, "findings"), i));
+  junit_set_drafts(search->settings->junit, cases, count);
+  for (size_t i = 0; i < count; i++)
+    free((char *)cases[i].details);
+  free(cases);
+}
+
+/* Prints the details of a case, adds it to the report, and frees them. */
+static void report_part(const struct search *search, struct junit_case result) {
+  fputs(result.details ?: "", search->series.out);
   junit_add(search->settings->junit, &result);
-  free(details);
+  free((char *)result.details);
 }
 
 void search_report(const struct search *search, const json_t *summary) {
@@ -145,12 +163,10 @@ void search_report(const struct search *search, const json_t *summary) {
   size_t i;
   /* The findings have failing cases of their own. */
   const char *verdict = result_is_invalid(summary) ? "skipped" : result_verdict_name(summary, NULL);
-  report_part(search, print_coverage, summary,
-              (struct junit_case){.name = "search", .verdict = verdict, .message = sentence});
+  report_part(search, (struct junit_case){search->settings->name, "search", verdict, sentence,
+                                          text_of_part(print_coverage, summary)});
   json_array_foreach(json_object_get(summary, "findings"), i, finding) {
-    struct junit_case result = {.name = document_string(finding, "title", ""),
-                                .verdict = "invalid",
-                                .message = document_string(finding, "sentence", "")};
+    struct junit_case result = case_of_finding(search, finding);
     char message[100];
     if (document_boolean(finding, "known", false)) {
       snprintf(message, sizeof message, "Known finding, in %" PRId64 " of %" PRIu64 " runs.",
@@ -158,7 +174,7 @@ void search_report(const struct search *search, const json_t *summary) {
       result.verdict = "skipped";
       result.message = message;
     }
-    report_part(search, print_finding, finding, result);
+    report_part(search, result);
   }
   fprintf(search->series.out, "\nsummary  %s\n\n%s\n", shown(search->summary_path), shown(sentence));
   fflush(search->series.out);

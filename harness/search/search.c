@@ -49,7 +49,7 @@ static void note_hiding(struct search *search) {
 static bool add_violations(struct search *search, const json_t *result, unsigned exempt) {
   json_t *violations = class_split(result, exempt), *counted = json_object(), *violation;
   const struct finding *shrinking = search->shrinking;
-  bool keeps = false;
+  bool keeps = false, has_new = false;
   size_t rank;
   json_array_foreach(violations, rank, violation) {
     const struct finding_key key = finding_key_of(violation);
@@ -66,6 +66,7 @@ static bool add_violations(struct search *search, const json_t *result, unsigned
     const struct finding *added = findings_add(
         &search->findings, (struct finding){key, .document = json_incref(violation), .rank = rank});
     const struct finding *leader = added->leader;
+    has_new |= leader == added;
     keeps |= leader == added || leader->runs <= RUNS_KEPT;
     fprintf(search->series.out, "  %s %s (%s)%s\n", leader->known ? "known   " : "new     ",
             shown(leader->key.class.text), kinds_text(leader->key.kinds).text,
@@ -74,6 +75,8 @@ static bool add_violations(struct search *search, const json_t *result, unsigned
   if (findings_count_new(&search->findings) >= NEW_FINDINGS_MAX)
     search->failure =
         "it has too many findings; if log errors differ only in a name, mark one with a * in its place";
+  if (has_new)
+    json_decref(search_store(search));
   json_decref(counted);
   json_decref(violations);
   return keeps;
@@ -399,10 +402,7 @@ static int explore(struct search *search) {
 
 int search_for_findings(const struct settings *settings) {
   assert(settings->search_ns > 0 && !settings->delegated);
-  struct bytes path = {0};
-  bytes_append_format(&path, "%s/search-%s.json", settings->store, settings->name);
   struct search search = {.settings = settings,
-                          .summary_path = (char *)path.data,
                           .began_ns = time_monotonic_ns(),
                           .tried_settings = json_object(),
                           .unavailable = json_object(),
@@ -410,7 +410,7 @@ int search_for_findings(const struct settings *settings) {
   struct error error = {0};
   series_begin(&search.series, settings);
   strategy_init(&search.strategy, settings);
-  int exit_code = load_known(&search, &error) ?: directory_make(settings->store, &error) ?: explore(&search);
+  int exit_code = load_known(&search, &error) ?: search_claim_summary(&search, &error) ?: explore(&search);
   if (exit_code < 0) {
     manual_print_error("assay run", error.message);
     junit_add_error(settings->junit, error.message);
@@ -424,6 +424,6 @@ int search_for_findings(const struct settings *settings) {
   json_decref(search.failed_variations);
   free(search.known_directory);
   free(search.run_with_crash);
-  bytes_free(&path);
+  free(search.summary_path);
   return exit_code;
 }

@@ -1,8 +1,11 @@
 /* summary.c: the verdict of a search, and its summary as JSON. */
 #include <ctype.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
+#include <unistd.h>
 
 #include "harness/document.h"
 #include "harness/features/features.h"
@@ -289,13 +292,44 @@ static json_t *search_summary(const struct search *search) {
                 situations, "faults", faults_json(pool), "faults_excluded", take_text(&list), "settings",
                 search->tried_settings, "failed_variations", search->failed_variations));
   json_object_set(summary, "faults_unavailable", search->unavailable);
+  json_object_set_new(summary, "file", document_text(search->summary_path));
   return summary;
+}
+
+/* ---- Files ---- */
+
+int search_claim_summary(struct search *search, struct error *error) {
+  char stamp[32], *directory = path_join(search->settings->store, "searches");
+  const time_t now = time(NULL);
+  struct tm utc;
+  strftime(stamp, sizeof stamp, "%Y%m%dT%H%M%SZ", gmtime_r(&now, &utc));
+  struct bytes path = {0};
+  int status = directory_make(directory, error);
+  for (int number = 1, fd = -1; status == 0 && fd < 0; number++) {
+    bytes_clear(&path);
+    bytes_append_format(&path, "%s/search-%s-%s", directory, search->settings->name, stamp);
+    bytes_append_format(&path, number > 1 ? "-%d.json" : ".json", number);
+    fd = open((const char *)path.data, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+    if (fd >= 0)
+      close(fd);
+    else if (errno != EEXIST)
+      status = error_set_errno(error, ERR_IO, "cannot create %s", (const char *)path.data);
+  }
+  search->summary_path = (char *)path.data;
+  free(directory);
+  return status;
 }
 
 json_t *search_store(const struct search *search) {
   struct error error = {0};
   json_t *summary = search_summary(search);
+  struct bytes latest = {0};
+  bytes_append_format(&latest, "%s/search-%s.json", search->settings->store, search->settings->name);
+  search_draft(search, summary);
   document_write(search->summary_path, summary, &error);
+  if (document_write((const char *)latest.data, summary, &error) != 0)
+    unlink((const char *)latest.data); /* It may be the pass of an earlier search. */
+  bytes_free(&latest);
   for (const struct finding *at = search->findings.first; at; at = at->next) {
     if (!finding_is_new(at))
       continue;

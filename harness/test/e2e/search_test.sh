@@ -132,4 +132,10 @@ given 'seed_2_:15' 2 'interrupted'
 given 'partition:lost seed_2_:15' 1 '1 new finding.*interrupted'
 given 'partition:lost seed_2_:9' 137 ''
 findings 'new lost data partition'
+expect 0 '^1 1$' xmllint --xpath 'concat(count(//failure), " ", //testsuite/@failures)' junit.xml
+
+# Another search in the same store leaves that summary alone.
+first=$(jq -r .file $summary)
+BUGS='' expect 0 '^summary  store/searches/' bin/search run --system './my db' --for 1h --seeds 1
+expect 0 '^invalid,valid,valid$' jq -rs 'map(.verdict) | join(",")' "$first" "$(jq -r .file $summary)" $summary
 finish
