@@ -220,6 +220,8 @@ json_t *analyse_run(const struct run_evidence *recorded) {
     document_write_in(recorded->run, "result.json", provisional, NULL);
   json_t *failure = run_analysis(recorded), *result = document_read_in(recorded->run, "result.json", NULL);
   const bool has_failed = !result || json_equal(result, provisional);
+  if (recorded->outcome->out_of_space)
+    json_object_set_new(failure, "out_of_space", json_true());
   if (has_failed)
     document_write_in(recorded->run, "result.json", failure, NULL);
   json_decref(provisional);

@@ -250,6 +250,7 @@ static int run(const struct settings *settings, const struct guard *guard, json_
   if (outcome == MAP_FAILED)
     return error_set_errno(error, ERR_NO_MEMORY, "cannot map memory to share with the run");
   snprintf(outcome->mount_warning, sizeof outcome->mount_warning, "%s", guard->warning);
+  outcome->least_free_bytes = UINT64_MAX;
   outcome->has_session_token = *(getenv("AWS_SESSION_TOKEN") ?: "") != '\0';
   const struct run_evidence recorded = {
       .settings = settings, .run = *directory, .command = command, .outcome = outcome};
@@ -274,6 +275,7 @@ static int run(const struct settings *settings, const struct guard *guard, json_
     snprintf(outcome->message, sizeof outcome->message, "%s", cause.message);
   }
   fault_commands_finish(&commands);
+  space_conclude(&plan);
   directory_remove(certificates, NULL); /* all processes that used the keys have exited */
   free(certificates);
   if (outcome->teardown.code == 0) /* A stuck mount may be in a data directory. */

@@ -11,6 +11,7 @@
 #include "harness/run/runner_commands.h"
 #include "harness/runner/internal.h"
 #include "harness/store/store.h"
+#include "nemesis/schedule/fault.h"
 #include "workloads/workloads.h"
 
 /* The run fails if nodes exit this many times before the load begins, because the system is then not set up
@@ -36,11 +37,18 @@ static void fault_text(const json_t *event, char *out, size_t size) {
   bytes_free(&text);
 }
 
+static bool may_deny_space(const json_t *event) {
+  const struct fault *fault = catalogue_find(document_string(event, "fault", ""));
+  return !fault || fault->kind == FAULT_DISK_FULL || fault->kind == FAULT_DISK_QUOTA ||
+         fault->kind == FAULT_DISK_ERROR_ONCE || fault->kind == FAULT_STORE_FULL;
+}
+
 static void handle_fault(struct runner *runner, const json_t *event) {
   char text[sizeof runner->faults[0]];
   fault_text(event, text, sizeof text);
   const char *phase = document_string(event, "phase", "");
   if (strcmp(phase, "skipped") != 0) {
+    runner->plan->outcome->had_space_fault |= may_deny_space(event);
     runner_send_clients(runner, "fault\n");
     listening_forget(&runner->listening);
   }
@@ -68,6 +76,7 @@ static void handle_crash(struct runner *runner, const json_t *event, char *descr
   const char *node = document_string(event, "node", document_string(event, "worker", "?"));
   const int64_t time_ns = document_integer(event, "time_ns", 0);
   runner->crashes++;
+  runner->plan->outcome->had_outage = true;
   if (runner->phase == STARTING && (ours || runner->crashes >= START_CRASHES_MAX)) {
     runner_fail(runner, "%s", description);
     return;
@@ -94,6 +103,7 @@ static void handle_node(struct runner *runner, const json_t *event) {
     runner_fail(runner, "%s", description);
   else if (description && (runner->phase < ENDING || runner->plan->settings->cluster.system->ours))
     handle_crash(runner, event, description);
+  runner_check_space(runner);
   free(description);
 }
 

@@ -110,4 +110,7 @@ void runner_note_log_sizes(struct runner *runner);
 /* probing.c: runs the system's probe, if it has one, and then starts the clients. */
 void runner_start_probe(struct runner *runner);
 
+/* Notes the free space, and ends the load if there is none (space.c). */
+void runner_check_space(struct runner *runner);
+
 #endif

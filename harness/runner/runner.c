@@ -198,7 +198,7 @@ static int64_t recovery_time_ns(const struct runner *runner) {
 }
 
 static void give_up_recovery(struct runner *runner) {
-  runner->not_live = true;
+  runner->not_live = runner->plan->outcome->had_outage = true;
   runner_note(runner, json_pack("{s:s, s:b, s:b, s:b, s:b, s:o}", "event", "live", "live", false, "writes",
                                 !refuses_writes(runner), "settled", runner->settled, "leader",
                                 runner->primary[0] != '\0', "nodes",
@@ -534,6 +534,7 @@ static void on_tick(uv_timer_t *timer) {
   if (runner->ticks % RATE_WINDOW == 1)
     live_record(runner->progress, &status);
   runner_note_log_sizes(runner);
+  runner_check_space(runner);
 }
 
 static void on_signal(uv_signal_t *handle, int number) {

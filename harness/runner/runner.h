@@ -34,11 +34,15 @@ enum runner_ending {
 
 struct runner_outcome {
   enum runner_ending ending;
-  bool cluster_made;      /* the nodes' directories exist, possibly on other hosts */
-  bool refused;           /* no node was started, because a required fault cannot be injected */
-  bool interrupted;       /* the user interrupted the run; a second interrupt kills it */
-  bool has_session_token; /* the credentials for S3 can expire */
-  int data_directories;   /* the number of those that were not empty at the end */
+  bool cluster_made;         /* the nodes' directories exist, possibly on other hosts */
+  bool refused;              /* no node was started, because a required fault cannot be injected */
+  bool interrupted;          /* the user interrupted the run; a second interrupt kills it */
+  bool has_session_token;    /* the credentials for S3 can expire */
+  int data_directories;      /* the number of those that were not empty at the end */
+  bool had_outage;           /* a node crashed, or the system did not recover */
+  bool had_space_fault;      /* a fault may have caused ENOSPC or EDQUOT */
+  bool out_of_space;         /* the test machine's own disk was full */
+  uint64_t least_free_bytes; /* on that disk; starts as UINT64_MAX */
   char message[4000];
   char mount_warning[1024]; /* why the run cannot compare all mounts of --dir, or "" */
   struct error teardown;    /* names the processes that SIGKILL did not end; code 0 if there are none */
@@ -53,5 +57,11 @@ struct runner_plan {
 
 /* Executes a run. `context` is a struct runner_plan. Returns an exit code. */
 int runner_main(void *context);
+
+/* Fails a run that has ended, if the test machine lacked space during it (space.c). */
+void space_conclude(const struct runner_plan *plan);
+
+/* Returns true if a lack of space in the store explains the message of a failure. */
+bool space_explains(const char *store, const char *failure);
 
 #endif

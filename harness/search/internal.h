@@ -23,7 +23,7 @@ struct search {
   char *run_with_crash;      /* The first run with an undecided crash that is not known, or NULL */
   bool has_hung;             /* The system stopped serving in the trial of many clients. */
   const char *failure;       /* Why the search cannot go on, or NULL */
-  bool is_finished;
+  bool is_finished, is_out_of_space;
   const struct finding *shrinking;
   json_t *unavailable;       /* The members "faults_unavailable" of the runs, merged */
   json_t *tried_settings;    /* {"nodes": [3, 1], …} */

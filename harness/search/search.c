@@ -9,6 +9,7 @@
 #include "harness/features/features.h"
 #include "harness/replay/shrink_schedule.h"
 #include "harness/run/summary.h"
+#include "harness/runner/runner.h"
 #include "harness/search/internal.h"
 #include "harness/stops.h"
 #include "harness/store/store.h"
@@ -31,6 +32,14 @@ static void discard(json_t *result) {
   if (directory_remove(run, &error) != 0)
     fprintf(stderr, "assay run: warning: %s\n", error.message);
   json_object_set_new(result, "run", json_string(""));
+}
+
+static void note_space(struct search *search, const json_t *result) {
+  const char *error = document_string(result, "error", NULL);
+  search->is_out_of_space |= document_boolean(result, "out_of_space", false) ||
+                             (error && space_explains(search->settings->store, error));
+  if (search->is_out_of_space)
+    search->failure = "the test machine ran out of disk space";
 }
 
 /* ---- Findings ---- */
@@ -85,6 +94,7 @@ static bool add_violations(struct search *search, const json_t *result, unsigned
 /* ---- Shrinking ---- */
 
 static void on_try(void *context, json_t *result) {
+  note_space(context, result);
   if (!add_violations(context, result, 0))
     discard(result);
 }
@@ -182,6 +192,7 @@ static json_t *perform(struct search *search, struct settings settings, const ch
   free(command);
   json_t *result = series_perform(&settings, -1);
   note_undecided_crash(search, result);
+  note_space(search, result);
   return result;
 }
 
@@ -237,6 +248,8 @@ static void record(struct search *search, const struct settings *settings, json_
   const bool has_failed =
       class == RUN_FAILED || (class != RUN_INVALID && document_integer(result, "ok", 0) == 0);
   search->failures_in_row = has_failed ? search->failures_in_row + 1 : 0;
+  if (search->failure)
+    return;
   if (series->done == 1 && document_integer(result, "ok", 0) == 0)
     search->failure = "the first run reported no successful operation";
   else if (search->failures_in_row == FAILURES_IN_ROW_MAX)
@@ -284,7 +297,7 @@ static void try_variation(struct search *search, enum variation variation, int64
   const bool works = passes_trial(result),
              keeps = !works && add_violations(search, result, CHECKS_OF_SERVICE);
   search->strategy.variations[variation] = works ? VARIATION_WORKS : VARIATION_FAILS;
-  if (works && result_is_invalid(result)) {
+  if (search->is_out_of_space || (works && result_is_invalid(result))) {
     record(search, &settings, result, time_monotonic_ns() - began_ns);
   } else if (works || stops_count() > 0 || (variation == VARIATION_MANY_CLIENTS && hangs(search, settings))) {
     if (!keeps)

@@ -205,7 +205,8 @@ static const char *decide(const struct search *search, const json_t *situations,
                         episode);
   else
     return append_unmet(search, situations, text) ? "vacuous" : "valid";
-  if (series->counts[RUN_FAILED] > 0 && (search->failure || series->counts[RUN_FAILED] == series->done))
+  if (search->is_out_of_space ||
+      (series->counts[RUN_FAILED] > 0 && (search->failure || series->counts[RUN_FAILED] == series->done)))
     return NULL;
   return !search->run_with_crash && series->counts[RUN_VACUOUS] * 2 >= search->inconclusive ? "vacuous"
                                                                                             : "unknown";

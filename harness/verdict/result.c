@@ -235,6 +235,8 @@ json_t *verdict_result(const struct run_evidence *evidence) {
     json_object_set(result, "calm", evidence->availability);
   json_object_set_new(result, "error",
                       harness_failure(evidence) ? document_text(harness_failure(evidence)) : json_null());
+  if (evidence->outcome->out_of_space)
+    json_object_set_new(result, "out_of_space", json_true());
   if (evidence->outcome->teardown.code != 0)
     json_object_set_new(result, "teardown_error", document_text(evidence->outcome->teardown.message));
   document_set(result, "seed", evidence->settings->seed);

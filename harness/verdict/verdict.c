@@ -153,11 +153,13 @@ static void add_vanished(const json_t *recorded, struct judgement *judgement) {
         check_names[result_check(recorded)]);
 }
 
-/* A failure of the harness, such as a full disk, can itself crash a node or cut the final read short. So can
- * missing evidence seem to. Only what the clients saw remains certain. */
-static void withdraw_doubtful(struct judgement *judgement) {
-  const bool has_proof = judgement_find(judgement, CHECK_HISTORY, IS_VIOLATED) ||
-                         judgement_find(judgement, CHECK_PROBE, IS_VIOLATED);
+/* A failure of the harness can itself crash a node or cut the final read short. So can missing evidence seem
+ * to. Only what the clients saw remains certain, unless the disk was full, which a correct system may rule
+ * out. */
+static void withdraw_doubtful(const struct run_evidence *evidence, struct judgement *judgement) {
+  const bool has_proof =
+      !evidence->outcome->out_of_space && (judgement_find(judgement, CHECK_HISTORY, IS_VIOLATED) ||
+                                           judgement_find(judgement, CHECK_PROBE, IS_VIOLATED));
   FOR_EACH_ENTRY (entry, judgement)
     if (entry->status == IS_VIOLATED &&
         !(has_proof &&
@@ -182,7 +184,7 @@ struct judgement judge_run(const struct run_evidence *evidence) {
   if (evidence->lacking)
     add_vanished(evidence->recorded, &judgement);
   if (!is_whole)
-    withdraw_doubtful(&judgement);
+    withdraw_doubtful(evidence, &judgement);
   return judgement;
 }
 

@@ -37,6 +37,7 @@ results = {
                                {"check": "ids", "status": "violated", "class": "duplicate id"}]},
     "locks": {"findings": [{"check": "history", "status": "held"}, {"status": "caveat", "class": "locks", "text": "Unchecked."}]},
     "unstartable": {"verdict": None, "findings": [{"check": name, "status": "undecided"} for name in ("harness", "crash")]},
+    "full": {"verdict": None, "out_of_space": True},
     "failed": {"verdict": None, "ok": 0},
     "refused": {"verdict": "vacuous", "ok": 0, "faults": {}, "faults_unavailable": {"partition-one": "no namespaces"}}}
 for pattern, name in (bug.split(":") for bug in os.environ["BUGS"].split()):
@@ -109,6 +110,8 @@ given 'seed_2_:vacuous' 0 '1 vacuous, 13 valid'
 given 'seed_[246]_:vacuous' 2 'more than a fifth'
 given 'seed_[23]_:vacuous' 2 'most runs of the episode outage' --seeds 1..10
 given '.:failed' 3 'in 1 run: 1 failed'
+given 'seed_9_:full' 3 'ran out of disk space'
+given 'nodes_5:full' 3 'ran out of disk space'
 given 'seed_[2-9]:failed' 3 'five runs in a row'
 given 'nodes_5:dead' 0 'Not tested with another cluster size'
 given 'nodes_5:segfault nodes_5:dead nodes_5:down' 1 '^New finding.*crash: signal 11'
