@@ -1,5 +1,6 @@
 add_library(assay-base STATIC error.c log.c random.c time.c bytes.c pages.c file.c flags.c machine.c manual/help.c manual/manual.c printable.c disk_space.c process/reap.c process/spawn.c
-  containers/hash_table.c containers/heap.c containers/region.c containers/sorted.c containers/ddmin.c containers/words.c)
+  containers/hash_table.c containers/heap.c containers/region.c containers/sorted.c containers/ddmin.c containers/words.c
+  secrets/recognise.c secrets/secrets.c)
 target_link_libraries(assay-base PUBLIC PkgConfig::libxxhash m)
 
 # The version is a separate library, so that a new commit relinks the programs but not every test.
@@ -17,6 +18,6 @@ target_link_libraries(test-scratch-directory PUBLIC assay-base)
 add_library(test-counted-memory OBJECT EXCLUDE_FROM_ALL test/counted_memory.c)
 target_link_options(test-counted-memory INTERFACE LINKER:--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strdup,--wrap=free)
 
-foreach(name bytes pages random flags help file log machine printable disk_space sorted hash_table heap ddmin reap spawn)
+foreach(name bytes pages random flags help file log machine printable disk_space sorted hash_table heap ddmin reap spawn secrets)
   assay_test(base-${name} test/${name}_test.c LINK assay-base)
 endforeach()

@@ -37,7 +37,7 @@ add_library(assay-harness STATIC
   availability/bounds.c availability/watch.c
   store/store.c store/find.c store/recover.c store/parts.c store/list.c store/prune.c store/compress.c store/excerpt.c store/pack.c store/pack_readme.c
   store/whole.c store/pack_report.c
-  store/origin.c store/pack_list.c store/private.c replay/recipe.c
+  store/origin.c store/pack_list.c privacy/private.c privacy/masking.c privacy/command.c replay/recipe.c
   check/explanation.c check/explanation_events.c check/explanation_text.c check/split_brain.c
   check/leaderships.c check/timeline.c check/anomalies.c check/check.c check/checked.c check/check_flags.c check/explain.c
   check/export.c check/follow.c check/model_process.c check/recheck.c
@@ -49,7 +49,7 @@ add_library(assay-harness STATIC
   data/client.c data/files.c
   admin/admin.c admin/journal.c admin/report.c admin/backup.c admin/mount.c
   serve/serve.c serve/http_library.c serve/site.c serve/place.c serve/download.c serve/catalogue.c serve/rows.c serve/query.c serve/layout.c
-  serve/list_page.c serve/run_page.c serve/progress.c serve/other_pages.c serve/lines_page.c
+  serve/list_page.c serve/run_page.c serve/progress.c serve/other_pages.c serve/lines_page.c serve/masked.c
   bugs/master.c bugs/command.c
   bench/bench.c bench/master.c bench/scale.c bench/checker.c bench/report.c bench/cases.c bench/load.c bench/schedule.c
   bench/histogram.c bench/machine.c bench/work.c bench/peers/assay.c bench/peers/etcd.c bench/peers/peer.c bench/peers/wire.c

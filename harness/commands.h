@@ -19,6 +19,7 @@ int list_command(int argc, char **argv);
 int prune_command(int argc, char **argv);
 int compress_command(int argc, char **argv);
 int report_command(int argc, char **argv);
+int mask_command(int argc, char **argv);
 int pack_command(int argc, char **argv);
 int serve_command(int argc, char **argv);
 int cluster_command(int argc, char **argv);

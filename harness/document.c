@@ -71,6 +71,13 @@ bool document_is(const json_t *object, const char *member, const char *value) {
   return strcmp(document_string(object, member, ""), value) == 0;
 }
 
+bool document_lists(const json_t *array, const char *text) {
+  for (size_t i = 0; i < json_array_size(array); i++)
+    if (text_equal(text_of(json_string_value(json_array_get(array, i))), text_of(text)))
+      return true;
+  return false;
+}
+
 json_t *document_text(const char *text) {
   const size_t size = strlen(text);
   json_t *string = NULL;

@@ -30,6 +30,8 @@ const char *document_string(const json_t *object, const char *member, const char
 
 /* Returns true if the member is the string `value`. */
 bool document_is(const json_t *object, const char *member, const char *value);
+/* Returns true if the array has this string. */
+bool document_lists(const json_t *array, const char *text);
 
 /* Sets a member to an integer of any type. */
 #define document_set(object, member, value)                                                                  \

@@ -32,6 +32,7 @@ static const struct command commands[] = {
      "to reproduce a failure"},
     {"shrink", "reduce a failing history or fault schedule", shrink_command},
     {"pack", "pack a run into one file for a bug report", pack_command},
+    {"mask", "print a file without the secrets that a pack would mask", mask_command},
     {"list", "list the runs", list_command, "to manage stored runs"},
     {"judge", "apply all checks to a run again", judge_command},
     {"serve", "browse finished and live runs on the web", serve_command},

@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/secrets/secrets.h"
 #include "histories/jscan.h"
 #include "histories/transaction.h"
 #include "workloads/child.h"
@@ -73,6 +74,7 @@ struct adapter_program {
 };
 
 struct adapter {
+  struct bytes line; /* The current response, with its secrets masked */
   struct adapter_options options;
   uv_loop_t *loop;
   uv_timer_t timer;
@@ -310,15 +312,28 @@ static void take_builtin_members(const struct adapter_options *options,
     options->fatal(options->context, without_quotes(response->fatal));
 }
 
-static void on_line(struct child *child, const char *line) {
+/* An error without blanks or signs may be a code of the model, such as "mismatch". */
+static void mask_error(struct text error) {
+  if (error.data && error.data[0] == '"' && strspn(error.data, "\"abcdefghijklmnopqrstuvwxyz-") < error.size)
+    mask_text((char *)error.data + 1, error.size - 2, MASK_LOG);
+}
+
+static void on_line(struct child *child, const char *given) {
   struct adapter_program *program = child->context;
   struct adapter *adapter = program->adapter;
   if (program->killed || adapter->closing)
     return;
   struct parsed_response response;
   struct error error;
-  const char *wrong = read_answer(line, &response) ? take_answer(program, &response, &error)
-                                                   : "a response must be a JSON object on one line";
+  bytes_clear(&adapter->line);
+  bytes_append(&adapter->line, given, strlen(given) + 1);
+  char *line = (char *)adapter->line.data;
+  mask_text(line, strlen(line), MASK_RESPONSE);
+  const bool is_object = read_answer(line, &response);
+  if (is_object)
+    mask_error(response.error);
+  const char *wrong =
+      is_object ? take_answer(program, &response, &error) : "a response must be a JSON object on one line";
   if (!wrong) {
     program->restart_delay_ns = RESTART_DELAY_NS;
     note_served(program, jscan_string_is(&response.type, "ok"), line);
@@ -327,6 +342,7 @@ static void on_line(struct child *child, const char *line) {
     return;
   }
   char why[600];
+  mask_text(line, strlen(line), MASK_LOG);
   snprintf(why, sizeof why, "the client of n%zu answered %.200s, but %.300s", program->node + 1, shown(line),
            wrong);
   fprintf(stderr, "%s; it was killed\n", why);
@@ -343,6 +359,7 @@ static void part_closed(struct adapter *adapter) {
     bytes_free(&adapter->calls[i].line);
   for (size_t i = 0; i < adapter->program_count; i++)
     bytes_free(&adapter->programs[i].batch);
+  bytes_free(&adapter->line);
   free(adapter->calls);
   free(adapter->nodes);
   free(adapter->programs);

@@ -14,9 +14,10 @@ import traceback
 from dataclasses import asdict
 from pathlib import Path
 
-from action_run.results import Request, Row, copy_histories, history_row, pack_runs, reconcile_junit, run_rows
+from action_run.results import Request, Row, history_row, reconcile_junit, run_rows
 from action_run.search import read_search, search_rows
 from action_run.summary import Outcome, summary
+from action_run.uploads import copy_histories, copy_masked, mask_in_place, pack_runs
 from nightly_run import files
 from nightly_run.escape import one_line
 from nightly_run.report import worst_code
@@ -81,14 +82,22 @@ def decide(work: Path, request: Request, status: int, ending: str) -> Outcome:
 def report(work: Path, status: int, ending: str) -> Outcome:
     request = Request(**files.read_document(work / "request.json") or {})
     results = work / "results"
+    mask_in_place(request.assay, results / "assay.log")
+    if not request.makes_runs:  # Markdown would disguise a secret. A run masks its own results.
+        copy_masked(request.assay, work / "stdout", work / "stdout")
     outcome = decide(work, request, status, ending)
     log = files.split_lines(files.read_text(results / "assay.log"))
-    lines = list(summary(outcome, log, request))
     if outcome.search:
         files.write_lines(results / "search.json", [files.to_json(outcome.search)])
-    files.write_lines(results / "summary.md", lines)
+    files.write_lines(results / "summary.md", summary(outcome, log, request))
+    if request.arguments:  # The rest of the summary is from masked text.
+        mask_in_place(request.assay, results / "summary.md")
+    lines = files.split_lines(files.read_text(results / "summary.md"))
     kept = [row for row in outcome.failed if row.path]
-    lost = pack_runs(request.assay, kept, results, request.with_cores) if request.makes_runs else copy_histories(kept, results)
+    if request.makes_runs:
+        lost = pack_runs(request.assay, kept, results, request.with_cores)
+    else:
+        lost = copy_histories(request.assay, kept, results)
     for warning in (*outcome.warnings, *lost):
         annotate("warning", warning)
     seeds = " ".join(dict.fromkeys(row.name for row in outcome.failed if request.makes_runs and row.name.isdigit()))

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/secrets/secrets.h"
 #include "harness/junit/destination.h"
 
 /* The file is rewritten after each of the first EAGER_CASES cases. Later cases rewrite it at most once per
@@ -27,9 +28,16 @@ struct junit {
 
 /* ---- XML ---- */
 
+static void append_masked(struct bytes *out, const char *text, enum markup markup) {
+  char *copy = xstrdup(text);
+  mask_text(copy, strlen(copy), MASK_COMMAND);
+  bytes_append_markup(out, copy, strlen(copy), markup);
+  free(copy);
+}
+
 static void append_attribute(struct bytes *out, const char *name, const char *value) {
   bytes_append_format(out, " %s=\"", name);
-  bytes_append_markup(out, value, strlen(value), MARKUP_XML_ATTRIBUTE);
+  append_masked(out, value, MARKUP_XML_ATTRIBUTE);
   bytes_append_u8(out, '"');
 }
 
@@ -48,10 +56,10 @@ static void append_class_name(struct bytes *out, const char *program, const char
 /* The body repeats the message, because some reporters show only the body. */
 static void append_body(struct bytes *out, const char *element, const struct junit_case *result) {
   bytes_append_u8(out, '>');
-  bytes_append_markup(out, result->message, strlen(result->message), MARKUP_XML);
+  append_masked(out, result->message, MARKUP_XML);
   if (result->details) {
     bytes_append_u8(out, '\n');
-    bytes_append_markup(out, result->details, strlen(result->details), MARKUP_XML);
+    append_masked(out, result->details, MARKUP_XML);
   }
   bytes_append_format(out, "</%s>", element);
 }
@@ -89,7 +97,7 @@ static void append_case(struct case_list *list, const char *program, const struc
   }
   if (result->warnings) {
     bytes_append_format(out, "\n      <system-err>");
-    bytes_append_markup(out, result->warnings, strlen(result->warnings), MARKUP_XML);
+    append_masked(out, result->warnings, MARKUP_XML);
     bytes_append_format(out, "</system-err>");
   }
   bytes_append_format(out, "\n    </testcase>\n");

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/secrets/secrets.h"
 #include "harness/document.h"
 #include "harness/logs/message.h"
 #include "nemesis/nemesis.h"
@@ -33,13 +34,6 @@ static void generalise(const json_t *messages, struct log_message *message) {
   }
 }
 
-static bool has_string(const json_t *array, const char *text) {
-  for (size_t i = 0; i < json_array_size(array); i++)
-    if (text_equal(text_of(json_string_value(json_array_get(array, i))), text_of(text)))
-      return true;
-  return false;
-}
-
 static struct log_message as_json(struct log_message message) {
   json_t *string = document_text(message.text);
   snprintf(message.text, sizeof message.text, "%s", json_string_value(string));
@@ -62,7 +56,7 @@ static void add_error(json_t *node, const char *line, struct log_message message
   }
   json_t *spellings = json_object_get(json_object_get(details, message.text), "words");
   if (json_array_size(spellings) < VARIANTS_MAX && !strchr(message.text, '*') &&
-      !has_string(spellings, words.text))
+      !document_lists(spellings, words.text))
     json_array_append_new(spellings, json_string(words.text));
 }
 
@@ -77,7 +71,7 @@ const char *log_error_line(const json_t *node, const char *message) {
 bool log_error_had_words(const json_t *result, const char *message, const char *words) {
   const json_t *nodes = json_object_get(result, "log_errors");
   for (size_t i = 0; i < json_array_size(nodes); i++)
-    if (has_string(json_object_get(detail_of(json_array_get(nodes, i), message), "words"), words))
+    if (document_lists(json_object_get(detail_of(json_array_get(nodes, i), message), "words"), words))
       return true;
   return false;
 }
@@ -123,6 +117,7 @@ static void append_cause(struct log_reader *log, struct bytes *text) {
 
 static void take_match(struct log_reader *log, size_t match, json_t *node) {
   char line[LINE_SHOWN_MAX + 1];
+  mask_text(log->line, strlen(log->line), MASK_LOG);
   const struct log_message words = log_words_of(log->line + match);
   struct bytes text = {0};
   snprintf(line, sizeof line, "%s", log->line);
@@ -132,6 +127,7 @@ static void take_match(struct log_reader *log, size_t match, json_t *node) {
   document_set(node, "count", document_integer(node, "count", 0) + 1);
   bytes_append_format(&text, "%s", log->line);
   append_cause(log, &text);
+  mask_text(text.data, text.size, MASK_LOG);
   snprintf(line, sizeof line, "%s", (const char *)text.data);
   add_error(node, line, as_json(log_message_of((const char *)text.data, match)), as_json(words));
   bytes_free(&text);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/base.h"
+#include "base/secrets/secrets.h"
 
 #define SEPARATORS " \t\"',:;=()[]{}<>|"
 #define BREAKS SEPARATORS "\r\n\033\\`*#"
@@ -43,12 +44,16 @@ static bool is_code(const char *word, size_t size) {
   return letters > 0 && start + digits == size && digits >= (letters > 1 ? 3 : 5) && digits <= 6;
 }
 
+static bool is_masked(const char *word, size_t size) {
+  return memmem(word, size, SECRET_MASK, strlen(SECRET_MASK)) != NULL;
+}
+
 static bool varies(const char *word, size_t size) {
   const size_t letters = strspn(word, LETTERS);
   const bool is_pair = letters > 0 && word[letters] == '/' &&
                        letters + 1 + strspn(word + letters + 1, LETTERS) >= size; /* I/O */
-  return strcspn(word, BREAKS DIGITS) < size || (memchr(word, '/', size) && !is_pair) ||
-         (size > 7 && strspn(word, "abcdef") >= size) ||
+  return strcspn(word, BREAKS DIGITS) < size || is_masked(word, size) ||
+         (memchr(word, '/', size) && !is_pair) || (size > 7 && strspn(word, "abcdef") >= size) ||
          (isupper((unsigned char)*word) && is_listed(date_words, word, size));
 }
 
@@ -180,7 +185,7 @@ struct log_message log_words_of(const char *text) {
   struct log_message message = {{0}};
   for (size_t size; *(text += strspn(text, SEPARATORS)); text += size) {
     size = strcspn(text, SEPARATORS);
-    if (strcspn(text, SEPARATORS DIGITS "/") < size)
+    if (strcspn(text, SEPARATORS DIGITS "/") < size || is_masked(text, size))
       continue;
     if (strlen(message.text) + size + 2 > sizeof message.text)
       break;

@@ -6,6 +6,7 @@
 
 #include "harness/document.h"
 #include "harness/logs/errors.h"
+#include "harness/privacy/masking.h"
 #include "harness/replay/class.h"
 #include "harness/replay/tries.h"
 #include "harness/situations/situations.h"
@@ -67,6 +68,13 @@ static int check_clean(const struct replayed *replayed, const json_t *result, co
   const char *fault = skipped_fault(replayed, result),
              *level = document_string(replayed->violation, "consistency", NULL),
              *new_level = document_string(result, "consistency", level);
+  const json_t *masked = json_object_get(replayed->parameters, MASKED_VARIABLES);
+  for (size_t i = 0; i < json_array_size(masked); i++) {
+    const char *name = json_string_value(json_array_get(masked, i)) ?: "";
+    if (strstr(getenv(name) ?: "", SECRET_MASK))
+      return error_set(gap, ERR_UNAVAILABLE, "it had only a mask for the secret in %s; set that variable",
+                       name);
+  }
   if (fault)
     return error_set(gap, ERR_UNAVAILABLE, "it did not inject %s; its report says why", fault);
   if (misses(result, "disk-data") && !misses(replayed->violation, "disk-data"))

@@ -8,6 +8,7 @@
 #include "harness/attach/target.h"
 #include "harness/bugs/bugs.h"
 #include "harness/document.h"
+#include "harness/privacy/masking.h"
 #include "harness/run/settings.h"
 #include "harness/store/origin.h"
 #include "harness/store/store.h"
@@ -220,6 +221,11 @@ static json_t *choose_variables(struct recipe *recipe) {
       fprintf(stderr, "%s: warning: the variable %s is not set, because the system does not declare it\n",
               recipe->request->program, shell_word(name));
     } else if (!getenv(name)) {
+      if (document_lists(json_object_get(recipe->request->parameters, MASKED_VARIABLES), name))
+        fprintf(
+            stderr,
+            "%s: warning: the run did not store the secret in %s, so its mask is used; set that variable if it matters\n",
+            recipe->request->program, shell_word(name));
       json_object_set(chosen, name, value);
       if (!shipped || !is_harmless_variable(name, json_string_value(value)))
         words_add(&recipe->sensitive, "%s=%s", shell_word(name), shell_word(json_string_value(value)));

@@ -4,6 +4,7 @@
 #include <openssl/sha.h>
 #include <unistd.h>
 
+#include "base/secrets/secrets.h"
 #include "harness/report/html.h"
 
 /* Embedded by CMakeLists.txt. Each array is NUL-terminated. */
@@ -37,6 +38,7 @@ void page_begin(struct bytes *page, const char *verdict, const char *name) {
 }
 
 void page_end(struct bytes *page) {
+  mask_text(page->data, page->size, MASK_DATA);
   html_format(page, "%s<script>%s</script>\n<script>%s</script>\n</body></html>\n",
               (const char *)report_credit_html, (const char *)report_library_js,
               (const char *)report_script_js);

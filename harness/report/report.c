@@ -8,6 +8,7 @@
 #include "harness/check/explanation.h"
 #include "harness/check/timeline.h"
 #include "harness/document.h"
+#include "harness/privacy/masking.h"
 #include "harness/report/explorer.h"
 #include "harness/report/html.h"
 #include "harness/report/logs/section.h"
@@ -435,6 +436,8 @@ int report_write(const char *run, const struct history *history, struct error *e
 
 int report_write_again(const char *run, const char *path, struct bytes *warnings, struct error *error) {
   struct material material;
+  if (masking_adopt(run, error) != 0)
+    return ERR_IO;
   material_read(&material, run, NULL);
   if (material.lacks.size > 0)
     bytes_append(warnings, material.lacks.data, material.lacks.size);

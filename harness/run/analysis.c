@@ -81,6 +81,10 @@ static void find_crashes(struct analysis *analysis) {
   analysis->evidence.crashes = crashes_find(settings, &analysis->timeline, analysis->history);
   if (pattern)
     analysis->evidence.log_errors = log_errors_find(analysis->evidence.run, pattern, &analysis->error);
+  /* The pattern may have matched a secret, which is masked by now. */
+  if (json_array_size(analysis->evidence.log_errors) == 0 && !analysis->evidence.lacking)
+    json_array_extend(analysis->evidence.log_errors,
+                      json_object_get(analysis->evidence.recorded, "log_errors"));
 }
 
 static void check(struct analysis *analysis) {

@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "harness/document.h"
+#include "harness/privacy/private.h"
 #include "harness/program.h"
-#include "harness/store/private.h"
 
 #define DMESG_TIMEOUT_NS (10 * NS_PER_S)
 

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "harness/help/texts.h"
+#include "harness/privacy/masking.h"
 #include "harness/run/analysis.h"
 #include "harness/run/evidence.h"
 #include "harness/run/summary.h"
@@ -29,6 +30,8 @@ static int judge_loaded(const struct judge_settings *settings, struct stored_run
   if (is_open && !can_store)
     fprintf(stderr, "assay judge: warning: the result is not stored, because the run is %s\n",
             evidence->lacking ? "from an older version" : "read-only");
+  if (masking_adopt(evidence->run, error) != 0)
+    return ERR_IO;
   json_t *result = analyse(evidence, is_open && can_store);
   const int exit_code = verdict_result_exit_code(result);
   if (!is_open && result_verdict(result) != before)

@@ -18,6 +18,7 @@
 #include "harness/commands.h"
 #include "harness/document.h"
 #include "harness/nemesis/vagrant.h"
+#include "harness/privacy/masking.h"
 #include "harness/run/analysis.h"
 #include "harness/run/collect.h"
 #include "harness/run/diagnose.h"
@@ -191,6 +192,10 @@ static int finish(const struct settings *settings, const struct run_evidence *re
     diagnose_write(diagnosis, recorded->run);
     copy_system(settings, recorded->run, true);
   }
+  /* Without a checked history, `assay judge` may yet have to search the logs as they were written. */
+  if (recorded->outcome->teardown.code == 0 &&
+      (result_history_verdict(result) != RUN_FAILED || recorded->outcome->ending == RUNNER_FAILED))
+    masking_finish(recorded->run);
   stops_release();
   summary_print(out, result, settings->verbose);
   if (settings->observer)
@@ -259,8 +264,10 @@ static int run(const struct settings *settings, const struct guard *guard, json_
   copy_system(settings, *directory, false);
   if (!settings->tls)
     cluster_settings_warn_of_access(&settings->cluster, "assay run");
-  if (!settings->cluster.system->ours)
+  if (!settings->cluster.system->ours) {
     system_export_secret();
+    secrets_add_variable(secrets_of_process(), text_of(SYSTEM_SECRET), text_of(getenv(SYSTEM_SECRET)));
+  }
   struct diagnosis diagnosis;
   const char *master = settings->cluster.master_path[0] ? settings->cluster.master_path : "assay-master";
   diagnose_begin(&diagnosis, settings->cluster.system->ours ? master : "PROGRAM");
@@ -268,7 +275,8 @@ static int run(const struct settings *settings, const struct guard *guard, json_
   struct error cause = {0};
   char *certificates = path_join(*directory, "tls");
   struct fault_commands commands;
-  if (fault_commands_start(settings, *directory, &commands, &cause) != 0 ||
+  if (masking_begin(*directory, &cause) != 0 ||
+      fault_commands_start(settings, *directory, &commands, &cause) != 0 ||
       (settings->tls && secure_make(certificates, settings->time_ns, &cause) != 0) ||
       run_phase(&plan, &cause) != 0) {
     outcome->ending = RUNNER_FAILED;

@@ -6,6 +6,7 @@
 #include "harness/attach/mounts.h"
 #include "harness/attach/target.h"
 #include "harness/document.h"
+#include "harness/privacy/masking.h"
 #include "harness/run/settings.h"
 #include "harness/words.h"
 
@@ -58,6 +59,14 @@ static const char *program_name(const struct settings *s) {
              : "assay";
 }
 
+static bool holds_secret(const char *name) {
+  char *value = xstrdup(getenv(name));
+  const bool found = mask_text(value, strlen(value), MASK_COMMAND) ||
+                     secret_is_possible(text_of(value), secret_kind_of_variable(text_of(name)));
+  free(value);
+  return found;
+}
+
 char *settings_command(const struct settings *s) {
   struct words words = settings_arguments(s);
   struct bytes out = {0};
@@ -67,12 +76,16 @@ char *settings_command(const struct settings *s) {
     if (!value)
       continue;
     bytes_append_format(&out, "%s=", variables->items[i]);
-    bytes_append_shell_word(&out, value);
+    if (holds_secret(variables->items[i]))
+      bytes_append_format(&out, "\"$%s\"", variables->items[i]);
+    else
+      bytes_append_shell_word(&out, value);
     bytes_append_u8(&out, ' ');
   }
   bytes_append_shell_word(&out, program_name(s));
   for (size_t i = 1; i < words.count; i++) {
     bytes_append_u8(&out, ' ');
+    mask_text(words.items[i], strlen(words.items[i]), MASK_COMMAND);
     bytes_append_shell_word(&out, words.items[i]);
   }
   words_free(&words);
@@ -126,13 +139,18 @@ static void name_member(const struct flag *flag, char name[64]) {
     *dash = '_';
 }
 
-/* Returns the system's variables that are set in the environment, such as {"SYNC": "no"}. */
-static json_t *variables_json(const struct words *names) {
+/* Returns the system's variables that are set in the environment, such as {"SYNC": "no"}. Appends the names
+ * of those with a secret to `masked`. */
+static json_t *variables_json(const struct words *names, json_t *masked) {
   json_t *object = json_object();
   for (size_t i = 0; i < names->count; i++) {
-    const char *value = getenv(names->items[i]);
-    if (value)
-      json_object_set_new(object, names->items[i], json_string(value));
+    if (!getenv(names->items[i]))
+      continue;
+    char *value = xstrdup(getenv(names->items[i]));
+    if (holds_secret(names->items[i]) && mask_text(value, strlen(value), MASK_LOG))
+      json_array_append_new(masked, json_string(names->items[i]));
+    json_object_set_new(object, names->items[i], json_string(value));
+    free(value);
   }
   return object;
 }
@@ -159,8 +177,10 @@ json_t *settings_to_json(const struct settings *settings) {
     json_object_set_new(object, "time_scale", json_real(cluster->system->time_scale));
   if (cluster->old_master)
     json_object_set_new(object, "old_master", json_string(cluster->old_master_path));
+  json_t *masked = json_array();
+  json_object_set_new(object, MASKED_VARIABLES, masked);
   if (cluster->system->variables.count > 0)
-    json_object_set_new(object, "variables", variables_json(&cluster->system->variables));
+    json_object_set_new(object, "variables", variables_json(&cluster->system->variables, masked));
   struct words words = settings_arguments(settings);
   json_object_set_new(object, "arguments", list_json((const char *const *)words.items, words.count));
   words_free(&words);

@@ -7,12 +7,26 @@
 #include <unistd.h>
 
 #include "harness/document.h"
-#include "harness/store/private.h"
+#include "harness/privacy/private.h"
+
+static bool has_entry(const struct place *directory, const char *name) {
+  return faccessat(directory->fd, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+/* A run whose test.json is lost still has its nodes. */
+static void note_run(struct place *place) {
+  if (place->run_size == 0 && S_ISDIR(place->info.st_mode) &&
+      (has_entry(place, "test.json") || has_entry(place, "nodes/n1")))
+    place->run_size = strlen(place->path);
+}
 
 static bool is_served(const struct place *directory, const char *name, struct stat *info) {
+  char path[PATH_MAX + NAME_MAX + 2];
+  snprintf(path, sizeof path, "%s/%s", directory->path + directory->run_size, name);
   errno = 0;
   return fstatat(directory->fd, name, info, AT_SYMLINK_NOFOLLOW) == 0 &&
-         privacy_of_entry(directory->fd, directory->path, name, info) == PRIVACY_PUBLIC;
+         (directory->run_size > 0 ? privacy_in_run(path + 1, info) : privacy_of_name(name, info)) ==
+             PRIVACY_PUBLIC;
 }
 
 static int not_opened(void) {
@@ -26,6 +40,8 @@ int place_of_root(const struct root *root, struct place *place) {
   if (place->fd < 0)
     return not_opened();
   fstat(place->fd, &place->info);
+  place->run_size = 0;
+  note_run(place);
   return 0;
 }
 
@@ -51,6 +67,8 @@ static int step(const struct place *from, const char *name, struct place *to) {
   to->root = from->root;
   to->fd = fd;
   to->info = opened;
+  to->run_size = from->run_size;
+  note_run(to);
   return 0;
 }
 
@@ -95,6 +113,11 @@ const char *place_name(const struct place *place) {
 char *place_on_disk(const struct place *place) {
   const char *slash = strchr(place->path, '/');
   return slash ? path_join(place->root->directory, slash + 1) : xstrdup(place->root->directory);
+}
+
+const char *place_in_run(const struct place *place) {
+  return place->run_size > 0 && place->path[place->run_size] ? place->path + place->run_size + 1
+                                                             : place_name(place);
 }
 
 const char *place_find_moved(const struct place *directory, const char *path) {

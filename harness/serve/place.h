@@ -2,7 +2,7 @@
  *
  * A place is a directory or a regular file under a root, opened one path component at a time. Names that
  * begin with a dot are rejected, symbolic links are not followed, FIFOs and devices are not opened, and
- * private files (harness/store/private.h) are treated as missing. Nothing is ever written. */
+ * private files (harness/privacy/private.h) are treated as missing. Nothing is ever written. */
 #ifndef ASSAY_HARNESS_SERVE_PLACE_H
 #define ASSAY_HARNESS_SERVE_PLACE_H
 
@@ -21,6 +21,7 @@ struct root {
 struct place {
   const struct root *root;
   char path[PATH_MAX]; /* starts with the root's name, as in "store/mixed/20261224T025723Z" */
+  size_t run_size;     /* The size of the start of `path` that names the enclosing run, or 0 */
   int fd;
   struct stat info;
 };
@@ -37,6 +38,9 @@ bool place_has(const struct place *directory, const char *relative);
 const char *place_name(const struct place *place);
 /* Returns the place's path on disk, which the caller frees. */
 char *place_on_disk(const struct place *place);
+
+/* Returns the path within the enclosing run, or else the name. */
+const char *place_in_run(const struct place *place);
 
 /* Locates a file whose stored `path` may predate a move of the store. Returns the longest suffix of `path`,
  * with at least two components, that exists under `directory`, or NULL. The result points into `path`, which

@@ -8,8 +8,8 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "harness/serve/masked.h"
 #include "harness/serve/pages.h"
-#include "harness/store/private.h"
 
 extern const unsigned char report_page_css[], serve_serve_css[], serve_serve_js[];
 
@@ -96,6 +96,7 @@ static int answer_list(struct site *site, const struct list *list, bool as_json,
   json_t *rows = catalogue_rows(site->catalogue, list->kind);
   const int status = as_json ? list_json(list, rows, arguments, answer, error)
                              : list_page(&answer->body, list, rows, arguments, error);
+  masked_page(NULL, &answer->body);
   json_decref(rows);
   return status;
 }
@@ -156,6 +157,7 @@ static int answer_directory(struct site *site, const struct site_request *reques
     directory_page(&answer->body, place);
   else
     pages[kind](&answer->body, place, row);
+  masked_page(place, &answer->body);
   json_decref(row);
   return 0;
 }
@@ -174,14 +176,14 @@ static int64_t zero_ns_of(const struct place *root, const struct place *file) {
 }
 
 /* Serves a file. `name` is the requested name, which lacks the suffix if the file on disk is compressed. */
-static int answer_file(const struct site_request *request, const struct place *root, const struct place *file,
+static int answer_file(const struct site_request *request, const struct place *root, struct place *file,
                        const char *name, struct site_answer *answer, struct error *error) {
   char head[8192];
   const ssize_t got = pread(file->fd, head, sizeof head, 0);
   const size_t size = got > 0 ? (size_t)got : 0;
   const bool compressed = strcmp(name, place_name(file)) != 0;
-  if (privacy_file_has_key(file->fd))
-    return error_set(error, ERR_UNSUPPORTED, "This file contains a private key and is not served.");
+  if (masked_file(file, compressed, error) != 0)
+    return error->code;
   if (json_object_get(request->arguments, "from") || json_object_get(request->arguments, "find"))
     return lines_page(&answer->body, file, request->arguments, zero_ns_of(root, file), error);
   const bool is_report = strcmp(name, "report.html") == 0, is_binary = !compressed && memchr(head, 0, size);

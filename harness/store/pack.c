@@ -4,7 +4,6 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <limits.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,19 +16,20 @@
 #include "harness/commands.h"
 #include "harness/document.h"
 #include "harness/help/texts.h"
+#include "harness/privacy/masking.h"
 #include "harness/program.h"
 #include "harness/stops.h"
 #include "harness/store/pack_list.h"
 #include "harness/store/pack_readme.h"
 #include "harness/store/pack_report.h"
-#include "harness/store/private.h"
 #include "harness/store/store.h"
 #include "harness/system/copy.h"
 
 /* Timeout for tar, in case a disk hangs. A run with its data is a few gigabytes at most. */
 #define TAR_TIMEOUT_NS (3600 * NS_PER_S)
 
-#define LIST_FILE "files"
+#define ORIGINALS_FILE "originals"
+#define COPIES_FILE "copies"
 
 struct pack_settings {
   const char *store, *of, *output;
@@ -44,8 +44,8 @@ struct pack {
   char output[PATH_MAX];  /* Final path of the archive */
   char partial[PATH_MAX]; /* Temporary path while it is written */
   const char *compress;   /* The compression flag for tar */
-  struct bytes report;    /* Empty if the run has no result */
-  bool streams;           /* True if the archive goes to standard output */
+  struct pack_list list;
+  bool streams; /* True if the archive goes to standard output */
 };
 
 /* Names the archive TEST-TIME, using only characters that are safe in every file system and in tar's
@@ -95,23 +95,22 @@ static void first_error_line(int file, char *out, size_t size) {
   out[strcspn(out, "\n")] = '\0';
 }
 
-/* Runs tar. `scratch` holds the README, the report and the list of files. A run in progress may remove a
+/* Runs tar. `scratch` holds the new and the masked files, and the two lists. A run in progress may remove a
  * listed file. */
 static int run_tar(const struct pack *pack, const char *scratch, int output, struct error *error) {
-  char transform[sizeof pack->name + 32], list[PATH_MAX + 32], tar_error[300] = "";
+  char transform[sizeof pack->name + 32], tar_error[300] = "";
   snprintf(transform, sizeof transform, "--transform=s,^\\.,%s,S", pack->name);
-  snprintf(list, sizeof list, "--files-from=%s/" LIST_FILE, scratch);
   FILE *errors = tmpfile();
   if (!errors)
     return error_set_errno(error, ERR_IO, "cannot create a temporary file");
   struct words words = {0};
-  words_add_all(&words,
-                (const char *const[]){"tar", "--create", "--file=-", pack->compress, "--sparse", "--owner=0",
-                                      "--group=0", "--numeric-owner", "--no-recursion",
-                                      "--ignore-failed-read", transform, "-C", scratch, "./README", NULL});
-  if (pack->report.size > 0)
-    words_add(&words, "./" PACK_REPORT);
-  words_add_all(&words, (const char *const[]){"-C", pack->run, "--null", list, NULL});
+  words_add_all(&words, (const char *const[]){"tar", "--create", "--file=-", pack->compress, "--sparse",
+                                              "--owner=0", "--group=0", "--numeric-owner", "--no-recursion",
+                                              "--ignore-failed-read", transform, "--null", NULL});
+  words_add_flag(&words, "-C", "%s", scratch);
+  words_add(&words, "--files-from=%s/" COPIES_FILE, scratch);
+  words_add_flag(&words, "-C", "%s", pack->run);
+  words_add(&words, "--files-from=%s/" ORIGINALS_FILE, scratch);
   int wait_status = 0;
   int status = program_run(words.items, NULL, output, fileno(errors), TAR_TIMEOUT_NS, &wait_status, error);
   words_free(&words);
@@ -150,59 +149,54 @@ static int write_file(const struct pack *pack, const char *readme_directory, str
   return status;
 }
 
-/* The temporary paths that exist while an archive is written, in the order of their removal. */
-static struct { const char *partial, *readme, *report, *list, *directory; } temporary;
-
-static void remove_temporary(void) {
-  unlink(temporary.partial);
-  unlink(temporary.readme);
-  unlink(temporary.report);
-  unlink(temporary.list);
-  rmdir(temporary.directory);
+/* Frees the content. */
+static int write_scratch(const struct pack *pack, const char *name, struct bytes *content,
+                         struct error *error) {
+  char *path = path_join(pack->list.scratch, name);
+  const int status = file_replace(path, content->data, content->size, error);
+  bytes_free(content);
+  free(path);
+  return status;
 }
 
-static void exit_on_signal(int number) {
-  remove_temporary();
-  signal(number, SIG_DFL);
-  raise(number);
+static int add_page(struct pack *pack, const char *name, struct bytes *page, struct error *error) {
+  if (page->size == 0)
+    return 0;
+  mask_text(page->data, page->size, MASK_COMMAND);
+  bytes_append(&pack->list.copies, name, strlen(name) + 1);
+  return write_scratch(pack, name, page, error);
 }
 
-static int write_pack(const struct pack *pack, struct error *error) {
+static int write_pack(struct pack *pack, struct error *error) {
   const char *given = getenv("TMPDIR"), *parent = given && given[0] == '/' ? given : "/tmp";
   char directory[PATH_MAX];
   snprintf(directory, sizeof directory, "%s/assay-pack-XXXXXX", parent);
   if (!mkdtemp(directory))
     return error_set_errno(error, ERR_IO, "cannot create a directory in %s", parent);
-  struct bytes page = {0}, names = {0};
-  pack_readme(pack->run, pack->settings->with.data, &page);
-  char *readme = path_join(directory, "README"), *report = path_join(directory, PACK_REPORT),
-       *list = path_join(directory, LIST_FILE);
-  int status = pack_list(pack->run, pack->settings->with, &names, error);
+  json_t *test = pack_document(pack->run, "test.json");
+  struct pack_list *list = &pack->list;
+  *list = (struct pack_list){pack->run, directory, pack->settings->with,
+                             !json_object_get(test, MASKED_VARIABLES)};
+  struct bytes readme = {0}, report = {0};
+  pack_readme(pack->run, list->with.data, &readme);
+  pack_report(pack->run, pack->name, &report);
+  int status = add_page(pack, "./README", &readme, error) ?: add_page(pack, "./" PACK_REPORT, &report, error);
   if (status == 0)
-    status = file_replace(readme, page.data, page.size, error);
+    status = pack_list(list, error);
   if (status == 0)
-    status = file_replace(list, names.data, names.size, error);
-  if (status == 0 && pack->report.size > 0)
-    status = file_replace(report, pack->report.data, pack->report.size, error);
-  temporary.report = report;
-  temporary.list = list;
-  temporary.partial = pack->partial;
-  temporary.readme = readme;
-  temporary.directory = directory;
-  /* Ignore Ctrl-C: it ends tar, and this process then removes the partial output. */
-  void (*on_interrupt)(int) = signal(SIGINT, SIG_IGN), (*on_term)(int) = signal(SIGTERM, exit_on_signal);
+    status = write_scratch(pack, ORIGINALS_FILE, &list->originals, error)
+                 ?: write_scratch(pack, COPIES_FILE, &list->copies, error);
   if (status == 0)
     status =
         pack->streams ? run_tar(pack, directory, STDOUT_FILENO, error) : write_file(pack, directory, error);
-  remove_temporary();
-  signal(SIGINT, on_interrupt);
-  signal(SIGTERM, on_term);
-  memset(&temporary, 0, sizeof temporary);
-  bytes_free(&page);
-  bytes_free(&names);
-  free(readme);
-  free(report);
-  free(list);
+  unlink(pack->partial);
+  directory_remove(directory, NULL);
+  list->scratch = NULL;
+  bytes_free(&list->originals);
+  bytes_free(&list->copies);
+  bytes_free(&readme);
+  bytes_free(&report);
+  json_decref(test);
   return status;
 }
 
@@ -213,25 +207,32 @@ static void print(const struct pack *pack) {
     printf("%s  %.1f MiB\n", shown(pack->output), (double)info.st_size / (1 << 20));
     return;
   }
-  document_print(json_pack("{s:s, s:s, s:I}", "run", as_utf8(pack->run), "pack", as_utf8(pack->output),
-                           "bytes", (json_int_t)info.st_size));
+  document_print(json_pack("{s:s, s:s, s:O, s:I}", "run", as_utf8(pack->run), "pack", as_utf8(pack->output),
+                           "files", pack->list.account, "bytes", (json_int_t)info.st_size));
 }
 
-static void print_warnings(const char *run) {
-  json_t *test = pack_document(run, "test.json"), *omitted = pack_document(run, SYSTEM_OMITTED_FILE), *value;
-  const char *name;
-  json_object_foreach(json_object_get(test, "variables"), name, value) {
-    if (privacy_name_suggests_secret(name))
-      fprintf(
-          stderr,
-          "assay pack: warning: the pack has the value of %s, because the description lists it in variables\n",
-          shown(name));
+static void print_account(const struct pack_list *list) {
+  static const char *const rows[][2] = {
+      {"user_files", "your files in the pack"}, {"masked", "masked while packing"}, {"left_out", "left out"}};
+  for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+    const json_t *paths = json_object_get(list->account, rows[i][0]);
+    if (json_array_size(paths) > 0)
+      fprintf(stderr, "assay pack: %s:\n", rows[i][1]);
+    for (size_t k = 0; k < json_array_size(paths); k++)
+      fprintf(stderr, "  %s\n", shown(json_string_value(json_array_get(paths, k))));
   }
-  if (omitted)
+  if (directory_holds(list->run, SYSTEM_OMITTED_FILE))
     fprintf(stderr,
             "assay pack: " SYSTEM_OMITTED_FILE " lists files of the system's folder that are left out\n");
-  json_decref(omitted);
-  json_decref(test);
+  if (list->is_older)
+    fprintf(
+        stderr,
+        "assay pack: warning: this older run did not mask its secrets; set its secret variables before you pack it\n");
+  if (list->with.data || list->with.cores)
+    fprintf(stderr, "assay pack: warning: nothing is masked in the nodes' data or in memory dumps\n");
+  fprintf(
+      stderr,
+      "assay pack: only secrets that Assay recognises are masked: read your files and the logs before you publish\n");
 }
 
 static int pack_run(void *context, struct error *error) {
@@ -246,16 +247,18 @@ static int pack_run(void *context, struct error *error) {
     /* Keep the history from being compressed, which would rename it between the listing and the packing. */
     char *history = path_join(pack.run, STORE_HISTORY);
     const int hold = packed_file_hold(history);
-    print_warnings(pack.run);
-    pack_report(pack.run, pack.name, &pack.report);
-    status = write_pack(&pack, error);
-    bytes_free(&pack.report);
+    stops_catch(); /* A signal ends the work, and the temporary files are then removed. */
+    status = masking_adopt(pack.run, error) ?: write_pack(&pack, error);
+    stops_release();
     if (hold >= 0)
       close(hold);
     free(history);
   }
+  if (status == 0)
+    print_account(&pack.list);
   if (status == 0 && !pack.streams)
     print(&pack);
+  json_decref(pack.list.account);
   free(pack.run);
   return status;
 }

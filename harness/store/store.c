@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/secrets/secrets.h"
 #include "harness/document.h"
 #include "harness/store/excerpt.h"
 #include "harness/verdict/reader.h"
@@ -276,6 +277,7 @@ char *file_tail(const char *path, size_t lines, const char *indent) {
     size = fread(window, 1, sizeof window, file);
     fclose(file);
   }
+  mask_text(window, size, MASK_LOG);
   while (size > 0 && window[size - 1] == '\n')
     size--;
   size_t start = size;

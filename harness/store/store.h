@@ -2,6 +2,7 @@
  *
  *   test.json             parameters, seed, versions, kernel and command line; written before anything runs
  *   .origin               marks a run that this user made here (origin.h)
+ *   .fingerprints         identifies the secrets that are not masked yet (harness/privacy/masking.h)
  *   system/               a copy of the system's description and client (harness/system/copy.h)
  *   parts/                the history of each process; removed once they are merged
  *   history.jsonl.zst     the merged history; history.jsonl until it is checked, with --no-compress,
@@ -131,8 +132,8 @@ int store_point_latest(const char *store, const char *target, struct error *erro
 /* If the target of STORE/latest is gone, points it at the newest run, or removes it if there is none. */
 int store_repair_latest(const char *store, struct error *error);
 
-/* Returns the last `lines` lines of a file, each prefixed with `indent`, or "" if there are none. The caller
- * frees the text. */
+/* Returns the last `lines` lines of a file, masked and each prefixed with `indent`, or "" if there are none.
+ * The caller frees the text. */
 char *file_tail(const char *path, size_t lines, const char *indent);
 
 #endif

@@ -3,13 +3,13 @@
 #include <ctype.h>
 #include <dirent.h>
 #include <fcntl.h>
-#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "harness/document.h"
-#include "harness/store/private.h"
+#include "harness/privacy/masking.h"
+#include "harness/privacy/private.h"
 #include "harness/store/store.h"
 #include "systems/description.h"
 
@@ -66,15 +66,23 @@ static void add_mentions(struct copy *copy, const char *text) {
   }
 }
 
+/* A script does not need what its comments name. Those of the description are the user's way to add a file.
+ */
+static void add_mentions_of_file(struct copy *copy, const char *path, char *text) {
+  for (const char *line; (line = strsep(&text, "\n"));) {
+    line += strspn(line, " \t");
+    const bool is_comment = (line[0] == '#' && line[1] != '!' && !strstr(line, "include \"")) ||
+                            text_begins(text_of(line), text_of("// "));
+    if (!is_comment || strcmp(path, "system") == 0)
+      add_mentions(copy, line);
+  }
+}
+
 static bool has_mention(const struct copy *copy, const char *before, const char *word, size_t size,
                         const char *after) {
   char key[NAME_MAX + 4];
   snprintf(key, sizeof key, "%s%.*s%s", before, (int)size, word, after);
   return json_object_get(copy->mentioned, key) != NULL;
-}
-
-static bool is_source(const char *name) {
-  return fnmatch("*.@(py|rb|pm|lua|js|mjs|ts|java|class|clj|go|rs|c|cc|cpp)", name, FNM_EXTMATCH) == 0;
 }
 
 /* A name such as "my client.py" consists of several words. */
@@ -95,14 +103,14 @@ static bool is_mentioned(const struct copy *copy, const char *path) {
       return true;
   return (!strpbrk(name, "~#") && has_all_words(copy, name)) ||
          (dot && has_mention(copy, "*", dot, strlen(dot), "")) ||
-         (is_source(name) && has_mention(copy, "", name, strcspn(name, ".$"), ""));
+         (file_name_is_source(name) && has_mention(copy, "", name, strcspn(name, ".$"), ""));
 }
 
 /* ---- Entries ---- */
 
 static bool is_private(const struct copy *copy, const char *path, const struct stat *info) {
   const char *name = basename(path);
-  return privacy_of_entry(-1, "", name, info) != PRIVACY_PUBLIC || privacy_name_suggests_secret(name) ||
+  return privacy_of_name(name, info) != PRIVACY_PUBLIC || privacy_name_suggests_secret(name) ||
          (copy->is_readable && (info->st_mode & 0044) == 0);
 }
 
@@ -158,7 +166,7 @@ static const char *take_file(struct copy *copy, const char *path, const char *re
     reason = "cannot be written";
   bytes_append_u8(&content, 0);
   if (!reason && !is_large)
-    add_mentions(copy, (const char *)content.data);
+    add_mentions_of_file(copy, path, (char *)content.data);
   if (fd >= 0)
     close(fd);
   bytes_free(&content);
@@ -179,6 +187,8 @@ static const char *take(struct copy *copy, const char *path) {
     reason = "private";
   else
     reason = S_ISDIR(info.st_mode) ? list_directory(copy, path, real) : take_file(copy, path, real, &info);
+  if (real && reason && !copy->large) /* A node may still log its content. */
+    masking_learn_file(secrets_of_process(), real);
   free(real);
   free(full);
   return reason;

@@ -7,14 +7,16 @@
 #include <unistd.h>
 
 #include "base/process/spawn.h"
+#include "base/secrets/secrets.h"
 #include "harness/stops.h"
 
 #define TIMEOUT_NS (10 * NS_PER_S)
 #define LINE_SIZE 256
 
 static void read_first_line(int file, char line[LINE_SIZE]) {
-  char text[LINE_SIZE] = "";
+  char text[LINE_SIZE + SECRET_SIZE_MAX] = "";
   const char *first = pread(file, text, sizeof text - 1, 0) > 0 ? text + strspn(text, " \t\r\n") : "";
+  mask_text(text, strlen(text), MASK_LOG);
   snprintf(line, LINE_SIZE, "%.*s", (int)strcspn(first, "\r\n"), first);
 }
 

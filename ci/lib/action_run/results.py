@@ -1,12 +1,5 @@
 """Collects the verdicts that assay has left in the work directory, even if it was killed or never started."""
 
-import contextlib
-import os
-import re
-import shutil
-import subprocess
-from collections import Counter
-from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 from xml.etree import ElementTree
@@ -17,7 +10,6 @@ from nightly_run.records import run_account, run_warnings
 from nightly_run.stored import recover_result, stored_runs
 
 EMPTY_JUNIT = '<testsuites name="assay" failures="0" errors="0"><testsuite name="assay" failures="0" errors="0"/></testsuites>'
-DUMP_SIGNATURES = (b"\x7fELF", b"JAVA PROFILE")
 
 
 @dataclass
@@ -85,30 +77,3 @@ def reconcile_junit(path: Path, rows: list[Row]) -> list[Row]:
         replace_file(path, ['<?xml version="1.0" encoding="UTF-8"?>', ElementTree.tostring(report, encoding="unicode")])
     verdicts = {row.verdict for row in rows}
     return [row for row in reported if row.verdict not in verdicts]
-
-
-def pack_runs(assay: str, rows: list[Row], results: Path, with_cores: bool) -> Iterator[str]:
-    """Yields a warning for each run that could not be packed. The findings of a search can share a run or a seed."""
-    seeds: Counter[str] = Counter()
-    for row in {row.path: row for row in rows}.values():
-        seeds[row.name] += 1
-        name = row.name if seeds[row.name] == 1 else f"{row.name}-{seeds[row.name]}"
-        flags = ["--force", "--output", str(results / f"seed-{name}.tar.gz"), *(["--with-cores"] if with_cores else [])]
-        with contextlib.suppress(OSError, subprocess.CalledProcessError), open(results / "assay.log", "ab") as log:
-            subprocess.run([assay, "pack", row.path, *flags], stdout=subprocess.DEVNULL, stderr=log, check=True)
-            continue
-        yield f"the run of seed {row.name} could not be packed: see assay.log"
-
-
-def copy_histories(rows: list[Row], results: Path) -> Iterator[str]:
-    """Yields a warning for each file that was not copied. A pattern such as out/* can also match a core dump."""
-    for number, path in enumerate((Path(row.path) for row in rows if os.path.isfile(row.path)), 1):
-        name = re.sub("[^A-Za-z0-9._-]", "_", path.name)[-200:]  # upload-artifact rejects characters such as ":".
-        try:
-            with open(path, "rb") as file:
-                if file.read(16).startswith(DUMP_SIGNATURES):
-                    yield f"{path} is not uploaded, because it is a program or a memory dump"
-                    continue
-            shutil.copyfile(path, results / f"history-{number}-{name}")
-        except OSError as error:
-            yield f"{path} is not uploaded: {error.strerror}"

@@ -243,6 +243,15 @@ class ActionTest(unittest.TestCase):
         self.assertEqual(job.artifacts, {"mine": ["assay.log", "history-2-queue-twice.jsonl", "junit.xml", "summary.md"]})
         self.assert_result(self.use({"histories": "q*", "arguments": "--counterexample missing/out"}), 1, "invalid")
 
+    def test_uploaded_histories_have_no_secrets(self) -> None:
+        events = [f'{{"process": 0, "type": "{kind}", "f": "read", "value": "made_up-7"}}\n' for kind in ("invoke", "ok")]
+        (self.workspace / "a.jsonl").write_text("".join(events))
+        (self.workspace / "db.env").write_text("\n\nA=1\nB=made_up-8\n")
+        job = self.use({"histories": "*", "arguments": "--model register", "artifact-name": "mine"}, API_TOKEN="made_up-7")
+        self.assert_result(job, 1, "invalid")
+        self.assertIn("history-1-a.jsonl", job.artifacts["mine"])
+        self.assertNotRegex(job.summary + "".join(path.read_text() for path in Path(job.outputs["results"]).iterdir()), "up-[78]")
+
     def test_missing_default_faults_are_a_warning(self) -> None:
         self.wrapper = WITHOUT_NAMESPACES
         if subprocess.run([*self.wrapper, "true"], capture_output=True).returncode != 0:

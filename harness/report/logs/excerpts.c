@@ -5,9 +5,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/secrets/secrets.h"
+#include "harness/privacy/private.h"
 #include "harness/report/html.h"
 #include "harness/serve/place.h"
-#include "harness/store/private.h"
 
 #define LINE_BYTES_MAX 600u
 #define SIMILAR_MAX 3u
@@ -110,11 +111,12 @@ size_t log_excerpt_append(struct bytes *page, int fd, struct log_range range) {
   assert(range.from >= 0 && range.from <= range.to);
   const uint64_t whole = (uint64_t)(range.to - range.from);
   const size_t before = range.from > 0, wanted = whole < range.most_bytes ? whole : range.most_bytes,
-               capacity = before + wanted + LINE_BYTES_MAX + 1;
+               capacity = before + wanted + LINE_BYTES_MAX + SECRET_SIZE_MAX;
   char *text = xmalloc(capacity + 1);
   const ssize_t got = pread(fd, text, capacity, range.from - (int64_t)before);
   const size_t size = got > 0 ? (size_t)got : 0, limit = before + wanted < size ? before + wanted : size;
   text[size] = '\0';
+  mask_text(text, size, MASK_LOG);
   const char *start = before ? memchr(text, '\n', size) : text;
   const size_t count =
       start ? append_lines(page, start + before, text + limit, text + size, range.most_lines) : 0;

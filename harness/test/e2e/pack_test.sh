@@ -44,11 +44,11 @@ dumps=(nodes/n1/core nodes/n2/server.1234 nodes/n1/data/core.7)
 for dump in "${dumps[@]}"; do printf '\177ELF\2\1\1\0\0\0\0\0\0\0\0\0\4\0>\0TOKEN=hunter2\n' >"$run/$dump"; done
 printf 'JAVA PROFILE 1.0.2\0TOKEN=hunter2\n' >"$run/logs/java_pid7.hprof"
 zstd -q "$run/nodes/n1/core"
-cp /bin/true "$run/nodes/n2/core"
+install -D /bin/true "$run/system/core"
 count_secrets() { tar -xOzf "$1" | grep -ac hunter2; }
 expect 0 'nodes/n1/core.zst is a memory dump.*--with-cores' "$assay" pack "$run" --with-data --output plain.tar.gz
 [ "$(count_secrets plain.tar.gz)" = 0 ] || fail "a dump was packed without --with-cores: $(tar -tzf plain.tar.gz)"
-tar -tzf plain.tar.gz "$name/nodes/n2/core" >/dev/null || fail "a program named core was left out"
+tar -tzf plain.tar.gz "$name/system/core" >/dev/null || fail "a program named core was left out"
 rm "$run/nodes/n1/core.zst"
 expect 0 '' "$assay" pack "$run" --with-cores --output cores.tar.gz
 [ "$(count_secrets cores.tar.gz)" = 3 ] || fail "--with-cores packed $(tar -tzf cores.tar.gz)"

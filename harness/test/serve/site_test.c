@@ -94,13 +94,13 @@ Test(site, private_files_and_files_outside_the_store_are_not_served) {
     snprintf(path, sizeof path, "/%s", private[i]);
     cr_expect_eq(get(path), 404, "%s", path);
   }
-  scratch_write("store/tls/1/own.pem", "-----BEGIN EC PRIVATE KEY-----\n");
-  cr_expect_eq(get("/store/tls/1/own.pem"), 403);
-  char *own = scratch_path("store/tls/1/own.pem");
+  scratch_write("store/tls/1/system/own.pem", "-----BEGIN EC PRIVATE KEY-----\n");
+  cr_expect_eq(get("/store/tls/1/system/own.pem"), 403);
+  char *own = scratch_path("store/tls/1/system/own.pem");
   cr_assert_eq(packed_file_compress(own, PACKED_FRAME_SIZE, NULL), 0);
   free(own);
-  cr_expect_eq(get("/store/tls/1/own.pem"), 403);
-  cr_expect_eq(get("/store/tls/1/own.pem.zst"), 403);
+  cr_expect_eq(get("/store/tls/1/system/own.pem"), 403);
+  cr_expect_eq(get("/store/tls/1/system/own.pem.zst"), 403);
   json_t *rows = catalogue_rows(site.catalogue, ROW_RUN);
   cr_expect_eq(json_array_size(rows), 1);
   json_decref(rows);

@@ -8,19 +8,23 @@
 enum privacy {
   PRIVACY_PUBLIC,
   PRIVACY_NODE_DATA, /* nodes/NODE/data, which only `assay pack --with-data` includes */
+  PRIVACY_UNNEEDED,  /* Such as a file that a node wrote beside its data */
   PRIVACY_PRIVATE,
 };
 
-/* Classifies the entry `name` of the open directory `directory_fd` by its name and type. `directory_path` is
- * any path of that directory that starts at or above the run. `info` comes from lstat(). */
-enum privacy privacy_of_entry(int directory_fd, const char *directory_path, const char *name,
-                              const struct stat *info);
+/* Classifies an entry outside any run. `info` comes from lstat(). */
+enum privacy privacy_of_name(const char *name, const struct stat *info);
 
-/* Returns true for the name of a file or variable such as db-password.txt or API_TOKEN. */
+/* Classifies an entry by its path in a run, such as "nodes/n1/log". Only what a reader or a replay needs is
+ * public. */
+enum privacy privacy_in_run(const char *path, const struct stat *info);
+
+bool file_name_is_source(const char *name);
+
+/* Returns true for the name of a file such as db-password.txt. */
 bool privacy_name_suggests_secret(const char *name);
 
-/* Returns true if the first 64 KiB of the open regular file, after decompression, contain a PEM private key.
- */
+/* Returns true if the first 64 KiB of the open regular file, after decompression, contain a private key. */
 bool privacy_file_has_key(int fd);
 
 /* Returns true if the open regular file is an ELF core dump. */

@@ -1,0 +1,259 @@
+#include "base/secrets/secrets.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define FILE_VERSION 1
+#define FILE_SIZE_MAX (1 << 20)
+#define CODE_SIZE_MAX 20
+#define PART_SIZE_MIN 12
+#define EMBEDDED_SIZE_MIN 8 /* A shorter secret is masked only as a whole word. */
+
+struct fingerprint {
+  uint32_t size, head, hash;
+  uint8_t scope; /* The smallest one in which it is masked */
+  bool was_masked;
+};
+
+static uint32_t head_of(const struct secrets *secrets, const char *text) {
+  static_assert(SECRET_SIZE_MIN >= sizeof(uint32_t), "every secret has a head");
+  return (uint32_t)(le32_load(text) * (secrets->salt | 1) >> 48);
+}
+
+static uint32_t hash_of(const struct secrets *secrets, const char *text, size_t size) {
+  return (uint32_t)checksum_fold(secrets->salt, text, size);
+}
+
+/* ---- Adding ---- */
+
+static void insert(struct secrets *secrets, struct fingerprint print) {
+  assert(print.size >= SECRET_SIZE_MIN && print.head / 64 < ARRAY_SIZE(secrets->heads));
+  for (size_t i = 0; i < secrets->count; i++)
+    if (secrets->all[i].hash == print.hash && secrets->all[i].head == print.head &&
+        secrets->all[i].scope <= print.scope)
+      return;
+  ARRAY_MAKE_ROOM(secrets->all, secrets->count, secrets->capacity);
+  secrets->all[secrets->count++] = print;
+  secrets->heads[print.head / 64] |= UINT64_C(1) << print.head % 64;
+}
+
+static void add_exact(struct secrets *secrets, struct text value, enum mask_scope scope) {
+  for (uint32_t at = 0, size; at < value.size; at += size) {
+    size = value.size - at > SECRET_SIZE_MAX ? SECRET_SIZE_MAX / 2 : value.size - at;
+    insert(secrets, (struct fingerprint){size, head_of(secrets, value.data + at),
+                                         hash_of(secrets, value.data + at, size), (uint8_t)scope});
+  }
+}
+
+/* Adds the value as URLs and JSON strings spell it. */
+static void add_escaped(struct secrets *secrets, struct text value, enum mask_scope scope) {
+  struct bytes url = {0}, json = {0}, markup = {0};
+  for (size_t i = 0; i < value.size; i++) {
+    const unsigned char byte = (unsigned char)value.data[i];
+    bytes_append_format(&url, isalnum(byte) || strchr("-._~", byte) ? "%c" : "%%%02X", byte);
+    bytes_append_format(&json, strchr("\"\\", byte) ? "\\%c" : "%c", byte);
+  }
+  for (size_t i = 0; i < json.size; i++) /* Go also escapes these. */
+    bytes_append_format(&markup, strchr("<>&", json.data[i]) ? "\\u%04x" : "%c", json.data[i]);
+  struct bytes *const forms[] = {&url, &json, &markup};
+  for (size_t i = 0; i < ARRAY_SIZE(forms); i++) {
+    add_exact(secrets, text_of_bytes(forms[i]), scope);
+    bytes_free(forms[i]);
+  }
+}
+
+/* Adds the digits of Base64 that depend only on the value, for each position that it can have in a longer
+ * text. */
+static void add_base64(struct secrets *secrets, struct text value) {
+  static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+  const unsigned char *data = (const unsigned char *)value.data;
+  for (size_t first = 0; first < 6; first += 2) {
+    struct bytes form = {0};
+    for (size_t bit = first; bit + 6 <= 8 * (size_t)value.size; bit += 6)
+      bytes_append(&form, &digits[(data[bit / 8] << 8 | data[(bit + 5) / 8]) >> (10 - bit % 8) & 63], 1);
+    if (form.size >= EMBEDDED_SIZE_MIN)
+      add_exact(secrets, text_of_bytes(&form), MASK_RESPONSE);
+    bytes_free(&form);
+  }
+}
+
+static enum mask_scope smallest_scope(struct text value) {
+  bool is_code = value.size <= CODE_SIZE_MAX;
+  for (size_t i = 0; i < value.size; i++)
+    is_code &= islower((unsigned char)value.data[i]) || strchr("-_ ", value.data[i]);
+  return is_code ? MASK_DATA : MASK_RESPONSE;
+}
+
+static void add_value(struct secrets *secrets, struct text value, enum mask_scope scope_if_ordinary) {
+  const enum mask_scope scope = secret_is_ordinary(value) ? scope_if_ordinary : smallest_scope(value);
+  add_exact(secrets, value, scope);
+  add_escaped(secrets, value, scope);
+  add_base64(secrets, value);
+  /* The long parts between line breaks and quotes survive any other way of escaping those. */
+  for (size_t at = 0, start = 0; at <= value.size; at++) {
+    if (at < value.size && isgraph((unsigned char)value.data[at]) && !strchr("\"'\\<>&", value.data[at]))
+      continue;
+    const struct text part = text_make(value.data + start, at - start);
+    if (part.size >= PART_SIZE_MIN && !secret_is_ordinary(part))
+      add_exact(secrets, part, smallest_scope(part));
+    start = at + 1;
+  }
+}
+
+void secrets_add_labelled(struct secrets *secrets, struct text text, enum secret_source source) {
+  size_t offset = 0;
+  for (struct text value; (value = secret_next_labelled(text, &offset, source)).data;)
+    add_value(secrets, value, source == IN_LOG ? MASK_VALUES : MASK_SCRIPT);
+}
+
+void secrets_add_variable(struct secrets *secrets, struct text name, struct text value) {
+  while (value.size > 0 && isspace((unsigned char)value.data[value.size - 1]))
+    value.size--;
+  if (secret_is_possible(value, secret_kind_of_variable(name)))
+    add_value(secrets, value, MASK_VALUES);
+  secrets_add_labelled(secrets, value, IN_LOG);
+}
+
+/* ---- The file: a version and the salt, and then each fingerprint ---- */
+
+static bool parse(struct secrets *secrets, struct reader reader) {
+  if (reader_u8(&reader) != FILE_VERSION)
+    return false;
+  secrets->salt = reader_le64(&reader);
+  while (!reader.failed && reader_left(&reader) > 0) {
+    struct fingerprint print = {.scope = reader_u8(&reader)};
+    print.size = reader_le32(&reader);
+    print.head = reader_le32(&reader);
+    print.hash = reader_le32(&reader);
+    if (print.size < SECRET_SIZE_MIN || print.size > SECRET_SIZE_MAX || print.head > UINT16_MAX)
+      return false;
+    insert(secrets, print);
+  }
+  return !reader.failed;
+}
+
+int secrets_open(struct secrets *secrets, const char *path, struct error *error) {
+  *secrets = (struct secrets){.salt = random_seed_from_system()};
+  struct bytes content = {0};
+  const int status = path ? file_read_regular(path, FILE_SIZE_MAX, &content, NULL) : ERR_NOT_FOUND;
+  const bool is_whole = status == ERR_NOT_FOUND || (status == 0 && content.size > 0 &&
+                                                    parse(secrets, reader_make(content.data, content.size)));
+  bytes_free(&content);
+  for (char **entry = environ; *entry; entry++) {
+    const char *sign = strchr(*entry, '=');
+    if (sign)
+      secrets_add_variable(secrets, text_make(*entry, (size_t)(sign - *entry)), text_of(sign + 1));
+  }
+  return is_whole
+             ? 0
+             : error_set(
+                   error, ERR_IO,
+                   "cannot mask the run's secrets, because %s is unreadable or damaged: use the account that made the run, or delete that file and set the secret variables",
+                   path);
+}
+
+int secrets_save(const struct secrets *secrets, const char *path, bool only_masked, struct error *error) {
+  struct bytes content = {0};
+  bytes_append_u8(&content, FILE_VERSION);
+  bytes_append_le64(&content, secrets->salt);
+  const size_t empty = content.size;
+  for (size_t i = 0; i < secrets->count; i++) {
+    const struct fingerprint *print = &secrets->all[i];
+    if (only_masked && !print->was_masked)
+      continue;
+    bytes_append_u8(&content, print->scope);
+    bytes_append_le32(&content, print->size);
+    bytes_append_le32(&content, print->head);
+    bytes_append_le32(&content, print->hash);
+  }
+  const mode_t before = umask(077);
+  const int status = content.size > empty ? file_replace(path, content.data, content.size, error)
+                                          : directory_remove(path, error);
+  umask(before);
+  bytes_free(&content);
+  return status;
+}
+
+void secrets_free(struct secrets *secrets) {
+  free(secrets->all);
+}
+
+struct secrets *secrets_of_process(void) {
+  static struct secrets secrets;
+  if (secrets.salt == 0)
+    secrets_open(&secrets, getenv(SECRETS_VARIABLE), NULL);
+  return &secrets;
+}
+
+/* ---- Masking ---- */
+
+/* In a script, a word is often part of a name, as in server.py. */
+static bool joins(char byte, enum mask_scope scope) {
+  return isalnum((unsigned char)byte) || (scope == MASK_SCRIPT && byte != '\0' && strchr("._/", byte));
+}
+
+/* Returns the end of the longest secret at the offset `at`, or 0. */
+static size_t end_of_secret(struct secrets *secrets, struct text text, size_t at, enum mask_scope scope) {
+  const uint32_t head = head_of(secrets, text.data + at);
+  if (!(secrets->heads[head / 64] >> head % 64 & 1))
+    return 0;
+  const bool begins_word = at == 0 || !joins(text.data[at - 1], scope) ||
+                           (at > 1 && text.data[at - 2] == '\\' && text.data[at - 1] != 'u');
+  size_t longest = 0;
+  for (struct fingerprint *print = secrets->all; print < secrets->all + secrets->count; print++) {
+    const size_t end = at + print->size;
+    if (print->head != head || end > text.size || (print->scope & ~scope) != 0 ||
+        print->hash != hash_of(secrets, text.data + at, print->size))
+      continue;
+    const bool may_be_embedded =
+        print->size >= EMBEDDED_SIZE_MIN && (print->scope <= MASK_DATA || scope != MASK_SCRIPT);
+    if (may_be_embedded || (begins_word && (end == text.size || !joins(text.data[end], scope)))) {
+      print->was_masked = true;
+      longest = end > longest ? end : longest;
+    }
+  }
+  return longest;
+}
+
+/* Masks the Base64 between the first and the last line of each PEM key. */
+static bool mask_keys(char *text, size_t size) {
+  static const char label[] = "PRIVATE KEY-----";
+  bool found = false;
+  for (char *at = text, *end = text + size; (at = memmem(at, (size_t)(end - at), label, strlen(label)));) {
+    at += strlen(label);
+    const char *next = memmem(at, (size_t)(end - at), "-----", 5);
+    if (!next || end - next < 6 || next[5] != 'E' || memchr(at, '"', (size_t)(next - at)))
+      continue;
+    for (found = true; at < next; at++)
+      if (*at == '\\') /* An escape of JSON stays valid. */
+        at += at[1] == 'u' ? 5 : 1;
+      else if (isalnum((unsigned char)*at))
+        *at = SECRET_MASK[0];
+  }
+  return found;
+}
+
+bool secrets_mask(struct secrets *secrets, void *text, size_t size, enum mask_scope scope) {
+  const struct text whole = text_make(text, size);
+  char *bytes = text;
+  size_t end = 0, offset = 0;
+  /* A byte is overwritten only after the search has passed it, because secrets can overlap. */
+  for (size_t at = 0; secrets->count > 0 && at < size; at++) {
+    const size_t found = at + SECRET_SIZE_MIN <= size ? end_of_secret(secrets, whole, at, scope) : 0;
+    end = found > end ? found : end;
+    if (at < end && bytes[at] != '\n')
+      bytes[at] = SECRET_MASK[0];
+  }
+  if (size == 0 || (scope & MASK_COMMAND) != MASK_COMMAND)
+    return end > 0;
+  for (struct text value; (value = secret_next_labelled(whole, &offset, IN_LOG)).data; end = offset)
+    memset(bytes + offset - value.size, SECRET_MASK[0], value.size);
+  return mask_keys(bytes, size) || end > 0;
+}
+
+bool mask_text(void *text, size_t size, enum mask_scope scope) {
+  return secrets_mask(secrets_of_process(), text, size, scope);
+}
