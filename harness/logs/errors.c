@@ -100,11 +100,13 @@ static bool names_exception(const char *line) {
   return !strchr(name, ' ') && (fnmatch("*.*Exception", name, 0) == 0 || fnmatch("*.*Error", name, 0) == 0);
 }
 
-/* Python's tracebacks, Rust's panics and Java's loggers state the error on a later line. Appends that line.
+/* Python's tracebacks, Rust's panics, Redis's assertions and Java's loggers state the error on a later line.
+ * Appends that line.
  */
 static void append_cause(struct log_reader *log, struct bytes *text) {
   const off_t position = ftello(log->file);
-  const bool is_announced = strstr(log->line, "Traceback (") || fnmatch("*panicked at *:", log->line, 0) == 0;
+  const bool is_announced = strstr(log->line, "Traceback (") || strstr(log->line, "ASSERTION FAILED ===") ||
+                            fnmatch("*panicked at *:", log->line, 0) == 0;
   for (int i = 0; i < TRACE_LINES_MAX && read_line(log); i++) {
     if (is_announced && isspace((unsigned char)log->line[0]))
       continue;

@@ -21,7 +21,8 @@ static const char format_keys[] =
     "ctx stacktrace host hostname node server instance peer leader member addr address id key ";
 static const char date_words[] =
     " Mon Tue Wed Thu Fri Sat Sun Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec AM PM UTC ";
-static const char words_before_codes[] = " errno errcode error_code errorcode code sqlstate status signal ";
+static const char words_before_codes[] =
+    " errno errcode error_code errorcode code sqlstate status signal http ";
 
 struct reading {
   struct bytes words; /* Each follows a space. */
@@ -44,6 +45,13 @@ static bool is_code(const char *word, size_t size) {
   return letters > 0 && start + digits == size && digits >= (letters > 1 ? 3 : 5) && digits <= 6;
 }
 
+/* Returns true for a word such as CRC32Mismatch. */
+static bool is_name(const char *word) {
+  const char *number = word + strspn(word, LETTERS), *rest = number + strspn(number, DIGITS);
+  return isupper((unsigned char)*word) && isupper((unsigned char)*rest) &&
+         strcspn(rest + 1, BREAKS CAPITALS) >= 4 && strspn(rest, LETTERS ".") == strcspn(rest, BREAKS);
+}
+
 static bool is_masked(const char *word, size_t size) {
   return memmem(word, size, SECRET_MASK, strlen(SECRET_MASK)) != NULL;
 }
@@ -60,7 +68,8 @@ static bool varies(const char *word, size_t size) {
 static void add_word(struct reading *reading, const char *word, size_t size) {
   while (size > 1 && word[size - 1] == '.')
     size--;
-  const bool is_stable = !varies(word, size) || is_code(word, size) || (reading->awaits_code && size <= 6);
+  const bool is_stable = !varies(word, size) || is_code(word, size) || is_name(word) ||
+                         (reading->awaits_code && size <= 6 && strspn(word, "-x" DIGITS CAPITALS) >= size);
   const size_t start = reading->words.size;
   bool has_content = false;
   bytes_append_u8(&reading->words, ' ');
@@ -136,6 +145,7 @@ static size_t take_field(struct reading *reading, const char *at, const char *ma
     reading->has_message_key |= tolower((unsigned char)*key) == 'm';
   else
     add_word(reading, key, key_size);
+  reading->awaits_code |= *value != '"' && is_listed(" err error ", key, key_size);
   const size_t after_key = reading->words.size;
   add_value(reading, value, (size_t)(end - value));
   if (reading->has_message_key && end > value && reading->words.size == after_key)

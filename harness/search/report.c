@@ -46,7 +46,7 @@ static void print_finding(FILE *out, const json_t *finding) {
   const char *message;
   json_t *sentence;
   json_object_foreach(json_object_get(finding, "messages"), message, sentence) {
-    fprintf(out, "  absorbed %s\n", shown(message));
+    fprintf(out, "  absorbed %s\n           %s\n", shown(message), shown(json_string_value(sentence) ?: ""));
   }
   print_member(out, "run", finding, "run");
   print_member(out, "again", finding, "command");

@@ -48,6 +48,9 @@ Test(log_errors, only_the_message_counts_in_every_format) {
       {"ERROR", "[2027/01/02] [ERROR] ['~'] [region=4]", "[2027/01/03] [ERROR] ['~'] [region=5]"},
       {"Traceback", "Traceback (most recent call last):\n  File a\nOSError: ~",
        "Traceback (most recent call last):\n  File b\nOSError: ~"},
+      {"error", "error n1 ~", "error n2 ~"},
+      {"ASSERTION", "1:M 02 Jan # === ASSERTION FAILED ===\n1:M 02 Jan # ==> ~",
+       "2:M 03 Feb # === ASSERTION FAILED ===\n2:M 03 Feb # ==> ~"},
       {"panicked", "thread panicked at a.rs:1:2:\n~", "thread panicked at a.rs:3:4:\n~"},
       {"ERROR", "ERROR Unexpected\njava.io.IOException: ~\n\tat a",
        "ERROR Unexpected\njava.io.IOException: ~\n\tat b"}};
@@ -67,6 +70,10 @@ Test(log_errors, only_the_message_counts_in_every_format) {
                                   "os error 28",
                                   "ORA-00600",
                                   "ORA-01555",
+                                  "HTTP 500",
+                                  "HTTP 503",
+                                  "S3Timeout",
+                                  "CRC32Mismatch",
                                   "I/O failure",
                                   "failure",
                                   "节点1不可达",
@@ -84,6 +91,10 @@ Test(log_errors, only_the_message_counts_in_every_format) {
                  formats[i][1]);
     json_decref(node);
   }
+}
+
+Test(log_errors, a_field_may_have_an_error_code) {
+  cr_expect_str_eq(log_message_of("{\"msg\":\"failed\",\"term\":3,\"error\":28}", 0).text, "failed error 28");
 }
 
 Test(log_errors, variants_crowd_out_nothing_and_an_overflow_is_stated) {
