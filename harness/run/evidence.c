@@ -62,6 +62,8 @@ void evidence_write(const struct run_evidence *evidence) {
       "sizes", file_sizes(evidence->run, system->log_errors != NULL));
   for (size_t i = 0; i < ARRAY_SIZE(truths); i++)
     json_object_set_new(document, truths[i].name, json_boolean(*((const bool *)&all + truths[i].offset)));
+  if (outcome->least_free_bytes < SPACE_LOW_BYTES)
+    document_set(document, "least_free_bytes", outcome->least_free_bytes);
   json_object_set_new(document, "out_of_space", json_boolean(outcome->out_of_space));
   struct error error = {0};
   if (document_write_in(evidence->run, STORE_EVIDENCE, document, &error) != 0)
@@ -126,6 +128,7 @@ static void take_document(struct stored_run *stored) {
   stored->settings.cluster.system = &stored->system;
   for (size_t i = 0; i < ARRAY_SIZE(truths); i++)
     *((bool *)stored + truths[i].offset) = document_boolean(document, truths[i].name, false);
+  outcome->least_free_bytes = (uint64_t)document_integer(document, "least_free_bytes", -1);
   outcome->out_of_space = document_boolean(document, "out_of_space", false);
   outcome->data_directories = (uint8_t)document_integer(document, "data_directories", 0);
   outcome->ending = document_boolean(document, "finished", false) ? RUNNER_FINISHED : RUNNER_RUNNING;

@@ -24,6 +24,8 @@
 
 #include "harness/run/settings.h"
 
+#define SPACE_LOW_BYTES (1 << 30) /* The most that a node is assumed to allocate at once */
+
 enum runner_ending {
   RUNNER_NEVER_BEGAN, /* initial value; it remains if the runner is killed before the load begins */
   RUNNER_RUNNING,

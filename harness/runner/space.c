@@ -1,14 +1,15 @@
 /* space.c: notices that the disk of the store, which also holds the nodes' data, has run out of space
  * (docs/reference/verdicts-and-results.md). */
+#include <fnmatch.h>
 #include <fts.h>
 #include <stdlib.h>
 #include <sys/statvfs.h>
 
+#include "base/disk_space.h"
 #include "harness/document.h"
 #include "harness/runner/internal.h"
 
 #define FULL_BYTES (256 << 10) /* A file system can refuse a write before its last block is taken. */
-#define LOW_BYTES (1 << 30)    /* The most that a node is assumed to allocate at once */
 
 /* Some file systems report no size, or no number of inodes. */
 static uint64_t free_bytes(const char *directory) {
@@ -18,26 +19,25 @@ static uint64_t free_bytes(const char *directory) {
   return disk.f_files > 0 && disk.f_favail == 0 ? 0 : (uint64_t)disk.f_bavail * disk.f_frsize;
 }
 
-static bool mentions_quota(const char *text) {
-  return strcasestr(text, "disk quota exceeded") || strstr(text, "EDQUOT");
+static bool mentions_space(const char *text) {
+  return strcasestr(text, "no space left on device") || strcasestr(text, "disk is full") ||
+         strcasestr(text, "disk quota exceeded") || strstr(text, "ENOSPC") || strstr(text, "EDQUOT");
 }
 
-static bool mentions_space(const char *text) {
-  return strcasestr(text, "no space left on device") || strstr(text, "ENOSPC") ||
-         strcasestr(text, "disk is full");
+/* Only an allocation shows a quota. */
+static bool is_low(const char *directory) {
+  return disk_space_check(directory, "a node", 1, SPACE_LOW_BYTES, NULL) == ERR_NO_SPACE;
 }
 
 bool space_explains(const char *store, const char *failure) {
-  return free_bytes(store) < FULL_BYTES || (free_bytes(store) < LOW_BYTES && mentions_space(failure)) ||
-         mentions_quota(failure);
+  return free_bytes(store) < FULL_BYTES || (mentions_space(failure) && is_low(store));
 }
 
-static void blame_machine(const char *run, struct runner_outcome *outcome, const char *evidence) {
+static void blame_machine(struct runner_outcome *outcome, const char *evidence) {
   char size[COUNT_TEXT_SIZE], *earlier = xstrdup(outcome->ending == RUNNER_FAILED ? outcome->message : "");
-  snprintf(
-      outcome->message, sizeof outcome->message,
-      "the test machine ran out of disk space or inodes (%s free%s): free some space, or use another --store for %s%s%s",
-      size_text(outcome->least_free_bytes, size), evidence, run, *earlier ? "\n" : "", earlier);
+  snprintf(outcome->message, sizeof outcome->message,
+           "the test machine has too little disk space (%s free%s): free some, or use another --store%s%s",
+           size_text(outcome->least_free_bytes, size), evidence, *earlier ? "\n" : "", earlier);
   outcome->ending = RUNNER_FAILED;
   outcome->out_of_space = true;
   free(earlier);
@@ -52,12 +52,12 @@ void runner_check_space(struct runner *runner) {
     runner_fail(runner, "%s", strerror(ENOSPC));
 }
 
-static bool has_complaint(const char *path, bool is_low) {
+static bool has_complaint(const char *path) {
   FILE *file = fopen(path, "re");
   char line[8192];
   bool found = false;
   while (file && !found && fgets(line, sizeof line, file))
-    found = mentions_quota(line) || (is_low && mentions_space(line));
+    found = mentions_space(line);
   if (file)
     fclose(file);
   return found;
@@ -72,16 +72,18 @@ static void examine_nodes(const char *run, struct runner_outcome *outcome) {
     if (entry->fts_info != FTS_F)
       continue;
     const uint64_t allocated = (uint64_t)entry->fts_statp->st_blocks * 512;
+    /* A node's other logs are read only if space was low, because its data may have such a name too. */
+    const bool was_low = outcome->least_free_bytes < SPACE_LOW_BYTES;
     const bool is_log =
-        entry->fts_level == 0 || (entry->fts_level == 2 && strcmp(entry->fts_name, "log") == 0);
-    if (is_log && !outcome->had_space_fault &&
-        has_complaint(entry->fts_path, outcome->least_free_bytes < LOW_BYTES))
+        entry->fts_level == 0 || (entry->fts_level == 2 && strcmp(entry->fts_name, "log") == 0) ||
+        (was_low && fnmatch("*@(log|.err|.out)", entry->fts_name, FNM_EXTMATCH | FNM_CASEFOLD) == 0);
+    if (is_log && !outcome->had_space_fault && has_complaint(entry->fts_path) && (was_low || is_low(run)))
       snprintf(evidence, sizeof evidence, ", and %s says so", entry->fts_path + strlen(run) + 1);
     else if (entry->fts_level > 2 && outcome->had_outage && allocated > outcome->least_free_bytes)
       snprintf(evidence, sizeof evidence, ", and a node has a file of %s", size_text(allocated, size));
   }
   if (*evidence)
-    blame_machine(run, outcome, evidence);
+    blame_machine(outcome, evidence);
   if (walk)
     fts_close(walk);
   free(roots[0]);
@@ -91,7 +93,7 @@ static void examine_nodes(const char *run, struct runner_outcome *outcome) {
 void space_conclude(const struct runner_plan *plan) {
   const struct cluster_settings *cluster = &plan->settings->cluster;
   if (plan->outcome->least_free_bytes < FULL_BYTES)
-    blame_machine(plan->run, plan->outcome, "");
+    blame_machine(plan->outcome, plan->outcome->least_free_bytes == 0 ? ", or no inodes" : "");
   else if (!cluster->system->external && cluster->provider != PROVIDER_SSH &&
            plan->outcome->teardown.code == 0)
     examine_nodes(plan->run, plan->outcome);

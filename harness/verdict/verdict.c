@@ -81,7 +81,14 @@ static bool judge_coverage(const struct run_evidence *evidence, struct judgement
   }
   if (idle > 0)
     add_caveat(judgement, "idle faults", "%s had no effect.", quantity_of(idle, "more fault").text);
-  if (scattered > 0 && judgement_lead(judgement) && judgement_lead(judgement)->status == IS_VIOLATED)
+  const bool has_violation = judgement_lead(judgement) && judgement_lead(judgement)->status == IS_VIOLATED;
+  const uint64_t space = evidence->outcome->least_free_bytes;
+  char size[COUNT_TEXT_SIZE];
+  if (has_violation && space > 0 && space < SPACE_LOW_BYTES && !evidence->outcome->out_of_space)
+    add_caveat(judgement, "low disk space",
+               "The test machine had only %s free; to rule that out as the cause, use a larger --store.",
+               size_text(space, size));
+  if (has_violation && scattered > 0)
     add_caveat(
         judgement, "scattered sectors",
         "A power loss kept random sectors of a write, which ext4 hardly does in an append; to rule that out, replay the schedule with `keeps` 1.");
