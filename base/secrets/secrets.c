@@ -208,6 +208,9 @@ static size_t end_of_secret(struct secrets *secrets, struct text text, size_t at
     if (print->head != head || end > text.size || (print->scope & ~scope) != 0 ||
         print->hash != hash_of(secrets, text.data + at, print->size))
       continue;
+    if (scope == MASK_SCRIPT && print->scope != MASK_RESPONSE && end + 1 < text.size &&
+        text.data[end] == '.' && isalpha((unsigned char)text.data[end + 1]))
+      continue; /* The name of a file, which a replay needs */
     const bool may_be_embedded =
         print->size >= EMBEDDED_SIZE_MIN && (print->scope <= MASK_DATA || scope != MASK_SCRIPT);
     if (may_be_embedded || (begins_word && (end == text.size || !joins(text.data[end], scope)))) {

@@ -149,7 +149,7 @@ class SecretsTest(unittest.TestCase):
 
     def test_json_stays_json(self):
         parts, choose = [*"\"'\\\n\1 :=,{]@é", "password", "token", "a1b2c3d4e5f6", "://", "0001"], random.Random(1).choices
-        rows = [{"".join(choose(parts, k=3)): choose(["".join(choose(parts, k=9)), 1234567, ["abc123"]])[0]} for _ in range(50_000)]
+        rows = [{"".join(choose(parts, k=3)): choose(["".join(choose(parts, k=9)), 123456, ["ab12"]])[0]} for _ in range(50_000)]
         Path("rows.log").write_text(json.dumps(rows))
         self.assertNotEqual(json.loads(self.assay(0, "mask", "rows.log", A_PASSWORD="0001")), rows)
 

@@ -88,7 +88,7 @@ class Serve(browser.Test):
                        counterexample_operations=[HOSTILE], explanation=HOSTILE, per_operation={HOSTILE: {"ok": 1}})
         write(run / "history.jsonl", [{"history": 1}, {"index": 0, "type": HOSTILE, "f": HOSTILE, "value": HOSTILE, HOSTILE: 1}])
         write(run / "schedule.json", {"faults": [{"fault": HOSTILE, "targets": [HOSTILE], "at_ms": HOSTILE}]})
-        write(run / "logs" / f"{name}.html", HOSTILE)
+        write(run / "system" / f"{name}.html", HOSTILE)
         write(self.store / "night/results.jsonl", [dict.fromkeys(("cell", "verdict", "sentence", "command"), HOSTILE)])
         write(self.store / "sim/1/plan.json", {})
         write(self.store / "sim/1/result.json", dict.fromkeys(("text", "kind", "command"), HOSTILE))
@@ -104,8 +104,8 @@ class Serve(browser.Test):
         self.browser.find("#files")
         stays_text()
         page = self.browser.driver.current_url
-        self.assertIn(f"logs/{name}.html", self.texts(".files a"))
-        log = page + "logs/" + urllib.parse.quote(name) + ".html"
+        self.assertIn(f"system/{name}.html", self.texts(".files a"))
+        log = page + "system/" + urllib.parse.quote(name) + ".html"
         for url in (page + "history.jsonl?from=1", log + "?from=1", log):
             self.browser.open(url)
             stays_text()
