@@ -112,7 +112,10 @@ void secrets_add_labelled(struct secrets *secrets, struct text text, enum secret
 void secrets_add_variable(struct secrets *secrets, struct text name, struct text value) {
   while (value.size > 0 && isspace((unsigned char)value.data[value.size - 1]))
     value.size--;
-  if (secret_is_possible(value, secret_kind_of_variable(name)))
+  const enum secret_kind kind = secret_kind_of_variable(name);
+  /* A log can do without a long word, even if that is only a mode. */
+  if (secret_is_possible(value,
+                         kind == SECRET_TOKEN && value.size >= EMBEDDED_SIZE_MIN ? SECRET_PASSWORD : kind))
     add_value(secrets, value, MASK_VALUES);
   secrets_add_labelled(secrets, value, IN_LOG);
 }

@@ -94,9 +94,11 @@ Test(secrets, a_file_loses_its_literals_and_keeps_its_code) {
 Test(secrets, a_weak_password_changes_no_response) {
   static const char *const variables[][2] = {{"PGPASSWORD", "mismatch"},  {"A_PASS", "123456"},
                                              {"A_TOKEN", "not-found"},    {"TOKEN_MODE", "read-only"},
-                                             {"FENCING_TOKEN", "strict"}, {"A_KEY", "a\"b&c/d1\n"}};
+                                             {"FENCING_TOKEN", "strict"}, {"B_TOKEN", "swordfish"},
+                                             {"A_KEY", "a\"b&c/d1\n"}};
   for (size_t i = 0; i < ARRAY_SIZE(variables); i++)
     secrets_add_variable(&secrets, text_of(variables[i][0]), text_of(variables[i][1]));
+  expect("got ~swordfish~", MASK_LOG, IN_LOG);
   expect("mismatch 123456 not-found ~a\\\"b&c/d1~", MASK_RESPONSE, IN_LOG);
   expect("~mismatch~ ~123456~ 91234567 ~not-found~ read-only strict ~a%22b%26c%2Fd1~ ~YSJiJmMvZD~E=",
          MASK_LOG, IN_LOG);

@@ -167,6 +167,20 @@ static int add_page(struct pack *pack, const char *name, struct bytes *page, str
   return write_scratch(pack, name, page, error);
 }
 
+static void warn_of_variables(const json_t *test) {
+  const char *name;
+  json_t *value;
+  json_object_foreach(json_object_get(test, "variables"), name, value) {
+    const enum secret_kind kind = secret_kind_of_variable(text_of(name));
+    if (kind != SECRET_NONE && !secret_is_possible(text_of(json_string_value(value)), kind) &&
+        !document_lists(json_object_get(test, MASKED_VARIABLES), name))
+      fprintf(
+          stderr,
+          "assay pack: warning: the pack has the value of %s, which is in variables and does not look like a secret\n",
+          shown(name));
+  }
+}
+
 static int write_pack(struct pack *pack, struct error *error) {
   const char *given = getenv("TMPDIR"), *parent = given && given[0] == '/' ? given : "/tmp";
   char directory[PATH_MAX];
@@ -174,6 +188,7 @@ static int write_pack(struct pack *pack, struct error *error) {
   if (!mkdtemp(directory))
     return error_set_errno(error, ERR_IO, "cannot create a directory in %s", parent);
   json_t *test = pack_document(pack->run, "test.json");
+  warn_of_variables(test);
   struct pack_list *list = &pack->list;
   *list = (struct pack_list){pack->run, directory, pack->settings->with,
                              !json_object_get(test, MASKED_VARIABLES)};

@@ -130,12 +130,12 @@ for name in .pgpass hidden/7 cluster/x data/.table server.key.zst; do echo secre
 echo '-----BEGIN PRIVATE KEY----- secret' | tee sent/nodes/n1/key.pem | gzip >sent/nodes/n1/old.pem.gz
 echo '{"sentence":"secret"}' >result.json && ln -s ../result.json sent/result.json && ln -s ../outside sent/logs
 echo secret >sent/README
-echo public >'sent/-C a\n'
+mkdir -p sent/system && echo public >'sent/system/-C a\n'
 expect 0 'key.pem contains a private key' "$assay" pack sent --output plain.tar.gz
 expect 0 '' "$assay" pack sent --with-data --output data.tar.gz
 files() { tar --quoting-style=literal -tzf "$1" | grep -v '/$' | cut -d/ -f2- | tr '\n' ,; }
-[ "$(files plain.tar.gz)" = 'README,-C a\n,history.jsonl,schedule.json,test.json,' ] || fail "the pack has $(files plain.tar.gz)"
-[ "$(files data.tar.gz)" = 'README,-C a\n,history.jsonl,nodes/n1/data/.table,schedule.json,test.json,' ] ||
+[ "$(files plain.tar.gz)" = 'README,history.jsonl,schedule.json,system/-C a\n,test.json,' ] || fail "the pack has $(files plain.tar.gz)"
+[ "$(files data.tar.gz)" = 'README,history.jsonl,nodes/n1/data/.table,schedule.json,system/-C a\n,test.json,' ] ||
   fail "the pack with data has $(files data.tar.gz)"
 tar -xzOf plain.tar.gz >contents
 ! grep -q -e secret -e $'\e' contents || fail "the pack has private text or an escape character"
