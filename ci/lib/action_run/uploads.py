@@ -48,9 +48,17 @@ def mask_in_place(assay: str, path: Path) -> None:
         replace_file(path, [f"This text is withheld: {reason}"])
 
 
+def is_program_or_core(path: Path) -> bool:
+    with contextlib.suppress(OSError), open(path, "rb") as file:  # `assay mask` reports an unreadable file.
+        return file.read(4) == b"\x7fELF"
+    return False
+
+
 def copy_histories(assay: str, rows: list[Row], results: Path) -> Iterator[str]:
     """Yields a warning for each file that was not copied. A pattern such as out/* can also match a core dump."""
     for number, path in enumerate((Path(row.path) for row in rows if os.path.isfile(row.path)), 1):
         name = re.sub("[^A-Za-z0-9._-]", "_", path.name)[-200:]  # upload-artifact rejects characters such as ":".
-        if reason := copy_masked(assay, path, results / f"history-{number}-{name.removesuffix('.gz').removesuffix('.zst')}"):
+        if is_program_or_core(path):
+            yield f"{path} is not uploaded, because it is a program or a memory dump"
+        elif reason := copy_masked(assay, path, results / f"history-{number}-{name.removesuffix('.gz').removesuffix('.zst')}"):
             yield f"{path} is not uploaded: {reason}"

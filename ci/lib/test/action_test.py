@@ -237,6 +237,7 @@ class ActionTest(unittest.TestCase):
 
     def test_violation_outranks_an_unreadable_history(self) -> None:
         shutil.copy(EXAMPLES / "queue-twice.jsonl", self.workspace)
+        shutil.copy("/bin/true", self.workspace / "server")
         (self.workspace / "core").write_bytes(b"\x7fELF".ljust(16) + b"\4\0")
         job = self.use({"histories": "*", "artifact-name": "mine"})
         self.assert_result(job, 1, "invalid")
