@@ -66,8 +66,9 @@ static enum secret_kind kind_of_label(struct text name) {
 }
 
 enum secret_kind secret_kind_of_variable(struct text name) {
-  if (kind_of_label(name) != SECRET_NONE)
-    return kind_of_label(name);
+  const enum secret_kind kind = kind_of_label(name);
+  if (kind != SECRET_NONE)
+    return kind;
   const bool is_secret = matches(
       "@(*@(passw|secret|token|credential|access_key|api_key)*|*[!y]pass|*_@(key|cookie|auth)|s3_headers)",
       name);

@@ -6,6 +6,7 @@
 
 #include "base/base.h"
 #include "base/secrets/secrets.h"
+#include "histories/histories.h"
 
 #define SEPARATORS " \t\"',:;=()[]{}<>|"
 #define BREAKS SEPARATORS "\r\n\033\\`*#"
@@ -32,12 +33,6 @@ struct reading {
 
 /* ---- Words ---- */
 
-static bool is_listed(const char *list, const char *word, size_t size) {
-  char padded[20];
-  return size + 2 < sizeof padded && snprintf(padded, sizeof padded, " %.*s ", (int)size, word) > 2 &&
-         strcasestr(list, padded);
-}
-
 /* Returns true for a word such as ORA-00600 or E11000. E0102 is a level and a date. */
 static bool is_code(const char *word, size_t size) {
   const size_t letters = strspn(word, CAPITALS), start = letters + (word[letters] == '-'),
@@ -62,7 +57,7 @@ static bool varies(const char *word, size_t size) {
                        letters + 1 + strspn(word + letters + 1, LETTERS) >= size; /* I/O */
   return strcspn(word, BREAKS DIGITS) < size || is_masked(word, size) ||
          (memchr(word, '/', size) && !is_pair) || (size > 7 && strspn(word, "abcdef") >= size) ||
-         (isupper((unsigned char)*word) && is_listed(date_words, word, size));
+         (isupper((unsigned char)*word) && has_word(date_words, text_make(word, size)));
 }
 
 static void add_word(struct reading *reading, const char *word, size_t size) {
@@ -81,7 +76,7 @@ static void add_word(struct reading *reading, const char *word, size_t size) {
   }
   if (!has_content)
     reading->words.size = start;
-  reading->awaits_code = is_listed(words_before_codes, word, size) ||
+  reading->awaits_code = has_word(words_before_codes, text_make(word, size)) ||
                          (size == 5 && strncmp(word + 1, "rror ", 5) == 0 &&
                           !strchr(":[(", word[6 + strspn(word + 6, DIGITS)] ?: ' '));
 }
@@ -119,12 +114,13 @@ static void add_value(struct reading *reading, const char *value, size_t size) {
 
 /* The last part decides, as in remote-peer-id or @timestamp. But error_id and its like name the error. */
 static bool is_format_key(const char *key, size_t size) {
-  if (size > 3 && is_listed(" err eve mes msg ", key, 3))
+  if (size > 3 && has_word(" err eve mes msg ", text_make(key, 3)))
     return false;
   size_t start = size;
   while (start > 0 && isalnum((unsigned char)key[start - 1]))
     start--;
-  return is_listed(format_keys, key, size) || is_listed(format_keys, key + start, size - start) ||
+  return has_word(format_keys, text_make(key, size)) ||
+         has_word(format_keys, text_make(key + start, size - start)) ||
          (size > 2 && key[size - 2] == 'I' && tolower((unsigned char)key[size - 1]) == 'd' &&
           islower((unsigned char)key[0]));
 }
@@ -141,11 +137,11 @@ static size_t take_field(struct reading *reading, const char *at, const char *ma
   const char *end = value + value_size(value);
   if (is_format_key(key, key_size) && !(match >= at && match < end))
     return (size_t)(end - at);
-  if (is_listed(message_keys, key, key_size))
+  if (has_word(message_keys, text_make(key, key_size)))
     reading->has_message_key |= tolower((unsigned char)*key) == 'm';
   else
     add_word(reading, key, key_size);
-  reading->awaits_code |= *value != '"' && is_listed(" err error ", key, key_size);
+  reading->awaits_code |= *value != '"' && has_word(" err error ", text_make(key, key_size));
   const size_t after_key = reading->words.size;
   add_value(reading, value, (size_t)(end - value));
   if (reading->has_message_key && end > value && reading->words.size == after_key)

@@ -26,13 +26,9 @@ enum mask_scope masking_scope(const char *path) {
   return fnmatch("*@(.json|.xml|.md|events.jsonl)", path, FNM_EXTMATCH) == 0 ? MASK_COMMAND : MASK_DATA;
 }
 
-bool file_is_compressed(int fd) {
-  char head[4] = "";
-  return pread(fd, head, sizeof head, 0) > 0 &&
-         (memcmp(head, "\x1f\x8b", 2) == 0 || memcmp(head, "\x28\xb5\x2f\xfd", 4) == 0);
-}
-
 int masking_copy(struct secrets *secrets, enum mask_scope scope, int from, int to, struct error *error) {
+  if (to < 0 && secrets->count == 0 && scope == MASK_DATA)
+    return 0; /* Nothing could be found, so a large history need not be decompressed. */
   char path[40], *raw = xmalloc(2 * (size_t)CHUNK_SIZE + OVERLAP_SIZE), *masked = raw + CHUNK_SIZE,
                  *tail = masked + CHUNK_SIZE;
   snprintf(path, sizeof path, "/proc/self/fd/%d", from);
@@ -151,7 +147,7 @@ static bool finish_file(const char *run, const char *name, struct secrets *remai
   const int from = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
   const enum mask_scope values = scope == MASK_LOG ? MASK_VALUES : scope;
   int status = masking_copy(secrets_of_process(), values, from, -1, NULL);
-  const int to = status == 1 && is_foreign && !file_is_compressed(from)
+  const int to = status == 1 && is_foreign && !packed_file_is_compressed(from)
                      ? open(path, O_WRONLY | O_NOFOLLOW | O_CLOEXEC)
                      : -1;
   if (status == 1)

@@ -32,6 +32,4 @@ enum mask_scope masking_scope(const char *path);
  * data ends the content, and only sets `error`. Returns 1 if it had a secret, 0 if not, or an error. */
 int masking_copy(struct secrets *secrets, enum mask_scope scope, int from, int to, struct error *error);
 
-bool file_is_compressed(int fd);
-
 #endif

@@ -1,6 +1,6 @@
 /* private.h: identifies the files of a store that neither `assay serve` nor `assay pack` exposes. */
-#ifndef ASSAY_HARNESS_STORE_PRIVATE_H
-#define ASSAY_HARNESS_STORE_PRIVATE_H
+#ifndef ASSAY_HARNESS_PRIVACY_PRIVATE_H
+#define ASSAY_HARNESS_PRIVACY_PRIVATE_H
 
 #include <stdbool.h>
 #include <sys/stat.h>

@@ -44,7 +44,7 @@ int masked_file(struct place *file, bool may_decompress, struct error *error) {
   json_t *test = run ? document_read_in(run, "test.json", NULL) : NULL;
   struct secrets secrets;
   int status = open_secrets(&secrets, run);
-  if (scope == MASK_DATA && (secrets.count == 0 || json_object_get(test, MASKED_VARIABLES)))
+  if (scope == MASK_DATA && json_object_get(test, MASKED_VARIABLES))
     status = 0; /* A history is large, and was masked when it was recorded. */
   else if (status != 0)
     status = error_set(error, ERR_UNSUPPORTED,
@@ -53,7 +53,7 @@ int masked_file(struct place *file, bool may_decompress, struct error *error) {
     status = 1; /* It could get a secret after the search. */
   else
     status = masking_copy(&secrets, scope, file->fd, -1, error);
-  if (status == 1 && !may_decompress && file_is_compressed(file->fd))
+  if (status == 1 && !may_decompress && packed_file_is_compressed(file->fd))
     status = error_set(error, ERR_UNSUPPORTED, "This compressed file contains a secret and is not served.");
   if (status == 1)
     status = replace_by_copy(file, &secrets, scope, error);

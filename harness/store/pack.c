@@ -95,9 +95,10 @@ static void first_error_line(int file, char *out, size_t size) {
   out[strcspn(out, "\n")] = '\0';
 }
 
-/* Runs tar. `scratch` holds the new and the masked files, and the two lists. A run in progress may remove a
- * listed file. */
-static int run_tar(const struct pack *pack, const char *scratch, int output, struct error *error) {
+/* Runs tar. The scratch directory holds the new and the masked files, and the two lists. A run in progress
+ * may remove a listed file. */
+static int run_tar(const struct pack *pack, int output, struct error *error) {
+  const char *scratch = pack->list.scratch;
   char transform[sizeof pack->name + 32], tar_error[300] = "";
   snprintf(transform, sizeof transform, "--transform=s,^\\.,%s,S", pack->name);
   FILE *errors = tmpfile();
@@ -133,14 +134,14 @@ static int run_tar(const struct pack *pack, const char *scratch, int output, str
   return 0;
 }
 
-static int write_file(const struct pack *pack, const char *readme_directory, struct error *error) {
+static int write_file(const struct pack *pack, struct error *error) {
   /* Data and core dumps are readable only by their owner, so an archive with them must be too. */
   const struct pack_extras with = pack->settings->with;
   const int output = file_create_new(pack->partial, with.data || with.cores ? 0600 : 0644);
   if (output < 0)
     return error_set_errno(error, ERR_IO, "cannot create %s; choose another path with --output",
                            pack->partial);
-  int status = run_tar(pack, readme_directory, output, error);
+  int status = run_tar(pack, output, error);
   if (status == 0 && fsync(output) != 0)
     status = error_set_errno(error, ERR_IO, "cannot write %s", pack->partial);
   close(output);
@@ -149,12 +150,10 @@ static int write_file(const struct pack *pack, const char *readme_directory, str
   return status;
 }
 
-/* Frees the content. */
-static int write_scratch(const struct pack *pack, const char *name, struct bytes *content,
+static int write_scratch(const struct pack *pack, const char *name, const struct bytes *content,
                          struct error *error) {
   char *path = path_join(pack->list.scratch, name);
   const int status = file_replace(path, content->data, content->size, error);
-  bytes_free(content);
   free(path);
   return status;
 }
@@ -202,8 +201,7 @@ static int write_pack(struct pack *pack, struct error *error) {
     status = write_scratch(pack, ORIGINALS_FILE, &list->originals, error)
                  ?: write_scratch(pack, COPIES_FILE, &list->copies, error);
   if (status == 0)
-    status =
-        pack->streams ? run_tar(pack, directory, STDOUT_FILENO, error) : write_file(pack, directory, error);
+    status = pack->streams ? run_tar(pack, STDOUT_FILENO, error) : write_file(pack, error);
   unlink(pack->partial);
   directory_remove(directory, NULL);
   list->scratch = NULL;

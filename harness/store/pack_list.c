@@ -50,7 +50,7 @@ static void account_for(const struct walk *walk, const char *member, const char 
 /* Returns what masking_copy() does. A compressed file is compressed again. */
 static int add_copy(const struct walk *walk, int fd, const char *path, mode_t mode) {
   char *copy = path_join(walk->list->scratch, path), *slash = strrchr(copy, '/');
-  const bool is_compressed = file_is_compressed(fd);
+  const bool is_compressed = packed_file_is_compressed(fd);
   *slash = '\0';
   directory_make(copy, NULL);
   *slash = '/';
@@ -80,7 +80,7 @@ static int add_public_file(const struct walk *walk, int fd, const char *path, mo
                                 json_array_size(json_object_get(walk->list->account, "masked")) > 0 &&
                                 strcmp(path, "./report.html") == 0;
   if (is_unsafe_report ||
-      (status == 1 && file_is_compressed(fd) && fnmatch("*" PACKED_SUFFIX, path, 0) != 0)) {
+      (status == 1 && packed_file_is_compressed(fd) && fnmatch("*" PACKED_SUFFIX, path, 0) != 0)) {
     account_for(walk, "left_out", path);
     return 0;
   }

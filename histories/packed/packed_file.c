@@ -174,6 +174,15 @@ static bool begins_as_zstd(const unsigned char *at) {
   return magic == 0xFD2FB528 || (magic & ~0xFu) == 0x184D2A50;
 }
 
+static bool begins_as_gzip(const unsigned char *at) {
+  return at[0] == 0x1F && at[1] == 0x8B;
+}
+
+bool packed_file_is_compressed(int fd) {
+  unsigned char head[sizeof(uint32_t)] = {0};
+  return pread(fd, head, sizeof head, 0) > 0 && (begins_as_gzip(head) || begins_as_zstd(head));
+}
+
 static int damaged(const struct packed_file *file, const char *why, struct error *error) {
   return error_set(error, ERR_BAD_INPUT, "%s: the compressed data is corrupt (%s); use another copy",
                    file->path, why);
@@ -182,7 +191,6 @@ static int damaged(const struct packed_file *file, const char *why, struct error
 /* Detects the compression from the first bytes (for gzip: RFC 1952, section 2.3.1). A pipe may deliver them
  * one at a time. */
 static int recognise(struct packed_file *file, struct error *error) {
-  static const unsigned char gzip[] = {0x1F, 0x8B};
   while (file->left < sizeof(uint32_t) && !file->ended) {
     size_t more = 0;
     const int result =
@@ -192,7 +200,7 @@ static int recognise(struct packed_file *file, struct error *error) {
     file->left += more;
   }
   file->packing = PACKING_NONE;
-  if (file->left >= sizeof gzip && memcmp(file->packed, gzip, sizeof gzip) == 0) {
+  if (file->left >= sizeof(uint16_t) && begins_as_gzip(file->packed)) {
     /* Adding 16 accepts only the gzip format. */
     if (inflateInit2(&file->gzip, MAX_WBITS + 16) != Z_OK)
       return error_set(error, ERR_NO_MEMORY, "%s: not enough memory to decompress it", file->path);

@@ -22,6 +22,9 @@ int packed_file_open_within(const char *path, struct read_budget *budget, struct
  * checksum is verified, unless the frame exceeds 8 MiB, which Assay's frames never do. */
 int packed_file_read(struct packed_file *file, void *data, size_t size, size_t *got, struct error *error);
 
+/* Returns true if packed_file_read() would decompress the open regular file. */
+bool packed_file_is_compressed(int fd);
+
 /* ---- Reading one file in parallel ---- */
 
 /* Returns the uncompressed size of a regular file that is plain or has a seek table. Returns 0 for other
