@@ -1,9 +1,9 @@
 add_library(assay-nemesis STATIC
   nemesis.c nemesis_events.c nemesis_end.c
   inject/fault_ops.c inject/partition.c inject/process.c inject/link.c inject/clock.c inject/snapshot.c inject/disk.c
-  inject/membership.c inject/member_changes.c inject/roster.c inject/zookeeper.c inject/store.c inject/command.c
+  inject/membership.c inject/member_changes.c inject/roster.c inject/zookeeper.c inject/store.c inject/command.c inject/servers.c
   cluster/sandbox.c cluster/sandbox_explain.c cluster/members.c cluster/cluster.c cluster/sidecars.c cluster/store.c cluster/node.c cluster/tree.c cluster/described.c cluster/limit.c
-  cluster/firewall.c cluster/remote.c cluster/worker.c teardown/sandbox_init.c teardown/descendants.c teardown/fuse_guard.c teardown/output_relay.c
+  cluster/firewall.c cluster/port.c cluster/remote.c cluster/worker.c teardown/sandbox_init.c teardown/descendants.c teardown/fuse_guard.c teardown/output_relay.c
   provider/local.c provider/local_disks.c provider/netns.c provider/netns_links.c provider/host.c provider/ssh.c
   provider/ssh_hosts.c provider/isolation.c
   agent/agent.c agent/requests.c agent/links.c agent/leftovers.c
@@ -19,7 +19,7 @@ target_link_libraries(assay-nemesis PUBLIC assay-systems assay-faults assay-hist
                       PRIVATE m Threads::Threads PkgConfig::fuse3 PkgConfig::jansson PkgConfig::libnl_3_0 PkgConfig::libnl_route_3_0 PkgConfig::libnftables)
 
 # The shim that is preloaded into a node to change its clocks. clock_shim_open() expects it in lib/assay, next to bin.
-add_library(assay-clock MODULE clock/shim.c clock/shim_waits.c clock/shim_timers.c clock/shim_syscall.c)
+add_library(assay-clock MODULE clock/shim.c clock/shim_reader.c clock/shim_waits.c clock/shim_timers.c clock/shim_syscall.c)
 set_target_properties(assay-clock PROPERTIES C_VISIBILITY_PRESET hidden
   LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/assay)
 target_compile_options(assay-clock PRIVATE -fno-sanitize=all)

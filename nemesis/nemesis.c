@@ -149,6 +149,7 @@ static int install(struct nemesis *nemesis, size_t which, bool may_retry, struct
   const struct nemesis_plan plan = *schedule_plan(schedule, which);
   const struct fault_observation before = nemesis_observation(nemesis, time_monotonic_ns());
   json_t *value = nemesis_fault_json(nemesis, &plan, &aim);
+  servers_watch(&nemesis->servers, nemesis->cluster, &aim);
   nemesis_write_history(nemesis, true, "install", value, time_monotonic_ns());
   const int status = fault_ops_of(plan.fault)->install(nemesis->cluster, &aim, error);
   if (status == GOES_ON) {
@@ -214,6 +215,7 @@ static void begin_heal(struct nemesis *nemesis, struct present *present, const j
   nemesis_write_history(nemesis, true, "heal", value, present->heal_began_ns);
   if (ops->measure)
     present->evidence_count = ops->measure(nemesis->cluster, &present->aim, present->evidence);
+  servers_measure(&nemesis->servers, nemesis->cluster, present);
 }
 
 static void report_stuck(struct nemesis *nemesis, size_t which, json_t *value, const struct error *error,
@@ -241,7 +243,7 @@ static void report_healed(struct nemesis *nemesis, const struct present *healed,
     json_object_set_new(value, "reason", nemesis_error_json(&healed->failed));
     nemesis->failed_number = healed->plan.number;
     nemesis->failed = healed->failed;
-  } else if (fault_ops_of(healed->plan.fault)->measure) {
+  } else if (fault_ops_of(healed->plan.fault)->measure || healed->evidence_count > 0) {
     json_object_set_new(value, "evidence", evidence_of(healed));
   }
   const char *idle = failed ? NULL : present_idle_reason(healed);
@@ -252,6 +254,8 @@ static void report_healed(struct nemesis *nemesis, const struct present *healed,
     json_object_set_new(value, "drift_ended_ns", json_integer(healed->heal_began_ns));
   if (failed)
     add_start_state(nemesis, healed, value);
+  else
+    json_object_set_new(value, "heal_began_ns", json_integer(healed->heal_began_ns));
   nemesis_emit_fault(nemesis, failed ? "skipped" : "healed", json_incref(value), now_ns);
 }
 
@@ -413,12 +417,23 @@ int nemesis_schedule_needs(const char *path, size_t nodes, unsigned *needs, stru
   return status;
 }
 
-int nemesis_schedule_visit(const char *path, size_t nodes, schedule_visitor *visit, void *context,
-                           struct error *error) {
-  struct script script = {0};
-  const int status = read_schedule(path, nodes, &script, error);
-  for (size_t i = 0; status == 0 && i < script.count; i++)
-    visit(context, i + 1, &script.entries[i].fault->description, script.entries[i].optional);
+static unsigned unobservable_counters(const struct system_description *system) {
+  if (system->ours)
+    return 0;
+  return 1u << COUNTER_LOG_INDEX | 1u << COUNTER_SNAPSHOT |
+         (system->reports_primary ? 0 : 1u << COUNTER_ELECTION | 1u << COUNTER_TERM);
+}
+
+int nemesis_schedule_visit(const char *path, const struct cluster *cluster, schedule_visitor *visit,
+                           void *context, struct error *error) {
+  struct script script = {.blind_to = unobservable_counters(cluster->system)};
+  const int status = read_schedule(path, cluster_initial_size(cluster), &script, error);
+  for (size_t i = 0; status == 0 && i < script.count; i++) {
+    const struct planned_fault *entry = &script.entries[i];
+    struct error why = {0};
+    visit(context, i + 1, &entry->fault->description, entry->optional,
+          script_cannot_observe(&script, &entry->on, &why) ? why.message : NULL);
+  }
   script_free(&script);
   return status;
 }
@@ -454,6 +469,7 @@ int nemesis_new(uv_loop_t *loop, struct cluster *cluster, const struct nemesis_o
   made->loop = loop;
   made->cluster = cluster;
   made->primary = made->old_primary = -1;
+  made->schedule.script.blind_to = unobservable_counters(cluster->system);
   made->event = event;
   made->event_context = context;
   if (options->schedule)
@@ -537,6 +553,8 @@ void nemesis_note_node(struct nemesis *nemesis, size_t node, const struct node_f
 }
 
 void nemesis_note_operations(struct nemesis *nemesis, uint64_t operations) {
+  if (nemesis->started && !nemesis->stopping && operations > nemesis->seen.counts[COUNTER_OPERATION])
+    servers_note_load(&nemesis->servers, nemesis->cluster);
   raise_to(&nemesis->seen.counts[COUNTER_OPERATION], operations);
   if (nemesis->healed_ns != 0 && operations > nemesis->healed_at) {
     nemesis->healed_ns = 0;
@@ -652,6 +670,7 @@ void nemesis_start(struct nemesis *nemesis) {
     schedule_note_lack(&nemesis->schedule, CAN_CLOCK, &facts);
     nemesis_emit_omitted(nemesis, "clock", "the nodes do not get the time from the C library");
   }
+  servers_note_load(&nemesis->servers, nemesis->cluster);
   schedule_begin(&nemesis->schedule, time_monotonic_ns());
   observe(nemesis);
 }

@@ -307,11 +307,12 @@ int nemesis_schedule_needs(const char *path, size_t nodes, unsigned *needs, stru
 int nemesis_check_roles(const struct system_description *system, size_t nodes,
                         const struct nemesis_options *options, struct error *error);
 
-/* Calls `visit` for each entry of a schedule in a file. Entries are numbered from 1. */
+/* Calls `visit` for each entry of a schedule in a file. Entries are numbered from 1. `obstacle` is NULL
+ * unless the entry's trigger cannot be observed. */
 typedef void schedule_visitor(void *context, size_t entry, const struct fault_description *fault,
-                              bool optional);
-int nemesis_schedule_visit(const char *path, size_t nodes, schedule_visitor *visit, void *context,
-                           struct error *error);
+                              bool optional, const char *obstacle);
+int nemesis_schedule_visit(const char *path, const struct cluster *cluster, schedule_visitor *visit,
+                           void *context, struct error *error);
 
 /* Returns true, with the cause and the fix in `why`, if a nemesis would skip the fault of that name on this
  * cluster whenever it is due. The name must be in the catalogue. The nodes need not be running. */
@@ -345,6 +346,7 @@ struct nemesis;
  *   began_ns  when installed or skipped after several steps: the start time, to which "seen" then refers
  *   step      for an act: its number
  *   evidence  when healed: the measured effects, such as {"packets_dropped": …}
+ *   heal_began_ns  when healed: the time until which the fault was fully in place
  *   no_effect when healed: why the fault had no effect, if the evidence shows that
  *   drift_ended_ns  when a drift is healed: the time at which the clock began its return
  *   reason    when skipped or stuck, and for an act that failed

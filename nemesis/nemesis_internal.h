@@ -6,6 +6,7 @@
 
 #include "histories/histories.h"
 #include "nemesis/inject/fault_ops.h"
+#include "nemesis/inject/servers.h"
 #include "nemesis/schedule/schedule.h"
 
 struct nemesis {
@@ -24,6 +25,7 @@ struct nemesis {
   /* Time of the last observed election; 0 if there was none since fault injection began. */
   int64_t elected_ns;
   struct node_facts nodes[CLUSTER_NODES_MAX];
+  struct servers servers;
   struct observed_counts seen;
   /* Number of the last fault that was skipped after its injection had begun. `failed` has the reason. */
   uint64_t failed_number;

@@ -55,14 +55,15 @@ void event_counts(const struct client_process *process, const char *event) {
   /* `written_ns` promises that the history is complete up to now. That holds because each event is
    * timestamped and written in the same loop iteration. */
   print_event(
-      json_pack("{s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o*, s:o*}", "event", event,
+      json_pack("{s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o*, s:o*, s:o*}", "event", event,
                 "written_ns", (json_int_t)time_monotonic_ns(), "ok", (json_int_t)process->ok, "fail",
                 (json_int_t)process->fail, "info", (json_int_t)process->info, "operations",
                 (json_int_t)operations, "last_ok_ns", (json_int_t)process->last_ok_ns, "outstanding",
                 (json_int_t)process->busy, "writes_ok", (json_int_t)process->writes_ok, "last_write_ns",
                 (json_int_t)process->last_write_ns, "last_refused_write_ns",
                 (json_int_t)process->last_refused_write_ns, "nodes", nodes_json(process), "paged_listings",
-                process->paged_listings > 0 ? json_integer((json_int_t)process->paged_listings) : NULL));
+                process->paged_listings > 0 ? json_integer((json_int_t)process->paged_listings) : NULL,
+                "named_oks", process->named_oks > 0 ? json_integer((json_int_t)process->named_oks) : NULL));
 }
 
 void event_final_read(size_t items, size_t unread, size_t node, const char *error) {

@@ -91,6 +91,11 @@ static void on_stats(uv_timer_t *timer) {
   event_counts(timer->data, "stats");
 }
 
+void process_report_soon(struct client_process *process) {
+  if (uv_is_active((uv_handle_t *)&process->stats_timer))
+    uv_timer_start(&process->stats_timer, on_stats, 0, CLIENT_STATS_MS);
+}
+
 static void on_pace(uv_timer_t *timer) {
   sessions_start_due(timer->data);
 }

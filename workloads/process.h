@@ -96,6 +96,7 @@ struct client_process {
   uint64_t started; /* Number of operations started. `busy` of them have not completed yet. */
   size_t busy;
   uint64_t ok, fail, info, paged_listings;
+  uint64_t named_oks; /* Successes whose response named its node */
   int64_t last_ok_ns;
   int64_t writes_ok, last_write_ns, last_refused_write_ns;
   bool load_ended;
@@ -114,6 +115,8 @@ int64_t request_timeout_ns(const struct client_options *options);
 /* Stops starting operations. The process exits once the pending ones have completed or the grace period is
  * over. */
 void process_stop(struct client_process *process);
+/* Brings the next "stats" event forward. */
+void process_report_soon(struct client_process *process);
 /* Reports a fatal error, such as a failure to write the history. The process shuts down in the next loop
  * iteration, without waiting for operations, and exits with the `exit_code` of the first such error. */
 void process_fail(struct client_process *process, int exit_code, const struct error *error);

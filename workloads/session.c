@@ -299,7 +299,8 @@ static void count_write(struct client_process *process, const struct arguments *
   if (!workload_is_write(args))
     return;
   if (reply->outcome == OUTCOME_OK) {
-    process->writes_ok++;
+    if (process->writes_ok++ == 0) /* The faults wait for it. */
+      process_report_soon(process);
     process->last_write_ns = now_ns;
   } else if (!answer_is_observation(reply->answer.code) && reply->answer.code != ANSWER_UNSUPPORTED) {
     process->last_refused_write_ns = now_ns;
@@ -396,6 +397,7 @@ static void complete(struct client_session *session, const struct reply *given) 
     return;
   }
   count(process, reply->outcome, now_ns);
+  process->named_oks += reply->outcome == OUTCOME_OK && reply->named_node != 0;
   count_write(process, &session->request.args, reply, now_ns);
   count_read(session, reply, now_ns);
   process->busy--;

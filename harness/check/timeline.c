@@ -51,7 +51,9 @@ static void take_heal(struct timeline_fault *fault, const json_t *event, int64_t
   const char *no_effect = document_string(event, "no_effect", NULL);
   fault->healed_ns = time_ns;
   fault->ended_ns = document_integer(event, "drift_ended_ns", time_ns);
-  const json_t *evidence = json_object_get(event, "evidence");
+  fault->heal_began_ns = document_integer(event, "heal_began_ns", 0);
+  json_decref(fault->evidence);
+  const json_t *evidence = fault->evidence = json_incref(json_object_get(event, "evidence"));
   fault->writes_torn = evidence_count(evidence, "writes_torn");
   fault->syncs_torn = evidence_count(evidence, "syncs_torn");
   fault->idle = no_effect != NULL;
@@ -192,6 +194,12 @@ static void take_replicas(struct timeline *timeline, const json_t *event) {
   timeline->replica_nodes = json_incref(json_object_get(event, "nodes"));
 }
 
+static void take_done(struct timeline *timeline, const json_t *event) {
+  timeline->paged_listings += document_integer(event, "paged_listings", 0);
+  timeline->named_oks += evidence_count(event, "named_oks");
+  timeline->oks += evidence_count(event, "ok");
+}
+
 static void take_notice(struct timeline *timeline, json_t *event) {
   if (!timeline->notices)
     timeline->notices = json_array();
@@ -226,7 +234,7 @@ static void take(struct timeline *timeline, json_t *event) {
   else if (strcmp(kind, "probe") == 0 && !timeline->probe)
     timeline->probe = json_incref(event);
   else if (strcmp(kind, "done") == 0)
-    timeline->paged_listings += document_integer(event, "paged_listings", 0);
+    take_done(timeline, event);
   else if (strcmp(kind, "data-read") == 0)
     take_data_read(&timeline->data, event);
   else if (strcmp(kind, "data-lost") == 0 && timeline->data.loss[0] == '\0')
@@ -329,6 +337,14 @@ static bool lacks_majority(const struct timeline *timeline, const struct timelin
   return known > 0 && nodes - lost <= nodes / 2;
 }
 
+unsigned timeline_fault_targets(const struct timeline_fault *fault) {
+  unsigned targets = 0;
+  for (const char *at = fault->targets; (at = strchr(at, 'n')); at++)
+    if (at[1] >= '1' && at[1] <= '9')
+      targets |= 1u << (at[1] - '0');
+  return targets;
+}
+
 bool timeline_fault_hits(const struct timeline *timeline, const struct timeline_fault *fault, int32_t node) {
   char name[16];
   const size_t size = (size_t)snprintf(name, sizeof name, "n%" PRId32, node);
@@ -352,6 +368,8 @@ const char *timeline_fault_effect(const struct timeline *timeline, const struct 
   snprintf(name, sizeof name, "n%" PRId32, node);
   if (lacks_majority(timeline, fault, name))
     return "cut off";
+  if (evidence_count(fault->evidence, "servers_missed") > 0)
+    return NULL;
   for (size_t i = 0; i < ARRAY_SIZE(effects); i++)
     if (strncmp(fault->name, effects[i].begins, strlen(effects[i].begins)) == 0)
       return effects[i].effect;
@@ -385,8 +403,10 @@ int timeline_read(const char *path, struct timeline *timeline, struct error *err
 }
 
 void timeline_free(struct timeline *timeline) {
-  for (size_t i = 0; i < timeline->fault_count; i++)
+  for (size_t i = 0; i < timeline->fault_count; i++) {
     json_decref(timeline->faults[i].event);
+    json_decref(timeline->faults[i].evidence);
+  }
   free(timeline->faults);
   free(timeline->primaries);
   free(timeline->leaderships);

@@ -17,7 +17,10 @@ struct timeline_fault {
   bool lacking;                    /* True if the fault was skipped because the cluster does not support it */
   bool partial;                    /* True if it was installed but a later step failed; see `reason` */
   bool idle;                       /* True if it was installed but had no effect; see `reason` */
-  int64_t ended_ns; /* Like `healed_ns`, but before a drifted clock returned to the true time */
+  bool doubtful;         /* True if clients of a node that it stopped were served, perhaps by another node */
+  int64_t heal_began_ns; /* 0 if it is not recorded */
+  json_t *evidence;      /* The measurements at the heal, or NULL */
+  int64_t ended_ns;      /* Like `healed_ns`, but before a drifted clock returned to the true time */
   /* Number of the schedule entry that requested the fault, from 1; 0 for a random fault */
   int64_t schedule_entry;
   bool optional;                   /* True if the schedule marks that entry as optional */
@@ -109,6 +112,7 @@ struct timeline {
   struct timeline_data data;
   json_t *probe; /* The event of harness/features/probe.h, or NULL */
   int64_t paged_listings;
+  int64_t named_oks, oks; /* Successes whose response named its node, and all of them */
   char duplicate_id[300]; /* Describes an id that the system issued twice, or is empty */
   int64_t interrupted_ns; /* Time at which the user interrupted the run, or 0 */
   /* A message that describes how the nodes disagree on the cluster's membership; empty if no disagreement was
@@ -152,6 +156,9 @@ const struct timeline_fault *timeline_next_fault(const struct timeline *timeline
 
 /* Returns true if the fault was active at some time between the two times. */
 bool timeline_fault_was_on(const struct timeline_fault *fault, int64_t from_ns, int64_t to_ns);
+
+/* Returns a set in which bit N stands for the target N. */
+unsigned timeline_fault_targets(const struct timeline_fault *fault);
 
 /* Returns true if the fault targeted the node (numbered from 1) or cut it off from a majority. */
 bool timeline_fault_hits(const struct timeline *timeline, const struct timeline_fault *fault, int32_t node);

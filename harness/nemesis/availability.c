@@ -102,19 +102,21 @@ static bool has_available(const struct check *check, const struct fault_set *set
 }
 
 /* Appends a refusal and returns it. */
-static json_t *refuse(struct check *check, const struct fault_description *fault) {
-  json_t *refusal = json_pack(
-      "{s:I, s:s, s:s, s:[], s:s, s:b}", "number", (json_int_t)json_array_size(check->refusals) + 1, "fault",
-      fault->name, "family", fault->family, "targets", "reason", reason_of(check, fault), "lacking", true);
+static json_t *refuse(struct check *check, const struct fault_description *fault, const char *reason) {
+  json_t *refusal =
+      json_pack("{s:I, s:s, s:s, s:[], s:s, s:b}", "number", (json_int_t)json_array_size(check->refusals) + 1,
+                "fault", fault->name, "family", fault->family, "targets", "reason", reason, "lacking", true);
   json_array_append_new(check->refusals, refusal);
   return refusal;
 }
 
-static void check_entry(void *context, size_t entry, const struct fault_description *fault, bool optional) {
+static void check_entry(void *context, size_t entry, const struct fault_description *fault, bool optional,
+                        const char *obstacle) {
   struct check *check = context;
   set_add(&check->requested, fault);
-  if (!optional && reason_of(check, fault))
-    document_set(refuse(check, fault), "told", entry);
+  const char *reason = reason_of(check, fault) ?: obstacle;
+  if (!optional && reason)
+    document_set(refuse(check, fault, reason), "told", entry);
 }
 
 /* `word` names a fault, a family or a mix. Adds a refusal for it if none of its faults in `planned` can be
@@ -133,7 +135,7 @@ static void check_word(struct check *check, const char *word, const struct fault
       skipped = fault;
   }
   if (skipped)
-    json_object_set_new(refuse(check, skipped), "requested", json_string(word));
+    json_object_set_new(refuse(check, skipped, reason_of(check, skipped)), "requested", json_string(word));
 }
 
 /* A swarm draws from the available faults of its list, so it is refused only if there are none. */
@@ -213,8 +215,7 @@ int availability_check(struct cluster *cluster, const struct system_description 
   struct check check = {.unavailable = availability_survey(cluster, system), .refusals = json_array()};
   int status = 0;
   if (options->schedule)
-    status =
-        nemesis_schedule_visit(options->schedule, cluster_initial_size(cluster), check_entry, &check, error);
+    status = nemesis_schedule_visit(options->schedule, cluster, check_entry, &check, error);
   check_words(&check, options, required);
   *found = (struct availability){.refusals = check.refusals, .notice = make_notice(&check)};
   json_decref(check.unavailable);

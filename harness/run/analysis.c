@@ -20,6 +20,7 @@
 #include "harness/store/parts.h"
 #include "harness/store/store.h"
 #include "harness/verdict/crashes.h"
+#include "harness/verdict/effects.h"
 #include "harness/verdict/focus.h"
 
 /* Time allowed on top of the checker's budget for reading, merging, minimising and rendering. */
@@ -47,6 +48,7 @@ static void read_history(struct analysis *analysis, const char *path) {
   if (warning.code != 0)
     log_warn("%s", warning.message);
   analysis->evidence.parse_seconds = (double)(time_monotonic_ns() - began_ns) / 1e9;
+  effects_review(analysis->history, &analysis->timeline);
   statistics_make(analysis->history, &analysis->timeline, &analysis->statistics);
   analysis->strength = strength_measure(analysis->history, &analysis->timeline);
   if (analysis->evidence.settings->cluster.system->has_mounts) /* No mount is a leader. */

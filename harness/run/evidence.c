@@ -52,10 +52,10 @@ void evidence_write(const struct run_evidence *evidence) {
   const struct runner_outcome *outcome = evidence->outcome;
   const struct stored_run all = {.settings = *evidence->settings, .system = *system, .outcome = *outcome};
   json_t *document = json_pack(
-      "{s:i, s:s, s:s?, s:b, s:i, s:i, s:b, s:s?, s:s?, s:s, s:s, s:I, s:o}", "evidence", FORMAT_VERSION,
-      "system", as_utf8(system->name), "model", system->model, "has_probe", system->probe != NULL,
-      "serving_nodes", (int)system_serving_nodes(system, (size_t)all.settings.cluster.nodes),
-      "data_directories", outcome->data_directories, "finished", outcome->ending == RUNNER_FINISHED, "error",
+      "{s:i, s:s, s:s?, s:b, s:i, s:b, s:s?, s:s?, s:s, s:s, s:I, s:o}", "evidence", FORMAT_VERSION, "system",
+      as_utf8(system->name), "model", system->model, "has_probe", system->probe != NULL, "serving_nodes",
+      (int)system_serving_nodes(system, (size_t)all.settings.cluster.nodes), "finished",
+      outcome->ending == RUNNER_FINISHED, "error",
       outcome->ending == RUNNER_FAILED ? as_utf8(outcome->message) : NULL, "teardown_error",
       outcome->teardown.code != 0 ? as_utf8(outcome->teardown.message) : NULL, "mount_warning",
       as_utf8(outcome->mount_warning), "link", outcome->link, "responses", (json_int_t)evidence->responses,
@@ -105,9 +105,8 @@ static bool is_well_formed(json_t *document) {
   for (size_t i = 0; i < ARRAY_SIZE(truths); i++)
     if (!json_is_boolean(json_object_get(document, truths[i].name)))
       return false;
-  return json_unpack(document, "{s:i, s:b, s:i, s:i, s:i, s:o, s:{}}", "evidence", &version, "has_probe",
-                     &number, "serving_nodes", &number, "data_directories", &number, "responses", &number,
-                     "error", &any, "sizes") == 0 &&
+  return json_unpack(document, "{s:i, s:b, s:i, s:i, s:o, s:{}}", "evidence", &version, "has_probe", &number,
+                     "serving_nodes", &number, "responses", &number, "error", &any, "sizes") == 0 &&
          version == FORMAT_VERSION;
 }
 
@@ -130,7 +129,6 @@ static void take_document(struct stored_run *stored) {
     *((bool *)stored + truths[i].offset) = document_boolean(document, truths[i].name, false);
   outcome->least_free_bytes = (uint64_t)document_integer(document, "least_free_bytes", -1);
   outcome->out_of_space = document_boolean(document, "out_of_space", false);
-  outcome->data_directories = (uint8_t)document_integer(document, "data_directories", 0);
   outcome->ending = document_boolean(document, "finished", false) ? RUNNER_FINISHED : RUNNER_RUNNING;
   if (snprintf(outcome->message, sizeof outcome->message, "%s", document_string(document, "error", "")) > 0)
     outcome->ending = RUNNER_FAILED;

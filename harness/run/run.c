@@ -122,37 +122,21 @@ static int run_phase(struct runner_plan *plan, struct error *error) {
 
 /* -- After the run --------------------------------------------------------------------------------------- */
 
-/* Returns the data directories of the nodes, and of as many workers. */
-static struct words data_directories(const struct cluster_settings *cluster, const char *run,
-                                     int64_t workers) {
+/* Returns the data directories of the nodes and workers. */
+static struct words data_directories(const struct cluster_settings *cluster, const char *run) {
   struct words paths = {0};
   for (int i = 1; i <= cluster->nodes; i++)
     words_add(&paths, "%s/nodes/n%d/data", run, i);
-  for (int i = 1; i <= workers; i++)
+  for (int i = 1; i <= cluster->workers; i++)
     words_add(&paths, "%s/nodes/worker-%d/data", run, i);
   if (cluster->system->shares_directory)
     words_add(&paths, "%s/nodes/shared/data", run);
   return paths;
 }
 
-/* Counts each data directory unless it can be read and is empty. */
-static int count_data(const struct settings *settings, const char *run) {
-  struct words paths = data_directories(&settings->cluster, run, 0);
-  int count = 0;
-  for (size_t i = 0; i < paths.count; i++) {
-    int status = 0;
-    DIR *directory = opendir(paths.items[i]);
-    count += !directory || directory_next(directory, paths.items[i], &status, NULL) || status != 0;
-    if (directory)
-      closedir(directory);
-  }
-  words_free(&paths);
-  return count;
-}
-
 /* Removes the data directories of masters and workers, which are useful only for debugging a failure. */
 static void remove_data(const struct settings *settings, const char *run) {
-  struct words paths = data_directories(&settings->cluster, run, settings->cluster.workers);
+  struct words paths = data_directories(&settings->cluster, run);
   struct error error = {0};
   for (size_t i = 0; i < paths.count; i++)
     if (directory_remove(paths.items[i], &error) != 0)
@@ -286,8 +270,6 @@ static int run(const struct settings *settings, const struct guard *guard, json_
   space_conclude(&plan);
   directory_remove(certificates, NULL); /* all processes that used the keys have exited */
   free(certificates);
-  if (outcome->teardown.code == 0) /* A stuck mount may be in a data directory. */
-    outcome->data_directories = count_data(settings, *directory);
   evidence_write(&recorded);
   const int exit_code = finish(settings, &recorded, &diagnosis, began_ns);
   munmap(outcome, sizeof *outcome);

@@ -65,6 +65,7 @@ struct runner {
   char faults[FAULTS_SHOWN_MAX][96];
   size_t fault_count;
   bool had_fault, had_network_fault, awaited_clocks;
+  bool awaits_write; /* the load has begun, but its time counts only from the first successful write */
   size_t crashes;
   struct recovery recovery;
   struct listening listening;

@@ -20,6 +20,7 @@
 #include "harness/stops.h"
 #include "harness/store/store.h"
 #include "harness/verdict/crashes.h"
+#include "harness/verdict/requested.h"
 
 #define READY_TIMEOUT_NS (60 * NS_PER_S)
 #define HOSTS_READY_TIMEOUT_NS (180 * NS_PER_S) /* allows for an ssh login on each host */
@@ -240,6 +241,24 @@ static bool can_compare(const struct runner *runner) {
          runner->plan->settings->cluster.system->reports_digest;
 }
 
+static bool has_written(const struct runner *runner) {
+  for (size_t i = 0; i < runner->client_count; i++)
+    if (runner->clients[i].writes_ok > 0)
+      return true;
+  return false;
+}
+
+/* Some systems serve reads long before they accept writes, and a fault in that time can keep them from ever
+ * starting. A schedule alone keeps its times. The reference master is ready only once it has a primary. */
+static void start_faults(struct runner *runner) {
+  const struct settings *settings = runner->plan->settings;
+  runner->awaits_write =
+      !has_written(runner) && !settings->cluster.system->ours && requested_any_fault(settings);
+  if (!runner->awaits_write || !requested_random_faults(settings))
+    child_write(&runner->nemesis, "start\n"); /* The nemesis ignores a second one. */
+  set_deadline(runner, settings->time_ns);
+}
+
 /* Called after every event from a child. */
 void runner_advance(struct runner *runner) {
   switch (runner->phase) {
@@ -273,6 +292,9 @@ void runner_advance(struct runner *runner) {
       runner_enter(runner, can_compare(runner) ? COMPARING : ENDING);
     break;
   case RUNNING:
+    if (runner->awaits_write && has_written(runner))
+      start_faults(runner);
+    break;
   case FINAL:
   case SETTLING:
   case COMPARING:
@@ -299,12 +321,11 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
   case RUNNING:
     runner->load_began_ns = now_ns;
     runner->plan->outcome->ending = RUNNER_RUNNING;
-    child_write(&runner->nemesis, "start\n");
+    start_faults(runner);
     if (runner->plan->settings->availability != AVAILABILITY_OFF)
       watch_start(&runner->watch, &runner->loop, runner->plan->run,
                   bounds_stall_ns(runner->plan->settings->availability_response_ns), runner_note_stall,
                   runner);
-    set_deadline(runner, runner->plan->settings->time_ns);
     break;
   case HEALING:
     child_write(&runner->nemesis, "stop\n");

@@ -40,7 +40,6 @@ struct runner_outcome {
   bool refused;              /* no node was started, because a required fault cannot be injected */
   bool interrupted;          /* the user interrupted the run; a second interrupt kills it */
   bool has_session_token;    /* the credentials for S3 can expire */
-  int data_directories;      /* the number of those that were not empty at the end */
   bool had_outage;           /* a node crashed, or the system did not recover */
   bool had_space_fault;      /* a fault may have caused ENOSPC or EDQUOT */
   bool out_of_space;         /* the test machine's own disk was full */

@@ -125,18 +125,25 @@ void count_restart_reads(struct census *census) {
                "no restarted node returned data from before its restart; try --nemesis kill-all");
 }
 
-/* A system may keep its state in memory. But if it survives a power loss of all nodes without a file, it
- * keeps it where no disk fault reaches. After a failed teardown, a stuck mount may be in a data directory. */
+/* A system that survives a power loss of all nodes has synced its state. If it synced nothing in $DATA, what
+ * it wrote there was something else, such as its messages. */
 void count_disk_data(struct census *census) {
-  const struct run_evidence *evidence = census->evidence;
-  const size_t faults = requested_count_installed(evidence->timeline, "disk");
-  if (faults == 0 || evidence->outcome->teardown.code != 0)
-    return;
-  const bool is_essential = faults == requested_count_installed(evidence->timeline, "all") &&
-                            requested_count_installed(evidence->timeline, "disk-power-loss-all") > 0;
-  census_add(
-      census, (struct situation_row){evidence->outcome->data_directories, 1, is_essential},
-      "no node has a file in $DATA, the only place that disk faults reach; make the system keep its state there");
+  const struct timeline *timeline = census->evidence->timeline;
+  const bool has_lost_all = requested_count_installed(timeline, "disk-power-loss-all") > 0;
+  const size_t faults = requested_count_installed(timeline, "disk");
+  int64_t most = census->settings->cluster.system->ours && faults > 0 ? census->settings->cluster.nodes : -1;
+  for (size_t i = 0; i < timeline->fault_count; i++) {
+    const double count =
+        document_number(timeline->faults[i].evidence, has_lost_all ? "disks_synced" : "disks_written", -1);
+    if (count > (double)most && count <= CLUSTER_NODES_MAX)
+      most = (int64_t)count;
+  }
+  if (most >= 0)
+    census_add(
+        census,
+        (struct situation_row){most, 1, has_lost_all && faults == requested_count_installed(timeline, "all")},
+        "no node %s $DATA during the load, the only place that disk faults reach; make the system keep its state there",
+        has_lost_all ? "synced a file in" : "wrote to");
 }
 
 static bool took_effect_as(const struct timeline_fault *fault, const char *prefix) {

@@ -64,7 +64,7 @@ static bool is_shape_essential(const struct census *census, const struct shape *
   case SHAPE_NEEDS_RESULT:
     return counts->ok > 0 || counts->refused == 0;
   case SHAPE_NEEDS_OK_IF_BUSY:
-    return is_expected(census, counts->sent - counts->final_ok);
+    return is_expected(census, counts->sent - counts->final_ok - counts->errors_at_start);
   default:
     return false;
   }

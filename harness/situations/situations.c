@@ -53,7 +53,7 @@ static const struct situation {
     {"fault-read", "successful reads from the first fault to the last heal", count_fault_reads,
      FAULTS | DATA},
     {"restart-read", "reads of data from before the node's restart", count_restart_reads, FAULTS | DATA},
-    {"disk-data", "nodes with files that disk faults could reach", count_disk_data, FAULTS},
+    {"disk-data", "most targets of one disk fault that used $DATA under load", count_disk_data, FAULTS},
     {"torn-write", "writes of which a power loss kept only a part", count_torn_writes, FAULTS},
     {"torn-sync", "files with a write that was torn during their sync", count_torn_syncs, FAULTS},
     {"failed-sync-loss", "power losses of a node after a failed sync", count_failed_sync_losses, FAULTS},

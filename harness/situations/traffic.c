@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "harness/verdict/strength.h"
 #include "histories/transaction.h"
 #include "nemesis/schedule/fault.h"
 
@@ -41,6 +42,7 @@ struct pass {
   struct recent_write *writes; /* NULL if values do not identify their writes */
   struct transaction transaction;
   size_t next_fault;
+  int64_t start_ns;
   int32_t last_reader;                       /* The node of the last read with data */
   int64_t stopped_ns[CLUSTER_NODES_MAX + 1]; /* When the last completed restart of each node began, or 0 */
   /* The current operation: */
@@ -246,6 +248,7 @@ static void take_operation(struct pass *pass, const struct operation *operation)
   for (uint32_t left = shapes; left != 0; left &= left - 1) {
     struct shape_counts *counts = &pass->traffic->of_shape[__builtin_ctz(left)];
     counts->sent++;
+    counts->errors_at_start += !pass->has_result && operation->invoke_time_ns < pass->start_ns;
     counts->at_node[pass->node].ok += is_ok;
     counts->at_node[pass->node].errors += !pass->has_result && pass->had_result[pass->node];
     counts->ok += is_ok && !pass->is_final;
@@ -309,6 +312,7 @@ void traffic_count(const struct history *history, const struct timeline *timelin
     pass.writes = xcalloc(RECENT_WRITES, sizeof *pass.writes);
   for (size_t i = 0; i < traffic->shapes.count; i++)
     pass.actions[i] = action_of(pass.model, &traffic->shapes, i);
+  pass.start_ns = strength_start_ns(history, timeline);
   int64_t next_restart_ns = 0;
   for (size_t i = 0; i < history->count; i++) {
     const struct operation *operation = &history->operations[i];

@@ -13,6 +13,7 @@ struct shape_counts {
   int64_t sent, ok, unsupported;
   int64_t refused; /* Failed with an error that the model checks */
   int64_t final_ok;
+  int64_t errors_at_start; /* See strength_start_ns() */
   /* By node. An error counts only if the node's previous operation had a result, so an outage adds just one.
    */
   struct {

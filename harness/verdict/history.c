@@ -52,7 +52,7 @@ static void describe_violation(const struct run_evidence *evidence, struct entry
                  checked);
   else
     entry_append(entry, "no order of the %s checked operations explains every answer", checked);
-  entry_append(entry, " (%s).", requested_describe(evidence->timeline).text);
+  entry_append(entry, " (%s).", requested_describe(evidence->timeline, true).text);
   if (check->counterexample)
     entry_say(entry, "%zu of the operations %s enough to show it.", check->counterexample->count,
               check->counterexample->count == 1 ? "is" : "are");
@@ -135,7 +135,7 @@ static void describe_pass(const struct run_evidence *evidence, bool is_lead, str
                  consistency_has_sessions(level) ? " per key" : "", COUNT_TEXT(checked));
   if (is_lead && level.level == CONSISTENCY_STALE)
     entry_append(entry, " if reads may be %s stale", consistency_bound(level.bound_ns).text);
-  entry_append(entry, ", with %s.", requested_describe(evidence->timeline).text);
+  entry_append(entry, ", with %s.", requested_describe(evidence->timeline, false).text);
 }
 
 bool judge_pass(const struct run_evidence *evidence, struct judgement *judgement) {

@@ -72,10 +72,14 @@ void requested_visit(const struct settings *settings, void (*take)(void *context
   each_paced(settings, false, take, context);
 }
 
-bool requested_any_fault(const struct settings *settings) {
-  bool requested = settings->schedule != NULL;
+bool requested_random_faults(const struct settings *settings) {
+  bool requested = false;
   requested_visit(settings, note_word, &requested);
   return requested;
+}
+
+bool requested_any_fault(const struct settings *settings) {
+  return settings->schedule || requested_random_faults(settings);
 }
 
 /* -- Faults that took effect ----------------------------------------------------------------------------- */
@@ -100,15 +104,17 @@ static const char *separator_before(size_t index, size_t count) {
   return index + 1 == count ? " and " : ", ";
 }
 
-struct quantity requested_describe(const struct timeline *timeline) {
+struct quantity requested_describe(const struct timeline *timeline, bool with_idle) {
   json_t *families = json_object(), *count;
   struct bytes list = {0};
   const char *family;
-  size_t index = 0;
+  size_t index = 0, total = 0;
   for (size_t i = 0; i < timeline->fault_count; i++) {
     family = timeline->faults[i].family;
-    if (timeline_fault_counts(&timeline->faults[i]))
-      document_set(families, family, document_integer(families, family, 0) + 1);
+    if (timeline->faults[i].skipped || (timeline->faults[i].idle && !with_idle))
+      continue;
+    total++;
+    document_set(families, family, document_integer(families, family, 0) + 1);
   }
   json_object_foreach(families, family, count) {
     bytes_append_format(&list, "%s%lld %s%s%s", separator_before(index++, json_object_size(families)),
@@ -117,8 +123,7 @@ struct quantity requested_describe(const struct timeline *timeline) {
   }
   struct quantity text = {"no fault"};
   if (list.size > 0 && snprintf(text.text, sizeof text.text, "%s", list.data) >= (int)sizeof text.text)
-    snprintf(text.text, sizeof text.text, "%zu faults of %zu families",
-             requested_count_installed(timeline, "all"), index);
+    snprintf(text.text, sizeof text.text, "%zu faults of %zu families", total, index);
   bytes_free(&list);
   json_decref(families);
   return text;

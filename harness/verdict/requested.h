@@ -14,6 +14,7 @@
 
 /* Returns true if any fault was requested. */
 bool requested_any_fault(const struct settings *settings);
+bool requested_random_faults(const struct settings *settings); /* Ignores the schedule. */
 
 /* Calls `take` for each family or fault among the random faults, with mixes expanded. */
 void requested_visit(const struct settings *settings, void (*take)(void *context, const char *word),
@@ -26,8 +27,9 @@ size_t requested_count_installed(const struct timeline *timeline, const char *wo
  * run ended before it was due". */
 const char *requested_skip_reason(const struct timeline *timeline, const char *word);
 
-/* Summarises the injected faults, such as "4 partitions, 1 pause and 3 link faults" or "no fault". */
-struct quantity requested_describe(const struct timeline *timeline);
+/* Summarises the injected faults, such as "4 partitions, 1 pause and 3 link faults" or "no fault". A fault
+ * without evidence can still cause a violation, so `with_idle` includes those. */
+struct quantity requested_describe(const struct timeline *timeline, bool with_idle);
 
 /* Returns the requested families and faults that never took effect, as {"partition": reason}. The caller must
  * json_decref() it. */

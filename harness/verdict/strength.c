@@ -156,9 +156,16 @@ static int64_t last_heal_ns(const struct timeline *timeline) {
   return last_ns;
 }
 
+int64_t strength_start_ns(const struct history *history, const struct timeline *timeline) {
+  for (const struct operation *at = history->operations; at < history->operations + history->count; at++)
+    if (is_successful_write(at))
+      return at->invoke_time_ns > timeline->load_began_ns ? at->invoke_time_ns : timeline->load_began_ns;
+  return timeline->load_began_ns;
+}
+
 struct strength strength_measure(const struct history *history, const struct timeline *timeline) {
   struct strength strength = {0};
-  const int64_t healed_ns = last_heal_ns(timeline);
+  const int64_t healed_ns = last_heal_ns(timeline), start_ns = strength_start_ns(history, timeline);
   size_t first_fault = 0;
   while (first_fault < timeline->fault_count && timeline->faults[first_fault].skipped)
     first_fault++;
@@ -175,6 +182,8 @@ struct strength strength_measure(const struct history *history, const struct tim
       strength.serving_nodes |= (uint64_t)checked << operation->node;
     }
     if (timeline->final_read.began_ns != 0 && operation->invoke_time_ns >= timeline->final_read.began_ns)
+      continue;
+    if (!checked && operation->invoke_time_ns < start_ns)
       continue;
     strength.operations++;
     strength.checked += checked;

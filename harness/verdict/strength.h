@@ -37,6 +37,10 @@ struct strength {
   struct failovers of_families[FAMILIES_MAX + 1]; /* those with a failover or removal, and then zeros */
 };
 
+/* Returns the end of the start-up, before which errors do not count: the load has begun, and a write has
+ * succeeded if any does. */
+int64_t strength_start_ns(const struct history *history, const struct timeline *timeline);
+
 /* Measures a history. If the system does not report its leader, a node counts as the leader at a fault if it
  * acknowledged all of the last 20 successful writes before that fault. */
 struct strength strength_measure(const struct history *history, const struct timeline *timeline);

@@ -1,5 +1,6 @@
 /* verdict.c: the table of checks, and the checks of the run as a whole. */
 #include "harness/logs/message.h"
+#include "harness/verdict/effects.h"
 #include "harness/verdict/internal.h"
 #include "harness/verdict/requested.h"
 
@@ -72,15 +73,15 @@ static void add_refusal(const struct run_evidence *evidence, struct judgement *j
 
 static bool judge_coverage(const struct run_evidence *evidence, struct judgement *judgement) {
   const struct flag_list *left_out = &evidence->settings->leave_out;
-  int64_t idle = 0, scattered = 0;
+  int64_t scattered = 0;
   for (size_t i = 0; i < evidence->timeline->fault_count; i++) {
     const struct timeline_fault *fault = &evidence->timeline->faults[i];
-    idle += fault->idle;
     scattered +=
         fault->writes_torn > 0 && document_number(json_object_get(fault->event, "numbers"), "keeps", 0) > 1;
   }
-  if (idle > 0)
-    add_caveat(judgement, "idle faults", "%s had no effect.", quantity_of(idle, "more fault").text);
+  if (requested_count_installed(evidence->timeline, "all") >
+      0) /* Otherwise the situation "fault" has the cause. */
+    effects_add_caveats(evidence->timeline, judgement);
   const bool has_violation = judgement_lead(judgement) && judgement_lead(judgement)->status == IS_VIOLATED;
   const uint64_t space = evidence->outcome->least_free_bytes;
   char size[COUNT_TEXT_SIZE];

@@ -140,6 +140,7 @@ int clock_page_open(const char *path, struct clock_page **opened, struct error *
     return status;
   const struct clock_line right = {.from_ns = time_monotonic_ns(), .rate = 1};
   page->lines[0] = page->lines[1] = (struct clock_lines){.before = right, .now = right};
+  page->readers = READERS_ALL;
   page->magic = CLOCK_PAGE_MAGIC;
   *opened = page;
   return 0;
@@ -207,6 +208,15 @@ bool clock_page_seen(const struct clock_page *page) {
 
 bool clock_page_ever_seen(const struct clock_page *page) {
   return atomic_load_explicit(&page->seen, memory_order_relaxed) != 0;
+}
+
+void clock_page_watch(struct clock_page *page, int port) {
+  page->port = port;
+  page->readers = 0;
+}
+
+unsigned clock_page_end_watch(struct clock_page *page) {
+  return atomic_exchange(&page->readers, READERS_ALL);
 }
 
 pid_t clock_page_reader(const struct clock_page *page) {

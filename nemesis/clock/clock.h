@@ -78,4 +78,8 @@ bool clock_page_seen(const struct clock_page *page);
 /* Returns true if a process has read a clock through the shim since the page was created. */
 bool clock_page_ever_seen(const struct clock_page *page);
 
+/* The second returns the READER_ flags (page.h) of the processes that have read a clock since the first. */
+void clock_page_watch(struct clock_page *page, int port);
+unsigned clock_page_end_watch(struct clock_page *page);
+
 #endif

@@ -28,7 +28,7 @@
 /* Environment variable that gives the shim the path of the page. */
 #define CLOCK_PAGE_VARIABLE "ASSAY_CLOCK_PAGE"
 /* Identifies this layout. A shim from an incompatible build rejects the page. */
-#define CLOCK_PAGE_MAGIC UINT64_C(0x32656761706b6c63)
+#define CLOCK_PAGE_MAGIC UINT64_C(0x33656761706b6c63)
 /* Maximum lead of a node's monotonic clock over the true time. The clock cannot go back, so a heal takes
  * longer than the lead. */
 #define CLOCK_LEAD_MAX_NS INT64_C(20000000000)
@@ -44,12 +44,17 @@ struct clock_lines {
   struct clock_line before, now;
 };
 
+/* The sockets of a process that has read a clock. Each implies those before it. */
+enum { READER_HAS_SOCKET = 1, READER_LISTENS = 2, READER_HAS_PORT = 4, READERS_ALL = 7 };
+
 struct clock_page {
   uint64_t magic;
   /* Number of settings so far. Its lowest bit selects the current entry of `lines`. */
   _Atomic uint64_t sequence;
-  _Atomic int32_t reader; /* Pid of the last process that mapped the page. */
-  _Atomic uint64_t seen;  /* 1 + the latest `sequence` that a process used to read a clock, or 0. */
+  _Atomic int32_t reader;   /* Pid of the last process that mapped the page. */
+  _Atomic uint64_t seen;    /* 1 + the latest `sequence` that a process used to read a clock, or 0. */
+  int32_t port;             /* The node's port for clients. */
+  _Atomic uint32_t readers; /* Since clock_page_watch(); READERS_ALL while there is no watch. */
   struct clock_lines lines[2];
 };
 

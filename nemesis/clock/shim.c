@@ -100,6 +100,7 @@ EXPORT int clock_gettime(clockid_t clock, struct timespec *now) {
     atomic_store_explicit(&page->seen, seen, memory_order_relaxed);
   if (!shim_is_active())
     return REAL(clock_gettime)(clock, now);
+  shim_note_reader(page);
   *now = shim_timespec(shim_own_ns(clock));
   return 0;
 }

@@ -69,4 +69,8 @@ int64_t wait_left_ns(const struct wait *wait);
 /* Records a new POSIX timer and its clock. It is exposed for timers that are created through syscall(). */
 void shim_timer_created(timer_t id, clockid_t clock);
 
+struct clock_page;
+/* Adds this process to the page's `readers`. It is safe in a signal handler. */
+void shim_note_reader(struct clock_page *page);
+
 #endif

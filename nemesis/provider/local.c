@@ -82,6 +82,11 @@ struct local_disks *local_disks(const struct cluster *cluster) {
   return cluster->local->disks;
 }
 
+struct clock_page *local_clock_page(const struct cluster *cluster, size_t node) {
+  assert(cluster->local->clocks[node]);
+  return cluster->local->clocks[node];
+}
+
 const char *local_lacks_clock(const struct cluster *cluster) {
   return cluster->local->clock_shim.path ? NULL : cluster->local->no_clock.message;
 }

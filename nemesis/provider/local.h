@@ -15,6 +15,7 @@ void local_isolate(struct cluster *cluster);
 int local_reboot(struct cluster *cluster, size_t node, struct error *error);
 void local_release(struct cluster *cluster);
 struct local_disks *local_disks(const struct cluster *cluster);
+struct clock_page *local_clock_page(const struct cluster *cluster, size_t node);
 /* Returns NULL if clock faults are possible, or the reason why not. */
 const char *local_lacks_clock(const struct cluster *cluster);
 

@@ -80,6 +80,10 @@ int local_disks_prepare(struct local_disks *disks, size_t node, struct process_o
   return disk_sync_listener(disks->disks[node], &disks->sync_listeners[node], error);
 }
 
+bool local_disks_total(struct local_disks *disks, size_t node, struct disk_counters *counters) {
+  return disks->disks[node] && disk_read_counters(disks->disks[node], counters, NULL) == 0;
+}
+
 /* ---- Members of struct provider_functions ---- */
 
 const char *local_disk_warning(const struct cluster *cluster) {

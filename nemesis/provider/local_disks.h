@@ -16,6 +16,8 @@ const char *local_disks_lack(const struct local_disks *disks);
 /* Sets `options->sync_listener` if the node has a disk and this machine can intercept its syncs. */
 int local_disks_prepare(struct local_disks *disks, size_t node, struct process_options *options,
                         struct error *error);
+/* Reads the counters since the mount. Returns false if the node has no working disk. */
+bool local_disks_total(struct local_disks *disks, size_t node, struct disk_counters *counters);
 
 /* Members of struct provider_functions. */
 const char *local_disk_warning(const struct cluster *cluster);

@@ -56,31 +56,47 @@ int aim_check_effect(const struct aim *aim, const struct facts *facts, struct er
   return 0;
 }
 
-/* A full disk and a power loss are not listed: a system that is unaffected by them has reserved its space or
- * synced its data, which is what they test. */
+#define OUT_OF_REACH "; `start` must not leave it to a daemon, and `processes one` needs exec"
+
+/* The rules of evidence (docs/reference/faults-and-schedules.md). Each applies to the faults that have its
+ * measurement, and the first one that is broken gives the cause. Refused calls and lost bytes are not
+ * required: a system without them has reserved its space or synced its data, which is what those faults test.
+ */
+static const struct {
+  const char *measurement;
+  enum { SOME, NONE } needs;
+  const char *cause;
+} rules[] = {
+    {"servers_missed", NONE, "the signal missed the server, which kept listening" OUT_OF_REACH},
+    {"served_while_down", NONE, "the signal missed the server, which kept serving" OUT_OF_REACH},
+    {"old_builds_up", SOME,
+     "the old build exited or did not listen in time; see the node's log, or use a longer --fault-duration"},
+    {"old_build_served", SOME,
+     "the old build served no request; see the node's log, or use a longer --fault-duration"},
+    {"clocks_read", SOME,
+     "the server did not read the wrong clock; it may be a Go or static program, or have lost LD_PRELOAD"},
+    {"disks_written", SOME,
+     "the node wrote nothing to $DATA during the load; make it keep its state there, the only place that disk faults reach"},
+    {"syncs_delayed", SOME, "the node synced nothing in its data directory"},
+    {"calls_failed", SOME, "the error hit no call of the node"},
+    {"calls_delayed", SOME, "the node did not read or sync in the shared store"},
+    {"nodes_waiting", SOME, "the node did not use the shared store"},
+    {"answers_believed", SOME, "the node did not use the shared store"},
+    {"packets_dropped", SOME, "the nodes sent no packet over the affected links"},
+    {"packets_seen", SOME, "the nodes sent no packet over the affected links"},
+};
+
+const char *effect_refutation(const struct aim_number *evidence, size_t count) {
+  for (size_t rule = 0; rule < ARRAY_SIZE(rules); rule++)
+    for (size_t i = 0; i < count; i++)
+      if (strcmp(evidence[i].name, rules[rule].measurement) == 0 &&
+          (evidence[i].value == 0) != (rules[rule].needs == NONE))
+        return rules[rule].cause;
+  return NULL;
+}
+
 const char *present_idle_reason(const struct present *present) {
-  const struct fault *fault = present->plan.fault;
-  if (fault->kind == FAULT_SNAPSHOT_KILL_TAKING && present->act_ns != NEVER)
+  if (present->plan.fault->kind == FAULT_SNAPSHOT_KILL_TAKING && present->act_ns != NEVER)
     return "the node was not seen to take a snapshot";
-  if (present->evidence_count == 0 || present->evidence[0].value != 0)
-    return NULL;
-  switch (fault->kind) {
-  case FAULT_PARTITION:
-  case FAULT_PARTITION_ONE_WAY:
-  case FAULT_PARTITION_BRIDGE:
-  case FAULT_LINK_DELAY:
-  case FAULT_LINK_MESS:
-  case FAULT_LINK_SHAPE:
-    return "the nodes sent no packet over the affected links";
-  case FAULT_DISK_SLOW:
-    return "the node synced nothing in its data directory";
-  case FAULT_DISK_ERROR_SYNC:
-  case FAULT_DISK_ERROR_WRITE:
-  case FAULT_DISK_ERROR_READ:
-  case FAULT_DISK_ERROR_ONCE:
-  case FAULT_STORE_ERROR:
-    return "the error hit no call of the node";
-  default:
-    return NULL;
-  }
+  return effect_refutation(present->evidence, present->evidence_count);
 }

@@ -58,6 +58,8 @@ bool present_awaits_clock(const struct present *present);
 
 /* effect.c: returns why a fault that is being healed had no effect, or NULL if it had one. */
 const char *present_idle_reason(const struct present *present);
+/* Does the same for any measurements. */
+const char *effect_refutation(const struct aim_number *evidence, size_t count);
 
 struct schedule {
   struct planner planner;

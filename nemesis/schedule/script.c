@@ -32,16 +32,33 @@ void script_free(struct script *script) {
   *script = (struct script){0};
 }
 
-/* Returns true if the entry waits for the previous entry, or for a step that cannot be observed in real
- * processes. */
+bool script_cannot_observe(const struct script *script, const struct script_event *event, struct error *why) {
+  if (!event->set || (event->next && event->step == STEP_PREVIOUS))
+    return false;
+  if (event->next && event->step != STEP_ELECTION) {
+    error_set(why, ERR_UNSUPPORTED, "only the simulator can observe its trigger %s; use at_ms or a counter",
+              step_name(event->step));
+    return true;
+  }
+  const enum counter counter = event->next ? COUNTER_ELECTION : event->counter;
+  if (!(script->blind_to >> counter & 1))
+    return false;
+  error_set(why, ERR_UNSUPPORTED, "the system does not report its trigger %s; %s", counter_name(counter),
+            counter == COUNTER_ELECTION || counter == COUNTER_TERM ? "add `questions primary`"
+                                                                   : "use at_ms or the counter operation");
+  return true;
+}
+
 static bool waits_for_turn(const struct planned_fault *entry) {
-  return entry->on.set && entry->on.next && entry->on.step != STEP_ELECTION;
+  return entry->on.set && entry->on.next && entry->on.step == STEP_PREVIOUS;
 }
 
 static void set_due(const struct script *script, struct planned_fault *entry, int64_t now_ns) {
   const int64_t at_ns = script->began_ns + entry->at_ns;
   if (entry->on.set)
-    entry->due_ns = entry->at_ns < 0 || entry->on.next ? NEVER : at_ns + EVENT_GRACE_NS;
+    entry->due_ns = entry->at_ns < 0 || entry->on.next || script_cannot_observe(script, &entry->on, NULL)
+                        ? NEVER
+                        : at_ns + EVENT_GRACE_NS;
   else
     entry->due_ns = entry->at_ns < 0 ? now_ns : at_ns;
 }
@@ -60,7 +77,7 @@ static void arm_reached(struct script *script, struct planned_fault *entry, int6
 static void arm_next(struct script *script, int64_t now_ns) {
   for (size_t i = 0; i < script->count; i++) {
     struct planned_fault *entry = &script->entries[i];
-    if (entry->done || !entry->on.set || !entry->on.next || waits_for_turn(entry) ||
+    if (entry->done || !entry->on.set || !entry->on.next || entry->on.step != STEP_ELECTION ||
         now_ns < script->began_ns + entry->at_ns)
       continue;
     arm(entry, now_ns);
@@ -141,6 +158,8 @@ size_t script_due(const struct script *script, int64_t now_ns) {
 void script_explain_missed(const struct script *script, const struct planned_fault *entry, int64_t now_ns,
                            struct error *why) {
   const double end_s = (double)(now_ns - script->began_ns) / 1e9;
+  if (script_cannot_observe(script, &entry->on, why))
+    return;
   if (entry->give_up_ns != 0)
     error_set(why, ERR_UNAVAILABLE, "it still had no target when fault injection ended");
   else if (waits_for_turn(entry))

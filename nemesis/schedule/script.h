@@ -152,7 +152,11 @@ struct script {
   bool begun;
   int64_t began_ns;
   struct observed_counts seen;
+  unsigned blind_to; /* Bit set of the counters that the system does not report. */
 };
+
+/* Returns true, with the cause, if real processes never show the event. Its entry is then never due. */
+bool script_cannot_observe(const struct script *script, const struct script_event *event, struct error *why);
 
 void script_free(struct script *script);
 

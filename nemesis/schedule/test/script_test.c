@@ -125,9 +125,22 @@ Test(script, each_election_triggers_one_waiting_entry) {
   script_free(&script);
 }
 
-Test(script, an_unobservable_step_is_skipped_but_the_order_is_kept) {
+Test(script, an_unobservable_trigger_never_fires_and_neither_does_its_successor) {
+  struct script script = read_script("{\"fault\": \"kill-one\", \"at_ms\": 1, \"on\": \"next-install\"},"
+                                     "{\"fault\": \"kill-one\", \"at_ms\": 1, \"on\": \"previous-fault\"},"
+                                     "{\"fault\": \"kill-one\", \"at_ms\": 1, \"on\": {\"snapshot\": 1}}",
+                                     3);
+  script.blind_to = 1u << COUNTER_SNAPSHOT;
+  script_begin(&script, 0);
+  const struct observed_counts elections = seen(COUNTER_ELECTION, 5);
+  script_observe(&script, &elections, 60 * SECOND);
+  cr_assert_eq(script_when(&script), NEVER);
+  script_free(&script);
+}
+
+Test(script, an_entry_can_follow_the_previous_one) {
   struct script script =
-      read_script("{\"fault\": \"kill-one\", \"at_ms\": 1000, \"on\": \"next-install\", \"after_ms\": 10},"
+      read_script("{\"fault\": \"kill-one\", \"at_ms\": 1000, \"on\": \"previous-fault\", \"after_ms\": 10},"
                   "{\"fault\": \"pause-one\", \"at_ms\": 1000, \"on\": \"previous-fault\", \"after_ms\": 20}",
                   3);
   const struct observed_counts nothing = {{0}};

@@ -1,0 +1,17 @@
+/* effects.h: the evidence of a fault's effect that only the history has. nemesis/schedule/effect.c has the
+ * rules. */
+#ifndef ASSAY_HARNESS_VERDICT_EFFECTS_H
+#define ASSAY_HARNESS_VERDICT_EFFECTS_H
+
+#include "harness/check/timeline.h"
+#include "harness/verdict/judgement.h"
+#include "histories/histories.h"
+
+/* Marks the faults that the clients' results refute as idle, and those that they call into question as
+ * doubtful. */
+void effects_review(const struct history *history, struct timeline *timeline);
+
+/* Adds the caveats about both. */
+void effects_add_caveats(const struct timeline *timeline, struct judgement *judgement);
+
+#endif
