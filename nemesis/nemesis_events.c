@@ -125,6 +125,8 @@ void nemesis_emit_node(struct nemesis *nemesis, size_t node, const char *state, 
   json_t *event = json_pack("{s:s}", "event", "node");
   json_object_update(event, value);
   json_object_set_new(event, "started_ns", json_integer(nemesis->cluster->nodes[node].started_ns));
+  json_object_set_new(event, "log_from", json_integer(nemesis->cluster->nodes[node].log_offset));
+  json_object_set_new(event, "log_to", json_integer(cluster_log_size(&nemesis->cluster->nodes[node])));
   json_decref(value);
   emit(nemesis, event, now_ns);
 }

@@ -50,10 +50,13 @@ static void append_time(struct bytes *text, const struct explanation_context *co
 /* Appends a fault, as in "cut off since 4.703 s (partition-stalled)" or "under clock-strobe from 3.000 s to
  * 3.500 s". */
 static void append_fault(struct bytes *text, const struct explanation_context *context,
-                         const struct timeline_fault *fault, int32_t node, int64_t by_ns) {
-  const char *effect = timeline_fault_effect(context->source->timeline, fault, node);
+                         const struct timeline_fault *fault, int32_t node, int64_t by_ns, bool is_repeated) {
+  const char *effect = is_repeated ? NULL : timeline_fault_effect(context->source->timeline, fault, node);
   const bool over = fault->healed_ns != 0 && fault->healed_ns <= by_ns;
-  append(text, "%s%s", effect ? effect : "under ", effect ? "" : fault->name);
+  if (is_repeated)
+    append(text, "again");
+  else
+    append(text, "%s%s", effect ? effect : "under ", effect ? "" : fault->name);
   append_time(text, context, over ? " from " : " since ", fault->installed_ns);
   if (over)
     append_time(text, context, " to ", fault->healed_ns);
@@ -84,7 +87,8 @@ static void append_node(struct bytes *text, const struct explanation_context *co
   const size_t count = faults_of(context, node, from_ns, by_ns, found);
   append(text, "n%" PRId32 "%s", node, count > 0 ? ", " : "");
   for (size_t i = count; i-- > 0;) {
-    append_fault(text, context, found[i], node, by_ns);
+    append_fault(text, context, found[i], node, by_ns,
+                 i + 1 < count && strcmp(found[i]->name, found[i + 1]->name) == 0);
     append(text, i > 0 ? " and " : ",");
   }
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "harness/document.h"
+#include "nemesis/schedule/fault.h"
 
 #define SECONDS_PER_DAY 86400
 
@@ -335,6 +336,13 @@ static bool lacks_majority(const struct timeline *timeline, const struct timelin
     lost += names(json_object_get(grudge, name), other) || names(json_object_get(grudge, other), name);
   }
   return known > 0 && nodes - lost <= nodes / 2;
+}
+
+bool timeline_fault_restarts(const struct timeline_fault *fault) {
+  const struct fault *known = catalogue_find(fault->name);
+  return known &&
+         (known->kind == FAULT_KILL || known->kind == FAULT_STOP || known->kind == FAULT_POWER_LOSS ||
+          known->kind == FAULT_KILL_ROLLING || known->kind == FAULT_KILL_LOOP);
 }
 
 unsigned timeline_fault_targets(const struct timeline_fault *fault) {

@@ -157,6 +157,9 @@ const struct timeline_fault *timeline_next_fault(const struct timeline *timeline
 /* Returns true if the fault was active at some time between the two times. */
 bool timeline_fault_was_on(const struct timeline_fault *fault, int64_t from_ns, int64_t to_ns);
 
+/* Returns true for a kill, a stop or a power loss. */
+bool timeline_fault_restarts(const struct timeline_fault *fault);
+
 /* Returns a set in which bit N stands for the target N. */
 unsigned timeline_fault_targets(const struct timeline_fault *fault);
 

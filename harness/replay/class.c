@@ -21,7 +21,7 @@ static bool is_of_data(const char *class) {
 }
 
 bool class_exists(const char *name) {
-  bool exists = is_of_data(name) || has_title(name, CLASS_RESTART);
+  bool exists = is_of_data(name) || has_title(name, CLASS_RESTART) || has_title(name, CLASS_PANIC);
   for (enum check check = 0; check < CHECKS; check++)
     exists |= has_title(name, usual_classes[check] ?: "violation");
   return exists;

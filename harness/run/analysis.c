@@ -103,6 +103,9 @@ static void check(struct analysis *analysis) {
     losses_note_delay(analysis->evidence.losses, analysis->history, &analysis->timeline, &analysis->check);
   focus_on_worst(analysis->history, &analysis->timeline, analysis->evidence.losses, &analysis->check);
   losses_correct_levels(analysis->evidence.losses, &analysis->check);
+  if (analysis->timeline.final_read.began_ns == 0 && analysis->check.weaker.has_loss)
+    check_result_set_findings(&analysis->check,
+                              "The run had no final read, so the missing write may have appeared later.");
 }
 
 static void write_proof(struct analysis *analysis) {

@@ -176,7 +176,7 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
       {"live-within", FLAG_DURATION, &s->live_within_ns, "TIME",
        "time for all nodes and clients to recover after the last fault is healed (default 30s)", 1e9, 3600e9},
       {"crashes", FLAG_STRING, &s->crashes_name, "MODE",
-       "which node crashes fail the run: fail (all), without-fault, ignore (default without-fault; fail for the reference master)",
+       "which node crashes fail the run: fail (all), without-fault, panic (also one after a restart), ignore (default without-fault; panic in a search; fail for the reference master)",
        0, 0},
       {"availability", FLAG_STRING, &s->availability_name, "MODE",
        "availability bounds without faults (docs/reference/verdicts-and-results.md): require, report or off (default: "
@@ -414,15 +414,17 @@ static int choose_availability(struct settings *s, struct error *error) {
 }
 
 static int choose_crash_policy(struct settings *s, struct error *error) {
-  static const char *const names[] = {
-      [CRASHES_WITHOUT_FAULT] = "without-fault", [CRASHES_FAIL] = "fail", [CRASHES_IGNORE] = "ignore"};
+  static const char *const names[] = {[CRASHES_WITHOUT_FAULT] = "without-fault",
+                                      [CRASHES_PANIC] = "panic",
+                                      [CRASHES_FAIL] = "fail",
+                                      [CRASHES_IGNORE] = "ignore"};
   s->crashes = s->cluster.system->ours ? CRASHES_FAIL : CRASHES_WITHOUT_FAULT;
   if (!s->crashes_name)
     return 0;
   for (s->crashes = CRASHES_WITHOUT_FAULT; s->crashes <= CRASHES_IGNORE; s->crashes++)
     if (strcmp(s->crashes_name, names[s->crashes]) == 0)
       return 0;
-  return error_set(error, ERR_BAD_INPUT, "--crashes must be fail, without-fault or ignore, not '%s'",
+  return error_set(error, ERR_BAD_INPUT, "--crashes must be fail, panic, without-fault or ignore, not '%s'",
                    s->crashes_name);
 }
 

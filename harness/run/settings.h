@@ -18,7 +18,7 @@
 enum availability_mode { AVAILABILITY_OFF, AVAILABILITY_REPORT, AVAILABILITY_REQUIRE };
 
 /* Selects which node crashes fail a run. */
-enum crash_policy { CRASHES_WITHOUT_FAULT, CRASHES_FAIL, CRASHES_IGNORE };
+enum crash_policy { CRASHES_WITHOUT_FAULT, CRASHES_PANIC, CRASHES_FAIL, CRASHES_IGNORE };
 
 struct settings {
   const char *name;                    /* name of the test, which is also its directory in the store */

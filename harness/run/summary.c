@@ -166,7 +166,8 @@ static void print_crashes(FILE *out, const json_t *result) {
   const json_t *crashes = json_object_get(result, "crashes"), *listed = json_object_get(crashes, "nodes"),
                *log_errors = json_object_get(result, "log_errors");
   if (json_array_size(listed) > 0)
-    fprintf(out, "crashes %lld · without a fault %lld\n", (long long)document_integer(crashes, "count", 0),
+    fprintf(out, "crashes %lld · that no fault explains %lld\n",
+            (long long)document_integer(crashes, "count", 0),
             (long long)document_integer(crashes, "without_fault", 0));
   for (size_t i = 0; i < json_array_size(listed) && i < CRASHES_SHOWN_MAX; i++) {
     char time[EXPLANATION_TIME_SIZE];

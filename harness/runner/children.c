@@ -8,6 +8,7 @@
 #include "harness/commands.h"
 #include "harness/document.h"
 #include "harness/features/probe.h"
+#include "harness/logs/ending.h"
 #include "harness/run/runner_commands.h"
 #include "harness/runner/internal.h"
 #include "harness/store/store.h"
@@ -81,8 +82,16 @@ static void handle_crash(struct runner *runner, const json_t *event, char *descr
     runner_fail(runner, "%s", description);
     return;
   }
-  if (runner->crashes <= CRASHES_SHOWN_MAX)
+  const struct log_ending ending =
+      log_ending_of(runner->plan->run, node, document_integer(event, "log_from", 0),
+                    document_integer(event, "log_to", INT64_MAX));
+  const struct log_message message = log_message_of(ending.line, 0);
+  if (runner->crashes == 1 ||
+      (runner->crashes <= CRASHES_SHOWN_MAX && strcmp(message.text, runner->last_crash.text) != 0))
     live_print(&runner->live, "%s", description);
+  else if (runner->crashes <= CRASHES_SHOWN_MAX)
+    live_print(&runner->live, "%.*s, with the same message", (int)strcspn(description, ";"), description);
+  runner->last_crash = message;
   if (description[strlen(description) - 1] == '\n')
     description[strlen(description) - 1] = '\0';
   json_t *notice = json_pack("{s:s, s:b, s:s, s:s, s:o, s:I}", "event", "notice", "crash", true, "node", node,
@@ -90,6 +99,9 @@ static void handle_crash(struct runner *runner, const json_t *event, char *descr
                              document_text(description), "time_ns", (json_int_t)time_ns);
   document_set(notice, "started_ns", document_integer(event, "started_ns", time_ns));
   document_set(notice, "responded_ns", recovery_last_response_ns(&runner->recovery, node));
+  if (ending.line[0] != '\0' || settings->cluster.provider != PROVIDER_SSH) /* Its logs arrive late. */
+    json_object_set_new(notice, "line", document_text(ending.line));
+  json_object_set_new(notice, "panic", json_boolean(ending.is_panic));
   runner_note(runner, notice);
   recovery_note_crash(&runner->recovery, node, time_ns);
   if (ours && settings->crashes != CRASHES_IGNORE && runner->phase < DRAINING)

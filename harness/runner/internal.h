@@ -6,6 +6,7 @@
 
 #include "harness/availability/watch.h"
 #include "harness/live.h"
+#include "harness/logs/message.h"
 #include "harness/runner/listening.h"
 #include "harness/runner/recovery.h"
 #include "harness/runner/runner.h"
@@ -67,6 +68,7 @@ struct runner {
   bool had_fault, had_network_fault, awaited_clocks;
   bool awaits_write; /* the load has begun, but its time counts only from the first successful write */
   size_t crashes;
+  struct log_message last_crash;
   struct recovery recovery;
   struct listening listening;
   int64_t totals[RATE_WINDOW];

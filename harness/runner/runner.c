@@ -211,8 +211,9 @@ static void give_up_recovery(struct runner *runner) {
 static int64_t final_load_ns(const struct runner *runner, int64_t now_ns) {
   const struct settings *settings = runner->plan->settings;
   const int64_t excused_ns = runner->fault_healed_ns + scaled_ns(runner, CRASH_AFTER_HEAL_NS) - now_ns;
-  return settings->crashes == CRASHES_WITHOUT_FAULT && excused_ns > settings->final_ns ? excused_ns
-                                                                                       : settings->final_ns;
+  const bool depends_on_fault =
+      settings->crashes == CRASHES_WITHOUT_FAULT || settings->crashes == CRASHES_PANIC;
+  return depends_on_fault && excused_ns > settings->final_ns ? excused_ns : settings->final_ns;
 }
 
 static int64_t drain_time_ns(const struct runner *runner) {

@@ -185,6 +185,8 @@ static json_t *perform(struct search *search, struct settings settings, const ch
   const int64_t elapsed_s = (time_monotonic_ns() - search->began_ns) / NS_PER_S;
   const int64_t budget_s = settings.search_ns / NS_PER_S;
   settings.required = (struct flag_list){0}; /* The search as a whole must meet --require. */
+  if (!settings.crashes_name && !settings.cluster.system->ours && !settings.cluster.system->external)
+    settings.crashes_name = "panic";
   char *command = settings_command(&settings);
   fprintf(search->series.out, "[%" PRId64 ":%02d of %" PRId64 ":%02d] %s: %s\n", elapsed_s / 60,
           (int)(elapsed_s % 60), budget_s / 60, (int)(budget_s % 60), title, command);
@@ -304,7 +306,7 @@ static void try_variation(struct search *search, enum variation variation, int64
       discard(result);
   } else {
     fprintf(search->series.out, "  continuing without %s: %s\n", variation_name(variation),
-            shown_lines(reason.text));
+            shown(document_string(result, "sentence", ""))); /* The summary has the details. */
     json_array_append_new(search->failed_variations,
                           json_pack("{s:s, s:s, s:s, s:s}", "name", variation_name(variation), "sentence",
                                     as_utf8(reason.text), "run", document_string(result, "run", ""),

@@ -5,7 +5,6 @@
 
 #include "harness/verdict/strength.h"
 #include "histories/transaction.h"
-#include "nemesis/schedule/fault.h"
 
 /* What a request does to a key, as a bit set. */
 enum { READS = 1, STORES = 2, REMOVES = 4, IS_PLAIN = 8 /* It stores unconditionally. */ };
@@ -283,18 +282,11 @@ static unsigned action_of(const struct model_entry *model, const struct shapes *
   return index == 0 ? STORES | IS_PLAIN : STORES;
 }
 
-static bool restarts_targets(const struct timeline_fault *fault) {
-  const struct fault *known = catalogue_find(fault->name);
-  return known && timeline_fault_counts(fault) && fault->healed_ns != 0 &&
-         (known->kind == FAULT_KILL || known->kind == FAULT_STOP || known->kind == FAULT_POWER_LOSS ||
-          known->kind == FAULT_KILL_ROLLING || known->kind == FAULT_KILL_LOOP);
-}
-
 /* Takes the restarts that have ended by `now_ns`, and returns when the next one ends. */
 static int64_t take_restarts(struct pass *pass, int64_t now_ns) {
   for (; pass->next_fault < pass->timeline->fault_count; pass->next_fault++) {
     const struct timeline_fault *fault = &pass->timeline->faults[pass->next_fault];
-    if (!restarts_targets(fault))
+    if (!timeline_fault_restarts(fault) || !timeline_fault_counts(fault) || fault->healed_ns == 0)
       continue;
     if (fault->healed_ns > now_ns)
       return fault->healed_ns;

@@ -1,9 +1,11 @@
 #include "harness/verdict/crashes.h"
 
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "harness/document.h"
+#include "harness/logs/message.h"
 #include "nemesis/schedule/fault.h"
 
 #define INSTALL_NS (250 * NS_PER_MS)
@@ -113,6 +115,46 @@ static const char *cause_of_slow_abort(const struct settings *settings, const st
   return NULL;
 }
 
+/* A shell reports the signal of its command as an exit status. */
+static bool is_fatal_signal(const char *reason) {
+  const long number = strtol(reason + strcspn(reason, "0123456789"), NULL, 10) -
+                      (text_begins(text_of(reason), text_of("signal")) ? 0 : 128);
+  return number == SIGABRT || number == SIGSEGV || number == SIGBUS || number == SIGILL || number == SIGFPE ||
+         number == SIGTRAP;
+}
+
+/* Returns the name of the fault after which the crashed process started, if it panicked and no other fault
+ * can be the cause. One can if it made the node's calls fail, was just hitting the node, or came once the
+ * process had recovered. */
+static const char *restart_before_panic(const struct settings *settings, const struct timeline *timeline,
+                                        const struct history *history, int32_t node, const json_t *crash) {
+  const int64_t time_ns = document_integer(crash, "time_ns", 0),
+                started_ns = document_integer(crash, "started_ns", 0),
+                grace_ns = system_scale_ns(settings->cluster.system, CRASH_AFTER_HEAL_NS);
+  const char *restart = NULL;
+  if (!document_boolean(crash, "panic", false) && !is_fatal_signal(document_string(crash, "reason", "")))
+    return NULL;
+  for (size_t i = 0; i < timeline->fault_count; i++) {
+    const struct timeline_fault *fault = &timeline->faults[i];
+    const bool is_target = timeline_fault_hits(timeline, fault, node);
+    if (!timeline_fault_was_on(fault, 0, time_ns + (is_target ? INSTALL_NS : 0)))
+      continue;
+    const bool is_after_recovery = fault->installed_ns - started_ns > settings->live_within_ns ||
+                                   node_served_between(history, node, started_ns, fault->installed_ns);
+    if (is_target && timeline_fault_restarts(fault))
+      restart = fault->installed_ns < started_ns ? fault->name : restart;
+    else if (is_target && timeline_fault_was_on(fault,
+                                                failed_calls(fault) || started_ns > time_ns - grace_ns
+                                                    ? started_ns
+                                                    : time_ns - grace_ns,
+                                                INT64_MAX))
+      return NULL;
+    if (is_after_recovery)
+      return NULL;
+  }
+  return restart;
+}
+
 json_t *crashes_find(const struct settings *settings, const struct timeline *timeline,
                      const struct history *history) {
   json_t *listed = json_array(), *reasons = json_object();
@@ -136,13 +178,18 @@ json_t *crashes_find(const struct settings *settings, const struct timeline *tim
     const bool unprovoked = !cause && !retried_start;
     count++;
     without_fault += unprovoked;
-    if (count > CRASHES_LISTED_MAX && document_integer(reasons, reason, -1) >= unprovoked)
+    const char *restart = cause ? restart_before_panic(settings, timeline, history, number, notice) : NULL,
+               *panic = document_boolean(notice, "panic", false) ? document_string(notice, "line", "") : "";
+    char kind[300];
+    snprintf(kind, sizeof kind, "%s %d %s", reason, restart != NULL, log_message_of(panic, 0).text);
+    if (count > CRASHES_LISTED_MAX && document_integer(reasons, as_utf8(kind), -1) >= unprovoked)
       continue; /* A crash loop must not crowd out another class. */
-    document_set(reasons, reason, unprovoked || document_integer(reasons, reason, 0) > 0);
+    document_set(reasons, as_utf8(kind), unprovoked || document_integer(reasons, as_utf8(kind), 0) > 0);
     const int64_t at_ns = timeline->load_began_ns != 0 ? time_ns - timeline->load_began_ns : 0;
-    json_array_append_new(listed, json_pack("{s:s, s:I, s:s, s:s?, s:b}", "node", node, "at_ms",
-                                            (json_int_t)(at_ns / NS_PER_MS), "reason", reason, "fault", cause,
-                                            "at_start", retried_start));
+    json_array_append_new(listed, json_pack("{s:s, s:I, s:s, s:s?, s:b, s:s*}", "node", node, "at_ms",
+                                            (json_int_t)(at_ns / NS_PER_MS), "reason", reason, "fault",
+                                            restart ?: cause, "at_start", retried_start, "panic",
+                                            restart ? panic : NULL));
   }
   json_decref(reasons);
   return json_pack("{s:I, s:I, s:o}", "count", count, "without_fault", without_fault, "nodes", listed);

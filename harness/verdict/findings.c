@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/store/store.h"
+#include "harness/logs/ending.h"
+#include "harness/logs/message.h"
 #include "harness/verdict/internal.h"
 
 #define NODES_SHOWN_MAX 3
-#define TRACE_LINES_MAX 100
 
 /* Returns the state hash that most replicas have, or the first one if all differ. */
 static const char *majority_state(const json_t *nodes) {
@@ -55,48 +55,77 @@ bool judge_replicas(const struct run_evidence *evidence, struct judgement *judge
   return true;
 }
 
-/* Appends the last line of the node's log, or the message of a Go program that ended with a stack trace. */
-static void append_log(const struct run_evidence *evidence, const char *node, struct entry *entry) {
-  char path[4096 + 64];
-  snprintf(path, sizeof path, "%s/nodes/%s/log", evidence->run, node);
-  char *tail = file_tail(path, TRACE_LINES_MAX, ""), *state = NULL;
-  const char *last = NULL, *panic = NULL;
-  for (char *line = strtok_r(tail, "\n", &state); line; line = strtok_r(NULL, "\n", &state)) {
-    last = line;
-    if (text_begins(text_of(line), text_of("panic: ")) ||
-        text_begins(text_of(line), text_of("fatal error: ")))
-      panic = line;
+/* The last exit of a node. The end of its log may belong to a later start. */
+struct last_exit {
+  const char *reason;
+  struct log_ending log;
+};
+
+static struct last_exit last_exit_of(const struct run_evidence *evidence, const char *node) {
+  const json_t *notice, *last = NULL;
+  size_t i;
+  json_array_foreach(evidence->timeline->notices, i, notice) {
+    if (document_boolean(notice, "crash", false) && document_is(notice, "node", node))
+      last = notice;
   }
-  if (last)
-    entry_append(entry, "; its log ends with \"%.200s\"", panic && strstr(last, ".go:") ? panic : last);
-  free(tail);
+  struct last_exit found = {document_string(last, "reason", "?")};
+  if (json_object_get(last, "line"))
+    snprintf(found.log.line, sizeof found.log.line, "%s", document_string(last, "line", ""));
+  else
+    found.log = log_ending_of(evidence->run, node, 0, INT64_MAX);
+  return found;
 }
 
-static const char *last_exit(const struct timeline *timeline, const char *node) {
-  for (size_t i = json_array_size(timeline->notices); i-- > 0;) {
-    const json_t *notice = json_array_get(timeline->notices, i);
-    if (document_boolean(notice, "crash", false) && strcmp(document_string(notice, "node", ""), node) == 0)
-      return document_string(notice, "reason", "?");
-  }
-  return "?";
+static bool fail_alike(const struct run_evidence *evidence, const json_t *one, const json_t *other) {
+  if (!document_is(one, "state", "crashing") || !document_is(other, "state", "crashing"))
+    return one == other;
+  const struct last_exit first = last_exit_of(evidence, document_string(one, "node", "?")),
+                         second = last_exit_of(evidence, document_string(other, "node", "?"));
+  return strcmp(first.reason, second.reason) == 0 &&
+         strcmp(log_message_of(first.log.line, 0).text, log_message_of(second.log.line, 0).text) == 0;
 }
 
-static void append_missing_node(const struct run_evidence *evidence, const json_t *missing,
-                                struct entry *entry) {
+static void append_state(const struct run_evidence *evidence, const json_t *missing, struct entry *entry) {
   const char *node = document_string(missing, "node", "?"), *state = document_string(missing, "state", ""),
              *error = document_string(missing, "error", "");
+  struct log_ending log = {0};
   if (strcmp(state, "crashing") == 0) {
-    entry_append(entry, "; %s cannot restart (%s", node, last_exit(evidence->timeline, node));
-    append_log(evidence, node, entry);
+    const struct last_exit last = last_exit_of(evidence, node);
+    entry_append(entry, " cannot restart (%s", last.reason);
+    log = last.log;
   } else if (strcmp(state, "unreachable") == 0) {
-    entry_append(entry, "; %s does not respond (no status", node);
-    append_log(evidence, node, entry);
+    entry_append(entry, " does not respond (no status");
+    log = log_ending_of(evidence->run, node, 0, INT64_MAX);
   } else if (strcmp(state, "not responding") == 0) {
-    entry_append(entry, "; %s no longer responds (last error: %s", node, error[0] ? error : "none");
+    entry_append(entry, " no longer responds (last error: %s", error[0] ? error : "none");
   } else {
-    entry_append(entry, "; %s served no request (last error: %s", node, error[0] ? error : "none");
+    entry_append(entry, " served no request (last error: %s", error[0] ? error : "none");
   }
+  if (log.line[0] != '\0')
+    entry_append(entry, "; %s logged \"%s\"", node, shown(log.line));
   entry_append(entry, ")");
+}
+
+/* Nodes that fail in the same way share a clause. */
+static void append_missing_nodes(const struct run_evidence *evidence, const json_t *nodes,
+                                 struct entry *entry) {
+  json_t *left = json_copy((json_t *)nodes);
+  for (size_t clauses = 0; clauses < NODES_SHOWN_MAX && json_array_size(left) > 0; clauses++) {
+    const json_t *first = json_array_get(left, 0);
+    for (size_t i = 0; i < json_array_size(left);) {
+      const json_t *other = json_array_get(left, i);
+      if (!fail_alike(evidence, first, other)) {
+        i++;
+        continue;
+      }
+      entry_append(entry, "%s %s", other == first ? ";" : ",", document_string(other, "node", "?"));
+      json_array_remove(left, i);
+    }
+    append_state(evidence, first, entry);
+  }
+  if (json_array_size(left) > 0)
+    entry_append(entry, "; %zu more did not recover", json_array_size(left));
+  json_decref(left);
 }
 
 /* Appends the last completed operation that did not succeed. */
@@ -120,10 +149,7 @@ bool judge_recovery(const struct run_evidence *evidence, struct judgement *judge
   struct entry *entry = add_violation(judgement, class_of_recovery(evidence->result),
                                       "Not live: the system did not recover within %s without faults",
                                       duration_text(evidence->settings->live_within_ns, within));
-  for (size_t i = 0; i < json_array_size(nodes) && i < NODES_SHOWN_MAX; i++)
-    append_missing_node(evidence, json_array_get(nodes, i), entry);
-  if (json_array_size(nodes) > NODES_SHOWN_MAX)
-    entry_append(entry, "; %zu more did not recover", json_array_size(nodes) - NODES_SHOWN_MAX);
+  append_missing_nodes(evidence, nodes, entry);
   if (evidence->settings->cluster.system->reports_primary && !document_boolean(event, "leader", true))
     entry_append(entry, "; no node is the leader");
   if (json_array_size(nodes) == 0) {

@@ -37,8 +37,10 @@ static void describe_violation(const struct run_evidence *evidence, struct entry
   const bool has_two_writers = explanation_has_two_writers(story);
   const char *loss = losses_title(evidence->losses, has_two_writers), *anomaly = losses_anomaly(check);
   const char *checked = COUNT_TEXT(evidence->strength->checked_total);
+  const bool has_final_read = evidence->timeline->final_read.began_ns != 0;
   if (loss || check->weaker.has_loss || (anomaly_is_loss(anomaly) && !evidence->losses))
-    entry_append(entry, "%s · ", loss ?: LOST_DATA);
+    entry_append(entry, "%s · ",
+                 loss ?: (has_final_read || has_two_writers ? LOST_DATA : LOST_OR_DELAYED_DATA));
   if (document_is(story, "kind", "split-brain"))
     entry_append(
         entry, "Split brain: n%d and n%d both served as primary · ",

@@ -40,6 +40,7 @@ extern const char *const usual_classes[CHECKS];
 #define CLASS_LOST "lost data"
 #define CLASS_UNEXPECTED "unexpected data"
 #define CLASS_RESTART "failed restart"
+#define CLASS_PANIC "panic after restart"
 #define CLASS_LOG "log error: " /* The message follows. */
 
 struct class_name {

@@ -2,6 +2,7 @@
 #include "harness/check/explanation.h"
 #include "harness/features/features.h"
 #include "harness/logs/errors.h"
+#include "harness/logs/message.h"
 #include "harness/run/losses/losses.h"
 #include "harness/situations/situations.h"
 #include "harness/verdict/internal.h"
@@ -111,6 +112,23 @@ const char *class_of_recovery(const json_t *result) {
   return cannot_restart(result, NULL) ? CLASS_RESTART : usual_classes[CHECK_LIVENESS];
 }
 
+/* The message is part of the class, so that a known panic does not hide another. */
+static void add_panic(const json_t *crash, enum crash_policy policy, struct judgement *judgement) {
+  const char *line = document_string(crash, "panic", ""), *reason = document_string(crash, "reason", "?");
+  const struct log_message message = log_message_of(line, 0);
+  const struct class_name class = class_with(CLASS_PANIC, *line ? message.text : reason);
+  if (has_class(judgement, class.text))
+    return;
+  struct entry *entry =
+      judgement_add(judgement, policy == CRASHES_PANIC ? IS_VIOLATED : IS_CAVEAT, class.text);
+  entry_append(entry, "Panic after a restart: %s started after %s and crashed (%s) at %.3f s",
+               document_string(crash, "node", "?"), document_string(crash, "fault", "?"), reason,
+               (double)document_integer(crash, "at_ms", 0) / 1e3);
+  entry_append(entry, *line ? ", with \"%s\"." : ".", shown(line));
+  if (policy != CRASHES_PANIC)
+    entry_say(entry, "The fault does not explain that; a search or --crashes panic makes it a violation.");
+}
+
 /* If a fault keeps a node from restarting, its crashes belong to that violation. */
 bool judge_crashes(const struct run_evidence *evidence, struct judgement *judgement) {
   const enum crash_policy policy = evidence->settings->crashes;
@@ -124,7 +142,13 @@ bool judge_crashes(const struct run_evidence *evidence, struct judgement *judgem
                is_tolerated = policy == CRASHES_IGNORE || (policy != CRASHES_FAIL && is_explained);
     const struct class_name class =
         class_with(is_tolerated ? "tolerated crash" : usual_classes[CHECK_CRASH], reason);
-    if ((is_explained && cannot_restart(evidence->result, node)) || has_class(judgement, class.text))
+    if (is_explained && cannot_restart(evidence->result, node))
+      continue;
+    if (is_tolerated && json_object_get(crash, "panic")) {
+      add_panic(crash, policy, judgement);
+      continue;
+    }
+    if (has_class(judgement, class.text))
       continue;
     struct entry *entry = judgement_add(judgement, is_tolerated ? IS_CAVEAT : IS_VIOLATED, class.text);
     entry_append(entry, "%s%s exited (%s) ", is_tolerated ? "" : "Crash: ", node, reason);

@@ -97,6 +97,7 @@ struct cluster_node {
   enum node_state state;
   pid_t pid;          /* Process id on the node's host; -1 if there is no process. */
   int64_t started_ns; /* Monotonic time of its last start, or 0. */
+  int64_t log_offset; /* Size of its log before that start. */
   bool has_run; /* The node has been started before, possibly by an earlier cluster in the same directory. */
   bool old_build; /* The next start uses the old build. */
   bool off;       /* The node should not run, and cluster_start() ignores it. */
@@ -211,6 +212,8 @@ int cluster_wipe(struct cluster *cluster, size_t node, struct error *error);
 
 /* Selects the old or the current build for all later starts of the node. */
 void cluster_use_old_build(struct cluster *cluster, size_t node, bool old);
+
+int64_t cluster_log_size(const struct cluster_node *node);
 
 /* Sets the clock of a node, whether or not it is running (see clock/clock.h). The setting survives restarts.
  * Returns ERR_UNSUPPORTED without CAN_CLOCK. */

@@ -48,7 +48,7 @@ static json_t *crash_row(const json_t *crash) {
 
 static void append_crashes(struct bytes *page, const json_t *crashes) {
   static const struct table_column columns[] = {
-      {"node", "node"}, {"at", "at"}, {"reason", "reason"}, {"active fault", "fault"}};
+      {"node", "node"}, {"at", "at"}, {"reason", "reason"}, {"during or after", "fault"}};
   const int64_t count = document_integer(crashes, "count", 0);
   const json_t *listed = json_object_get(crashes, "nodes");
   if (count <= 0)
@@ -56,9 +56,9 @@ static void append_crashes(struct bytes *page, const json_t *crashes) {
   json_t *rows = json_array();
   for (size_t i = 0; i < json_array_size(listed) && i < CRASHES_SHOWN_MAX; i++)
     json_array_append_new(rows, crash_row(json_array_get(listed, i)));
-  html_format(
-      page, "<h2 id=\"crashes\">Crashes</h2>\n<p>%" PRId64 " in all, %" PRId64 " while no fault was active.",
-      count, document_integer(crashes, "without_fault", 0));
+  html_format(page,
+              "<h2 id=\"crashes\">Crashes</h2>\n<p>%" PRId64 " in all, %" PRId64 " that no fault explains.",
+              count, document_integer(crashes, "without_fault", 0));
   if ((uint64_t)count > json_array_size(rows))
     html_format(page, " The table has the first %zu.", json_array_size(rows));
   html_raw(page, "</p>\n");

@@ -58,7 +58,7 @@ const char *losses_title(const json_t *losses, bool has_two_writers) {
     return NULL;
   if (has_two_writers || losses_are_certain(losses))
     return LOST_DATA;
-  return json_object_get(losses, "may_be_delayed") ? NULL : "Lost or delayed data";
+  return json_object_get(losses, "may_be_delayed") ? NULL : LOST_OR_DELAYED_DATA;
 }
 
 static void withdraw(enum guarantee *level, bool fails) {

@@ -33,6 +33,7 @@ void losses_note_delay(json_t *losses, const struct history *history, const stru
 bool losses_are_certain(const json_t *losses);
 
 #define LOST_DATA "Lost data"
+#define LOST_OR_DELAYED_DATA "Lost or delayed data"
 /* Returns LOST_DATA, "Lost or delayed data", or NULL if `losses` is NULL or shows neither. What one of two
  * writing primaries lacks is not delayed. */
 const char *losses_title(const json_t *losses, bool has_two_writers);
