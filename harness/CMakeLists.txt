@@ -39,12 +39,12 @@ add_library(assay-harness STATIC
   store/whole.c store/pack_report.c
   store/origin.c store/pack_list.c privacy/private.c privacy/masking.c privacy/command.c replay/recipe.c
   check/explanation.c check/explanation_events.c check/explanation_text.c check/split_brain.c
-  check/leaderships.c check/timeline.c check/anomalies.c check/check.c check/checked.c check/check_flags.c check/explain.c
+  check/groups.c check/leaderships.c check/timeline.c check/anomalies.c check/check.c check/checked.c check/check_flags.c check/explain.c
   check/export.c check/follow.c check/model_process.c check/recheck.c
   replay/recorded_schedule.c replay/rerun.c replay/replay.c replay/shrink.c replay/class.c replay/command.c
   replay/confirm.c replay/fault_search.c replay/recurrence.c replay/shrink_schedule.c replay/tries.c
   compare/compare.c compare/gaps.c system/copy.c system/version.c system/system.c system/new.c system/try.c system/try_files.c
-  cluster/cluster.c cluster/owner.c cluster/settings.c cluster/state.c cluster/status.c cluster/supervisor.c cluster/workers.c cluster/zookeeper.c
+  cluster/claims.c cluster/cluster.c cluster/owner.c cluster/settings.c cluster/state.c cluster/status.c cluster/supervisor.c cluster/workers.c cluster/zookeeper.c
   fs/fs.c fs/batch.c fs/data.c fs/explain.c fs/ls.c fs/put.c fs/get.c fs/persist.c
   data/client.c data/files.c
   admin/admin.c admin/journal.c admin/report.c admin/backup.c admin/mount.c

@@ -109,10 +109,22 @@ bool nemesis_cannot_inject(const struct cluster *cluster, const char *fault, str
   return fault_unsuitable(found, &facts, why);
 }
 
+/* The leaders of shards take turns as the primary. */
+static int next_shard_primary(const struct nemesis *nemesis) {
+  const size_t nodes = cluster_size(nemesis->cluster);
+  for (size_t i = 1; i <= nodes; i++) {
+    const size_t node = (nemesis->last_shard_primary + i) % nodes;
+    if (nemesis->nodes[node].known && nemesis->nodes[node].primary &&
+        cluster_node_state(nemesis->cluster, node) == NODE_RUNNING)
+      return (int)node;
+  }
+  return -1;
+}
+
 static struct facts facts_now(const struct nemesis *nemesis) {
   const struct membership *membership = nemesis->cluster->membership;
   struct facts facts = fixed_facts(nemesis->cluster);
-  facts.primary = nemesis->primary;
+  facts.primary = nemesis->has_shards ? next_shard_primary(nemesis) : nemesis->primary;
   facts.old_primary = nemesis->old_primary;
   for (size_t i = 0; i < facts.nodes; i++) {
     facts.free[i] = cluster_node_state(nemesis->cluster, i) == NODE_RUNNING;
@@ -149,6 +161,8 @@ static int install(struct nemesis *nemesis, size_t which, bool may_retry, struct
   const struct nemesis_plan plan = *schedule_plan(schedule, which);
   const struct fault_observation before = nemesis_observation(nemesis, time_monotonic_ns());
   json_t *value = nemesis_fault_json(nemesis, &plan, &aim);
+  if (facts.primary >= 0 && aim.targets[facts.primary])
+    nemesis->last_shard_primary = (size_t)facts.primary;
   servers_watch(&nemesis->servers, nemesis->cluster, &aim);
   nemesis_write_history(nemesis, true, "install", value, time_monotonic_ns());
   const int status = fault_ops_of(plan.fault)->install(nemesis->cluster, &aim, error);
@@ -520,15 +534,23 @@ static void update_primary(struct nemesis *nemesis) {
       primary = (int)i;
       term = nemesis->nodes[i].term;
     }
-  if (primary >= 0 && (primary != nemesis->primary || term != nemesis->primary_term)) {
+  /* In other systems, an older claim that is left when the newest one ends belongs to another shard, or is
+   * stale. */
+  const bool is_elected =
+      nemesis->cluster->system->ours
+          ? primary != nemesis->primary || term != nemesis->primary_term
+          : term > nemesis->primary_term || (nemesis->primary < 0 && !nemesis->has_shards);
+  if (primary >= 0 && is_elected) {
     if (nemesis->primary_term != 0 && nemesis->started) {
       nemesis->seen.counts[COUNTER_ELECTION]++;
       nemesis->elected_ns = time_monotonic_ns();
       schedule_note_primary(&nemesis->schedule, primary, nemesis->elected_ns);
     }
     nemesis->primary_term = term;
+    if (nemesis->has_shards)
+      nemesis->old_primary = nemesis->nodes[primary].predecessor - 1;
   }
-  if (nemesis->primary >= 0 && nemesis->primary != primary)
+  if (nemesis->primary >= 0 && nemesis->primary != primary && !nemesis->has_shards)
     nemesis->old_primary = nemesis->primary;
   nemesis->primary = primary;
   if (nemesis->cluster->membership)
@@ -544,6 +566,7 @@ void nemesis_note_node(struct nemesis *nemesis, size_t node, const struct node_f
     if (nemesis->started)
       nemesis->seen.counts[COUNTER_SNAPSHOT] += facts->snapshots_begun - before;
     *known = *facts;
+    nemesis->has_shards |= facts->has_shards;
     raise_to(&nemesis->seen.counts[COUNTER_LOG_INDEX], facts->last_index);
     raise_to(&nemesis->seen.counts[COUNTER_TERM], facts->term);
   }

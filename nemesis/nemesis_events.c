@@ -60,8 +60,10 @@ json_t *nemesis_fault_json(const struct nemesis *nemesis, const struct nemesis_p
 
 struct fault_observation nemesis_observation(const struct nemesis *nemesis, int64_t now_ns) {
   const int64_t since_ns = nemesis->elected_ns ? nemesis->elected_ns : nemesis->schedule.script.began_ns;
-  return (struct fault_observation){
-      .seen = nemesis->seen, .primary = nemesis->primary, .since_election_ns = now_ns - since_ns};
+  /* A replay rotates node names with the primary, which would mix up shards. */
+  return (struct fault_observation){.seen = nemesis->seen,
+                                    .primary = nemesis->has_shards ? -1 : nemesis->primary,
+                                    .since_election_ns = now_ns - since_ns};
 }
 
 json_t *nemesis_observation_json(const struct nemesis *nemesis, const struct fault_observation *observation) {

@@ -16,6 +16,8 @@ struct nemesis {
   uv_timer_t timer;
   int primary, old_primary;
   uint64_t primary_term;
+  bool has_shards;
+  size_t last_shard_primary; /* With shards, the primary that a fault last targeted. */
   /* Until this time, an exit of the node is attributed to a fault that was just healed. */
   int64_t exit_expected_until_ns[CLUSTER_NODES_MAX];
   /* Time of the last heal, while the next random fault waits for a client operation to succeed. 0 if there is

@@ -475,6 +475,10 @@ static bool describe_two_primaries(json_t *explanation, struct bytes *text,
   json_t *primaries = json_array();
   append(text, "split brain: n%" PRId32 " and n%" PRId32 " both served as primary", both[0].node,
          both[1].node);
+  if (context->split.group) {
+    append(text, " of the group \"%.60s\"", context->split.group);
+    json_object_set_new(explanation, "group", json_string(context->split.group));
+  }
   append_time(text, context, " from ", context->split.from_ns);
   append_time(text, context, " to ", context->split.to_ns);
   append(text, ", and acknowledged %" PRId64 " and %" PRId64 " writes in that time. ", both[0].writes,

@@ -60,11 +60,15 @@ static void add_primaries(struct events *events, const struct explanation_contex
   char text[80];
   for (size_t i = 0; timeline && i < timeline->primary_count; i++) {
     const struct timeline_primary *primary = &timeline->primaries[i];
-    const bool past = i + 1 < timeline->primary_count && timeline->primaries[i + 1].time_ns <= from_ns;
+    const bool past = primary->claim
+                          ? primary->replaced_ns != 0 && primary->replaced_ns <= from_ns
+                          : i + 1 < timeline->primary_count && timeline->primaries[i + 1].time_ns <= from_ns;
     const uint64_t term = primary->node[0] ? timeline_term(timeline, primary) : 0;
     if (past || primary->time_ns > context->to_ns)
       continue;
-    if (term != 0)
+    if (primary->claim && primary->claim->group)
+      snprintf(text, sizeof text, "%s is primary of %.40s", primary->node, primary->claim->group);
+    else if (term != 0)
       snprintf(text, sizeof text, "%s is primary of term %" PRIu64, primary->node, term);
     else
       snprintf(text, sizeof text, "%s%s", primary->node,

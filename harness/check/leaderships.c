@@ -80,7 +80,8 @@ static void note_timeline(struct leaderships *leaderships, const struct timeline
     const int32_t node = leaderships_node(reported->node);
     if (node >= 0)
       note(leaderships, (struct leadership){reported->term, node, reported->from_ns,
-                                            reported->last_ns != 0 ? reported->last_ns : INT64_MAX, true, 0});
+                                            reported->last_ns != 0 ? reported->last_ns : INT64_MAX, true, 0,
+                                            reported->group});
   }
 }
 

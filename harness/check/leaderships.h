@@ -15,6 +15,7 @@ struct leadership {
   int64_t since_ns, last_ns;
   bool elected; /* True if the node reported being primary; false if the only evidence is its responses */
   uint64_t first_index; /* The lowest log index of a write that it answered; 0 if unknown */
+  const char *group;    /* Belongs to the timeline; NULL if the node named none */
 };
 
 struct leaderships {

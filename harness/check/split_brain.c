@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "harness/check/groups.h"
 #include "harness/check/leaderships.h"
 #include "nemesis/nemesis.h"
 #include "workloads/workloads.h"
@@ -17,6 +18,7 @@
 /* A series of operations that one node served as the primary. */
 struct service {
   int32_t node;
+  const char *group;                       /* NULL unless the system has shards */
   const struct timeline_leadership *claim; /* The one around the last operation, or NULL */
   int64_t first_start_ns, first_end_ns, last_start_ns, last_end_ns;
 };
@@ -24,8 +26,9 @@ struct service {
 struct services {
   const struct history *history;
   const struct timeline *timeline;
-  struct service *items; /* In the order of their first invocations */
+  struct service *items; /* For each group, in the order of their first invocations */
   size_t count, capacity;
+  const char *group;              /* The one that is being listed */
   const struct operation *missed; /* See find_missed_write() */
 };
 
@@ -138,7 +141,10 @@ static void extend(struct services *services, size_t *current, const struct oper
   if (!continues) {
     ARRAY_MAKE_ROOM(services->items, services->count, services->capacity);
     last = &services->items[services->count++];
-    *last = (struct service){.node = operation->node, .first_start_ns = began_ns, .first_end_ns = end_ns};
+    *last = (struct service){.node = operation->node,
+                             .group = services->group,
+                             .first_start_ns = began_ns,
+                             .first_end_ns = end_ns};
     *current = services->count;
   }
   last->claim = claim;
@@ -146,10 +152,10 @@ static void extend(struct services *services, size_t *current, const struct oper
   last->last_end_ns = end_ns > last->last_end_ns ? end_ns : last->last_end_ns;
 }
 
-static void list_services(struct services *services) {
+static void list_group(struct services *services) {
   const struct timeline *timeline = services->timeline;
-  const bool trusts_writes = only_primaries_write(services->history, timeline),
-             trusts_reads = only_primaries_answer(services->history, timeline);
+  const bool trusts_writes = !services->group && only_primaries_write(services->history, timeline),
+             trusts_reads = !services->group && only_primaries_answer(services->history, timeline);
   const struct timeline_leadership *claims[CLUSTER_NODES_MAX + 1] = {0};
   size_t current[CLUSTER_NODES_MAX + 1] = {0}, next = 0;
   for (size_t i = 0; i < services->history->count; i++) {
@@ -158,7 +164,8 @@ static void list_services(struct services *services) {
            timeline->leaderships[next].from_ns <= operation->invoke_time_ns;
          next++) {
       const int32_t node = leaderships_node(timeline->leaderships[next].node);
-      claims[node > 0 && node <= CLUSTER_NODES_MAX ? node : 0] = &timeline->leaderships[next];
+      if (!services->group || timeline->leaderships[next].group == services->group)
+        claims[node > 0 && node <= CLUSTER_NODES_MAX ? node : 0] = &timeline->leaderships[next];
     }
     if (!is_at_node(operation))
       continue;
@@ -170,6 +177,19 @@ static void list_services(struct services *services) {
       extend(services, &current[operation->node], operation, claim);
     else if (!claim && is_refused_write(operation))
       current[operation->node] = 0;
+  }
+}
+
+static void list_services(struct services *services) {
+  const struct timeline *timeline = services->timeline;
+  const json_t *unused;
+  if (!timeline_has_shards(timeline)) {
+    list_group(services);
+    return;
+  }
+  json_object_foreach(timeline->groups, services->group, unused) {
+    if (groups_is_contested(timeline, services->group))
+      list_group(services);
   }
 }
 
@@ -194,8 +214,9 @@ static bool overlap(const struct service *earlier, const struct service *later, 
   *split =
       (struct split_brain){{{earlier->node, earlier->first_end_ns, 0}, {later->node, later->first_end_ns, 0}},
                            later->first_start_ns,
-                           to_ns > later->first_end_ns ? to_ns : later->first_end_ns};
-  return surrounds(earlier, later) || interleave(earlier, later);
+                           to_ns > later->first_end_ns ? to_ns : later->first_end_ns,
+                           later->group};
+  return earlier->group == later->group && (surrounds(earlier, later) || interleave(earlier, later));
 }
 
 static bool has_answered(const struct history *counterexample, int32_t node, int64_t since_ns) {
@@ -235,7 +256,8 @@ bool split_brain_find(const struct history *history, const struct timeline *time
       const int involved = has_answered(counterexample, earlier->node, since_ns) +
                            has_answered(counterexample, later->node, since_ns);
       const bool is_within = later->first_start_ns <= wrong->complete_time_ns && split.to_ns >= since_ns;
-      if (involved <= best || split.to_ns < since_ns - DETECTION_NS || (!is_within && involved < 2))
+      if (involved <= best || split.to_ns < since_ns - DETECTION_NS ||
+          ((!is_within || split.group) && involved < 2))
         continue;
       best = involved;
       *found = split;

@@ -1,4 +1,5 @@
-/* split_brain.h: finds two nodes that served as the primary at once, in a system that reports no terms.
+/* split_brain.h: finds two nodes that served as the primary at once, in a system that has no terms in its
+ * history.
  *
  * Claiming the role is not enough: a deposed leader of a correct system does so until it notices. Serving is
  * not enough either, because most followers forward requests. A successful operation shows a primary only if
@@ -17,11 +18,12 @@ struct split_brain {
     int64_t writes; /* Acknowledged from `from_ns` to `to_ns` */
   } primaries[2];   /* The one that began to serve first, and the other */
   int64_t from_ns, to_ns;
+  const char *group; /* NULL unless the system has shards */
 };
 
 /* Looks for a split brain that can have caused a violation: it lies between `since_ns` and the impossible
- * result `wrong`, and one of its nodes answered an operation of the counterexample. Returns false if there is
- * none. */
+ * result `wrong`, and one of its nodes answered an operation of the counterexample. With shards both must
+ * have, which ties its keys to their group. Returns false if there is none. */
 bool split_brain_find(const struct history *history, const struct timeline *timeline,
                       const struct history *counterexample, int64_t since_ns, const struct operation *wrong,
                       struct split_brain *found);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "harness/check/groups.h"
 #include "harness/document.h"
 #include "nemesis/schedule/fault.h"
 
@@ -98,24 +99,58 @@ static void take_primary(struct timeline *timeline, const json_t *event, int64_t
   timeline->primaries[timeline->primary_count++] = primary;
 }
 
-static void take_role(struct timeline *timeline, const json_t *event, int64_t time_ns) {
-  struct timeline_leadership leadership = {.from_ns = time_ns,
-                                           .term = (uint64_t)document_integer(event, "term", 0)};
-  snprintf(leadership.node, sizeof leadership.node, "%s", document_string(event, "node", ""));
-  timeline->counts_terms &= leadership.term == 0;
+/* Adds a key to a set, which may be NULL at first, and returns the set's copy. */
+static const char *intern(json_t **set, const char *key) {
+  *set = *set ?: json_object();
+  json_object_set_new(*set, key, json_true());
+  return json_object_iter_key(json_object_iter_at(*set, key));
+}
+
+/* Adds a claim, unless it only continues one. */
+static void add_leadership(struct timeline *timeline, struct timeline_leadership claim) {
   for (size_t i = timeline->leadership_count; i-- > 0;) {
-    struct timeline_leadership *open = &timeline->leaderships[i];
-    if (open->gone_ns != 0 || strcmp(open->node, leadership.node) != 0)
+    const struct timeline_leadership *last = &timeline->leaderships[i];
+    if (last->group != claim.group || strcmp(last->node, claim.node) != 0)
+      continue;
+    if (last->gone_ns == 0)
+      return;
+    claim.is_repeated = !last->is_denied;
+    break;
+  }
+  timeline->leaderships = xrealloc(timeline->leaderships, (timeline->leadership_count + 1) * sizeof claim);
+  timeline->leaderships[timeline->leadership_count++] = claim;
+}
+
+static void take_role(struct timeline *timeline, const json_t *event, int64_t time_ns) {
+  struct timeline_leadership claim = {
+      .from_ns = time_ns, .term = (uint64_t)document_integer(event, "term", 0), .group_term = -1};
+  json_t *groups = json_object_get(event, "groups"), *term;
+  const bool is_standby = document_is(event, "role", "standby");
+  const char *group;
+  snprintf(claim.node, sizeof claim.node, "%s", document_string(event, "node", ""));
+  timeline->counts_terms &= claim.term == 0;
+  for (size_t i = timeline->leadership_count; i-- > 0;) {
+    struct timeline_leadership *own = &timeline->leaderships[i];
+    if (own->is_denied || strcmp(own->node, claim.node) != 0 ||
+        (own->group && json_object_get(groups, own->group) &&
+         document_integer(groups, own->group, -1) == own->group_term))
+      continue;
+    own->is_denied = is_standby || groups;
+    if (own->gone_ns != 0)
       continue;
     const int64_t before_ns = document_integer(event, "before_ns", time_ns);
-    open->last_ns = before_ns > open->from_ns ? before_ns : open->from_ns;
-    open->gone_ns = time_ns;
+    own->last_ns = before_ns > own->from_ns ? before_ns : own->from_ns;
+    own->gone_ns = time_ns;
   }
-  if (strcmp(document_string(event, "role", ""), "primary") != 0)
-    return;
-  timeline->leaderships =
-      xrealloc(timeline->leaderships, (timeline->leadership_count + 1) * sizeof leadership);
-  timeline->leaderships[timeline->leadership_count++] = leadership;
+  if (is_standby)
+    intern(&timeline->standbys, claim.node);
+  if (!groups && document_is(event, "role", "primary"))
+    add_leadership(timeline, claim);
+  json_object_foreach(groups, group, term) {
+    claim.group = intern(&timeline->groups, group);
+    claim.group_term = document_integer(groups, group, -1);
+    add_leadership(timeline, claim);
+  }
 }
 
 static void take_wall_clock(struct timeline *timeline, const json_t *event, int64_t time_ns) {
@@ -291,7 +326,7 @@ const char *timeline_primary_at(const struct timeline *timeline, int64_t at_ns) 
   const char *name = "";
   for (size_t i = 0; i < timeline->primary_count && timeline->primaries[i].time_ns <= at_ns; i++)
     name = timeline->primaries[i].node;
-  return name;
+  return timeline_has_shards(timeline) ? "" : name;
 }
 
 const struct timeline_fault *timeline_last_fault(const struct timeline *timeline, int64_t by_ns) {
@@ -407,6 +442,7 @@ int timeline_read(const char *path, struct timeline *timeline, struct error *err
   }
   bytes_free(&content);
   derive(timeline);
+  groups_derive(timeline);
   return 0;
 }
 
@@ -420,6 +456,8 @@ void timeline_free(struct timeline *timeline) {
   free(timeline->leaderships);
   free(timeline->stalls);
   free(timeline->one_node_clients);
+  json_decref(timeline->groups);
+  json_decref(timeline->standbys);
   json_decref(timeline->replica_nodes);
   json_decref(timeline->followed);
   json_decref(timeline->violation);

@@ -32,6 +32,10 @@ struct timeline_primary {
   int64_t time_ns;
   char node[16]; /* Name of the primary from `time_ns` on; empty if no primary was observed */
   uint64_t term; /* With `counts_terms`, only a count of the elections; see timeline_term() */
+  /* Only with groups (groups.h): */
+  const struct timeline_leadership *claim; /* The node's last claim to the group before it was replaced */
+  const struct timeline_primary *previous; /* The leader that it replaced, or NULL */
+  int64_t replaced_ns;                     /* 0 if it never was */
 };
 
 /* An interval in which a node reported being primary of a term, which is 0 if it has none. Intervals of
@@ -44,6 +48,10 @@ struct timeline_leadership {
   /* Time at which the node first reported another role or term, or failed to report; 0 if that never
    * happened */
   int64_t gone_ns;
+  const char *group;  /* A key of the timeline's `groups`, so equal groups have equal pointers; or NULL */
+  int64_t group_term; /* -1 if the answer has none. Unlike `term`, it does not appear in the history. */
+  bool is_repeated;   /* The node made the same claim before it stopped answering */
+  bool is_denied;     /* The node has since given an answer without this claim */
 };
 
 /* An interval in which the test harness, not the system under test, was delayed, for example by an overloaded
@@ -87,7 +95,10 @@ struct timeline {
   size_t primary_count;
   struct timeline_leadership *leaderships; /* Sorted by start; empty if the run recorded no roles */
   size_t leadership_count;
-  bool counts_terms; /* No node reported a term of its own */
+  bool counts_terms;       /* No leadership has a `term` */
+  json_t *groups;          /* Its keys are the groups that nodes have named; NULL if there are none */
+  json_t *standbys;        /* Its keys are the nodes that have reported that role; may be NULL */
+  bool has_unnamed_groups; /* Several nodes are steady primaries, but of what is unknown */
   struct {
     int64_t time_ns, unix_ns; /* One moment on both clocks; 0 if the run did not record it */
     int64_t utc_offset_seconds;
@@ -145,7 +156,11 @@ static inline uint64_t timeline_term(const struct timeline *timeline,
   return timeline->counts_terms ? 0 : primary->term;
 }
 
-/* Returns the name of the primary at a time, or "". */
+static inline bool timeline_has_shards(const struct timeline *timeline) {
+  return timeline->has_unnamed_groups || json_object_size(timeline->groups) > 1;
+}
+
+/* Returns the name of the primary at a time, or "" if there is none or the system has shards. */
 const char *timeline_primary_at(const struct timeline *timeline, int64_t at_ns);
 
 /* Returns the fault that was active last at or before the time, or NULL. Of several, it is the newest. */

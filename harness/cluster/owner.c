@@ -107,11 +107,16 @@ static void emit_role(struct owner *owner, size_t node, const struct node_status
   *last = (struct reported_role){status->role, status->term, time_monotonic_ns()};
 }
 
-static void on_role(void *context, size_t node, const char *role, int64_t before_ns) {
+static void on_warning(void *context, const char *message) {
+  emit(context, json_pack("{s:s, s:o, s:b}", "event", "notice", "message", document_text(message),
+                          "bad_answer", true));
+}
+
+static void on_role(void *context, size_t node, const char *role, json_t *groups, int64_t before_ns) {
   struct owner *owner = context;
-  emit(owner,
-       json_pack("{s:s, s:s, s:s, s:I}", "event", "role", "node", cluster_node_name(owner->cluster, node),
-                 "role", role, "before_ns", (json_int_t)before_ns));
+  emit(owner, json_pack("{s:s, s:s, s:s, s:O*, s:I}", "event", "role", "node",
+                        cluster_node_name(owner->cluster, node), "role", role, "groups", groups, "before_ns",
+                        (json_int_t)before_ns));
 }
 
 static void on_status(void *context, size_t node, const struct node_status *status) {
@@ -418,6 +423,7 @@ static int start_supervisor(struct owner *owner, struct error *error) {
                                              .nemesis = owner->nemesis,
                                              .prepared = on_prepared,
                                              .role = on_role,
+                                             .warn = on_warning,
                                              .primary = on_primary,
                                              .context = owner};
   if (status == 0)

@@ -20,8 +20,9 @@
  *   {"event": "error", "message"}               the harness has failed
  *   {"event": "ended"}                          everything has stopped
  *
- * Only the reference master reports terms. For other systems, "role" has no "term", and that of "primary"
- * counts the elections. */
+ * For systems other than the reference master, "role" has no "term" but may have "groups" (claims.h), and the
+ * term of "primary" counts the elections. A "notice" with "bad_answer" reports a malformed answer to that
+ * query. */
 #ifndef ASSAY_HARNESS_CLUSTER_OWNER_H
 #define ASSAY_HARNESS_CLUSTER_OWNER_H
 

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "harness/cluster/claims.h"
+#include "harness/document.h"
 #include "harness/nemesis/transfer.h"
 #include "harness/store/store.h"
 #include "workloads/adapter.h"
@@ -26,6 +28,7 @@ struct polled_node {
   bool polling;
   int64_t query_ns, previous_query_ns; /* when the last two queries were sent */
   struct node_facts facts;
+  json_t *claims; /* from its last answer (claims.h), or NULL */
 };
 
 struct supervisor {
@@ -43,6 +46,8 @@ struct supervisor {
   struct polled_node nodes[CLUSTER_NODES_MAX];
   struct leader_transfer *transfer; /* NULL if the system does not support leadership transfer */
   struct digests *digests;          /* NULL until supervisor_compare() is called */
+  json_t *leaders;                  /* for each group, the number of the node with the newest claim */
+  bool has_reported_answer;
   int primary;
   uint64_t term; /* number of times that a node has become the primary */
   void (*closed)(void *context);
@@ -52,6 +57,9 @@ struct supervisor {
 static void on_timer_closed(uv_handle_t *handle) {
   struct supervisor *supervisor = handle->data;
   supervisor->closed(supervisor->closed_context);
+  for (size_t i = 0; i < CLUSTER_NODES_MAX; i++)
+    json_decref(supervisor->nodes[i].claims);
+  json_decref(supervisor->leaders);
   free(supervisor);
 }
 
@@ -142,23 +150,58 @@ static void elect(struct supervisor *supervisor) {
   supervisor->options.primary(supervisor->options.context, primary, supervisor->term);
 }
 
+/* An answer of another form counts as `false`, as it does for clients that predate groups. */
+static json_t *claims_of(struct polled_node *node, struct text value) {
+  struct supervisor *supervisor = node->supervisor;
+  json_t *claims = claims_parse(value);
+  if (!claims && !supervisor->has_reported_answer) {
+    char message[300];
+    snprintf(message, sizeof message,
+             "n%zu answered `primary` with %.*s, which counts as false; use " CLAIMS_FORMS, node->index + 1,
+             value.size < 80 ? (int)value.size : 80, value.data);
+    supervisor->has_reported_answer = true;
+    supervisor->options.warn(supervisor->options.context, message);
+  }
+  return claims ?: json_object();
+}
+
+/* Starts a new term only for a claim that the node's last response lacked. A period without responses does
+ * not count as a change. Takes ownership of `claims`. */
+static void take_claims(struct polled_node *node, json_t *claims) {
+  struct supervisor *supervisor = node->supervisor;
+  const char *group;
+  json_t *term;
+  bool has_new = false;
+  json_object_foreach(claims, group, term) {
+    if (json_equal(term, json_object_get(node->claims, group)))
+      continue;
+    has_new = true;
+    node->facts.predecessor = (int)document_integer(supervisor->leaders, group, 0);
+    document_set(supervisor->leaders, group, node->index + 1);
+  }
+  if (has_new)
+    node->facts.term = ++supervisor->term;
+  node->facts.primary = json_object_size(claims) > 0;
+  node->facts.has_shards = json_object_size(supervisor->leaders) > 1;
+  json_decref(node->claims);
+  node->claims = claims;
+}
+
 static void on_primary_reply(void *context, const struct reply *reply) {
   struct polled_node *node = context;
   struct supervisor *supervisor = node->supervisor;
-  const bool known = reply->outcome == OUTCOME_OK,
-             primary = known && text_equal(reply->answer.value, text_of("true"));
+  const bool known = reply->outcome == OUTCOME_OK;
+  json_t *claims = known ? claims_of(node, reply->answer.value) : NULL;
+  const bool primary = json_object_size(claims) > 0;
   const char *role = primary ? "primary" : "standby";
   node->polling = false;
-  if (supervisor->options.role && (known != node->facts.known || (known && primary != node->facts.primary)))
+  if (known != node->facts.known || (known && !json_equal(claims, node->claims)))
     supervisor->options.role(supervisor->options.context, node->index, known ? role : "unknown",
+                             primary && !json_object_get(claims, "") ? claims : NULL,
                              node->previous_query_ns);
-  /* Start a new term only if the node's last response was "not primary". A period without responses does not
-   * count as a change. */
-  if (primary && !node->facts.primary)
-    node->facts.term = ++supervisor->term;
   node->facts.known = known;
   if (known)
-    node->facts.primary = primary;
+    take_claims(node, claims);
   if (supervisor->options.nemesis)
     nemesis_note_node(supervisor->options.nemesis, node->index, &node->facts);
   elect(supervisor);
@@ -190,7 +233,9 @@ static void begin_polling(struct supervisor *supervisor) {
 /* -- The periodic timer ---------------------------------------------------------------------------------- */
 
 static void update_transfer(struct supervisor *supervisor) {
-  transfer_note_primary(supervisor->transfer, supervisor->primary);
+  /* The query `transfer` names no group. */
+  transfer_note_primary(supervisor->transfer,
+                        json_object_size(supervisor->leaders) > 1 ? -1 : supervisor->primary);
   const uint64_t interval_ms = transfer_is_waiting(supervisor->transfer) ? FAST_TICK_MS : TICK_MS;
   if (uv_timer_get_repeat(&supervisor->timer) != interval_ms)
     uv_timer_set_repeat(&supervisor->timer, interval_ms);
@@ -235,8 +280,11 @@ int64_t supervisor_setup_limit_ns(const struct system_description *system) {
 
 struct supervisor *supervisor_open(uv_loop_t *loop, const struct supervisor_options *options) {
   struct supervisor *supervisor = xcalloc(1, sizeof *supervisor);
-  *supervisor =
-      (struct supervisor){.options = *options, .loop = loop, .began_ns = time_monotonic_ns(), .primary = -1};
+  *supervisor = (struct supervisor){.options = *options,
+                                    .loop = loop,
+                                    .began_ns = time_monotonic_ns(),
+                                    .primary = -1,
+                                    .leaders = json_object()};
   const int64_t setup_ns = options->system->setup_ns;
   supervisor->setup_limit_ns = supervisor_setup_limit_ns(options->system);
   supervisor->attempt_limit_ns = setup_ns > 0 ? setup_ns : system_scale_ns(options->system, FIRST_ATTEMPT_NS);

@@ -5,6 +5,7 @@
 #ifndef ASSAY_HARNESS_CLUSTER_SUPERVISOR_H
 #define ASSAY_HARNESS_CLUSTER_SUPERVISOR_H
 
+#include <jansson.h>
 #include <uv.h>
 
 #include "harness/nemesis/digests.h"
@@ -25,9 +26,11 @@ struct supervisor_options {
    * the number of times that any node has become the primary. Called only for systems that report their
    * primary. */
   void (*primary)(void *context, int node, uint64_t term);
-  /* Called when a node's answer to the query `primary` changes; may be NULL. `role` is "primary", "standby"
-   * or "unknown". The node still had its previous role at `before_ns`. */
-  void (*role)(void *context, size_t node, const char *role, int64_t before_ns);
+  /* Called when a node's answer to the query `primary` changes. `role` is "primary", "standby"
+   * or "unknown". The node still had its previous role at `before_ns`. `groups` is as in claims.h, or NULL if
+   * it names none. */
+  void (*role)(void *context, size_t node, const char *role, json_t *groups, int64_t before_ns);
+  void (*warn)(void *context, const char *message); /* Called for the first malformed answer. */
   void *context;
 };
 

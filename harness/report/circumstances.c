@@ -34,6 +34,10 @@ static json_t *list_leaderships(const struct explanation_source *source, const s
                                 leadership->last_ns == INT64_MAX ? 0 : leadership->last_ns);
     json_object_set_new(period, "node", json_integer(leadership->node));
     json_object_set_new(period, "term", json_integer((json_int_t)leadership->term));
+    if (leadership->group)
+      set_text(period, "group", leadership->group);
+    if (source->timeline && source->timeline->has_unnamed_groups)
+      json_object_set_new(period, "unrelated", json_true());
   }
   leaderships_free(&leaderships);
   return list;

@@ -113,6 +113,11 @@ static void print_availability(FILE *out, const json_t *result) {
     fprintf(out, "  %s\n", shown(document_string(json_array_get(broken, i), "sentence", "")));
 }
 
+static const char *why_no_failovers(const json_t *evidence) {
+  return json_object_get(evidence, "several_primaries") ? "several nodes are primaries"
+                                                        : "no leader was reported";
+}
+
 static void print_evidence(FILE *out, const json_t *result) {
   const json_t *evidence = json_object_get(result, "evidence");
   char count[COUNT_TEXT_SIZE];
@@ -134,8 +139,8 @@ static void print_evidence(FILE *out, const json_t *result) {
   if (faults > 0 && on_leader >= 0)
     fprintf(out, " · faults that hit the leader %lld of %lld", (long long)on_leader, (long long)faults);
   else if (faults > 0)
-    fprintf(out, " · no leader was reported, so no failover was counted");
-  if (failover)
+    fprintf(out, " · %s, so no failover was counted", why_no_failovers(evidence));
+  if (failover && on_leader >= 0)
     fprintf(out, " · failovers %lld", (long long)document_integer(failover, "count", 0));
   fputc('\n', out);
 }
@@ -320,7 +325,7 @@ static void print_fault_lines(FILE *out, const json_t *result) {
   if (on_leader >= 0)
     fprintf(out, ", %lld on the leader", (long long)on_leader);
   else
-    fprintf(out, "; no leader was reported, so no failover was counted");
+    fprintf(out, "; %s, so no failover was counted", why_no_failovers(evidence));
   if (on_leader >= 0 && failover)
     fprintf(out, ", with %s", quantity_of(document_integer(failover, "count", 0), "failover").text);
   fprintf(out, "\noutage   at most %s without a success at any node\n",

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "harness/check/groups.h"
 #include "harness/situations/internal.h"
 #include "harness/verdict/requested.h"
 #include "nemesis/schedule/schedule.h"
@@ -95,7 +96,9 @@ void count_failovers(struct census *census) {
   const struct strength *strength = census->evidence->strength;
   if (strength->faults_on_leader < 0) {
     census_add_required(census, "failover",
-                        "no failover was seen, because the leader is unknown; add `questions primary`");
+                        strength->has_unnamed_groups
+                            ? "several nodes are primaries; " HOW_TO_NAME_GROUPS
+                            : "no failover was seen, because the leader is unknown; add `questions primary`");
     return;
   }
   add_failovers(census, &strength->failovers);

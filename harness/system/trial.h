@@ -26,9 +26,10 @@ struct trial {
   struct adapter *adapter;
   const char *addresses[CLUSTER_NODES_MAX];
   bool prepared, killed, closed;
-  bool led;                /* some node has reported being the primary */
-  char failure[600];       /* why the trial was aborted; "" while it continues */
-  struct history *history; /* all operations so far, each with its own process number */
+  bool led;                 /* some node has reported being the primary */
+  unsigned plain_primaries; /* Bit set of the nodes that claim the role without naming a group */
+  char failure[600];        /* why the trial was aborted; "" while it continues */
+  struct history *history;  /* all operations so far, each with its own process number */
   size_t wrong, supported;
 };
 

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "harness/check/groups.h"
 #include "harness/commands.h"
 #include "harness/document.h"
 #include "harness/help/texts.h"
@@ -337,7 +338,26 @@ static void on_primary(void *context, int node, uint64_t term) {
   struct trial *trial = context;
   trial->led = true;
   trial->primary = (size_t)node;
-  printf("       n%d  reports being the primary\n", node + 1);
+}
+
+static void on_role(void *context, size_t node, const char *role, json_t *groups, int64_t before_ns) {
+  struct trial *trial = context;
+  (void)before_ns;
+  trial->plain_primaries &= ~(1u << node);
+  if (strcmp(role, "primary") != 0)
+    return;
+  char *names = json_dumps(groups, JSON_COMPACT);
+  trial->plain_primaries |= (unsigned)!groups << node;
+  printf("       n%zu  reports being the primary%s%.200s\n", node + 1, names ? " of " : "",
+         shown(names ?: ""));
+  free(names);
+  if (__builtin_popcount(trial->plain_primaries) == 2)
+    printf("       --  several nodes do so; if they lead shards, " HOW_TO_NAME_GROUPS "\n");
+}
+
+static void on_warning(void *context, const char *message) {
+  (void)context;
+  printf("       --  %s\n", shown(message));
 }
 
 /* Checks that some node reports being the primary. The cluster has served requests, so it must have one. */
@@ -390,6 +410,8 @@ static int start(struct trial *trial, struct error *error) {
                                                 .cluster = trial->cluster,
                                                 .prepared = on_prepared,
                                                 .primary = on_primary,
+                                                .role = on_role,
+                                                .warn = on_warning,
                                                 .context = trial};
   if (status == 0)
     trial->supervisor = supervisor_open(&trial->loop, &supervisor);

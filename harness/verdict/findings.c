@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "harness/check/groups.h"
 #include "harness/logs/ending.h"
 #include "harness/logs/message.h"
 #include "harness/verdict/internal.h"
@@ -187,6 +188,31 @@ bool judge_membership(const struct run_evidence *evidence, struct judgement *jud
   if (evidence->timeline->members[0] != '\0')
     add_violation(judgement, NULL, "The nodes disagree on the membership: %s.", evidence->timeline->members);
   return false;
+}
+
+bool judge_leaders(const struct run_evidence *evidence, struct judgement *judgement) {
+  const struct timeline *timeline = evidence->timeline;
+  const struct timeline_leadership *pair[2];
+  if (groups_find_shared_term(timeline, pair))
+    add_violation(
+        judgement, NULL,
+        "Two leaders in one term: %s and %s both led the group \"%.60s\" in term %lld, from %.3f s and from %.3f s.",
+        pair[0]->node, pair[1]->node, shown(pair[0]->group), (long long)pair[0]->group_term,
+        (double)(pair[0]->from_ns - timeline->load_began_ns) / 1e9,
+        (double)(pair[1]->from_ns - timeline->load_began_ns) / 1e9);
+  if (timeline->has_unnamed_groups)
+    add_caveat(
+        judgement, "several primaries",
+        "Several nodes are primaries even without a fault, so Assay cannot tell which replaces or competes with which; if they lead shards, " HOW_TO_NAME_GROUPS
+        ".");
+  for (size_t i = 0; i < json_array_size(timeline->notices); i++)
+    if (json_object_get(json_array_get(timeline->notices, i), "bad_answer"))
+      add_caveat(judgement, "malformed role", "%s.",
+                 document_string(json_array_get(timeline->notices, i), "message", "?"));
+  bool has_terms = false;
+  for (size_t i = 0; i < timeline->leadership_count; i++)
+    has_terms |= timeline->leaderships[i].group && timeline->leaderships[i].group_term >= 0;
+  return has_terms;
 }
 
 bool judge_data(const struct run_evidence *evidence, struct judgement *judgement) {

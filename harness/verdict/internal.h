@@ -9,7 +9,7 @@
 typedef bool judge_function(const struct run_evidence *evidence, struct judgement *judgement);
 
 judge_function judge_history, judge_pass, judge_probe, judge_settling; /* history.c */
-judge_function judge_data, judge_replicas, judge_ids, judge_membership, judge_recovery,
+judge_function judge_data, judge_replicas, judge_ids, judge_membership, judge_leaders, judge_recovery,
     judge_lag;                                    /* findings.c */
 judge_function judge_mounts, judge_file_workload; /* mounts.c and files.c */
 /* members.c: these use only `evidence->result` and the policy for crashes, so they also convert released

@@ -7,15 +7,16 @@
 
 const char *const run_class_names[] = {"invalid", "failed", "unknown", "vacuous", "valid"};
 const char *const status_names[] = {"violated", "undecided", "not exercised", "caveat", "held"};
-const char *const check_names[] = {"harness",  "completion", "history", "data",     "final-read",
-                                   "replicas", "ids",        "members", "liveness", "crash",
-                                   "log",      "calm",       "probe",   "feature",  "situations"};
+const char *const check_names[] = {"harness", "completion", "history", "data",      "final-read", "replicas",
+                                   "ids",     "members",    "leaders", "liveness",  "crash",      "log",
+                                   "calm",    "probe",      "feature", "situations"};
 const char *const usual_classes[CHECKS] = {[CHECK_HISTORY] = "inconsistent responses",
                                            [CHECK_DATA] = "damaged file data",
                                            [CHECK_FINAL_READ] = CLASS_LOST,
                                            [CHECK_REPLICAS] = "diverged replicas",
                                            [CHECK_IDS] = "duplicate id",
                                            [CHECK_MEMBERS] = "diverged membership",
+                                           [CHECK_LEADERS] = "two leaders in one term",
                                            [CHECK_LIVENESS] = "no recovery",
                                            [CHECK_CRASH] = "crash",
                                            [CHECK_LOG] = "log error",

@@ -3,12 +3,16 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "harness/check/groups.h"
 #include "harness/document.h"
 #include "harness/verdict/crashes.h"
 #include "workloads/workloads.h"
 
 #define LEADER_WRITES 20               /* consecutive writes at one node that identify it as the leader */
 #define DETECTION_NS (500 * NS_PER_MS) /* allowance for noticing a new leader */
+#define LATE_ELECTION_NS                                                                                     \
+  (10 * NS_PER_S) /* an election that a fault began can end this long after its heal                         \
+                   */
 
 static bool is_successful_write(const struct operation *operation) {
   return operation->outcome == OUTCOME_OK && operation->process >= 0 && workload_is_recorded_write(operation);
@@ -114,14 +118,81 @@ static void measure_failover(const struct history *history, const struct timelin
     add_fault(failovers_of(strength, fault->family), fault, is_removed, changed_ns);
 }
 
+/* Returns the fault that last hit a group's leader before `next` replaced it, or NULL. Once the leader has
+ * outlasted a fault for long, a change is the system's own choice. */
+static const struct timeline_fault *cause_of_takeover(const struct timeline *timeline,
+                                                      const struct timeline_primary *next) {
+  const struct timeline_primary *old = next->previous;
+  const int64_t led_ns =
+      old->claim->last_ns != 0 && old->claim->last_ns < next->time_ns ? old->claim->last_ns : next->time_ns;
+  const int64_t since_ns =
+      led_ns - LATE_ELECTION_NS > old->time_ns ? led_ns - LATE_ELECTION_NS : old->time_ns;
+  const struct timeline_fault *on_links = NULL;
+  for (size_t i = timeline->fault_count; i-- > 0;) {
+    const struct timeline_fault *fault = &timeline->faults[i];
+    const bool has_links = json_object_get(fault->event, "grudge") || json_object_get(fault->event, "links");
+    if (!timeline_fault_counts(fault) || !timeline_fault_was_on(fault, since_ns, next->time_ns))
+      continue;
+    if (hits(timeline, fault, node_number_of(old->node)))
+      return has_links || count_removed(timeline, fault) < timeline->node_count ? fault : NULL;
+    if (has_links && !on_links)
+      on_links = fault;
+  }
+  return on_links;
+}
+
+static void measure_groups(const struct timeline *timeline, struct strength *strength) {
+  for (size_t i = 0; i < timeline->fault_count; i++) {
+    const struct timeline_fault *fault = &timeline->faults[i];
+    const unsigned leaders =
+        timeline_fault_counts(fault) ? groups_leaders_at(timeline, fault->installed_ns) : 0;
+    bool is_hit = false, is_removed = false;
+    for (int32_t node = 1; leaders >> node != 0; node++) {
+      is_hit |= (leaders >> node & 1) && hits(timeline, fault, node);
+      is_removed |= (leaders >> node & 1) && removes(timeline, fault, node);
+    }
+    strength->faults_on_leader += is_hit;
+    if (is_removed && 2 * count_removed(timeline, fault) <= timeline->node_count) {
+      add_fault(&strength->failovers, fault, true, 0);
+      add_fault(failovers_of(strength, fault->family), fault, true, 0);
+    }
+  }
+  for (size_t i = 0; i < timeline->primary_count; i++) {
+    const struct timeline_primary *next = &timeline->primaries[i];
+    const struct timeline_fault *cause = next->previous ? cause_of_takeover(timeline, next) : NULL;
+    if (cause) {
+      strength->failovers.count++;
+      failovers_of(strength, cause->family)->count++;
+    }
+  }
+}
+
+/* Returns true if a node took writes again after another, before any fault. Writes then show no leader. */
+static bool has_several_writers(const struct history *history, const struct timeline *timeline) {
+  const struct timeline_fault *first = timeline_next_fault(timeline, INT64_MIN);
+  int32_t last = 0;
+  size_t changes = 0;
+  for (size_t i = 0;
+       first && i < history->count && history->operations[i].invoke_time_ns < first->installed_ns; i++)
+    if (is_successful_write(&history->operations[i])) {
+      changes += history->operations[i].node != last;
+      last = history->operations[i].node;
+    }
+  return changes > 2;
+}
+
 static void measure_faults(const struct history *history, const struct timeline *timeline,
                            struct strength *strength) {
-  bool leader_known = timeline->primary_count > 0;
+  bool leader_known = timeline->primary_count > 0 && !timeline->has_unnamed_groups;
+  const bool has_one_leader = !timeline->groups && (leader_known || !has_several_writers(history, timeline));
+  strength->has_unnamed_groups = timeline->has_unnamed_groups;
+  if (timeline->groups)
+    measure_groups(timeline, strength);
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
     if (!timeline_fault_counts(fault))
       continue;
-    const int32_t leader = leader_at(history, timeline, fault);
+    const int32_t leader = has_one_leader ? leader_at(history, timeline, fault) : 0;
     strength->faults++;
     leader_known |= leader != 0;
     strength->faults_on_leader += leader != 0 && hits(timeline, fault, leader);
@@ -211,10 +282,10 @@ json_t *strength_json(const struct strength *strength) {
   for (int node = 1; node < 64; node++)
     if ((strength->contacted_nodes & ~strength->serving_nodes) >> node & 1)
       json_array_append_new(silent, json_sprintf("n%d", node));
-  return json_pack("{s:o, s:I, s:I, s:I, s:I, s:I, s:o}", "nodes_not_serving", silent, "checked",
+  return json_pack("{s:o, s:I, s:I, s:I, s:I, s:I, s:o*, s:o}", "nodes_not_serving", silent, "checked",
                    (json_int_t)strength->checked_total, "writes_ok", (json_int_t)strength->writes_ok,
                    "writes_ok_during_faults", (json_int_t)strength->writes_ok_during_faults, "client_exits",
                    (json_int_t)strength->client_exits, "faults", (json_int_t)strength->faults,
-                   "faults_on_leader",
+                   "several_primaries", strength->has_unnamed_groups ? json_true() : NULL, "faults_on_leader",
                    strength->faults_on_leader < 0 ? json_null() : json_integer(strength->faults_on_leader));
 }

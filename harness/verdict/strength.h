@@ -11,7 +11,7 @@
 
 struct failovers {
   const char *family; /* of the faults; NULL for all */
-  int64_t count;      /* changes of the leader during such a fault, at most one for each */
+  int64_t count; /* changes of the leader during such a fault, at most one for each unless there are groups */
   int64_t last_ns;    /* time of the last change */
   int64_t removals;   /* faults that stopped or isolated the leader, but at most half of the nodes */
   int64_t longest_ns; /* of those */
@@ -33,6 +33,7 @@ struct strength {
   int64_t faults;
   /* Number of faults that hit the leader; -1 if no leader could be identified at any time. */
   int64_t faults_on_leader;
+  bool has_unnamed_groups; /* as in the timeline */
   struct failovers failovers;
   struct failovers of_families[FAMILIES_MAX + 1]; /* those with a failover or removal, and then zeros */
 };

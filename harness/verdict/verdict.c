@@ -119,6 +119,7 @@ static const struct row {
     {CHECK_REPLICAS, judge_replicas, "The replicas are equal.", judge_replicas},
     {CHECK_IDS, judge_ids},
     {CHECK_MEMBERS, judge_membership},
+    {CHECK_LEADERS, judge_leaders, "No group had two leaders in one term."},
     {CHECK_LIVENESS, judge_recovery},
     {CHECK_CRASH, judge_crashes, "No node crashed.", judge_crashes},
     {CHECK_LIVENESS, judge_lag, "The system served without faults at the end."},

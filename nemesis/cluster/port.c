@@ -77,16 +77,16 @@ static bool may_hold(pid_t pid, ino_t socket) {
   return holds;
 }
 
-bool port_is_within_reach(const struct cluster_node *node, ino_t listener) {
+pid_t port_holder(const struct cluster_node *node, ino_t listener) {
   assert(listener != 0);
   DIR *processes = node->pid >= 0 ? opendir("/proc") : NULL;
   if (!processes)
-    return false;
-  bool holds = false;
-  for (const struct dirent *entry; !holds && (entry = readdir(processes));) {
+    return 0;
+  pid_t holder = 0;
+  for (const struct dirent *entry; holder == 0 && (entry = readdir(processes));) {
     const pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
-    holds = pid > 0 && is_reached(&node->process, pid) && may_hold(pid, listener);
+    holder = pid > 0 && is_reached(&node->process, pid) && may_hold(pid, listener) ? pid : 0;
   }
   closedir(processes);
-  return holds;
+  return holder;
 }

@@ -7,7 +7,8 @@
 /* Returns the inode of the TCP socket, or 0 if there is none. The node need not be running. */
 ino_t port_listener(const struct cluster_node *node);
 
-/* Returns true if a process that the node's signals reach holds the socket, or hides its descriptors. */
-bool port_is_within_reach(const struct cluster_node *node, ino_t listener);
+/* Returns a process that the node's signals reach and that holds the socket or hides its descriptors, or 0.
+ */
+pid_t port_holder(const struct cluster_node *node, ino_t listener);
 
 #endif

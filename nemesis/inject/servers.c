@@ -1,5 +1,10 @@
 #include "nemesis/inject/servers.h"
 
+#include <limits.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include "nemesis/clock/page.h"
 #include "nemesis/cluster/port.h"
 #include "nemesis/provider/local.h"
@@ -58,6 +63,59 @@ static bool has_read_clock(struct server *server, const struct cluster_node *nod
   return readers & (node->index < cluster_serving_nodes(node->cluster) ? READER_LISTENS : READER_HAS_SOCKET);
 }
 
+/* ---- Builds ---- */
+
+#define SCRIPT_BYTES_MAX (1 << 20)
+
+/* Returns a hash of the executable's path and arguments, or 0 if the server is unknown. */
+static uint64_t program_of(const struct cluster_node *node) {
+  const ino_t listener = port_listener(node);
+  const int pid = listener != 0 ? port_holder(node, listener) : 0;
+  char path[64], executable[PATH_MAX];
+  struct bytes arguments = {0};
+  snprintf(path, sizeof path, "/proc/%d/exe", pid);
+  const ssize_t size = readlink(path, executable, sizeof executable);
+  snprintf(path, sizeof path, "/proc/%d/cmdline", pid);
+  const uint64_t hash =
+      size > 0 && file_read(path, &arguments, NULL) == 0
+          ? checksum_fold(checksum(executable, (size_t)size), arguments.data, arguments.size)
+          : 0;
+  bytes_free(&arguments);
+  return hash;
+}
+
+static bool folder_mentions(const char *folder, struct text name) {
+  DIR *files = opendir(folder);
+  if (!files)
+    return true;
+  bool mentions = false;
+  for (const struct dirent *entry; !mentions && (entry = readdir(files));) {
+    char *path = path_join(folder, entry->d_name);
+    struct bytes text = {0};
+    struct stat info;
+    mentions = stat(path, &info) == 0 && S_ISREG(info.st_mode) && info.st_size < SCRIPT_BYTES_MAX &&
+               file_read(path, &text, NULL) == 0 && text.size > 0 &&
+               memmem(text.data, text.size, name.data, name.size);
+    bytes_free(&text);
+    free(path);
+  }
+  closedir(files);
+  return mentions;
+}
+
+/* Returns true if --old evidently changed nothing, as after a misspelt name. A server may read a version or a
+ * search path from its environment, and a test may give the same program twice. */
+static bool ignores_old(const struct server *server, const struct cluster_node *node) {
+  const struct cluster *cluster = node->cluster;
+  bool ignores = server->program != 0 && program_of(node) == server->program;
+  for (size_t i = 0; i < cluster->old.count && ignores; i++) {
+    const char *variable = cluster->old.items[i];
+    ignores = strchr(variable, '/') && !strstr(variable, "PATH=") && !strstr(variable, "PRELOAD=") &&
+              !folder_mentions(cluster->system->directory, text_make(variable, strcspn(variable, "=")));
+  }
+  return ignores;
+}
+
 /* ---- Faults ---- */
 
 void servers_watch(struct servers *servers, struct cluster *cluster, const struct aim *aim) {
@@ -67,6 +125,8 @@ void servers_watch(struct servers *servers, struct cluster *cluster, const struc
     sample_disk(&servers->of[i], &cluster->nodes[i]);
     if (aim->fault->touches & TOUCHES_PROCESSES)
       servers->of[i].listener = find_listener(&servers->of[i], &cluster->nodes[i]);
+    if (aim->fault->kind == FAULT_OLD_BUILD)
+      servers->of[i].program = program_of(&cluster->nodes[i]);
     if (aim->fault->touches & TOUCHES_CLOCKS)
       clock_page_watch(local_clock_page(cluster, i), cluster->nodes[i].client_port);
   }
@@ -86,7 +146,9 @@ static void measure_server(struct server *server, const struct cluster_node *nod
   const unsigned touches = present->plan.fault->touches;
   if ((touches & TOUCHES_PROCESSES) && server->listener != 0)
     count(present, "servers_missed",
-          port_listener(node) == server->listener && !port_is_within_reach(node, server->listener));
+          port_listener(node) == server->listener && port_holder(node, server->listener) == 0);
+  if (present->plan.fault->kind == FAULT_OLD_BUILD)
+    count(present, "builds_unchanged", ignores_old(server, node));
   if (touches & TOUCHES_CLOCKS)
     count(present, "clocks_read", has_read_clock(server, node));
   if (touches & (TOUCHES_DISKS | TOUCHES_STORED)) {

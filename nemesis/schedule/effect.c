@@ -69,6 +69,8 @@ static const struct {
 } rules[] = {
     {"servers_missed", NONE, "the signal missed the server, which kept listening" OUT_OF_REACH},
     {"served_while_down", NONE, "the signal missed the server, which kept serving" OUT_OF_REACH},
+    {"builds_unchanged", NONE,
+     "the same program ran again, and no file of the system mentions the variable of --old; check its name"},
     {"old_builds_up", SOME,
      "the old build exited or did not listen in time; see the node's log, or use a longer --fault-duration"},
     {"old_build_served", SOME,

@@ -44,6 +44,8 @@ struct node_facts {
    * since it started. */
   bool takes_snapshot, sends_snapshot, installs_snapshot;
   uint64_t snapshots_begun;
+  bool has_shards; /* The nodes have named several groups, each with its own primary. */
+  int predecessor; /* Number of the node, from 1, whose group this one last took over; 0 if none. */
 };
 
 struct fault_description {

@@ -21,8 +21,8 @@ class ServerError(Exception):
 
 
 class Connection:
-    def __init__(self, port: int = int(os.environ["PORT"])) -> None:
-        self.socket = socket.create_connection((os.environ["HOST"], port), TIMEOUT)
+    def __init__(self, port: int = int(os.environ["PORT"]), host: str = os.environ["HOST"]) -> None:
+        self.socket = socket.create_connection((host, port), TIMEOUT)
         self.input = self.socket.makefile("rb")
 
     def close(self) -> None:
@@ -103,6 +103,7 @@ def serve() -> None:
         print(json.dumps(outcome), flush=True)
 
 
-if sys.argv[1:] == ["setup"]:
-    sys.exit(0 if is_ready() else "the sentinels have not found all nodes yet")
-serve()
+if __name__ == "__main__":
+    if sys.argv[1:] == ["setup"]:
+        sys.exit(0 if is_ready() else "the sentinels have not found all nodes yet")
+    serve()

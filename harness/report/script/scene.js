@@ -27,9 +27,11 @@ function stack(periods, most) {
   return rows;
 }
 
-// Returns the first leadership interval of another node, in the same or a later term, that began before this one ended.
+// Returns the first leadership interval of another node of its group, in the same or a later term, that began before
+// this one ended.
 function successorOf(leadership) {
   const overlapping = data.leaderships.filter((other) => other.node !== leadership.node && other.from < leadership.to &&
+    other.group === leadership.group && !other.unrelated &&
     (other.term > leadership.term || (other.term === leadership.term && other.from >= leadership.from)));
   return overlapping.sort((a, b) => a.from - b.from)[0];
 }
@@ -80,12 +82,13 @@ const scene = {
     this.spots.push({extent, y, height, found: {title: label, lines: [periodText(period), ...lines]}});
   },
 
-  drawLeadership(painter, y, {from, to, node, term, successor}) {
+  drawLeadership(painter, y, {from, to, node, term, group, successor}) {
     const ofTerm = (number) => number ? ` of term ${number}` : "";
+    const ofGroup = group ? ` of ${group}` : "";
     const deposed = successor ? Math.max(successor.from, from) : to;
-    this.period(painter, "good", {from, to: deposed}, y, 18, `n${node} primary` + (term ? `, term ${term}` : ""));
+    this.period(painter, "good", {from, to: deposed}, y, 18, `n${node} primary${ofGroup}` + (term ? `, term ${term}` : ""));
     if (successor)
-      this.period(painter, "bad", {from: deposed, to}, y, 18, `n${node} still primary${ofTerm(term)}`,
+      this.period(painter, "bad", {from: deposed, to}, y, 18, `n${node} still primary${ofGroup}${ofTerm(term)}`,
         {dash: [4, 3], lines: [`n${successor.node} is primary${ofTerm(successor.term)} by then.`]});
   },
 

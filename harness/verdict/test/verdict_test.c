@@ -446,6 +446,13 @@ static void plant(struct fixture *fixture, enum check check) {
     fixture->timeline.duplicate_id[0] = 'x';
   if (check == CHECK_MEMBERS)
     fixture->timeline.members[0] = 'x';
+  if (check == CHECK_LEADERS) {
+    static struct timeline_leadership both[] = {{"n1"}, {"n2"}};
+    fixture->timeline.groups = json_pack("{s:b}", "a", true);
+    both[0].group = both[1].group = json_object_iter_key(json_object_iter(fixture->timeline.groups));
+    fixture->timeline.leaderships = both;
+    fixture->timeline.leadership_count = 2;
+  }
   if (check == CHECK_LIVENESS)
     fixture->timeline.live = false;
   if (check == CHECK_CRASH)
@@ -467,8 +474,12 @@ Test(verdict, no_violation_hides_another) {
       cr_assert_eq(result_violates(result, check), planted >> check & 1, "%s: %s", check_names[check],
                    printed(result));
     cr_assert(document_is(result, "violation", check_names[__builtin_ctz(planted)]));
-    json_t *const made[] = {result, fixture->evidence.losses, fixture->evidence.crashes,
-                            fixture->evidence.log_errors, fixture->evidence.availability};
+    json_t *const made[] = {result,
+                            fixture->timeline.groups,
+                            fixture->evidence.losses,
+                            fixture->evidence.crashes,
+                            fixture->evidence.log_errors,
+                            fixture->evidence.availability};
     for (size_t i = 0; i < ARRAY_SIZE(made); i++)
       json_decref(made[i]);
     history_free(fixture->history);
