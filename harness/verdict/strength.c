@@ -228,9 +228,11 @@ static int64_t last_heal_ns(const struct timeline *timeline) {
 }
 
 int64_t strength_start_ns(const struct history *history, const struct timeline *timeline) {
-  for (const struct operation *at = history->operations; at < history->operations + history->count; at++)
+  for (size_t i = 0; i < history->count; i++) {
+    const struct operation *at = &history->operations[i];
     if (is_successful_write(at))
       return at->invoke_time_ns > timeline->load_began_ns ? at->invoke_time_ns : timeline->load_began_ns;
+  }
   return timeline->load_began_ns;
 }
 

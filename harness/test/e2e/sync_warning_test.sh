@@ -25,6 +25,6 @@ expect 0 '' run_without_seccomp --time 1s --nemesis none
 
 # A power loss tests nothing if the node keeps its state elsewhere.
 sed -i 's/^start .*/start mkdir -p other; DATA=$PWD\/other ASSAY_DATA=$PWD\/other exec .\/calibration store/' "$scratch/system/system"
-expect 2 'no node has a file in .DATA' run_without_seccomp --time 2s --schedule "$suite/schedules/power-loss.json"
+expect 2 'wrote nothing to .DATA' run_without_seccomp --time 2s --schedule "$suite/schedules/power-loss.json"
 expect_nothing_left "at the end"
 finish

@@ -2,8 +2,10 @@
 #include <criterion/criterion.h>
 
 #include "harness/document.h"
+#include "harness/logs/ending.h"
 #include "harness/test/scratch.h"
 #include "harness/verdict/crashes.h"
+#include "harness/verdict/effects.h"
 #include "harness/verdict/internal.h"
 #include "harness/verdict/strength.h"
 
@@ -203,4 +205,84 @@ Test(evidence, without_the_query_primary_a_write_at_another_node_shows_a_failove
     cr_expect_eq(strength_measure(history, &outage).failovers.count, 0);
     history_free(history);
   }
+}
+
+Test(evidence, a_write_at_a_killed_node_refutes_the_kill_only_if_the_node_is_certain) {
+  for (unsigned bits = 0; bits < 8; bits++) {
+    const bool is_named = bits & 1, are_all_down = bits & 2, is_write = bits & 4;
+    struct timeline timeline = one_kill();
+    struct timeline_fault kill = *timeline.faults;
+    struct history *history = history_new();
+    add(history, 1, 6500, 2, is_write ? "write" : "read", OUTCOME_OK, "1");
+    snprintf(kill.targets, sizeof kill.targets, "%s", are_all_down ? "n1 n2 n3" : "n2");
+    kill.heal_began_ns = kill.healed_ns;
+    timeline.faults = &kill;
+    timeline.oks = 1;
+    timeline.named_oks = is_named;
+    effects_review(history, &timeline);
+    cr_expect_eq(kill.idle, is_write && (is_named || are_all_down), "case %u", bits);
+    cr_expect_eq(kill.doubtful, is_write && !kill.idle, "case %u", bits);
+    history_free(history);
+  }
+}
+
+Test(evidence, refusals_during_start_up_do_not_count) {
+  const struct timeline timeline = one_kill();
+  struct history *history = history_new();
+  add(history, 1500, 0, 1, "write", OUTCOME_FAIL, "\"refused\"");
+  add(history, 10, 2000, 1, "write", OUTCOME_OK, "1");
+  add(history, 5, 3000, 1, "write", OUTCOME_FAIL, "\"refused\"");
+  cr_expect_eq(strength_measure(history, &timeline).operations, 15);
+  history_free(history);
+}
+
+Test(evidence, a_kill_explains_no_fatal_signal_of_the_next_process) {
+  static const struct {
+    const char *node, *reason;
+    int started_ms, violations;
+  } cases[] = {{"n2", "signal 6", 6999, 1},
+               {"n2", "exit status 139", 6999, 1},
+               {"n2", "exit status 6", 6999},
+               {"n2", "signal 9", 6999},
+               {"n1", "signal 6", 1}};
+  const struct settings settings = {.cluster.system = system_own(), .live_within_ns = MS(30000)};
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    struct timeline timeline = one_kill();
+    timeline.notices = json_pack("[{s:b, s:s, s:s, s:I, s:I}]", "crash", true, "node", cases[i].node,
+                                 "reason", cases[i].reason, "time_ns", (json_int_t)MS(7100), "started_ns",
+                                 (json_int_t)MS(cases[i].started_ms));
+    json_t *crashes = crashes_find(&settings, &timeline, NULL);
+    cr_expect_eq(count_violations(crashes, CRASHES_PANIC), cases[i].violations, "case %zu", i);
+    cr_expect_eq(count_violations(crashes, CRASHES_WITHOUT_FAULT), 0);
+    json_decref(crashes);
+    json_decref(timeline.notices);
+  }
+}
+
+Test(evidence, the_quoted_line_is_that_of_the_start_that_failed) {
+  static const struct {
+    const char *log, *line;
+    bool is_panic;
+  } cases[] = {
+      {"ERROR exiting\nIOException: no checkpoint\n\tat Main\nINFO shut down\n",
+       "IOException: no checkpoint"},
+      {"panic: bad index\n\ngoroutine 1:\nmain.f()\n\tf.go:3\n", "panic: bad index", true},
+      {"thread 'a' panicked at a.rs:1:2:\ngap\nnote: more\n", "thread 'a' panicked at a.rs:1:2: gap", true},
+      {"db: f: Assertion `a' failed.\n", "db: f: Assertion `a' failed.", true},
+      {"recovered from panic: x\nno peers\n", "no peers"},
+      {"", ""}};
+  char *run = scratch_path("run"), *node = path_join(run, "nodes/n1"), *path = path_join(node, "log");
+  cr_assert_eq(directory_make(node, NULL), 0);
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    const int64_t from = strlen("panic: earlier\n");
+    char log[200];
+    snprintf(log, sizeof log, "panic: earlier\n%sthe next start\n", cases[i].log);
+    scratch_write(path, log);
+    const struct log_ending ending = log_ending_of(run, "n1", from, from + (int64_t)strlen(cases[i].log));
+    cr_expect_str_eq(ending.line, cases[i].line);
+    cr_expect_eq(ending.is_panic, cases[i].is_panic, "case %zu", i);
+  }
+  free(run);
+  free(node);
+  free(path);
 }

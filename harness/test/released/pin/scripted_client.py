@@ -7,8 +7,11 @@ $ANSWERS selects its behaviour:
   refusing  It is correct, but it refuses every second request.
   garbage   It violates the protocol.
   cycle     It answers each function with ok, fail and info in turn, for any model.
+
+$PULSE may name a pipe that the node keeps full. A write then waits while the node is paused.
 """
 
+import fcntl
 import json
 import os
 import sys
@@ -67,6 +70,9 @@ def answer(request: dict[str, Any]) -> dict[str, object]:
         return {"type": "ok", "value": os.environ["NAME"] == "n1"}
     if function == "digest":
         return {"type": "ok", "value": os.environ["NAME"] if MODE == "diverged" else "equal"}
+    if function == "write" and "PULSE" in os.environ:
+        with open(os.environ["PULSE"], "rb") as pulse:
+            pulse.read(fcntl.fcntl(pulse, fcntl.F_GETPIPE_SZ) + 1)
     if MODE == "cycle":
         return cycle(request)
     calls["any"] += 1

@@ -1,6 +1,7 @@
 """Pins `assay run` and the files that it stores, for each verdict."""
 
 import json
+import os
 import shlex
 from dataclasses import replace
 from xml.etree import ElementTree
@@ -62,13 +63,14 @@ def system_runs(session: Session) -> None:
     session.write("pause.json", json.dumps(PAUSE))
     session.write("partition.json", json.dumps(PARTITION))
     session.write("never.json", json.dumps(NEVER))
-    folder = describe(session, "scripted", "start env >$LOG/start.env; exec sleep 600", "setup env >$LOG/setup.env",
+    folder = describe(session, "scripted", "start env >$LOG/start.env; exec yes 1<>$LOG/../pulse", "setup env >$LOG/setup.env",
                       f"client env >$LOG/$$.env; mv $LOG/$$.env $LOG/client.env; exec {CLIENT}", "nodes 1",
                       "questions primary digest", "variables ANSWERS")
     system = f"--system {folder} --clients 1 --floor 1"
     session.environment["LOG"] = folder
+    os.mkfifo(f"{folder}/../pulse")
 
-    run = _run(session, "valid system", f"{system} --schedule pause.json", ANSWERS="correct")
+    run = _run(session, "valid system", f"{system} --schedule pause.json", ANSWERS="correct", PULSE=f"{folder}/../pulse")
     session.pin_names("files of a valid run of a system", run)
     session.pin_file("requests during a run", "scripted/requests.jsonl", Filter(ignore="^<(read|write)>"))
     for command in ("start", "setup", "client"):

@@ -1,0 +1,13 @@
+#!/usr/bin/env bash
+# Tests that the failovers that Assay counts in Redis Cluster are those in its logs.
+source "$(dirname "$0")/../../harness/test/e2e/lib.sh"
+needs namespaces redis-server
+
+result=$("$assay" run --system redis-cluster --nemesis kill-primary --fault-duration 8s --time 25s --rate 300 \
+  --store "$store" --json)
+[ $? -le 1 ] || fail "no verdict: $result" # A failover may lose writes.
+logged=$(cat "$store"/latest/nodes/*/log | grep -c 'Failover election won')
+counted=$(field "$result" 'situations[] | select(.name == "failover").count')
+[[ $logged -gt 0 && $counted == "$logged" ]] || fail "Redis logged $logged failovers, and Assay counted $counted"
+[ "$(field "$result" 'findings[] | select(.check == "leaders").status')" = held ] || fail "the terms did not hold: $result"
+finish
