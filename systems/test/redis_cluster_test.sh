@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tests that the failovers that Assay counts in Redis Cluster are those in its logs.
 source "$(dirname "$0")/../../harness/test/e2e/lib.sh"
-needs namespaces redis-server
+setup_list=gallery needs namespaces redis-server
 
 result=$("$assay" run --system redis-cluster --nemesis kill-primary --fault-duration 8s --time 25s --rate 300 \
   --store "$store" --json)
