@@ -17,7 +17,8 @@ describe() { # SYSTEM START LINE…
 
 # A clock fault has no effect on a process that never reads the clock.
 describe still 'exec sleep 1000'
-run 2 'ignores the injected clock' still --time 6s --nemesis clock
+echo '{"schedule": 1, "faults": [{"fault": "clock-jump-forward", "at_ms": 500, "for_ms": 500}]}' >clock.json
+run 2 'ignores the injected clock' still --time 4s --schedule clock.json
 
 # Assay cannot detect when a third-party node needs a snapshot, even if the description has a `snapshots` key.
 if have namespaces; then

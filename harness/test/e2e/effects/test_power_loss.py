@@ -29,7 +29,8 @@ class Data(ClusterTest):
         self.node.put(self.file("f", OLD), NEW, 0)
         self.kill()
         self.assertEqual(self.node.get("f"), NEW)
-        self.assertEqual(self.lose_power(), {"bytes_lost": PAGE, "names_lost": 0, "writes_torn": 0, "syncs_torn": 0})
+        evidence = self.lose_power()
+        self.assertEqual([evidence[name] for name in ("bytes_lost", "names_lost", "writes_torn", "syncs_torn")], [PAGE, 0, 0, 0])
         self.assertEqual((self.node.get("f"), other.get("f")), (OLD, b"new"))
 
     def test_only_syncs_make_data_durable(self):

@@ -5,7 +5,8 @@ needs namespaces
 cd "$scratch" || exit 1
 mkdir mine plain
 export PLAIN=$scratch/plain
-echo '{"schedule": 1, "nodes": 2, "faults": [{"fault": "kill-all", "at_ms": 500, "for_ms": 100}]}' >restart.json
+# A bind mount needs no process, so a kill of all nodes would evidently have no effect.
+echo '{"schedule": 1, "nodes": 2, "faults": [{"fault": "kill-one", "at_ms": 500, "for_ms": 100}]}' >restart.json
 
 run_with() { # DIR COMMAND FLAG…
   printf '%s\n' 'model posix' 'nodes 2' 'shared-directory yes' "client builtin posix $1" "start $2 && exec sleep 600" >mine/system

@@ -1,6 +1,7 @@
 """Pins searches, known findings, packs and `assay replay --confirm`, both new ones and those that a release stored."""
 
 import json
+import os
 import shutil
 
 from ..facts import Filter, missing, of_documents
@@ -42,10 +43,13 @@ def searches(session: Session) -> None:
         session.pin(case, "assay replay", f"{run} --confirm {flags} --json", CONFIRMATION, ANSWERS=answers, LOG=folder)
 
     session.write("pause.json", json.dumps(PAUSE))
+    pulse = str(session.scratch / "pulse")
+    os.mkfifo(pulse)
+    folder = describe(session, "scripted", "nodes 1", "start exec yes 1<>$PULSE")
     for situation in ("fault:pause", "restart-read", "no-such-situation"):  # A pause restarts no node.
         session.pin(f"--require {situation}", "assay run",
                     f"--system {folder} --clients 1 --time 1s --final 100ms --floor 1 --rate 300 --request-timeout 10s "
-                    f"--schedule pause.json --require {situation}", ANSWERS="correct", LOG=folder)
+                    f"--schedule pause.json --require {situation}", ANSWERS="correct", LOG=folder, PULSE=pulse)
 
 
 def stored_searches(session: Session) -> None:
