@@ -78,63 +78,6 @@ static void on_death(void *context, size_t node) {
 
 /* -- Installing and healing ------------------------------------------------------------------------------ */
 
-static struct roles roles_of(const struct system_description *system, size_t nodes) {
-  struct roles roles = {0};
-  for (; roles.count < system->role_count && system->roles[roles.count].name; roles.count++) {
-    roles.names[roles.count] = system->roles[roles.count].name;
-    roles.serves[roles.count] = system->roles[roles.count].serves;
-  }
-  for (size_t i = 0; i < nodes; i++)
-    roles.of[i] = system_role_of(system, nodes, i);
-  return roles;
-}
-
-/* Returns the facts that do not change while the cluster runs. */
-static struct facts fixed_facts(const struct cluster *cluster) {
-  struct facts facts = {.nodes = cluster_size(cluster),
-                        .leaderless = !cluster->system->reports_primary,
-                        .initial_members = cluster_initial_size(cluster),
-                        .external = cluster->system->external,
-                        .has_commands = cluster->system->external && getenv(FAULT_COMMANDS_SOCKET),
-                        .roles = roles_of(cluster->system, cluster_initial_size(cluster))};
-  for (int i = 0; i < CAPABILITIES; i++)
-    facts.lacks[i] = cluster_lacks(cluster, (enum capability)i);
-  return facts;
-}
-
-bool nemesis_cannot_inject(const struct cluster *cluster, const char *fault, struct error *why) {
-  const struct facts facts = fixed_facts(cluster);
-  const struct fault *found = catalogue_find(fault);
-  assert(found);
-  return fault_unsuitable(found, &facts, why);
-}
-
-/* The leaders of shards take turns as the primary. */
-static int next_shard_primary(const struct nemesis *nemesis) {
-  const size_t nodes = cluster_size(nemesis->cluster);
-  for (size_t i = 1; i <= nodes; i++) {
-    const size_t node = (nemesis->last_shard_primary + i) % nodes;
-    if (nemesis->nodes[node].known && nemesis->nodes[node].primary &&
-        cluster_node_state(nemesis->cluster, node) == NODE_RUNNING)
-      return (int)node;
-  }
-  return -1;
-}
-
-static struct facts facts_now(const struct nemesis *nemesis) {
-  const struct membership *membership = nemesis->cluster->membership;
-  struct facts facts = fixed_facts(nemesis->cluster);
-  facts.primary = nemesis->has_shards ? next_shard_primary(nemesis) : nemesis->primary;
-  facts.old_primary = nemesis->old_primary;
-  for (size_t i = 0; i < facts.nodes; i++) {
-    facts.free[i] = cluster_node_state(nemesis->cluster, i) == NODE_RUNNING;
-    facts.node[i] = nemesis->nodes[i];
-    facts.outside[i] = membership && membership_role(membership, i) == MEMBER_ROLE_NONE;
-    facts.standby[i] = membership && membership_role(membership, i) == MEMBER_ROLE_STANDBY;
-  }
-  return facts;
-}
-
 static int skip(struct nemesis *nemesis, size_t which, const struct aim *aim, bool try_again,
                 const struct error *reason) {
   const int64_t now_ns = time_monotonic_ns();
@@ -153,7 +96,7 @@ static int skip(struct nemesis *nemesis, size_t which, const struct aim *aim, bo
 
 static int install(struct nemesis *nemesis, size_t which, bool may_retry, struct error *error) {
   struct schedule *schedule = &nemesis->schedule;
-  const struct facts facts = facts_now(nemesis);
+  const struct facts facts = nemesis_facts(nemesis);
   struct aim aim;
   const int aimed = schedule_aim(schedule, which, &facts, &aim, error);
   if (aimed != 0)
@@ -161,8 +104,9 @@ static int install(struct nemesis *nemesis, size_t which, bool may_retry, struct
   const struct nemesis_plan plan = *schedule_plan(schedule, which);
   const struct fault_observation before = nemesis_observation(nemesis, time_monotonic_ns());
   json_t *value = nemesis_fault_json(nemesis, &plan, &aim);
-  if (facts.primary >= 0 && aim.targets[facts.primary])
-    nemesis->last_shard_primary = (size_t)facts.primary;
+  const int hit = facts_next_leader(&facts, nemesis->last_shard_primary + 1, aim.targets);
+  if (hit >= 0 && (hit == facts.primary || plan.fault->at_primary))
+    nemesis->last_shard_primary = (size_t)hit;
   servers_watch(&nemesis->servers, nemesis->cluster, &aim);
   nemesis_write_history(nemesis, true, "install", value, time_monotonic_ns());
   const int status = fault_ops_of(plan.fault)->install(nemesis->cluster, &aim, error);
@@ -337,7 +281,7 @@ static void await_present(struct nemesis *nemesis, size_t which) {
 static void act(struct nemesis *nemesis, size_t which) {
   struct present *present = &nemesis->schedule.present[which];
   const struct fault *fault = present->plan.fault;
-  struct facts facts = facts_now(nemesis);
+  struct facts facts = nemesis_facts(nemesis);
   facts.stage = &present->stage;
   struct error error = {0};
   const int64_t began_ns = time_monotonic_ns();
@@ -412,69 +356,6 @@ static void on_closed(uv_handle_t *handle) {
   free(nemesis);
 }
 
-static int read_schedule(const char *path, size_t nodes, struct script *script, struct error *error) {
-  struct bytes text = {0};
-  int status = file_read(path, &text, error);
-  if (status == 0)
-    status = script_read((const char *)text.data, text.size, path, &nodes, script, error);
-  bytes_free(&text);
-  return status;
-}
-
-int nemesis_schedule_needs(const char *path, size_t nodes, unsigned *needs, struct error *error) {
-  struct script script = {0};
-  const int status = read_schedule(path, nodes, &script, error);
-  *needs = 0;
-  for (size_t i = 0; i < script.count; i++)
-    *needs |= script.entries[i].fault->needs;
-  script_free(&script);
-  return status;
-}
-
-static unsigned unobservable_counters(const struct system_description *system) {
-  if (system->ours)
-    return 0;
-  return 1u << COUNTER_LOG_INDEX | 1u << COUNTER_SNAPSHOT |
-         (system->reports_primary ? 0 : 1u << COUNTER_ELECTION | 1u << COUNTER_TERM);
-}
-
-int nemesis_schedule_visit(const char *path, const struct cluster *cluster, schedule_visitor *visit,
-                           void *context, struct error *error) {
-  struct script script = {.blind_to = unobservable_counters(cluster->system)};
-  const int status = read_schedule(path, cluster_initial_size(cluster), &script, error);
-  for (size_t i = 0; status == 0 && i < script.count; i++) {
-    const struct planned_fault *entry = &script.entries[i];
-    struct error why = {0};
-    visit(context, i + 1, &entry->fault->description, entry->optional,
-          script_cannot_observe(&script, &entry->on, &why) ? why.message : NULL);
-  }
-  script_free(&script);
-  return status;
-}
-
-int nemesis_check_roles(const struct system_description *system, size_t nodes,
-                        const struct nemesis_options *options, struct error *error) {
-  struct facts facts = {.nodes = nodes, .roles = roles_of(system, nodes)};
-  struct script script = {0};
-  int status = catalogue_check_roles(options->families, &facts, error);
-  for (size_t i = 0; status == 0 && options->paces && options->paces[i]; i++) {
-    char *list = xstrdup(options->paces[i]);
-    list[strcspn(list, "=")] = '\0';
-    status = catalogue_check_roles(list, &facts, error);
-    free(list);
-  }
-  if (status == 0 && options->schedule)
-    status = read_schedule(options->schedule, nodes, &script, error);
-  for (size_t i = 0; status == 0 && i < script.count; i++) {
-    struct error why = {0};
-    facts.role = script.entries[i].role;
-    if (facts.role[0] && role_unsuitable(script.entries[i].fault, &facts, &why))
-      status = error_set(error, ERR_BAD_INPUT, "%s: fault %zu: %s", options->schedule, i + 1, why.message);
-  }
-  script_free(&script);
-  return status;
-}
-
 int nemesis_new(uv_loop_t *loop, struct cluster *cluster, const struct nemesis_options *options,
                 void (*event)(void *context, const char *json), void *context, struct nemesis **nemesis,
                 struct error *error) {
@@ -483,13 +364,14 @@ int nemesis_new(uv_loop_t *loop, struct cluster *cluster, const struct nemesis_o
   made->loop = loop;
   made->cluster = cluster;
   made->primary = made->old_primary = -1;
-  made->schedule.script.blind_to = unobservable_counters(cluster->system);
+  made->schedule.script.blind_to = nemesis_unobservable_counters(cluster->system);
   made->event = event;
   made->event_context = context;
   if (options->schedule)
-    status = read_schedule(options->schedule, cluster_initial_size(cluster), &made->schedule.script, error);
+    status = nemesis_read_schedule(options->schedule, cluster_initial_size(cluster), &made->schedule.script,
+                                   error);
   if (status == 0) {
-    const struct facts facts = facts_now(made);
+    const struct facts facts = nemesis_facts(made);
     const struct schedule_options drawn = {options->families,    options->paces,
                                            options->seed,        options->interval_ns,
                                            options->duration_ns, options->failover_wait_ns};
@@ -689,7 +571,7 @@ void nemesis_start(struct nemesis *nemesis) {
   if (nemesis->stopping)
     return;
   if (catalogue_is_swarm(nemesis->schedule.list) && cluster_ignores_clocks(nemesis->cluster)) {
-    const struct facts facts = fixed_facts(nemesis->cluster);
+    const struct facts facts = nemesis_facts(nemesis);
     schedule_note_lack(&nemesis->schedule, CAN_CLOCK, &facts);
     nemesis_emit_omitted(nemesis, "clock", "the nodes do not get the time from the C library");
   }

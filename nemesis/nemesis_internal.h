@@ -52,6 +52,15 @@ int nemesis_heal_present(struct nemesis *nemesis, size_t which, struct error *er
  * down. */
 int nemesis_restart_dead(struct nemesis *nemesis, struct error *error);
 
+/* ---- nemesis_facts.c ---- */
+
+struct facts nemesis_facts(const struct nemesis *nemesis);
+
+/* Returns the counters that no trigger can wait for in this system, as a bit set. */
+unsigned nemesis_unobservable_counters(const struct system_description *system);
+
+int nemesis_read_schedule(const char *path, size_t nodes, struct script *script, struct error *error);
+
 /* -- Reporting ------------------------------------------------------------------------------------------- */
 
 /* Returns the error's message as a JSON string. The message may contain a file name, and so invalid UTF-8. */

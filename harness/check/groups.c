@@ -54,6 +54,12 @@ static bool is_stale(const struct timeline_leadership *claim, const struct timel
   return claim->is_repeated && lasts_until(current, claim->from_ns);
 }
 
+static void note_vacancy(struct timeline *timeline, const struct timeline_leadership *old,
+                         const struct timeline_leadership *next) {
+  if (old->gone_ns != 0 && next->from_ns - old->gone_ns > timeline->longest_without_primary_ns)
+    timeline->longest_without_primary_ns = next->from_ns - old->gone_ns;
+}
+
 /* Appends the claim to `primaries` if it gives its group another leader. */
 static void take_claim(struct timeline *timeline, const struct timeline_leadership *claim) {
   struct timeline_primary *current = NULL;
@@ -61,6 +67,7 @@ static void take_claim(struct timeline *timeline, const struct timeline_leadersh
     if (timeline->primaries[i].claim->group == claim->group)
       current = &timeline->primaries[i];
   if (current && strcmp(current->node, claim->node) == 0) {
+    note_vacancy(timeline, current->claim, claim);
     timeline->elections += claim->group_term > current->claim->group_term;
     current->claim = claim;
     return;
@@ -72,9 +79,11 @@ static void take_claim(struct timeline *timeline, const struct timeline_leadersh
   *next = (struct timeline_primary){claim->from_ns, .term = timeline->primary_count, .claim = claim,
                                     .previous = current};
   memcpy(next->node, claim->node, sizeof next->node);
-  timeline->elections += current != NULL;
-  if (current)
-    current->replaced_ns = claim->from_ns;
+  if (!current)
+    return;
+  timeline->elections++;
+  current->replaced_ns = claim->from_ns;
+  note_vacancy(timeline, current->claim, claim);
 }
 
 void groups_derive(struct timeline *timeline) {

@@ -288,6 +288,8 @@ static void take(struct timeline *timeline, json_t *event) {
     timeline->unavailable = json_incref(json_object_get(event, "faults"));
   else if (strcmp(kind, "unavailable") == 0)
     json_object_update(timeline->unavailable, json_object_get(event, "faults"));
+  else if (strcmp(kind, "awaited-write") == 0)
+    timeline->awaited_write = true;
   else if (strcmp(kind, "followed") == 0 && !timeline->followed)
     timeline->followed = json_incref(event);
   else if (strcmp(kind, "violation") == 0 && !timeline->violation)

@@ -143,6 +143,7 @@ struct timeline {
   /* The longest period from the loss of a primary until the next one was observed. If none followed, the
    * period ends at `drained_ns`. */
   int64_t longest_without_primary_ns;
+  bool awaited_write; /* No fault began, because no write succeeded in time */
 };
 
 /* Returns true if the fault counts as survived. */

@@ -17,6 +17,8 @@
 #define PANIC                                                                                                            \
   "(^|[] \t])panic: |^fatal error: |panicked at |PANIC:|AssertionError|[Aa]ssert(ion)? .*fail(ed|ure)|ASSERTION FAILED|" \
   "Check failed: |Fatal assertion|Invariant failure|ERROR: [A-Za-z]+Sanitizer|Segmentation fault|\\(core dumped\\)|^Aborted$"
+/* Lines that count despite a routine word. PostgreSQL logs the fatal signal of a child at the level LOG. */
+#define CERTAIN_PANIC "^panic: |was terminated by signal ([4-8]|11):"
 #define ROUTINE                                                                                              \
   "\\<(TRACE|DEBUG|INFO|NOTICE|WARN|WARNING|LOG)\\>|level\"?[:=] ?\"?(trace|debug|info|warn)|[Rr]ecovered"
 
@@ -43,8 +45,9 @@ static char *read_window(const char *run, const char *node, int64_t from, int64_
 }
 
 struct log_ending log_ending_of(const char *run, const char *node, int64_t from, int64_t to) {
-  regex_t panics, routine;
+  regex_t panics, certain, routine;
   const int status = regcomp(&panics, PANIC, REG_EXTENDED | REG_NOSUB) |
+                     regcomp(&certain, CERTAIN_PANIC, REG_EXTENDED | REG_NOSUB) |
                      regcomp(&routine, ROUTINE, REG_EXTENDED | REG_NOSUB);
   assert(status == 0 && from >= 0 && to >= 0);
   char *text = read_window(run, node, from, to), *state = NULL;
@@ -57,14 +60,15 @@ struct log_ending log_ending_of(const char *run, const char *node, int64_t from,
     last = line;
     if (isspace((unsigned char)*line))
       continue;
-    if (!text_begins(text_of(line), text_of("panic: ")) && matches(&routine, line)) {
+    const bool is_certain = matches(&certain, line);
+    if (!is_certain && matches(&routine, line)) {
       if (++routine_lines > ROUTINE_LINES_MAX) /* The process went on. */
         notable = panic = NULL;
       continue;
     }
     notable = line;
     routine_lines = 0;
-    if (!panic && matches(&panics, line)) {
+    if (!panic && (is_certain || matches(&panics, line))) {
       panic = line;
       sequel = "";
     }
@@ -75,6 +79,7 @@ struct log_ending log_ending_of(const char *run, const char *node, int64_t from,
   else
     snprintf(ending.line, sizeof ending.line, "%s", notable ?: last);
   regfree(&panics);
+  regfree(&certain);
   regfree(&routine);
   free(text);
   return ending;

@@ -79,7 +79,7 @@ static int check_clean(const struct replayed *replayed, const json_t *result, co
     return error_set(gap, ERR_UNAVAILABLE, "it did not inject %s; its report says why", fault);
   if (misses(result, "disk-data") && !misses(replayed->violation, "disk-data"))
     return error_set(gap, ERR_UNAVAILABLE,
-                     "no node had a file in $DATA, the only place that disk faults reach");
+                     "no node kept its state in $DATA, the only place that disk faults reach");
   if ((check == CHECK_HISTORY || check == CHECK_FEATURE) && level && strcmp(level, new_level) != 0)
     return error_set(gap, ERR_UNAVAILABLE, "it checked the level %s instead of %s", new_level, level);
   if (check == CHECK_LOG && !finds_log_error(replayed, test))

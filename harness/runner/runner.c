@@ -329,6 +329,8 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
                   runner);
     break;
   case HEALING:
+    if (runner->awaits_write && requested_random_faults(runner->plan->settings))
+      runner_note(runner, json_pack("{s:s, s:I}", "event", "awaited-write", "time_ns", (json_int_t)now_ns));
     child_write(&runner->nemesis, "stop\n");
     set_deadline(runner, scaled_ns(runner, HEAL_TIMEOUT_NS));
     break;

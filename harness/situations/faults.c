@@ -21,9 +21,11 @@ static void append_fault(struct bytes *list, size_t index, size_t count, const c
 static void count_named_fault(void *context, const char *name) {
   struct census *census = context;
   const struct timeline *timeline = census->evidence->timeline;
+  const struct timeline_fault *missed = requested_first_missed(timeline, name);
   census_add(census,
              (struct situation_row){(int64_t)requested_count_installed(timeline, name), 1, .part = name},
-             "no %s occurred: %s", name, requested_skip_reason(timeline, name));
+             "no %s %s: %s", name, missed && missed->idle ? "took effect" : "occurred",
+             requested_skip_reason(timeline, name));
 }
 
 void count_faults(struct census *census) {

@@ -251,6 +251,18 @@ Test(explanation, a_write_whose_log_index_a_later_primary_reused_is_lost) {
   json_decref(explanation);
 }
 
+Test(explanation, a_repeated_fault_is_named_once) {
+  struct fixture fixture = two_terms();
+  fixture.faults[0] = fault_of("kill-primary", "kill", "n1", 4750, 5000);
+  fixture.faults[1] = fault_of("kill-primary", "kill", "n1", 5500, 6000);
+  fixture.timeline.fault_count = 2;
+  const struct test_operation operations[] = {{true, 4700, 4740, 2, 0, 0}, {false, 4745, 6510, 1, 0, 0}};
+  json_t *explanation = explain(&fixture, operations, 2);
+  const char *sentence = document_string(explanation, "sentence", "");
+  cr_expect(strstr(sentence, "(kill-primary) and again from 5.500 s to 6.000 s,"), "%s", sentence);
+  json_decref(explanation);
+}
+
 Test(explanation, no_node_is_called_primary_unless_that_is_known) {
   struct fixture fixture = {.primary_reads = true,
                             .primaries = {{MS(10), "", 0}},

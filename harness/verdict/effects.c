@@ -87,7 +87,7 @@ static bool is_idle_like(const struct timeline_fault *fault, const struct timeli
 }
 
 void effects_add_caveats(const struct timeline *timeline, struct judgement *judgement) {
-  const struct timeline_fault *doubtful = NULL;
+  const struct timeline_fault *doubtful = NULL, *same_program = NULL;
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
     bool is_first = fault->idle;
@@ -99,11 +99,18 @@ void effects_add_caveats(const struct timeline *timeline, struct judgement *judg
     char class[sizeof fault->family + 20];
     snprintf(class, sizeof class, "idle faults: %s", fault->family);
     if (is_first)
-      add_caveat(judgement, class, "%s had no effect (%s%s): %s.", quantity_of(count, "fault").text,
-                 count > 1 ? "such as " : "", fault->name, fault->reason);
+      add_caveat(judgement, class, "%s had no effect (%s%s on %s): %s.", quantity_of(count, "fault").text,
+                 count > 1 ? "such as " : "", fault->name, fault->targets, fault->reason);
     if (fault->doubtful && !doubtful)
       doubtful = fault;
+    if (timeline_fault_counts(fault) && document_number(fault->evidence, "programs_unchanged", 0) > 0)
+      same_program = fault;
   }
+  if (same_program)
+    add_caveat(
+        judgement, "unconfirmed builds",
+        "With --old, %s ran the same executable with the same arguments, so no other build was tested unless the server reads the variable itself.",
+        same_program->targets);
   if (doubtful)
     add_caveat(
         judgement, "unconfirmed faults",

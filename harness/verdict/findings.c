@@ -190,6 +190,12 @@ bool judge_membership(const struct run_evidence *evidence, struct judgement *jud
   return false;
 }
 
+/* A claim that precedes the load counts from its start. */
+static double claim_seconds(const struct timeline *timeline, const struct timeline_leadership *claim) {
+  const int64_t began_ns = timeline->load_began_ns;
+  return began_ns != 0 && claim->from_ns > began_ns ? (double)(claim->from_ns - began_ns) / 1e9 : 0;
+}
+
 bool judge_leaders(const struct run_evidence *evidence, struct judgement *judgement) {
   const struct timeline *timeline = evidence->timeline;
   const struct timeline_leadership *pair[2];
@@ -198,8 +204,7 @@ bool judge_leaders(const struct run_evidence *evidence, struct judgement *judgem
         judgement, NULL,
         "Two leaders in one term: %s and %s both led the group \"%.60s\" in term %lld, from %.3f s and from %.3f s.",
         pair[0]->node, pair[1]->node, shown(pair[0]->group), (long long)pair[0]->group_term,
-        (double)(pair[0]->from_ns - timeline->load_began_ns) / 1e9,
-        (double)(pair[1]->from_ns - timeline->load_began_ns) / 1e9);
+        claim_seconds(timeline, pair[0]), claim_seconds(timeline, pair[1]));
   if (timeline->has_unnamed_groups)
     add_caveat(
         judgement, "several primaries",

@@ -141,11 +141,20 @@ static const char *unavailable_reason(const struct timeline *timeline, const cha
   return count > 0 ? document_string(timeline->unavailable, faults[0]->name, NULL) : NULL;
 }
 
-const char *requested_skip_reason(const struct timeline *timeline, const char *word) {
+const struct timeline_fault *requested_first_missed(const struct timeline *timeline, const char *word) {
   for (size_t i = 0; i < timeline->fault_count; i++)
     if (!timeline_fault_counts(&timeline->faults[i]) && (!word || covers(word, &timeline->faults[i])))
-      return timeline->faults[i].reason;
+      return &timeline->faults[i];
+  return NULL;
+}
+
+const char *requested_skip_reason(const struct timeline *timeline, const char *word) {
+  const struct timeline_fault *missed = requested_first_missed(timeline, word);
+  if (missed)
+    return missed->reason;
   const char *cause = word ? unavailable_reason(timeline, word) : NULL;
+  if (!cause && timeline->awaited_write)
+    return "random faults wait for a successful write, and none came within --time";
   return cause ? cause : "the run ended before it was due";
 }
 

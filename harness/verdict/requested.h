@@ -27,6 +27,9 @@ size_t requested_count_installed(const struct timeline *timeline, const char *wo
  * run ended before it was due". */
 const char *requested_skip_reason(const struct timeline *timeline, const char *word);
 
+/* Returns the first fault of `word` that was skipped or had no effect, or NULL. */
+const struct timeline_fault *requested_first_missed(const struct timeline *timeline, const char *word);
+
 /* Summarises the injected faults, such as "4 partitions, 1 pause and 3 link faults" or "no fault". A fault
  * without evidence can still cause a violation, so `with_idle` includes those. */
 struct quantity requested_describe(const struct timeline *timeline, bool with_idle);

@@ -10,9 +10,8 @@
 
 #define LEADER_WRITES 20               /* consecutive writes at one node that identify it as the leader */
 #define DETECTION_NS (500 * NS_PER_MS) /* allowance for noticing a new leader */
-#define LATE_ELECTION_NS                                                                                     \
-  (10 * NS_PER_S) /* an election that a fault began can end this long after its heal                         \
-                   */
+/* An election that a fault began can end this long after its heal. */
+#define LATE_ELECTION_NS (10 * NS_PER_S)
 
 static bool is_successful_write(const struct operation *operation) {
   return operation->outcome == OUTCOME_OK && operation->process >= 0 && workload_is_recorded_write(operation);
@@ -118,6 +117,13 @@ static void measure_failover(const struct history *history, const struct timelin
     add_fault(failovers_of(strength, fault->family), fault, is_removed, changed_ns);
 }
 
+/* A group's members are unknown. If the new leader was down as well, all of them may have been. */
+static bool is_cold_start(const struct timeline *timeline, const struct timeline_fault *fault,
+                          const struct timeline_primary *next) {
+  return count_removed(timeline, fault) == timeline->node_count ||
+         (timeline_fault_restarts(fault) && removes(timeline, fault, node_number_of(next->node)));
+}
+
 /* Returns the fault that last hit a group's leader before `next` replaced it, or NULL. Once the leader has
  * outlasted a fault for long, a change is the system's own choice. */
 static const struct timeline_fault *cause_of_takeover(const struct timeline *timeline,
@@ -134,7 +140,7 @@ static const struct timeline_fault *cause_of_takeover(const struct timeline *tim
     if (!timeline_fault_counts(fault) || !timeline_fault_was_on(fault, since_ns, next->time_ns))
       continue;
     if (hits(timeline, fault, node_number_of(old->node)))
-      return has_links || count_removed(timeline, fault) < timeline->node_count ? fault : NULL;
+      return has_links || !is_cold_start(timeline, fault, next) ? fault : NULL;
     if (has_links && !on_links)
       on_links = fault;
   }

@@ -1,5 +1,6 @@
 #include "nemesis/inject/servers.h"
 
+#include <ctype.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -84,34 +85,49 @@ static uint64_t program_of(const struct cluster_node *node) {
   return hash;
 }
 
-static bool folder_mentions(const char *folder, struct text name) {
+/* Returns true for $NAME, ${NAME}, getenv("NAME"), env.NAME and the like, outside comment lines. */
+static bool script_uses(char *script, struct text name) {
+  char *state = NULL;
+  for (const char *line = strtok_r(script, "\n", &state); line; line = strtok_r(NULL, "\n", &state)) {
+    if (line[strspn(line, " \t")] == '#')
+      continue;
+    for (const char *at = line; (at = strpbrk(at, "${\"'.")); at++)
+      if (strncmp(at + 1, name.data, name.size) == 0 && !isalnum((unsigned char)at[name.size + 1]) &&
+          at[name.size + 1] != '_')
+        return true;
+  }
+  return false;
+}
+
+static bool folder_uses(const char *folder, struct text name) {
   DIR *files = opendir(folder);
   if (!files)
     return true;
-  bool mentions = false;
-  for (const struct dirent *entry; !mentions && (entry = readdir(files));) {
+  bool uses = false;
+  for (const struct dirent *entry; !uses && (entry = readdir(files));) {
     char *path = path_join(folder, entry->d_name);
     struct bytes text = {0};
     struct stat info;
-    mentions = stat(path, &info) == 0 && S_ISREG(info.st_mode) && info.st_size < SCRIPT_BYTES_MAX &&
-               file_read(path, &text, NULL) == 0 && text.size > 0 &&
-               memmem(text.data, text.size, name.data, name.size);
+    if (stat(path, &info) == 0 && S_ISREG(info.st_mode) && info.st_size < SCRIPT_BYTES_MAX &&
+        file_read(path, &text, NULL) == 0) {
+      bytes_append(&text, "", 1);
+      uses = script_uses((char *)text.data, name);
+    }
     bytes_free(&text);
     free(path);
   }
   closedir(files);
-  return mentions;
+  return uses;
 }
 
-/* Returns true if --old evidently changed nothing, as after a misspelt name. A server may read a version or a
+/* Returns true if nothing seems to read --old, as after a misspelt name. A server may read a version or a
  * search path from its environment, and a test may give the same program twice. */
-static bool ignores_old(const struct server *server, const struct cluster_node *node) {
-  const struct cluster *cluster = node->cluster;
-  bool ignores = server->program != 0 && program_of(node) == server->program;
+static bool ignores_old(const struct cluster *cluster) {
+  bool ignores = true;
   for (size_t i = 0; i < cluster->old.count && ignores; i++) {
     const char *variable = cluster->old.items[i];
     ignores = strchr(variable, '/') && !strstr(variable, "PATH=") && !strstr(variable, "PRELOAD=") &&
-              !folder_mentions(cluster->system->directory, text_make(variable, strcspn(variable, "=")));
+              !folder_uses(cluster->system->directory, text_make(variable, strcspn(variable, "=")));
   }
   return ignores;
 }
@@ -147,8 +163,11 @@ static void measure_server(struct server *server, const struct cluster_node *nod
   if ((touches & TOUCHES_PROCESSES) && server->listener != 0)
     count(present, "servers_missed",
           port_listener(node) == server->listener && port_holder(node, server->listener) == 0);
-  if (present->plan.fault->kind == FAULT_OLD_BUILD)
-    count(present, "builds_unchanged", ignores_old(server, node));
+  if (present->plan.fault->kind == FAULT_OLD_BUILD) {
+    const bool is_same = server->program != 0 && program_of(node) == server->program;
+    count(present, "programs_unchanged", is_same);
+    count(present, "builds_unchanged", is_same && ignores_old(node->cluster));
+  }
   if (touches & TOUCHES_CLOCKS)
     count(present, "clocks_read", has_read_clock(server, node));
   if (touches & (TOUCHES_DISKS | TOUCHES_STORED)) {

@@ -203,7 +203,7 @@ static int await_reader(const struct cluster_node *node, const struct clock_page
     if (time_monotonic_ns() >= deadline_ns)
       return error_set(
           error, ERR_UNSUPPORTED,
-          "node %s ignores the injected clock: its program must be dynamically linked, get the "
+          "node %s ignores the injected clock: its program must be dynamically linked, keep LD_PRELOAD, get the "
           "time from libc (Go programs call the kernel directly), and not be setuid or have file "
           "capabilities",
           node->name);

@@ -56,7 +56,7 @@ int aim_check_effect(const struct aim *aim, const struct facts *facts, struct er
   return 0;
 }
 
-#define OUT_OF_REACH "; `start` must not leave it to a daemon, and `processes one` needs exec"
+#define OUT_OF_REACH "; `start` must not leave it to a daemon, or fork it under `processes one`"
 
 /* The rules of evidence (docs/reference/faults-and-schedules.md). Each applies to the faults that have its
  * measurement, and the first one that is broken gives the cause. Refused calls and lost bytes are not
@@ -70,7 +70,7 @@ static const struct {
     {"servers_missed", NONE, "the signal missed the server, which kept listening" OUT_OF_REACH},
     {"served_while_down", NONE, "the signal missed the server, which kept serving" OUT_OF_REACH},
     {"builds_unchanged", NONE,
-     "the same program ran again, and no file of the system mentions the variable of --old; check its name"},
+     "the same program ran again, and no file of the system uses the variable of --old; check its name"},
     {"old_builds_up", SOME,
      "the old build exited or did not listen in time; see the node's log, or use a longer --fault-duration"},
     {"old_build_served", SOME,

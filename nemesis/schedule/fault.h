@@ -84,6 +84,7 @@ struct facts {
   size_t nodes;
   size_t initial_members;          /* Number of initial members; 0 means all nodes. */
   bool leaderless;                 /* The system never reports a primary. */
+  bool has_shards;                 /* `primary` is just one of several leaders. */
   int primary;                     /* Index of the primary, or -1 if unknown. */
   int old_primary;                 /* Index of the previous primary, or -1 if unknown. */
   bool free[CLUSTER_NODES_MAX];    /* The node is running and not paused. */
@@ -249,6 +250,12 @@ size_t facts_role_size(const struct facts *facts, size_t role);
 /* Returns true if some role that the fault may target has three nodes or more. A cluster without roles counts
  * as one role. */
 bool facts_have_minority(const struct facts *facts);
+/* Returns the first running leader in the set `among`, searching cyclically from node `from`, or -1. */
+int facts_next_leader(const struct facts *facts, size_t from, const bool *among);
+
+/* Sets `role`, which may be NULL. With shards, a leader of that role becomes `primary`. */
+void facts_set_role(struct facts *facts, const char *role);
+
 /* Returns a copy of the facts in which `free` is false for the nodes of other roles, and `primary` is -1 if
  * it has another role. */
 struct facts facts_within_role(const struct facts *facts, size_t role);

@@ -30,6 +30,22 @@ bool facts_have_minority(const struct facts *facts) {
   return false;
 }
 
+int facts_next_leader(const struct facts *facts, size_t from, const bool *among) {
+  for (size_t i = 0; i < facts->nodes; i++) {
+    const size_t node = (from + i) % facts->nodes;
+    if (among[node] && facts->free[node] && facts->node[node].known && facts->node[node].primary &&
+        facts_allow_role(facts, facts->roles.of[node]))
+      return (int)node;
+  }
+  return -1;
+}
+
+void facts_set_role(struct facts *facts, const char *role) {
+  facts->role = role;
+  if (role && facts->has_shards && facts->primary >= 0)
+    facts->primary = facts_next_leader(facts, (size_t)facts->primary, facts->free);
+}
+
 struct facts facts_within_role(const struct facts *facts, size_t role) {
   struct facts within = *facts;
   for (size_t i = 0; i < facts->nodes; i++)

@@ -160,13 +160,13 @@ int schedule_aim(struct schedule *schedule, size_t which, const struct facts *fa
   struct random copy = schedule->next.aim;
   if (known.drawn && schedule->list &&
       catalogue_pick_role(schedule->list, fault, facts, random_next(&copy), role) && role[0])
-    known.role = role;
+    facts_set_role(&known, role);
   int status = which == WHICH_DRAWN ? fault_aim(fault, &known, &schedule->next.aim, aim, error)
                                     : planned_fault_aim(pending_entry(schedule, which), &known, aim, error);
   if (status == 0)
     status = aim_check_effect(aim, facts, error);
   if (status == 0 && known.drawn)
-    schedule->next.removed_primary = failover_is_expected(aim, facts) ? facts->primary + 1 : 0;
+    schedule->next.removed_primary = failover_is_expected(aim, &known) ? known.primary + 1 : 0;
   if (status == 0 && schedule->present_count == PRESENT_MAX)
     return error_set(error, ERR_UNAVAILABLE, "%d faults are already active", PRESENT_MAX);
   for (size_t i = 0; status == 0 && i < schedule->present_count; i++) {

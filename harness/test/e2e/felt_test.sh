@@ -21,7 +21,7 @@ expect 0 '' under pause "$second"
 expect 0 '' under disk-power-loss-all '"numbers": {"keeps": 0}'
 expect 0 '' under clock-jump-forward "$first"
 expect 2 'only the simulator' under kill "$first"', "on": "next-install"'
-expect 2 'same program' under old-build "$first" --old MISSPELT=/bin/false
+expect 2 'same program' under old-build "$first" --old SHARD=/bin/false # toy.py has only SHARDS.
 
 SHARDS=2 expect 2 'several nodes are primaries' under kill-primary '' --require failover
 SHARDS=2 CLAIM='{"HOME": 1}' expect 2 'caused no failover' under kill-primary '' --require failover
@@ -31,6 +31,7 @@ DIES='panic: bad index' expect 0 'Caveat: Panic after a restart' under kill "$fi
 DIES='panic: bad index' expect 1 'panic after restart' run --nemesis kill-all --for 1s
 DIES='no peer is up yet' expect 0 '' under kill "$first" --crashes panic
 
+READ_ONLY=60 expect 2 'wait for a successful write' run --nemesis kill-all --time 1s
 READ_ONLY=3 expect 0 '' run --nemesis kill-all --time 4s --fault-duration 200ms
 
 describe "start $serve; true" "processes one"
@@ -43,7 +44,7 @@ describe "start while sleep 0.1; do date; done & exec env -u LD_PRELOAD $serve"
 expect 2 'did not read the wrong clock' under clock-jump-forward "$first"
 describe "start exec \${BUILD:-} $serve"
 expect 2 'old build exited' under old-build "$first" --old BUILD=/bin/false
-expect 0 '' under old-build "$first" --old BUILD=/usr/bin/env
+expect 0 'Caveat: With --old, n1 ran the same' under old-build "$first" --old BUILD=/usr/bin/env
 
 expect_nothing_left "after the runs"
 finish

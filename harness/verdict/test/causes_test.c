@@ -271,6 +271,17 @@ Test(causes, the_example_of_a_loss_is_not_a_write_that_may_still_arrive) {
   has(diagnosis(), "write 7");
 }
 
+Test(causes, without_a_final_read_no_loss_is_certain) {
+  bytes_append_format(&lines, "{\"history\":1,\"model\":\"register\"}\n");
+  event(0, "\"event\":\"phase\",\"phase\":\"running\"");
+  write_at(1500, 1, 2, 7);
+  for (int node = 1; node <= 3; node++)
+    read_at(FINAL_MS * node, node, 2, 0);
+  const char *text = headline();
+  begins(text, "Lost or delayed data · ");
+  lacks(text, "No weaker guarantee");
+}
+
 Test(causes, a_long_lag_is_not_a_certain_loss) {
   begins(with_missing_write(FINAL_MS - 8000, 0), "Lost or delayed data · ");
   cr_expect(json_is_null(json_object_get(json_object_get(result, "weaker"), "writes")));

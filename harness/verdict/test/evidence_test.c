@@ -259,6 +259,29 @@ Test(evidence, a_kill_explains_no_fatal_signal_of_the_next_process) {
   }
 }
 
+Test(evidence, nodes_that_cannot_restart_for_one_reason_share_a_quote) {
+  const struct settings settings = {.cluster.system = system_own(), .live_within_ns = MS(30000)};
+  json_t *nodes = json_array(), *event = json_pack("{s:o}", "nodes", nodes);
+  struct timeline timeline = {.liveness_known = true, .notices = json_array(), .not_live = event};
+  struct judgement judgement = {.check = CHECK_LIVENESS};
+  for (int node = 1; node <= 3; node++) {
+    json_array_append_new(nodes,
+                          json_pack("{s:o, s:s}", "node", json_sprintf("n%d", node), "state", "crashing"));
+    json_array_append_new(timeline.notices,
+                          json_pack("{s:b, s:o, s:s, s:o}", "crash", true, "node", json_sprintf("n%d", node),
+                                    "reason", "exit status 1", "line",
+                                    json_sprintf(node == 2 ? "bad term %d" : "no file /n%d/a", node)));
+  }
+  judge_recovery(&(struct run_evidence){&settings, .timeline = &timeline}, &judgement);
+  cr_assert_eq(judgement.count, 1);
+  const char *text = judgement.entries->text;
+  cr_expect(strstr(text, "n1, n3 cannot restart (exit status 1; n1 logged \"no file /n1/a\"); n2 cannot"),
+            "%s", text);
+  judgement_free(&judgement);
+  json_decref(timeline.notices);
+  json_decref(event);
+}
+
 Test(evidence, the_quoted_line_is_that_of_the_start_that_failed) {
   static const struct {
     const char *log, *line;
@@ -269,6 +292,9 @@ Test(evidence, the_quoted_line_is_that_of_the_start_that_failed) {
       {"panic: bad index\n\ngoroutine 1:\nmain.f()\n\tf.go:3\n", "panic: bad index", true},
       {"thread 'a' panicked at a.rs:1:2:\ngap\nnote: more\n", "thread 'a' panicked at a.rs:1:2: gap", true},
       {"db: f: Assertion `a' failed.\n", "db: f: Assertion `a' failed.", true},
+      {"LOG: it was terminated by signal 6: Aborted\nLOG: down\n",
+       "LOG: it was terminated by signal 6: Aborted", true},
+      {"LOG: it was terminated by signal 9: Killed\nLOG: down\n", "LOG: down"},
       {"recovered from panic: x\nno peers\n", "no peers"},
       {"", ""}};
   char *run = scratch_path("run"), *node = path_join(run, "nodes/n1"), *path = path_join(node, "log");

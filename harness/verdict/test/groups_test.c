@@ -89,6 +89,23 @@ Test(groups, only_a_new_leader_of_the_same_group_is_a_failover) {
   }
 }
 
+Test(groups, the_restart_of_a_whole_group_is_an_outage_and_no_failover) {
+  for (int other = 4; other <= 5; other++) {
+    struct events events = {0};
+    emit_claim(&events, 1, 0, true);
+    emit_claim(&events, 3, 0, true);
+    emit(&events, json_pack("{s:s, s:s, s:s, s:s, s:[s, o]}", "event", "fault", "phase", "installed", "fault",
+                            "kill-minority", "family", "kill", "targets", "n1", json_sprintf("n%d", other)));
+    emit_role(&events, 1, NULL);
+    events.now_ns += NS_PER_S;
+    emit_claim(&events, 4, 1, true);
+    struct timeline timeline = finish(&events);
+    cr_expect_eq(strength_measure(&(struct history){0}, &timeline).failovers.count, other != 4);
+    cr_expect_eq(timeline.longest_without_primary_ns, NS_PER_S + NS_PER_MS);
+    timeline_free(&timeline);
+  }
+}
+
 Test(groups, two_writers_compete_only_within_a_group) {
   static const struct {
     const char *first, *second;

@@ -297,7 +297,7 @@ int planned_fault_aim(const struct planned_fault *entry, const struct facts *fac
   bool targets[CLUSTER_NODES_MAX] = {false};
   const bool has_targets = entry->whom != WHOM_DRAWN;
   random_seed(&random, entry->draw);
-  adjusted.role = entry->role[0] ? entry->role : NULL;
+  facts_set_role(&adjusted, entry->role[0] ? entry->role : NULL);
   if (adjusted.role && role_unsuitable(entry->fault, &adjusted, error))
     return ERR_UNSUPPORTED;
   int status = has_targets ? planned_fault_find(entry, &adjusted, &random, targets, error) : 0;

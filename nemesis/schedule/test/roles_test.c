@@ -39,6 +39,21 @@ static struct aim aim_entry(const char *text, uint64_t draw) {
   return aim;
 }
 
+Test(roles, with_shards_each_role_has_its_own_primary) {
+  for (int turn = 0; turn < 4; turn++) {
+    static const int leaders[] = {1, 5};
+    struct facts facts = cluster();
+    struct planned_fault entry = {.fault = catalogue_find("kill-primary")};
+    struct aim aim;
+    facts.has_shards = facts.roles.serves[1] = true;
+    facts.node[1] = facts.node[5] = (struct node_facts){.known = true, .primary = true};
+    facts.primary = leaders[turn / 2];
+    snprintf(entry.role, sizeof entry.role, "%s", facts.roles.names[turn % 2]);
+    cr_assert_eq(planned_fault_aim(&entry, &facts, &aim, NULL), 0);
+    cr_expect(aim.targets[leaders[turn % 2]] && !aim.targets[leaders[1 - turn % 2]]);
+  }
+}
+
 Test(roles, a_fault_aimed_at_a_role_hits_only_that_role) {
   const struct fault *faults[FAULTS_MAX];
   size_t count, aimed = 0;

@@ -1,0 +1,119 @@
+/* nemesis_facts.c: describes a real cluster to the schedule, and checks requested faults against it. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "nemesis/inject/fault_ops.h"
+#include "nemesis/inject/member_changes.h"
+#include "nemesis/nemesis_internal.h"
+
+static struct roles roles_of(const struct system_description *system, size_t nodes) {
+  struct roles roles = {0};
+  for (; roles.count < system->role_count && system->roles[roles.count].name; roles.count++) {
+    roles.names[roles.count] = system->roles[roles.count].name;
+    roles.serves[roles.count] = system->roles[roles.count].serves;
+  }
+  for (size_t i = 0; i < nodes; i++)
+    roles.of[i] = system_role_of(system, nodes, i);
+  return roles;
+}
+
+/* Returns the facts that do not change while the cluster runs. */
+static struct facts fixed_facts(const struct cluster *cluster) {
+  struct facts facts = {.nodes = cluster_size(cluster),
+                        .leaderless = !cluster->system->reports_primary,
+                        .initial_members = cluster_initial_size(cluster),
+                        .external = cluster->system->external,
+                        .has_commands = cluster->system->external && getenv(FAULT_COMMANDS_SOCKET),
+                        .roles = roles_of(cluster->system, cluster_initial_size(cluster))};
+  for (int i = 0; i < CAPABILITIES; i++)
+    facts.lacks[i] = cluster_lacks(cluster, (enum capability)i);
+  return facts;
+}
+
+bool nemesis_cannot_inject(const struct cluster *cluster, const char *fault, struct error *why) {
+  const struct facts facts = fixed_facts(cluster);
+  const struct fault *found = catalogue_find(fault);
+  assert(found);
+  return fault_unsuitable(found, &facts, why);
+}
+
+struct facts nemesis_facts(const struct nemesis *nemesis) {
+  const struct membership *membership = nemesis->cluster->membership;
+  struct facts facts = fixed_facts(nemesis->cluster);
+  facts.has_shards = nemesis->has_shards;
+  facts.old_primary = nemesis->old_primary;
+  for (size_t i = 0; i < facts.nodes; i++) {
+    facts.free[i] = cluster_node_state(nemesis->cluster, i) == NODE_RUNNING;
+    facts.node[i] = nemesis->nodes[i];
+    facts.outside[i] = membership && membership_role(membership, i) == MEMBER_ROLE_NONE;
+    facts.standby[i] = membership && membership_role(membership, i) == MEMBER_ROLE_STANDBY;
+  }
+  /* The leaders of shards take turns as the primary. */
+  facts.primary = facts.has_shards ? facts_next_leader(&facts, nemesis->last_shard_primary + 1, facts.free)
+                                   : nemesis->primary;
+  return facts;
+}
+
+int nemesis_read_schedule(const char *path, size_t nodes, struct script *script, struct error *error) {
+  struct bytes text = {0};
+  int status = file_read(path, &text, error);
+  if (status == 0)
+    status = script_read((const char *)text.data, text.size, path, &nodes, script, error);
+  bytes_free(&text);
+  return status;
+}
+
+int nemesis_schedule_needs(const char *path, size_t nodes, unsigned *needs, struct error *error) {
+  struct script script = {0};
+  const int status = nemesis_read_schedule(path, nodes, &script, error);
+  *needs = 0;
+  for (size_t i = 0; i < script.count; i++)
+    *needs |= script.entries[i].fault->needs;
+  script_free(&script);
+  return status;
+}
+
+unsigned nemesis_unobservable_counters(const struct system_description *system) {
+  if (system->ours)
+    return 0;
+  return 1u << COUNTER_LOG_INDEX | 1u << COUNTER_SNAPSHOT |
+         (system->reports_primary ? 0 : 1u << COUNTER_ELECTION | 1u << COUNTER_TERM);
+}
+
+int nemesis_schedule_visit(const char *path, const struct cluster *cluster, schedule_visitor *visit,
+                           void *context, struct error *error) {
+  struct script script = {.blind_to = nemesis_unobservable_counters(cluster->system)};
+  const int status = nemesis_read_schedule(path, cluster_initial_size(cluster), &script, error);
+  for (size_t i = 0; status == 0 && i < script.count; i++) {
+    const struct planned_fault *entry = &script.entries[i];
+    struct error why = {0};
+    visit(context, i + 1, &entry->fault->description, entry->optional,
+          script_cannot_observe(&script, &entry->on, &why) ? why.message : NULL);
+  }
+  script_free(&script);
+  return status;
+}
+
+int nemesis_check_roles(const struct system_description *system, size_t nodes,
+                        const struct nemesis_options *options, struct error *error) {
+  struct facts facts = {.nodes = nodes, .roles = roles_of(system, nodes)};
+  struct script script = {0};
+  int status = catalogue_check_roles(options->families, &facts, error);
+  for (size_t i = 0; status == 0 && options->paces && options->paces[i]; i++) {
+    char *list = xstrdup(options->paces[i]);
+    list[strcspn(list, "=")] = '\0';
+    status = catalogue_check_roles(list, &facts, error);
+    free(list);
+  }
+  if (status == 0 && options->schedule)
+    status = nemesis_read_schedule(options->schedule, nodes, &script, error);
+  for (size_t i = 0; status == 0 && i < script.count; i++) {
+    struct error why = {0};
+    facts.role = script.entries[i].role;
+    if (facts.role[0] && role_unsuitable(script.entries[i].fault, &facts, &why))
+      status = error_set(error, ERR_BAD_INPUT, "%s: fault %zu: %s", options->schedule, i + 1, why.message);
+  }
+  script_free(&script);
+  return status;
+}
