@@ -79,6 +79,8 @@ bool shim_skews(clockid_t clock) {
 int64_t shim_own_ns(clockid_t clock) {
   if (!shim_is_active())
     return true_ns(clock);
+  if (shim_rate() != 1) /* Timeouts and timers feel a drift even if the program never reads the time. */
+    shim_note_reader(page);
   const clockid_t monotonic = clock == CLOCK_MONOTONIC_COARSE ? clock : CLOCK_MONOTONIC;
   int64_t now_ns, monotonic_ns;
   struct clock_lines lines;
