@@ -28,6 +28,10 @@ static void count_named_fault(void *context, const char *name) {
              requested_skip_reason(timeline, name));
 }
 
+static bool is_idle_entry(const struct timeline_fault *fault) {
+  return fault->idle && fault->schedule_entry != 0 && !fault->optional;
+}
+
 void count_faults(struct census *census) {
   const struct settings *settings = census->settings;
   const struct timeline *timeline = census->evidence->timeline;
@@ -48,13 +52,25 @@ void count_faults(struct census *census) {
   bytes_free(&list);
   json_decref(missing);
   requested_visit(settings, count_named_fault, census);
+  for (size_t i = 0; i < timeline->fault_count; i++)
+    if (is_idle_entry(&timeline->faults[i]))
+      count_named_fault(census, timeline->faults[i].name);
   for (size_t i = 0; i < census->required.count; i++)
     if (text_begins(text_of(census->required.items[i]), text_of("fault:")))
       count_named_fault(census, census->required.items[i] + strlen("fault:"));
 }
 
+/* An entry without effect is tolerated by default, because a replay repeats those of its original too. */
 void count_required_faults(struct census *census) {
-  json_t *unmet = requested_unmet(census->settings, census->evidence->timeline);
+  const struct timeline *timeline = census->evidence->timeline;
+  json_t *unmet = requested_unmet(census->settings, timeline);
+  bool is_strict = false;
+  for (size_t i = 0; i < census->required.count; i++)
+    is_strict |= strcmp(census->required.items[i], "required-faults") == 0;
+  for (size_t i = 0; is_strict && i < timeline->fault_count; i++)
+    if (is_idle_entry(&timeline->faults[i]))
+      json_array_append_new(unmet, json_pack("{s:s, s:s}", "fault", timeline->faults[i].name, "reason",
+                                             timeline->faults[i].reason));
   const size_t count = json_array_size(unmet),
                installed = requested_count_installed(census->evidence->timeline, "all");
   struct bytes list = {0};

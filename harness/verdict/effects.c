@@ -1,6 +1,7 @@
 #include "harness/verdict/effects.h"
 
 #include "harness/document.h"
+#include "harness/verdict/crashes.h"
 #include "nemesis/schedule/schedule.h"
 #include "workloads/workloads.h"
 
@@ -48,7 +49,7 @@ static struct aim_number review_stop(const struct history *history, const struct
  * after.
  */
 static struct aim_number review_old_build(const struct history *history, const struct timeline *timeline,
-                                          const struct timeline_fault *fault) {
+                                          struct timeline_fault *fault) {
   const struct timeline_fault *previous = timeline_last_fault(timeline, fault->installed_ns - 1),
                               *next = timeline_next_fault(timeline, fault->healed_ns + 1);
   const unsigned targets = timeline_fault_targets(fault);
@@ -58,7 +59,9 @@ static struct aim_number review_old_build(const struct history *history, const s
                  after = served_between(history, fault->healed_ns,
                                         next && next->healed_ns ? next->healed_ns : INT64_MAX)
                              .any;
-  return (struct aim_number){"old_build_served", (targets & during) || !(targets & before & after)};
+  const bool may_be_standby = !(targets & during) && !(targets & before & after);
+  fault->doubtful = may_be_standby && json_object_get(fault->evidence, "programs_unchanged");
+  return (struct aim_number){"old_build_served", (targets & during) || may_be_standby};
 }
 
 void effects_review(const struct history *history, struct timeline *timeline) {
@@ -82,12 +85,28 @@ void effects_review(const struct history *history, struct timeline *timeline) {
   }
 }
 
+const struct timeline_fault *effects_find_double_start(const struct timeline *timeline) {
+  for (size_t i = 0; i < timeline->fault_count; i++) {
+    const struct timeline_fault *fault = &timeline->faults[i];
+    if (document_number(fault->evidence, "servers_missed", 0) == 0 || !timeline_fault_restarts(fault))
+      continue;
+    for (size_t k = 0; k < json_array_size(timeline->notices); k++) {
+      const json_t *notice = json_array_get(timeline->notices, k);
+      if (document_boolean(notice, "crash", false) &&
+          document_integer(notice, "time_ns", 0) > fault->installed_ns &&
+          timeline_fault_hits(timeline, fault, node_number_of(document_string(notice, "node", ""))))
+        return fault;
+    }
+  }
+  return NULL;
+}
+
 static bool is_idle_like(const struct timeline_fault *fault, const struct timeline_fault *other) {
   return fault->idle && other->idle && strcmp(fault->reason, other->reason) == 0;
 }
 
 void effects_add_caveats(const struct timeline *timeline, struct judgement *judgement) {
-  const struct timeline_fault *doubtful = NULL, *same_program = NULL;
+  const struct timeline_fault *doubtful = NULL, *same_program = NULL, *standby = NULL;
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
     bool is_first = fault->idle;
@@ -101,7 +120,9 @@ void effects_add_caveats(const struct timeline *timeline, struct judgement *judg
     if (is_first)
       add_caveat(judgement, class, "%s had no effect (%s%s on %s): %s.", quantity_of(count, "fault").text,
                  count > 1 ? "such as " : "", fault->name, fault->targets, fault->reason);
-    if (fault->doubtful && !doubtful)
+    if (fault->doubtful && catalogue_find(fault->name)->kind == FAULT_OLD_BUILD)
+      standby = fault;
+    else if (fault->doubtful && !doubtful)
       doubtful = fault;
     if (timeline_fault_counts(fault) && document_number(fault->evidence, "programs_unchanged", 0) > 0)
       same_program = fault;
@@ -111,6 +132,11 @@ void effects_add_caveats(const struct timeline *timeline, struct judgement *judg
         judgement, "unconfirmed builds",
         "With --old, %s ran the same executable with the same arguments, so no other build was tested unless the server reads the variable itself.",
         same_program->targets);
+  else if (standby)
+    add_caveat(
+        judgement, "unconfirmed builds",
+        "The old build ran on %s but served no request, as a standby may; see in its log whether it replicated.",
+        standby->targets);
   if (doubtful)
     add_caveat(
         judgement, "unconfirmed faults",

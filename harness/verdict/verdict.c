@@ -31,6 +31,10 @@ static bool judge_completion(const struct run_evidence *evidence, struct judgeme
   if (evidence->damage)
     add_doubt(judgement, "damaged run",
               "Unknown: %s is missing or truncated; get a complete copy of the run.", evidence->damage);
+  const struct timeline_fault *missed = effects_find_double_start(evidence->timeline);
+  if (missed)
+    add_doubt(judgement, "missed kill", "Unknown: after %s, a second server failed: %s.", missed->name,
+              missed->reason);
   if (!was_interrupted(evidence))
     return false;
   struct entry *entry = add_doubt(judgement, "interruption", "Interrupted ");
@@ -177,7 +181,8 @@ static void withdraw_doubtful(const struct run_evidence *evidence, struct judgem
 }
 
 struct judgement judge_run(const struct run_evidence *evidence) {
-  const bool is_whole = evidence->check && !harness_failure(evidence) && !evidence->damage;
+  const bool is_whole = evidence->check && !harness_failure(evidence) && !evidence->damage &&
+                        !effects_find_double_start(evidence->timeline);
   struct judgement judgement = {0};
   for (const struct row *row = rows; row < rows + ARRAY_SIZE(rows); row++) {
     judgement.check = row->check;

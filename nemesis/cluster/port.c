@@ -1,5 +1,6 @@
 #include "nemesis/cluster/port.h"
 
+#include <arpa/inet.h>
 #include <dirent.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
@@ -7,35 +8,78 @@
 
 #include "nemesis/link/network.h"
 
-static ino_t find_listener(const char *table, int port) {
+#define LISTENERS_MAX 256
+
+struct listeners {
+  struct listener {
+    int port;
+    ino_t inode;
+    size_t clients; /* Open or recently closed connections that no node made */
+  } items[LISTENERS_MAX];
+  size_t count;
+};
+
+/* `address` is hexadecimal, as in /proc. Clients use IPv4, which is the end of a mapped address. */
+static bool is_client(const struct cluster *cluster, const char *address) {
+  const bool is_mapped = strlen(address) == 32 && memmem(address + 16, 8, "FFFF", 4);
+  const in_addr_t peer = (in_addr_t)strtoul(address + (is_mapped ? 24 : 0), NULL, 16);
+  for (size_t i = 0; i < cluster->size; i++)
+    if (peer == inet_addr(cluster->nodes[i].host))
+      return false;
+  return (is_mapped || strlen(address) == 8) && ntohl(peer) >> 24 != IN_LOOPBACKNET;
+}
+
+/* Adds the listeners on `port`. If that is 0, adds all and counts their clients. Linux lists listeners first.
+ */
+static void read_table(const char *table, const struct cluster *cluster, int port, struct listeners *found) {
   FILE *file = fopen(table, "re");
-  ino_t found = 0;
-  for (char line[512]; file && found == 0 && fgets(line, sizeof line, file);) {
+  for (char line[512], peer[33]; file && fgets(line, sizeof line, file);) {
     unsigned local_port, state;
     unsigned long inode;
-    if (sscanf(line, "%*d: %*[0-9A-F]:%x %*s %x %*s %*s %*s %*s %*s %lu", &local_port, &state, &inode) != 3)
+    if (sscanf(line, "%*d: %*[0-9A-F]:%x %32[0-9A-F]:%*x %x %*s %*s %*s %*s %*s %lu", &local_port, peer,
+               &state, &inode) != 4)
       continue;
-    if (state != TCP_LISTEN) /* Linux lists the listening sockets first. */
+    if (state == TCP_LISTEN && (port == 0 || port == (int)local_port) && found->count < LISTENERS_MAX)
+      found->items[found->count++] = (struct listener){(int)local_port, inode};
+    if (port != 0 && (state != TCP_LISTEN || found->count > 0))
       break;
-    found = local_port == (unsigned)port ? inode : 0;
+    for (size_t i = 0; state != TCP_LISTEN && i < found->count; i++)
+      found->items[i].clients += found->items[i].port == (int)local_port && is_client(cluster, peer);
   }
   if (file)
     fclose(file);
-  return found;
 }
 
-ino_t port_listener(const struct cluster_node *node) {
+static struct listeners listeners_of(const struct cluster_node *node, int port) {
   assert(node->cluster->local);
+  struct listeners found = {0};
   const int home = node->network >= 0 ? network_open_own(NULL) : -1;
   if (home >= 0)
     network_enter(node->network);
-  const ino_t found = find_listener("/proc/thread-self/net/tcp", node->client_port)
-                          ?: find_listener("/proc/thread-self/net/tcp6", node->client_port);
+  read_table("/proc/thread-self/net/tcp", node->cluster, port, &found);
+  if (port == 0 || found.count == 0)
+    read_table("/proc/thread-self/net/tcp6", node->cluster, port, &found);
   if (home >= 0) {
     network_enter(home);
     close(home);
   }
   return found;
+}
+
+ino_t port_listener(const struct cluster_node *node, int port) {
+  assert(port > 0);
+  return listeners_of(node, port).items[0].inode;
+}
+
+int port_of_clients(const struct cluster_node *node) {
+  if (node->network < 0)
+    return 0;
+  const struct listeners found = listeners_of(node, 0);
+  struct listener busiest = {0};
+  for (size_t i = 0; i < found.count; i++)
+    if (found.items[i].clients > busiest.clients)
+      busiest = found.items[i];
+  return busiest.port;
 }
 
 /* Returns 0 if the process has exited. */

@@ -5,7 +5,10 @@
 #include "nemesis/cluster/cluster.h"
 
 /* Returns the inode of the TCP socket, or 0 if there is none. The node need not be running. */
-ino_t port_listener(const struct cluster_node *node);
+ino_t port_listener(const struct cluster_node *node, int port);
+
+/* Returns the port to which most clients have connected, or 0 if none has or the node shares its network. */
+int port_of_clients(const struct cluster_node *node);
 
 /* Returns a process that the node's signals reach and that holds the socket or hides its descriptors, or 0.
  */

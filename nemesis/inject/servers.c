@@ -17,13 +17,27 @@ static bool is_inspected(const struct cluster *cluster) {
 }
 
 static ino_t find_listener(struct server *server, const struct cluster_node *node) {
-  const ino_t listener = is_inspected(node->cluster) ? port_listener(node) : 0;
-  server->uses_port |= listener != 0;
+  const int port = server->port ?: node->client_port;
+  const ino_t listener = is_inspected(node->cluster) ? port_listener(node, port) : 0;
+  if (listener != 0)
+    server->port = port;
   return listener;
 }
 
+/* Many servers keep their usual port. A socket without a holder belongs to the kernel, unless the node's
+ * signals reach only one process. */
+static void find_other_port(struct server *server, const struct cluster_node *node) {
+  if (server->port == node->client_port || node->index >= cluster_serving_nodes(node->cluster) ||
+      find_listener(server, node) != 0)
+    return;
+  const int port = port_of_clients(node);
+  const ino_t listener = port != 0 ? port_listener(node, port) : 0;
+  if (listener != 0 && (node->cluster->system->one_process || port_holder(node, listener) != 0))
+    server->port = port;
+}
+
 static bool is_up(struct server *server, const struct cluster_node *node) {
-  return node->state == NODE_RUNNING && (find_listener(server, node) != 0 || !server->uses_port);
+  return node->state == NODE_RUNNING && (find_listener(server, node) != 0 || server->port == 0);
 }
 
 /* ---- Disks ---- */
@@ -59,7 +73,7 @@ void servers_note_load(struct servers *servers, struct cluster *cluster) {
 /* A helper may have a socket of its own, so the most specific one that the node has identifies its server. */
 static bool has_read_clock(struct server *server, const struct cluster_node *node) {
   const unsigned readers = clock_page_end_watch(local_clock_page(node->cluster, node->index));
-  if (server->uses_port || find_listener(server, node) != 0)
+  if (server->port != 0 || find_listener(server, node) != 0)
     return readers & READER_HAS_PORT;
   return readers & (node->index < cluster_serving_nodes(node->cluster) ? READER_LISTENS : READER_HAS_SOCKET);
 }
@@ -69,19 +83,25 @@ static bool has_read_clock(struct server *server, const struct cluster_node *nod
 #define SCRIPT_BYTES_MAX (1 << 20)
 
 /* Returns a hash of the executable's path and arguments, or 0 if the server is unknown. */
-static uint64_t program_of(const struct cluster_node *node) {
-  const ino_t listener = port_listener(node);
+static uint64_t program_of(struct server *server, const struct cluster_node *node) {
+  const ino_t listener = find_listener(server, node);
   const int pid = listener != 0 ? port_holder(node, listener) : 0;
   char path[64], executable[PATH_MAX];
-  struct bytes arguments = {0};
+  struct bytes command = {0};
+  uint64_t hash = 0;
   snprintf(path, sizeof path, "/proc/%d/exe", pid);
   const ssize_t size = readlink(path, executable, sizeof executable);
   snprintf(path, sizeof path, "/proc/%d/cmdline", pid);
-  const uint64_t hash =
-      size > 0 && file_read(path, &arguments, NULL) == 0
-          ? checksum_fold(checksum(executable, (size_t)size), arguments.data, arguments.size)
-          : 0;
-  bytes_free(&arguments);
+  if (size > 0 && file_read(path, &command, NULL) == 0) {
+    hash = checksum(executable, (size_t)size);
+    /* The first word only spells the path. A rewritten title has spaces and padding. */
+    for (size_t i = 0, gaps = 0; i < command.size; i++)
+      if (command.data[i] == ' ' || command.data[i] == '\0')
+        gaps++;
+      else if (gaps > 0)
+        hash = checksum_fold(hash, &command.data[i], 1);
+  }
+  bytes_free(&command);
   return hash;
 }
 
@@ -139,12 +159,14 @@ void servers_watch(struct servers *servers, struct cluster *cluster, const struc
     if (!aim->targets[i])
       continue;
     sample_disk(&servers->of[i], &cluster->nodes[i]);
+    if (aim->fault->touches & (TOUCHES_PROCESSES | TOUCHES_CLOCKS))
+      find_other_port(&servers->of[i], &cluster->nodes[i]);
     if (aim->fault->touches & TOUCHES_PROCESSES)
       servers->of[i].listener = find_listener(&servers->of[i], &cluster->nodes[i]);
     if (aim->fault->kind == FAULT_OLD_BUILD)
-      servers->of[i].program = program_of(&cluster->nodes[i]);
+      servers->of[i].program = program_of(&servers->of[i], &cluster->nodes[i]);
     if (aim->fault->touches & TOUCHES_CLOCKS)
-      clock_page_watch(local_clock_page(cluster, i), cluster->nodes[i].client_port);
+      clock_page_watch(local_clock_page(cluster, i), servers->of[i].port ?: cluster->nodes[i].client_port);
   }
 }
 
@@ -162,9 +184,9 @@ static void measure_server(struct server *server, const struct cluster_node *nod
   const unsigned touches = present->plan.fault->touches;
   if ((touches & TOUCHES_PROCESSES) && server->listener != 0)
     count(present, "servers_missed",
-          port_listener(node) == server->listener && port_holder(node, server->listener) == 0);
+          find_listener(server, node) == server->listener && port_holder(node, server->listener) == 0);
   if (present->plan.fault->kind == FAULT_OLD_BUILD) {
-    const bool is_same = server->program != 0 && program_of(node) == server->program;
+    const bool is_same = server->program != 0 && program_of(server, node) == server->program;
     count(present, "programs_unchanged", is_same);
     count(present, "builds_unchanged", is_same && ignores_old(node->cluster));
   }

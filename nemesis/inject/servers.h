@@ -10,7 +10,7 @@
 /* Starts as zeros. */
 struct servers {
   struct server {
-    bool uses_port;   /* It was once seen to listen on its port for clients. */
+    int port;         /* Where it was last seen to listen for clients, or 0 */
     ino_t listener;   /* That socket before the last fault on its processes, or 0 */
     uint64_t program; /* Identifies what held it before the last old-build, or is 0 */
     /* The start time of the last process that was seen under load, and the counters of its disk then */

@@ -36,12 +36,16 @@ READ_ONLY=3 expect 0 '' run --nemesis kill-all --time 4s --fault-duration 200ms
 
 describe "start $serve; true" "processes one"
 expect 2 'signal missed' under pause "$second"
+OWN_PORT=6379 expect 2 'second server failed' under kill "$second" --live-within 2s
 describe "start date >\$DATA/settings; exec $toy serve db"
 expect 2 'wrote nothing' run --nemesis disk-power-loss-all --time 4s --fault-duration 100ms --fault-interval 500ms
 describe "start while sleep 0.1; do date; done >\$DATA/messages & exec $toy serve db"
 expect 2 'no node synced' under disk-power-loss-all
-describe "start while sleep 0.1; do date; done & exec env -u LD_PRELOAD $serve"
+describe "start /usr/bin/python3 -m http.server -b 127.0.0.1 & exec env -u LD_PRELOAD $serve"
 expect 2 'did not read the wrong clock' under clock-jump-forward "$first"
+jq '.faults += [{fault: "pause", targets: ["n2"], at_ms: 400, for_ms: 100}]' faults.json >both.json
+OWN_PORT=6379 expect 0 'Not exercised: fault:clock-jump-forward' run --schedule both.json
+expect 2 'not every requested fault' run --schedule both.json --require required-faults
 describe "start exec \${BUILD:-} $serve"
 expect 2 'old build exited' under old-build "$first" --old BUILD=/bin/false
 expect 0 'Caveat: With --old, n1 ran the same' under old-build "$first" --old BUILD=/usr/bin/env

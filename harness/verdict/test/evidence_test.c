@@ -226,6 +226,30 @@ Test(evidence, a_write_at_a_killed_node_refutes_the_kill_only_if_the_node_is_cer
   }
 }
 
+Test(evidence, an_old_build_that_serves_nothing_counts_only_at_a_standby_and_with_a_caveat) {
+  for (unsigned bits = 0; bits < 4; bits++) {
+    const bool current_serves = bits & 1, old_serves = bits & 2;
+    struct timeline timeline = one_kill();
+    struct timeline_fault old = *timeline.faults;
+    struct history *history = history_new();
+    struct judgement judgement = {0};
+    add(history, current_serves, 2000, 2, "read", OUTCOME_OK, "1");
+    add(history, old_serves, 6000, 2, "read", OUTCOME_OK, "1");
+    add(history, current_serves, 8000, 2, "read", OUTCOME_OK, "1");
+    snprintf(old.name, sizeof old.name, "old-build");
+    old.heal_began_ns = old.healed_ns;
+    old.evidence = json_pack("{s:i}", "programs_unchanged", 0);
+    timeline.faults = &old;
+    effects_review(history, &timeline);
+    effects_add_caveats(&timeline, &judgement);
+    cr_expect_eq(old.idle, current_serves && !old_serves, "case %u", bits);
+    cr_expect_eq(judgement.count, !old_serves, "case %u", bits);
+    judgement_free(&judgement);
+    json_decref(old.evidence);
+    history_free(history);
+  }
+}
+
 Test(evidence, refusals_during_start_up_do_not_count) {
   const struct timeline timeline = one_kill();
   struct history *history = history_new();

@@ -9,6 +9,7 @@ import time
 import zlib
 
 HOME = f"{os.environ['HOST']}:{os.environ['PORT']}"
+PORT = int(os.environ.get("OWN_PORT", os.environ["PORT"]))
 
 
 def panic_at_first_restart():
@@ -22,7 +23,7 @@ def panic_at_first_restart():
 def serve(path):
     panic_at_first_restart()
     writable_at = time.monotonic() + float(os.environ.get("READ_ONLY", "0"))
-    with open(path, "a+") as journal, socket.create_server((os.environ["HOST"], int(os.environ["PORT"]))) as server:
+    with open(path, "a+") as journal, socket.create_server((os.environ["HOST"], PORT)) as server:
         journal.seek(0)
         data = dict(json.loads(line) for line in journal)
         while True:
@@ -41,7 +42,7 @@ def perform(request):
     node = HOME if request["f"] == "primary" else owners[zlib.crc32(request["key"].encode()) % len(owners)]
     outcome = "fail"
     try:
-        with socket.create_connection(node.split(":"), 0.3) as peer:
+        with socket.create_connection((node.split(":")[0], PORT), 0.3) as peer:
             outcome = "info"
             peer.sendall(json.dumps(request).encode())
             response = json.loads(peer.recv(4096))
