@@ -77,7 +77,7 @@ cp results/lost $run/result.json
 echo '{"schedule":1,"faults":[{"fault":"stop-one"}]}' >other.json
 given clean 8 125 'never occurred under this schedule' replay latest --confirm --schedule other.json --risk 0.5
 jq -c '.situations[0].name = "disk-data"' results/clean >results/diskless
-given diskless 3 125 'no node had a file' replay latest --confirm
+given diskless 3 125 'no node kept its state' replay latest --confirm
 jq '.consistency = "linearizable"' results/lost >$run/result.json
 jq -c '.consistency = "writes"' results/clean >results/weaker
 given weaker 3 125 'level writes instead' replay latest --confirm
