@@ -13,6 +13,8 @@
 #include "nemesis/inject/fault_ops.h"
 #include "nemesis/inject/member_changes.h"
 #include "nemesis/nemesis_internal.h"
+#include "nemesis/provider/local.h"
+#include "nemesis/provider/local_disks.h"
 
 /* Returns true if an active fault keeps this node down or allows it to exit. */
 static bool is_held_down(const struct nemesis *nemesis, size_t node) {
@@ -29,6 +31,8 @@ static bool is_held_down(const struct nemesis *nemesis, size_t node) {
  * by system_scale_ns(). */
 #define SERVED_WITHIN_NS (30 * NS_PER_S)
 #define RECHECK_NS (100 * NS_PER_MS)
+#define LOG_POLL_NS NS_PER_MS
+#define TICK_NS (200 * NS_PER_MS) /* Each client process reports its progress a little less often. */
 
 /* Grace period after a heal: a call that failed just before the heal may make the node exit a little
  * later. */
@@ -290,6 +294,8 @@ static void act(struct nemesis *nemesis, size_t which) {
   if (status != ACT_QUIET) {
     json_t *value = nemesis_fault_json(nemesis, &present->plan, &present->aim);
     json_object_set_new(value, "step", json_integer((json_int_t)present->acts));
+    if (fault_is_crash_point(fault))
+      json_object_set(value, "crash", nemesis->cluster->crash.report);
     nemesis_write_history(nemesis, true, "act", value, began_ns);
     if (status < 0) {
       json_object_set_new(value, "reason", nemesis_error_json(&error));
@@ -304,7 +310,8 @@ static void act(struct nemesis *nemesis, size_t which) {
 static void on_timer(uv_timer_t *timer);
 
 static void wait_for_turn(struct nemesis *nemesis) {
-  const int64_t when_ns = schedule_when(&nemesis->schedule);
+  const int64_t poll_ns = nemesis_read_logs(nemesis) ? time_monotonic_ns() + LOG_POLL_NS : NEVER;
+  const int64_t due_ns = schedule_when(&nemesis->schedule), when_ns = due_ns < poll_ns ? due_ns : poll_ns;
   if (when_ns == NEVER)
     return;
   const int64_t wait_ns = when_ns - time_monotonic_ns();
@@ -364,12 +371,19 @@ int nemesis_new(uv_loop_t *loop, struct cluster *cluster, const struct nemesis_o
   made->loop = loop;
   made->cluster = cluster;
   made->primary = made->old_primary = -1;
-  made->schedule.script.blind_to = nemesis_unobservable_counters(cluster->system);
+  made->schedule.script.blind_to = nemesis_unobservable_counters(cluster);
+  made->synced_start = options->synced_start;
   made->event = event;
   made->event_context = context;
   if (options->schedule)
     status = nemesis_read_schedule(options->schedule, cluster_initial_size(cluster), &made->schedule.script,
                                    error);
+  if (status == 0 && options->places && cluster->places) {
+    json_t *rows = nemesis_read_places(options->places, error);
+    status = rows ? 0 : ERR_BAD_INPUT;
+    places_load(cluster->places, rows);
+    json_decref(rows);
+  }
   if (status == 0) {
     const struct facts facts = nemesis_facts(made);
     const struct schedule_options drawn = {options->families,    options->paces,
@@ -457,9 +471,17 @@ void nemesis_note_node(struct nemesis *nemesis, size_t node, const struct node_f
   observe(nemesis);
 }
 
+static void note_load(struct nemesis *nemesis) {
+  servers_note_load(&nemesis->servers, nemesis->cluster);
+  if (nemesis->cluster->places && time_monotonic_ns() - nemesis->ticked_ns >= TICK_NS) {
+    nemesis->ticked_ns = time_monotonic_ns();
+    nemesis->cluster->places->tick++;
+  }
+}
+
 void nemesis_note_operations(struct nemesis *nemesis, uint64_t operations) {
   if (nemesis->started && !nemesis->stopping && operations > nemesis->seen.counts[COUNTER_OPERATION])
-    servers_note_load(&nemesis->servers, nemesis->cluster);
+    note_load(nemesis);
   raise_to(&nemesis->seen.counts[COUNTER_OPERATION], operations);
   if (nemesis->healed_ns != 0 && operations > nemesis->healed_at) {
     nemesis->healed_ns = 0;
@@ -575,7 +597,11 @@ void nemesis_start(struct nemesis *nemesis) {
     schedule_note_lack(&nemesis->schedule, CAN_CLOCK, &facts);
     nemesis_emit_omitted(nemesis, "clock", "the nodes do not get the time from the C library");
   }
-  servers_note_load(&nemesis->servers, nemesis->cluster);
+  struct error error = {0};
+  if (nemesis->synced_start && nemesis->cluster->local &&
+      local_disks_write_back(local_disks(nemesis->cluster), &error) != 0)
+    log_error("%s", error.message); /* The next fault on that disk fails too. */
+  note_load(nemesis);
   schedule_begin(&nemesis->schedule, time_monotonic_ns());
   observe(nemesis);
 }

@@ -294,6 +294,8 @@ struct nemesis_options {
          May be NULL. */
       *schedule;
   const char *history; /* Path of the history file for this nemesis's own events. */
+  const char *places;  /* Path of a result whose crash points this run continues. May be NULL. */
+  bool synced_start;   /* What the nodes have written when the faults start is durable. */
   /* Emit the "unavailable" event, which lists the selected faults that cannot be injected. */
   bool report_unavailable;
 };
@@ -306,6 +308,9 @@ int nemesis_schedule_needs(const char *path, size_t nodes, unsigned *needs, stru
  * fault list and the paces must already be valid. */
 int nemesis_check_roles(const struct system_description *system, size_t nodes,
                         const struct nemesis_options *options, struct error *error);
+
+/* Returns the rows of places in a result or a search's summary, or NULL with ERR_BAD_INPUT. */
+struct json_t *nemesis_read_places(const char *path, struct error *error);
 
 /* Calls `visit` for each entry of a schedule in a file. Entries are numbered from 1. `obstacle` is NULL
  * unless the entry's trigger cannot be observed. */
@@ -345,6 +350,8 @@ struct nemesis;
  *             "snapshot": …, "since_election_ms": …}
  *   began_ns  when installed or skipped after several steps: the start time, to which "seen" then refers
  *   step      for an act: its number
+ *   crash     for the act in which a crash point crashes: {"node", "place", "preceding"}
+ *   trigger   for an entry that waits for a line of a log: that entry
  *   evidence  when healed: the measured effects, such as {"packets_dropped": …}
  *   heal_began_ns  when healed: the time until which the fault was fully in place
  *   no_effect when healed: why the fault had no effect, if the evidence shows that
@@ -362,6 +369,9 @@ struct nemesis;
  * "started_ns" is the time of the node's last start.
  *
  * {"event": "unavailable", "faults": {FAULT: reason}} lists selected faults that cannot be injected.
+ *
+ * {"event": "places", "places": […], "compacted": true, "full": false} has the coverage of crash points at
+ * the end.
  *
  * {"event": "error", "message": …} reports a harness failure: the history cannot be written.
  *

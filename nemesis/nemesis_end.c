@@ -155,6 +155,7 @@ void nemesis_stop(struct nemesis *nemesis,
                   void (*healed)(void *context, int status, const struct error *error), void *context) {
   assert(!nemesis->stopping);
   report_missed(nemesis);
+  nemesis_emit_places(nemesis);
   nemesis->stopping = true;
   restart_deadline(nemesis);
   nemesis->healed = healed;

@@ -40,6 +40,8 @@ static void add_entry(const struct nemesis *nemesis, uint64_t number, json_t *va
     if (!entry->scripted || entry->number != number)
       continue;
     json_object_set_new(value, "told", json_integer((json_int_t)i + 1));
+    if (entry->on.is_log)
+      json_object_set_new(value, "trigger", script_write_entry(entry, cluster_size(nemesis->cluster)));
     if (entry->optional)
       json_object_set_new(value, "optional", json_true());
     return;
@@ -109,6 +111,15 @@ void nemesis_emit_unavailable(struct nemesis *nemesis, const struct nemesis_opti
   if (json_object_size(reasons) > 0)
     emit(nemesis, json_pack("{s:s, s:O}", "event", "unavailable", "faults", reasons), time_monotonic_ns());
   json_decref(reasons);
+}
+
+void nemesis_emit_places(struct nemesis *nemesis) {
+  struct places *table = nemesis->cluster->places;
+  if (table && !cluster_lacks(nemesis->cluster, CAN_DISK))
+    emit(nemesis,
+         json_pack("{s:s, s:o, s:b, s:b}", "event", "places", "places", places_json(table), "compacted",
+                   (bool)table->has_compacted, "full", table->is_full),
+         time_monotonic_ns());
 }
 
 void nemesis_emit_awaiting_clocks(struct nemesis *nemesis) {

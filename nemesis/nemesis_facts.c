@@ -74,16 +74,30 @@ int nemesis_schedule_needs(const char *path, size_t nodes, unsigned *needs, stru
   return status;
 }
 
-unsigned nemesis_unobservable_counters(const struct system_description *system) {
+json_t *nemesis_read_places(const char *path, struct error *error) {
+  json_error_t cause = {0};
+  json_t *result = json_load_file(path, 0, &cause);
+  json_t *rows = json_object_get(json_object_get(result, "crash_points"), "places");
+  rows = json_is_array(rows) ? json_incref(rows) : NULL;
+  if (!rows)
+    error_set(error, ERR_BAD_INPUT, "--places %s: %s; name the result.json of a run with crash points", path,
+              result ? "it has no crash_points" : shown(cause.text));
+  json_decref(result);
+  return rows;
+}
+
+unsigned nemesis_unobservable_counters(const struct cluster *cluster) {
+  const struct system_description *system = cluster->system;
+  const unsigned logs = cluster->local && !system->external ? 0 : BLIND_TO_LOGS;
   if (system->ours)
-    return 0;
-  return 1u << COUNTER_LOG_INDEX | 1u << COUNTER_SNAPSHOT |
+    return logs;
+  return logs | 1u << COUNTER_LOG_INDEX | 1u << COUNTER_SNAPSHOT |
          (system->reports_primary ? 0 : 1u << COUNTER_ELECTION | 1u << COUNTER_TERM);
 }
 
 int nemesis_schedule_visit(const char *path, const struct cluster *cluster, schedule_visitor *visit,
                            void *context, struct error *error) {
-  struct script script = {.blind_to = nemesis_unobservable_counters(cluster->system)};
+  struct script script = {.blind_to = nemesis_unobservable_counters(cluster)};
   const int status = nemesis_read_schedule(path, cluster_initial_size(cluster), &script, error);
   for (size_t i = 0; status == 0 && i < script.count; i++) {
     const struct planned_fault *entry = &script.entries[i];

@@ -7,6 +7,7 @@
 #include "histories/histories.h"
 #include "nemesis/inject/fault_ops.h"
 #include "nemesis/inject/servers.h"
+#include "nemesis/places/places.h"
 #include "nemesis/schedule/schedule.h"
 
 struct nemesis {
@@ -37,7 +38,8 @@ struct nemesis {
   void (*event)(void *context, const char *json);
   void *event_context;
   int64_t waiting_reported_ns; /* Time of the last "awaiting-clocks" event. */
-  bool started, stopping, abandons_clocks;
+  bool started, stopping, abandons_clocks, synced_start;
+  int64_t ticked_ns; /* When the table of places last learnt of progress */
   void (*healed)(void *context, int status, const struct error *error);
   void *healed_context;
 };
@@ -57,9 +59,14 @@ int nemesis_restart_dead(struct nemesis *nemesis, struct error *error);
 struct facts nemesis_facts(const struct nemesis *nemesis);
 
 /* Returns the counters that no trigger can wait for in this system, as a bit set. */
-unsigned nemesis_unobservable_counters(const struct system_description *system);
+unsigned nemesis_unobservable_counters(const struct cluster *cluster);
 
 int nemesis_read_schedule(const char *path, size_t nodes, struct script *script, struct error *error);
+
+/* ---- nemesis_logs.c ---- */
+
+/* Makes the entries due whose line has been logged. Returns true if it must be called again soon. */
+bool nemesis_read_logs(struct nemesis *nemesis);
 
 /* -- Reporting ------------------------------------------------------------------------------------------- */
 
@@ -87,6 +94,9 @@ void nemesis_emit_fault(struct nemesis *nemesis, const char *phase, json_t *valu
 /* Emits {"event": "unavailable", "faults": {FAULT: reason}} if the list or the paces of `options` select
  * faults that the cluster does not support. */
 void nemesis_emit_unavailable(struct nemesis *nemesis, const struct nemesis_options *options);
+
+/* Emits {"event": "places"} if the cluster tracks them. */
+void nemesis_emit_places(struct nemesis *nemesis);
 
 /* Emits {"event": "awaiting-clocks"}, at most once a second. */
 void nemesis_emit_awaiting_clocks(struct nemesis *nemesis);

@@ -33,10 +33,14 @@ static struct timeline_fault *open_fault(struct timeline *timeline, int64_t numb
   return NULL;
 }
 
-/* Records that a later step of an active fault failed. */
-static void take_failed_act(struct timeline *timeline, const json_t *event) {
+/* Records that a later step of an active fault crashed a node, or failed. */
+static void take_act(struct timeline *timeline, const json_t *event) {
   struct timeline_fault *open = open_fault(timeline, document_integer(event, "number", 0));
   const char *reason = document_string(event, "reason", NULL);
+  if (open && !open->crash && json_object_get(event, "crash")) {
+    open->crash = json_incref(json_object_get(event, "crash"));
+    open->crashed_ns = document_integer(event, "time_ns", 0);
+  }
   if (!open || !reason)
     return;
   open->partial = true;
@@ -76,7 +80,7 @@ static void take_fault(struct timeline *timeline, json_t *event, int64_t time_ns
     return;
   }
   if (strcmp(phase, "act") == 0)
-    take_failed_act(timeline, event);
+    take_act(timeline, event);
   fault.skipped = strcmp(phase, "skipped") == 0;
   if (!fault.skipped && strcmp(phase, "installed") != 0)
     return;
@@ -269,6 +273,8 @@ static void take(struct timeline *timeline, json_t *event) {
     take_final_read(&timeline->final_read, event);
   else if (strcmp(kind, "probe") == 0 && !timeline->probe)
     timeline->probe = json_incref(event);
+  else if (strcmp(kind, "places") == 0 && !timeline->places)
+    timeline->places = json_incref(event);
   else if (strcmp(kind, "done") == 0)
     take_done(timeline, event);
   else if (strcmp(kind, "data-read") == 0)
@@ -379,7 +385,13 @@ bool timeline_fault_restarts(const struct timeline_fault *fault) {
   const struct fault *known = catalogue_find(fault->name);
   return known &&
          (known->kind == FAULT_KILL || known->kind == FAULT_STOP || known->kind == FAULT_POWER_LOSS ||
-          known->kind == FAULT_KILL_ROLLING || known->kind == FAULT_KILL_LOOP);
+          known->kind == FAULT_KILL_ROLLING || known->kind == FAULT_KILL_LOOP || fault_is_crash_point(known));
+}
+
+bool timeline_fault_cuts_power(const struct timeline_fault *fault) {
+  const struct fault *known = catalogue_find(fault->name);
+  return known && timeline_fault_counts(fault) &&
+         (known->kind == FAULT_POWER_LOSS || known->kind == FAULT_POINT_POWER_LOSS);
 }
 
 unsigned timeline_fault_targets(const struct timeline_fault *fault) {
@@ -452,6 +464,7 @@ void timeline_free(struct timeline *timeline) {
   for (size_t i = 0; i < timeline->fault_count; i++) {
     json_decref(timeline->faults[i].event);
     json_decref(timeline->faults[i].evidence);
+    json_decref(timeline->faults[i].crash);
   }
   free(timeline->faults);
   free(timeline->primaries);
@@ -466,6 +479,7 @@ void timeline_free(struct timeline *timeline) {
   json_decref(timeline->notices);
   json_decref(timeline->not_live);
   json_decref(timeline->probe);
+  json_decref(timeline->places);
   json_decref(timeline->unavailable);
   *timeline = (struct timeline){0};
 }

@@ -25,7 +25,9 @@ struct timeline_fault {
   int64_t schedule_entry;
   bool optional;                   /* True if the schedule marks that entry as optional */
   int64_t writes_torn, syncs_torn; /* From the evidence of a power loss */
-  json_t *event;                   /* The event that the nemesis logged */
+  json_t *crash; /* Where a crash point crashed its targets at `crashed_ns`; NULL if it did not */
+  int64_t crashed_ns;
+  json_t *event; /* The event that the nemesis logged */
 };
 
 struct timeline_primary {
@@ -121,7 +123,8 @@ struct timeline {
   json_t *not_live;     /* The event that names the nodes that did not recover, or NULL */
   struct timeline_final_read final_read;
   struct timeline_data data;
-  json_t *probe; /* The event of harness/features/probe.h, or NULL */
+  json_t *places; /* The event with the coverage of crash points, or NULL */
+  json_t *probe;  /* The event of harness/features/probe.h, or NULL */
   int64_t paged_listings;
   int64_t named_oks, oks; /* Successes whose response named its node, and all of them */
   char duplicate_id[300]; /* Describes an id that the system issued twice, or is empty */
@@ -175,6 +178,9 @@ bool timeline_fault_was_on(const struct timeline_fault *fault, int64_t from_ns, 
 
 /* Returns true for a kill, a stop or a power loss. */
 bool timeline_fault_restarts(const struct timeline_fault *fault);
+
+/* Returns true for a power loss that took effect. */
+bool timeline_fault_cuts_power(const struct timeline_fault *fault);
 
 /* Returns a set in which bit N stands for the target N. */
 unsigned timeline_fault_targets(const struct timeline_fault *fault);

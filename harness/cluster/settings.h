@@ -92,6 +92,14 @@ struct cluster_settings {
            "mean time from healing one fault to injecting the next", 1e6, 3600e9),                           \
       FLAG("fault-duration", FLAG_DURATION, duration_ns, "TIME", "mean duration of a fault", 1e6, 3600e9)
 
+#define PLACE_FLAGS(places, synced_start)                                                                    \
+  FLAG(                                                                                                      \
+      "places", FLAG_STRING, places, "FILE",                                                                 \
+      "crash first at the places that this earlier result has not covered (docs/reference/crash-points.md)", \
+      0, 0),                                                                                                 \
+      FLAG("synced-start", FLAG_BOOL, synced_start, NULL,                                                    \
+           "no power loss takes what the nodes wrote in their first start", 0, 0)
+
 /* Validates the settings, resolves names and fills in defaults. Returns ERR_BAD_INPUT for invalid or
  * conflicting flags, and other errors if this machine lacks something. */
 int cluster_settings_check(struct cluster_settings *settings, struct error *error);

@@ -217,6 +217,7 @@ int nemesis_command(int argc, char **argv) {
   const struct flag flags[] = {
       CLUSTER_FLAGS(&s.cluster),
       PACE_FLAGS(&s.paces, &s.nemesis.interval_ns, &s.nemesis.duration_ns),
+      PLACE_FLAGS(&s.nemesis.places, &s.nemesis.synced_start),
       {"await-failover", FLAG_DURATION, &s.nemesis.failover_wait_ns, "TIME",
        "lengthen faults on the primary up to this time while they cause no failover (default: never)", 0,
        86400e9},

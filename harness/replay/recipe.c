@@ -114,13 +114,13 @@ static const struct flag *flag_of_word(const struct flag *flags, size_t count, c
   return strncmp(word, "--", 2) == 0 ? flags_find(flags, count, word + 2) : NULL;
 }
 
-/* Adds a recorded flag to the replay, and notes it if it needs trust. Omits --store and, unless
+/* Adds a recorded flag to the replay, and notes it if it needs trust. Omits --store, --places and, unless
  * `keeps_faults` is set, the flags that request faults. `value` is NULL for a boolean flag without a
  * value. */
 static void add_flag(struct recipe *recipe, const struct flag *flag, const char *value) {
   static const char *const fault_flags[] = {"nemesis",        "schedule",       "fault-every",
                                             "fault-interval", "fault-duration", NULL};
-  if (strcmp(flag->name, "store") == 0 ||
+  if (strcmp(flag->name, "store") == 0 || strcmp(flag->name, "places") == 0 ||
       (!recipe->request->keeps_faults && is_among(flag->name, fault_flags)))
     return;
   if (flag->kind == FLAG_BOOL) {

@@ -3,6 +3,9 @@
 #include <string.h>
 
 #include "harness/document.h"
+#include "harness/places/places.h"
+
+#define SLACK_MS 2000 /* A place or a line of a log does not come at the same time in a replay. */
 
 static void copy_member(json_t *to, const json_t *from, const char *name) {
   json_t *value = json_object_get(from, name);
@@ -17,6 +20,41 @@ static void set_election_trigger(json_t *entry, const json_t *seen) {
     return;
   json_object_set_new(entry, "on", json_pack("{s:I}", "election", elections));
   document_set(entry, "after_ms", document_integer(seen, "since_election_ms", 0));
+}
+
+static void make_timed(json_t *entry) {
+  json_object_del(entry, "on");
+  json_object_del(entry, "after_ms");
+}
+
+/* The duration of a crash point is its wait, which begins after the lag. One that has not crashed must not
+ * either in a replay. */
+static void set_place(json_t *entry, const struct timeline_fault *fault) {
+  const int64_t lag_ms = (int64_t)document_number(json_object_get(entry, "numbers"), "lag_ms", 0),
+                wait_ms = document_integer(entry, "for_ms", lag_ms) - lag_ms;
+  make_timed(entry);
+  document_set(entry, "took_ms", lag_ms);
+  document_set(entry, "for_ms", fault->crash ? 2 * (wait_ms + SLACK_MS) : 0);
+  copy_member(entry, fault->crash, "place");
+  json_object_set(entry, "_preceding", json_object_get(fault->crash, "preceding"));
+  if (!fault->crash)
+    json_object_set_new(entry, "optional", json_true());
+}
+
+/* `trigger` is the entry that waited for a line of a log. Another node may log it in a replay. */
+static void set_log_trigger(json_t *entry, const json_t *trigger) {
+  static const char *const of_nodes[] = {"primary", "grudge", "links"};
+  const int64_t after_ms = document_integer(trigger, "after_ns", 0) / NS_PER_MS,
+                earliest_ms = document_integer(trigger, "at_ns", 0) / NS_PER_MS,
+                at_ms = document_integer(entry, "at_ms", 0) - after_ms - SLACK_MS;
+  copy_member(entry, trigger, "on");
+  document_set(entry, "after_ms", after_ms);
+  document_set(entry, "at_ms", at_ms > earliest_ms ? at_ms : earliest_ms);
+  if (!document_is(trigger, "targets", "stepper"))
+    return;
+  copy_member(entry, trigger, "targets");
+  for (size_t i = 0; i < ARRAY_SIZE(of_nodes); i++)
+    json_object_del(entry, of_nodes[i]);
 }
 
 static json_t *entry_of(const struct timeline *timeline, const struct timeline_fault *fault) {
@@ -37,6 +75,10 @@ static json_t *entry_of(const struct timeline *timeline, const struct timeline_f
   static const char *const members[] = {"targets", "grudge", "links", "numbers"};
   for (size_t i = 0; i < ARRAY_SIZE(members); i++)
     copy_member(entry, fault->event, members[i]);
+  if (strcmp(fault->family, CRASH_POINT) == 0)
+    set_place(entry, fault);
+  if (json_object_get(fault->event, "trigger"))
+    set_log_trigger(entry, json_object_get(fault->event, "trigger"));
   if (seen)
     json_object_set_new(entry, "_seen", json_deep_copy(seen));
   return entry;
@@ -81,8 +123,8 @@ static int64_t append_kept(json_t *faults, const json_t *recorded, const bool *k
     const int64_t at_ms = document_integer(fault, "at_ms", 0);
     if (json_array_size(faults) == before && (before > 0 || at_ms > first_ms))
       shift_ms = first_ms - at_ms;
-    json_object_del(fault, "on");
-    json_object_del(fault, "after_ms");
+    if (!json_object_get(json_object_get(fault, "on"), "log"))
+      make_timed(fault);
     document_set(fault, "at_ms", at_ms + shift_ms);
     const int64_t end_ms =
         at_ms + shift_ms + document_integer(fault, "took_ms", 0) + document_integer(fault, "for_ms", 0);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "harness/document.h"
+#include "harness/places/places.h"
 #include "harness/replay/class.h"
 #include "harness/replay/fault_search.h"
 #include "harness/replay/recorded_schedule.h"
@@ -50,6 +51,10 @@ static void find_suspects(struct shrink *shrink) {
     history_free(history);
   }
   free(path);
+  const json_t *violation = shrink->replayed.violation;
+  if (violation)
+    shrink->violation_ms = document_integer(crash_points_suspect(violation, class_name(violation).text),
+                                            "at_ms", shrink->violation_ms);
   size_t count = shrink->search.count;
   while (count > 1 && shrink->violation_ms > 0 &&
          document_integer(json_array_get(faults, count - 1), "at_ms", 0) > shrink->violation_ms)

@@ -5,7 +5,7 @@ target_sources(assay-harness PRIVATE
   ../runner/probing.c ../features/features.c ../features/probe.c ../features/violations.c ../verdict/credentials.c ../verdict/focus.c
   ../situations/situations.c ../situations/faults.c ../situations/load.c ../situations/rows.c ../situations/traffic.c
   ../verdict/verdict.c ../verdict/findings.c ../verdict/history.c ../verdict/result.c ../verdict/requested.c ../verdict/crashes.c ../verdict/strength.c
-  ../verdict/effects.c ../verdict/mounts.c ../verdict/files.c ../features/mounts.c
+  ../verdict/effects.c ../verdict/mounts.c ../verdict/files.c ../features/mounts.c ../places/coverage.c ../places/suspects.c
   ../logs/ending.c ../logs/message.c ../logs/errors.c ../verdict/judgement.c ../verdict/members.c ../verdict/reader.c ../verdict/remarks.c)
 
 # `assay sim` uses these too.

@@ -22,7 +22,7 @@ void command_of_nemesis(struct words *words, const struct runner_plan *plan) {
   cluster->master = cluster->master_path[0] ? cluster->master_path : NULL;
   cluster->old_master = cluster->old_master ? cluster->old_master_path : NULL;
   const struct flag flags[] = {
-      CLUSTER_FLAGS(cluster),
+      CLUSTER_FLAGS(cluster), PLACE_FLAGS(&resolved.places, &resolved.synced_start),
       PACE_FLAGS(&resolved.paces, &resolved.fault_interval_ns, &resolved.fault_duration_ns)};
   program_add_own(words, "assay", "nemesis");
   words_add(words, "--wait");

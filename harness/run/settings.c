@@ -151,6 +151,7 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
       {"heal", FLAG_STRING, &s->heal, "COMMAND",
        "shell command that ends that fault; it also runs after an interruption", 0, 0},
       PACE_FLAGS(&s->paces, &s->fault_interval_ns, &s->fault_duration_ns),
+      PLACE_FLAGS(&s->places, &s->synced_start),
       {"seed", FLAG_INT, &s->seed, "N", "seed for the workload and the faults (default: random)", 0,
        (double)SEED_LIMIT},
       {"clients", FLAG_INT, &s->clients, "N",
@@ -485,6 +486,18 @@ static int check_commands(const struct settings *s, struct error *error) {
   return 0;
 }
 
+static int check_places(const struct settings *s, struct error *error) {
+  if (!s->places)
+    return 0;
+  if (s->search_ns > 0)
+    return error_set(error, ERR_BAD_INPUT,
+                     "--places does not go with --for: a search keeps its own coverage");
+  json_t *rows = nemesis_read_places(s->places, error);
+  const int status = rows ? 0 : ERR_BAD_INPUT;
+  json_decref(rows);
+  return status;
+}
+
 /* Chooses the random faults if --nemesis was not given: none with --schedule, else --inject, else those in
  * the system's description, else the standard mix. Also multiplies the default interval and duration of
  * faults by the system's time scale. */
@@ -543,7 +556,8 @@ static int check(struct settings *s, struct error *error) {
   const struct nemesis_options faults = {
       .families = s->nemesis, .paces = s->paces.items, .schedule = s->schedule};
   if (status == 0)
-    status = nemesis_check_roles(s->cluster.system, (size_t)s->cluster.nodes, &faults, error);
+    status = nemesis_check_roles(s->cluster.system, (size_t)s->cluster.nodes, &faults, error)
+                 ?: check_places(s, error);
   if (status != 0)
     return status;
   if (s->client_processes == 0)

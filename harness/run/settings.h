@@ -34,8 +34,10 @@ struct settings {
   const char *nemesis;       /* comma-separated families, faults and mixes, or "swarm" or "none" */
   bool nemesis_given;        /* --nemesis was on the command line */
   const char *inject, *heal; /* the shell commands of the fault `command`; NULL if none */
-  const char *schedule;      /* file of scripted faults; NULL if none */
-  struct flag_list paces;    /* values of --fault-every, such as "kill=20s" */
+  const char *places;        /* an earlier result with crash points; NULL if none */
+  bool synced_start;
+  const char *schedule;                         /* file of scripted faults; NULL if none */
+  struct flag_list paces;                       /* values of --fault-every, such as "kill=20s" */
   int64_t fault_interval_ns, fault_duration_ns; /* 0 for the nemesis's defaults */
   bool fault_duration_given;                    /* --fault-duration was on the command line */
   int64_t seed;                                 /* -1 if not given */

@@ -68,7 +68,9 @@ static bool holds_secret(const char *name) {
 }
 
 char *settings_command(const struct settings *s) {
-  struct words words = settings_arguments(s);
+  struct settings fresh = *s;
+  fresh.places = NULL; /* A search goes on changing that file, to avoid what the command should show. */
+  struct words words = settings_arguments(&fresh);
   struct bytes out = {0};
   const struct words *variables = &s->cluster.system->variables;
   for (size_t i = 0; i < variables->count; i++) {

@@ -8,6 +8,7 @@
 #include "harness/check/timeline.h"
 #include "harness/document.h"
 #include "harness/features/features.h"
+#include "harness/places/places.h"
 #include "harness/situations/situations.h"
 #include "harness/terminal.h"
 
@@ -296,6 +297,7 @@ static void print_tables(FILE *out, const json_t *result) {
   print_rows(out, summary_fault_columns, ARRAY_SIZE(summary_fault_columns), summary_faults(result));
   print_cluster(out, result);
   print_evidence(out, result);
+  crash_points_print(out, json_object_get(result, CRASH_POINTS));
   print_final_read(out, result);
   print_crashes(out, result);
   print_availability(out, result);
@@ -350,6 +352,7 @@ static void print_pass(FILE *out, const json_t *result) {
   fputc('\n', out);
   print_load_line(out, result);
   print_fault_lines(out, result);
+  crash_points_print(out, json_object_get(result, CRASH_POINTS));
   print_data_line(out, result);
   print_crashes(out, result);
   print_online(out, result);

@@ -15,6 +15,13 @@ struct finding_key finding_key_of(const json_t *violation) {
     if (document_integer(row, "installed", 0) > 0)
       key.kinds |= kinds_of_fault(name);
   }
+  if (finding_depends_on_faults(&key))
+    key.crash = crash_points_suspect(violation, key.class.text);
+  if (key.crash)
+    key.kinds = kinds_of_fault(document_string(key.crash, "fault", ""));
+  if (strcmp(key.class.text, CLASS_RESTART) == 0)
+    snprintf(key.failure.text, sizeof key.failure.text, "%s",
+             document_string(violation, RESTART_FAILURE, ""));
   return key;
 }
 
@@ -22,10 +29,29 @@ bool finding_depends_on_faults(const struct finding_key *key) {
   return !class_message(key->class.text);
 }
 
+/* A violation without a place may come from any crash point of its run, or from a kill that met the place by
+ * chance. */
+static bool covers_place(const struct finding_key *own, const struct finding_key *key) {
+  const bool has_failures = *own->failure.text && *key->failure.text;
+  if (has_failures && strcmp(own->failure.text, key->failure.text) != 0)
+    return false;
+  if (!own->crash)
+    return true;
+  if (key->crash)
+    return crashes_are_neighbours(own->crash, key->crash);
+  const json_t *crashes = json_object_get(json_object_get(key->result, CRASH_POINTS), "crashes");
+  for (size_t i = 0; i < json_array_size(crashes); i++)
+    if (crashes_are_neighbours(own->crash, json_array_get(crashes, i)))
+      return true;
+  return has_failures || text_begins(text_of(own->class.text), text_of(CLASS_PANIC));
+}
+
 static bool covers(const struct finding *finding, const struct finding_key *key) {
   const char *own = class_message(finding->key.class.text), *message = class_message(key->class.text);
+  /* A partition is only one way to a place. */
+  const unsigned kinds = finding->key.kinds & (finding->key.crash ? kinds_named("power-loss") : ~0u);
   if (strcmp(finding->key.class.text, key->class.text) == 0)
-    return message || kinds_include(key->kinds, finding->key.kinds);
+    return message || (kinds_include(key->kinds, kinds) && covers_place(&finding->key, key));
   if (!finding->known || !own || !message)
     return false;
   return document_integer(finding->document, "finding", 1) == 1
@@ -79,6 +105,7 @@ struct finding *findings_add(struct findings *findings, struct finding entry) {
     assert((*end)->known || !entry.known);
   *end = xmalloc(sizeof entry);
   **end = entry;
+  json_incref(entry.key.crash);
   findings_regroup(findings);
   return *end;
 }
@@ -96,6 +123,7 @@ void findings_free(struct findings *findings) {
     findings->first = finding->next;
     json_decref(finding->document);
     json_decref(finding->shrunk);
+    json_decref(finding->key.crash);
     json_decref(finding->messages);
     free(finding->known);
     free(finding);

@@ -6,13 +6,17 @@
 #ifndef ASSAY_HARNESS_SEARCH_FINDINGS_H
 #define ASSAY_HARNESS_SEARCH_FINDINGS_H
 
+#include "harness/logs/message.h"
+#include "harness/places/places.h"
 #include "harness/replay/class.h"
 #include "harness/search/kinds.h"
 
 struct finding_key {
   struct class_name class;
   unsigned kinds;
-  const json_t *result; /* That of a violation; may be NULL */
+  const json_t *result;       /* That of a violation; may be NULL */
+  json_t *crash;              /* The crash point that causes it, or NULL. A finding owns a reference. */
+  struct log_message failure; /* What a node that cannot restart has logged, or "" */
 };
 
 /* A violation in a run, or a known finding. */

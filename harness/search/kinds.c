@@ -25,6 +25,8 @@ unsigned kinds_of_fault(const char *fault) {
       [FAULT_KILL_ROLLING] = {"kill"},
       [FAULT_KILL_LOOP] = {"kill"},
       [FAULT_POWER_LOSS] = {"power-loss"},
+      [FAULT_POINT_KILL] = {"kill"},
+      [FAULT_POINT_POWER_LOSS] = {"power-loss"},
       [FAULT_PAUSE] = {"pause"},
       [FAULT_PROCESSOR] = {"pause"},
       [FAULT_PARTITION_STALLED] = {"partition", "pause"},
@@ -41,7 +43,8 @@ unsigned kinds_of_fault(const char *fault) {
   const char *const *own = special[found->kind];
   const unsigned kinds = kinds_named(own[0] ?: found->description.family) | kinds_named(own[1] ?: "");
   assert(kinds != 0);
-  return kinds;
+  return fault_is_crash_point(found) && (found->touches & TOUCHES_LINKS) ? kinds | kinds_named("partition")
+                                                                         : kinds;
 }
 
 json_t *kinds_json(unsigned kinds) {

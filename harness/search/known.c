@@ -10,20 +10,24 @@
 
 /* Version 1 names a log error by log_words_of(), and version 2 by its message. */
 json_t *known_document(const struct finding *violation) {
-  return json_pack("{s:i, s:o, s:o, s:s, s:s}", "finding", class_message(violation->key.class.text) ? 2 : 1,
-                   "class", document_text(violation->key.class.text), "faults",
-                   kinds_json(violation->key.kinds), "note", "", "command",
+  const struct finding_key *key = &violation->key;
+  return json_pack("{s:i, s:o, s:o, s:O*, s:O*, s:s*, s:s, s:s}", "finding",
+                   class_message(key->class.text) ? 2 : 1, "class", document_text(key->class.text), "faults",
+                   kinds_json(key->kinds), "place", json_object_get(key->crash, "place"), "preceding",
+                   json_object_get(key->crash, "preceding"), "failure",
+                   *key->failure.text ? key->failure.text : NULL, "note", "", "command",
                    document_string(violation->document, "command", ""));
 }
 
 /* A mistake must not widen a finding, so "faults" is required. */
 static int read_key(const char *path, json_t *document, struct finding_key *key, struct error *error) {
-  const char *class = "", *text;
-  json_t *faults = NULL;
+  const char *class = "", *failure = "", *text;
+  json_t *faults = NULL, *place = NULL, *preceding;
   json_error_t cause;
   json_int_t version = 0;
-  if (json_unpack_ex(document, &cause, JSON_STRICT, "{s:I, s:s, s:o, s?s, s?s}", "finding", &version, "class",
-                     &class, "faults", &faults, "note", &text, "command", &text) != 0)
+  if (json_unpack_ex(document, &cause, JSON_STRICT, "{s:I, s:s, s:o, s?s, s?s, s?s, s?o, s?o}", "finding",
+                     &version, "class", &class, "faults", &faults, "note", &text, "command", &text, "failure",
+                     &failure, "place", &place, "preceding", &preceding) != 0)
     return error_set(
         error, ERR_BAD_INPUT,
         "%s is not a finding (%s): copy the finding.json that a search names (docs/reference/search.md)",
@@ -37,6 +41,15 @@ static int read_key(const char *path, json_t *document, struct finding_key *key,
                      "%s: unknown class '%.100s': use one that a search prints, such as lost data", path,
                      class);
   snprintf(key->class.text, sizeof key->class.text, "%s", class);
+  snprintf(key->failure.text, sizeof key->failure.text, "%s", failure);
+  struct crash_moment moment;
+  struct error why = {0};
+  if (place && crash_moment_read(place, &moment, &why) != 0)
+    return error_set(error, ERR_BAD_INPUT, "%s: %s", path, why.message);
+  if (place) {
+    json_object_set_new(document, "place", crash_moment_json(&moment));
+    key->crash = document;
+  }
   bool is_valid = json_is_array(faults);
   for (size_t i = 0; i < json_array_size(faults); i++) {
     const unsigned kinds = kinds_named(json_string_value(json_array_get(faults, i)) ?: "");

@@ -60,6 +60,27 @@ static void allow(struct fault_pool *pool, const struct settings *settings, cons
   }
 }
 
+static bool allows_role(const struct pool_fault *entry, const char *role) {
+  for (size_t i = 0; i < entry->roles.count; i++)
+    if (entry->roles.items[i][0] == '\0' || strcmp(entry->roles.items[i], role) == 0)
+      return true;
+  return false;
+}
+
+/* Allows a crash point for the roles that must survive all faults of which it is made. */
+static void derive(struct fault_pool *pool, struct pool_fault *point) {
+  const struct pool_subset bases = pool_select(pool, point->fault->made_of, NULL);
+  for (size_t i = 0; i < pool->count; i++)
+    for (size_t r = 0; bases.has[i] && r < pool->faults[i].roles.count; r++) {
+      const char *role = pool->faults[i].roles.items[r];
+      bool is_new = !allows_role(point, role);
+      for (size_t k = 0; k < pool->count; k++)
+        is_new &= !bases.has[k] || allows_role(&pool->faults[k], role);
+      if (is_new)
+        words_add(&point->roles, "%s", role);
+    }
+}
+
 /* Only a run can find out what the machine lacks. */
 static void note_system_lacks(struct fault_pool *pool, const struct settings *settings) {
   const struct system_description *system = settings->cluster.system;
@@ -94,6 +115,13 @@ void fault_pool_init(struct fault_pool *pool, const struct settings *settings) {
   for (size_t i = 0; i < words.count; i++)
     if (words.count == 1 || !catalogue_is_swarm(words.items[i]))
       allow(pool, settings, words.items[i]);
+  bool has_points = !settings->nemesis_given;
+  for (size_t i = 0; i < words.count; i++)
+    has_points |=
+        has_word(" survivable all journal ", text_make(words.items[i], strcspn(words.items[i], "@")));
+  for (size_t i = 0; has_points && i < pool->count; i++)
+    if (fault_is_crash_point(pool->faults[i].fault))
+      derive(pool, &pool->faults[i]);
   words_free(&words);
   note_system_lacks(pool, settings);
 }
@@ -134,7 +162,7 @@ void pool_append_list(const struct fault_pool *pool, const struct pool_subset *s
     bytes_append_format(text, "none");
 }
 
-static bool note_lack(struct fault_pool *pool, const char *word, const char *reason) {
+bool pool_note_lack(struct fault_pool *pool, const char *word, const char *reason) {
   const struct pool_subset named = pool_select(pool, word, pool_is_usable);
   for (size_t i = 0; i < pool->count; i++)
     if (named.has[i])
@@ -148,12 +176,12 @@ bool pool_note_lacks(struct fault_pool *pool, const json_t *result) {
   size_t i;
   bool is_new = false;
   json_object_foreach(json_object_get(result, "faults_unavailable"), word, value) {
-    is_new |= note_lack(pool, word, json_string_value(value) ?: "");
+    is_new |= pool_note_lack(pool, word, json_string_value(value) ?: "");
   }
   json_array_foreach(json_object_get(result, "faults_owed"), i, value) {
     if (!json_object_get(value, "entry"))
       is_new |=
-          note_lack(pool, document_string(value, "fault", "none"), document_string(value, "reason", ""));
+          pool_note_lack(pool, document_string(value, "fault", "none"), document_string(value, "reason", ""));
   }
   return is_new;
 }

@@ -44,6 +44,8 @@ void pool_append_list(const struct fault_pool *pool, const struct pool_subset *s
 
 /* Notes the faults that a run could not inject at all. Returns true if any of them was usable so far. */
 bool pool_note_lacks(struct fault_pool *pool, const json_t *result);
+/* Does the same for a list of faults. */
+bool pool_note_lack(struct fault_pool *pool, const char *word, const char *reason);
 void pool_count(struct fault_pool *pool, const json_t *result, bool is_valid);
 
 #endif

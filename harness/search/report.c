@@ -106,6 +106,7 @@ static void print_coverage(FILE *out, const json_t *summary) {
   size_t i, listed[RUN_CLASSES] = {0};
   series_print_situations(out, json_object_get(summary, "situations"));
   print_faults(out, summary);
+  crash_points_print(out, json_object_get(summary, CRASH_POINTS));
   print_settings(out, json_object_get(summary, "settings"));
   features_print(out, json_object_get(summary, "features"));
   json_array_foreach(json_object_get(summary, "failed_variations"), i, item) {

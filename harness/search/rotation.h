@@ -4,7 +4,7 @@
 
 #include "harness/attach/mounts.h"
 
-#define STRATEGY_EPISODES 15
+#define STRATEGY_EPISODES 19
 
 struct rotation {
   unsigned usable, conclusive; /* Bit sets of workloads */

@@ -44,13 +44,21 @@ static void note_space(struct search *search, const json_t *result) {
 
 /* ---- Findings ---- */
 
+/* Tells later runs what to avoid: the place of a finding if it has one, and else its faults. */
 static void note_hiding(struct search *search) {
   struct strategy *strategy = &search->strategy;
   strategy->hiding_count = 0;
-  for (const struct finding *at = search->findings.first; at && strategy->hiding_count < STRATEGY_HIDING_MAX;
-       at = at->next)
-    if (at->leader == at && at->key.kinds != 0 && finding_depends_on_faults(&at->key))
+  for (const struct finding *at = search->findings.first; at; at = at->next) {
+    if (!finding_depends_on_faults(&at->key))
+      continue;
+    if (at->leader == at && at->key.kinds != 0 && !at->key.crash &&
+        strategy->hiding_count < STRATEGY_HIDING_MAX)
       strategy->hiding[strategy->hiding_count++] = at->key.kinds;
+    if (at->known)
+      continue;
+    crash_points_avoid(search->series.crash_points, at->key.crash ?: at->leader->key.crash);
+    strategy->has_power_finding |= kinds_include(at->leader->key.kinds, kinds_named("power-loss"));
+  }
 }
 
 /* Adds the violations of a result, and returns true if its run is worth keeping. A try of the shrinker adds
@@ -103,6 +111,23 @@ static bool awaits_shrinking(const struct finding *finding) {
   return finding_is_new(finding) && !finding->shrunk && finding->key.kinds != 0;
 }
 
+/* Gives a finding the kinds of its shrunk schedule, and the place if a single fault remains. */
+static void narrow(struct finding *finding, const json_t *faults) {
+  unsigned kinds = 0;
+  for (size_t i = 0; i < json_array_size(faults); i++)
+    kinds |= kinds_of_fault(document_string(json_array_get(faults, i), "fault", ""));
+  finding->key.kinds = finding->key.crash ? kinds : finding->key.kinds & kinds;
+  if (document_integer(finding->shrunk, "faults", 0) > 1 || !finding_depends_on_faults(&finding->key))
+    return;
+  const json_t *entry = json_array_get(faults, 0);
+  json_decref(finding->key.crash);
+  finding->key.crash = NULL;
+  if (json_object_get(entry, "place"))
+    finding->key.crash =
+        json_pack("{s:O, s:O, s:O*}", "fault", json_object_get(entry, "fault"), "place",
+                  json_object_get(entry, "place"), "preceding", json_object_get(entry, "_preceding"));
+}
+
 static void shrink(struct search *search, struct finding *finding, int64_t budget_ns) {
   const struct file_name output = finding_file(finding, "schedule-shrunk");
   const struct shrink_settings settings = {.request = {.program = "assay run",
@@ -135,11 +160,8 @@ static void shrink(struct search *search, struct finding *finding, int64_t budge
 
   const char *path = document_string(finding->shrunk, "schedule", NULL);
   json_t *schedule = path ? document_read(path, NULL) : NULL, *faults = json_object_get(schedule, "faults");
-  unsigned kinds = 0;
-  for (size_t i = 0; i < json_array_size(faults); i++)
-    kinds |= kinds_of_fault(document_string(json_array_get(faults, i), "fault", ""));
   if (faults)
-    finding->key.kinds &= kinds;
+    narrow(finding, faults);
   json_decref(schedule);
   findings_regroup(&search->findings);
 }
@@ -315,13 +337,30 @@ static void try_variation(struct search *search, enum variation variation, int64
   json_decref(result);
 }
 
-static void run_planned(struct search *search, const struct planned_run *run) {
+/* A system that survives kills need not keep files, or write any while it recovers. */
+static bool drop_placeless(struct search *search, const struct planned_run *run, const json_t *result) {
+  struct fault_pool *pool = &search->strategy.pool;
+  const json_t *points = json_object_get(result, CRASH_POINTS);
+  if (!run->has_crash_points || result_verdict(result) != RUN_VACUOUS || !points ||
+      document_integer(result, "ok", 0) == 0 || document_integer(points, "covered", 0) > 0 ||
+      pool_select(pool, run->settings.nemesis, pool_was_injected).count > 0)
+    return false;
+  return pool_note_lack(pool, run->settings.nemesis,
+                        "the nodes changed no file in $DATA while a crash point waited");
+}
+
+static void run_planned(struct search *search, struct planned_run *run) {
+  const int64_t covered = document_integer(search->series.crash_points, "covered", 0);
+  if (run->has_crash_points && search->series.crash_points)
+    run->settings.places = search->summary_path;
   const int64_t began_ns = time_monotonic_ns();
   json_t *result = perform(search, run->settings, run->name);
   const int64_t elapsed_ns = time_monotonic_ns() - began_ns, overhead_ns = elapsed_ns - run->settings.time_ns;
-  if (strcmp(search->settings->cluster.provider_name, "host") != 0) /* That is the user's choice. */
+  if (strcmp(search->settings->cluster.provider_name, "host") != 0 &&
+      !run->has_crash_points) /* The user chose the former, and not the latter. */
     json_object_update(search->unavailable, json_object_get(result, "faults_unavailable"));
-  if (pool_note_lacks(&search->strategy.pool, result) && result_verdict(result) == RUN_VACUOUS) {
+  if ((pool_note_lacks(&search->strategy.pool, result) && result_verdict(result) == RUN_VACUOUS) ||
+      drop_placeless(search, run, result)) {
     fprintf(search->series.out, "  continuing with other faults: %s\n",
             shown_lines(result_reason(result).text));
     discard(result);
@@ -333,6 +372,8 @@ static void run_planned(struct search *search, const struct planned_run *run) {
   } else {
     strategy_record(&search->strategy, run, result, is_conclusive(result));
     record(search, &run->settings, result, elapsed_ns);
+    search->strategy.episodes[run->episode].has_advanced =
+        document_integer(search->series.crash_points, "covered", 0) > covered;
   }
   if (overhead_ns > 0 && (search->overhead_ns == 0 || overhead_ns < search->overhead_ns))
     search->overhead_ns = overhead_ns;
@@ -344,7 +385,6 @@ static void run_next(struct search *search) {
   const int64_t seed =
       (settings->seeds ? (int64_t)settings->first_seed : settings->seed) + (int64_t)search->series.done;
   struct planned_run run;
-  note_hiding(search);
   if (!strategy_draw(&search->strategy, seed, time_left_ns(search) - search->overhead_ns, &run))
     search->failure = "none of the faults can be injected";
   else if (search->strategy.variations[run.size] == VARIATION_UNTRIED)
@@ -397,6 +437,7 @@ static int explore(struct search *search) {
   const struct settings *settings = search->settings;
   while (stops_count() == 0) {
     const bool has_more = has_more_runs(search);
+    note_hiding(search);
     json_decref(search_store(search));
     if (shrink_next(search, has_more))
       continue;

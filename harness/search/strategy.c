@@ -19,6 +19,8 @@
 #define RUNS_MIN 5         /* No load is stretched beyond this part of the budget. */
 #define LONG_RUN_RATE 2000 /* Bounds the history of a stretched run. */
 
+#define POINTS(suffix) CRASH_POINT "-kill-" suffix "," CRASH_POINT "-power-" suffix
+
 /* The first round takes them in this order, so that a short search has the most productive ones. */
 static const struct episode {
   const char *name;
@@ -32,17 +34,22 @@ static const struct episode {
   int64_t strike_every_ms;
   const char *premise; /* A fault that must be allowed, because strikes can overlap and hit all nodes */
   bool needs_full_rate;
-  bool is_long; /* It provokes a race, and each chance takes seconds. */
+  bool is_long; /* It needs many faults, and each takes seconds. */
 } episodes[] = {
     {"isolation", "partition-primary", "partition-one", 1500, 5000, VARIATION_SHORT_TIMEOUT,
      "failover:partition"},
     {"outage", "kill-all", "kill-majority", 700, 300},
     {"crash", "kill-primary", "kill-one", 1000, 3000, .goal = "failover:kill"},
+    {"catch-up", POINTS("lagging"), "none", 300, 1500, .needs_full_rate = true, .is_long = true},
+    {"recovery", POINTS("recovery") "," POINTS("recovery-all"), "none", 300, 1500, .needs_full_rate = true,
+     .is_long = true},
     {"stall", "pause-primary,partition-stalled", "pause-one", 1000, 4000, VARIATION_LONG_TIMEOUT,
      "failover:pause"},
     {"power-loss", "disk-power-loss-all", "disk-power-loss-majority", 1000, 200},
     {"shutdown", "stop-primary,stop-one", "none", 1000, 500},
     {SWARM},
+    {"journal", POINTS("one") "," POINTS("all"), "none", 200, 1500, VARIATION_ONE_NODE,
+     .needs_full_rate = true, .is_long = true},
     {"backlog", "disk-power-loss-all", "none", 600, 600, VARIATION_ONE_NODE, .strikes = "disk-slow-all",
      .strike_every_ms = 800, .needs_full_rate = true},
     {"transfer", "link-delay", "none", 400, 1500, VARIATION_MANY_CLIENTS, .partner = "membership-transfer",
@@ -53,6 +60,7 @@ static const struct episode {
     {SWARM},
     {"split", "partition", "none", 500, 2500, VARIATION_OTHER_SIZE, .strikes = "kill-one",
      .strike_every_ms = 3000, .premise = "kill-all"},
+    {"return", POINTS("deposed"), "none", 500, 2500, .goal = "failover:" CRASH_POINT},
     {"skew", "clock", "none", 300, 4000, .strikes = "partition-primary,partition-one,pause-primary",
      .strike_every_ms = 5000},
     {SWARM},
@@ -116,6 +124,9 @@ static bool find_faults(const struct strategy *strategy, const struct episode *e
   const struct pool_subset partner = pool_select(pool, episode->partner ?: "none", test);
   found->faults = pool_select(pool, episode->faults, test);
   found->strikes = pool_select(pool, episode->strikes ?: "none", test);
+  for (size_t i = 0; i < pool->count && !episode->faults; i++)
+    if (fault_is_crash_point(pool->faults[i].fault))
+      pool_subset_remove(&found->faults, i);
   if (!episode->faults)
     return found->faults.count > 0 || pool_select(pool, NULL, pool_is_allowed).count == 0;
   if (found->faults.count == 0)
@@ -198,6 +209,8 @@ static void set_faults(const struct strategy *strategy, struct random *random, i
   /* A longer run has either longer faults or more of them. */
   if (episode->goal || (!episode->is_long && !episode->strikes && random_chance(random, 0.5)))
     tempo = (struct tempo){tempo.interval_ns * stretch, tempo.duration_ns * stretch};
+  else if (run->has_crash_points) /* A follower may have to lag for long to need a snapshot. */
+    tempo.duration_ns *= stretch / STRETCH_STEP;
   const double time_ms = (double)settings->time_ns / 1e6;
   if (!settings->given.fault_interval)
     settings->fault_interval_ns =
@@ -218,8 +231,8 @@ static void set_faults(const struct strategy *strategy, struct random *random, i
 
 /* ---- The choice of a run ---- */
 
-/* The episodes share the time equally. One whose goal is still at zero gets more, and one that would repeat a
- * finding gets less. Returns STRATEGY_EPISODES if none is possible. */
+/* The episodes share the time equally. One whose goal is still at zero, or that still covers new places, gets
+ * more, and one that would repeat a finding gets less. Returns STRATEGY_EPISODES if none is possible. */
 static size_t choose_episode(const struct strategy *strategy) {
   size_t best = STRATEGY_EPISODES;
   int64_t least_ns = INT64_MAX;
@@ -229,7 +242,7 @@ static size_t choose_episode(const struct strategy *strategy) {
     int64_t spent_ns = state->spent_ns;
     if (!find_faults(strategy, &episodes[i], VARIATION_NONE, &found))
       continue;
-    if (state->has_missed && !state->has_reached && !state->is_abandoned)
+    if (state->has_advanced || (state->has_missed && !state->has_reached && !state->is_abandoned))
       spent_ns /= 4;
     if (episodes[i].faults && repeats_finding(strategy, pool_kinds(&strategy->pool, &found.faults) |
                                                             pool_kinds(&strategy->pool, &found.strikes)))
@@ -302,6 +315,12 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
   struct settings *settings = &run->settings;
   run->name = episodes[run->episode].name;
   settings->seed = seed;
+  run->has_crash_points = text_begins(text_of(episodes[run->episode].faults ?: ""), text_of(CRASH_POINT));
+  /* An unsynced file of the first start is one finding, at no place, and would hide all others. */
+  settings->synced_start |=
+      strategy->has_power_finding ||
+      (run->has_crash_points &&
+       pool_select(&strategy->pool, "disk-power-loss-one,disk-power-loss-all", pool_is_usable).count > 0);
   rotation_choose(&strategy->rotation, run->episode, settings);
   const bool is_new_workload = !rotation_has_tried_all(&strategy->rotation);
   /* The first run of a workload and a replacement show whether the system works as it is described. */

@@ -22,7 +22,8 @@ struct strategy {
     int64_t doubts;   /* Its runs that were inconclusive although their faults had an effect */
     int64_t conclusive;
     bool needs_replacement;
-    int64_t stretch; /* Multiplies the run and its faults, so that they exceed the system's timeouts */
+    bool has_advanced; /* Its last run covered new places. */
+    int64_t stretch;   /* Multiplies the run and its faults, so that they exceed the system's timeouts */
     bool has_missed, has_reached, is_abandoned; /* These refer to the episode's goal. */
   } episodes[STRATEGY_EPISODES];
   enum variation_state { VARIATION_UNTRIED, VARIATION_WORKS, VARIATION_FAILS } variations[VARIATIONS];
@@ -31,6 +32,7 @@ struct strategy {
   /* The kinds (kinds.h) of each finding that can hide others. Most runs avoid them. */
   unsigned hiding[STRATEGY_HIDING_MAX];
   size_t hiding_count;
+  bool has_power_finding; /* A power loss has caused a violation. */
 };
 
 /* One run. Its settings point into `faults` and `pace`. */
@@ -38,6 +40,7 @@ struct planned_run {
   struct settings settings;
   size_t episode;
   const char *name;
+  bool has_crash_points;
   enum variation size, load;
   struct bytes faults, pace;
 };

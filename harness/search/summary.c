@@ -48,11 +48,15 @@ static json_t *mark_command(const struct search *search, const struct finding *f
 }
 
 static json_t *finding_json(const struct search *search, const struct finding *finding) {
-  json_t *object = json_pack(
-      "{s:o, s:o, s:o, s:b, s:I}", "class", document_text(finding->key.class.text), "faults",
-      kinds_json(finding->key.kinds), "title",
-      json_sprintf("%s (%s)", as_utf8(finding->key.class.text), kinds_text(finding->key.kinds).text), "known",
-      finding->known != NULL, "count", (json_int_t)finding->runs);
+  json_t *place = json_object_get(finding->key.crash, "place");
+  json_t *object = json_pack("{s:o, s:o, s:o, s:b, s:I}", "class", document_text(finding->key.class.text),
+                             "faults", kinds_json(finding->key.kinds), "title",
+                             json_sprintf("%s (%s)%s%s", as_utf8(finding->key.class.text),
+                                          kinds_text(finding->key.kinds).text, place ? " at " : "",
+                                          place ? as_utf8(crash_place_text(place).text) : ""),
+                             "known", finding->known != NULL, "count", (json_int_t)finding->runs);
+  json_object_set(object, "place", place);
+  json_object_set(object, "preceding", json_object_get(finding->key.crash, "preceding"));
   const struct finding *example = finding;
   while (example && (example->known || example->leader != finding))
     example = example->next;
@@ -248,6 +252,12 @@ static void append_gaps(const struct search *search, const json_t *situations, s
     bytes_append_format(text, " No run was valid, so the known findings may hide others.");
   else
     append_kinds("Known findings may hide others under", injected & ~kinds_of(pool, NULL, has_passed), text);
+  if (series->crash_points)
+    bytes_append_format(text, " Crashed at %" PRId64 " of %" PRId64 " places.",
+                        document_integer(series->crash_points, "covered", 0),
+                        document_integer(series->crash_points, "seen", 0));
+  else if (pool_select(pool, CRASH_POINT, pool_is_allowed).count > 0)
+    bytes_append_format(text, " No crash point was tested.");
   situations_append_missed(text, "Not exercised in any run", situations);
   if (missed > 0)
     bytes_append_format(text, " %zu of %zu faults took effect.", used, used + missed);

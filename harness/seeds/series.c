@@ -8,6 +8,7 @@
 #include "harness/document.h"
 #include "harness/features/features.h"
 #include "harness/live.h"
+#include "harness/places/places.h"
 #include "harness/replay/rerun.h"
 #include "harness/run/summary.h"
 #include "harness/situations/situations.h"
@@ -121,12 +122,25 @@ void series_print_run(struct series *series, int64_t seed, const json_t *result)
   json_decref(notices);
 }
 
+/* Runs share places, so the counts of that situation do not add up. */
+static void count_places(struct series *series) {
+  json_t *row = situations_find(series->situations, "places");
+  const int64_t covered = document_integer(series->crash_points, "covered", 0);
+  document_set(row, "count", covered);
+  json_object_set_new(row, "reached",
+                      json_boolean(covered > 0 &&
+                                   covered == document_integer(series->crash_points, "seen", 0) &&
+                                   !document_boolean(series->crash_points, "full", false)));
+}
+
 void series_add(struct series *series, int64_t seed, json_t *result, bool is_evidence) {
   json_t *findings = result_verdict(result) == RUN_VALID ? NULL : json_object_get(result, "findings");
   series->done++;
   series->counts[result_verdict(result)]++;
   if (is_evidence)
     situations_add_up(series->situations, json_object_get(result, "situations"));
+  crash_points_add_up(&series->crash_points, json_object_get(result, CRASH_POINTS), is_evidence);
+  count_places(series);
   features_add_up(series->features, json_object_get(result, "features"));
   json_array_append_new(series->runs,
                         json_pack("{s:I, s:s?, s:s, s:s, s:s, s:O*}", "seed", (json_int_t)seed, "verdict",
@@ -234,6 +248,7 @@ static void print_summary(const struct series *series, const char *sentence) {
     if (result_verdict(run) != RUN_VALID)
       series_print_details(series->out, run);
   }
+  crash_points_print(series->out, series->crash_points);
   features_print(series->out, series->features);
   caveats_print(series->out, series->caveats);
   fprintf(series->out, "\n%s\n", sentence);
@@ -252,6 +267,7 @@ json_t *series_json(const struct series *series, const char *sentence) {
   json_object_set(summary, "situations", series->situations);
   if (json_array_size(series->features) > 0)
     json_object_set(summary, "features", series->features);
+  json_object_set(summary, CRASH_POINTS, series->crash_points);
   json_object_set(summary, "caveats", series->caveats);
   json_object_set(summary, "runs", series->runs);
   return summary;
@@ -289,6 +305,7 @@ void series_end(struct series *series) {
   stops_release();
   json_decref(series->runs);
   json_decref(series->situations);
+  json_decref(series->crash_points);
   json_decref(series->features);
   json_decref(series->caveats);
   json_decref(series->printed_notices);

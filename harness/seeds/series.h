@@ -24,6 +24,7 @@ struct series {
   uint64_t total, done, counts[RUN_CLASSES];
   json_t *runs;                            /* the member "runs" of the summary */
   json_t *situations, *features, *caveats; /* the sums over all runs */
+  json_t *crash_points;                    /* likewise; NULL if no run had any */
   json_t *printed_notices;                 /* set of the messages printed so far, as object keys */
   bool interrupted;
   const char *stop_reason; /* why no further run starts; NULL while the series continues */

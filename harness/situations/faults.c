@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "harness/check/groups.h"
+#include "harness/places/places.h"
 #include "harness/situations/internal.h"
 #include "harness/verdict/requested.h"
 #include "nemesis/schedule/schedule.h"
@@ -150,8 +151,10 @@ void count_restart_reads(struct census *census) {
  * it wrote there was something else, such as its messages. */
 void count_disk_data(struct census *census) {
   const struct timeline *timeline = census->evidence->timeline;
-  const bool has_lost_all = requested_count_installed(timeline, "disk-power-loss-all") > 0;
-  const size_t faults = requested_count_installed(timeline, "disk");
+  const bool has_lost_all =
+      requested_count_installed(
+          timeline, "disk-power-loss-all,crash-point-power-all,crash-point-power-recovery-all") > 0;
+  const size_t faults = requested_count_installed(timeline, "disk," CRASH_POINT);
   int64_t most = census->settings->cluster.system->ours && faults > 0 ? census->settings->cluster.nodes : -1;
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const double count =
@@ -184,7 +187,7 @@ void count_failed_sync_losses(struct census *census) {
       const struct timeline_fault *fault = &timeline->faults[i];
       if (took_effect_as(fault, "disk-error-sync") && timeline_fault_hits(timeline, fault, node)) {
         has_failed = true;
-      } else if (took_effect_as(fault, "disk-power-loss") && timeline_fault_hits(timeline, fault, node)) {
+      } else if (timeline_fault_cuts_power(fault) && timeline_fault_hits(timeline, fault, node)) {
         count += has_failed;
         has_failed = false;
       }
@@ -193,6 +196,30 @@ void count_failed_sync_losses(struct census *census) {
   census_add(
       census, (struct situation_row){count, 1},
       "no node lost power after a failed sync, so an ignored error stays hidden; try --nemesis disk-error-sync,disk-power-loss-all");
+}
+
+static void count_places(struct census *census, const json_t *points) {
+  const int64_t covered = document_integer(points, "covered", 0),
+                seen = document_integer(points, "seen", 0) + document_boolean(points, "full", false);
+  census_add(census, (struct situation_row){covered, seen ?: 1},
+             "nodes crashed at %" PRId64 " of %" PRId64
+             " places; try a longer --time, or a search with --for",
+             covered, seen);
+}
+
+void count_crash_places(struct census *census) {
+  json_t *points = crash_points_of(census->evidence->timeline);
+  if (points)
+    count_places(census, points);
+  json_decref(points);
+}
+
+void count_compactions(struct census *census) {
+  const json_t *places = census->evidence->timeline->places;
+  if (places)
+    census_add(
+        census, (struct situation_row){document_boolean(places, "compacted", false), 1},
+        "no serving node renamed or removed a file, so probably no snapshot or compaction was interrupted; lower the system's threshold for them");
 }
 
 struct tears {
@@ -205,7 +232,7 @@ static struct tears tears_of(const struct timeline *timeline) {
   struct tears tears = {0};
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
-    if (!took_effect_as(fault, "disk-power-loss"))
+    if (!timeline_fault_cuts_power(fault))
       continue;
     tears.losses++;
     tears.chances += document_number(json_object_get(fault->event, "numbers"), "keeps", 0) > 0;

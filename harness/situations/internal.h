@@ -36,6 +36,7 @@ situation_counter count_operations, count_writes, count_exposed_writes, count_ch
 
 /* faults.c */
 situation_counter count_faults, count_required_faults, count_failovers, count_fault_reads, count_fault_writes,
-    count_restart_reads, count_disk_data, count_torn_writes, count_torn_syncs, count_failed_sync_losses;
+    count_restart_reads, count_disk_data, count_crash_places, count_compactions, count_torn_writes,
+    count_torn_syncs, count_failed_sync_losses;
 
 #endif

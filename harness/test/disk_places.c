@@ -1,5 +1,5 @@
 /* disk_places.c: tests a master on a disk that fails at a single point. In each trial, one call of one kind
- * on one kind of file fails, hits a full disk or quota, or is the last before a power loss.
+ * on one kind of file fails, or hits a full disk or quota.
  *
  * A first run on a healthy disk records which failure points ("places") exist. At each of them, the master
  * may wait for space or exit with EXIT_HARNESS. Restarted on a healthy disk, it must have everything that it
@@ -57,11 +57,8 @@ static const struct fault {
   const char *name;
   int number;
   int64_t for_ns;
-  bool last;
-} faults[] = {{"fails", EIO, 0, false},
-              {"hits a full disk", ENOSPC, FULL_NS, false},
-              {"hits a full quota", EDQUOT, FULL_NS, false},
-              {"is the last before a power loss", 0, 0, true}};
+} faults[] = {
+    {"fails", EIO, 0}, {"hits a full disk", ENOSPC, FULL_NS}, {"hits a full quota", EDQUOT, FULL_NS}};
 
 enum place_outcome { WAITS, NOT_MET, HELD, LOST };
 
@@ -69,7 +66,6 @@ struct places_trial {
   struct disk_place place;
   uint64_t at;
   const struct fault *fault;
-  uint64_t draw;
   enum place_outcome outcome;
   char directory[64]; /* working directory of the trial */
 };
@@ -103,7 +99,7 @@ struct places_bench {
   struct master_client *client;
   uv_timer_t look;
   size_t waiting, submitted, until;
-  bool given_up;         /* the master has exited or lost power */
+  bool given_up;         /* the master has exited */
   uint32_t first_number; /* first reserved client number (one per operation); 0 if none yet */
   bool acknowledged[OPERATIONS];
   bool again; /* the operations are being repeated */
@@ -157,7 +153,7 @@ static bool is_hit(struct places_bench *bench) {
 
 static void on_look(uv_timer_t *timer) {
   struct places_bench *bench = timer->data;
-  if (!has_ended(bench) && !(!bench->sound && bench->trial->fault->last && is_hit(bench)))
+  if (!has_ended(bench))
     return;
   bench->given_up = true;
   uv_stop(&bench->loop);
@@ -345,8 +341,8 @@ static void end_master(struct places_bench *bench, int signal_number) {
           WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
 }
 
-static void lose_power(struct places_bench *bench, enum disk_keeps keeps) {
-  const struct disk_loss loss = {.keeps = keeps, .draw = bench->trial ? bench->trial->draw : 0};
+static void lose_power(struct places_bench *bench) {
+  const struct disk_loss loss = {.keeps = KEEPS_NOTHING};
   struct error error;
   CHECK(disk_lose_power(bench->disk, &loss, &error) == 0, "%s", error.message);
 }
@@ -371,8 +367,7 @@ static void run_on_failing_disk(struct places_bench *bench) {
                                      .once = {.at = trial->at,
                                               .place = trial->place,
                                               .number = trial->fault->number,
-                                              .for_ns = trial->fault->for_ns,
-                                              .last = trial->fault->last}};
+                                              .for_ns = trial->fault->for_ns}};
     CHECK(disk_set(bench->disk, &fault, &error) == 0, "%s", error.message);
   }
   begin_incarnation(bench);
@@ -387,7 +382,7 @@ static void run_on_failing_disk(struct places_bench *bench) {
       back_up(bench);
     }
   }
-  end_incarnation(bench, trial && trial->fault->last ? SIGKILL : SIGTERM);
+  end_incarnation(bench, SIGTERM);
 }
 
 /* Restarts the master on a healthy disk and checks its data. */
@@ -417,7 +412,8 @@ static void open_bench(struct places_bench *bench, struct places_trial *trial) {
         strerror(errno));
   snprintf(data, sizeof data, "%s/data", bench->directory);
   snprintf(hidden, sizeof hidden, "%s/hidden", bench->directory);
-  CHECK(disk_open("n1", data, hidden, NAMES_OF_DIRECTORY, &bench->disk, &error) == 0, "%s", error.message);
+  CHECK(disk_open("n1", data, hidden, NAMES_OF_DIRECTORY, NULL, &bench->disk, &error) == 0, "%s",
+        error.message);
 }
 
 static void close_bench(struct places_bench *bench) {
@@ -432,13 +428,10 @@ static int try_place(void *context) {
   open_bench(&bench, trial);
   run_on_failing_disk(&bench);
   const bool met = is_hit(&bench);
-  if (trial->fault->last)
-    lose_power(&bench, (enum disk_keeps)(trial->draw % 3));
-  else
-    CHECK(disk_set(bench.disk, NULL, &error) == 0, "%s", error.message);
-  for (int life = trial->fault->last; met && life < 2; life++) {
+  CHECK(disk_set(bench.disk, NULL, &error) == 0, "%s", error.message);
+  for (int life = 0; met && life < 2; life++) {
     run_on_healthy_disk(&bench);
-    lose_power(&bench, KEEPS_NOTHING);
+    lose_power(&bench);
   }
   close_bench(&bench);
   trial->outcome = met ? HELD : NOT_MET;
@@ -478,8 +471,7 @@ static void choose_trials(bool all, const char *wanted) {
         struct places_trial *trial = &work->trials[work->count++];
         *trial = (struct places_trial){.place = work->places.places[place],
                                        .at = from + 1 + random_below(&random, until - from),
-                                       .fault = &faults[fault],
-                                       .draw = random_next(&random)};
+                                       .fault = &faults[fault]};
         name_trial(trial, name, sizeof name);
         work->count -= wanted && !strstr(name, wanted);
       }

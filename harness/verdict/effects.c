@@ -109,7 +109,9 @@ void effects_add_caveats(const struct timeline *timeline, struct judgement *judg
   const struct timeline_fault *doubtful = NULL, *same_program = NULL, *standby = NULL;
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
-    bool is_first = fault->idle;
+    /* The end of the load usually finds a crash point still waiting. */
+    bool is_first = fault->idle &&
+                    (strcmp(fault->family, CRASH_POINT) != 0 || fault->healed_ns < timeline->load_ended_ns);
     int64_t count = 0;
     for (size_t k = 0; is_first && k < timeline->fault_count; k++) {
       count += is_idle_like(fault, &timeline->faults[k]);

@@ -219,7 +219,8 @@ json_t *requested_unmet(const struct settings *settings, const struct timeline *
   struct timeline_search search = {timeline, json_array()};
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
-    if (fault->schedule_entry != 0 && !fault->optional && (fault->skipped || fault->partial))
+    if (fault->schedule_entry != 0 && !fault->optional &&
+        (fault->skipped || fault->partial || (fault->idle && json_object_get(fault->event, "place"))))
       json_array_append_new(search.found,
                             json_pack("{s:s, s:I, s:s}", "fault", fault->name, "entry",
                                       (json_int_t)fault->schedule_entry, "reason", full_reason(fault)));

@@ -6,6 +6,7 @@
 #include "harness/check/checked.h"
 #include "harness/document.h"
 #include "harness/features/features.h"
+#include "harness/places/places.h"
 #include "harness/report/tables/errors.h"
 #include "harness/situations/situations.h"
 #include "harness/verdict/internal.h"
@@ -163,6 +164,7 @@ static void add_timeline(json_t *result, const struct run_evidence *evidence) {
   if (evidence->settings->online)
     json_object_set_new(result, "online", online_json(timeline));
   add_disk_warning(result, timeline);
+  json_object_set_new(result, CRASH_POINTS, crash_points_of(timeline));
 }
 
 static void add_statistics(json_t *result, const struct run_evidence *evidence) {

@@ -1,5 +1,6 @@
 /* verdict.c: the table of checks, and the checks of the run as a whole. */
 #include "harness/logs/message.h"
+#include "harness/places/places.h"
 #include "harness/verdict/effects.h"
 #include "harness/verdict/internal.h"
 #include "harness/verdict/requested.h"
@@ -195,6 +196,7 @@ struct judgement judge_run(const struct run_evidence *evidence) {
       entry_say(judgement_add(&judgement, IS_HELD, NULL), "%s", row->held);
     }
   }
+  crash_points_blame(evidence, &judgement);
   if (evidence->lacking)
     add_vanished(evidence->recorded, &judgement);
   if (!is_whole)

@@ -139,8 +139,13 @@ struct cluster {
   size_t port_count;
   struct {
     enum { COMMAND_IDLE, COMMAND_INJECTING, COMMAND_ACTIVE, COMMAND_HEALING, COMMAND_UNHEALED } state;
-    struct error error; /* The result of the last command. */
-  } command;            /* For inject/command.c. */
+    struct error error;  /* The result of the last command. */
+  } command;             /* For inject/command.c. */
+  struct places *places; /* NULL without CAN_PLACES */
+  struct {
+    int64_t stage_ends_ns;
+    struct json_t *report; /* Where the active fault has crashed, or NULL */
+  } crash;                 /* For inject/crash_point.c */
   void (*died)(void *context, size_t node);
   void *died_context;
   void (*hung)(void *context, size_t node);
@@ -188,6 +193,12 @@ const char *cluster_file_name(const struct cluster_file *file);
 
 /* Returns true if the process of a node has exited and was not reaped yet. */
 bool cluster_node_has_exited(struct cluster *cluster, size_t node);
+
+/* For the files of this folder. */
+void cluster_send_ending_signal(struct cluster *cluster, const bool *nodes, int number);
+int cluster_require_capability(const struct cluster *cluster, enum capability capability,
+                               struct error *error);
+int cluster_wrong_state(const struct cluster_node *node, const char *what, struct error *error);
 
 /* Like cluster_kill() and cluster_pause(), for several nodes at once. All are signalled before any is waited
  * for. */
@@ -237,6 +248,9 @@ int cluster_set_disk(struct cluster *cluster, size_t node, const struct disk_fau
  * with its own seed), and stay down. */
 int cluster_lose_power(struct cluster *cluster, const bool *nodes, const struct disk_loss *loss,
                        struct error *error);
+/* Kills nodes of which some are held at a place. A process that waits for its disk cannot die, so the held
+ * calls end once the signal has arrived: without effect if `is_early` is set. */
+int cluster_kill_held(struct cluster *cluster, const bool *nodes, bool is_early, struct error *error);
 /* Kills the node if it is running, corrupts one of its files, and leaves it down. If no file qualifies,
  * returns ERR_UNAVAILABLE without killing the node. cluster_restore_disk() undoes the corruption while the
  * node is down. */

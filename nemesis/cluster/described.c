@@ -8,8 +8,9 @@
  * the last of two equal flags wins. */
 static void add_arguments(struct words *words, const struct cluster_node *node) {
   const struct cluster *cluster = node->cluster;
-  const char *snapshot_flags =
-      cluster->needs & CAPABILITY_BIT(CAN_SNAPSHOT) ? cluster->system->snapshots : NULL;
+  const char *snapshot_flags = cluster->needs & (CAPABILITY_BIT(CAN_SNAPSHOT) | CAPABILITY_BIT(CAN_PLACES))
+                                   ? cluster->system->snapshots
+                                   : NULL;
   for (size_t size; snapshot_flags && (size = strcspn(snapshot_flags, " ")) > 0;
        snapshot_flags += size + strspn(snapshot_flags + size, " "))
     words_add(words, "%.*s", (int)size, snapshot_flags);

@@ -1,10 +1,11 @@
-/* calls.c: tracks the call sites of a disk, and fails a single selected call.
+/* calls.c: tracks the call sites of a disk, and fails or holds a single selected call.
  *
  * A call site (a "place") is one kind of call on one kind of file. The sites are not listed in advance; they
  * are discovered as calls arrive. */
-#include <ctype.h>
 #include <errno.h>
 #include <limits.h>
+#include <stdio.h>
+#include <time.h>
 
 #include "nemesis/disk/volume.h"
 
@@ -12,6 +13,8 @@
 #define RESELECT_NS (400 * NS_PER_MS)
 /* Only sites that were called within this time can be selected. */
 #define RECENT_NS (2 * NS_PER_S)
+/* A held caller cannot be killed, so it continues after this time even if the nemesis is busy. */
+#define HOLD_MAX_NS (60 * NS_PER_S)
 
 const char *disk_call_name(enum disk_call call) {
   static const char *const names[DISK_CALLS] = {
@@ -43,17 +46,6 @@ void calls_copy(struct disk_calls *calls, struct disk_places *places) {
 
 /* -- Call sites ------------------------------------------------------------------------------------------ */
 
-/* Appends `path` with each number replaced by '#': "journal/log-17" becomes "journal/log-#". */
-static void append_kind(char *files, size_t size, const char *path) {
-  size_t used = strlen(files);
-  for (const char *at = path; *at != '\0' && used + 1 < size; at++) {
-    const bool digit = isdigit((unsigned char)*at);
-    if (!digit || used == 0 || files[used - 1] != '#')
-      files[used++] = digit ? '#' : *at;
-  }
-  files[used] = '\0';
-}
-
 static bool place_of(const struct disk_calls *calls, enum disk_call call, const struct disk_inode *inode,
                      const char *name, struct disk_place *place) {
   char buffer[PATH_MAX];
@@ -61,11 +53,9 @@ static bool place_of(const struct disk_calls *calls, enum disk_call call, const 
   *place = (struct disk_place){.call = call};
   if (!path)
     return false;
-  append_kind(place->files, sizeof place->files, path[0] == '/' ? path + 1 : path);
-  if (inode->directory && (!name || path[0] != '\0'))
-    append_kind(place->files, sizeof place->files, "/");
-  if (name)
-    append_kind(place->files, sizeof place->files, name);
+  char whole[PATH_MAX + NAME_MAX + 2];
+  snprintf(whole, sizeof whole, "%s%s%s", path, inode->directory ? "/" : "", name ?: "");
+  places_generalize(whole[1] ? whole + 1 : "./", place->files, sizeof place->files);
   return true;
 }
 
@@ -114,25 +104,63 @@ static int hit(struct volume_mount *mount, const struct disk_place *place, int64
   struct disk_calls *calls = &mount->calls;
   atomic_fetch_add(&mount->tally.once, 1);
   log_info("%s %s, call %llu: %s", disk_call_name(place->call), place->files, (unsigned long long)calls->met,
-           calls->once.last ? "the last one" : strerrorname_np(calls->once.number));
-  calls->off = calls->once.last;
+           strerrorname_np(calls->once.number));
   if (calls->once.for_ns > 0)
     calls->full_until_ns = now_ns + calls->once.for_ns;
-  return calls->off ? 0 : calls->once.number;
+  return calls->once.number;
 }
 
-int calls_record(struct volume_mount *mount, enum disk_call call, const struct disk_inode *inode,
-                 const char *name) {
+static int fail_if_selected(struct volume_mount *mount, const struct disk_place *place) {
   struct disk_calls *calls = &mount->calls;
-  struct disk_place place;
-  const bool known = place_of(calls, call, inode, name, &place);
   const int64_t now_ns = time_monotonic_ns();
   pthread_mutex_lock(&calls->mutex);
-  int number = calls->off ? EIO : 0;
-  if (known && number == 0) {
-    note(calls, &place, now_ns);
-    number = is_hit(calls, &place, now_ns) ? hit(mount, &place, now_ns) : 0;
-  }
+  note(calls, place, now_ns);
+  const int number = is_hit(calls, place, now_ns) ? hit(mount, place, now_ns) : 0;
   pthread_mutex_unlock(&calls->mutex);
   return number;
+}
+
+/* ---- Holding a call for a crash ---- */
+
+/* A sync fails only if the power is off, because a failed one loses data, which a kill must not. */
+static int hold_if_due(struct volume_mount *mount, const struct disk_place *place, const char *from,
+                       struct disk_inode *inode) {
+  struct node_places *node = mount->volume->places;
+  char call[CALL_TEXT_SIZE];
+  if (!node)
+    return 0;
+  snprintf(call, sizeof call, "%s %s%s%s", disk_call_name(place->call), from, *from ? " -> " : "",
+           place->files);
+  if (!places_meet(node, call, &inode->context))
+    return 0;
+  const int64_t end_ns = time_monotonic_ns() + HOLD_MAX_NS;
+  while (node->state == TRAP_HOLDING && !switch_is_off(mount)) {
+    nanosleep(&(struct timespec){.tv_nsec = NS_PER_MS}, NULL);
+    if (time_monotonic_ns() > end_ns)
+      node->state = TRAP_OPEN;
+  }
+  const bool fails = place->call == CALL_SYNC ? switch_is_off(mount) : node->state == TRAP_REFUSING;
+  return fails ? EIO : 0;
+}
+
+int calls_record(struct volume_mount *mount, enum disk_call call, struct disk_inode *inode,
+                 const char *name) {
+  struct disk_place place;
+  if (!place_of(&mount->calls, call, inode, name, &place))
+    return 0;
+  return fail_if_selected(mount, &place) ?: hold_if_due(mount, &place, "", inode);
+}
+
+int calls_record_rename(struct volume_mount *mount, const struct disk_inode *from, const char *from_name,
+                        struct disk_inode *to, const char *to_name) {
+  struct disk_place source, place;
+  if (!place_of(&mount->calls, CALL_RENAME, from, from_name, &source) ||
+      !place_of(&mount->calls, CALL_RENAME, to, to_name, &place))
+    return 0;
+  return fail_if_selected(mount, &place) ?: hold_if_due(mount, &place, source.files, to);
+}
+
+int calls_record_writeback(struct volume_mount *mount, const struct disk_inode *inode) {
+  struct disk_place place;
+  return place_of(&mount->calls, CALL_WRITE, inode, NULL, &place) ? fail_if_selected(mount, &place) : 0;
 }

@@ -120,7 +120,7 @@ void contents_write(fuse_req_t request, fuse_ino_t number, const char *data, siz
   struct sync_call call = sync_call_of(request, number, info);
   struct volume_file *file = &call.inode->file;
   const bool is_direct = (info->flags & O_DIRECT) != 0;
-  ssize_t written = -switch_write(call.mount, call.inode, (uint64_t)offset, size);
+  ssize_t written = -switch_write(call.mount, call.inode, (uint64_t)offset, size, info->writepage);
   if (written == 0)
     written = file_write(file, data, size, (uint64_t)offset, !is_direct && !info->writepage);
   if (written < 0) {

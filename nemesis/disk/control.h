@@ -7,7 +7,14 @@
 #include "nemesis/disk/disk.h"
 #include "nemesis/disk/fuse_helper.h"
 
-enum disk_command { COMMAND_NONE, COMMAND_SET, COMMAND_COUNT, COMMAND_LOSE, COMMAND_SETTLE };
+enum disk_command {
+  COMMAND_NONE,
+  COMMAND_SET,
+  COMMAND_COUNT,
+  COMMAND_LOSE,
+  COMMAND_SETTLE,
+  COMMAND_WRITE_BACK
+};
 
 struct disk_question {
   enum disk_command command;
@@ -26,7 +33,7 @@ struct disk_answer {
 /* The main function of a disk's process. Mounts the disk, sends one response when it is ready, and then
  * serves requests. All descriptors except `control` and standard error must be closed. */
 __attribute__((noreturn)) void daemon_run(int control, const char *data, const char *hidden,
-                                          enum disk_names names);
+                                          enum disk_names names, struct node_places *places);
 
 /* An ioctl on the mount that calls volume_sync_all() and returns its result. */
 #define DISK_SYNC_ALL _IO(0xA5, 0x59)

@@ -73,6 +73,9 @@ static struct disk_answer answer_to(struct daemon *daemon, const struct disk_que
   case COMMAND_SETTLE:
     names_commit(&volume->names);
     break;
+  case COMMAND_WRITE_BACK:
+    volume_sync_all(&daemon->mount);
+    break;
   case COMMAND_COUNT:
   case COMMAND_NONE:
     break;
@@ -86,12 +89,14 @@ static struct disk_answer answer_to(struct daemon *daemon, const struct disk_que
   return answer;
 }
 
-void daemon_run(int control, const char *data, const char *hidden, enum disk_names names) {
+void daemon_run(int control, const char *data, const char *hidden, enum disk_names names,
+                struct node_places *places) {
   struct daemon *daemon = xcalloc(1, sizeof *daemon);
   struct disk_answer answer = {0};
   struct disk_question question;
   const struct fuse_lowlevel_ops requests = local_disk_requests();
   daemon->volume.durable_names = names;
+  daemon->volume.places = places;
   const bool lacking =
       volume_open(&daemon->volume, data, hidden, &answer.done) ||
       volume_mount_open(&daemon->mount, &daemon->volume, data, false, &requests, DISK_THREADS, &answer.done);

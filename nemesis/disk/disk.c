@@ -18,6 +18,7 @@
 struct disk {
   char *data, *hidden;
   enum disk_names names;
+  struct node_places *places;
   struct fuse_helper helper;
   struct fuse_helper listener; /* Serves sync(2) and syncfs(2). It is started on demand. */
   struct disk_counters past;   /* Counters of the disk's earlier processes. */
@@ -48,7 +49,7 @@ static void stop_process(struct disk *disk) {
 
 static void run(int control, const void *context) {
   const struct disk *disk = context;
-  daemon_run(control, disk->data, disk->hidden, disk->names);
+  daemon_run(control, disk->data, disk->hidden, disk->names, disk->places);
 }
 
 static int send_command(struct disk *disk, const struct disk_question *question, struct disk_answer *answer,
@@ -97,7 +98,7 @@ static int stop_process_with(struct disk *disk, const struct disk_question *ques
 /* -- Public functions ------------------------------------------------------------------------------------ */
 
 int disk_open(const char *name, const char *data, const char *hidden, enum disk_names names,
-              struct disk **disk, struct error *error) {
+              struct node_places *places, struct disk **disk, struct error *error) {
   int status = disk_supported(error);
   if (status != 0)
     return status;
@@ -105,6 +106,7 @@ int disk_open(const char *name, const char *data, const char *hidden, enum disk_
   *made = (struct disk){.data = xstrdup(data),
                         .hidden = xstrdup(hidden),
                         .names = names,
+                        .places = places,
                         .helper = {.pid = -1, .control = -1},
                         .listener = {.pid = -1, .control = -1}};
   snprintf(made->helper.what, sizeof made->helper.what, "disk of node %s", name);
@@ -147,6 +149,11 @@ int disk_set(struct disk *disk, const struct disk_fault *fault, struct error *er
   if (!question.fault.off && !question.fault.fades)
     disk->sync_delay_ns = question.fault.sync_delay_ns;
   return send_command(disk, &question, &answer, error);
+}
+
+int disk_write_back(struct disk *disk, struct error *error) {
+  struct disk_answer answer;
+  return send_command(disk, &(struct disk_question){.command = COMMAND_WRITE_BACK}, &answer, error);
 }
 
 int disk_read_counters(struct disk *disk, struct disk_counters *counters, struct error *error) {

@@ -44,6 +44,7 @@
 #include "base/base.h"
 
 struct disk;
+struct node_places;
 
 /* Returns 0 if simulated disks work on this machine, or ERR_UNSUPPORTED with the reason and the fix. */
 int disk_supported(struct error *error);
@@ -59,9 +60,10 @@ enum disk_names {
 
 /* Mounts a disk over the directory `data`, which is created if needed. Its existing content counts as
  * durable. `hidden` is a scratch directory on the same file system, used until the disk is closed. `name` is
- * the node's name, for messages. Must be called inside a sandbox, which removes the mount when it ends. */
+ * the node's name, for messages. Must be called inside a sandbox, which removes the mount when it ends.
+ * `places` records the calls for crash points, and may be NULL. */
 int disk_open(const char *name, const char *data, const char *hidden, enum disk_names names,
-              struct disk **disk, struct error *error);
+              struct node_places *places, struct disk **disk, struct error *error);
 /* Unmounts the disk, even if it is in use. Unsynced data is kept. Accepts NULL. */
 void disk_close(struct disk *disk);
 
@@ -85,8 +87,8 @@ const char *disk_call_name(enum disk_call call); /* Returns a static string such
 /* A call site: one kind of call on one kind of file. */
 struct disk_place {
   enum disk_call call;
-  /* Path relative to the data directory, with '#' for each number, as in "journal/log-#". A directory has a
-   * trailing '/'. A rename uses the new name. */
+  /* Path relative to the data directory, with '*' for each variable part, as in "journal/log-*". A directory
+   * has a trailing '/'. A rename uses the new name. */
   char files[80];
 };
 
@@ -98,9 +100,6 @@ struct disk_once {
   bool anywhere;  /* Select `place` at random from the sites that are being called. */
   int number;     /* The errno that the call returns. */
   int64_t for_ns; /* After the failed call, the disk is full for this long. */
-  /* Instead of failing, the call is the last to succeed, as if the power failed after it. Later calls fail
-   * until disk_lose_power(). */
-  bool last;
 };
 
 /* The faults that a disk injects while this setting is active. */
@@ -121,6 +120,9 @@ struct disk_fault {
 
 /* Sets the disk's fault. NULL clears it, which also ends a delayed sync at once. */
 int disk_set(struct disk *disk, const struct disk_fault *fault, struct error *error);
+
+/* Makes all data and names durable. */
+int disk_write_back(struct disk *disk, struct error *error);
 
 enum disk_keeps { KEEPS_NOTHING, KEEPS_PREFIX, KEEPS_SUBSET };
 
@@ -144,7 +146,7 @@ struct disk_counters {
   uint64_t bytes_rotten; /* Bytes that were flipped or truncated and have not been restored. */
   uint64_t syncs, syncs_delayed, reads_delayed;
   uint64_t read_errors, write_errors, sync_errors, no_space; /* Numbers of injected errors. */
-  uint64_t once; /* Number of calls that a struct disk_once failed, or made the last to succeed. */
+  uint64_t once; /* Number of calls that a struct disk_once failed. */
   uint64_t held; /* Number of calls that were blocked by a hang. */
   /* Number of FUSE replies that the kernel was allowed to cache for `late_ns`, and that may have become
    * stale. */

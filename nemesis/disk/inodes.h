@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "nemesis/disk/file.h"
+#include "nemesis/places/places.h"
 
 struct disk_inode {
   struct disk_inode *next; /* Next inode in the same hash bucket. */
@@ -20,8 +21,9 @@ struct disk_inode {
   /* Number of the inode's links in the hidden directory: names that were removed but that a power loss could
    * restore. */
   uint32_t hidden;
-  bool marked;             /* Temporary mark, used while directory changes are synced or lost. */
-  struct volume_file file; /* Unused for a directory. */
+  struct place_context context; /* The table of places guards it. */
+  bool marked;                  /* Temporary mark, used while directory changes are synced or lost. */
+  struct volume_file file;      /* Unused for a directory. */
 };
 
 struct inodes {

@@ -83,8 +83,10 @@ static struct disk_fault present_fault(struct volume_mount *mount) {
   return fault;
 }
 
-int switch_write(struct volume_mount *mount, struct disk_inode *inode, uint64_t offset, size_t size) {
-  int number = calls_record(mount, CALL_WRITE, inode, NULL);
+int switch_write(struct volume_mount *mount, struct disk_inode *inode, uint64_t offset, size_t size,
+                 bool is_writeback) {
+  int number =
+      is_writeback ? calls_record_writeback(mount, inode) : calls_record(mount, CALL_WRITE, inode, NULL);
   if (number != 0)
     return number;
   pthread_mutex_lock(&mount->faults.mutex);
@@ -107,11 +109,11 @@ int switch_allocate(struct volume_mount *mount, struct disk_inode *inode, int mo
 }
 
 bool switch_is_off(struct volume_mount *mount) {
-  return present_fault(mount).off || mount->calls.off;
+  return present_fault(mount).off;
 }
 
 /* The kernel truncates a direct append that fails, which must not remove one that a power loss interrupts. */
-int switch_resize(struct volume_mount *mount, const struct disk_inode *inode) {
+int switch_resize(struct volume_mount *mount, struct disk_inode *inode) {
   return switch_is_off(mount) ? EIO : calls_record(mount, CALL_RESIZE, inode, NULL);
 }
 
@@ -120,14 +122,13 @@ bool switch_reports_full(struct volume_mount *mount) {
   return fault.full && !fault.quota;
 }
 
-int switch_grow(struct volume_mount *mount, enum disk_call call, const struct disk_inode *inode,
-                const char *name) {
+int switch_grow(struct volume_mount *mount, enum disk_call call, struct disk_inode *inode, const char *name) {
   const int number = calls_record(mount, call, inode, name);
   const struct disk_fault fault = present_fault(mount);
   return number == 0 && fault.full ? no_space(mount, &fault) : number;
 }
 
-int switch_sync(struct volume_mount *mount, const struct disk_inode *inode) {
+int switch_sync(struct volume_mount *mount, struct disk_inode *inode) {
   struct fault_switch *faults = &mount->faults;
   atomic_fetch_add(&mount->tally.syncs, 1);
   pthread_mutex_lock(&faults->mutex);

@@ -32,8 +32,6 @@ struct disk_calls {
   struct random random;
   int64_t drawn_ns; /* When the site of `once` was selected at random; 0 if not yet. */
   uint64_t met;     /* Number of calls at the site of `once` so far. */
-  /* The call that `once.last` selected has been made, so all further changes and syncs fail with EIO. */
-  _Atomic bool off;
   _Atomic int64_t full_until_ns;
 };
 
@@ -48,6 +46,7 @@ struct volume {
   struct names names;
   struct disk_inode *root;
   enum disk_names durable_names;
+  struct node_places *places; /* NULL without crash points */
   uint64_t bytes_lost, names_lost, writes_torn, syncs_torn;
   _Atomic int failed_syncs;     /* Number of failed syncs of a file or of the whole volume, for syncfs(2). */
   _Atomic int unfinished_syncs; /* Number of syncs of the whole volume that are running or lost power. */
@@ -94,14 +93,14 @@ void switch_init(struct fault_switch *faults);
 void switch_set(struct volume_mount *mount, const struct disk_fault *fault);
 int switch_read(struct volume_mount *mount);
 void switch_list(struct volume_mount *mount);
-int switch_write(struct volume_mount *mount, struct disk_inode *inode, uint64_t offset, size_t size);
+int switch_write(struct volume_mount *mount, struct disk_inode *inode, uint64_t offset, size_t size,
+                 bool is_writeback);
 int switch_allocate(struct volume_mount *mount, struct disk_inode *inode, int mode, uint64_t offset,
                     uint64_t size);
-int switch_resize(struct volume_mount *mount, const struct disk_inode *inode);
+int switch_resize(struct volume_mount *mount, struct disk_inode *inode);
 /* Injects faults into a call that creates a name or an attribute. */
-int switch_grow(struct volume_mount *mount, enum disk_call call, const struct disk_inode *inode,
-                const char *name);
-int switch_sync(struct volume_mount *mount, const struct disk_inode *inode);
+int switch_grow(struct volume_mount *mount, enum disk_call call, struct disk_inode *inode, const char *name);
+int switch_sync(struct volume_mount *mount, struct disk_inode *inode);
 /* Returns true if the power is off. */
 bool switch_is_off(struct volume_mount *mount);
 /* Blocks while the mount hangs. */
@@ -115,8 +114,12 @@ void calls_init(struct disk_calls *calls, const struct disk_inode *root);
 void calls_set(struct disk_calls *calls, const struct disk_fault *fault);
 /* Records a call on `inode` or, if `name` is not NULL, on that entry of it. Returns 0, or the errno that the
  * call must fail with. */
-int calls_record(struct volume_mount *mount, enum disk_call call, const struct disk_inode *inode,
-                 const char *name);
+int calls_record(struct volume_mount *mount, enum disk_call call, struct disk_inode *inode, const char *name);
+/* Does the same for a rename, and for the writeback of a mapped page. That is no place for a crash, because
+ * the kernel makes it on its own, also for a killed process. */
+int calls_record_rename(struct volume_mount *mount, const struct disk_inode *from, const char *from_name,
+                        struct disk_inode *to, const char *to_name);
+int calls_record_writeback(struct volume_mount *mount, const struct disk_inode *inode);
 void calls_copy(struct disk_calls *calls, struct disk_places *places);
 
 /* ---- loss.c ---- */

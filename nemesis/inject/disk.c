@@ -21,6 +21,7 @@ static size_t measure(struct cluster *cluster, const struct aim *aim,
       sum = disk_counters_sum(&sum, &counters);
   switch (aim->fault->kind) {
   case FAULT_POWER_LOSS:
+  case FAULT_POINT_POWER_LOSS:
     evidence[0] = (struct aim_number){"bytes_lost", (double)sum.bytes_lost};
     evidence[1] = (struct aim_number){"names_lost", (double)sum.names_lost};
     evidence[2] = (struct aim_number){"writes_torn", (double)sum.writes_torn};

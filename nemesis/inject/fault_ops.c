@@ -56,6 +56,8 @@ static const struct fault_ops *const ops_by_kind[FAULT_KINDS] = {
     [FAULT_STORE_FULL] = &store_fault_ops,
     [FAULT_STORE_LATE] = &store_fault_ops,
     [FAULT_COMMAND] = &command_ops,
+    [FAULT_POINT_KILL] = &crash_point_ops,
+    [FAULT_POINT_POWER_LOSS] = &crash_point_ops,
 };
 
 const struct fault_ops *fault_ops_of(const struct fault *fault) {

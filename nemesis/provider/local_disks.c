@@ -5,6 +5,7 @@
 
 #include "nemesis/cluster/sandbox.h"
 #include "nemesis/disk/sync/sync_filter.h"
+#include "nemesis/places/places.h"
 #include "nemesis/provider/local.h"
 
 struct local_disks {
@@ -23,8 +24,8 @@ static int open_all(struct local_disks *disks, const struct cluster *cluster, st
     char *data = path_join(cluster->nodes[i].directory, "data");
     char *hidden = path_join(cluster->nodes[i].directory, "hidden");
     status = disk_open(cluster->nodes[i].name, data, hidden,
-                       cluster->system->posix_names ? NAMES_OF_DIRECTORY : NAMES_OF_JOURNAL, &disks->disks[i],
-                       error);
+                       cluster->system->posix_names ? NAMES_OF_DIRECTORY : NAMES_OF_JOURNAL,
+                       cluster->places ? &cluster->places->nodes[i] : NULL, &disks->disks[i], error);
     free(data);
     free(hidden);
   }
@@ -82,6 +83,13 @@ int local_disks_prepare(struct local_disks *disks, size_t node, struct process_o
 
 bool local_disks_total(struct local_disks *disks, size_t node, struct disk_counters *counters) {
   return disks->disks[node] && disk_read_counters(disks->disks[node], counters, NULL) == 0;
+}
+
+int local_disks_write_back(struct local_disks *disks, struct error *error) {
+  int status = 0;
+  for (size_t i = 0; i < CLUSTER_NODES_MAX && disks->disks[i] && status == 0; i++)
+    status = disk_write_back(disks->disks[i], error);
+  return status;
 }
 
 /* ---- Members of struct provider_functions ---- */

@@ -18,6 +18,8 @@ int local_disks_prepare(struct local_disks *disks, size_t node, struct process_o
                         struct error *error);
 /* Reads the counters since the mount. Returns false if the node has no working disk. */
 bool local_disks_total(struct local_disks *disks, size_t node, struct disk_counters *counters);
+/* Makes everything on the disks durable, if there are any. */
+int local_disks_write_back(struct local_disks *disks, struct error *error);
 
 /* Members of struct provider_functions. */
 const char *local_disk_warning(const struct cluster *cluster);

@@ -3,6 +3,7 @@
 #ifndef ASSAY_NEMESIS_SCHEDULE_FAULT_H
 #define ASSAY_NEMESIS_SCHEDULE_FAULT_H
 
+#include "nemesis/schedule/crash/place.h"
 #include "nemesis/schedule/faults.h"
 
 /* The action that a fault performs, independent of its targets. */
@@ -66,6 +67,8 @@ enum fault_kind {
   FAULT_MEMBERSHIP_REPLACE,
   FAULT_MEMBERSHIP_CUT,
   FAULT_COMMAND,
+  FAULT_POINT_KILL, /* The two kinds of crash points */
+  FAULT_POINT_POWER_LOSS,
   FAULT_KINDS
 };
 
@@ -125,6 +128,9 @@ struct aim {
   bool shaped[CLUSTER_NODES_MAX * CLUSTER_NODES_MAX];
   struct aim_number numbers[AIM_NUMBERS_MAX];
   size_t number_count;
+  /* Only for a crash point: the moment that a schedule names, and how long to wait for a place. */
+  struct crash_moment moment;
+  int64_t wait_ns;
 };
 
 /* Adds or replaces a parameter. `name` is not copied and must outlive the aim. */
@@ -136,7 +142,7 @@ bool aim_names_node(const char *name);
 double aim_get(const struct aim *aim, const char *name);
 
 /* The resources that a fault affects while it is active. Two faults that affect the same resource are never
- * active together. Links and membership are cluster-wide resources; the others are per node. */
+ * active together. Links, membership and places are cluster-wide resources; the others are per node. */
 enum touches {
   TOUCHES_LINKS = 1,
   TOUCHES_PROCESSES = 2,
@@ -148,6 +154,7 @@ enum touches {
   TOUCHES_STORE = 128,
   /* The contents of disks. Separate from TOUCHES_DISKS, so that a slow disk can lose power. */
   TOUCHES_STORED = 256,
+  TOUCHES_PLACES = 512,
 };
 
 /* The distribution of a fault parameter. Orders of magnitude matter more than exact values, so DRAW_LOG falls
@@ -201,6 +208,8 @@ struct fault {
   /* "all" does not select the fault; it must be selected by name or family. Only some clusters support it,
    * and including it would change the plan that a seed produces on the others. */
   bool named_only;
+  bool restarts_first; /* The crash point begins with a kill, to reach the steps of recovery. */
+  const char *made_of; /* For a crash point, the ordinary faults that it amounts to */
   size_t nodes_min;
   /* Number of copies in the planner's deck (struct deck), and so the fault's relative frequency; 0 means
    * one. */
@@ -214,6 +223,13 @@ struct fault {
    * `act_every_ns` > 0, the action repeats at that interval. */
   int64_t act_after_ns, act_every_ns;
 };
+
+#define CRASH_POINT_FAULTS 12
+
+/* A crash point ends with its last action; its duration only limits the wait for a place. Accepts NULL. */
+static inline bool fault_is_crash_point(const struct fault *fault) {
+  return fault && (fault->touches & TOUCHES_PLACES);
+}
 
 /* Checks that the cluster has enough nodes and the required capabilities, then chooses targets and
  * parameters. Returns ERR_UNSUPPORTED if the fault can never be injected into this cluster, or
@@ -298,7 +314,7 @@ struct fault_table {
 
 extern const struct fault_table partition_faults, process_faults, lifecycle_faults, link_faults, clock_faults,
     disk_faults, snapshot_faults, resource_faults, membership_faults, zookeeper_faults, store_faults,
-    command_faults;
+    command_faults, crash_point_faults;
 
 #define FAMILIES_MAX 24
 

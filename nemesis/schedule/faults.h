@@ -31,6 +31,7 @@ enum capability {
   CAN_SPARE,     /* Start an additional node. */
   CAN_ZOOKEEPER, /* Inject faults into the ZooKeeper servers (one per node). */
   CAN_STORE,     /* Inject faults into the store that all masters share. */
+  CAN_PLACES,    /* Hold a node at a file operation. */
   CAPABILITIES,
 };
 #define CAPABILITY_BIT(capability) (1u << (capability))

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define CRASH_POINT_INTERVAL_NS (400 * NS_PER_MS) /* There are many places to visit. */
+
 static const struct fault_mix mixes[] = {
     {"standard", "partition,pause,kill", 0, 0,
      "the basic faults that every replicated service must tolerate"},
@@ -21,6 +23,10 @@ static const struct fault_mix mixes[] = {
     {"journal", "disk,kill,snapshot,partition", 0, 0, "faults that stress the log and its snapshots"},
     {"members", "membership,kill,partition", 0, 0,
      "membership changes combined with node crashes and partitions"},
+    {CRASH_POINT "-kill",
+     "crash-point-kill-one,crash-point-kill-all,crash-point-kill-recovery,crash-point-kill-recovery-all,"
+     "crash-point-kill-lagging,crash-point-kill-deposed",
+     0, 0, "the crash points without a power loss"},
     {"brutal", "all", 600 * NS_PER_MS, 1800 * NS_PER_MS, "all faults, in quick succession"},
     {0},
 };
@@ -41,6 +47,8 @@ void mix_tempo(const char *list, struct tempo *tempo) {
   for (char *word = strtok_r(copy, ", ", &state); word; word = strtok_r(NULL, ", ", &state)) {
     word[strcspn(word, "@")] = '\0';
     const struct fault_mix *mix = mix_find(word);
+    if (tempo->interval_ns == 0 && text_begins(text_of(word), text_of(CRASH_POINT)))
+      tempo->interval_ns = CRASH_POINT_INTERVAL_NS;
     if (!mix)
       continue;
     if (tempo->interval_ns == 0)

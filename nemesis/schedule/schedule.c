@@ -149,9 +149,36 @@ bool present_awaits_clock(const struct present *present) {
   return present->ends && !present->stuck && present->plan.fault->kind == FAULT_CLOCK_DRIFT;
 }
 
+static void time_crash_point(const struct nemesis_plan *plan, struct aim *aim) {
+  const int64_t duration_ms = plan->duration_ns / NS_PER_MS;
+  aim->wait_ns = plan->duration_ns;
+  if (plan->drawn && aim_get(aim, "lag_ms") > 0)
+    aim_set(aim, "lag_ms", (double)duration_ms);
+}
+
+/* A crash point takes as long as its place does to come, so those of a script queue up in their order. */
+static bool is_queued(const struct schedule *schedule, size_t which) {
+  const struct planned_fault *entries = schedule->script.entries;
+  if (which == WHICH_DRAWN || !fault_is_crash_point(entries[which].fault))
+    return false;
+  for (size_t i = 0; i < which; i++)
+    if (fault_is_crash_point(entries[i].fault) && !entries[i].done && entries[i].give_up_ns != 0)
+      return true;
+  for (size_t i = 0; i < schedule->present_count; i++)
+    if (fault_is_crash_point(schedule->present[i].plan.fault))
+      return true;
+  return false;
+}
+
 int schedule_aim(struct schedule *schedule, size_t which, const struct facts *facts, struct aim *aim,
                  struct error *error) {
   const struct fault *fault = schedule_plan(schedule, which)->fault;
+  if (is_queued(schedule, which)) {
+    pending_entry(schedule, which)->give_up_ns = NEVER;
+    return error_set(error, ERR_UNAVAILABLE, "another crash point is active");
+  }
+  if (which != WHICH_DRAWN && pending_entry(schedule, which)->give_up_ns == NEVER)
+    pending_entry(schedule, which)->give_up_ns = 0;
   struct facts known = *facts;
   memcpy(known.last, schedule->last, sizeof known.last);
   known.drawn = which == WHICH_DRAWN;
@@ -165,6 +192,8 @@ int schedule_aim(struct schedule *schedule, size_t which, const struct facts *fa
                                     : planned_fault_aim(pending_entry(schedule, which), &known, aim, error);
   if (status == 0)
     status = aim_check_effect(aim, facts, error);
+  if (status == 0 && fault_is_crash_point(fault))
+    time_crash_point(schedule_plan(schedule, which), aim);
   if (status == 0 && known.drawn)
     schedule->next.removed_primary = failover_is_expected(aim, &known) ? known.primary + 1 : 0;
   if (status == 0 && schedule->present_count == PRESENT_MAX)
@@ -189,7 +218,7 @@ static void start_active_period(struct schedule *schedule, struct present *prese
   const struct nemesis_plan *plan = &present->plan;
   const int64_t half_ns = plan->duration_ns / 2, after_ns = plan->fault->act_after_ns;
   present->installed_ns = now_ns;
-  present->heal_ns = later(now_ns, plan->duration_ns);
+  present->heal_ns = fault_is_crash_point(plan->fault) ? NEVER : later(now_ns, plan->duration_ns);
   present->act_ns = after_ns > 0 ? now_ns + earlier(after_ns, half_ns) : NEVER;
   if (plan->removed_primary == 0 || present->has_failed_over)
     return;
@@ -307,6 +336,8 @@ void schedule_act_done(struct schedule *schedule, size_t which, bool last, int64
   const int64_t every_ns = present->plan.fault->act_every_ns;
   present->acts++;
   present->act_ns = last || every_ns == 0 ? NEVER : now_ns + every_ns;
+  if (last && fault_is_crash_point(present->plan.fault))
+    present->heal_ns = now_ns;
 }
 
 void schedule_healed(struct schedule *schedule, size_t which, int64_t now_ns) {

@@ -24,7 +24,7 @@ bool planned_fault_follows(const struct planned_fault *entry, const struct plann
 }
 
 bool event_reached(const struct script_event *event, const struct observed_counts *seen) {
-  return event->set && !event->next && seen->counts[event->counter] >= event->count;
+  return event->set && !event->next && !event->is_log && seen->counts[event->counter] >= event->count;
 }
 
 void script_free(struct script *script) {
@@ -35,6 +35,10 @@ void script_free(struct script *script) {
 bool script_cannot_observe(const struct script *script, const struct script_event *event, struct error *why) {
   if (!event->set || (event->next && event->step == STEP_PREVIOUS))
     return false;
+  if (event->is_log)
+    return (script->blind_to & BLIND_TO_LOGS) &&
+           error_set(why, ERR_UNSUPPORTED,
+                     "its trigger log needs nodes that Assay starts on this machine; use at_ms") != 0;
   if (event->next && event->step != STEP_ELECTION) {
     error_set(why, ERR_UNSUPPORTED, "only the simulator can observe its trigger %s; use at_ms or a counter",
               step_name(event->step));
@@ -56,7 +60,8 @@ static bool waits_for_turn(const struct planned_fault *entry) {
 static void set_due(const struct script *script, struct planned_fault *entry, int64_t now_ns) {
   const int64_t at_ns = script->began_ns + entry->at_ns;
   if (entry->on.set)
-    entry->due_ns = entry->at_ns < 0 || entry->on.next || script_cannot_observe(script, &entry->on, NULL)
+    entry->due_ns = entry->at_ns < 0 || entry->on.next || entry->on.is_log ||
+                            script_cannot_observe(script, &entry->on, NULL)
                         ? NEVER
                         : at_ns + EVENT_GRACE_NS;
   else
@@ -66,6 +71,12 @@ static void set_due(const struct script *script, struct planned_fault *entry, in
 static void arm(struct planned_fault *entry, int64_t now_ns) {
   entry->on.set = false;
   entry->due_ns = now_ns + entry->after_ns;
+}
+
+void script_note_line(struct planned_fault *entry, size_t node, int64_t now_ns) {
+  assert(entry->on.set && entry->on.is_log);
+  entry->log.node = node;
+  arm(entry, now_ns);
 }
 
 static void arm_reached(struct script *script, struct planned_fault *entry, int64_t now_ns) {
@@ -160,7 +171,11 @@ void script_explain_missed(const struct script *script, const struct planned_fau
   const double end_s = (double)(now_ns - script->began_ns) / 1e9;
   if (script_cannot_observe(script, &entry->on, why))
     return;
-  if (entry->give_up_ns != 0)
+  if (entry->give_up_ns == NEVER)
+    error_set(why, ERR_UNAVAILABLE, "an earlier crash point was still active when fault injection ended");
+  else if (entry->on.set && entry->on.is_log)
+    error_set(why, ERR_UNAVAILABLE, "no node logged a line that matches %s", shown(entry->log.pattern));
+  else if (entry->give_up_ns != 0)
     error_set(why, ERR_UNAVAILABLE, "it still had no target when fault injection ended");
   else if (waits_for_turn(entry))
     error_set(why, ERR_UNAVAILABLE,

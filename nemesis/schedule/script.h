@@ -53,10 +53,11 @@ enum step {
 /* Returns the step's name, such as "next-election" or "previous-fault", as a static string. */
 const char *step_name(enum step step);
 
-/* A trigger: a counter reaches a value or, if `next` is set, any node takes a step. */
+/* A trigger: a counter reaches a value, any node takes a step (`next`), or any node logs a line (`is_log`).
+ */
 struct script_event {
   bool set; /* The trigger is in use. */
-  bool next;
+  bool next, is_log;
   enum step step;
   enum counter counter;
   uint64_t count;
@@ -130,6 +131,13 @@ struct planned_fault {
    * relative drift, the shared store's delay or staleness in seconds, or the store's failure probability. If
    * 0, only `numbers` applies. */
   double strength;
+  struct crash_moment moment; /* Only for a crash point */
+  struct {
+    char pattern[200];
+    int64_t offsets[CLUSTER_NODES_MAX]; /* How much of each node's log has been read */
+    bool has_offsets;
+    size_t node; /* The one that logged the line */
+  } log;         /* Only if `on.is_log` */
 
   /* The remaining fields are run-time state. */
   bool scripted;  /* The entry comes from a user's schedule, so the owner is notified if it is never injected.
@@ -152,8 +160,9 @@ struct script {
   bool begun;
   int64_t began_ns;
   struct observed_counts seen;
-  unsigned blind_to; /* Bit set of the counters that the system does not report. */
+  unsigned blind_to; /* Bit set of the counters that the system does not report, and BLIND_TO_LOGS. */
 };
+#define BLIND_TO_LOGS (1u << COUNTERS)
 
 /* Returns true, with the cause, if real processes never show the event. Its entry is then never due. */
 bool script_cannot_observe(const struct script *script, const struct script_event *event, struct error *why);
@@ -169,6 +178,9 @@ void script_begin(struct script *script, int64_t now_ns);
 
 /* Records the counters observed at `now_ns`. Entries whose event has occurred become due. */
 void script_observe(struct script *script, const struct observed_counts *seen, int64_t now_ns);
+
+/* Records that a node has logged the line for which the entry waits. */
+void script_note_line(struct planned_fault *entry, size_t node, int64_t now_ns);
 
 /* Returns the time at which the next entry is due, or NEVER if no entry is waiting for a time. */
 int64_t script_when(const struct script *script);

@@ -1,6 +1,7 @@
 /* script_json.c: reads and writes schedule files. An unknown member is an error, unless its name
  * begins with '_'. */
 #include <math.h>
+#include <regex.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -77,8 +78,27 @@ static int read_event(const struct script_place *place, const json_t *value, con
   return parse_error(
       place,
       "%s must be one of {\"operation\": N}, {\"log-index\": N}, {\"term\": N}, {\"election\": N}, "
-      "{\"snapshot\": N}%s",
-      member, names);
+      "{\"snapshot\": N}%s%s",
+      member, names, steps == STEPS ? ", {\"log\": PATTERN}" : "");
+}
+
+static int read_log_trigger(const struct script_place *place, const json_t *value,
+                            struct planned_fault *entry) {
+  const char *pattern = json_string_value(json_object_get(value, "log")) ?: "";
+  if (json_object_size(value) > 1 || !*pattern || strlen(pattern) >= sizeof entry->log.pattern)
+    return parse_error(place, "on must be {\"log\": PATTERN} alone, with a pattern of 1 to %zu bytes",
+                       sizeof entry->log.pattern - 1);
+  regex_t compiled;
+  const int code = regcomp(&compiled, pattern, REG_EXTENDED | REG_NOSUB);
+  if (code != 0) {
+    char cause[100];
+    regerror(code, &compiled, cause, sizeof cause);
+    return parse_error(place, "on.log must be a regular expression as for grep -E: %s", cause);
+  }
+  regfree(&compiled);
+  entry->on = (struct script_event){.set = true, .is_log = true};
+  snprintf(entry->log.pattern, sizeof entry->log.pattern, "%s", pattern);
+  return 0;
 }
 
 /* Converts a node name to its index, for example "n2" to 1. */
@@ -252,6 +272,11 @@ static int read_draw(const struct script_place *place, const json_t *value, stru
   return 0;
 }
 
+static int read_moment(const struct script_place *place, const json_t *value, struct planned_fault *entry) {
+  struct error why = {0};
+  return crash_moment_read(value, &entry->moment, &why) == 0 ? 0 : parse_error(place, "%s", why.message);
+}
+
 /* -- Entries --------------------------------------------------------------------------------------------- */
 
 static int read_member(const struct script_place *place, const char *member, const json_t *value,
@@ -262,7 +287,7 @@ static int read_member(const struct script_place *place, const char *member, con
   } members[] = {{"targets", read_targets}, {"numbers", read_numbers},   {"primary", read_primary},
                  {"draw", read_draw},       {"optional", read_optional}, {"strength", read_strength},
                  {"target", read_target},   {"node", read_node_index},   {"at_election", read_at_election},
-                 {"role", read_role}};
+                 {"role", read_role},       {"place", read_moment}};
   const struct {
     const char *member;
     int64_t *time_ns;
@@ -279,6 +304,8 @@ static int read_member(const struct script_place *place, const char *member, con
         (strcmp(member + length, "ms") == 0 || strcmp(member + length, "ns") == 0))
       return read_time(place, value, member, times[i].time_ns);
   }
+  if (strcmp(member, "on") == 0 && json_object_get(value, "log"))
+    return read_log_trigger(place, value, entry);
   if (strcmp(member, "on") == 0 || strcmp(member, "until") == 0)
     return read_event(place, value, member, member[0] == 'o' ? &entry->on : &entry->until);
   if (strcmp(member, "grudge") == 0 || strcmp(member, "links") == 0)
@@ -288,7 +315,7 @@ static int read_member(const struct script_place *place, const char *member, con
     return 0;
   return parse_error(place,
                      "unknown member '%.40s'; expected fault, at_ms or on, after_ms, took_ms, for_ms, "
-                     "until, targets, role, grudge, links, numbers, strength, primary, draw, optional",
+                     "until, targets, role, grudge, links, numbers, strength, primary, draw, optional, place",
                      member);
 }
 
@@ -328,6 +355,9 @@ static int parse_entry(const json_t *object, const char *name, size_t number, si
   if (!entry->fault)
     return parse_error(&place, "unknown fault '%.40s'; see assay nemesis list", fault);
   entry->kind = entry->fault->kind;
+  if (entry->on.is_log && entry->whom == WHOM_DRAWN && !entry->has_links && !entry->role[0] &&
+      strcmp(strrchr(entry->fault->description.name, '-') ?: "", "-one") == 0)
+    entry->whom = WHOM_STEPPER;
   return check_strength(&place, entry);
 }
 
@@ -469,6 +499,8 @@ void script_write_aim(json_t *object, const struct aim *aim, size_t nodes) {
     json_object_set_new(object, "grudge", name_links(aim, nodes, drops));
   if (aim->shapes)
     json_object_set_new(object, "links", name_links(aim, nodes, sends_shaped));
+  if (*aim->moment.place.call)
+    json_object_set_new(object, "place", crash_moment_json(&aim->moment));
   if (aim->number_count == 0)
     return;
   json_t *numbers = json_object();
@@ -504,7 +536,11 @@ json_t *script_write_entry(const struct planned_fault *entry, size_t nodes) {
     json_object_set_new(object, "role", json_string(entry->role));
   if (entry->at_ns >= 0)
     json_object_set_new(object, "at_ns", json_integer(entry->at_ns));
-  if (entry->on.set)
+  if (*entry->moment.place.call)
+    json_object_set_new(object, "place", crash_moment_json(&entry->moment));
+  if (entry->on.is_log)
+    json_object_set_new(object, "on", json_pack("{s:s}", "log", entry->log.pattern));
+  else if (entry->on.set)
     json_object_set_new(object, "on", write_event(&entry->on));
   if (entry->after_ns > 0)
     json_object_set_new(object, "after_ns", json_integer(entry->after_ns));

@@ -367,7 +367,7 @@ int plan_read_schedule(const char *path, size_t *nodes, struct script *script,
      * counters. */
     fault.on.set = fault.on.set && (fault.on.next || fault.on.counter == COUNTER_ELECTION);
     fault.kind = fault_kind_modelled(fault.kind);
-    if (fault.kind < FAULT_KINDS_MODELLED && (fault.on.set || fault.at_ns >= 0))
+    if (fault.kind < FAULT_KINDS_MODELLED && !fault.on.is_log && (fault.on.set || fault.at_ns >= 0))
       script->entries[kept++] = fault;
     else if (!strstr(missing, name) && used + strlen(name) + 3 < MISSING_FAULTS_SIZE)
       used += (size_t)sprintf(missing + used, "%s%s", used > 0 ? ", " : "", name);

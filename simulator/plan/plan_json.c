@@ -263,10 +263,10 @@ static void read_faults(struct plan_reader *reader, json_t *plan_object, struct 
     fault->at_ns = fault->at_ns < 0 ? 0 : fault->at_ns;
     fault->for_ns = fault->for_ns == DURATION_UNTIL_END ? plan->duration_ns : fault->for_ns;
     fault->kind = kind;
-    if (kind == FAULT_KINDS_MODELLED)
-      reader->status =
-          error_set(reader->error, ERR_BAD_INPUT, "%s: fault %zu: the simulator does not support %s",
-                    reader->path, i + 1, fault->fault->description.name);
+    if (kind == FAULT_KINDS_MODELLED || fault->on.is_log)
+      reader->status = error_set(reader->error, ERR_BAD_INPUT,
+                                 "%s: fault %zu: the simulator does not support %s", reader->path, i + 1,
+                                 fault->on.is_log ? "the trigger log" : fault->fault->description.name);
   }
   plan_sort_faults(plan);
 }

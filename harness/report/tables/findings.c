@@ -6,6 +6,7 @@
 #include "harness/check/explanation.h"
 #include "harness/document.h"
 #include "harness/features/features.h"
+#include "harness/places/places.h"
 #include "harness/report/html.h"
 #include "harness/situations/situations.h"
 
@@ -113,6 +114,7 @@ void findings_append_coverage(struct bytes *page, const json_t *result) {
     html_raw(page, "<h2 id=\"features\">Features</h2>\n");
     html_table(page, feature_columns, ARRAY_SIZE(feature_columns), json_object_get(result, "features"));
   }
+  crash_points_append_html(page, json_object_get(result, CRASH_POINTS));
   html_raw(page, "<h2 id=\"situations\">Situations</h2>\n");
   html_table(page, situation_columns, ARRAY_SIZE(situation_columns), situations);
 }

@@ -28,7 +28,7 @@ static int inject_faults(void *context) {
   (void)context;
   struct disk *disk;
   struct error error = {0};
-  if (disk_open("n1", "/run/data", "/run/hidden", NAMES_OF_DIRECTORY, &disk, &error) != 0)
+  if (disk_open("n1", "/run/data", "/run/hidden", NAMES_OF_DIRECTORY, NULL, &disk, &error) != 0)
     errx(1, "%s", error.message);
   for (int i = 0; i < READERS + INSPECTORS; i++) {
     char path[] = "/run/data/XXXXXX";

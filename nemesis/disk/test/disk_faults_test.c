@@ -125,13 +125,13 @@ static uint64_t calls_at(struct disk *disk, enum disk_call call, const char *fil
 
 DISK_TEST(disk_faults, one_call_fails_on_one_kind_of_file) {
   struct disk_fault fault = {
-      .once = {.at = 2, .place = {.call = CALL_SYNC, .files = "logs/log-#"}, .number = EIO}};
+      .once = {.at = 2, .place = {.call = CALL_SYNC, .files = "logs/log-*"}, .number = EIO}};
   CHECK(mkdir(on_disk("logs"), 0755) == 0, "%s", strerror(errno));
   write_content("logs/log-1", "abc", true);
   write_content("logs/new", "abc", false);
   CHECK(rename(on_disk("logs/new"), on_disk("logs/log-22")) == 0, "%s", strerror(errno));
-  CHECK(calls_at(disk, CALL_CREATE, "logs/log-#") == 1 && calls_at(disk, CALL_RENAME, "logs/log-#") == 1 &&
-            calls_at(disk, CALL_SYNC, "logs/log-#") == 1 && calls_at(disk, CALL_SYNC, "logs/") == 0,
+  CHECK(calls_at(disk, CALL_CREATE, "logs/log-*") == 1 && calls_at(disk, CALL_RENAME, "logs/log-*") == 1 &&
+            calls_at(disk, CALL_SYNC, "logs/log-*") == 1 && calls_at(disk, CALL_SYNC, "logs/") == 0,
         "the call sites are not distinguished");
   const int first = must_open(on_disk("logs/log-1"), O_RDWR),
             second = must_open(on_disk("logs/log-22"), O_RDWR),
@@ -144,7 +144,7 @@ DISK_TEST(disk_faults, one_call_fails_on_one_kind_of_file) {
   /* Fail a removal, and keep the quota exhausted afterwards. */
   fault.quota = true;
   fault.once = (struct disk_once){.at = 1,
-                                  .place = {.call = CALL_REMOVE, .files = "logs/log-#"},
+                                  .place = {.call = CALL_REMOVE, .files = "logs/log-*"},
                                   .number = EDQUOT,
                                   .for_ns = 3600 * NS_PER_S};
   set_fault(disk, &fault);
@@ -177,29 +177,6 @@ DISK_TEST(disk_faults, a_random_call_site_is_eventually_hit) {
     failed += pwrite(fd, "x", 1, 0) < 0;
   CHECK(failed == 1 && counters_of(disk).once == 1, "%d calls failed", failed);
   close(fd);
-}
-
-DISK_TEST(disk_faults, all_calls_fail_after_the_last_one) {
-  struct error error = {0};
-  const int fd = must_open(on_disk("f"), O_CREAT | O_RDWR),
-            directory = must_open(on_disk(""), O_RDONLY | O_DIRECTORY);
-  CHECK(fsync(directory) == 0, "%s", strerror(errno));
-  set_fault(disk, &(struct disk_fault){
-                      .once = {.at = 1, .place = {.call = CALL_SYNC, .files = "f"}, .last = true}});
-  CHECK(pwrite(fd, "abc", 3, 0) == 3 && fsync(fd) == 0, "%s", strerror(errno));
-  CHECK(pwrite(fd, "x", 1, 0) < 0 && errno == EIO && fsync(fd) < 0,
-        "a write succeeded after the power failed");
-  CHECK(open(on_disk("g"), O_CREAT | O_RDWR, 0644) < 0 && unlink(on_disk("f")) < 0,
-        "a directory change succeeded");
-  set_fault(disk, NULL);
-  CHECK(pwrite(fd, "x", 1, 0) < 0, "the disk recovered without a power loss");
-  close(fd);
-  close(directory);
-  CHECK(disk_lose_power(disk, &(struct disk_loss){.keeps = KEEPS_NOTHING}, &error) == 0, "%s", error.message);
-  char *content = content_of("f");
-  CHECK(content && strcmp(content, "abc") == 0, "%s", content);
-  free(content);
-  write_content("g", "abc", true);
 }
 
 /* ---- A slow sync ---- */

@@ -59,7 +59,7 @@ struct disk *disk_make_with(enum disk_names names) {
   struct disk *disk;
   struct error error = {0};
   CHECK(directory_remove(mount_point, &error) == 0, "%s", error.message);
-  CHECK(disk_open("n1", mount_point, hidden, names, &disk, &error) == 0, "%s", error.message);
+  CHECK(disk_open("n1", mount_point, hidden, names, NULL, &disk, &error) == 0, "%s", error.message);
   return disk;
 }
 

@@ -89,7 +89,8 @@ SYNC_TEST(child_processes_sync_data_and_names) {
 
 SYNC_TEST(other_disks_and_invalid_descriptors_sync_nothing) {
   struct disk *other;
-  CHECK(disk_open("n2", "/run/data", "/run/hidden", NAMES_OF_JOURNAL, &other, NULL) == 0, "no second disk");
+  CHECK(disk_open("n2", "/run/data", "/run/hidden", NAMES_OF_JOURNAL, NULL, &other, NULL) == 0,
+        "no second disk");
   write_content("f", "lost", false);
   run_node(other, "sync");
   disk_close(other);

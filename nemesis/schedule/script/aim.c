@@ -297,6 +297,7 @@ int planned_fault_aim(const struct planned_fault *entry, const struct facts *fac
   bool targets[CLUSTER_NODES_MAX] = {false};
   const bool has_targets = entry->whom != WHOM_DRAWN;
   random_seed(&random, entry->draw);
+  adjusted.stepper[entry->log.node] |= entry->on.is_log;
   facts_set_role(&adjusted, entry->role[0] ? entry->role : NULL);
   if (adjusted.role && role_unsuitable(entry->fault, &adjusted, error))
     return ERR_UNSUPPORTED;
@@ -318,6 +319,7 @@ int planned_fault_aim(const struct planned_fault *entry, const struct facts *fac
     if (!entry->has_links)
       link_targets(facts, &random, aim);
   }
+  aim->moment = entry->moment;
   const size_t lagging_node = (size_t)aim_get(aim, "lagging_node");
   take_numbers(entry, facts, aim);
   status = check_nodes(&adjusted, aim, has_targets, error);

@@ -14,32 +14,15 @@ static const struct parameter {
   double low, high;
   bool whole;
 } parameters[] = {
-    {"delay_ms", 0, DAY_MS},
-    {"jitter_ms", 0, DAY_MS},
-    {"late_ms", 0, DAY_MS},
-    {"loss_percent", 0, 100},
-    {"duplicate_percent", 0, 100},
-    {"reorder_percent", 0, 100},
-    {"corrupt_percent", 0, 100},
-    {"rate_kb_per_s", 0.001, 1e9},
-    {"down_ms", 50, DAY_MS},
-    {"up_ms", 50, DAY_MS},
-    {"offset_ms", -TEN_YEARS_MS, TEN_YEARS_MS},
-    {"every_ms", 10, DAY_MS},
-    {"rate", 0.01, 100},
-    {"chance", 0, 1},
-    {"share_percent", 0, 99},
-    {"spare_kib", 0, 1e9},
-    {"spare_descriptors", 0, 1e9, true},
-    {"keeps", 0, 2, true},
-    {"errno", 1, 133, true},
-    {"draw", 0, 9e15, true},
-    {"for_all", 0, 1, true},
-    {"cut", 0, 1, true},
-    {"of_log", 0, 1, true},
-    {"votes", 0, 1, true},
-    {"keeps_data", 0, 1, true},
-    {"again", 0, 1, true},
+    {"delay_ms", 0, DAY_MS},     {"jitter_ms", 0, DAY_MS},    {"late_ms", 0, DAY_MS},
+    {"lag_ms", 0, DAY_MS},       {"loss_percent", 0, 100},    {"duplicate_percent", 0, 100},
+    {"reorder_percent", 0, 100}, {"corrupt_percent", 0, 100}, {"rate_kb_per_s", 0.001, 1e9},
+    {"down_ms", 50, DAY_MS},     {"up_ms", 50, DAY_MS},       {"offset_ms", -TEN_YEARS_MS, TEN_YEARS_MS},
+    {"every_ms", 10, DAY_MS},    {"rate", 0.01, 100},         {"chance", 0, 1},
+    {"share_percent", 0, 99},    {"spare_kib", 0, 1e9},       {"spare_descriptors", 0, 1e9, true},
+    {"keeps", 0, 2, true},       {"errno", 1, 133, true},     {"draw", 0, 9e15, true},
+    {"for_all", 0, 1, true},     {"cut", 0, 1, true},         {"of_log", 0, 1, true},
+    {"votes", 0, 1, true},       {"keeps_data", 0, 1, true},  {"again", 0, 1, true},
 };
 
 /* Returns a healthy cluster that supports every fault. If there is room, it has a stopped spare node. */
@@ -121,6 +104,9 @@ static int check_applicable(const json_t *object, const struct planned_fault *en
   } rules[] = {
       {"grudge", sample->cuts, sample->shapes ? "use links" : "only partitions have one"},
       {"links", sample->shapes, sample->cuts ? "use grudge" : "only link faults have them"},
+      {"place", fault_is_crash_point(fault), "use a crash point, such as crash-point-kill-one"},
+      {"place", !entry->moment.is_early || fault->kind == FAULT_POINT_KILL,
+       "only a kill can be early; use numbers.keeps"},
       {"after_ms", entry->on.set || entry->after_ns == 0,
        "it needs an event (on); otherwise add it to at_ms"},
       {"after_ns", entry->on.set || entry->after_ns == 0,
@@ -169,7 +155,7 @@ int script_check_effect(const struct planned_fault *entry, size_t nodes, struct 
   struct aim aim;
   /* A restart or a change of members has an effect however soon it is undone. */
   const bool only_while_active =
-      entry->kind == FAULT_PAUSE || entry->kind == FAULT_PROCESSOR ||
+      entry->kind == FAULT_PAUSE || entry->kind == FAULT_PROCESSOR || fault_is_crash_point(entry->fault) ||
       fault_kind_modelled(entry->kind) == FAULT_DISK_FULL ||
       !(entry->fault->touches & (TOUCHES_PROCESSES | TOUCHES_MEMBERS | TOUCHES_ZOOKEEPER));
   if (entry->for_ns == 0 && only_while_active)

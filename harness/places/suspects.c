@@ -1,0 +1,114 @@
+/* suspects.c: finds the crash point that a violation follows. */
+#include <string.h>
+
+#include "harness/document.h"
+#include "harness/logs/message.h"
+#include "harness/places/places.h"
+#include "harness/verdict/crashes.h"
+#include "harness/verdict/internal.h"
+
+struct crash_text crash_text_of(const json_t *crash) {
+  const json_t *place = json_object_get(crash, "place");
+  struct crash_text words;
+  snprintf(words.text, sizeof words.text, "a %s %s %s",
+           strstr(document_string(crash, "fault", ""), "power") ? "power loss" : "kill",
+           document_boolean(place, "early", false) ? "just before" : "at", crash_place_text(place).text);
+  return words;
+}
+
+static bool follows(const json_t *crash, const json_t *other) {
+  const char *call = document_string(json_object_get(other, "place"), "call", "");
+  return document_is(json_object_get(crash, "place"), "call", call) ||
+         document_lists(json_object_get(crash, "preceding"), call);
+}
+
+bool crashes_are_neighbours(const json_t *one, const json_t *other) {
+  return follows(one, other) || follows(other, one);
+}
+
+json_t *crash_points_suspect(const json_t *result, const char *class) {
+  return json_object_get(json_object_get(json_object_get(result, CRASH_POINTS), "suspects"), class);
+}
+
+static struct log_message message_of(const json_t *notice) {
+  return log_message_of(document_string(notice, "line", ""), 0);
+}
+
+static bool shows_class(const json_t *result, const json_t *notice, const char *class) {
+  const json_t *node;
+  size_t i;
+  if (text_begins(text_of(class), text_of(CLASS_PANIC ": ")))
+    return strcmp(class + strlen(CLASS_PANIC ": "), document_boolean(notice, "panic", false)
+                                                        ? message_of(notice).text
+                                                        : document_string(notice, "reason", "")) == 0;
+  json_array_foreach(json_object_get(result, "not_recovered"), i, node) {
+    if (document_is(node, "state", "crashing") &&
+        document_is(node, "node", document_string(notice, "node", "")))
+      return strcmp(class, CLASS_RESTART) == 0;
+  }
+  return false;
+}
+
+/* Returns the first exit like the last one that shows the violation, or NULL. */
+static const json_t *first_exit(const struct run_evidence *evidence, const char *class) {
+  const json_t *found = NULL;
+  for (size_t i = json_array_size(evidence->timeline->notices); i-- > 0;) {
+    const json_t *notice = json_array_get(evidence->timeline->notices, i);
+    if (document_boolean(notice, "crash", false) && shows_class(evidence->result, notice, class) &&
+        (!found || strcmp(message_of(found).text, message_of(notice).text) == 0))
+      found = notice;
+  }
+  return found;
+}
+
+/* A node that exits points to its last restart. Other violations can show much later, so they point only to a
+ * run's single fault. */
+static const struct timeline_fault *fault_before(const struct timeline *timeline, const json_t *notice) {
+  const struct timeline_fault *found = NULL;
+  if (!notice)
+    return timeline->fault_count == 1 ? timeline->faults : NULL;
+  for (size_t i = 0; i < timeline->fault_count; i++) {
+    const struct timeline_fault *fault = &timeline->faults[i];
+    if (timeline_fault_counts(fault) && timeline_fault_restarts(fault) &&
+        timeline_fault_hits(timeline, fault, node_number_of(document_string(notice, "node", ""))) &&
+        (fault->crashed_ns ?: fault->installed_ns) < document_integer(notice, "time_ns", 0))
+      found = fault;
+  }
+  return found;
+}
+
+static bool is_first_power_loss(const struct timeline *timeline, const struct timeline_fault *fault) {
+  unsigned spared = timeline_fault_targets(fault);
+  for (const struct timeline_fault *earlier = timeline->faults; earlier < fault; earlier++)
+    if (timeline_fault_cuts_power(earlier))
+      spared &= ~timeline_fault_targets(earlier);
+  return spared != 0 && timeline_fault_cuts_power(fault);
+}
+
+void crash_points_blame(const struct run_evidence *evidence, struct judgement *judgement) {
+  json_t *suspects = json_object_get(json_object_get(evidence->result, CRASH_POINTS), "suspects");
+  const json_t *failure = first_exit(evidence, CLASS_RESTART);
+  if (failure)
+    json_object_set_new(evidence->result, RESTART_FAILURE, document_text(message_of(failure).text));
+  FOR_EACH_ENTRY (entry, judgement) {
+    if (!suspects ||
+        (entry->status != IS_VIOLATED && !text_begins(text_of(entry->class.text), text_of(CLASS_PANIC))))
+      continue;
+    const json_t *notice = first_exit(evidence, entry->class.text), *call;
+    const struct timeline_fault *fault = fault_before(evidence->timeline, notice);
+    if (!fault || !fault->crash)
+      continue;
+    json_t *crash = crash_points_crash(evidence->timeline, fault);
+    const json_t *preceding = json_object_get(crash, "preceding");
+    size_t i;
+    entry_say(entry, "%s %s, on %s (%s).", notice ? "The exits began after" : "The only fault ended in",
+              shown(crash_text_of(crash).text), shown(document_string(crash, "node", "?")), fault->name);
+    json_array_foreach(preceding, i, call) {
+      entry_append(entry, "%s%s%s", i == 0 ? " The calls before it: " : "",
+                   shown(json_string_value(call) ?: "?"), i + 1 < json_array_size(preceding) ? ", " : ".");
+    }
+    if (!evidence->settings->synced_start && is_first_power_loss(evidence->timeline, fault))
+      entry_say(entry, "To rule out a file that the first start did not sync, add --synced-start.");
+    json_object_set_new(suspects, as_utf8(entry->class.text), crash);
+  }
+}
