@@ -61,12 +61,23 @@ static const json_t *first_exit(const struct run_evidence *evidence, const char 
   return found;
 }
 
-/* A node that exits points to its last restart. Other violations can show much later, so they point only to a
- * run's single fault. */
+/* Wrong data can show much later, so it points to a place only if all faults are crashes there. */
+static const struct timeline_fault *only_fault(const struct timeline *timeline) {
+  const struct timeline_fault *found = NULL;
+  for (size_t i = 0; i < timeline->fault_count; i++) {
+    const struct timeline_fault *fault = &timeline->faults[i];
+    if (!timeline_fault_counts(fault))
+      continue;
+    found = found ?: fault;
+    if (!json_equal(json_object_get(fault->crash, "place"), json_object_get(found->crash, "place")))
+      return NULL;
+  }
+  return found;
+}
+
+/* Returns the last fault that restarted a node before its exit. */
 static const struct timeline_fault *fault_before(const struct timeline *timeline, const json_t *notice) {
   const struct timeline_fault *found = NULL;
-  if (!notice)
-    return timeline->fault_count == 1 ? timeline->faults : NULL;
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
     if (timeline_fault_counts(fault) && timeline_fault_restarts(fault) &&
@@ -95,13 +106,14 @@ void crash_points_blame(const struct run_evidence *evidence, struct judgement *j
         (entry->status != IS_VIOLATED && !text_begins(text_of(entry->class.text), text_of(CLASS_PANIC))))
       continue;
     const json_t *notice = first_exit(evidence, entry->class.text), *call;
-    const struct timeline_fault *fault = fault_before(evidence->timeline, notice);
+    const struct timeline_fault *fault =
+        notice ? fault_before(evidence->timeline, notice) : only_fault(evidence->timeline);
     if (!fault || !fault->crash)
       continue;
     json_t *crash = crash_points_crash(evidence->timeline, fault);
     const json_t *preceding = json_object_get(crash, "preceding");
     size_t i;
-    entry_say(entry, "%s %s, on %s (%s).", notice ? "The exits began after" : "The only fault ended in",
+    entry_say(entry, "%s %s, on %s (%s).", notice ? "The exits began after" : "Each fault ended in",
               shown(crash_text_of(crash).text), shown(document_string(crash, "node", "?")), fault->name);
     json_array_foreach(preceding, i, call) {
       entry_append(entry, "%s%s%s", i == 0 ? " The calls before it: " : "",
@@ -109,6 +121,7 @@ void crash_points_blame(const struct run_evidence *evidence, struct judgement *j
     }
     if (!evidence->settings->synced_start && is_first_power_loss(evidence->timeline, fault))
       entry_say(entry, "To rule out a file that the first start did not sync, add --synced-start.");
+    json_object_set_new(crash, "exited", json_boolean(notice));
     json_object_set_new(suspects, as_utf8(entry->class.text), crash);
   }
 }

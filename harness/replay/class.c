@@ -7,6 +7,7 @@
 #include "harness/document.h"
 #include "harness/logs/errors.h"
 #include "harness/logs/message.h"
+#include "harness/places/places.h"
 #include "harness/run/losses/losses.h"
 
 #define CHOSEN "chosen_finding" /* A member that class_split() adds: an index into the findings */
@@ -79,12 +80,19 @@ static struct log_message first_line(const json_t *result, size_t node) {
       document_string(json_array_get(json_object_get(result, "log_errors"), node), "line", ""), 0);
 }
 
+/* A panic is a failed restart if it happens to last until the end of the run. */
+static bool is_same_panic(const char *panic, const char *restart, const json_t *result_of_restart) {
+  return text_begins(text_of(panic), text_of(CLASS_PANIC ": ")) && strcmp(restart, CLASS_RESTART) == 0 &&
+         document_is(result_of_restart, RESTART_FAILURE, panic + strlen(CLASS_PANIC ": "));
+}
+
 /* A result without details names a log error by its words. */
 static bool is_same_class(const json_t *original, const char *wanted, const json_t *result,
                           const char *found) {
   const char *pattern = class_message(wanted), *message = class_message(found);
   if (!pattern || !message)
-    return strcmp(wanted, found) == 0;
+    return strcmp(wanted, found) == 0 || is_same_panic(wanted, found, result) ||
+           is_same_panic(found, wanted, original);
   return log_message_matches(pattern, message) ||
          (!json_object_get(json_array_get(json_object_get(original, "log_errors"), 0), "details") &&
           log_error_had_words(result, message, pattern));

@@ -21,6 +21,9 @@ struct choices {
 
 /* Returns the one candidate with these faults, so that its earlier tries count. */
 static struct candidate *candidate_of(struct fault_search *search, const bool *set, int64_t repeats) {
+  const bool *first = memchr(set, true, search->count);
+  if (search->bursts && repeats > 0 && first && first == memrchr(set, true, search->count))
+    repeats = search->bursts[first - set] ?: repeats;
   for (struct candidate *known = search->candidates; known; known = known->next)
     if (known->repeats == repeats && memcmp(known->set, set, search->count) == 0)
       return known;
@@ -129,7 +132,7 @@ static bool find_smaller(struct fault_search *search, int64_t tries) {
   bool *set = xcalloc(search->count, sizeof *set);
   if (best->repeats == 0)
     add(&choices, range_of(search, 0, search->suspects, 1));
-  if (best->repeats > 1)
+  if (best->repeats > 1 && candidate_of(search, best->set, best->repeats / 2) != best)
     add(&choices, candidate_of(search, best->set, best->repeats / 2));
   add_kinds(search, &choices, set);
   bool found = try_choices(search, &choices, tries);
@@ -166,7 +169,9 @@ static void prefer_if_likelier(struct fault_search *search, struct candidate *la
 
 void fault_search_run(struct fault_search *search) {
   assert(search->suspects >= 1 && search->suspects <= search->count && !search->best);
-  reproduces(search, range_of(search, 0, 0, 1), 1); /* Only once, because most violations need a fault. */
+  if (!search->knows_cause ||
+      !reproduces(search, range_of(search, search->suspects - 1, search->suspects, 1), 1))
+    reproduces(search, range_of(search, 0, 0, 1), 1); /* Only once, because most violations need a fault. */
   for (int64_t tries = 1; tries <= search->tries && !search->best; tries++)
     find_first(search, tries);
   if (!search->best)

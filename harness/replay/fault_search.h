@@ -22,7 +22,10 @@ struct fault_search {
   size_t count;             /* The number of faults */
   size_t suspects;          /* The number of faults that began before the violation; at least 1 */
   const char *const *names; /* Indexed by fault */
-  int64_t tries;            /* For each candidate */
+  /* For each fault, how often it is injected if it stands alone, or 0 to search for that. May be NULL. */
+  const int64_t *bursts;
+  bool knows_cause; /* The last suspect evidently caused the violation. */
+  int64_t tries;    /* For each candidate */
   /* Makes one try and adds it to `tally`, unless it failed. */
   void (*run)(void *context, const struct candidate *candidate, struct recurrence *tally);
   /* Returns true if no more tries may begin. `wants_reserve` asks to leave time for the measurement. */

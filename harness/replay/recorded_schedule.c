@@ -138,8 +138,17 @@ json_t *partial_schedule(const json_t *schedule, const struct schedule_part *par
   assert(part->repeats >= 1);
   json_t *partial = json_deep_copy(schedule), *faults = json_array();
   int64_t next_ms = part->first_ms;
-  for (int64_t i = 0; i < part->repeats; i++)
+  for (int64_t i = 0; i < part->repeats; i++) {
     next_ms = append_kept(faults, json_object_get(schedule, "faults"), part->keep, next_ms) + part->after_ms;
+    json_t *last = json_array_get(faults, (size_t)i);
+    if (json_array_size(faults) != (size_t)i + 1 || !json_object_get(last, "place"))
+      continue;
+    json_object_set_new(last, "optional",
+                        json_true()); /* The run is still vacuous unless one of them crashes. */
+    if (i + 1 < part->repeats)
+      next_ms =
+          document_integer(last, "at_ms", 0) + document_integer(last, "took_ms", 0) + part->burst_gap_ms;
+  }
   json_object_set_new(partial, "faults", faults);
   schedule_set_load_ms(partial, next_ms);
   return partial;

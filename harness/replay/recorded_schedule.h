@@ -16,8 +16,9 @@ json_t *recorded_schedule(const struct timeline *timeline, int64_t nodes, int64_
 struct schedule_part {
   const bool *keep; /* Indexed by fault */
   int64_t repeats;
-  int64_t first_ms; /* The latest start of the first fault */
-  int64_t after_ms; /* The time without faults after each repetition */
+  int64_t first_ms;     /* The latest start of the first fault */
+  int64_t after_ms;     /* The time without faults after each repetition */
+  int64_t burst_gap_ms; /* Replaces `after_ms` between the repetitions of a single crash point */
 };
 
 /* Returns a schedule of some of the faults, with the duration of its load. They are timed by the clock only,

@@ -18,6 +18,11 @@
 #define AFTER_LAST_MS 5000
 #define AFTER_LAST_MIN_MS 1000
 #define FAILURES_MAX 3
+/* What a crash at one place destroys depends on the files of that moment. A single crash point is quick, so
+ * it is repeated for about this long, and at least this often. */
+#define BURST_MS 20000
+#define BURST_MIN 8
+#define BURST_GAP_MS 1000
 
 struct shrink {
   const struct shrink_settings *settings;
@@ -52,14 +57,24 @@ static void find_suspects(struct shrink *shrink) {
   }
   free(path);
   const json_t *violation = shrink->replayed.violation;
-  if (violation)
-    shrink->violation_ms = document_integer(crash_points_suspect(violation, class_name(violation).text),
-                                            "at_ms", shrink->violation_ms);
+  const json_t *crash = violation ? crash_points_suspect(violation, class_name(violation).text) : NULL;
+  shrink->search.knows_cause = document_boolean(crash, "exited", false);
+  if (shrink->search.knows_cause)
+    shrink->violation_ms = document_integer(crash, "at_ms", 0);
   size_t count = shrink->search.count;
   while (count > 1 && shrink->violation_ms > 0 &&
          document_integer(json_array_get(faults, count - 1), "at_ms", 0) > shrink->violation_ms)
     count--;
   shrink->search.suspects = count;
+}
+
+static int64_t burst_gap_ms(const struct shrink *shrink) {
+  return (int64_t)ceil(BURST_GAP_MS * replayed_time_scale(&shrink->replayed));
+}
+
+static int64_t burst_of(const struct shrink *shrink, const json_t *fault) {
+  const double count = BURST_MS / (fabs(document_number(fault, "took_ms", 0)) + (double)burst_gap_ms(shrink));
+  return json_object_get(fault, "place") ? (int64_t)fmax(count, BURST_MIN) : 0;
 }
 
 /* Returns the schedule of a candidate, with the duration of its load. A run without faults lasts until
@@ -77,7 +92,8 @@ static json_t *schedule_of(const struct shrink *shrink, const struct candidate *
   const struct schedule_part part = {.keep = candidate->set,
                                      .repeats = candidate->repeats,
                                      .first_ms = (int64_t)(FIRST_FAULT_MS * scale),
-                                     .after_ms = (int64_t)after_ms};
+                                     .after_ms = (int64_t)after_ms,
+                                     .burst_gap_ms = burst_gap_ms(shrink)};
   json_t *schedule = partial_schedule(replayed->schedule, &part);
   if (candidate->size == 0)
     schedule_set_load_ms(schedule, (int64_t)(shrink->violation_ms > 0
@@ -250,10 +266,14 @@ static int shrink_faults(struct shrink *shrink, struct error *error) {
   if (status != 0)
     return status;
   struct words names = {0};
-  for (size_t i = 0; i < json_array_size(faults); i++)
+  int64_t *bursts = xcalloc(json_array_size(faults), sizeof *bursts);
+  for (size_t i = 0; i < json_array_size(faults); i++) {
     words_add(&names, "%s", document_string(json_array_get(faults, i), "fault", "?"));
+    bursts[i] = burst_of(shrink, json_array_get(faults, i));
+  }
   shrink->search = (struct fault_search){.count = names.count,
                                          .names = (const char *const *)names.items,
+                                         .bursts = bursts,
                                          .tries = shrink->settings->tries,
                                          .run = run_candidate,
                                          .is_over = is_over,
@@ -266,6 +286,7 @@ static int shrink_faults(struct shrink *shrink, struct error *error) {
   tries_end(&shrink->tries);
   fault_search_free(&shrink->search);
   words_free(&names);
+  free(bursts);
   return status;
 }
 

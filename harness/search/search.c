@@ -1,6 +1,7 @@
 #include "harness/search/search.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -173,7 +174,7 @@ static bool shrink_next(struct search *search, bool has_more_runs) {
   const int64_t allowed_ns = search->settings->search_ns / SHRINK_PART - search->shrinking_ns;
   const int64_t run_ns = search->strategy.time_ns + search->overhead_ns;
   const bool is_last_chance = !has_more_runs || left_ns < allowed_ns + run_ns / 2;
-  const int64_t usable_ns = left_ns < allowed_ns ? left_ns : allowed_ns;
+  const int64_t usable_ns = (int64_t)fmax(0, fmin((double)left_ns, (double)allowed_ns));
   struct finding *first = NULL;
   int64_t shares = !is_last_chance;
   for (struct finding *at = search->findings.first; at; at = at->next)
@@ -181,7 +182,8 @@ static bool shrink_next(struct search *search, bool has_more_runs) {
       first = first ?: at;
       shares++;
     }
-  if (!first || search->failure || usable_ns < run_ns ||
+  /* A finding with a place usually needs a single try, which is worth an overrun. */
+  if (!first || search->failure || (usable_ns < run_ns && !(first->key.crash && search->shrinking_ns == 0)) ||
       !(is_last_chance || strategy_has_tried_all(&search->strategy)))
     return false;
   while (shares > 1 && usable_ns / shares < 3 * run_ns) /* Fewer tries rarely achieve anything. */

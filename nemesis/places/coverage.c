@@ -60,7 +60,10 @@ void places_arm(struct places *table, const struct aim *aim) {
     assert(node->state == TRAP_OPEN);
     memset(node->met, 0, sizeof node->met);
     node->matches = 0;
-    node->is_recovering &= !(aim->targets[i] && aim->cuts); /* It was idle, which does not end a recovery. */
+    if (aim->targets[i] && aim->cuts) { /* What it did before its isolation is over. */
+      node->is_recovering = false;
+      memset(node->recent, 0, sizeof node->recent);
+    }
     node->state = aim->targets[i] ? TRAP_ARMED : TRAP_OPEN;
   }
   places_unlock(table);

@@ -34,6 +34,7 @@ struct node_places {
   _Atomic enum trap_state state;
   uint32_t life; /* Number of starts */
   bool is_recovering;
+  bool is_sweeping;                /* Its last call synced a file that it had not changed. */
   uint32_t first_tick[PLACES_MAX]; /* When this recovery first met each place; 0 if it has not */
   int met[PLACES_MAX];             /* Since the trap was armed */
   int matches;                     /* The same for the places that match `named` */

@@ -85,6 +85,7 @@ struct place_row *places_row(struct places *table, struct crash_place place) {
 void places_note_start(struct node_places *node) {
   places_lock(node->table);
   node->life++;
+  node->is_sweeping = false;
   node->is_recovering = node->table->tick > 0;
   memset(node->first_tick, 0, sizeof node->first_tick);
   memset(node->recent, 0, sizeof node->recent);
@@ -139,8 +140,12 @@ bool places_meet(struct node_places *node, const char *call, struct place_contex
   struct places *table = node->table;
   assert(strlen(call) < CALL_TEXT_SIZE);
   places_lock(table);
-  struct place_row *row =
-      table->tick > 0 && node->state <= TRAP_ARMED ? places_row(table, place_of(node, call, context)) : NULL;
+  const struct crash_place place = place_of(node, call, context);
+  /* Some recoveries sync every file that they find, which is one step. */
+  const bool was_sweeping = node->is_sweeping;
+  node->is_sweeping = call_has_verb(call, "sync") && !*place.after;
+  const bool counts = table->tick > 0 && node->state <= TRAP_ARMED && !(was_sweeping && node->is_sweeping);
+  struct place_row *row = counts ? places_row(table, place) : NULL;
   context->life = node->life;
   memcpy(context->call, call, strlen(call) + 1);
   bool holds = false;

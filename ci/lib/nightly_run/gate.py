@@ -47,6 +47,7 @@ def planned_jobs() -> list[Job]:
         MACHINE,
         *jobs.canaries(SEED),
         *master_jobs(LOAD_SECONDS, SEEDS),
+        jobs.crash_points(SEED, 300),
         *journal,
         Job("tests/quick", 300, f"{SCRIPTS}/test"),
         Job("tests/docs", 300, f"{SCRIPTS}/check own-docs"),

@@ -104,6 +104,13 @@ def focused_runs(base_seed: int, load_seconds: int) -> list[Job]:
     return jobs
 
 
+def crash_points(seed: int, seconds: int) -> Job:
+    """Crashes the master at the file operations of its journal, as for any other system."""
+    command = (f"{ASSAY} run --time {seconds}s --nemesis crash-point --fault-duration 1s --rate 2000 --require compaction"
+               f" --seed {seed}")
+    return Job(f"run/mixed/crash-point/{seed}", seconds + RUN_OVERHEAD_SECONDS, command)
+
+
 def regression_schedules(seed: int) -> list[Job]:
     """Returns a one-minute run for each schedule that once exposed a bug in the master."""
     jobs = []

@@ -41,7 +41,7 @@ def all_jobs(options: Options, seed: int) -> list[Job]:
     else:
         late += focused + mutation
     if options.minutes >= 120:
-        early += [jobs.DISK_PLACES, *jobs.VIRTUAL_MACHINES]
+        early += [jobs.DISK_PLACES, jobs.crash_points(seed, 600), *jobs.VIRTUAL_MACHINES]
     else:
         late += jobs.VIRTUAL_MACHINES
     if options.minutes >= 240:
