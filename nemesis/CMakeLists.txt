@@ -72,6 +72,11 @@ add_executable(assay-link-bench link/bench.c)
 target_link_libraries(assay-link-bench PRIVATE nemesis-test)
 set_target_properties(assay-link-bench PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
 
+assay_test(nemesis-places places/test/places_test.c LINK assay-nemesis)
+add_executable(assay-places-bench places/test/bench.c)
+target_link_libraries(assay-places-bench PRIVATE nemesis-test)
+set_target_properties(assay-places-bench PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
+
 add_subdirectory(test/table)
 
 add_library(disk-test STATIC disk/test/disk_fixture.c disk/test/disk_oracle.c)

@@ -64,3 +64,23 @@ Test(findings, kinds_survive_their_file) {
   cr_expect_not(kinds_include(kinds_of_fault("disk-power-loss-one"), kinds_of_fault("stop-one")));
   cr_expect_not(kinds_include(kinds_of_fault("kill-all"), kinds_of_fault("disk-power-loss-one")));
 }
+
+static struct finding *add_at(struct findings *findings, const char *call, const char *preceding,
+                              const char *failure) {
+  struct finding entry = {.key = {{"failed restart"}, kinds_named("kill")}};
+  entry.document = entry.key.crash =
+      call ? json_pack("{s:{s:s}, s:[s]}", "place", "call", call, "preceding", preceding) : NULL;
+  snprintf(entry.key.failure.text, sizeof entry.key.failure.text, "%s", failure);
+  return findings_add(findings, entry);
+}
+
+Test(findings, only_neighbours_with_one_failure_are_one_finding) {
+  struct findings findings = {0};
+  const struct finding *first = add_at(&findings, "write state", "resize state", "no state");
+  cr_expect_eq(add_at(&findings, "sync state", "write state", "no state")->leader, first);
+  cr_expect_eq(add_at(&findings, "resize state", "sync log", "no state")->leader, first);
+  cr_expect_eq(add_at(&findings, NULL, NULL, "no state")->leader, first);
+  cr_expect(finding_is_new(add_at(&findings, "remove old", "sync log", "no state")));
+  cr_expect(finding_is_new(add_at(&findings, "write state", "resize state", "bad checksum")));
+  findings_free(&findings);
+}

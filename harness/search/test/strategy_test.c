@@ -51,7 +51,7 @@ static unsigned expect_all_and_only(const char *list) {
   const struct pool_subset allowed = pool_select(&strategy.pool, list, NULL);
   struct pool_subset used = {0};
   unsigned sizes = 0;
-  for (int64_t seed = 0; seed < 200; seed++) {
+  for (int64_t seed = 0; seed < 400; seed++) {
     struct planned_run run;
     cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
     const struct pool_subset faults = faults_of(&run);
@@ -61,13 +61,15 @@ static unsigned expect_all_and_only(const char *list) {
     sizes |= 1u << run.settings.cluster.nodes;
     finish(&run, true);
   }
-  cr_expect_arr_eq(used.has, allowed.has, sizeof used.has, "%s", list);
+  for (size_t i = 0; i < strategy.pool.count; i++)
+    cr_expect_eq(used.has[i], allowed.has[i], "%s in %s", strategy.pool.faults[i].fault->description.name,
+                 list);
   return sizes;
 }
 
 Test(strategy, uses_exactly_the_allowed_faults_and_sizes) {
   description.can_transfer = true;
-  cr_expect_eq(expect_all_and_only("survivable"), 1u << 1 | 1u << 3 | 1u << 5);
+  cr_expect_eq(expect_all_and_only("survivable,crash-point"), 1u << 1 | 1u << 3 | 1u << 5);
   cr_expect_eq(pool_select(&strategy.pool, "clock,disk-full-one,disk-error-sync,disk-rot-one,link-corrupt",
                            pool_is_allowed)
                    .count,
@@ -78,6 +80,15 @@ Test(strategy, uses_exactly_the_allowed_faults_and_sizes) {
   cr_expect_eq(expect_all_and_only("clock,pause"), 1u << 1 | 1u << 3);
   settings.nemesis = "kill-one,partition";
   cr_expect_eq(expect_all_and_only(settings.nemesis), 1u << 3, "with one node, kill-one would kill all");
+}
+
+Test(strategy, crash_points_stay_within_the_faults_that_the_system_survives) {
+  description.faults = "kill-one,pause-one";
+  settings.nemesis = description.faults;
+  expect_all_and_only("kill-one,pause-one,crash-point-kill-one,crash-point-kill-recovery");
+  settings.nemesis = description.faults = "disk-power-loss-one,partition-one";
+  expect_all_and_only("disk-power-loss-one,partition-one,crash-point-power-one,crash-point-power-recovery,"
+                      "crash-point-power-lagging,crash-point-power-deposed");
 }
 
 Test(strategy, keeps_given_settings) {

@@ -6,6 +6,7 @@
 
 #include "nemesis/inject/fault_ops.h"
 #include "nemesis/inject/test/recording_cluster.h"
+#include "nemesis/places/places.h"
 #include "nemesis/schedule/schedule.h"
 
 #define N2(numbers) "'targets': ['n2'], 'numbers': {" numbers "}"
@@ -80,6 +81,12 @@ static const struct row {
     {"store-slow-*", N2("'delay_ms': 12.5"), "store n2; sync delay 12.5; read delay 12.5; "},
     {"store-error-*", N2("'chance': 0.3, 'draw': 9"), "store n2; write errors 0.3; draw 9; "},
     {"store-late-*", N2("'late_ms': 700"), "store n2; late 700; "},
+    {"crash-point-kill-recovery", N2("'lag_ms': 60000"), "kill n2; 60000 ms: start n2; kill held n2; "},
+    {"crash-point-kill-@(lagging|deposed)", N2("'lag_ms': 60000"),
+     "cut 1>2 2>1 2>3 3>2; 60000 ms: cut nothing; kill held n2; "},
+    {"crash-point-power-*", "'numbers': {'keeps': 1, 'draw': 9}", "*power off n?; keep a prefix; draw 9; "},
+    {"crash-point-power-@(recovery|lagging|deposed)", N2("'lag_ms': 60000, 'keeps': 2"),
+     "*; 60000 ms: @(start n2|cut nothing); power off n2; keep a subset; draw *; "},
 };
 
 /* n1 is the primary. */
@@ -100,6 +107,26 @@ static int read_schedule(const char *top, const char *fault, const char *members
   return script_read(text, strlen(text), "s.json", &(size_t){RECORDING_MEMBERS}, script, error);
 }
 
+/* A crash point follows the real clock. Skips its lag, of which whole minutes are recorded, and lets each
+ * node make a call. */
+static void reach_crash_point(struct cluster *cluster, const struct aim *aim, int64_t began_ns) {
+  const struct fault_ops *ops = fault_ops_of(aim->fault);
+  struct facts staged = facts;
+  staged.stage = &(int){0};
+  cluster->size = RECORDING_MEMBERS;
+  cluster->places = places_new();
+  cluster->places->tick = 1;
+  recording_set_time((cluster->crash.stage_ends_ns - began_ns) / (60 * NS_PER_S) * 60000);
+  cluster->crash.stage_ends_ns = 0;
+  cr_assert_geq(ops->act(cluster, &staged, aim, 0, NULL), 0);
+  for (size_t i = 0; i < RECORDING_MEMBERS; i++)
+    places_meet(&cluster->places->nodes[i], "write log", &(struct place_context){0});
+  cr_assert_eq(ops->act(cluster, &staged, aim, 1, NULL), ACT_OVER);
+  json_decref(cluster->crash.report);
+  cluster->crash.report = NULL;
+  places_free(cluster->places);
+}
+
 static void expect_calls(const char *name, const struct row *row, int draw) {
   struct schedule schedule = {0};
   struct error error = {0};
@@ -108,7 +135,10 @@ static void expect_calls(const char *name, const struct row *row, int draw) {
   cr_assert_eq(schedule_aim(&schedule, 0, &facts, &aim, &error), 0, "%s: %s", name, error.message);
   struct cluster *cluster = recording_reset();
   const struct fault_ops *ops = fault_ops_of(aim.fault);
+  const int64_t began_ns = time_monotonic_ns();
   cr_assert_geq(ops->install(cluster, &aim, &error), 0, "%s: %s", name, error.message);
+  if (fault_is_crash_point(aim.fault))
+    reach_crash_point(cluster, &aim, began_ns);
   schedule_installed(&schedule, 0, &aim, 0);
   for (const struct present *present = schedule.present; present->act_ns <= row->for_ms * NS_PER_MS;) {
     recording_set_time(present->act_ns / NS_PER_MS);

@@ -87,6 +87,19 @@ int cluster_kill(struct cluster *cluster UNUSED, size_t node, struct error *erro
   return change("kill", node, NODE_STOPPED);
 }
 
+int cluster_kill_held(struct cluster *cluster UNUSED, const bool *nodes, bool is_early UNUSED,
+                      struct error *error UNUSED) {
+  return change_many("kill held", nodes, NODE_STOPPED);
+}
+
+int cluster_kill_many(struct cluster *cluster UNUSED, const bool *nodes, struct error *error UNUSED) {
+  return change_many("kill", nodes, NODE_STOPPED);
+}
+
+const char *cluster_node_name(const struct cluster *cluster UNUSED, size_t node UNUSED) {
+  return "node";
+}
+
 int cluster_resume(struct cluster *cluster UNUSED, size_t node, struct error *error UNUSED) {
   return change("resume", node, NODE_RUNNING);
 }
@@ -118,6 +131,14 @@ static int record_links(const char *verb, const bool *links, bool affected) {
 
 int cluster_set_links(struct cluster *cluster UNUSED, const bool *hears, struct error *error UNUSED) {
   return record_links("cut", hears, false);
+}
+
+int cluster_open_links(struct cluster *cluster UNUSED, struct error *error UNUSED) {
+  return record("cut nothing");
+}
+
+bool cluster_links_clear(struct cluster *cluster UNUSED, struct error *error UNUSED) {
+  return true;
 }
 
 int cluster_shape_links(struct cluster *cluster UNUSED, const struct link_shape *shape, const bool *shaped,

@@ -147,7 +147,7 @@ Test(catalogue, all_omits_the_faults_that_must_be_named) {
   for (size_t i = 0; i < count; i++)
     cr_assert(!faults[i]->named_only, "%s", faults[i]->description.name);
   const size_t usual = count;
-  catalogue_select("zookeeper,store,command", faults, &count, NULL);
+  catalogue_select("zookeeper,store,command,crash-point", faults, &count, NULL);
   cr_assert(count > 0 && usual + count == every, "%zu and %zu of %zu", usual, count, every);
 }
 

@@ -12,9 +12,10 @@
 #include "nemesis/test/inside.h"
 #include "nemesis/test/table/table.h"
 
-static const struct proof_table *const tables[] = {
-    &partition_proofs, &process_proofs,  &lifecycle_proofs,  &link_proofs,      &clock_proofs, &disk_proofs,
-    &snapshot_proofs,  &resource_proofs, &membership_proofs, &zookeeper_proofs, &store_proofs};
+static const struct proof_table *const tables[] = {&partition_proofs, &process_proofs,  &lifecycle_proofs,
+                                                   &link_proofs,      &clock_proofs,    &disk_proofs,
+                                                   &snapshot_proofs,  &resource_proofs, &membership_proofs,
+                                                   &zookeeper_proofs, &store_proofs,    &crash_point_proofs};
 
 /* Indexed by enum capability. */
 static const char *const capability_names[] = {

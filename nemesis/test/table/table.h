@@ -66,6 +66,7 @@ extern const struct proof_table disk_proofs;
 extern const struct proof_table membership_proofs;
 extern const struct proof_table zookeeper_proofs;
 extern const struct proof_table store_proofs;
+extern const struct proof_table crash_point_proofs;
 
 void row_expect(struct table_row *row, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void row_found(struct table_row *row, enum table_phase phase, bool holds, const char *format, ...)

@@ -47,9 +47,9 @@ static void on_event(void *context, const char *text) {
   const char *state = json_string_value(json_object_get(event, "state"));
   if (strcmp(kind, "fault") == 0)
     on_fault(testbed, event, json_string_value(json_object_get(event, "phase")));
-  else if (strcmp(kind, "node") != 0)
+  else if (strcmp(kind, "node") != 0 && strcmp(kind, "places") != 0)
     note_problem(testbed, "the nemesis has failed", event);
-  else if (strcmp(state, "died") == 0)
+  else if (state && strcmp(state, "died") == 0)
     note_problem(testbed, "a node died", event);
   json_decref(event);
   uv_stop(&testbed->loop); /* Wake up a caller that may be waiting for this event. */
@@ -236,6 +236,8 @@ bool testbed_install(struct testbed *testbed, const char *fault, const char *ove
 }
 
 bool testbed_heal(struct testbed *testbed, struct error *error) {
+  if (testbed->healed && testbed->cluster->places) /* A crash point ends by itself. */
+    return true;
   int status = nemesis_heal(testbed->nemesis, testbed->fault, error);
   if (status == 0)
     status = await_progress(testbed, error);
