@@ -33,8 +33,8 @@ void crash_points_append_html(struct bytes *page, const json_t *points);
 struct run_evidence;
 struct judgement;
 
-/* Names a crash in each violation that evidently follows one, and stores it and RESTART_FAILURE in the
- * result. */
+/* Names a crash in each violation that evidently follows one, and guesses one for other wrong data. Stores
+ * them and RESTART_FAILURE in the result. */
 void crash_points_blame(const struct run_evidence *evidence, struct judgement *judgement);
 /* Returns that crash for a class of violation, or NULL. */
 json_t *crash_points_suspect(const json_t *result, const char *class);

@@ -75,6 +75,33 @@ static const struct timeline_fault *only_fault(const struct timeline *timeline) 
   return found;
 }
 
+/* Healthy replicas hide the damage of one node, and a write is least safe when it is new. Of the crashes
+ * during a counterexample, this therefore prefers one of the node that responded last, then one of more
+ * nodes, and then the first. Returns NULL if there was none. */
+static const struct timeline_fault *likeliest_fault(const struct timeline *timeline,
+                                                    const struct history *counterexample) {
+  if (!counterexample || counterexample->count == 0)
+    return NULL;
+  const struct operation *first = counterexample->operations, *last = first;
+  for (const struct operation *at = first; at < first + counterexample->count; at++)
+    if (at->outcome != OUTCOME_INFO &&
+        (last->outcome == OUTCOME_INFO || at->complete_time_ns > last->complete_time_ns))
+      last = at;
+  const struct timeline_fault *found = NULL;
+  int best = 0;
+  for (size_t i = 0; i < timeline->fault_count; i++) {
+    const struct timeline_fault *fault = &timeline->faults[i];
+    const int score = __builtin_popcount(timeline_fault_targets(fault)) +
+                      CLUSTER_NODES_MAX * timeline_fault_hits(timeline, fault, last->node);
+    if (fault->crash && fault->crashed_ns > first->invoke_time_ns &&
+        fault->crashed_ns < last->complete_time_ns && score > best) {
+      found = fault;
+      best = score;
+    }
+  }
+  return found;
+}
+
 /* Returns the last fault that restarted a node before its exit. */
 static const struct timeline_fault *fault_before(const struct timeline *timeline, const json_t *notice) {
   const struct timeline_fault *found = NULL;
@@ -96,32 +123,48 @@ static bool is_first_power_loss(const struct timeline *timeline, const struct ti
   return spared != 0 && timeline_fault_cuts_power(fault);
 }
 
+/* Returns the crash of a fault, and adds it to the entry's text. `relation` begins the sentence. */
+static json_t *name_crash(const struct run_evidence *evidence, const struct timeline_fault *fault,
+                          const char *relation, struct entry *entry) {
+  json_t *crash = crash_points_crash(evidence->timeline, fault), *call;
+  const json_t *preceding = json_object_get(crash, "preceding");
+  size_t i;
+  entry_say(entry, "%s %s, on %s (%s).", relation, shown(crash_text_of(crash).text),
+            shown(document_string(crash, "node", "?")), fault->name);
+  json_array_foreach(preceding, i, call) {
+    entry_append(entry, "%s%s%s", i == 0 ? " The calls before it: " : "",
+                 shown(json_string_value(call) ?: "?"), i + 1 < json_array_size(preceding) ? ", " : ".");
+  }
+  if (!evidence->settings->synced_start && is_first_power_loss(evidence->timeline, fault))
+    entry_say(entry, "To rule out a file that the first start did not sync, add --synced-start.");
+  return crash;
+}
+
+/* Returns the suspect of a violation, or NULL. */
+static json_t *blame(const struct run_evidence *evidence, struct entry *entry) {
+  const struct timeline *timeline = evidence->timeline;
+  const json_t *notice = first_exit(evidence, entry->class.text);
+  const struct timeline_fault *fault = notice ? fault_before(timeline, notice) : only_fault(timeline);
+  const char *relation = notice ? "The exits began after" : "Each fault ended in";
+  const bool is_guess = !fault && entry->check == CHECK_HISTORY && evidence->check;
+  if (is_guess) {
+    fault = likeliest_fault(timeline, evidence->check->counterexample);
+    relation = "The likeliest cause is";
+  }
+  if (!fault || !fault->crash)
+    return NULL;
+  json_t *crash = name_crash(evidence, fault, relation, entry);
+  json_object_update_new(crash, json_pack("{s:b, s:b}", "exited", notice != NULL, "guessed", is_guess));
+  return crash;
+}
+
 void crash_points_blame(const struct run_evidence *evidence, struct judgement *judgement) {
   json_t *suspects = json_object_get(json_object_get(evidence->result, CRASH_POINTS), "suspects");
   const json_t *failure = first_exit(evidence, CLASS_RESTART);
   if (failure)
     json_object_set_new(evidence->result, RESTART_FAILURE, document_text(message_of(failure).text));
-  FOR_EACH_ENTRY (entry, judgement) {
-    if (!suspects ||
-        (entry->status != IS_VIOLATED && !text_begins(text_of(entry->class.text), text_of(CLASS_PANIC))))
-      continue;
-    const json_t *notice = first_exit(evidence, entry->class.text), *call;
-    const struct timeline_fault *fault =
-        notice ? fault_before(evidence->timeline, notice) : only_fault(evidence->timeline);
-    if (!fault || !fault->crash)
-      continue;
-    json_t *crash = crash_points_crash(evidence->timeline, fault);
-    const json_t *preceding = json_object_get(crash, "preceding");
-    size_t i;
-    entry_say(entry, "%s %s, on %s (%s).", notice ? "The exits began after" : "Each fault ended in",
-              shown(crash_text_of(crash).text), shown(document_string(crash, "node", "?")), fault->name);
-    json_array_foreach(preceding, i, call) {
-      entry_append(entry, "%s%s%s", i == 0 ? " The calls before it: " : "",
-                   shown(json_string_value(call) ?: "?"), i + 1 < json_array_size(preceding) ? ", " : ".");
-    }
-    if (!evidence->settings->synced_start && is_first_power_loss(evidence->timeline, fault))
-      entry_say(entry, "To rule out a file that the first start did not sync, add --synced-start.");
-    json_object_set_new(crash, "exited", json_boolean(notice));
-    json_object_set_new(suspects, as_utf8(entry->class.text), crash);
-  }
+  FOR_EACH_ENTRY (entry, judgement)
+    if (suspects &&
+        (entry->status == IS_VIOLATED || text_begins(text_of(entry->class.text), text_of(CLASS_PANIC))))
+      json_object_set_new(suspects, as_utf8(entry->class.text), blame(evidence, entry));
 }

@@ -119,6 +119,8 @@ static bool try_choices(struct fault_search *search, struct choices *choices, in
 static bool find_first(struct fault_search *search, int64_t tries) {
   const size_t end = search->suspects;
   struct choices choices = {0};
+  if (search->likeliest > 0)
+    add(&choices, range_of(search, search->likeliest - 1, search->likeliest, 1));
   for (size_t size = 1; size <= SUFFIX_MAX && size <= end; size++)
     add(&choices, range_of(search, end - size, end, 1));
   add(&choices, range_of(search, 0, search->count, 0));
@@ -170,7 +172,7 @@ static void prefer_if_likelier(struct fault_search *search, struct candidate *la
 void fault_search_run(struct fault_search *search) {
   assert(search->suspects >= 1 && search->suspects <= search->count && !search->best);
   if (!search->knows_cause ||
-      !reproduces(search, range_of(search, search->suspects - 1, search->suspects, 1), 1))
+      !reproduces(search, range_of(search, search->likeliest - 1, search->likeliest, 1), 1))
     reproduces(search, range_of(search, 0, 0, 1), 1); /* Only once, because most violations need a fault. */
   for (int64_t tries = 1; tries <= search->tries && !search->best; tries++)
     find_first(search, tries);

@@ -24,7 +24,8 @@ struct fault_search {
   const char *const *names; /* Indexed by fault */
   /* For each fault, how often it is injected if it stands alone, or 0 to search for that. May be NULL. */
   const int64_t *bursts;
-  bool knows_cause; /* The last suspect evidently caused the violation. */
+  size_t likeliest; /* The number of the fault to try first, from 1; 0 for none */
+  bool knows_cause; /* That fault evidently caused the violation. */
   int64_t tries;    /* For each candidate */
   /* Makes one try and adds it to `tally`, unless it failed. */
   void (*run)(void *context, const struct candidate *candidate, struct recurrence *tally);

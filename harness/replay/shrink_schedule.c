@@ -38,6 +38,14 @@ struct shrink {
 
 /* ---- Schedules ---- */
 
+/* Returns how many faults began until that time, but at least 1. */
+static size_t count_until(const json_t *faults, int64_t time_ms) {
+  size_t count = json_array_size(faults);
+  while (count > 1 && document_integer(json_array_get(faults, count - 1), "at_ms", 0) > time_ms)
+    count--;
+  return count;
+}
+
 /* Finds the time of the violation. The faults that began later cannot have caused it. A final read may show
  * a loss that is later than the counterexample, so the search also tries the whole schedule. */
 static void find_suspects(struct shrink *shrink) {
@@ -61,11 +69,9 @@ static void find_suspects(struct shrink *shrink) {
   shrink->search.knows_cause = document_boolean(crash, "exited", false);
   if (shrink->search.knows_cause)
     shrink->violation_ms = document_integer(crash, "at_ms", 0);
-  size_t count = shrink->search.count;
-  while (count > 1 && shrink->violation_ms > 0 &&
-         document_integer(json_array_get(faults, count - 1), "at_ms", 0) > shrink->violation_ms)
-    count--;
-  shrink->search.suspects = count;
+  if (crash)
+    shrink->search.likeliest = count_until(faults, document_integer(crash, "at_ms", 0));
+  shrink->search.suspects = count_until(faults, shrink->violation_ms > 0 ? shrink->violation_ms : INT64_MAX);
 }
 
 static int64_t burst_gap_ms(const struct shrink *shrink) {

@@ -15,8 +15,9 @@ struct finding_key finding_key_of(const json_t *violation) {
     if (document_integer(row, "installed", 0) > 0)
       key.kinds |= kinds_of_fault(name);
   }
-  if (finding_depends_on_faults(&key))
-    key.crash = crash_points_suspect(violation, key.class.text);
+  json_t *suspect = crash_points_suspect(violation, key.class.text);
+  if (finding_depends_on_faults(&key) && !document_boolean(suspect, "guessed", false))
+    key.crash = suspect;
   if (key.crash)
     key.kinds = kinds_of_fault(document_string(key.crash, "fault", ""));
   if (strcmp(key.class.text, CLASS_RESTART) == 0)
@@ -46,11 +47,18 @@ static bool covers_place(const struct finding_key *own, const struct finding_key
   return has_failures || text_begins(text_of(own->class.text), text_of(CLASS_PANIC));
 }
 
+/* A panic is a failed restart if it happens to last until the end of its run. */
+static bool is_same_exit(const struct finding_key *panic, const struct finding_key *restart) {
+  return text_begins(text_of(panic->class.text), text_of(CLASS_PANIC ": ")) &&
+         strcmp(panic->class.text + strlen(CLASS_PANIC ": "), restart->failure.text) == 0;
+}
+
 static bool covers(const struct finding *finding, const struct finding_key *key) {
   const char *own = class_message(finding->key.class.text), *message = class_message(key->class.text);
   /* A partition is only one way to a place. */
   const unsigned kinds = finding->key.kinds & (finding->key.crash ? kinds_named("power-loss") : ~0u);
-  if (strcmp(finding->key.class.text, key->class.text) == 0)
+  if (strcmp(finding->key.class.text, key->class.text) == 0 ||
+      (finding->key.crash && (is_same_exit(&finding->key, key) || is_same_exit(key, &finding->key))))
     return message || (kinds_include(key->kinds, kinds) && covers_place(&finding->key, key));
   if (!finding->known || !own || !message)
     return false;

@@ -11,6 +11,7 @@ struct bug {
   bool needs[FAULTS];
   uint64_t percent;
   bool needs_recorded_timing;
+  size_t likeliest;
   int runs, runs_max, runs_without_faults;
 };
 
@@ -37,6 +38,7 @@ static struct fault_search search_for(struct bug *bug) {
   struct fault_search search = {.count = FAULTS,
                                 .suspects = FAULTS - 1,
                                 .names = names,
+                                .likeliest = bug->likeliest,
                                 .tries = 3,
                                 .run = run,
                                 .is_over = is_over,
@@ -56,6 +58,17 @@ Test(fault_search, a_certain_bug_gives_exactly_its_faults) {
     cr_assert_arr_eq(search.best->set, bug.needs, FAULTS, "seed %d", (int)seed);
     cr_assert(search.best->measured.tries == 5 && search.best->measured.recurred == 5);
     cr_assert_eq(bug.runs_without_faults, 1);
+    fault_search_free(&search);
+  }
+}
+
+Test(fault_search, a_right_guess_needs_two_tries_and_a_wrong_one_does_no_harm) {
+  for (size_t guess = 0; guess < FAULTS; guess++) {
+    struct bug bug = {
+        .percent = 100, .needs[2] = true, .likeliest = guess + 1, .runs_max = guess == 2 ? 3 : 0};
+    random_seed(&bug.random, 1);
+    struct fault_search search = search_for(&bug);
+    cr_assert(search.best && search.best->size == 1 && search.best->set[2] && bug.runs_without_faults == 1);
     fault_search_free(&search);
   }
 }

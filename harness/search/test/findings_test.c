@@ -84,3 +84,14 @@ Test(findings, only_neighbours_with_one_failure_are_one_finding) {
   cr_expect(finding_is_new(add_at(&findings, "write state", "resize state", "bad checksum")));
   findings_free(&findings);
 }
+
+Test(findings, a_panic_and_a_failed_restart_with_its_message_are_one_finding) {
+  struct findings findings = {0};
+  const struct finding *restart = add_at(&findings, "write state", "resize state", "panic no state");
+  struct finding_key panic = {
+      {"panic after restart: panic no state"}, kinds_named("kill"), .crash = restart->key.crash};
+  cr_expect_eq(findings_cover(&findings, &panic), restart);
+  panic.class = (struct class_name){"panic after restart: panic no log"};
+  cr_expect_null(findings_cover(&findings, &panic));
+  findings_free(&findings);
+}

@@ -3,6 +3,7 @@
 
 #include "harness/document.h"
 #include "harness/logs/ending.h"
+#include "harness/places/places.h"
 #include "harness/test/scratch.h"
 #include "harness/verdict/crashes.h"
 #include "harness/verdict/effects.h"
@@ -335,4 +336,43 @@ Test(evidence, the_quoted_line_is_that_of_the_start_that_failed) {
   free(run);
   free(node);
   free(path);
+}
+
+/* Returns the time of the crash that is blamed for a write at n1 and a later read at n2, or 0. */
+static int64_t blamed_ms(int write_ms, int read_ms) {
+  static const char *const targets[] = {"n1 n2 n3", "n1", "n2", "n1 n2 n3", "n1 n2 n3"};
+  struct timeline_fault faults[ARRAY_SIZE(targets)];
+  for (size_t i = 0; i < ARRAY_SIZE(faults); i++) {
+    faults[i] =
+        (struct timeline_fault){.name = "crash-point-kill-one",
+                                .crash = json_pack("{s:{s:o}}", "place", "call", json_sprintf("sync %zu", i)),
+                                .crashed_ns = MS(1000 * (i + 1))};
+    strcpy(faults[i].targets, targets[i]);
+  }
+  struct history *shown = history_new();
+  add(shown, 1, write_ms, 1, "write", OUTCOME_OK, "1");
+  add(shown, 1, read_ms, 2, "read", OUTCOME_OK, "null");
+  const struct timeline timeline = {.faults = faults, .fault_count = ARRAY_SIZE(faults), .node_count = 3};
+  json_t *result = json_pack("{s:{s:{}}}", CRASH_POINTS, "suspects");
+  struct judgement judgement = {.check = CHECK_HISTORY};
+  judgement_add(&judgement, IS_VIOLATED, CLASS_LOST);
+  crash_points_blame(&(struct run_evidence){&(struct settings){0}, .timeline = &timeline, .result = result,
+                                            .check = &(struct check_result){.counterexample = shown}},
+                     &judgement);
+  const json_t *suspect = crash_points_suspect(result, CLASS_LOST);
+  cr_expect(document_boolean(suspect, "guessed", true));
+  const int64_t at_ms = document_integer(suspect, "at_ms", 0);
+  for (size_t i = 0; i < ARRAY_SIZE(faults); i++)
+    json_decref(faults[i].crash);
+  judgement_free(&judgement);
+  json_decref(result);
+  history_free(shown);
+  return at_ms;
+}
+
+Test(evidence, wrong_data_points_to_a_crash_during_its_counterexample) {
+  cr_expect_eq(blamed_ms(1500, 1600), 0);
+  cr_expect_eq(blamed_ms(1500, 2500), 2000);
+  cr_expect_eq(blamed_ms(1500, 3500), 3000);
+  cr_expect_eq(blamed_ms(1500, 9000), 4000);
 }
