@@ -37,8 +37,10 @@ static struct timeline_fault *open_fault(struct timeline *timeline, int64_t numb
 static void take_act(struct timeline *timeline, const json_t *event) {
   struct timeline_fault *open = open_fault(timeline, document_integer(event, "number", 0));
   const char *reason = document_string(event, "reason", NULL);
-  if (open && !open->crash && json_object_get(event, "crash")) {
-    open->crash = json_incref(json_object_get(event, "crash"));
+  json_t *crash = json_object_get(event, "crash");
+  if (open && crash && !json_equal(crash, open->crash)) {
+    json_decref(open->crash);
+    open->crash = json_incref(crash);
     open->crashed_ns = document_integer(event, "time_ns", 0);
   }
   if (!open || !reason)

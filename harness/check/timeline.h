@@ -25,7 +25,7 @@ struct timeline_fault {
   int64_t schedule_entry;
   bool optional;                   /* True if the schedule marks that entry as optional */
   int64_t writes_torn, syncs_torn; /* From the evidence of a power loss */
-  json_t *crash; /* Where a crash point crashed its targets at `crashed_ns`; NULL if it did not */
+  json_t *crash; /* Where a crash point last crashed its targets at `crashed_ns`; NULL if it did not */
   int64_t crashed_ns;
   json_t *event; /* The event that the nemesis logged */
 };

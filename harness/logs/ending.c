@@ -21,6 +21,8 @@
 #define CERTAIN_PANIC "^panic: |was terminated by signal ([4-8]|11):"
 #define ROUTINE                                                                                              \
   "\\<(TRACE|DEBUG|INFO|NOTICE|WARN|WARNING|LOG)\\>|level\"?[:=] ?\"?(trace|debug|info|warn)|[Rr]ecovered"
+/* A last line that only announces the exit status would make all failures look alike. */
+#define FAREWELL "[Ee]xit(ing|ed)( JVM)? with (exit )?(code|status) [0-9]+[.]?$"
 
 static bool matches(const regex_t *pattern, const char *line) {
   return regexec(pattern, line, 0, NULL, 0) == 0;
@@ -45,9 +47,10 @@ static char *read_window(const char *run, const char *node, int64_t from, int64_
 }
 
 struct log_ending log_ending_of(const char *run, const char *node, int64_t from, int64_t to) {
-  regex_t panics, certain, routine;
+  regex_t panics, certain, routine, farewell;
   const int status = regcomp(&panics, PANIC, REG_EXTENDED | REG_NOSUB) |
                      regcomp(&certain, CERTAIN_PANIC, REG_EXTENDED | REG_NOSUB) |
+                     regcomp(&farewell, FAREWELL, REG_EXTENDED | REG_NOSUB) |
                      regcomp(&routine, ROUTINE, REG_EXTENDED | REG_NOSUB);
   assert(status == 0 && from >= 0 && to >= 0);
   char *text = read_window(run, node, from, to), *state = NULL;
@@ -66,7 +69,8 @@ struct log_ending log_ending_of(const char *run, const char *node, int64_t from,
         notable = panic = NULL;
       continue;
     }
-    notable = line;
+    if (!notable || !matches(&farewell, line))
+      notable = line;
     routine_lines = 0;
     if (!panic && (is_certain || matches(&panics, line))) {
       panic = line;
@@ -81,6 +85,7 @@ struct log_ending log_ending_of(const char *run, const char *node, int64_t from,
   regfree(&panics);
   regfree(&certain);
   regfree(&routine);
+  regfree(&farewell);
   free(text);
   return ending;
 }

@@ -9,8 +9,8 @@ struct log_ending {
   bool is_panic;  /* The line reports a panic, a failed assertion or a fatal signal. */
 };
 
-/* Reads the log between two offsets. Returns its panic, or else the last line that is neither part of a stack
- * trace nor routine, or else the last line. */
+/* Reads the log between two offsets. Returns its panic, or else the last line that is not part of a stack
+ * trace, routine or a mere exit status, or else the last line. */
 struct log_ending log_ending_of(const char *run, const char *node, int64_t from, int64_t to);
 
 #endif

@@ -79,6 +79,7 @@ void crash_points_add_up(json_t **sum, const json_t *points, bool is_evidence) {
   *sum = *sum ?: json_pack("{s:[]}", "places");
   json_array_foreach(json_object_get(points, "places"), i, row) {
     json_t *total = row_like(json_object_get(*sum, "places"), row);
+    json_object_set(total, "origin", json_object_get(row, "origin"));
     add_counts(json_object_get(total, "waits"), json_object_get(row, "waits"));
     if (is_evidence)
       add_counts(json_object_get(total, "crashes"), json_object_get(row, "crashes"));

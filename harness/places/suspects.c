@@ -135,6 +135,9 @@ static json_t *name_crash(const struct run_evidence *evidence, const struct time
     entry_append(entry, "%s%s%s", i == 0 ? " The calls before it: " : "",
                  shown(json_string_value(call) ?: "?"), i + 1 < json_array_size(preceding) ? ", " : ".");
   }
+  if (json_object_get(crash, FIRST_PLACE))
+    entry_say(entry, "That recovery followed a crash at %s.",
+              shown(crash_place_text(json_object_get(crash, FIRST_PLACE)).text));
   if (!evidence->settings->synced_start && is_first_power_loss(evidence->timeline, fault))
     entry_say(entry, "To rule out a file that the first start did not sync, add --synced-start.");
   return crash;
@@ -161,6 +164,8 @@ static json_t *blame(const struct run_evidence *evidence, struct entry *entry) {
 void crash_points_blame(const struct run_evidence *evidence, struct judgement *judgement) {
   json_t *suspects = json_object_get(json_object_get(evidence->result, CRASH_POINTS), "suspects");
   const json_t *failure = first_exit(evidence, CLASS_RESTART);
+  json_object_set_new(json_object_get(evidence->result, CRASH_POINTS), "synced_start",
+                      json_boolean(evidence->settings->synced_start));
   if (failure)
     json_object_set_new(evidence->result, RESTART_FAILURE, document_text(message_of(failure).text));
   FOR_EACH_ENTRY (entry, judgement)

@@ -36,6 +36,7 @@ static void set_place(json_t *entry, const struct timeline_fault *fault) {
   document_set(entry, "took_ms", lag_ms);
   document_set(entry, "for_ms", fault->crash ? 2 * (wait_ms + SLACK_MS) : 0);
   copy_member(entry, fault->crash, "place");
+  copy_member(entry, fault->crash, FIRST_PLACE);
   json_object_set(entry, "_preceding", json_object_get(fault->crash, "preceding"));
   if (!fault->crash)
     json_object_set_new(entry, "optional", json_true());

@@ -57,8 +57,12 @@ static void note_hiding(struct search *search) {
       strategy->hiding[strategy->hiding_count++] = at->key.kinds;
     if (at->known)
       continue;
-    crash_points_avoid(search->series.crash_points, at->key.crash ?: at->leader->key.crash);
-    strategy->has_power_finding |= kinds_include(at->leader->key.kinds, kinds_named("power-loss"));
+    const bool needs_power_loss = kinds_include(at->leader->key.kinds, kinds_named("power-loss"));
+    strategy->has_power_finding |= needs_power_loss;
+    /* A file of the first start is lost at any place, so that place gets another try with --synced-start. */
+    if (!needs_power_loss ||
+        document_boolean(json_object_get(at->document, CRASH_POINTS), "synced_start", false))
+      crash_points_avoid(search->series.crash_points, at->key.crash ?: at->leader->key.crash);
   }
 }
 

@@ -258,7 +258,12 @@ static void append_gaps(const struct search *search, const json_t *situations, s
                         document_integer(series->crash_points, "seen", 0));
   else if (pool_select(pool, CRASH_POINT, pool_is_allowed).count > 0)
     bytes_append_format(text, " No crash point was tested.");
-  situations_append_missed(text, "Not exercised in any run", situations);
+  json_t *others = json_array(); /* The sentence above says more than the name of that situation. */
+  for (size_t i = 0; i < json_array_size(situations); i++)
+    if (!document_is(json_array_get(situations, i), "name", "places"))
+      json_array_append(others, json_array_get(situations, i));
+  situations_append_missed(text, "Not exercised in any run", others);
+  json_decref(others);
   if (missed > 0)
     bytes_append_format(text, " %zu of %zu faults took effect.", used, used + missed);
   append_kinds("Not tested", usable & ~injected, text);

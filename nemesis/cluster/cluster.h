@@ -144,8 +144,10 @@ struct cluster {
   struct places *places; /* NULL without CAN_PLACES */
   struct {
     int64_t stage_ends_ns;
-    struct json_t *report; /* Where the active fault has crashed, or NULL */
-  } crash;                 /* For inject/crash_point.c */
+    struct json_t *report; /* Where the active fault has last crashed, or NULL */
+    bool is_first_due;     /* The crash before the recovery is still to come. */
+    bool is_complete;
+  } crash; /* For inject/crash_point.c */
   void (*died)(void *context, size_t node);
   void *died_context;
   void (*hung)(void *context, size_t node);

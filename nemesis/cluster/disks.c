@@ -72,13 +72,16 @@ int cluster_lose_power(struct cluster *cluster, const bool *nodes, const struct 
 }
 
 int cluster_kill_held(struct cluster *cluster, const bool *nodes, bool is_early, struct error *error) {
-  deliver_kill(cluster, nodes);
+  bool living[CLUSTER_NODES_MAX] = {false};
+  for (size_t i = 0; i < cluster->size; i++)
+    living[i] = nodes[i] && cluster->nodes[i].pid >= 0;
+  deliver_kill(cluster, living);
   places_lock(cluster->places);
   for (size_t i = 0; i < cluster->size; i++)
-    if (nodes[i])
+    if (living[i])
       cluster->places->nodes[i].state = is_early ? TRAP_REFUSING : TRAP_PASSING;
   places_unlock(cluster->places);
-  return cluster_kill_many(cluster, nodes, error);
+  return cluster_kill_many(cluster, living, error);
 }
 
 int cluster_rot_disk(struct cluster *cluster, size_t index, const struct disk_rot *rot, struct error *error) {

@@ -4,6 +4,7 @@
 #include "nemesis/places/places.h"
 
 #define COUNT_MAX 1000000
+#define UNCOVERED_WAITS_MAX 6 /* After that many, a place without a crash gets no further first crashes. */
 
 static size_t index_of(const struct fault *fault) {
   assert(fault_is_crash_point(fault));
@@ -41,19 +42,58 @@ static bool suits(const struct place_row *row, const struct fault *fault) {
   return !row->is_avoided && row->place.is_recovering == fault->restarts_first;
 }
 
-void places_arm(struct places *table, const struct aim *aim) {
+static int lowest_rank(const struct places *table, const struct fault *fault) {
   int lowest = INT32_MAX;
-  places_lock(table);
   for (const struct place_row *row = table->rows; row < table->rows + table->count; row++)
-    if (suits(row, aim->fault) && rank_of(row, aim->fault) < lowest)
-      lowest = rank_of(row, aim->fault);
+    if (suits(row, fault) && rank_of(row, fault) < lowest)
+      lowest = rank_of(row, fault);
+  return lowest;
+}
+
+static int waits_for(const struct place_row *row) {
+  int waits = 0;
+  for (size_t i = 0; i < CRASH_POINT_FAULTS; i++)
+    waits += row->own.waits[i] + row->earlier.waits[i];
+  return waits;
+}
+
+static struct crash_moment moment_of(const struct places *table, struct place_origin origin) {
+  assert(origin.row > 0 && origin.row <= table->count);
+  return (struct crash_moment){table->rows[origin.row - 1].place, .is_early = origin.is_early,
+                               .occurrence = 1};
+}
+
+struct crash_moment places_choose_first(struct places *table, const struct fault *fault) {
+  struct crash_moment first = {0};
+  places_lock(table);
+  const int lowest = lowest_rank(table, fault);
+  for (const struct place_row *row = table->rows; row < table->rows + table->count; row++) {
+    const bool is_due =
+        is_covered(row) ? rank_of(row, fault) == lowest : waits_for(row) <= UNCOVERED_WAITS_MAX;
+    if (!suits(row, fault) || !is_due || waits_for(row) == 0 || row->origin.row == 0 ||
+        row->origin.is_power_loss != (fault->kind == FAULT_POINT_POWER_LOSS) ||
+        table->rows[row->origin.row - 1].is_avoided)
+      continue;
+    first = moment_of(table, row->origin);
+    if (!is_covered(row))
+      break;
+  }
+  places_unlock(table);
+  return first;
+}
+
+void places_arm(struct places *table, const struct aim *aim) {
+  places_lock(table);
+  const int lowest = lowest_rank(table, aim->fault);
   for (struct place_row *row = table->rows; row < table->rows + table->count; row++) {
     const bool is_due = suits(row, aim->fault) && (rank_of(row, aim->fault) == lowest || !is_covered(row));
     /* A step may pass a place several times, so later visits try the second and third. */
     row->wanted = is_due ? 1 + crashes_by(row, index_of(aim->fault)) / 2 % 3 : 0;
   }
   table->named = aim->moment;
-  table->follows_restart = aim->fault->restarts_first;
+  table->follows_restart =
+      aim->fault->restarts_first &&
+      (!*aim->moment.place.call || aim->moment.is_in_any_phase || aim->moment.place.is_recovering);
   table->has_met = false;
   for (size_t i = 0; i < CLUSTER_NODES_MAX; i++) {
     struct node_places *node = &table->nodes[i];
@@ -75,6 +115,7 @@ void places_widen(struct places *table, const struct fault *fault) {
     row->own.waits[index_of(fault)] += row->wanted > 0;
     row->wanted = !row->is_avoided;
   }
+  table->named = (struct crash_moment){0};
   for (size_t i = 0; i < CLUSTER_NODES_MAX; i++)
     memset(table->nodes[i].met, 0, sizeof table->nodes[i].met);
   places_unlock(table);
@@ -93,6 +134,10 @@ json_t *places_count_crash(struct node_places *node, const struct fault *fault, 
                                   .is_early = is_early && fault->kind == FAULT_POINT_KILL &&
                                               !call_has_verb(row->place.call, "sync")};
   row->own.crashes[index_of(fault)]++;
+  for (struct node_places *held = table->nodes; held < table->nodes + CLUSTER_NODES_MAX; held++)
+    if (held->state == TRAP_HOLDING)
+      held->next_origin =
+          (struct place_origin){held->recent[0], moment->is_early, fault->kind == FAULT_POINT_POWER_LOSS};
   for (size_t i = RECENT_CALLS; i-- > 1;)
     if (node->recent[i] > 0)
       json_array_append_new(calls, json_string(table->rows[node->recent[i] - 1].place.call));
@@ -124,15 +169,25 @@ static json_t *counts_json(const int32_t *counts) {
   return object;
 }
 
+static json_t *row_json(const struct places *table, const struct place_row *row) {
+  json_t *object = json_pack("{s:s, s:s, s:b, s:o, s:o}", "call", row->place.call, "after", row->place.after,
+                             "recovering", row->place.is_recovering, "crashes", counts_json(row->own.crashes),
+                             "waits", counts_json(row->own.waits));
+  if (row->origin.row > 0) {
+    const struct crash_moment first = moment_of(table, row->origin);
+    json_object_set_new(
+        object, "origin",
+        json_pack("{s:o, s:b}", "place", crash_moment_json(&first), "power", row->origin.is_power_loss));
+  }
+  return object;
+}
+
 json_t *places_json(struct places *table) {
   json_t *rows = json_array();
   places_lock(table);
   for (const struct place_row *row = table->rows; row < table->rows + table->count; row++)
     if (row->is_seen || memcmp(&row->own, &(struct place_tally){0}, sizeof row->own) != 0)
-      json_array_append_new(rows,
-                            json_pack("{s:s, s:s, s:b, s:o, s:o}", "call", row->place.call, "after",
-                                      row->place.after, "recovering", row->place.is_recovering, "crashes",
-                                      counts_json(row->own.crashes), "waits", counts_json(row->own.waits)));
+      json_array_append_new(rows, row_json(table, row));
   places_unlock(table);
   return rows;
 }
@@ -142,6 +197,17 @@ static void read_counts(const json_t *object, int32_t *counts) {
     const json_int_t count = json_integer_value(json_object_get(object, short_name(i)));
     counts[i] = count >= 0 && count < COUNT_MAX ? (int32_t)count : COUNT_MAX;
   }
+}
+
+static struct place_origin read_origin(struct places *table, const json_t *object) {
+  const json_t *place = json_object_get(object, "place");
+  const struct crash_place origin = crash_place_of(place);
+  const struct place_row *row = *origin.call ? places_row(table, origin) : NULL;
+  if (!row)
+    return (struct place_origin){0};
+  return (struct place_origin){(uint16_t)(row - table->rows + 1),
+                               json_is_true(json_object_get(place, "early")),
+                               json_is_true(json_object_get(object, "power"))};
 }
 
 void places_load(struct places *table, const json_t *rows) {
@@ -155,6 +221,7 @@ void places_load(struct places *table, const json_t *rows) {
     read_counts(json_object_get(object, "crashes"), row->earlier.crashes);
     read_counts(json_object_get(object, "waits"), row->earlier.waits);
     row->is_avoided = json_is_true(json_object_get(object, "avoided"));
+    row->origin = read_origin(table, json_object_get(object, "origin"));
   }
   places_unlock(table);
 }

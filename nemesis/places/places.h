@@ -18,12 +18,19 @@ struct place_tally {
   int32_t waits[CRASH_POINT_FAULTS];   /* How often a fault has waited for it in vain */
 };
 
+/* The crash that ended a node's previous life. */
+struct place_origin {
+  uint16_t row; /* Numbered from 1; 0 if it had no place */
+  bool is_early, is_power_loss;
+};
+
 struct place_row {
   struct crash_place place;
   struct place_tally own, earlier; /* Of this run, and of those that places_load() has read */
   bool is_seen;                    /* In this run */
   bool is_avoided;
-  int wanted; /* The occurrence at which an armed node is held; 0 for none */
+  struct place_origin origin; /* That of the last recovery that had one and met this place */
+  int wanted;                 /* The occurrence at which an armed node is held; 0 for none */
 };
 
 /* In the last two states, the node has been killed, and its held call takes effect or fails. */
@@ -32,7 +39,8 @@ enum trap_state { TRAP_OPEN, TRAP_ARMED, TRAP_HOLDING, TRAP_PASSING, TRAP_REFUSI
 struct node_places {
   struct places *table;
   _Atomic enum trap_state state;
-  uint32_t life; /* Number of starts */
+  uint32_t life;                           /* Number of starts */
+  struct place_origin origin, next_origin; /* Of this life and of the next */
   bool is_recovering;
   bool is_sweeping;                /* Its last call synced a file that it had not changed. */
   uint32_t first_tick[PLACES_MAX]; /* When this recovery first met each place; 0 if it has not */
@@ -51,6 +59,7 @@ struct places {
   bool is_full;
   bool follows_restart;      /* The armed nodes have been restarted for this crash. */
   struct crash_moment named; /* If specified, it overrides `wanted`. */
+  struct crash_moment first; /* That of the active fault's crash before the recovery, if it has a place */
   size_t count;
   uint64_t hashes[PLACES_MAX];
   struct place_row rows[PLACES_MAX];
@@ -88,6 +97,9 @@ bool places_meet(struct node_places *node, const char *call, struct place_contex
 
 /* ---- coverage.c: `fault` is a crash point ---- */
 
+/* Some steps of a recovery only clean up after a crash at a certain place. If such a step is due, returns the
+ * moment of that crash, and otherwise an unspecified one. */
+struct crash_moment places_choose_first(struct places *table, const struct fault *fault);
 /* Arms the targets for the aim's moment, or else for the places at which its fault has crashed least. */
 void places_arm(struct places *table, const struct aim *aim);
 /* Records that the wanted places did not come, and accepts any other. */

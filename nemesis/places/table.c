@@ -85,6 +85,8 @@ struct place_row *places_row(struct places *table, struct crash_place place) {
 void places_note_start(struct node_places *node) {
   places_lock(node->table);
   node->life++;
+  node->origin = node->next_origin;
+  node->next_origin = (struct place_origin){0};
   node->is_sweeping = false;
   node->is_recovering = node->table->tick > 0;
   memset(node->first_tick, 0, sizeof node->first_tick);
@@ -152,6 +154,8 @@ bool places_meet(struct node_places *node, const char *call, struct place_contex
   if (row) {
     const size_t index = (size_t)(row - table->rows);
     row->is_seen = true;
+    if (node->is_recovering && node->origin.row > 0)
+      row->origin = node->origin;
     if (!node->is_recovering && (call_has_verb(call, "rename") || call_has_verb(call, "remove")))
       table->has_compacted = true;
     note_recent(node, index);

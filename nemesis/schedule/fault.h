@@ -128,8 +128,9 @@ struct aim {
   bool shaped[CLUSTER_NODES_MAX * CLUSTER_NODES_MAX];
   struct aim_number numbers[AIM_NUMBERS_MAX];
   size_t number_count;
-  /* Only for a crash point: the moment that a schedule names, and how long to wait for a place. */
-  struct crash_moment moment;
+  /* Only for a crash point: the moments that a schedule names for the crash and for the one before the
+   * recovery, and how long to wait for a place. */
+  struct crash_moment moment, first;
   int64_t wait_ns;
 };
 

@@ -131,7 +131,7 @@ struct planned_fault {
    * relative drift, the shared store's delay or staleness in seconds, or the store's failure probability. If
    * 0, only `numbers` applies. */
   double strength;
-  struct crash_moment moment; /* Only for a crash point */
+  struct crash_moment moment, first; /* Only for a crash point; see struct aim */
   struct {
     char pattern[200];
     int64_t offsets[CLUSTER_NODES_MAX]; /* How much of each node's log has been read */

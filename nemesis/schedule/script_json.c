@@ -277,6 +277,13 @@ static int read_moment(const struct script_place *place, const json_t *value, st
   return crash_moment_read(value, &entry->moment, &why) == 0 ? 0 : parse_error(place, "%s", why.message);
 }
 
+static int read_first(const struct script_place *place, const json_t *value, struct planned_fault *entry) {
+  struct error why = {0};
+  if (crash_moment_read(value, &entry->first, &why) != 0)
+    return parse_error(place, FIRST_PLACE ": %s", why.message);
+  return 0;
+}
+
 /* -- Entries --------------------------------------------------------------------------------------------- */
 
 static int read_member(const struct script_place *place, const char *member, const json_t *value,
@@ -287,7 +294,7 @@ static int read_member(const struct script_place *place, const char *member, con
   } members[] = {{"targets", read_targets}, {"numbers", read_numbers},   {"primary", read_primary},
                  {"draw", read_draw},       {"optional", read_optional}, {"strength", read_strength},
                  {"target", read_target},   {"node", read_node_index},   {"at_election", read_at_election},
-                 {"role", read_role},       {"place", read_moment}};
+                 {"role", read_role},       {"place", read_moment},      {FIRST_PLACE, read_first}};
   const struct {
     const char *member;
     int64_t *time_ns;
@@ -313,10 +320,11 @@ static int read_member(const struct script_place *place, const char *member, con
   /* Ignore comments and informational members. The caller reads "fault". */
   if (member[0] == '_' || strcmp(member, "fault") == 0 || strcmp(member, "family") == 0)
     return 0;
-  return parse_error(place,
-                     "unknown member '%.40s'; expected fault, at_ms or on, after_ms, took_ms, for_ms, "
-                     "until, targets, role, grudge, links, numbers, strength, primary, draw, optional, place",
-                     member);
+  return parse_error(
+      place,
+      "unknown member '%.40s'; expected fault, at_ms or on, after_ms, took_ms, for_ms, "
+      "until, targets, role, grudge, links, numbers, strength, primary, draw, optional, place, " FIRST_PLACE,
+      member);
 }
 
 static int check_strength(const struct script_place *place, const struct planned_fault *entry) {
@@ -538,6 +546,8 @@ json_t *script_write_entry(const struct planned_fault *entry, size_t nodes) {
     json_object_set_new(object, "at_ns", json_integer(entry->at_ns));
   if (*entry->moment.place.call)
     json_object_set_new(object, "place", crash_moment_json(&entry->moment));
+  if (*entry->first.place.call)
+    json_object_set_new(object, FIRST_PLACE, crash_moment_json(&entry->first));
   if (entry->on.is_log)
     json_object_set_new(object, "on", json_pack("{s:s}", "log", entry->log.pattern));
   else if (entry->on.set)

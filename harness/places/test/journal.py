@@ -35,6 +35,11 @@ def recover():
         replace("epoch", "0")
         if "unsynced-identity" not in BUGS:
             replace("identity", "journal")
+    for remains in Path().glob("state.*"):
+        if "cleanup-moves-state" in BUGS:
+            Path("state").rename("old")
+            Path("old").rename("state")
+        remains.unlink()
     for name in ("identity", "state", "epoch"):
         if not Path(name).read_text():
             sys.exit(f"fatal: the {name} is empty")

@@ -30,6 +30,12 @@ expect 64 'must be create, write' under crash-point-kill '"place": "fsync log"'
 expect 64 'use a crash point' under kill-one '"place": "sync log"'
 expect 64 'has no crash_points' run --nemesis crash-point --places faults.json
 
+cleanup='"first_place": "sync state.*", "place": "rename state -> old"'
+BUGS=cleanup-moves-state expect 1 'That recovery followed a crash at "sync state' under crash-point-kill-recovery "$cleanup"
+expect 0 '' jq -e '.faults[0].first_place.call == "sync state.*"' "$store/latest/schedule.json"
+expect 2 'did not reach the place' under crash-point-kill-recovery "$cleanup, \"for_ms\": 500"
+expect 64 'needs a fault with -recovery' under crash-point-kill-one "$cleanup"
+
 loss='"place": "sync log", "numbers": {"keeps": 0}'
 BUGS=unsynced-identity expect 1 'add --synced-start' under crash-point-power "$loss"
 BUGS=unsynced-identity expect 0 '' under crash-point-power "$loss" --synced-start

@@ -321,6 +321,8 @@ Test(evidence, the_quoted_line_is_that_of_the_start_that_failed) {
        "LOG: it was terminated by signal 6: Aborted", true},
       {"LOG: it was terminated by signal 9: Killed\nLOG: down\n", "LOG: down"},
       {"recovered from panic: x\nno peers\n", "no peers"},
+      {"java.io.EOFException\n\tat a.b\nERROR Exiting JVM with code 1\n", "java.io.EOFException"},
+      {"INFO up\nexiting with status 1\n", "exiting with status 1"},
       {"", ""}};
   char *run = scratch_path("run"), *node = path_join(run, "nodes/n1"), *path = path_join(node, "log");
   cr_assert_eq(directory_make(node, NULL), 0);

@@ -114,7 +114,6 @@ static void reach_crash_point(struct cluster *cluster, const struct aim *aim, in
   struct facts staged = facts;
   staged.stage = &(int){0};
   cluster->size = RECORDING_MEMBERS;
-  cluster->places = places_new();
   cluster->places->tick = 1;
   recording_set_time((cluster->crash.stage_ends_ns - began_ns) / (60 * NS_PER_S) * 60000);
   cluster->crash.stage_ends_ns = 0;
@@ -124,7 +123,6 @@ static void reach_crash_point(struct cluster *cluster, const struct aim *aim, in
   cr_assert_eq(ops->act(cluster, &staged, aim, 1, NULL), ACT_OVER);
   json_decref(cluster->crash.report);
   cluster->crash.report = NULL;
-  places_free(cluster->places);
 }
 
 static void expect_calls(const char *name, const struct row *row, int draw) {
@@ -135,6 +133,7 @@ static void expect_calls(const char *name, const struct row *row, int draw) {
   cr_assert_eq(schedule_aim(&schedule, 0, &facts, &aim, &error), 0, "%s: %s", name, error.message);
   struct cluster *cluster = recording_reset();
   const struct fault_ops *ops = fault_ops_of(aim.fault);
+  cluster->places = places_new();
   const int64_t began_ns = time_monotonic_ns();
   cr_assert_geq(ops->install(cluster, &aim, &error), 0, "%s: %s", name, error.message);
   if (fault_is_crash_point(aim.fault))
@@ -147,6 +146,7 @@ static void expect_calls(const char *name, const struct row *row, int draw) {
   }
   cr_expect_eq(fnmatch(row->calls, recording_text(), FNM_EXTMATCH), 0, "%s with %s: %s", name, row->members,
                recording_text());
+  places_free(cluster->places);
   script_free(&schedule.script);
 }
 

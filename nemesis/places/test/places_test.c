@@ -126,3 +126,43 @@ Test(places, names_that_are_data_leave_room_for_others) {
   cr_assert(crash_moment_matches(&last, &table->rows[table->count - 1].place));
   places_free(table);
 }
+
+/* Restarts a node whose recovery removes a new file if the crash has left one. Returns true if it is held. */
+static bool recover(struct journal *journal, struct places *table) {
+  const bool has_remains = journal->steps % 5 != 0;
+  journal->steps = 0;
+  places_note_start(table->nodes);
+  return (has_remains && places_meet(table->nodes, "remove new", &journal->directory)) ||
+         places_meet(table->nodes, "create epoch", &journal->directory);
+}
+
+Test(places, a_cleanup_is_reached_by_repeating_the_crash_before_it) {
+  const struct fault *kill = catalogue_find("crash-point-kill-recovery");
+  struct journal journal = {0};
+  random_seed(&journal.random, 1);
+  struct places *table = serving_table(&journal), *later = places_new();
+  const struct crash_moment first =
+      crash(&journal, table, (struct crash_moment){{"sync new", "write new"}, .occurrence = 1});
+  cr_assert_not(recover(&journal, table));
+  cr_assert_str_empty(places_choose_first(table, kill).place.call, "an ordinary kill may do");
+
+  for (int i = 0; i < 2; i++) {
+    places_arm(table, &(struct aim){.fault = kill, .targets = {true}});
+    cr_assert_eq(recover(&journal, table), i == 0);
+    if (i == 0)
+      json_decref(places_count_crash(table->nodes, kill, &(struct crash_moment){0}));
+    else
+      places_widen(table, kill);
+    places_release(table);
+  }
+  json_t *rows = places_json(table);
+  places_load(later, rows);
+  const struct crash_moment chosen = places_choose_first(later, kill);
+  cr_expect(crash_moment_matches(&chosen, &first.place));
+  cr_expect_str_empty(places_choose_first(later, catalogue_find("crash-point-power-recovery")).place.call);
+  places_row(later, first.place)->is_avoided = true;
+  cr_expect_str_empty(places_choose_first(later, kill).place.call);
+  json_decref(rows);
+  places_free(table);
+  places_free(later);
+}

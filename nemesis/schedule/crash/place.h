@@ -7,6 +7,7 @@
 #include "base/base.h"
 
 #define CRASH_POINT "crash-point" /* The name of the family */
+#define FIRST_PLACE "first_place" /* The member that names the crash before a recovery */
 #define CALL_TEXT_SIZE 176
 
 struct crash_place {

@@ -320,6 +320,7 @@ int planned_fault_aim(const struct planned_fault *entry, const struct facts *fac
       link_targets(facts, &random, aim);
   }
   aim->moment = entry->moment;
+  aim->first = entry->first;
   const size_t lagging_node = (size_t)aim_get(aim, "lagging_node");
   take_numbers(entry, facts, aim);
   status = check_nodes(&adjusted, aim, has_targets, error);
