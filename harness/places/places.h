@@ -45,6 +45,8 @@ struct crash_text {
 };
 struct crash_text crash_text_of(const json_t *crash);
 
+/* Returns true if two crashes were at the same call, in the same phase. Accepts NULL. */
+bool crashes_share_call(const json_t *one, const json_t *other);
 /* Returns true if the call of one crash is that of the other, or closely preceded it. */
 bool crashes_are_neighbours(const json_t *one, const json_t *other);
 

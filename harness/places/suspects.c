@@ -16,6 +16,12 @@ struct crash_text crash_text_of(const json_t *crash) {
   return words;
 }
 
+bool crashes_share_call(const json_t *one, const json_t *other) {
+  const struct crash_place first = crash_place_of(json_object_get(one, "place")),
+                           second = crash_place_of(json_object_get(other, "place"));
+  return *first.call && strcmp(first.call, second.call) == 0 && first.is_recovering == second.is_recovering;
+}
+
 static bool follows(const json_t *crash, const json_t *other) {
   const char *call = document_string(json_object_get(other, "place"), "call", "");
   return document_is(json_object_get(crash, "place"), "call", call) ||

@@ -98,14 +98,29 @@ static bool is_same_class(const json_t *original, const char *wanted, const json
           log_error_had_words(result, message, pattern));
 }
 
+static bool is_damage(const char *class) {
+  return has_title(class, CLASS_LOST) || has_title(class, CLASS_RESTART) || has_title(class, CLASS_PANIC);
+}
+
+/* How the damage of a crash at one place shows depends on the files of that moment. */
+static bool is_same_damage(const json_t *original, const char *wanted, const json_t *result,
+                           const char *found) {
+  const json_t *crash = crash_points_suspect(result, found);
+  return is_damage(wanted) && is_damage(found) && !document_boolean(crash, "guessed", false) &&
+         crashes_share_call(crash_points_suspect(original, wanted), crash);
+}
+
 bool class_recurs(const json_t *original, const json_t *result) {
   const struct class_name wanted = class_name(original);
   struct judgement judgement = result_judgement(result);
   bool recurs = false;
-  FOR_EACH_ENTRY (entry, &judgement)
-    if (entry->status == IS_VIOLATED)
-      recurs |= is_of_data(wanted.text) ? wrong_data_recurs(original, wanted.text, result, entry->class.text)
-                                        : is_same_class(original, wanted.text, result, entry->class.text);
+  FOR_EACH_ENTRY (entry, &judgement) {
+    if (entry->status != IS_VIOLATED)
+      continue;
+    recurs |= is_of_data(wanted.text) ? wrong_data_recurs(original, wanted.text, result, entry->class.text)
+                                      : is_same_class(original, wanted.text, result, entry->class.text);
+    recurs |= is_same_damage(original, wanted.text, result, entry->class.text);
+  }
   /* Early releases stored only the whole line. */
   if (strcmp(wanted.text, usual_classes[CHECK_LOG]) == 0 &&
       judgement_find(&judgement, CHECK_LOG, IS_VIOLATED))

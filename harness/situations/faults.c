@@ -219,7 +219,7 @@ void count_compactions(struct census *census) {
   if (places)
     census_add(
         census, (struct situation_row){document_boolean(places, "compacted", false), 1},
-        "no serving node renamed or removed a file, so probably no snapshot or compaction was interrupted; lower the system's threshold for them");
+        "no serving node renamed or removed a file of more than 512 bytes, so probably no snapshot or compaction was interrupted; lower the system's threshold for them");
 }
 
 struct tears {

@@ -55,7 +55,7 @@ static const struct situation {
     {"restart-read", "reads of data from before the node's restart", count_restart_reads, FAULTS | DATA},
     {"disk-data", "most targets of one disk fault that used $DATA under load", count_disk_data, FAULTS},
     {"places", "places at which a node crashed, out of those seen", count_crash_places, FAULTS},
-    {"compaction", "runs with crash points in which a serving node renamed or removed a file",
+    {"compaction", "runs with crash points in which a serving node renamed or removed a file of data",
      count_compactions, FAULTS},
     {"torn-write", "writes of which a power loss kept only a part", count_torn_writes, FAULTS},
     {"torn-sync", "files with a write that was torn during their sync", count_torn_syncs, FAULTS},

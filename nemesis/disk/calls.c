@@ -3,6 +3,7 @@
  * A call site (a "place") is one kind of call on one kind of file. The sites are not listed in advance; they
  * are discovered as calls arrive. */
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <time.h>
@@ -143,11 +144,20 @@ static int hold_if_due(struct volume_mount *mount, const struct disk_place *plac
   return fails ? EIO : 0;
 }
 
+static void note_retired(const struct volume_mount *mount, const struct disk_inode *directory,
+                         const char *name) {
+  struct stat status;
+  if (mount->volume->places && fstatat(directory->fd, name, &status, AT_SYMLINK_NOFOLLOW) == 0)
+    places_note_retired(mount->volume->places, status.st_size);
+}
+
 int calls_record(struct volume_mount *mount, enum disk_call call, struct disk_inode *inode,
                  const char *name) {
   struct disk_place place;
   if (!place_of(&mount->calls, call, inode, name, &place))
     return 0;
+  if (call == CALL_REMOVE)
+    note_retired(mount, inode, name);
   return fail_if_selected(mount, &place) ?: hold_if_due(mount, &place, "", inode);
 }
 
@@ -157,6 +167,7 @@ int calls_record_rename(struct volume_mount *mount, const struct disk_inode *fro
   if (!place_of(&mount->calls, CALL_RENAME, from, from_name, &source) ||
       !place_of(&mount->calls, CALL_RENAME, to, to_name, &place))
     return 0;
+  note_retired(mount, from, from_name);
   return fail_if_selected(mount, &place) ?: hold_if_due(mount, &place, source.files, to);
 }
 

@@ -1,12 +1,14 @@
 /* crash_point.c: crashes nodes at a file operation. After a fault, the node recovers and serves
  * undisturbed, so that damage points to one place. A fault that aims at a recovery begins with a kill, or
  * with a first crash at a place whose remains that recovery must clean up. */
+#include <stdatomic.h>
+
 #include "nemesis/inject/fault_ops.h"
 #include "nemesis/places/places.h"
 
-/* How long a node may take to restart or reconnect before the wait begins. It is multiplied by `time-scale`.
- */
-#define FIRST_CALL_NS (5 * NS_PER_S)
+/* The wait begins when a node has recovered or reconnected, or has made no call for this long. It is
+ * multiplied by `time-scale`. */
+#define SILENCE_NS (5 * NS_PER_S)
 /* How long the other targets get to reach a place too. Healthy replicas would hide the damage of one. */
 #define GATHER_NS (100 * NS_PER_MS)
 
@@ -79,14 +81,14 @@ static int act(struct cluster *cluster, const struct facts *facts, const struct 
   (void)step;
   int *stage = facts->stage;
   const bool is_late = time_monotonic_ns() >= cluster->crash.stage_ends_ns;
+  const int64_t silence_ns = system_scale_ns(cluster->system, SILENCE_NS);
   if (*stage == LAGGING) {
     if (!is_late)
       return ACT_QUIET;
     if (aim->wait_ns > 0)
       arm(cluster, aim);
-    const bool was_away = aim->cuts || aim->fault->restarts_first;
-    enter(cluster, stage, RETURNING, was_away ? system_scale_ns(cluster->system, FIRST_CALL_NS) : 0);
-    return was_away ? end_lag(cluster, aim, error) : ACT_QUIET;
+    enter(cluster, stage, RETURNING, silence_ns);
+    return aim->cuts || aim->fault->restarts_first ? end_lag(cluster, aim, error) : ACT_QUIET;
   }
   const bool is_armed = find_target(cluster, TRAP_ARMED) >= 0;
   const int held = find_target(cluster, TRAP_HOLDING);
@@ -96,7 +98,10 @@ static int act(struct cluster *cluster, const struct facts *facts, const struct 
     return *stage == GATHERING ? ACT_QUIET : enter(cluster, stage, GATHERING, GATHER_NS);
   if (!is_armed)
     return ACT_OVER;
-  if (*stage == RETURNING && (is_late || cluster->places->has_met))
+  if (*stage == RETURNING && !cluster->places->is_steady &&
+      atomic_exchange(&cluster->places->has_called, false))
+    return enter(cluster, stage, RETURNING, silence_ns);
+  if (*stage == RETURNING && (is_late || cluster->places->is_steady))
     return enter(cluster, stage, WAITING, aim->wait_ns);
   if (!is_late)
     return ACT_QUIET;

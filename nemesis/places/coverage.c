@@ -94,7 +94,7 @@ void places_arm(struct places *table, const struct aim *aim) {
   table->follows_restart =
       aim->fault->restarts_first &&
       (!*aim->moment.place.call || aim->moment.is_in_any_phase || aim->moment.place.is_recovering);
-  table->has_met = false;
+  table->has_called = table->is_steady = false;
   for (size_t i = 0; i < CLUSTER_NODES_MAX; i++) {
     struct node_places *node = &table->nodes[i];
     assert(node->state == TRAP_OPEN);

@@ -54,8 +54,9 @@ struct node_places {
 struct places {
   pthread_mutex_t mutex;      /* Guards everything that is not atomic. */
   _Atomic uint32_t tick;      /* Rises whenever clients report progress; 0 before the load */
-  _Atomic bool has_met;       /* An armed node has made a call. */
-  _Atomic bool has_compacted; /* A node that was not recovering has renamed or removed a file. */
+  _Atomic bool has_called;    /* An armed node has made a call since the nemesis cleared this. */
+  _Atomic bool is_steady;     /* An armed node has made a call after the steps of its recovery. */
+  _Atomic bool has_compacted; /* A node that was not recovering has renamed or removed a large file. */
   bool is_full;
   bool follows_restart;      /* The armed nodes have been restarted for this crash. */
   struct crash_moment named; /* If specified, it overrides `wanted`. */
@@ -85,6 +86,9 @@ struct place_row *places_row(struct places *table, struct crash_place place);
 
 /* Records that the node is about to start. */
 void places_note_start(struct node_places *node);
+
+/* Records that the node renames or removes a file of that size. */
+void places_note_retired(struct node_places *node, int64_t size);
 
 /* The last call on a file or directory, which is the context of its next one. Initially zero. */
 struct place_context {

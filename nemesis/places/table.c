@@ -10,6 +10,8 @@
 #define SIMILAR_MAX 48
 /* A recovery ends when a place recurs after this many reports of progress. */
 #define STEADY_TICKS 2
+/* Elections replace small files too, such as that of the term and vote. */
+#define SMALL_FILE_MAX 512
 
 struct places *places_new(void) {
   struct places *table = mmap(NULL, sizeof *table, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
@@ -94,6 +96,13 @@ void places_note_start(struct node_places *node) {
   places_unlock(node->table);
 }
 
+void places_note_retired(struct node_places *node, int64_t size) {
+  places_lock(node->table);
+  if (size > SMALL_FILE_MAX && node->table->tick > 0 && !node->is_recovering)
+    node->table->has_compacted = true;
+  places_unlock(node->table);
+}
+
 /* The context comes from the same file or directory, so that other threads do not multiply the places. A new
  * name needs none, and a removal only tells the first of a series from the others. */
 static struct crash_place place_of(const struct node_places *node, const char *call,
@@ -123,15 +132,17 @@ static void track_recovery(struct node_places *node, size_t index) {
   const uint32_t tick = node->table->tick;
   if (node->first_tick[index] == 0)
     node->first_tick[index] = tick;
-  if (tick >= node->first_tick[index] + STEADY_TICKS &&
-      !(node->state == TRAP_ARMED && node->table->follows_restart))
+  if (node->is_recovering && tick < node->first_tick[index] + STEADY_TICKS)
+    return;
+  if (node->state == TRAP_ARMED)
+    node->table->is_steady = true;
+  if (node->state != TRAP_ARMED || !node->table->follows_restart)
     node->is_recovering = false;
 }
 
 static bool is_due(struct node_places *node, size_t index) {
   struct places *table = node->table;
   const struct place_row *row = &table->rows[index];
-  table->has_met = true;
   node->occurrence = ++node->met[index];
   if (*table->named.place.call)
     return crash_moment_matches(&table->named, &row->place) && ++node->matches == table->named.occurrence;
@@ -148,6 +159,8 @@ bool places_meet(struct node_places *node, const char *call, struct place_contex
   node->is_sweeping = call_has_verb(call, "sync") && !*place.after;
   const bool counts = table->tick > 0 && node->state <= TRAP_ARMED && !(was_sweeping && node->is_sweeping);
   struct place_row *row = counts ? places_row(table, place) : NULL;
+  if (node->state == TRAP_ARMED)
+    table->has_called = true;
   context->life = node->life;
   memcpy(context->call, call, strlen(call) + 1);
   bool holds = false;
@@ -156,8 +169,6 @@ bool places_meet(struct node_places *node, const char *call, struct place_contex
     row->is_seen = true;
     if (node->is_recovering && node->origin.row > 0)
       row->origin = node->origin;
-    if (!node->is_recovering && (call_has_verb(call, "rename") || call_has_verb(call, "remove")))
-      table->has_compacted = true;
     note_recent(node, index);
     track_recovery(node, index);
     holds = node->state == TRAP_ARMED && is_due(node, index);

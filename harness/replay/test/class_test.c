@@ -125,3 +125,17 @@ Test(class, the_worst_violation_hides_no_other) {
                "{'name': 'put', 'result': 'holds'}, {'name': 'If-Match', 'result': 'ignored'}]",
                0, "broken feature: list;broken feature: If-Match;");
 }
+
+#define SUSPECT(class, call, guessed)                                                                        \
+  ", 'crash_points': {'suspects': {'" class "': {'place': {'call': '" call "'}, 'guessed': " #guessed "}}}"
+#define LOSS HISTORY("lost write") READ("'lost': 3")
+
+Test(class, damage_after_a_crash_at_one_call_recurs_in_any_form) {
+  const char *restart = NOT_LIVE("crashing") SUSPECT("failed restart", "remove log", false);
+  cr_expect(recurs(restart, LOSS SUSPECT("lost data", "remove log", false)));
+  cr_expect(recurs(LOSS SUSPECT("lost data", "remove log", true), restart));
+  cr_expect_not(recurs(restart, LOSS SUSPECT("lost data", "remove log", true)));
+  cr_expect_not(recurs(restart, LOSS SUSPECT("lost data", "sync log", false)));
+  cr_expect_not(recurs(restart, HISTORY("stale read") READ("'lost': 0")
+                                    SUSPECT("inconsistent responses", "remove log", false)));
+}

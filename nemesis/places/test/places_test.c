@@ -166,3 +166,23 @@ Test(places, a_cleanup_is_reached_by_repeating_the_crash_before_it) {
   places_free(table);
   places_free(later);
 }
+
+Test(places, neither_a_recovery_nor_a_vote_counts_as_service_or_compaction) {
+  struct journal journal = {0};
+  random_seed(&journal.random, 1);
+  struct places *table = serving_table(&journal);
+  places_note_retired(table->nodes, 16);
+  places_note_start(table->nodes);
+  places_arm(table, &(struct aim){.fault = catalogue_find("crash-point-kill-one"),
+                                  .targets = {true},
+                                  .moment.place.call = "sync other"});
+  for (int i = 0; i < 1000; i++)
+    cr_assert_not(advance(&journal, table->nodes));
+  places_note_retired(table->nodes, 4096);
+  cr_expect(table->has_called && !table->is_steady && !table->has_compacted);
+  table->tick += 2;
+  cr_assert_not(advance(&journal, table->nodes));
+  places_note_retired(table->nodes, 4096);
+  cr_expect(table->is_steady && table->has_compacted);
+  places_free(table);
+}
