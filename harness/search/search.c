@@ -183,10 +183,11 @@ static bool shrink_next(struct search *search, bool has_more_runs) {
   int64_t shares = !is_last_chance;
   for (struct finding *at = search->findings.first; at; at = at->next)
     if (awaits_shrinking(at)) {
-      first = first ?: at;
+      if (!first || (at->key.crash && !first->key.crash))
+        first = at;
       shares++;
     }
-  /* A finding with a place usually needs a single try, which is worth an overrun. */
+  /* A finding with a place usually needs a single try, so it comes first and is worth an overrun. */
   if (!first || search->failure || (usable_ns < run_ns && !(first->key.crash && search->shrinking_ns == 0)) ||
       !(is_last_chance || strategy_has_tried_all(&search->strategy)))
     return false;

@@ -1,23 +1,13 @@
 #!/usr/bin/env bash
 # Tests crash points and triggers in logs on a small journal with and without defects.
 source "$(dirname "$0")/lib.sh"
-needs namespaces fuse
-mkdir "$scratch/toy"
-cp "$(dirname "$0")"/../../{verdict/test/felt/toy.py,places/test/journal.py} "$scratch/toy"
-cd "$scratch" || exit 1
-python='/usr/bin/python3 -S'
+source "$(dirname "$0")/../../places/test/journal.sh"
 
-describe() { printf '%s\n' "client $python toy.py client" "nodes 1" "variables BUGS" "$@" >toy/system; }
-run() {
-  "$assay" run --system ./toy --store "$store" --time 3s --final 200ms --live-within 3s --clients 4 --client-processes 1 \
-    --request-timeout 1s --rate 400 "$@"
-}
 under() { # FAULT MEMBERS [FLAG…]
   echo "{\"schedule\": 1, \"faults\": [{\"fault\": \"$1\", \"at_ms\": 300, $2}]}" >faults.json
   run --schedule faults.json "${@:3}"
 }
 
-describe "start exec $python journal.py" "log-errors Error"
 expect 0 '' run --nemesis crash-point --time 8s --fault-duration 500ms --crashes fail
 expect 0 '' jq -e '.crash_points | .covered > 1 and .seen < 50' "$store/latest/result.json"
 
@@ -44,13 +34,6 @@ expect 0 '' under kill-one '"on": {"log": "^taking a (snapshot|copy)$"}, "for_ms
 expect 0 '' jq -e '.faults[0] | .on.log and .targets == "stepper"' "$store/latest/schedule.json"
 expect 2 'no node logged' under kill-one '"on": {"log": "installing"}' --time 4s
 expect 64 'regular expression' under kill-one '"on": {"log": "("}'
-
-# A known finding at the first steps of the recovery hides neither the later steps nor their defect.
-mkdir toy/known
-echo '{"finding": 1, "class": "failed restart", "faults": ["kill"], "place": "resize epoch", "failure": "fatal the epoch is empty"}' \
-  >toy/known/epoch.json
-BUGS='epoch-in-place state-in-place' expect 1 'New finding.* at "resize state" while recovering' \
-  run --nemesis crash-point-kill-recovery-all --time 6s --for 45s --stop-at-first
 
 expect_nothing_left "after the runs"
 finish

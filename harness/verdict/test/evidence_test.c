@@ -349,7 +349,7 @@ static int64_t blamed_ms(int write_ms, int read_ms) {
         (struct timeline_fault){.name = "crash-point-kill-one",
                                 .crash = json_pack("{s:{s:o}}", "place", "call", json_sprintf("sync %zu", i)),
                                 .crashed_ns = MS(1000 * (i + 1))};
-    strcpy(faults[i].targets, targets[i]);
+    snprintf(faults[i].targets, sizeof faults[i].targets, "%s", targets[i]);
   }
   struct history *shown = history_new();
   add(shown, 1, write_ms, 1, "write", OUTCOME_OK, "1");

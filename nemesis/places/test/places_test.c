@@ -31,7 +31,7 @@ Test(places, files_of_one_kind_have_one_name) {
   expect_kind("tmpk_zxqwvy.snap", "tmp*.snap");
   expect_kind("x\n\xff", "x??");
   memset(path, 'x', sizeof path);
-  strcpy(path + 190, ".log");
+  memcpy(path + 190, ".log", sizeof ".log");
   char cut[20];
   places_generalize(path, cut, sizeof cut);
   cr_assert_str_eq(cut, "xxxxxxxx...xxxx.log");
