@@ -370,7 +370,7 @@ struct nemesis;
  *
  * {"event": "unavailable", "faults": {FAULT: reason}} lists selected faults that cannot be injected.
  *
- * {"event": "places", "places": […], "compacted": true, "full": false} has the coverage of crash points at
+ * {"event": "places", "places": […], "full": false} has the coverage of crash points at
  * the end.
  *
  * {"event": "error", "message": …} reports a harness failure: the history cannot be written.

@@ -116,10 +116,10 @@ void nemesis_emit_unavailable(struct nemesis *nemesis, const struct nemesis_opti
 void nemesis_emit_places(struct nemesis *nemesis) {
   struct places *table = nemesis->cluster->places;
   if (table && !cluster_lacks(nemesis->cluster, CAN_DISK))
-    emit(nemesis,
-         json_pack("{s:s, s:o, s:b, s:b}", "event", "places", "places", places_json(table), "compacted",
-                   (bool)table->has_compacted, "full", table->is_full),
-         time_monotonic_ns());
+    emit(
+        nemesis,
+        json_pack("{s:s, s:o, s:b}", "event", "places", "places", places_json(table), "full", table->is_full),
+        time_monotonic_ns());
 }
 
 void nemesis_emit_awaiting_clocks(struct nemesis *nemesis) {

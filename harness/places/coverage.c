@@ -5,7 +5,7 @@
 #include "harness/places/places.h"
 #include "harness/report/html.h"
 
-#define MISSED_SHOWN_MAX 5
+#define SHOWN_MAX 5
 
 static bool is_covered(const json_t *row) {
   return json_object_size(json_object_get(row, "crashes")) > 0;
@@ -13,9 +13,15 @@ static bool is_covered(const json_t *row) {
 
 static void count_rows(json_t *points) {
   const json_t *rows = json_object_get(points, "places");
-  size_t covered = 0;
-  for (size_t i = 0; i < json_array_size(rows); i++)
-    covered += is_covered(json_array_get(rows, i));
+  json_t *compactions = json_array(), *row;
+  size_t covered = 0, i;
+  json_array_foreach(rows, i, row) {
+    covered += is_covered(row);
+    if (is_covered(row) && document_boolean(row, "compacts", false) &&
+        !document_lists(compactions, document_string(row, "call", "")))
+      json_array_append(compactions, json_object_get(row, "call"));
+  }
+  json_object_set_new(points, "compactions", compactions);
   document_set(points, "seen", json_array_size(rows));
   document_set(points, "covered", covered);
 }
@@ -71,7 +77,6 @@ static void add_counts(json_t *sum, json_t *counts) {
 }
 
 void crash_points_add_up(json_t **sum, const json_t *points, bool is_evidence) {
-  static const char *const flags[] = {"compacted", "full"};
   json_t *row;
   size_t i;
   if (!points)
@@ -79,15 +84,15 @@ void crash_points_add_up(json_t **sum, const json_t *points, bool is_evidence) {
   *sum = *sum ?: json_pack("{s:[]}", "places");
   json_array_foreach(json_object_get(points, "places"), i, row) {
     json_t *total = row_like(json_object_get(*sum, "places"), row);
+    json_object_set(total, "compacts", json_object_get(row, "compacts"));
     json_object_set(total, "origin", json_object_get(row, "origin"));
     add_counts(json_object_get(total, "waits"), json_object_get(row, "waits"));
     if (is_evidence)
       add_counts(json_object_get(total, "crashes"), json_object_get(row, "crashes"));
   }
-  for (i = 0; i < ARRAY_SIZE(flags); i++)
-    json_object_set_new(
-        *sum, flags[i],
-        json_boolean(document_boolean(*sum, flags[i], false) || document_boolean(points, flags[i], false)));
+  json_object_set_new(
+      *sum, "full",
+      json_boolean(document_boolean(*sum, "full", false) || document_boolean(points, "full", false)));
   count_rows(*sum);
 }
 
@@ -110,13 +115,16 @@ void crash_points_print(FILE *out, const json_t *points) {
     return;
   fprintf(out, "places   crashed at %" PRId64 " of %s%" PRId64 "\n", document_integer(points, "covered", 0),
           document_boolean(points, "full", false) ? "more than " : "", document_integer(points, "seen", 0));
+  json_array_foreach(json_object_get(points, "compactions"), i, row) {
+    if (i < SHOWN_MAX)
+      fprintf(out, "         in a compaction, at \"%s\"\n", shown(json_string_value(row) ?: "?"));
+  }
   json_array_foreach(json_object_get(points, "places"), i, row) {
-    if (!is_covered(row) && missed++ < MISSED_SHOWN_MAX)
+    if (!is_covered(row) && missed++ < SHOWN_MAX)
       fprintf(out, "         not at %s\n", shown(crash_place_text(row).text));
   }
-  if (missed > MISSED_SHOWN_MAX)
-    fprintf(out, "         nor at %zu more, which " CRASH_POINTS " in the JSON lists\n",
-            missed - MISSED_SHOWN_MAX);
+  if (missed > SHOWN_MAX)
+    fprintf(out, "         nor at %zu more, which " CRASH_POINTS " in the JSON lists\n", missed - SHOWN_MAX);
 }
 
 static json_t *table_row(const json_t *row) {

@@ -82,8 +82,8 @@ static const struct timeline_fault *only_fault(const struct timeline *timeline) 
 }
 
 /* Healthy replicas hide the damage of one node, and a write is least safe when it is new. Of the crashes
- * during a counterexample, this therefore prefers one of the node that responded last, then one of more
- * nodes, and then the first. Returns NULL if there was none. */
+ * between the last two operations of a counterexample, this therefore prefers one of the node that responded
+ * last, then one of more nodes, and then the first. Returns NULL if there was none. */
 static const struct timeline_fault *likeliest_fault(const struct timeline *timeline,
                                                     const struct history *counterexample) {
   if (!counterexample || counterexample->count == 0)
@@ -93,14 +93,19 @@ static const struct timeline_fault *likeliest_fault(const struct timeline *timel
     if (at->outcome != OUTCOME_INFO &&
         (last->outcome == OUTCOME_INFO || at->complete_time_ns > last->complete_time_ns))
       last = at;
+  int64_t from_ns = first->invoke_time_ns; /* All was well until the last operation before that one. */
+  for (const struct operation *at = first; at < first + counterexample->count; at++)
+    if (at->outcome == OUTCOME_OK && at->complete_time_ns < last->invoke_time_ns &&
+        at->invoke_time_ns > from_ns)
+      from_ns = at->invoke_time_ns;
   const struct timeline_fault *found = NULL;
   int best = 0;
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
     const int score = __builtin_popcount(timeline_fault_targets(fault)) +
                       CLUSTER_NODES_MAX * timeline_fault_hits(timeline, fault, last->node);
-    if (fault->crash && fault->crashed_ns > first->invoke_time_ns &&
-        fault->crashed_ns < last->complete_time_ns && score > best) {
+    if (fault->crash && fault->crashed_ns > from_ns && fault->crashed_ns < last->complete_time_ns &&
+        score > best) {
       found = fault;
       best = score;
     }
@@ -158,7 +163,7 @@ static json_t *blame(const struct run_evidence *evidence, struct entry *entry) {
   const bool is_guess = !fault && entry->check == CHECK_HISTORY && evidence->check;
   if (is_guess) {
     fault = likeliest_fault(timeline, evidence->check->counterexample);
-    relation = "The likeliest cause is";
+    relation = "A possible cause is";
   }
   if (!fault || !fault->crash)
     return NULL;

@@ -203,7 +203,7 @@ static void count_places(struct census *census, const json_t *points) {
                 seen = document_integer(points, "seen", 0) + document_boolean(points, "full", false);
   census_add(census, (struct situation_row){covered, seen ?: 1},
              "nodes crashed at %" PRId64 " of %" PRId64
-             " places; try a longer --time, or a search with --for",
+             " places; try --nemesis crash-point with a longer --time, or with --for",
              covered, seen);
 }
 
@@ -215,11 +215,12 @@ void count_crash_places(struct census *census) {
 }
 
 void count_compactions(struct census *census) {
-  const json_t *places = census->evidence->timeline->places;
-  if (places)
+  json_t *points = crash_points_of(census->evidence->timeline);
+  if (points)
     census_add(
-        census, (struct situation_row){document_boolean(places, "compacted", false), 1},
-        "no serving node renamed or removed a file of more than 512 bytes, so probably no snapshot or compaction was interrupted; lower the system's threshold for them");
+        census, (struct situation_row){(int64_t)json_array_size(json_object_get(points, "compactions")), 1},
+        "no serving node crashed where it renames or removes a file of data, as most snapshots do; lower the system's threshold for them, or raise --time or --fault-interval");
+  json_decref(points);
 }
 
 struct tears {

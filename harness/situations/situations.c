@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "harness/attach/mounts.h"
+#include "harness/places/places.h"
 #include "harness/situations/internal.h"
 #include "harness/verdict/crashes.h"
 #include "harness/verdict/requested.h"
@@ -17,7 +18,8 @@ enum {
   OBJECTS = 16,
   FILE_DATA = 32,
   LISTINGS = 64,
-  LARGE = 128
+  LARGE = 128,
+  POINTS = 256
 };
 
 /* What may follow the name and a colon. */
@@ -54,9 +56,9 @@ static const struct situation {
      FAULTS | DATA},
     {"restart-read", "reads of data from before the node's restart", count_restart_reads, FAULTS | DATA},
     {"disk-data", "most targets of one disk fault that used $DATA under load", count_disk_data, FAULTS},
-    {"places", "places at which a node crashed, out of those seen", count_crash_places, FAULTS},
-    {"compaction", "runs with crash points in which a serving node renamed or removed a file of data",
-     count_compactions, FAULTS},
+    {"places", "places at which a node crashed, out of those seen", count_crash_places, FAULTS | POINTS},
+    {"compaction", "renames and removals of data files at which a serving node crashed", count_compactions,
+     FAULTS | POINTS},
     {"torn-write", "writes of which a power loss kept only a part", count_torn_writes, FAULTS},
     {"torn-sync", "files with a write that was torn during their sync", count_torn_syncs, FAULTS},
     {"failed-sync-loss", "power losses of a node after a failed sync", count_failed_sync_losses, FAULTS},
@@ -74,6 +76,16 @@ static bool lists_pages(const struct settings *settings) {
   return shape_named(&shapes, "list") != 0;
 }
 
+static void note_crash_point(void *context, const char *word) {
+  *(bool *)context |= text_begins(text_of(word), text_of(CRASH_POINT));
+}
+
+static bool may_have_crash_points(const struct settings *settings) {
+  bool is_named = false;
+  requested_visit(settings, note_crash_point, &is_named);
+  return is_named || settings->schedule || settings->search_ns > 0;
+}
+
 /* Returns why the settings rule the situation out, or NULL. */
 static const char *obstacle_to(const struct situation *situation, const struct settings *settings) {
   const struct system_description *system = settings->cluster.system;
@@ -83,6 +95,7 @@ static const char *obstacle_to(const struct situation *situation, const struct s
     const char *reason;
   } obstacles[] = {
       {FAULTS, !requested_any_fault(settings), "the run has no faults"},
+      {POINTS, !may_have_crash_points(settings), "--nemesis has no crash-point"},
       {NODES, !settings->delegated && serving_nodes(settings) < 2, "only one node serves clients"},
       {CLIENTS, settings->clients <= settings->client_processes, "each key has only one client"},
       {DATA, model_traits(text_of(system->model))->kind == OBJECT_LOCK, "locks store no data"},

@@ -123,16 +123,29 @@ static int fail_if_selected(struct volume_mount *mount, const struct disk_place 
 
 /* ---- Holding a call for a crash ---- */
 
-/* A sync fails only if the power is off, because a failed one loses data, which a kill must not. */
+/* Returns 0 if crash points are not in use. */
+static int64_t size_of_entry(const struct volume_mount *mount, const struct disk_inode *directory,
+                             const char *name) {
+  struct stat status;
+  if (!mount->volume->places || fstatat(directory->fd, name, &status, AT_SYMLINK_NOFOLLOW) != 0)
+    return 0;
+  return status.st_size;
+}
+
+/* `size` is that of a file that the call renames or removes. A sync fails only if the power is off, because a
+ * failed one loses data, which a kill must not. */
 static int hold_if_due(struct volume_mount *mount, const struct disk_place *place, const char *from,
-                       struct disk_inode *inode) {
+                       struct disk_inode *inode, int64_t size) {
   struct node_places *node = mount->volume->places;
   char call[CALL_TEXT_SIZE];
   if (!node)
     return 0;
   snprintf(call, sizeof call, "%s %s%s%s", disk_call_name(place->call), from, *from ? " -> " : "",
            place->files);
-  if (!places_meet(node, call, &inode->context))
+  const bool holds = places_meet(node, call, &inode->context);
+  if (size > 0)
+    places_note_size(node, call, size);
+  if (!holds)
     return 0;
   const int64_t end_ns = time_monotonic_ns() + HOLD_MAX_NS;
   while (node->state == TRAP_HOLDING && !switch_is_off(mount)) {
@@ -144,21 +157,13 @@ static int hold_if_due(struct volume_mount *mount, const struct disk_place *plac
   return fails ? EIO : 0;
 }
 
-static void note_retired(const struct volume_mount *mount, const struct disk_inode *directory,
-                         const char *name) {
-  struct stat status;
-  if (mount->volume->places && fstatat(directory->fd, name, &status, AT_SYMLINK_NOFOLLOW) == 0)
-    places_note_retired(mount->volume->places, status.st_size);
-}
-
 int calls_record(struct volume_mount *mount, enum disk_call call, struct disk_inode *inode,
                  const char *name) {
   struct disk_place place;
   if (!place_of(&mount->calls, call, inode, name, &place))
     return 0;
-  if (call == CALL_REMOVE)
-    note_retired(mount, inode, name);
-  return fail_if_selected(mount, &place) ?: hold_if_due(mount, &place, "", inode);
+  const int64_t size = call == CALL_REMOVE ? size_of_entry(mount, inode, name) : 0;
+  return fail_if_selected(mount, &place) ?: hold_if_due(mount, &place, "", inode, size);
 }
 
 int calls_record_rename(struct volume_mount *mount, const struct disk_inode *from, const char *from_name,
@@ -167,8 +172,8 @@ int calls_record_rename(struct volume_mount *mount, const struct disk_inode *fro
   if (!place_of(&mount->calls, CALL_RENAME, from, from_name, &source) ||
       !place_of(&mount->calls, CALL_RENAME, to, to_name, &place))
     return 0;
-  note_retired(mount, from, from_name);
-  return fail_if_selected(mount, &place) ?: hold_if_due(mount, &place, source.files, to);
+  return fail_if_selected(mount, &place)
+             ?: hold_if_due(mount, &place, source.files, to, size_of_entry(mount, from, from_name));
 }
 
 int calls_record_writeback(struct volume_mount *mount, const struct disk_inode *inode) {

@@ -173,6 +173,8 @@ static json_t *row_json(const struct places *table, const struct place_row *row)
   json_t *object = json_pack("{s:s, s:s, s:b, s:o, s:o}", "call", row->place.call, "after", row->place.after,
                              "recovering", row->place.is_recovering, "crashes", counts_json(row->own.crashes),
                              "waits", counts_json(row->own.waits));
+  if (row->compacts)
+    json_object_set_new(object, "compacts", json_true());
   if (row->origin.row > 0) {
     const struct crash_moment first = moment_of(table, row->origin);
     json_object_set_new(

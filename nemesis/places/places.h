@@ -29,6 +29,7 @@ struct place_row {
   struct place_tally own, earlier; /* Of this run, and of those that places_load() has read */
   bool is_seen;                    /* In this run */
   bool is_avoided;
+  bool compacts;              /* A serving node has renamed or removed a large file here. */
   struct place_origin origin; /* That of the last recovery that had one and met this place */
   int wanted;                 /* The occurrence at which an armed node is held; 0 for none */
 };
@@ -52,11 +53,10 @@ struct node_places {
 };
 
 struct places {
-  pthread_mutex_t mutex;      /* Guards everything that is not atomic. */
-  _Atomic uint32_t tick;      /* Rises whenever clients report progress; 0 before the load */
-  _Atomic bool has_called;    /* An armed node has made a call since the nemesis cleared this. */
-  _Atomic bool is_steady;     /* An armed node has made a call after the steps of its recovery. */
-  _Atomic bool has_compacted; /* A node that was not recovering has renamed or removed a large file. */
+  pthread_mutex_t mutex;   /* Guards everything that is not atomic. */
+  _Atomic uint32_t tick;   /* Rises whenever clients report progress; 0 before the load */
+  _Atomic bool has_called; /* An armed node has made a call since the nemesis cleared this. */
+  _Atomic bool is_steady;  /* An armed node has made a call after the steps of its recovery. */
   bool is_full;
   bool follows_restart;      /* The armed nodes have been restarted for this crash. */
   struct crash_moment named; /* If specified, it overrides `wanted`. */
@@ -87,9 +87,6 @@ struct place_row *places_row(struct places *table, struct crash_place place);
 /* Records that the node is about to start. */
 void places_note_start(struct node_places *node);
 
-/* Records that the node renames or removes a file of that size. */
-void places_note_retired(struct node_places *node, int64_t size);
-
 /* The last call on a file or directory, which is the context of its next one. Initially zero. */
 struct place_context {
   uint32_t life;
@@ -98,6 +95,8 @@ struct place_context {
 
 /* Records a call. Returns true if the caller must wait while the node's state is TRAP_HOLDING. */
 bool places_meet(struct node_places *node, const char *call, struct place_context *context);
+/* Adds that this call renames or removes a file of that size. */
+void places_note_size(struct node_places *node, const char *call, int64_t size);
 
 /* ---- coverage.c: `fault` is a crash point ---- */
 

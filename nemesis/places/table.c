@@ -96,13 +96,6 @@ void places_note_start(struct node_places *node) {
   places_unlock(node->table);
 }
 
-void places_note_retired(struct node_places *node, int64_t size) {
-  places_lock(node->table);
-  if (size > SMALL_FILE_MAX && node->table->tick > 0 && !node->is_recovering)
-    node->table->has_compacted = true;
-  places_unlock(node->table);
-}
-
 /* The context comes from the same file or directory, so that other threads do not multiply the places. A new
  * name needs none, and a removal only tells the first of a series from the others. */
 static struct crash_place place_of(const struct node_places *node, const char *call,
@@ -177,4 +170,14 @@ bool places_meet(struct node_places *node, const char *call, struct place_contex
     node->state = TRAP_HOLDING;
   places_unlock(table);
   return holds;
+}
+
+void places_note_size(struct node_places *node, const char *call, int64_t size) {
+  struct places *table = node->table;
+  assert(call_has_verb(call, "rename") || call_has_verb(call, "remove"));
+  places_lock(table);
+  if (size > SMALL_FILE_MAX && !node->is_recovering)
+    for (struct place_row *row = table->rows; row < table->rows + table->count; row++)
+      row->compacts |= !row->place.is_recovering && strcmp(row->place.call, call) == 0;
+  places_unlock(table);
 }

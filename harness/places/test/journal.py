@@ -23,7 +23,7 @@ def snapshot():
     print("taking a snapshot", flush=True)
     if "truncates-first" in BUGS:
         log.truncate(0)
-    replace("state", json.dumps(data), "state-in-place" in BUGS)
+    replace("state", json.dumps(data).ljust(1000), "state-in-place" in BUGS)
     log.truncate(0)
     os.fsync(log.fileno())
 

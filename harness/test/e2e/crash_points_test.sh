@@ -11,13 +11,17 @@ under() { # FAULT MEMBERS [FLAG…]
 expect 0 '' run --nemesis crash-point --time 8s --fault-duration 500ms --crashes fail
 expect 0 '' jq -e '.crash_points | .covered > 1 and .seen < 50' "$store/latest/result.json"
 
-expect 0 '' under crash-point-kill '"place": "resize log"'
-BUGS=truncates-first expect 1 'a kill at "resize log"' under crash-point-kill '"place": "resize log"'
+truncation='"place": {"call": "resize log", "after": "sync log"}'
+expect 0 '' under crash-point-kill "$truncation"
+expect 2 'compaction' under crash-point-kill '"place": "sync log"' --require compaction
+expect 0 'in a compaction, at "rename state' under crash-point-kill '"place": "rename state.* -> state"' --require compaction
+BUGS=truncates-first expect 1 'a kill at "resize log"' under crash-point-kill "$truncation"
 expect 1 '' "$assay" replay "$store/latest" --store "$store"
 BUGS=truncates-first expect 0 '' under crash-point-kill '"place": {"call": "resize log", "after": "sync log", "early": true}'
 expect 2 'did not reach the place' under crash-point-kill '"place": "resize other", "for_ms": 200' --nemesis pause --fault-duration 100ms
 expect 64 'must be create, write' under crash-point-kill '"place": "fsync log"'
 expect 64 'use a crash point' under kill-one '"place": "sync log"'
+expect 64 'has no crash-point' run --nemesis kill --require compaction
 expect 64 'has no crash_points' run --nemesis crash-point --places faults.json
 
 cleanup='"first_place": "sync state.*", "place": "rename state -> old"'

@@ -352,6 +352,7 @@ static int64_t blamed_ms(int write_ms, int read_ms) {
     snprintf(faults[i].targets, sizeof faults[i].targets, "%s", targets[i]);
   }
   struct history *shown = history_new();
+  add(shown, 1, 0, 1, "write", OUTCOME_OK, "0");
   add(shown, 1, write_ms, 1, "write", OUTCOME_OK, "1");
   add(shown, 1, read_ms, 2, "read", OUTCOME_OK, "null");
   const struct timeline timeline = {.faults = faults, .fault_count = ARRAY_SIZE(faults), .node_count = 3};

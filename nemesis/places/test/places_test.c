@@ -171,18 +171,20 @@ Test(places, neither_a_recovery_nor_a_vote_counts_as_service_or_compaction) {
   struct journal journal = {0};
   random_seed(&journal.random, 1);
   struct places *table = serving_table(&journal);
-  places_note_retired(table->nodes, 16);
+  const char *call = "rename new -> state";
+  const struct place_row *row = places_row(table, (struct crash_place){"rename new -> state"});
+  places_note_size(table->nodes, call, 16);
   places_note_start(table->nodes);
   places_arm(table, &(struct aim){.fault = catalogue_find("crash-point-kill-one"),
                                   .targets = {true},
                                   .moment.place.call = "sync other"});
   for (int i = 0; i < 1000; i++)
     cr_assert_not(advance(&journal, table->nodes));
-  places_note_retired(table->nodes, 4096);
-  cr_expect(table->has_called && !table->is_steady && !table->has_compacted);
+  places_note_size(table->nodes, call, 4096);
+  cr_expect(table->has_called && !table->is_steady && !row->compacts);
   table->tick += 2;
   cr_assert_not(advance(&journal, table->nodes));
-  places_note_retired(table->nodes, 4096);
-  cr_expect(table->is_steady && table->has_compacted);
+  places_note_size(table->nodes, call, 4096);
+  cr_expect(table->is_steady && row->compacts);
   places_free(table);
 }
