@@ -4,6 +4,7 @@
 #include "nemesis/places/places.h"
 
 #define COUNT_MAX 1000000
+#define BUSY_PART 16          /* A place with more than this part of all calls is on the ordinary path. */
 #define UNCOVERED_WAITS_MAX 6 /* After that many, a place without a crash gets no further first crashes. */
 
 static size_t index_of(const struct fault *fault) {
@@ -21,10 +22,16 @@ static bool prepare_alike(const struct fault *one, const struct fault *other) {
          (!((one->touches | other->touches) & TOUCHES_LINKS) || one->aim == other->aim);
 }
 
+/* After an isolation, the appends to a log come first, and only by chance in a step of catching up. A crash
+ * at a rarer place is more likely to be in that step, and to recur there. */
+static bool is_deferred(const struct places *table, const struct place_row *row, const struct fault *fault) {
+  return (fault->touches & TOUCHES_LINKS) && row->calls > table->calls / BUSY_PART;
+}
+
 /* The places with the lowest rank are due. Similar faults share the work, and each still gets to every place
  * in the end. A vain wait counts too, so that a rare place does not take all the time. */
-static int rank_of(const struct place_row *row, const struct fault *fault) {
-  int rank = 3 * crashes_by(row, index_of(fault));
+static int rank_of(const struct places *table, const struct place_row *row, const struct fault *fault) {
+  int rank = 3 * crashes_by(row, index_of(fault)) + is_deferred(table, row, fault);
   for (size_t i = 0; i < CRASH_POINT_FAULTS; i++)
     if (prepare_alike(fault, &crash_point_faults.faults[i]))
       rank += crashes_by(row, i) + row->own.waits[i] + row->earlier.waits[i];
@@ -45,8 +52,8 @@ static bool suits(const struct place_row *row, const struct fault *fault) {
 static int lowest_rank(const struct places *table, const struct fault *fault) {
   int lowest = INT32_MAX;
   for (const struct place_row *row = table->rows; row < table->rows + table->count; row++)
-    if (suits(row, fault) && rank_of(row, fault) < lowest)
-      lowest = rank_of(row, fault);
+    if (suits(row, fault) && rank_of(table, row, fault) < lowest)
+      lowest = rank_of(table, row, fault);
   return lowest;
 }
 
@@ -69,7 +76,7 @@ struct crash_moment places_choose_first(struct places *table, const struct fault
   const int lowest = lowest_rank(table, fault);
   for (const struct place_row *row = table->rows; row < table->rows + table->count; row++) {
     const bool is_due =
-        is_covered(row) ? rank_of(row, fault) == lowest : waits_for(row) <= UNCOVERED_WAITS_MAX;
+        is_covered(row) ? rank_of(table, row, fault) == lowest : waits_for(row) <= UNCOVERED_WAITS_MAX;
     if (!suits(row, fault) || !is_due || waits_for(row) == 0 || row->origin.row == 0 ||
         row->origin.is_power_loss != (fault->kind == FAULT_POINT_POWER_LOSS) ||
         table->rows[row->origin.row - 1].is_avoided)
@@ -86,7 +93,9 @@ void places_arm(struct places *table, const struct aim *aim) {
   places_lock(table);
   const int lowest = lowest_rank(table, aim->fault);
   for (struct place_row *row = table->rows; row < table->rows + table->count; row++) {
-    const bool is_due = suits(row, aim->fault) && (rank_of(row, aim->fault) == lowest || !is_covered(row));
+    const bool is_due =
+        suits(row, aim->fault) && (rank_of(table, row, aim->fault) == lowest ||
+                                   (!is_covered(row) && !is_deferred(table, row, aim->fault)));
     /* A step may pass a place several times, so later visits try the second and third. */
     row->wanted = is_due ? 1 + crashes_by(row, index_of(aim->fault)) / 2 % 3 : 0;
   }
@@ -188,7 +197,7 @@ json_t *places_json(struct places *table) {
   json_t *rows = json_array();
   places_lock(table);
   for (const struct place_row *row = table->rows; row < table->rows + table->count; row++)
-    if (row->is_seen || memcmp(&row->own, &(struct place_tally){0}, sizeof row->own) != 0)
+    if (row->calls > 0 || memcmp(&row->own, &(struct place_tally){0}, sizeof row->own) != 0)
       json_array_append_new(rows, row_json(table, row));
   places_unlock(table);
   return rows;

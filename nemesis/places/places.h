@@ -27,7 +27,7 @@ struct place_origin {
 struct place_row {
   struct crash_place place;
   struct place_tally own, earlier; /* Of this run, and of those that places_load() has read */
-  bool is_seen;                    /* In this run */
+  uint64_t calls;                  /* In this run */
   bool is_avoided;
   bool compacts;              /* A serving node has renamed or removed a large file here. */
   struct place_origin origin; /* That of the last recovery that had one and met this place */
@@ -61,6 +61,7 @@ struct places {
   bool follows_restart;      /* The armed nodes have been restarted for this crash. */
   struct crash_moment named; /* If specified, it overrides `wanted`. */
   struct crash_moment first; /* That of the active fault's crash before the recovery, if it has a place */
+  uint64_t calls;            /* At all places */
   size_t count;
   uint64_t hashes[PLACES_MAX];
   struct place_row rows[PLACES_MAX];

@@ -159,7 +159,8 @@ bool places_meet(struct node_places *node, const char *call, struct place_contex
   bool holds = false;
   if (row) {
     const size_t index = (size_t)(row - table->rows);
-    row->is_seen = true;
+    row->calls++;
+    table->calls++;
     if (node->is_recovering && node->origin.row > 0)
       row->origin = node->origin;
     note_recent(node, index);

@@ -188,3 +188,23 @@ Test(places, neither_a_recovery_nor_a_vote_counts_as_service_or_compaction) {
   cr_expect(table->is_steady && row->compacts);
   places_free(table);
 }
+
+Test(places, a_lagging_node_crashes_at_the_rare_places_first) {
+  const struct aim aim = {.fault = catalogue_find("crash-point-kill-lagging"), .targets = {true}};
+  struct journal journal = {0};
+  random_seed(&journal.random, 1);
+  struct places *table = serving_table(&journal);
+  int crashes_in_log = 0;
+  for (int i = 0; i < 2 * JOURNAL_PLACES; i++) {
+    struct crash_moment moment;
+    places_arm(table, &aim);
+    for (int k = 0; !advance(&journal, table->nodes); k++)
+      cr_assert_lt(k, 10000);
+    json_decref(places_count_crash(table->nodes, aim.fault, &moment));
+    places_release(table);
+    crashes_in_log += strstr(moment.place.call, " log") != NULL;
+    cr_assert(i >= JOURNAL_PLACES - 2 || crashes_in_log == 0);
+  }
+  cr_expect_geq(crashes_in_log, 2);
+  places_free(table);
+}
