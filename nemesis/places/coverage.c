@@ -4,7 +4,7 @@
 #include "nemesis/places/places.h"
 
 #define COUNT_MAX 1000000
-#define BUSY_PART 16          /* A place with more than this part of all calls is on the ordinary path. */
+#define BUSY_PART 16          /* A call that makes up more than this part of all is on the ordinary path. */
 #define UNCOVERED_WAITS_MAX 6 /* After that many, a place without a crash gets no further first crashes. */
 
 static size_t index_of(const struct fault *fault) {
@@ -25,7 +25,13 @@ static bool prepare_alike(const struct fault *one, const struct fault *other) {
 /* After an isolation, the appends to a log come first, and only by chance in a step of catching up. A crash
  * at a rarer place is more likely to be in that step, and to recur there. */
 static bool is_deferred(const struct places *table, const struct place_row *row, const struct fault *fault) {
-  return (fault->touches & TOUCHES_LINKS) && row->calls > table->calls / BUSY_PART;
+  if (!(fault->touches & TOUCHES_LINKS))
+    return false;
+  uint64_t calls = 0;
+  for (const struct place_row *other = table->rows; other < table->rows + table->count; other++)
+    if (strcmp(other->place.call, row->place.call) == 0)
+      calls += other->calls;
+  return calls > table->calls / BUSY_PART;
 }
 
 /* The places with the lowest rank are due. Similar faults share the work, and each still gets to every place
