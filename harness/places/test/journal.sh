@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154 # lib.sh sets the variables.
 # Describes journal.py as the system ./toy in the scratch directory. Source it after e2e/lib.sh.
 needs namespaces fuse
 mkdir "$scratch/toy"
