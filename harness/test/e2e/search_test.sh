@@ -3,8 +3,8 @@
 source "$(dirname "$0")/lib.sh"
 cd "$scratch" || exit 1
 
-# A search executes the `assay` in its own directory. This stub injects each requested fault once. BUGS has words such as
-# pause:lost, which add a result to the runs whose command or faults match the pattern.
+# A search executes the `assay` in its own directory. This stub injects each requested fault once, except crash
+# points. BUGS has words such as pause:lost, which add a result to the runs whose command or faults match the pattern.
 mkdir bin 'my db'
 cp "$assay" bin/search
 printf 'start true\nclient true\nmodel register\nfaults kill-all,pause-one,partition-one,stop-one\n' >'my db/system'
@@ -43,6 +43,8 @@ results = {
 for pattern, name in (bug.split(":") for bug in os.environ["BUGS"].split()):
     if re.search(pattern, "_".join(words + faults)):
         result |= results[name] if name in results else os.kill(os.getppid(), int(name)) or {}
+if "crash-point" in faults:
+    result = {"verdict": "vacuous", "ok": 0, "run": run, "faults_unavailable": {"crash-point": "no FUSE"}}
 os.makedirs(run)
 schedule = {"schedule": 1, "faults": [{"fault": name, "at_ms": 1000, "for_ms": 9} for name in faults]}
 for name, document in ("result", result), ("schedule", schedule), ("test", {"arguments": ["assay", *sys.argv[1:]], "time_ns": 10**10}):
@@ -60,10 +62,10 @@ given() { # BUGS CODE TEXT ARGUMENTS…
 findings() { expect 0 "^$1\$" jq -r '[.findings[] | "\(if .known then "known" else "new" end) \(.class) \(.faults | join("+"))"] | join("; ")' $summary; }
 mark() { eval "$(jq -r '.findings[0].mark' $summary)"; }
 
-given '' 0 'No new finding in 14 runs: 14 valid. Not exercised in any run: failover\. Not selected: power-loss, link' --require overlap,fault:kill
+given '' 0 'No new finding in 14 runs: 14 valid. No crash point was tested. Not exercised in any run: failover\. Not selected: power-loss, link' --require overlap,fault:kill
 [ "$(ls store/my-db | wc -l)" -eq 3 ] || fail "the search did not keep three valid runs"
 given '' 2 'require failover was not met' --require failover --seeds 1
-given '' 0 '1 of 4 faults took effect. Not tested: stop, kill, pause\.' --seeds 1
+given '' 0 '1 of 6 faults took effect. Not tested: stop, kill, pause\.' --seeds 1
 
 # Two bugs of one class, and a third that occurs only beside the first.
 bugs='kill:alarm kill:lost pause:lost'
