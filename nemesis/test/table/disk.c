@@ -101,18 +101,23 @@ static void measure_one_of(struct testbed *testbed, enum table_phase phase, stru
   row->cells[phase].holds = row->cells[phase].holds && others;
 }
 
-/* Tolerance for syncing a file and its directory on a busy machine. */
-#define SYNC_MS 200
+static uint64_t syncs_delayed(struct testbed *testbed, size_t node) {
+  struct disk_counters counters;
+  CHECK(cluster_count_disk(testbed->cluster, node, &counters, NULL) == 0, "n%zu has no disk", node + 1);
+  return counters.syncs_delayed;
+}
 
+/* A busy machine can make any sync slow, so the disk's count shows that there was no further delay. */
 static void measure_slow(struct testbed *testbed, enum table_phase phase, struct table_row *row) {
   double slowest = 0, fastest_affected = 0;
   bool holds = true;
   lay_out(testbed, phase);
   for (size_t i = 0; i < TESTBED_NODES; i++) {
     CHECK(testbed_ask_file(testbed, i, "write log 0 4096 B").error == 0, "node n%zu cannot write", i + 1);
+    const uint64_t delays = testbed_is_affected(testbed, i) ? 2 : 0, before = syncs_delayed(testbed, i);
     const struct file_answer answer = testbed_ask_file(testbed, i, "sync log");
-    const double delay = testbed_is_affected(testbed, i) ? 2 * testbed_number(testbed, "delay_ms") : 0;
-    holds = holds && answer.error == 0 && answer.ms >= delay && answer.ms < delay + SYNC_MS;
+    holds = holds && answer.error == 0 && syncs_delayed(testbed, i) - before == delays &&
+            (delays == 0 || answer.ms >= 2 * testbed_number(testbed, "delay_ms"));
     slowest = answer.ms > slowest ? answer.ms : slowest;
     if (testbed_is_affected(testbed, i) && (fastest_affected == 0 || answer.ms < fastest_affected))
       fastest_affected = answer.ms;

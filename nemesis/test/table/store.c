@@ -54,9 +54,15 @@ static void measure_hang(struct testbed *testbed, enum table_phase phase, struct
   row_found(row, phase, holds, "%zu of %d blocked", silent, TESTBED_NODES);
 }
 
-/* Tolerance for syncing a file on a busy machine. */
-#define SYNC_MS 200
+static uint64_t syncs_delayed(struct testbed *testbed, size_t node) {
+  struct disk_counters counters;
+  bool is_late;
+  CHECK(cluster_inspect_store(testbed->cluster, node, &counters, &is_late, NULL) == 0, "n%zu has no store",
+        node + 1);
+  return counters.syncs_delayed;
+}
 
+/* A busy machine can make any sync slow, so the store's count shows that there was no further delay. */
 static void measure_slow(struct testbed *testbed, enum table_phase phase, struct table_row *row) {
   double slowest = 0, fastest_affected = 0;
   bool holds = true;
@@ -64,9 +70,11 @@ static void measure_slow(struct testbed *testbed, enum table_phase phase, struct
   lay_out(testbed, phase);
   for (size_t i = 0; i < TESTBED_NODES; i++) {
     snprintf(question, sizeof question, "sync %s%zu", TESTBED_STORE, i);
+    const bool is_affected = testbed_is_affected(testbed, i);
+    const uint64_t before = syncs_delayed(testbed, i);
     const struct file_answer answer = testbed_ask_file(testbed, i, question);
-    const double delay_ms = testbed_is_affected(testbed, i) ? testbed_number(testbed, "delay_ms") : 0;
-    holds = holds && answer.error == 0 && answer.ms >= delay_ms && answer.ms < delay_ms + SYNC_MS;
+    holds = holds && answer.error == 0 && (syncs_delayed(testbed, i) > before) == is_affected &&
+            (!is_affected || answer.ms >= testbed_number(testbed, "delay_ms"));
     slowest = answer.ms > slowest ? answer.ms : slowest;
     if (testbed_is_affected(testbed, i) && (fastest_affected == 0 || answer.ms < fastest_affected))
       fastest_affected = answer.ms;
