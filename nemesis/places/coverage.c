@@ -35,7 +35,7 @@ static bool is_deferred(const struct places *table, const struct place_row *row,
 }
 
 /* The places with the lowest rank are due. Similar faults share the work, and each still gets to every place
- * in the end. A vain wait counts too, so that a rare place does not take all the time. */
+ * in the end. A wait that timed out counts too, so that a rare place does not take all the time. */
 static int rank_of(const struct places *table, const struct place_row *row, const struct fault *fault) {
   int rank = 3 * crashes_by(row, index_of(fault)) + is_deferred(table, row, fault);
   for (size_t i = 0; i < CRASH_POINT_FAULTS; i++)

@@ -15,7 +15,7 @@
 
 struct place_tally {
   int32_t crashes[CRASH_POINT_FAULTS]; /* In the order of crash_point_faults */
-  int32_t waits[CRASH_POINT_FAULTS];   /* How often a fault has waited for it in vain */
+  int32_t waits[CRASH_POINT_FAULTS];   /* How often a fault has waited for it and timed out */
 };
 
 /* The crash that ended a node's previous life. */
