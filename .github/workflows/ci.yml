@@ -53,6 +53,8 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
+      # Without the backports, Go is too old for go vet, and only gofmt runs.
+      - run: ci/setup raftkv || ci/setup go
       - run: ci/setup browser && ci/check --quick lint
 
   # Uses action.yml as another repository would, on the runner's own system.

@@ -74,7 +74,7 @@ jobs:
       - if: steps.task.outputs.kind == 'gallery'
         run: ci/setup gallery java
       - if: steps.task.outputs.kind == 'tests'
-        run: ci/setup java peers
+        run: ci/setup java peers && { ci/setup raftkv || ci/setup go; }
       # With `exec`, the script gets the signal when the job is cancelled or times out.
       - run: exec ci/nightly --task "$TASK" --output night
       - if: always()

@@ -1,0 +1,21 @@
+# shellcheck shell=bash
+# Runs Go for ci/search-benchmark and ci/tidy. The caller sets $go_config to a directory that with_go_settings may create.
+raftkv=harness/search/test/raftkv
+
+# Runs `go` or `gofmt` without cgo, telemetry or downloads of other toolchains. Only a file in the configuration directory turns
+# telemetry off, so a private directory replaces the user's. GOENV keeps the user's settings, such as the module proxy.
+with_go_settings() { # COMMAND…
+  local settings=${GOENV:-${XDG_CONFIG_HOME:-${HOME-}/.config}/go/env}
+  mkdir -p "${go_config:?}/go/telemetry"
+  echo off >"$go_config/go/telemetry/mode"
+  GOENV=$settings XDG_CONFIG_HOME=$go_config GOTOOLCHAIN=local GOWORK=off CGO_ENABLED=0 "$@"
+}
+
+# Prints the version of Go that raftkv needs.
+go_minimum() { sed -n 's/^go //p' $raftkv/go.mod; }
+
+# Returns 0 if Go is installed, and recent enough for raftkv.
+has_recent_go() {
+  command -v go >/dev/null && [[ $(with_go_settings go env GOVERSION) =~ go([0-9.]+) ]] &&
+    printf '%s\n' "$(go_minimum)" "${BASH_REMATCH[1]}" | sort --version-sort --check=quiet
+}
