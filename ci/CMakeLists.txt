@@ -17,6 +17,10 @@ assay_script_test(ci-workflows COMMAND ${tests}/workflows_test.sh LABELS ci)
 assay_script_test(ci-dockerfile COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/packaging/test/dockerfile_test.sh LABELS ci TIMEOUT 3600)
 assay_script_test(vagrant-up COMMAND ${tests}/vagrant_up_test.sh LABELS ci)
 assay_script_test(vagrant-box COMMAND ${CMAKE_SOURCE_DIR}/vagrant/try-box LABELS ci TIMEOUT 700)
+if(NOT ASSAY_SANITIZE AND NOT ASSAY_BUGS) # The benchmark measures the search at the speed that users get.
+  assay_script_test(search-benchmark LABELS e2e TIMEOUT 5400
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/search-benchmark --jobs 2 --keep ${CMAKE_BINARY_DIR}/search-benchmark)
+endif()
 if(NOT ASSAY_HAS_MASTER)
   return()
 endif()

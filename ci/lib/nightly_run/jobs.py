@@ -195,6 +195,6 @@ LONG = [Job("long/scale", 1500, f"{TOOLS}/scale 20000000 --fresh"), Job("long/so
 VIRTUAL_MACHINES = [Job("vm/faults", 900, f"{SCRIPTS}/faults-vm"), Job("vm/vagrant", 1200, f"{SCRIPTS}/vagrant")]
 # All tiers of tests, and the checks that need other builds. Each of these jobs builds what it needs.
 TESTS = [
-    Job("tests/all", 2100, f"{SCRIPTS}/test --all"),
+    Job("tests/all", 3300, f"{SCRIPTS}/test --all"),
     *(Job(f"tests/{check}", seconds, f"{SCRIPTS}/check {check}") for check, seconds in CHECK_SECONDS.items()),
 ]
