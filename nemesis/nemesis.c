@@ -329,6 +329,19 @@ static bool is_served(const struct nemesis *nemesis, int64_t now_ns) {
          now_ns - nemesis->healed_ns > system_scale_ns(nemesis->cluster->system, SERVED_WITHIN_NS);
 }
 
+/* A follow-up does not wait for service, but lets a node that starts slowly finish its recovery. */
+static bool may_start_next(const struct nemesis *nemesis, int64_t now_ns) {
+  const struct schedule *schedule = &nemesis->schedule;
+  const struct system_description *system = nemesis->cluster->system;
+  if (!schedule->next.followed)
+    return is_served(nemesis, now_ns);
+  bool responds = true;
+  for (size_t i = 0; system->reports_primary && i < cluster_serving_nodes(nemesis->cluster); i++)
+    responds &= !(schedule->next.followed >> i & 1) || nemesis->nodes[i].known;
+  return responds || !schedule->next.awaits_return ||
+         now_ns - schedule->followed_ns > system_scale_ns(system, SERVED_WITHIN_NS);
+}
+
 static void on_timer(uv_timer_t *timer) {
   struct nemesis *nemesis = CONTAINER_OF(timer, struct nemesis, timer);
   const int64_t now_ns = time_monotonic_ns();
@@ -338,7 +351,7 @@ static void on_timer(uv_timer_t *timer) {
   case TURN_NONE:
     break;
   case TURN_INSTALL:
-    if (which != WHICH_DRAWN || is_served(nemesis, now_ns))
+    if (which != WHICH_DRAWN || may_start_next(nemesis, now_ns))
       install(nemesis, which, true, &error);
     else
       schedule_delay(&nemesis->schedule, now_ns + RECHECK_NS);
@@ -386,9 +399,15 @@ int nemesis_new(uv_loop_t *loop, struct cluster *cluster, const struct nemesis_o
   }
   if (status == 0) {
     const struct facts facts = nemesis_facts(made);
-    const struct schedule_options drawn = {options->families,    options->paces,
-                                           options->seed,        options->interval_ns,
-                                           options->duration_ns, options->failover_wait_ns};
+    const struct schedule_options drawn = {options->families,
+                                           options->paces,
+                                           options->seed,
+                                           options->interval_ns,
+                                           options->duration_ns,
+                                           options->failover_wait_ns,
+                                           options->until_failover_ns,
+                                           options->follow_ups,
+                                           system_scale_ns(cluster->system, FOLLOW_UP_SCALE_NS)};
     status = schedule_draw(&made->schedule, &drawn, &facts, error);
   }
   if (status == 0)
@@ -485,8 +504,15 @@ void nemesis_note_operations(struct nemesis *nemesis, uint64_t operations) {
   raise_to(&nemesis->seen.counts[COUNTER_OPERATION], operations);
   if (nemesis->healed_ns != 0 && operations > nemesis->healed_at) {
     nemesis->healed_ns = 0;
-    schedule_delay(&nemesis->schedule, time_monotonic_ns() + nemesis->schedule.next.wait_ns);
+    if (!nemesis->schedule.next.followed)
+      schedule_delay(&nemesis->schedule, time_monotonic_ns() + nemesis->schedule.next.wait_ns);
   }
+  observe(nemesis);
+}
+
+void nemesis_note_write(struct nemesis *nemesis, size_t node, int64_t invoked_ns) {
+  assert(node < cluster_size(nemesis->cluster));
+  schedule_note_write(&nemesis->schedule, node, invoked_ns, time_monotonic_ns());
   observe(nemesis);
 }
 

@@ -282,10 +282,11 @@ int agent_collect(const char *directory, bool remove);
 struct nemesis_options {
   /* Fault list; see fault_list_check(). */
   const char *families;
-  uint64_t seed;            /* The same seed plans the same faults in the same order. */
-  int64_t interval_ns;      /* Mean time from a heal to the next fault; 0 for the default of 1.8 s. */
-  int64_t duration_ns;      /* Mean duration of a fault; 0 for the default of 2.4 s. */
-  int64_t failover_wait_ns; /* See struct schedule_options. */
+  uint64_t seed;       /* The same seed plans the same faults in the same order. */
+  int64_t interval_ns; /* Mean time from a heal to the next fault; 0 for the default of 1.8 s. */
+  int64_t duration_ns; /* Mean duration of a fault; 0 for the default of 2.4 s. */
+  int64_t failover_wait_ns, until_failover_ns; /* See struct schedule_options. */
+  const char *follow_ups;                      /* See fault_follow_ups_check(). May be NULL. */
   /* NULL-terminated list of strings such as "FAULTS=30s"; may be NULL. The faults that a string names are
    * taken out of the normal rotation and injected at that mean interval. */
   const char *const *paces;
@@ -360,6 +361,7 @@ struct nemesis;
  *   lacking   true when skipped because the cluster does not support the fault
  *   told      for a scripted fault: its entry number in the schedule, from 1
  *   optional  true if that entry is optional
+ *   follow_up true if the fault follows another one, or an election
  *
  * Schedule entries that are still pending when fault injection ends are reported as skipped.
  *
@@ -384,6 +386,8 @@ int nemesis_new(uv_loop_t *loop, struct cluster *cluster, const struct nemesis_o
  * event. */
 void nemesis_note_node(struct nemesis *nemesis, size_t node, const struct node_facts *facts);
 void nemesis_note_operations(struct nemesis *nemesis, uint64_t operations);
+/* Reports that the node has acknowledged a write that was invoked at this time. */
+void nemesis_note_write(struct nemesis *nemesis, size_t node, int64_t invoked_ns);
 /* Returns true while a fault waits for an event or has a further action scheduled. The caller should then
  * call nemesis_note_node() more often. */
 bool nemesis_is_watching(const struct nemesis *nemesis);

@@ -57,6 +57,8 @@ json_t *nemesis_fault_json(const struct nemesis *nemesis, const struct nemesis_p
   else
     json_object_set_new(value, "targets", json_array());
   add_entry(nemesis, plan->number, value);
+  if (plan->followed)
+    json_object_set_new(value, "follow_up", json_true());
   return value;
 }
 

@@ -114,6 +114,9 @@ int nemesis_check_roles(const struct system_description *system, size_t nodes,
   struct facts facts = {.nodes = nodes, .roles = roles_of(system, nodes)};
   struct script script = {0};
   int status = catalogue_check_roles(options->families, &facts, error);
+  if (status == 0 && options->follow_ups)
+    status = fault_follow_ups_check(options->follow_ups, error)
+                 ?: catalogue_check_roles(options->follow_ups, &facts, error);
   for (size_t i = 0; status == 0 && options->paces && options->paces[i]; i++) {
     char *list = xstrdup(options->paces[i]);
     list[strcspn(list, "=")] = '\0';

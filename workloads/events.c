@@ -43,9 +43,10 @@ static json_t *nodes_json(const struct client_process *process) {
   json_t *nodes = json_array();
   for (size_t i = 0; i < process->options->address_count; i++) {
     const struct adapter_node *node = adapter_node(process->adapter, i);
-    json_array_append_new(nodes, json_pack("{s:I, s:I, s:s, s:o*}", "ok_ns", (json_int_t)node->ok_ns,
-                                           "response_ns", (json_int_t)node->response_ns, "error",
-                                           as_utf8(node->error), "reads", reads_json(process, i)));
+    json_array_append_new(nodes, json_pack("{s:I, s:I, s:I, s:s, s:o*}", "ok_ns", (json_int_t)node->ok_ns,
+                                           "write_ns", (json_int_t)process->node_write_ns[i], "response_ns",
+                                           (json_int_t)node->response_ns, "error", as_utf8(node->error),
+                                           "reads", reads_json(process, i)));
   }
   return nodes;
 }

@@ -254,6 +254,7 @@ int client_run(const struct client_options *options) {
   process.late_reads = late_reads_new(options->reread_ns);
   process.plan = read_plan_new(process.generator);
   process.node_reads = xcalloc(options->address_count, sizeof *process.node_reads);
+  process.node_write_ns = xcalloc(options->address_count, sizeof *process.node_write_ns);
   uv_loop_init(&process.loop);
   run_loop(&process);
   uv_loop_close(&process.loop);
@@ -266,6 +267,7 @@ int client_run(const struct client_options *options) {
   sessions_free(&process);
   final_read_free(process.final_read);
   free(process.node_reads);
+  free(process.node_write_ns);
   late_reads_free(process.late_reads);
   read_plan_free(process.plan);
   bytes_free(&process.input);

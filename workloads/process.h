@@ -78,6 +78,7 @@ struct client_process {
   struct read_plan *plan;
   struct final_read *final_read; /* NULL until the final read begins. */
   struct node_reads *node_reads; /* Indexed by node. */
+  int64_t *node_write_ns; /* For each node, the latest invocation of a write that it has acknowledged */
   struct history_writer *writer;
   struct client_session *sessions;
   size_t session_count;

@@ -294,11 +294,15 @@ static void count(struct client_process *process, enum outcome outcome, int64_t 
   }
 }
 
-static void count_write(struct client_process *process, const struct arguments *args,
-                        const struct reply *reply, int64_t now_ns) {
-  if (!workload_is_write(args))
+static void count_write(const struct client_session *session, const struct reply *reply, int64_t now_ns) {
+  struct client_process *process = session->process;
+  if (!workload_is_write(&session->request.args))
     return;
   if (reply->outcome == OUTCOME_OK) {
+    const size_t node = reply->named_node ?: reply->node;
+    if (node >= 1 && node <= process->options->address_count &&
+        session->invoked_ns > process->node_write_ns[node - 1])
+      process->node_write_ns[node - 1] = session->invoked_ns;
     if (process->writes_ok++ == 0) /* The faults wait for it. */
       process_report_soon(process);
     process->last_write_ns = now_ns;
@@ -398,7 +402,7 @@ static void complete(struct client_session *session, const struct reply *given) 
   }
   count(process, reply->outcome, now_ns);
   process->named_oks += reply->outcome == OUTCOME_OK && reply->named_node != 0;
-  count_write(process, &session->request.args, reply, now_ns);
+  count_write(session, reply, now_ns);
   count_read(session, reply, now_ns);
   process->busy--;
   session->busy = false;

@@ -10,10 +10,13 @@ static int install(struct cluster *cluster, const struct aim *aim, struct error 
 
 int partition_heal(struct cluster *cluster, const struct aim *aim, struct error *error) {
   (void)aim;
-  const int status = cluster_open_links(cluster, error);
-  if (status != 0)
-    return status;
-  return cluster_links_clear(cluster, error) ? 0 : ERR_IO;
+  size_t rules = 0;
+  uint64_t dropped;
+  const int status =
+      cluster_open_links(cluster, error) ?: cluster_count_rules(cluster, &rules, &dropped, error);
+  if (status == 0 && rules > 0)
+    return error_set(error, ERR_IO, "%zu of Assay's packet filter rules are still installed", rules);
+  return status;
 }
 
 size_t partition_measure(struct cluster *cluster, const struct aim *aim,

@@ -266,7 +266,7 @@ bool facts_pick(const struct facts *facts, struct random *random, size_t count, 
 bool fault_conflicts(const struct fault *fault, const struct aim *aim, const struct fault *other,
                      const struct aim *other_aim) {
   const unsigned both = fault->touches & other->touches;
-  if (both & (TOUCHES_LINKS | TOUCHES_MEMBERS | TOUCHES_PLACES))
+  if (both & (TOUCHES_LINKS | TOUCHES_SHAPES | TOUCHES_MEMBERS | TOUCHES_PLACES))
     return true;
   for (size_t i = 0; both != 0 && i < CLUSTER_NODES_MAX; i++)
     if (aim->targets[i] && other_aim->targets[i])

@@ -44,7 +44,13 @@ static struct failover_family *family_of(struct failover_search *search, const s
 int64_t failover_limit_ns(struct failover_search *search, const struct fault *fault) {
   const struct failover_family *family = family_of(search, fault);
   assert(search->limit_ns <= search->limit_max_ns);
+  if (search->holds_all)
+    return search->limit_max_ns;
   return family->has_succeeded || family->is_abandoned ? 0 : search->limit_ns;
+}
+
+int64_t failover_limit_for_writer_ns(struct failover_search *search, const struct fault *fault) {
+  return family_of(search, fault)->is_abandoned ? 0 : search->limit_max_ns;
 }
 
 void failover_record(struct failover_search *search, const struct fault *fault, int64_t duration_ns,

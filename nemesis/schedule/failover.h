@@ -13,6 +13,7 @@
 
 struct failover_search {
   int64_t limit_max_ns; /* 0 if no fault may be held */
+  bool holds_all;       /* Each fault waits for its failover, up to that limit. */
   int64_t limit_ns;     /* 0 until a fault has ended without a failover */
   struct failover_family {
     const char *name;
@@ -27,6 +28,9 @@ bool failover_is_expected(const struct aim *aim, const struct facts *facts);
 
 /* Returns how long such a fault may wait for a failover, or 0 if it keeps its planned duration. */
 int64_t failover_limit_ns(struct failover_search *search, const struct fault *fault);
+
+/* Does the same for a primary that acknowledges writes while it is isolated. A failover may lose those. */
+int64_t failover_limit_for_writer_ns(struct failover_search *search, const struct fault *fault);
 
 /* Records how such a fault has ended. */
 void failover_record(struct failover_search *search, const struct fault *fault, int64_t duration_ns,

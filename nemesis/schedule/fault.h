@@ -143,9 +143,10 @@ bool aim_names_node(const char *name);
 double aim_get(const struct aim *aim, const char *name);
 
 /* The resources that a fault affects while it is active. Two faults that affect the same resource are never
- * active together. Links, membership and places are cluster-wide resources; the others are per node. */
+ * active together. Links, shapes, membership and places are cluster-wide resources; the others are per node.
+ */
 enum touches {
-  TOUCHES_LINKS = 1,
+  TOUCHES_LINKS = 1, /* Which links are cut */
   TOUCHES_PROCESSES = 2,
   TOUCHES_DISKS = 4, /* The behaviour of disks. */
   TOUCHES_CLOCKS = 8,
@@ -156,6 +157,7 @@ enum touches {
   /* The contents of disks. Separate from TOUCHES_DISKS, so that a slow disk can lose power. */
   TOUCHES_STORED = 256,
   TOUCHES_PLACES = 512,
+  TOUCHES_SHAPES = 1024, /* How the links that are not cut treat packets */
 };
 
 /* The distribution of a fault parameter. Orders of magnitude matter more than exact values, so DRAW_LOG falls
@@ -224,6 +226,10 @@ struct fault {
    * `act_every_ns` > 0, the action repeats at that interval. */
   int64_t act_after_ns, act_every_ns;
 };
+
+static inline bool fault_touches_only_links(const struct fault *fault) {
+  return fault->touches == TOUCHES_LINKS || fault->touches == TOUCHES_SHAPES;
+}
 
 #define CRASH_POINT_FAULTS 12
 

@@ -88,4 +88,7 @@ unsigned fault_list_needs(const char *list, uint64_t seed);
  * that mean interval. */
 int fault_pace_check(const char *pace, struct error *error);
 
+/* Validates a fault list, which must select a fault that can follow another (follow_up.h). */
+int fault_follow_ups_check(const char *list, struct error *error);
+
 #endif

@@ -86,7 +86,7 @@ static int aim_delay(const struct aiming *aiming) {
 #define LINK(suffix, summary) LINK_AIMED(suffix, summary, aim_somewhere)
 #define LINK_AIMED(suffix, summary, aim_function)                                                            \
   .description = {"link-" suffix, "link", summary}, .needs = CAPABILITY_BIT(CAN_SHAPE),                      \
-  .touches = TOUCHES_LINKS, .nodes_min = 2, .aim = aim_function
+  .touches = TOUCHES_SHAPES, .nodes_min = 2, .aim = aim_function
 
 static const struct fault faults[] = {
     /* The delay ranges from too short to affect a heartbeat to longer than an election timeout. */

@@ -73,14 +73,15 @@ static struct planner_family *next_family(struct planner *planner) {
   return &planner->families[planner->round[planner->turn++]];
 }
 
-/* Returns true if `fault` may overlap with the previous fault. They must affect different resources, and
- * neither may be exclusive (`alone`). The previous fault must not have `prefers_overlap`, and must not itself
- * overlap with an earlier one. */
+bool faults_may_overlap(const struct fault *one, const struct fault *other) {
+  return !one->alone && !other->alone && (one->touches & other->touches) == 0;
+}
+
+/* Returns true if `fault` may overlap with the previous fault. That must not have `prefers_overlap`, and must
+ * not itself overlap with an earlier one. */
 static bool may_overlap(const struct planner *planner, const struct fault *fault) {
   const struct fault *last = planner->last;
-  if (!last || planner->last_overlaps || last->alone || fault->alone || last->prefers_overlap)
-    return false;
-  return (last->touches & fault->touches) == 0;
+  return last && !planner->last_overlaps && !last->prefers_overlap && faults_may_overlap(last, fault);
 }
 
 int64_t planner_around(struct random *random, int64_t mean_ns) {

@@ -29,6 +29,8 @@ struct nemesis_plan {
   int64_t duration_ns; /* Time from the injection to the heal. */
   struct random aim;
   int removed_primary; /* Set with the targets: the primary's number if failover_is_expected(), or 0. */
+  unsigned followed;  /* For a follow-up (follow_up.h), the nodes that it may hit; bit 0 is the first node. */
+  bool awaits_return; /* `wait_ns` counts from when one of them is back in service. */
 };
 
 /* Faults in random order, dealt one at a time. The deck is reshuffled when it runs out. */
@@ -61,6 +63,9 @@ struct planner {
  * supported fault. The interval and the duration are means; 0 selects the defaults. */
 void planner_init(struct planner *planner, uint64_t seed, const struct fault *const *faults, size_t count,
                   const struct facts *facts, int64_t interval_ns, int64_t duration_ns);
+
+/* Returns true if the faults affect different resources, and neither is exclusive (`alone`). */
+bool faults_may_overlap(const struct fault *one, const struct fault *other);
 
 /* Plans the next fault. Returns false if the planner has no faults to choose from. */
 bool planner_next(struct planner *planner, struct nemesis_plan *plan);

@@ -77,7 +77,7 @@ bool role_unsuitable(const struct fault *fault, const struct facts *facts, struc
   }
   /* The other end of a link may be a node of any role. */
   const size_t size = facts_role_size(facts, (size_t)role),
-               needed = fault->touches == TOUCHES_LINKS && fault->nodes_min == 2 ? 1 : fault->nodes_min;
+               needed = fault_touches_only_links(fault) && fault->nodes_min == 2 ? 1 : fault->nodes_min;
   if (size >= needed)
     return false;
   error_set(error, ERR_UNSUPPORTED, "the fault needs %zu nodes but the role %s has %zu", needed, facts->role,

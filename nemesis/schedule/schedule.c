@@ -2,6 +2,7 @@
 #include "nemesis/schedule/schedule.h"
 
 #include <assert.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define RETRY_NS (250 * NS_PER_MS)
@@ -14,12 +15,31 @@
 /* Plans the next random fault. `last_ns` is the time at which the previous one was installed or skipped, or
  * at which fault injection began. */
 static void plan_next(struct schedule *schedule, int64_t last_ns) {
-  schedule->has_next = planner_next(&schedule->planner, &schedule->next);
+  if (schedule->next.followed)
+    schedule->next = schedule->deferred;
+  else
+    schedule->has_next = planner_next(&schedule->planner, &schedule->next);
   const bool now_counts = schedule->present_count == 0 || (schedule->has_next && schedule->next.overlaps &&
                                                            schedule->present_count < OVERLAP_MAX);
   schedule->next_ns = schedule->has_next && now_counts ? last_ns + schedule->next.wait_ns : NEVER;
   if (schedule->has_next)
     schedule->next.number = ++schedule->numbered;
+}
+
+static bool can_follow_up(const struct schedule *schedule) {
+  return schedule->follow_ups.count > 0 && schedule->has_next && !schedule->next.followed;
+}
+
+/* A node that never acknowledges writes, as many followers do, counts as back after the scale of follow-ups.
+ */
+static void follow_up(struct schedule *schedule, const struct nemesis_plan *plan, int64_t now_ns) {
+  assert(can_follow_up(schedule) && plan->followed);
+  schedule->deferred = schedule->next;
+  schedule->deferred.overlaps = false;
+  schedule->next = *plan;
+  schedule->next.number = schedule->deferred.number;
+  schedule->followed_ns = now_ns;
+  schedule->next_ns = now_ns + plan->wait_ns + (plan->awaits_return ? schedule->follow_ups.scale_ns : 0);
 }
 
 static void plan_swarm(struct schedule *schedule, const struct facts *facts, unsigned lacking,
@@ -39,7 +59,10 @@ int schedule_draw(struct schedule *schedule, const struct schedule_options *opti
   if (status != 0)
     return status;
   schedule->list = options->list;
-  schedule->failover.limit_max_ns = options->failover_wait_ns;
+  schedule->failover.limit_max_ns = options->until_failover_ns ?: options->failover_wait_ns;
+  schedule->failover.holds_all = options->until_failover_ns > 0;
+  follow_ups_init(&schedule->follow_ups, options->follow_ups, options->seed, options->follow_up_scale_ns,
+                  facts);
   catalogue_drop_unsuited(options->list, facts, faults, &count);
   mix_tempo(options->list, &tempo);
   struct swarm *swarm = &schedule->swarm;
@@ -104,6 +127,55 @@ void schedule_note_primary(struct schedule *schedule, int primary, int64_t now_n
     /* The new primary needs time to acknowledge writes that the old one misses. */
     if (present->is_held)
       present->heal_ns = earlier(present->heal_ns, now_ns + present->plan.duration_ns);
+  }
+  const struct present *active = schedule->present_count > 0 ? schedule->present : NULL;
+  struct nemesis_plan plan;
+  if (can_follow_up(schedule) && schedule->present_count < OVERLAP_MAX &&
+      !(active && active->plan.followed) &&
+      follow_up_of_election(&schedule->follow_ups, active ? &active->aim : NULL, &plan))
+    follow_up(schedule, &plan, now_ns);
+}
+
+static bool was_drawn(const struct schedule *schedule, const struct fault *fault) {
+  for (size_t i = 0; i < schedule->drawn_count; i++)
+    if (schedule->drawn[i] == fault)
+      return true;
+  return false;
+}
+
+/* A run needs a fault of each word of its list, so until then no fault may take all its time. */
+static bool has_served_list(const struct schedule *schedule) {
+  char *copy = xstrdup(schedule->list), *state = NULL;
+  bool is_served = true;
+  for (char *word = strtok_r(copy, ", ", &state); word && is_served; word = strtok_r(NULL, ", ", &state)) {
+    const struct fault *faults[FAULTS_MAX];
+    size_t count;
+    catalogue_select(word, faults, &count, NULL);
+    is_served = count == 0;
+    while (count-- > 0)
+      is_served |= was_drawn(schedule, faults[count]);
+  }
+  free(copy);
+  return is_served;
+}
+
+void schedule_note_write(struct schedule *schedule, size_t node, int64_t invoked_ns, int64_t now_ns) {
+  struct nemesis_plan *next = &schedule->next;
+  if (schedule->has_next && next->awaits_return && (next->followed >> node & 1) &&
+      invoked_ns > schedule->followed_ns) {
+    next->awaits_return = false;
+    schedule->next_ns = now_ns + next->wait_ns;
+  }
+  for (struct present *at = schedule->present; at < schedule->present + schedule->present_count; at++) {
+    if (!schedule->has_next || !at->aim.cuts || at->plan.removed_primary != (int)node + 1 ||
+        invoked_ns <= at->installed_ns || at->has_failed_over || at->stuck || at->ends)
+      continue;
+    const int64_t until_ns =
+        at->installed_ns + failover_limit_for_writer_ns(&schedule->failover, at->plan.fault);
+    if (until_ns > at->heal_ns && has_served_list(schedule)) {
+      at->is_held = true;
+      at->heal_ns = until_ns;
+    }
   }
 }
 
@@ -185,16 +257,17 @@ int schedule_aim(struct schedule *schedule, size_t which, const struct facts *fa
   known.plans_overlaps = known.drawn && schedule->planner.plans_overlaps;
   char role[ROLE_NAME_SIZE];
   struct random copy = schedule->next.aim;
-  if (known.drawn && schedule->list &&
-      catalogue_pick_role(schedule->list, fault, facts, random_next(&copy), role) && role[0])
+  const char *list = schedule->next.followed ? schedule->follow_ups.list : schedule->list;
+  if (known.drawn && list && catalogue_pick_role(list, fault, facts, random_next(&copy), role) && role[0])
     facts_set_role(&known, role);
+  follow_up_restrict(schedule_plan(schedule, which), &known);
   int status = which == WHICH_DRAWN ? fault_aim(fault, &known, &schedule->next.aim, aim, error)
                                     : planned_fault_aim(pending_entry(schedule, which), &known, aim, error);
   if (status == 0)
     status = aim_check_effect(aim, facts, error);
   if (status == 0 && fault_is_crash_point(fault))
     time_crash_point(schedule_plan(schedule, which), aim);
-  if (status == 0 && known.drawn)
+  if (status == 0 && known.drawn && !schedule->next.followed)
     schedule->next.removed_primary = failover_is_expected(aim, &known) ? known.primary + 1 : 0;
   if (status == 0 && schedule->present_count == PRESENT_MAX)
     return error_set(error, ERR_UNAVAILABLE, "%d faults are already active", PRESENT_MAX);
@@ -234,6 +307,8 @@ static void add_present(struct schedule *schedule, size_t which, const struct pr
   schedule->present[schedule->present_count++] = *present;
   memcpy(schedule->last, present->aim.targets, sizeof schedule->last);
   if (which == WHICH_DRAWN) {
+    if (!was_drawn(schedule, present->plan.fault))
+      schedule->drawn[schedule->drawn_count++] = present->plan.fault;
     plan_next(schedule, now_ns);
     return;
   }
@@ -324,8 +399,9 @@ bool schedule_skipped(struct schedule *schedule, size_t which, bool try_again, i
     schedule->next_ns = schedule->present_count == 0 || schedule->next.overlaps ? now_ns + RETRY_NS : NEVER;
     return false;
   }
+  const bool is_follow_up = schedule->next.followed;
   plan_next(schedule, now_ns);
-  return false;
+  return is_follow_up && try_again;
 }
 
 /* -- Active faults --------------------------------------------------------------------------------------- */
@@ -346,6 +422,11 @@ void schedule_healed(struct schedule *schedule, size_t which, int64_t now_ns) {
   if (healed->plan.removed_primary != 0 && healed->failed.code == 0)
     failover_record(&schedule->failover, healed->plan.fault, now_ns - healed->installed_ns,
                     healed->has_failed_over);
+  struct nemesis_plan plan;
+  if (can_follow_up(schedule) && schedule->present_count == 1 && healed->plan.drawn &&
+      healed->failed.code == 0 &&
+      follow_up_of_heal(&schedule->follow_ups, &healed->plan, &healed->aim, &plan))
+    follow_up(schedule, &plan, now_ns);
   schedule->present_count--;
   memmove(&schedule->present[which], &schedule->present[which + 1],
           (schedule->present_count - which) * sizeof *schedule->present);

@@ -12,6 +12,7 @@
 #define ASSAY_NEMESIS_SCHEDULE_SCHEDULE_H
 
 #include "nemesis/schedule/failover.h"
+#include "nemesis/schedule/follow_up.h"
 #include "nemesis/schedule/planner.h"
 #include "nemesis/schedule/script.h"
 
@@ -75,6 +76,11 @@ struct schedule {
   struct nemesis_plan scripted_plan; /* The plan that schedule_plan() last built from a script entry. */
   uint64_t numbered;
   struct failover_search failover;
+  struct follow_ups follow_ups;
+  struct nemesis_plan deferred;          /* While `next` is a follow-up, the plan whose turn it has taken */
+  int64_t followed_ns;                   /* The time of the event that it follows */
+  const struct fault *drawn[FAULTS_MAX]; /* The random faults that have been installed, each once */
+  size_t drawn_count;
 };
 
 enum schedule_turn { TURN_NONE, TURN_INSTALL, TURN_ACT, TURN_HEAL };
@@ -92,7 +98,10 @@ struct schedule_options {
   /* Mean interval between faults and mean fault duration; 0 selects the values of the list's mixes, or the
    * defaults. */
   int64_t interval_ns, duration_ns;
-  int64_t failover_wait_ns; /* How long a fault may be held for a failover (failover.h); may be 0. */
+  int64_t failover_wait_ns;  /* How long a fault may be held for a failover (failover.h); may be 0. */
+  int64_t until_failover_ns; /* If not 0, it replaces that, and each fault on the primary is held. */
+  const char *follow_ups;    /* See follow_ups_init(). */
+  int64_t follow_up_scale_ns;
 };
 
 /* Selects the random faults and sets up the planner. Call it once, before schedule_begin(). The script may
@@ -114,6 +123,9 @@ void schedule_observe(struct schedule *schedule, const struct observed_counts *s
 
 /* Records that the node with this index has become the primary. */
 void schedule_note_primary(struct schedule *schedule, int primary, int64_t now_ns);
+
+/* Records that the node with this index has acknowledged a write that was invoked at `invoked_ns`. */
+void schedule_note_write(struct schedule *schedule, size_t node, int64_t invoked_ns, int64_t now_ns);
 
 /* Returns what is due now: installing `*which` (WHICH_DRAWN or a script entry), performing the next action of
  * `present[*which]`, or healing `present[*which]`. */
@@ -142,8 +154,8 @@ void schedule_failed(struct schedule *schedule, size_t which, const struct error
 
 /* Records that the fault could not be installed. `try_again` means that it had no target. In that case a
  * random fault is replaced, if possible, by one of the same family that needs no primary, and a scripted
- * fault is retried for a few seconds. Returns true if a scripted fault will be retried, so the skip need not
- * be reported. */
+ * fault is retried for a few seconds. Returns true if the skip need not be reported, because the fault will
+ * be retried or is only a follow-up. */
 bool schedule_skipped(struct schedule *schedule, size_t which, bool try_again, int64_t now_ns);
 
 /* Records that an action has finished, successfully or not. `last` means that the fault has no more

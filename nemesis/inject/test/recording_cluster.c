@@ -137,8 +137,10 @@ int cluster_open_links(struct cluster *cluster UNUSED, struct error *error UNUSE
   return record("cut nothing");
 }
 
-bool cluster_links_clear(struct cluster *cluster UNUSED, struct error *error UNUSED) {
-  return true;
+int cluster_count_rules(struct cluster *cluster UNUSED, size_t *rules, uint64_t *dropped,
+                        struct error *error UNUSED) {
+  *rules = *dropped = 0;
+  return 0;
 }
 
 int cluster_shape_links(struct cluster *cluster UNUSED, const struct link_shape *shape, const bool *shaped,

@@ -237,7 +237,7 @@ static void take_links(const struct planned_fault *entry, const struct facts *fa
     for (size_t b = 0; b < n; b++)
       links[relabel(entry, facts, a) * n + relabel(entry, facts, b)] =
           entry->links[a * CLUSTER_NODES_MAX + b];
-  if (entry->whom != WHOM_DRAWN || aim->fault->touches != TOUCHES_LINKS)
+  if (entry->whom != WHOM_DRAWN || !fault_touches_only_links(aim->fault))
     return;
   /* Replace the random targets with the nodes that drop or send the affected packets. */
   memset(aim->targets, false, sizeof aim->targets);

@@ -12,11 +12,12 @@ struct scenario {
   size_t nodes;
   int seconds;
   int64_t timeout_ns; /* A kill is noticed at once. */
-  bool is_fixed;
+  bool is_fixed, holds_all;
+  bool writes_alone; /* The primary acknowledges writes while it is isolated. */
 };
 
 struct tally {
-  int timeouts, long_faults;
+  int timeouts, long_faults, faults;
   int64_t longest_ns;
 };
 
@@ -27,6 +28,7 @@ static void take_turn(struct schedule *schedule, const struct facts *facts, int6
   const enum schedule_turn turn = schedule_turn(schedule, now_ns, &which);
   if (turn == TURN_INSTALL && schedule_aim(schedule, which, facts, &aim, NULL) == 0) {
     schedule_installed(schedule, which, &aim, now_ns);
+    tally->faults++;
   } else if (turn == TURN_INSTALL) {
     schedule_skipped(schedule, which, false, now_ns);
   } else if (turn == TURN_ACT) {
@@ -46,11 +48,14 @@ static struct tally run(struct scenario scenario, uint64_t seed) {
   struct tally tally = {0};
   const struct schedule_options options = {.list = scenario.faults,
                                            .seed = seed,
-                                           .failover_wait_ns = scenario.is_fixed ? 0 : FAILOVER_WAIT_MAX_NS};
+                                           .failover_wait_ns = scenario.is_fixed ? 0 : FAILOVER_WAIT_MAX_NS,
+                                           .until_failover_ns = scenario.holds_all ? 20 * NS_PER_S : 0};
   cr_assert_eq(schedule_draw(&schedule, &options, &facts, NULL), 0);
   schedule_begin(&schedule, 0);
   for (int64_t now_ns = 0; now_ns < scenario.seconds * NS_PER_S; now_ns += TICK_NS) {
     take_turn(&schedule, &facts, now_ns, &tally);
+    if (scenario.writes_alone)
+      schedule_note_write(&schedule, (size_t)facts.primary, now_ns, now_ns);
     for (const struct present *at = schedule.present; at < schedule.present + schedule.present_count; at++) {
       const bool is_kill = at->plan.fault->kind == FAULT_KILL;
       const int next = (facts.primary + 1) % (int)facts.nodes;
@@ -95,4 +100,23 @@ Test(failover, the_search_ends_if_the_primary_is_never_replaced) {
     cr_assert_eq(tally.longest_ns, FAILOVER_WAIT_MAX_NS);
     cr_assert_leq(tally.long_faults, 3);
   }
+}
+
+Test(failover, the_first_fault_is_held_on_request_or_if_the_isolated_primary_writes) {
+  for (uint64_t seed = 0; seed < SEEDS; seed++)
+    for (int way = 0; way < 3; way++) {
+      const struct tally tally = run((struct scenario){"partition-primary", 3, 20, 18 * NS_PER_S,
+                                                       .holds_all = way == 1, .writes_alone = way == 2},
+                                     seed);
+      cr_assert_eq(tally.timeouts, way > 0);
+    }
+}
+
+Test(failover, an_isolated_writer_leaves_each_requested_fault_its_turn) {
+  for (uint64_t seed = 0; seed < SEEDS; seed++)
+    cr_assert_geq(
+        run((struct scenario){"partition-primary,kill-all,pause-all", 3, 30, NEVER, .writes_alone = true},
+            seed)
+            .faults,
+        3);
 }

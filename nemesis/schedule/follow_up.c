@@ -1,0 +1,104 @@
+#include "nemesis/schedule/follow_up.h"
+
+#include <assert.h>
+#include <math.h>
+#include <string.h>
+
+#define REPEAT_CHANCE 0.25   /* That a follow-up is followed up */
+#define ELECTION_CHANCE 0.33 /* Such a follow-up takes the place of the one after the heal. */
+
+static bool restarts(const struct fault *fault) {
+  return fault->kind == FAULT_KILL || fault->kind == FAULT_POWER_LOSS || fault->kind == FAULT_STOP;
+}
+
+static bool can_follow(const struct fault *fault) {
+  if (restarts(fault) || fault->kind == FAULT_PAUSE)
+    return fault->aim == aim_at_one || fault->aim == aim_at_all;
+  return strcmp(fault->description.name, "partition-one") == 0;
+}
+
+static size_t select_faults(const char *list, const struct facts *facts, const struct fault **faults) {
+  size_t count = 0, kept = 0;
+  catalogue_select(list, faults, &count, NULL);
+  for (size_t i = 0; i < count; i++)
+    if (can_follow(faults[i]) && !(facts && fault_unsuitable(faults[i], facts, NULL)))
+      faults[kept++] = faults[i];
+  return kept;
+}
+
+int fault_follow_ups_check(const char *list, struct error *error) {
+  const struct fault *faults[FAULTS_MAX];
+  const int status = fault_list_check(list, error);
+  if (status != 0 || select_faults(list, NULL, faults) > 0)
+    return status;
+  return error_set(error, ERR_BAD_INPUT,
+                   "--follow-up %.60s has no fault that can follow another: use partition-one, or a kill, stop, "
+                   "pause or power loss with -one or -all",
+                   list);
+}
+
+void follow_ups_init(struct follow_ups *follow_ups, const char *list, uint64_t seed, int64_t scale_ns,
+                     const struct facts *facts) {
+  *follow_ups = (struct follow_ups){.list = list, .nodes = facts->nodes, .scale_ns = scale_ns};
+  random_seed(&follow_ups->random, seed ^ 0x666f6c6c6f77);
+  if (list)
+    follow_ups->count = select_faults(list, facts, follow_ups->faults);
+  assert(follow_ups->count == 0 || scale_ns > 0);
+}
+
+/* The window of a bug may be milliseconds or seconds long, so each order of magnitude is equally likely. */
+static int64_t draw_ns(struct follow_ups *follow_ups, double low, double high) {
+  return (int64_t)((double)follow_ups->scale_ns * low * pow(high / low, random_unit(&follow_ups->random)));
+}
+
+static bool draw_plan(struct follow_ups *follow_ups, const struct fault *const *faults, size_t count,
+                      unsigned nodes, struct nemesis_plan *plan) {
+  if (count == 0 || nodes == 0)
+    return false;
+  *plan = (struct nemesis_plan){.drawn = true, .followed = nodes};
+  plan->fault = faults[random_below(&follow_ups->random, count)];
+  plan->wait_ns = draw_ns(follow_ups, 0.005, 0.25);
+  /* A restart erases the memory at once, while a pause or partition must outlast some timeout. */
+  plan->duration_ns = restarts(plan->fault) ? draw_ns(follow_ups, 0.025, 0.25) : draw_ns(follow_ups, 0.25, 1.5);
+  plan->aim = random_split(&follow_ups->random);
+  return true;
+}
+
+static unsigned targets_of(const struct aim *aim) {
+  unsigned nodes = 0;
+  for (size_t i = 0; i < CLUSTER_NODES_MAX; i++)
+    nodes |= (unsigned)aim->targets[i] << i;
+  return nodes;
+}
+
+bool follow_up_of_heal(struct follow_ups *follow_ups, const struct nemesis_plan *healed, const struct aim *aim,
+                       struct nemesis_plan *plan) {
+  if (healed->followed && !random_chance(&follow_ups->random, REPEAT_CHANCE))
+    return false;
+  /* The cache hides what a failed sync has lost from anything but a power loss. */
+  const struct fault *losses[FAULTS_MAX];
+  size_t count = 0;
+  for (size_t i = 0; healed->fault->kind == FAULT_DISK_ERROR_SYNC && i < follow_ups->count; i++)
+    if (follow_ups->faults[i]->kind == FAULT_POWER_LOSS)
+      losses[count++] = follow_ups->faults[i];
+  if (!draw_plan(follow_ups, count > 0 ? losses : follow_ups->faults, count ?: follow_ups->count,
+                 targets_of(aim), plan))
+    return false;
+  plan->awaits_return = healed->fault->touches & (TOUCHES_PROCESSES | TOUCHES_LINKS);
+  return true;
+}
+
+bool follow_up_of_election(struct follow_ups *follow_ups, const struct aim *active, struct nemesis_plan *plan) {
+  const struct fault *faults[FAULTS_MAX];
+  size_t count = 0;
+  for (size_t i = 0; i < follow_ups->count; i++)
+    if (!active || faults_may_overlap(active->fault, follow_ups->faults[i]))
+      faults[count++] = follow_ups->faults[i];
+  const unsigned voters = ((1u << follow_ups->nodes) - 1) & ~(active ? targets_of(active) : 0);
+  return random_chance(&follow_ups->random, ELECTION_CHANCE) && draw_plan(follow_ups, faults, count, voters, plan);
+}
+
+void follow_up_restrict(const struct nemesis_plan *plan, struct facts *facts) {
+  for (size_t i = 0; plan->followed && plan->fault->aim != aim_at_all && i < facts->nodes; i++)
+    facts->free[i] &= plan->followed >> i & 1;
+}
