@@ -277,10 +277,10 @@ struct words system_client_command(const struct system_description *system, cons
   words_add(&variables, "PORT=%s", port + 1);
   add_list(&variables, "NODES", addresses, address_count);
   add_inherited(&variables, "RUN");
-  if (system_has_transactions(system)) {
+  if (system_has_transactions(system))
     words_add(&variables, "LEVEL=%s", getenv(SYSTEM_LEVEL) ?: system_level(system));
-    words_add(&variables, "ASSAY_WORKLOAD=%s", model_traits(text_of(system->model))->name);
-  }
+  if (!system->file_system && !system->has_mounts)
+    words_add(&variables, "ASSAY_WORKLOAD=%s", system->model);
   for (size_t i = 0; i < system->role_count && system->roles[i].name; i++) {
     char *name = role_variable("NODES", &system->roles[i]);
     add_inherited(&variables, name);

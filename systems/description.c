@@ -315,14 +315,34 @@ static int check_word(const struct reading *reading, const char *key, const char
   return ERR_BAD_INPUT;
 }
 
-static int check_model(const struct reading *reading, const struct system_description *system) {
+bool system_lists_model(const struct system_description *system, const char *name) {
+  return is_listed(name, (const char *const *)system->models.items, system->models.count);
+}
+
+/* Splits the value of `model`, and leaves the first one in use. */
+static int check_models(const struct reading *reading, struct system_description *system) {
   const char *names[MODEL_COUNT + 1];
   size_t count = 0;
   for (enum model_id model = 0; model < MODEL_COUNT; model++)
     if (model_table[model].runs)
       names[count++] = model_table[model].name;
   names[count++] = "fs";
-  return check_word(reading, "model", system->model, names, count);
+  char *state = NULL;
+  for (char *word = strtok_r(system->model, BLANKS ",", &state); word;
+       word = strtok_r(NULL, BLANKS ",", &state)) {
+    if (check_word(reading, "model", word, names, count) != 0)
+      return ERR_BAD_INPUT;
+    if (!system_lists_model(system, word))
+      words_add(&system->models, "%s", word);
+  }
+  if (system->models.count == 0)
+    return check_word(reading, "model", system->model, names, count);
+  if (system->models.count > 1 && (system_lists_model(system, "fs") || system_lists_model(system, "posix")))
+    return REFUSE(reading, line_of(reading, "model"),
+                  "the models fs and posix do not go with others: give each its own description");
+  free(system->model);
+  system->model = xstrdup(system->models.items[0]);
+  return 0;
 }
 
 /* Turns a client such as "builtin etcd" into an ordinary command. */
@@ -347,16 +367,22 @@ static int find_builtin(const struct reading *reading, struct system_description
   system->ours = strcmp(name, "assay") == 0;
   if (system->ours)
     return status;
-  const enum model_id model = model_named(text_of(system->model));
-  const bool has_versions = model == MODEL_VERSIONED_KEY_VALUE;
-  if (status == 0 && (model == MODEL_COUNTER || model == MODEL_S3 || model == MODEL_POSIX ||
-                      (has_versions && strcmp(name, "etcd") != 0)))
-    return REFUSE(reading, line_of(reading, "client"),
-                  "the built-in client %s does not support the model %s; write a client for it", name,
-                  system->model);
+  const char *versions = "";
+  for (size_t i = 0; i < system->models.count && status == 0; i++) {
+    const enum model_id model = model_named(text_of(system->models.items[i]));
+    const bool has_versions = model == MODEL_VERSIONED_KEY_VALUE;
+    if (model == MODEL_COUNTER || model == MODEL_S3 || model == MODEL_POSIX ||
+        (has_versions && strcmp(name, "etcd") != 0))
+      return REFUSE(reading, line_of(reading, "client"),
+                    "the built-in client %s does not support the model %s; write a client for it", name,
+                    system->models.items[i]);
+    if (has_versions)
+      versions = system->models.count == 1
+                     ? " --versions"
+                     : " $([ $ASSAY_WORKLOAD != versioned-key-value ] || echo --versions)";
+  }
   struct bytes command = {0};
-  bytes_append_format(&command, "exec \"$ASSAY\" system client %s%s", name,
-                      has_versions ? " --versions" : "");
+  bytes_append_format(&command, "exec \"$ASSAY\" system client %s%s", name, versions);
   bytes_append_u8(&command, 0);
   free(system->client);
   system->client = (char *)command.data;
@@ -400,10 +426,10 @@ static int check_variables(const struct reading *reading, struct system_descript
 static int check_consistency(const struct reading *reading, const struct system_description *system) {
   struct consistency consistency;
   struct error why;
-  if (consistency_parse("consistency", text_of(system->consistency), &consistency, &why) != 0 ||
-      consistency_check_model(consistency, system->model, &why) != 0)
-    return REFUSE(reading, line_of(reading, "consistency"), "%s", why.message);
-  return 0;
+  int status = consistency_parse("consistency", text_of(system->consistency), &consistency, &why);
+  for (size_t i = 0; i < system->models.count && status == 0; i++)
+    status = consistency_check_model(consistency, system->models.items[i], &why);
+  return status == 0 ? 0 : REFUSE(reading, line_of(reading, "consistency"), "%s", why.message);
 }
 
 static int check_log_errors(const struct reading *reading, const char *pattern) {
@@ -516,9 +542,7 @@ static int check(const struct reading *reading, struct system_description *syste
     return REFUSE(reading, reading->last_line,
                   "client is missing: the command that sends operations to a node, one "
                   "line of JSON each");
-  int status = find_builtin(reading, system);
-  if (status == 0)
-    status = check_model(reading, system);
+  int status = check_models(reading, system) ?: find_builtin(reading, system);
   apply_choices(reading, system);
   system->nodes_line = line_of(reading, "nodes");
   system->faults_line = line_of(reading, "faults");
@@ -596,6 +620,7 @@ void system_free(struct system_description *system) {
       free(own[i]);
   }
   words_free(&system->variables);
+  words_free(&system->models);
   words_free(&system->needs);
   words_free(&system->addresses);
   free(system);

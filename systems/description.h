@@ -41,7 +41,8 @@ struct system_description {
                 */
   bool has_node_mounts; /* the client uses mounts that the nodes make */
   bool has_uploads;     /* the client writes some values as multipart uploads (base/operations/bodies.h) */
-  char *model;          /* e.g. "register" */
+  char *model;          /* the one in use, e.g. "register" */
+  struct words models;  /* all that the description lists */
   int64_t clients;      /* maximum number of logical clients per `client` process */
   char *snapshots;      /* extra node arguments that cause frequent snapshots, or NULL */
   /* Names of the environment variables that configure the system. A run records their values. */
@@ -93,9 +94,8 @@ int system_find(const char *name, struct system_description **system, struct err
 /* Loads the description behind a flag such as --s3, from the shipped folder endpoints/. */
 int system_find_endpoint(const char *kind, struct system_description **system, struct error *error);
 bool system_has_transactions(const struct system_description *system);
-/* Gives a system with mounts or transactions the model of one of its workloads. Changes nothing for another
- * system or name.
- */
+bool system_lists_model(const struct system_description *system, const char *name);
+/* Selects a listed model, or for mounts and transactions that of a workload. Ignores any other name. */
 void system_use_workload(const struct system_description *system, const char *workload);
 void system_free(struct system_description *system); /* accepts NULL */
 

@@ -21,12 +21,12 @@ static char *s3_command(const char *action, const char *url) {
 
 int use_builtin_s3(const struct description_source *source, int line, struct system_description *system,
                    const char *url) {
-  const enum model_id model = model_named(text_of(system->model));
-  if (model != MODEL_S3 && model != MODEL_REGISTER && model != MODEL_CAS_REGISTER && model != MODEL_KEY_VALUE)
-    return SOURCE_REFUSE(
-        source, line,
-        "the built-in client s3 supports the models s3, register, cas-register and key-value, not %.60s",
-        system->model);
+  for (size_t i = 0; i < system->models.count; i++)
+    if (!description_matches(system->models.items[i], "^(s3|register|cas-register|key-value)$"))
+      return SOURCE_REFUSE(
+          source, line,
+          "the built-in client s3 supports the models s3, register, cas-register and key-value, not %.60s",
+          system->models.items[i]);
   if (!*url && system->external)
     return SOURCE_REFUSE(source, line,
                          "an external store needs a URL, as in: builtin s3 http://$HOST:$PORT/BUCKET");
@@ -73,7 +73,8 @@ void system_use_workload(const struct system_description *system, const char *wo
   const struct model_entry *model = model_traits(text_of(workload));
   if (system->has_mounts && found != MOUNT_WORKLOADS)
     model = &model_table[mount_workloads[found].model];
-  else if (!system_has_transactions(system) || model->family != TRANSACTION_FAMILY)
+  else if ((system->models.count < 2 || !system_lists_model(system, workload)) &&
+           (!system_has_transactions(system) || model->family != TRANSACTION_FAMILY))
     return;
   struct system_description *loaded =
       (struct system_description *)system; /* Only system_own() is constant. */

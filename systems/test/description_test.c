@@ -48,6 +48,24 @@ Test(description, two_lines_are_enough) {
   system_free(system);
 }
 
+Test(description, lists_several_models) {
+  static const char *const lists[] = {"key-value counter", "key-value,counter",
+                                      "\"key-value, counter\" # both", "key-value\n  counter key-value"};
+  for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
+    struct system_description *system;
+    struct error error = {0};
+    char text[100];
+    snprintf(text, sizeof text, "start a\nclient b\nmodel %s\n", lists[i]);
+    cr_assert_eq(read_text(text, &system, &error), 0, "%s: %s", lists[i], error.message);
+    cr_expect_eq(system->models.count, 2);
+    system_use_workload(system, "queue");
+    cr_expect_str_eq(system->model, "key-value");
+    system_use_workload(system, "counter");
+    cr_expect_str_eq(system->model, "counter");
+    system_free(system);
+  }
+}
+
 Test(description, whitespace_and_line_endings_do_not_matter) {
   static const char *const texts[] = {
       "start  a --b \"c d\" # e\nclient  f\nnodes 5\nstop 1m\nclients 8\nmodel queue\ndisk posix\nbetween ,\n",
@@ -121,6 +139,11 @@ Test(description, errors_give_the_line_number) {
       {"start a\nclient b\nnodes 99\n", ":3: nodes 99 is out of range"},
       {"start a\nclient b\nstop soon\n", ":3: stop takes a duration"},
       {"start a\nclient b\nmodel bank\n", ":3: model must be register, cas-register"},
+      {"start a\nclient b\nmodel counter bank\n", ":3: model must be register, cas-register"},
+      {"start a\nclient b\nmodel ,\n", ":3: model must be register, cas-register"},
+      {"start a\nclient b\nmodel counter fs\n", ":3: the models fs and posix do not go with others"},
+      {"start a\nclient builtin etcd\nmodel register counter\n",
+       ":2: the built-in client etcd does not support the model counter"},
       {"start a\nclient builtin oracle\n",
        ":2: a built-in client must be etcd, zookeeper, s3, posix or assay, not 'oracle'"},
       {"start a\nclient builtin s3\nmodel set\n", ":2: the built-in client s3 supports the models s3, "},
