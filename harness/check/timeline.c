@@ -383,6 +383,14 @@ static bool lacks_majority(const struct timeline *timeline, const struct timelin
   return known > 0 && nodes - lost <= nodes / 2;
 }
 
+bool timeline_fault_isolates(const struct timeline *timeline, const struct timeline_fault *fault,
+                             int32_t node) {
+  char name[16];
+  snprintf(name, sizeof name, "n%" PRId32, node);
+  const size_t unheard = json_array_size(json_object_get(json_object_get(fault->event, "grudge"), name));
+  return unheard > 0 && unheard + 1 == timeline->node_count;
+}
+
 bool timeline_fault_restarts(const struct timeline_fault *fault) {
   const struct fault *known = catalogue_find(fault->name);
   return known &&

@@ -188,6 +188,10 @@ unsigned timeline_fault_targets(const struct timeline_fault *fault);
 /* Returns true if the fault targeted the node (numbered from 1) or cut it off from a majority. */
 bool timeline_fault_hits(const struct timeline *timeline, const struct timeline_fault *fault, int32_t node);
 
+/* Returns true if the fault cut the node off from every other one. */
+bool timeline_fault_isolates(const struct timeline *timeline, const struct timeline_fault *fault,
+                             int32_t node);
+
 /* Returns the fault's effect on the node: "cut off", "paused", "stopped" or "killed and down". Returns NULL
  * for any other effect. The caller must check that the fault hit this node, with timeline_fault_hits(). */
 const char *timeline_fault_effect(const struct timeline *timeline, const struct timeline_fault *fault,

@@ -211,6 +211,11 @@ void owner_note_operations(struct owner *owner, uint64_t operations) {
   nemesis_note_operations(owner->nemesis, operations);
 }
 
+void owner_note_write(struct owner *owner, uint64_t number, int64_t invoked_ns) {
+  if (number >= 1 && number <= cluster_size(owner->cluster))
+    nemesis_note_write(owner->nemesis, number - 1, invoked_ns);
+}
+
 static void on_healed(void *context, int status, const struct error *error) {
   struct owner *owner = context;
   owner->healed = true;

@@ -77,6 +77,8 @@ void owner_compare(struct owner *owner);
   (30 * NS_PER_S) /* how long replicas may take to agree, before `time-scale` */ /* compares the state of    \
                                                                                     all replicas */
 void owner_note_operations(struct owner *owner, uint64_t operations);
+/* Ignores a number that no node has. The first node is 1. */
+void owner_note_write(struct owner *owner, uint64_t number, int64_t invoked_ns);
 
 /* Heals all faults, stops the masters and then everything else. Calls `ended` last. */
 void owner_end(struct owner *owner);

@@ -92,6 +92,13 @@ struct cluster_settings {
            "mean time from healing one fault to injecting the next", 1e6, 3600e9),                           \
       FLAG("fault-duration", FLAG_DURATION, duration_ns, "TIME", "mean duration of a fault", 1e6, 3600e9)
 
+#define SEQUEL_FLAGS(follow_ups, until_failover_ns)                                                          \
+  FLAG("follow-up", FLAG_STRING, follow_ups, "FAULTS",                                                       \
+       "hit a node again with one of these faults soon after a random fault or an election", 0, 0),          \
+      FLAG("until-failover", FLAG_DURATION, until_failover_ns, "TIME",                                       \
+           "hold each random fault on the primary until another node takes over, for at most this long",     \
+           1e6, 86400e9)
+
 #define PLACE_FLAGS(places, synced_start)                                                                    \
   FLAG(                                                                                                      \
       "places", FLAG_STRING, places, "FILE",                                                                 \

@@ -119,7 +119,8 @@ const struct flag_group run_flag_groups[] = {
     {"a search", "for known"},
     {"the load",
      "time seed seeds clients client-processes rate workload leave-out operations-per-set request-timeout"},
-    {"faults", "nemesis schedule inject heal fault-interval fault-duration fault-every"},
+    {"faults",
+     "nemesis schedule inject heal fault-interval fault-duration fault-every follow-up until-failover"},
     {"the verdict",
      "consistency settle final live-within crashes floor require availability availability-response availability-transfer "
      "availability-errors online stop-at-first time-budget memory-budget"},

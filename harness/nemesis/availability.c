@@ -53,6 +53,7 @@ unsigned availability_pace_needs(const struct nemesis_options *options) {
   struct words words = {0};
   unsigned needs = 0;
   split_paces(options, &words);
+  availability_split(options->follow_ups ?: "none", &words);
   for (size_t i = 0; i < words.count; i++)
     needs |= fault_list_needs(without_swarm(words.items[i]), 0);
   words_free(&words);

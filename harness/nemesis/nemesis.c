@@ -6,6 +6,7 @@
  *   start          start injecting faults (without --wait, this happens once the cluster is ready)
  *   stop           heal all faults, then print {"event":"healed"}
  *   operations N   report N successful client operations, for faults that trigger on that count
+ *   write N TIME   report that node N has acknowledged a write that was invoked at this monotonic time
  *   compare        compare the state of all replicas, then print {"event":"replicas"}
  *   end            heal, stop the masters and exit; SIGTERM and end of input do the same */
 #include <signal.h>
@@ -62,6 +63,12 @@ static void on_ended(void *context, bool failed) {
 
 /* -- Commands on standard input -------------------------------------------------------------------------- */
 
+static void note_write(struct host *host, const char *arguments) {
+  char *rest;
+  const uint64_t number = strtoull(arguments, &rest, 10);
+  owner_note_write(host->owner, number, strtoll(rest, NULL, 10));
+}
+
 static void execute_command(struct host *host, const char *word) {
   if (strcmp(word, "start") == 0)
     owner_start_faults(host->owner);
@@ -69,6 +76,8 @@ static void execute_command(struct host *host, const char *word) {
     owner_heal(host->owner);
   else if (strncmp(word, "operations ", 11) == 0)
     owner_note_operations(host->owner, strtoull(word + 11, NULL, 10));
+  else if (strncmp(word, "write ", 6) == 0)
+    note_write(host, word + 6);
   else if (strcmp(word, "compare") == 0)
     owner_compare(host->owner);
   else if (strcmp(word, "end") == 0)
@@ -180,7 +189,8 @@ static int check(struct nemesis_settings *settings, struct error *error) {
     system_use_workload(settings->cluster.system, settings->workload);
   /* The schedule is not checked here: the owner reports an unreadable one as an event. */
   const struct nemesis_options random_faults = {.families = settings->nemesis.families,
-                                                .paces = settings->nemesis.paces};
+                                                .paces = settings->nemesis.paces,
+                                                .follow_ups = settings->nemesis.follow_ups};
   const struct cluster_settings *cluster = &settings->cluster;
   return status == 0 ? nemesis_check_roles(cluster->system, (size_t)cluster->nodes, &random_faults, error)
                      : status;
@@ -217,6 +227,7 @@ int nemesis_command(int argc, char **argv) {
   const struct flag flags[] = {
       CLUSTER_FLAGS(&s.cluster),
       PACE_FLAGS(&s.paces, &s.nemesis.interval_ns, &s.nemesis.duration_ns),
+      SEQUEL_FLAGS(&s.nemesis.follow_ups, &s.nemesis.until_failover_ns),
       PLACE_FLAGS(&s.nemesis.places, &s.nemesis.synced_start),
       {"await-failover", FLAG_DURATION, &s.nemesis.failover_wait_ns, "TIME",
        "lengthen faults on the primary up to this time while they cause no failover (default: never)", 0,
@@ -233,8 +244,7 @@ int nemesis_command(int argc, char **argv) {
        0, 0},
       {"history", FLAG_STRING, &s.nemesis.history, "FILE",
        "file in which the faults are recorded (default nemesis.jsonl)", 0, 0},
-      {"workload", FLAG_STRING, &s.workload, "NAME",
-       "for mounts and transactions, the workload whose model that file gets", 0, 0},
+      {"workload", FLAG_STRING, &s.workload, "NAME", "the workload whose model that file gets", 0, 0},
       {"seed", FLAG_INT, &s.seed, "N", "seed for the random faults (default 1)", 0, 9e15},
       {"cluster-id", FLAG_INT, &s.cluster_id, "N", "cluster id of the masters (default: random)", 1, 9e15},
       {"pcap", FLAG_STRING, &s.pcap, "FILE", "capture the cluster's traffic in FILE (uses TAP links)", 0, 0},

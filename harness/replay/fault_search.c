@@ -114,13 +114,18 @@ static bool try_choices(struct fault_search *search, struct choices *choices, in
   return found;
 }
 
-/* The last faults before the violation are repeated too, because a race has fewer chances in a short
- * schedule. */
+/* The faults until the first violation are known to cause one, and so precede the guesses about the last
+ * ones. Those are repeated too, because a race has fewer chances in a short schedule. */
 static bool find_first(struct fault_search *search, int64_t tries) {
   const size_t end = search->suspects;
   struct choices choices = {0};
+  const bool has_later = search->earliest > 0 && search->earliest < search->count;
+  if (has_later && search->likeliest > search->earliest)
+    add(&choices, range_of(search, 0, search->earliest, 1));
   if (search->likeliest > 0)
     add(&choices, range_of(search, search->likeliest - 1, search->likeliest, 1));
+  if (has_later)
+    add(&choices, range_of(search, 0, search->earliest, 1));
   for (size_t size = 1; size <= SUFFIX_MAX && size <= end; size++)
     add(&choices, range_of(search, end - size, end, 1));
   add(&choices, range_of(search, 0, search->count, 0));
@@ -170,7 +175,8 @@ static void prefer_if_likelier(struct fault_search *search, struct candidate *la
 }
 
 void fault_search_run(struct fault_search *search) {
-  assert(search->suspects >= 1 && search->suspects <= search->count && !search->best);
+  assert(search->suspects >= 1 && search->suspects <= search->count && search->earliest <= search->count &&
+         !search->best);
   if (!search->knows_cause ||
       !reproduces(search, range_of(search, search->likeliest - 1, search->likeliest, 1), 1))
     reproduces(search, range_of(search, 0, 0, 1), 1); /* Only once, because most violations need a fault. */

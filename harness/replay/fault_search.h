@@ -21,6 +21,7 @@ struct candidate {
 struct fault_search {
   size_t count;             /* The number of faults */
   size_t suspects;          /* The number of faults that began before the violation; at least 1 */
+  size_t earliest;          /* The number that began before the run's first violation; 0 if unknown */
   const char *const *names; /* Indexed by fault */
   /* For each fault, how often it is injected if it stands alone, or 0 to search for that. May be NULL. */
   const int64_t *bursts;

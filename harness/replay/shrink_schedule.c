@@ -10,9 +10,9 @@
 #include "harness/replay/fault_search.h"
 #include "harness/replay/recorded_schedule.h"
 #include "harness/replay/tries.h"
+#include "harness/replay/violation_time.h"
 #include "harness/stops.h"
 #include "harness/store/store.h"
-#include "histories/histories.h"
 
 #define FIRST_FAULT_MS 3000
 #define AFTER_LAST_MS 5000
@@ -50,20 +50,9 @@ static size_t count_until(const json_t *faults, int64_t time_ms) {
  * a loss that is later than the counterexample, so the search also tries the whole schedule. */
 static void find_suspects(struct shrink *shrink) {
   const json_t *faults = json_object_get(shrink->replayed.schedule, "faults");
-  const int64_t began_ns =
-      document_integer(json_object_get(shrink->replayed.schedule, "_recorded"), "load_began_ns", 0);
-  char *path = path_join(shrink->replayed.run, "counterexample.jsonl");
-  struct history *history = NULL;
-  struct error warning = {0};
-  if (began_ns != 0 && file_exists(path) && history_read(path, &history, &warning, NULL) == 0) {
-    int64_t last_ns = began_ns;
-    for (size_t i = 0; i < history->count; i++)
-      if (history->operations[i].complete_time_ns > last_ns)
-        last_ns = history->operations[i].complete_time_ns;
-    shrink->violation_ms = (last_ns - began_ns) / NS_PER_MS;
-    history_free(history);
-  }
-  free(path);
+  const struct violation_time time = violation_time_of(&shrink->replayed);
+  shrink->violation_ms = time.shown_ms;
+  shrink->search.earliest = time.first_ms > 0 ? count_until(faults, time.first_ms) : 0;
   const json_t *violation = shrink->replayed.violation;
   const json_t *crash = violation ? crash_points_suspect(violation, class_name(violation).text) : NULL;
   shrink->search.knows_cause = document_boolean(crash, "exited", false);

@@ -23,6 +23,7 @@ void command_of_nemesis(struct words *words, const struct runner_plan *plan) {
   cluster->old_master = cluster->old_master ? cluster->old_master_path : NULL;
   const struct flag flags[] = {
       CLUSTER_FLAGS(cluster), PLACE_FLAGS(&resolved.places, &resolved.synced_start),
+      SEQUEL_FLAGS(&resolved.follow_ups, &resolved.until_failover_ns),
       PACE_FLAGS(&resolved.paces, &resolved.fault_interval_ns, &resolved.fault_duration_ns)};
   program_add_own(words, "assay", "nemesis");
   words_add(words, "--wait");
@@ -42,7 +43,7 @@ void command_of_nemesis(struct words *words, const struct runner_plan *plan) {
   if (!resolved.fault_duration_given)
     words_add(words, "--await-failover=%" PRId64 "ns",
               system_scale_ns(cluster->system, FAILOVER_WAIT_MAX_NS));
-  if (cluster->system->has_mounts || system_has_transactions(cluster->system))
+  if (!cluster->system->file_system)
     words_add(words, "--workload=%s", resolved.workload);
   if (resolved.schedule)
     words_add(words, "--schedule=%s", resolved.schedule);
@@ -80,8 +81,7 @@ void command_of_client(struct words *words, const struct runner_plan *plan, cons
     words_add(words, "--address=%s", all[i]);
   if (settings->tls)
     words_add(words, "--tls=%s/tls", plan->run);
-  if (system->file_system || system->has_mounts || system_has_transactions(system))
-    words_add(words, "--workload=%s", settings_recorded_workload(settings));
+  words_add(words, "--workload=%s", settings_recorded_workload(settings));
   if (!settings->cluster.system->ours)
     words_add(words, "--system=%s", settings->cluster.system->directory);
   for (size_t i = 0; i < settings->leave_out.count; i++)

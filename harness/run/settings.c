@@ -15,6 +15,7 @@
 #include "harness/cluster/workers.h"
 #include "harness/help/texts.h"
 #include "harness/nemesis/vagrant.h"
+#include "harness/search/rotation.h"
 #include "harness/seeds/range.h"
 #include "harness/situations/situations.h"
 #include "harness/store/store.h"
@@ -132,7 +133,7 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
        86400e9},
       {"workload", FLAG_STRING, &s->workload, "NAME",
        "workload: mixed, register, names, moves, blocks, batches or data (default mixed); for transactions: list-append or rw-register; for mounts: " MOUNT_WORKLOAD_NAMES
-       " (default posix)",
+       " (default posix); or a model that the description lists (default: the first)",
        0, 0},
       LEAVE_OUT_FLAG(&s->leave_out),
       {"reads", FLAG_STRING, &s->reads_name, "WHERE",
@@ -151,6 +152,7 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
       {"heal", FLAG_STRING, &s->heal, "COMMAND",
        "shell command that ends that fault; it also runs after an interruption", 0, 0},
       PACE_FLAGS(&s->paces, &s->fault_interval_ns, &s->fault_duration_ns),
+      SEQUEL_FLAGS(&s->follow_ups, &s->until_failover_ns),
       PLACE_FLAGS(&s->places, &s->synced_start),
       {"seed", FLAG_INT, &s->seed, "N", "seed for the workload and the faults (default: random)", 0,
        (double)SEED_LIMIT},
@@ -289,13 +291,15 @@ int settings_choose_reads(const char *name, bool *any, struct error *error) {
 static int find_shapes(const struct system_description *system, const char *workload,
                        const char *const *leave_out, struct shapes *shapes, struct error *error) {
   struct generator *generator;
-  const struct generator_options options = {.workload = workload,
-                                            .model = system && !system->file_system ? system->model : NULL,
-                                            .mount_workload = system && system->has_mounts ? workload : NULL,
-                                            .leave_out = leave_out,
-                                            .has_uploads = system && system->has_uploads,
-                                            .seed = 1,
-                                            .shard_count = 1};
+  const char *model = system && !system->file_system ? system->model : NULL;
+  const struct generator_options options = {
+      .workload = workload,
+      .model = model && system->models.count > 1 && system_lists_model(system, workload) ? workload : model,
+      .mount_workload = system && system->has_mounts ? workload : NULL,
+      .leave_out = leave_out,
+      .has_uploads = system && system->has_uploads,
+      .seed = 1,
+      .shard_count = 1};
   const int status = generator_new(&options, &generator, error);
   if (status != 0)
     return status;
@@ -369,6 +373,14 @@ static int check_system(struct settings *s, struct error *error) {
     return 0;
   if (s->given.workload && mounts_have_workloads(s))
     return mounts_select_workload(s, error);
+  if (s->given.workload && system_lists_model(system, s->workload)) {
+    system_use_workload(system, s->workload);
+    return 0;
+  }
+  if (s->given.workload && system->models.count > 1)
+    return error_set(error, ERR_BAD_INPUT,
+                     "--workload: %s does not list the model '%.60s'; use one such as %s or %s", system->name,
+                     shown(s->workload), system->models.items[0], system->models.items[1]);
   if (s->given.workload && system_has_transactions(system)) {
     system_use_workload(system, s->workload);
     return strcmp(system->model, s->workload) == 0
@@ -381,7 +393,7 @@ static int check_system(struct settings *s, struct error *error) {
   if (s->given.workload)
     return error_set(
         error, ERR_BAD_INPUT,
-        "--workload applies only to the model fs, transactions and the built-in client posix, and the model of %s is %s: omit "
+        "--workload applies only to the model fs, transactions, several models and the built-in client posix, and the model of %s is %s: omit "
         "the flag",
         system->name, system->model);
   s->workload = system->model;
@@ -453,6 +465,9 @@ static int choose_consistency(struct settings *s, struct error *error) {
   if (name && (consistency_parse("--consistency", text_of(name), &s->consistency, error) != 0 ||
                consistency_check_model(s->consistency, locks_files ? "posix" : model, error) != 0))
     return ERR_BAD_INPUT;
+  for (size_t i = 0; name && rotation_has_models(s) && i < system->models.count; i++)
+    if (consistency_check_model(s->consistency, system->models.items[i], error) != 0)
+      return ERR_BAD_INPUT;
   if (model_traits(text_of(model))->family == TRANSACTION_FAMILY && !consistency_is_weak(s->consistency))
     s->consistency = consistency_of_transactions(ISOLATION_SERIALIZABLE, ORDER_OF_TIME);
   if (s->settle_ns > 0 && s->settle_ns < s->consistency.bound_ns)
@@ -545,8 +560,7 @@ static int check(struct settings *s, struct error *error) {
   if (status == 0 && settings_writes_data(s))
     status = check_data_workload(s, error);
   if (status == 0)
-    status =
-        settings_check_workload(s->cluster.system, settings_recorded_workload(s), s->leave_out.items, error);
+    status = rotation_check(s, error);
   if (s->clients == 0)
     s->clients = settings_usual_clients(s);
   if (status == 0)
@@ -554,7 +568,7 @@ static int check(struct settings *s, struct error *error) {
   if (status == 0)
     status = settings_resolve_names(s, error);
   const struct nemesis_options faults = {
-      .families = s->nemesis, .paces = s->paces.items, .schedule = s->schedule};
+      .families = s->nemesis, .paces = s->paces.items, .follow_ups = s->follow_ups, .schedule = s->schedule};
   if (status == 0)
     status = nemesis_check_roles(s->cluster.system, (size_t)s->cluster.nodes, &faults, error)
                  ?: check_places(s, error);
@@ -617,7 +631,9 @@ static void warn_of_unused_flags(const struct settings *s, struct settings *give
     const char *flags, *reason;
   } rules[] = {
       {is_running, " pcap link ", "Assay creates no network for a system that already runs"},
-      {is_running, " old vagrant-directory crashes availability-transfer ",
+      {!is_running && !s->cluster.system->reports_primary, " until-failover ",
+       "the description lacks `questions primary`; use --fault-duration"},
+      {is_running, " old vagrant-directory crashes availability-transfer follow-up until-failover ",
        "Assay does not control the nodes of a system that already runs"},
       {is_running && (!s->inject || (strcmp(s->nemesis, "none") == 0 && !s->schedule && s->paces.count == 0)),
        " fault-interval fault-duration ", "this run has no faults; see --inject"},

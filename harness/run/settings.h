@@ -40,6 +40,8 @@ struct settings {
   struct flag_list paces;                       /* values of --fault-every, such as "kill=20s" */
   int64_t fault_interval_ns, fault_duration_ns; /* 0 for the nemesis's defaults */
   bool fault_duration_given;                    /* --fault-duration was on the command line */
+  const char *follow_ups;                       /* value of --follow-up; NULL if none */
+  int64_t until_failover_ns;                    /* 0 if not given */
   int64_t seed;                                 /* -1 if not given */
   int64_t clients;                              /* total number of logical clients in all processes */
   int64_t client_processes;
@@ -95,6 +97,8 @@ int settings_parse(struct settings *settings, int argc, char **argv);
 /* Returns the default settings for a system. `clients` and `client_processes` are 0, because they depend on
  * other settings. */
 struct settings settings_defaults(const struct system_description *system);
+/* Returns a copy whose only faults are those of the schedule, which may be NULL. */
+struct settings settings_with_only(const struct settings *settings, const char *schedule);
 bool settings_is_on_this_machine(const struct settings *s);
 int64_t settings_usual_clients(const struct settings *settings);
 int64_t settings_usual_client_processes(const struct settings *settings);
@@ -123,7 +127,7 @@ const char *settings_recorded_workload(const struct settings *settings);
 
 /* settings_flags() fills `out` with the flags of `assay run`, which point into `settings`, and returns their
  * number. */
-#define SETTINGS_FLAGS_MAX 72
+#define SETTINGS_FLAGS_MAX 76
 size_t settings_flags(struct settings *settings, struct flag out[SETTINGS_FLAGS_MAX]);
 
 /* Returns how long the clients are idle before the final read. */

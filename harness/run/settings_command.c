@@ -21,7 +21,8 @@ struct words settings_arguments(const struct settings *settings) {
   usual.cluster.nodes = usual.time_ns = 0;
   const bool ours = given.cluster.system->ours;
   usual.workload = given.cluster.system->file_system ? "" : given.workload;
-  if (system_has_transactions(given.cluster.system) && given.given.workload)
+  if ((system_has_transactions(given.cluster.system) && given.given.workload) ||
+      given.cluster.system->models.count > 1)
     usual.workload = "";
   if (given.cluster.system->has_mounts)
     usual.workload = mount_workloads[MOUNT_POSIX].name;
@@ -45,6 +46,17 @@ struct words settings_arguments(const struct settings *settings) {
   words_add_all(&words, (const char *const[]){"assay", "run", NULL});
   words_add_flags(&words, flags, settings_flags(&given, flags), &given, &usual);
   return words;
+}
+
+struct settings settings_with_only(const struct settings *settings, const char *schedule) {
+  struct settings only = *settings;
+  only.nemesis = "none";
+  only.nemesis_given = true;
+  only.schedule = schedule;
+  only.follow_ups = only.places = NULL;
+  only.until_failover_ns = 0;
+  only.paces = (struct flag_list){0};
+  return only;
 }
 
 /* -- Settings as a shell command ------------------------------------------------------------------------- */

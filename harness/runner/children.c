@@ -218,6 +218,14 @@ static void send_operation_count(struct runner *runner) {
   child_write(&runner->nemesis, text);
 }
 
+/* A write shows the nemesis that a node is back, or that an isolated primary goes on. */
+static void send_write(struct runner *runner, size_t node, int64_t invoked_ns) {
+  char text[64];
+  snprintf(text, sizeof text, "write %zu %" PRId64 "\n", node, invoked_ns);
+  if (invoked_ns > 0)
+    child_write(&runner->nemesis, text);
+}
+
 /* Notifies the online checker how far a client has written its history, or that the client has exited. */
 static void notify_follower(struct runner *runner, const struct runner_client *client, int64_t written_ns) {
   char text[64];
@@ -256,6 +264,7 @@ static void handle_answers(struct runner *runner, const json_t *nodes) {
     recovery_note_answer(&runner->recovery, name, ok_ns,
                          last_response_ns(runner, i, ok_ns, document_integer(node, "response_ns", 0)),
                          document_string(node, "error", ""));
+    send_write(runner, i + 1, document_integer(node, "write_ns", 0));
     const json_t *reads = json_object_get(node, "reads");
     const int64_t answer_ns = document_integer(reads, "answer_ns", 0);
     if (reads)

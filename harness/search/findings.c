@@ -53,7 +53,7 @@ static bool is_same_exit(const struct finding_key *panic, const struct finding_k
          strcmp(panic->class.text + strlen(CLASS_PANIC ": "), restart->failure.text) == 0;
 }
 
-static bool covers(const struct finding *finding, const struct finding_key *key) {
+static bool matches(const struct finding *finding, const struct finding_key *key) {
   const char *own = class_message(finding->key.class.text), *message = class_message(key->class.text);
   /* A partition is only one way to a place. */
   const unsigned kinds = finding->key.kinds & (finding->key.crash ? kinds_named("power-loss") : ~0u);
@@ -65,6 +65,29 @@ static bool covers(const struct finding *finding, const struct finding_key *key)
   return document_integer(finding->document, "finding", 1) == 1
              ? log_error_had_words(key->result, message, own)
              : log_message_matches(own, message);
+}
+
+bool finding_lacks_power_loss(const struct finding *finding, const struct finding_key *key) {
+  const unsigned power_loss = kinds_named("power-loss");
+  return (finding->key.kinds & power_loss) == kinds_named("kill") && kinds_include(key->kinds, power_loss) &&
+         finding_depends_on_faults(key) && !finding->key.crash && !*finding->key.failure.text &&
+         !text_begins(text_of(key->class.text), text_of(CLASS_PANIC));
+}
+
+/* A power loss kills too, but a loss under it is often another bug: a missing sync. */
+static bool covers(const struct finding *finding, const struct finding_key *key) {
+  if (!matches(finding, key))
+    return false;
+  if (!finding_lacks_power_loss(finding, key))
+    return true;
+  return finding->known ? finding->needs_no_power_loss : strcmp(key->class.text, CLASS_LOST) != 0;
+}
+
+const struct finding *findings_await_kills(const struct findings *findings, const struct finding_key *key) {
+  for (const struct finding *at = findings->first; at && at->known; at = at->next)
+    if (matches(at, key) && !covers(at, key))
+      return at;
+  return NULL;
 }
 
 /* Prefers a known finding, and among those the one with the most kinds. */
@@ -97,6 +120,10 @@ void findings_regroup(struct findings *findings) {
   for (struct finding *at = findings->first; at; at = at->next) {
     at->leader = at->known ? at : NULL;
     at->runs = 0;
+    at->needs_no_power_loss = false;
+    for (const struct finding *other = at; at->known && other; other = other->next)
+      at->needs_no_power_loss |=
+          !other->known && matches(at, &other->key) && !finding_lacks_power_loss(at, &other->key);
   }
   for (int precedence = 0; precedence <= PRECEDENCE_MAX; precedence++)
     for (struct finding *at = findings->first; at; at = at->next) {

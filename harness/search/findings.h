@@ -22,13 +22,16 @@ struct finding_key {
 /* A violation in a run, or a known finding. */
 struct finding {
   struct finding_key key;
-  char *known;            /* The path of the file of a known finding; NULL for a violation */
-  json_t *document;       /* The contents of that file, or the run's result as class_split() returns it */
-  size_t rank;            /* Among the violations of its run; 0 for the worst */
-  json_t *shrunk;         /* The result of shrinking; NULL if that was not tried */
-  struct finding *leader; /* The entry that stands for its group; may be itself */
-  int64_t runs;           /* For a leader, the number of violations in the group */
-  json_t *messages;       /* For a known log error, the different messages that it absorbed */
+  char *known;              /* The path of the file of a known finding; NULL for a violation */
+  json_t *document;         /* The contents of that file, or the run's result as class_split() returns it */
+  size_t rank;              /* Among the violations of its run; 0 for the worst */
+  json_t *shrunk;           /* The result of shrinking; NULL if that was not tried */
+  struct finding *leader;   /* The entry that stands for its group; may be itself */
+  int64_t runs;             /* For a leader, the number of violations in the group */
+  bool needs_no_power_loss; /* For a known finding: it has covered a violation without a power loss. */
+  const char *episode;      /* For a violation: the title of its run, and when that ended in the search */
+  int64_t found_ns;
+  json_t *messages; /* For a known log error, the different messages that it absorbed */
   struct finding *next;
 };
 
@@ -44,6 +47,14 @@ void findings_free(struct findings *findings);
 struct finding_key finding_key_of(const json_t *violation);
 /* Returns the finding that covers a violation, or NULL. */
 struct finding *findings_cover(const struct findings *findings, const struct finding_key *key);
+
+/* Returns true if the finding was seen under kills and the violation under a power loss, which may have done
+ * more, and no place or message shows that they have the same cause. */
+bool finding_lacks_power_loss(const struct finding *finding, const struct finding_key *key);
+
+/* Returns a known finding that would cover the violation once it has recurred without a power loss, or NULL.
+ */
+const struct finding *findings_await_kills(const struct findings *findings, const struct finding_key *key);
 
 /* Lists the message of a violation in the known log error that covers it. Does nothing for other findings. */
 void finding_absorb(struct finding *finding, const struct finding_key *key);

@@ -24,6 +24,7 @@ struct search {
   bool has_hung;             /* The system stopped serving in the trial of many clients. */
   const char *failure;       /* Why the search cannot go on, or NULL */
   bool is_finished, is_out_of_space;
+  const char *title; /* Of the current run */
   const struct finding *shrinking;
   json_t *unavailable;       /* The members "faults_unavailable" of the runs, merged */
   json_t *tried_settings;    /* {"nodes": [3, 1], …} */

@@ -60,6 +60,31 @@ static void allow(struct fault_pool *pool, const struct settings *settings, cons
   }
 }
 
+/* The faults of `survivable` come early enough unless --nemesis names them. Crash points have their episodes.
+ */
+static void note_named(struct fault_pool *pool, const struct settings *settings, const char *word,
+                       size_t index) {
+  const struct text name = text_make(word, strcspn(word, "@"));
+  const struct pool_subset usual = pool_select(pool, settings->nemesis_given ? "none" : "survivable", NULL);
+  for (size_t i = 0; i < pool->count; i++) {
+    const struct fault_description *fault = &pool->faults[i].fault->description;
+    if ((text_equal(name, text_of(fault->name)) || text_equal(name, text_of(fault->family))) &&
+        !usual.has[i] && !fault_is_crash_point(pool->faults[i].fault))
+      pool->faults[i].named_by |= UINT64_C(1) << index % 64;
+  }
+}
+
+struct pool_subset pool_owed(const struct fault_pool *pool) {
+  struct pool_subset owed = pool_select(pool, NULL, pool_is_usable);
+  uint64_t served = 0;
+  for (size_t i = 0; i < pool->count; i++)
+    served |= pool_was_injected(&pool->faults[i]) ? pool->faults[i].named_by : 0;
+  for (size_t i = 0; i < pool->count; i++)
+    if (!(pool->faults[i].named_by & ~served))
+      pool_subset_remove(&owed, i);
+  return owed;
+}
+
 static bool allows_role(const struct pool_fault *entry, const char *role) {
   for (size_t i = 0; i < entry->roles.count; i++)
     if (entry->roles.items[i][0] == '\0' || strcmp(entry->roles.items[i], role) == 0)
@@ -105,6 +130,8 @@ void fault_pool_init(struct fault_pool *pool, const struct settings *settings) {
     pool->faults[pool->count++].fault = catalogue_find(fault->name);
   if (settings->nemesis_given || settings->schedule || cluster->system->faults) {
     availability_split(settings->nemesis, &words);
+    for (size_t i = 0; i < words.count; i++)
+      note_named(pool, settings, words.items[i], i);
   } else {
     words_add(&words, "survivable");
     if (cluster->system->ours)

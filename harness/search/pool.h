@@ -8,6 +8,7 @@
 struct pool_fault {
   const struct fault *fault;
   struct words roles; /* The allowed suffixes, such as "@worker" or ""; empty if the fault is not allowed */
+  uint64_t named_by;  /* Bit i is set if the user's word i names the fault or its family. */
   char *lack;         /* Why an allowed fault cannot be injected, or NULL */
   int64_t count;      /* Injections in conclusive runs */
   int64_t count_if_valid; /* Those in valid runs */
@@ -38,6 +39,9 @@ unsigned pool_kinds(const struct fault_pool *pool, const struct pool_subset *sub
 bool pool_is_allowed(const struct pool_fault *entry);
 bool pool_is_usable(const struct pool_fault *entry);
 bool pool_was_injected(const struct pool_fault *entry);
+
+/* Returns the usable faults of each name that the user gave, and that has not taken effect yet. */
+struct pool_subset pool_owed(const struct fault_pool *pool);
 
 /* Appends the subset as a value of --nemesis, with the name of a family in place of all its faults. */
 void pool_append_list(const struct fault_pool *pool, const struct pool_subset *subset, struct bytes *text);

@@ -108,6 +108,8 @@ static void print_coverage(FILE *out, const json_t *summary) {
   print_faults(out, summary);
   crash_points_print(out, json_object_get(summary, CRASH_POINTS));
   print_settings(out, json_object_get(summary, "settings"));
+  if (json_object_get(summary, "failover_ms"))
+    fprintf(out, "%-18s %.1fs\n", "failover took", document_number(summary, "failover_ms", 0) / 1000);
   features_print(out, json_object_get(summary, "features"));
   json_array_foreach(json_object_get(summary, "failed_variations"), i, item) {
     fprintf(out, "\ntrial of %s: %s\n", document_string(item, "name", ""),

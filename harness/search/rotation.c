@@ -2,63 +2,147 @@
 
 #include "harness/document.h"
 #include "harness/features/features.h"
+#include "harness/nemesis/availability.h"
 #include "harness/situations/situations.h"
 
+static_assert((int)MOUNT_WORKLOADS <= (int)MODEL_COUNT, "struct rotation must hold the workloads of mounts");
+
+#define FOR_EACH_WORKLOAD(at, rotation)                                                                      \
+  for (__typeof__(&(rotation)->workloads[0]) at = (rotation)->workloads;                                     \
+       at < (rotation)->workloads + (rotation)->count; at++)
+
+bool rotation_has_models(const struct settings *settings) {
+  return settings->cluster.system->models.count > 1 && settings->search_ns > 0 && !settings->given.workload;
+}
+
+static struct words left_out_names(const struct settings *settings) {
+  struct words names = {0};
+  for (size_t i = 0; i < settings->leave_out.count; i++)
+    availability_split(settings->leave_out.items[i], &names);
+  return names;
+}
+
+static int check_name(const struct settings *settings, const char *model, const char *name,
+                      struct error *error) {
+  return settings_check_workload(settings->cluster.system, model, (const char *const[]){name, NULL}, error);
+}
+
 struct rotation rotation_begin(const struct settings *settings) {
-  return (struct rotation){.usable = mounts_searched_workloads(settings)};
+  const struct words *models = &settings->cluster.system->models;
+  struct words names = left_out_names(settings);
+  struct rotation rotation = {0};
+  for (enum mount_workload workload = 0; workload < MOUNT_WORKLOADS; workload++)
+    if (mounts_searched_workloads(settings) >> workload & 1)
+      rotation.workloads[rotation.count++].name = mount_workloads[workload].name;
+  for (size_t i = 0; rotation_has_models(settings) && i < models->count; i++) {
+    assert(rotation.count < ARRAY_SIZE(rotation.workloads));
+    struct rotated *workload = &rotation.workloads[rotation.count++];
+    workload->name = models->items[i];
+    for (size_t k = 0; k < names.count; k++)
+      if (check_name(settings, workload->name, names.items[k], NULL) == 0)
+        words_add(&workload->left_out, "%s", names.items[k]);
+  }
+  words_free(&names);
+  return rotation;
+}
+
+void rotation_free(struct rotation *rotation) {
+  FOR_EACH_WORKLOAD (at, rotation)
+    words_free(&at->left_out);
+}
+
+int rotation_check(const struct settings *settings, struct error *error) {
+  const struct system_description *system = settings->cluster.system;
+  if (!rotation_has_models(settings))
+    return settings_check_workload(system, settings_recorded_workload(settings), settings->leave_out.items,
+                                   error);
+  struct words names = left_out_names(settings);
+  struct rotation rotation = rotation_begin(settings);
+  int status = names.count < FLAG_LIST_MAX
+                   ? 0
+                   : error_set(error, ERR_BAD_INPUT, "--leave-out has too many names: name each once");
+  for (size_t k = 0; k < names.count && status == 0; k++) {
+    bool suits = false;
+    FOR_EACH_WORKLOAD (at, &rotation)
+      suits |= check_name(settings, at->name, names.items[k], NULL) == 0;
+    status = suits ? 0 : check_name(settings, system->model, names.items[k], error);
+  }
+  FOR_EACH_WORKLOAD (at, &rotation)
+    status =
+        status ?: settings_check_workload(system, at->name, (const char *const *)at->left_out.items, error);
+  rotation_free(&rotation);
+  words_free(&names);
+  return status;
 }
 
 bool rotation_has_tried_all(const struct rotation *rotation) {
-  for (enum mount_workload workload = 0; workload < MOUNT_WORKLOADS; workload++)
-    if (rotation->usable >> workload & 1 && rotation->runs[workload] == 0)
+  FOR_EACH_WORKLOAD (at, rotation)
+    if (!at->is_dropped && at->runs == 0)
       return false;
   return true;
 }
 
+void rotation_apply(const struct rotation *rotation, size_t index, struct settings *settings) {
+  if (rotation->count == 0)
+    return;
+  assert(index < rotation->count);
+  const struct rotated *own = &rotation->workloads[index];
+  settings->workload = own->name;
+  struct flag_list *left_out = &settings->leave_out;
+  if (rotation_has_models(settings))
+    for (*left_out = (struct flag_list){0}; left_out->count < own->left_out.count; left_out->count++)
+      left_out->items[left_out->count] = own->left_out.items[left_out->count];
+  else if (rotation->has_broken_locks && mounts_workload(settings) > MOUNT_LOCK &&
+           left_out->count + 1 < ARRAY_SIZE(left_out->items))
+    left_out->items[left_out->count++] = "fcntl";
+}
+
 void rotation_choose(const struct rotation *rotation, size_t episode, struct settings *settings) {
   assert(episode < STRATEGY_EPISODES);
-  enum mount_workload best = MOUNT_WORKLOADS;
-  for (enum mount_workload next = 0; next < MOUNT_WORKLOADS; next++)
-    if (rotation->usable >> next & 1 &&
-        (best == MOUNT_WORKLOADS ||
-         (COMPARE(rotation->runs_in_episode[next][episode], rotation->runs_in_episode[best][episode])
-              ?: COMPARE(rotation->runs[next], rotation->runs[best])) < 0))
-      best = next;
-  if (best == MOUNT_WORKLOADS)
-    return;
-  settings->workload = mount_workloads[best].name;
-  struct flag_list *left_out = &settings->leave_out;
-  if (rotation->has_broken_locks && best > MOUNT_LOCK && left_out->count + 1 < ARRAY_SIZE(left_out->items))
-    left_out->items[left_out->count++] = "fcntl";
+  const struct rotated *best = NULL;
+  FOR_EACH_WORKLOAD (at, rotation)
+    if (!at->is_dropped && (!best || (COMPARE(at->runs_in_episode[episode], best->runs_in_episode[episode])
+                                          ?: COMPARE(at->runs, best->runs)) < 0))
+      best = at;
+  if (best)
+    rotation_apply(rotation, (size_t)(best - rotation->workloads), settings);
+}
+
+/* Returns NULL if there is no choice. */
+static struct rotated *workload_of(struct rotation *rotation, const struct settings *settings) {
+  FOR_EACH_WORKLOAD (at, rotation)
+    if (strcmp(at->name, settings->workload) == 0)
+      return at;
+  assert(rotation->count == 0);
+  return NULL;
 }
 
 bool rotation_drop_unsupported(struct rotation *rotation, const struct settings *settings,
                                const json_t *result) {
-  const unsigned own = 1u << mounts_workload(settings);
-  if (!(rotation->usable & ~own) || !document_boolean(result, "unsupported", false) ||
-      rotation->runs[mounts_workload(settings)] > 0)
+  struct rotated *own = workload_of(rotation, settings);
+  if (!own || own->runs > 0 || !document_boolean(result, "unsupported", false))
     return false;
-  rotation->usable &= ~own;
-  return true;
+  FOR_EACH_WORKLOAD (at, rotation)
+    own->is_dropped |= at != own && !at->is_dropped;
+  return own->is_dropped;
 }
 
 void rotation_record(struct rotation *rotation, size_t episode, const struct settings *settings,
                      const json_t *result, bool is_conclusive) {
-  const enum mount_workload workload = mounts_workload(settings);
-  if (rotation->usable == 0)
+  struct rotated *own = workload_of(rotation, settings);
+  if (!own)
     return;
-  assert(workload < MOUNT_WORKLOADS);
-  rotation->runs[workload]++;
-  rotation->runs_in_episode[workload][episode]++;
-  rotation->conclusive |= (unsigned)is_conclusive << workload;
+  own->runs++;
+  own->runs_in_episode[episode]++;
+  own->has_concluded |= is_conclusive;
   const json_t *locks = situations_find(json_object_get(result, "features"), FEATURE_OF_FCNTL);
   rotation->has_broken_locks |= strcmp(document_string(locks, "result", ""), "violated") == 0 &&
                                 json_object_size(json_object_get(result, "faults")) == 0;
 }
 
 const char *rotation_doubtful_workload(const struct rotation *rotation) {
-  for (enum mount_workload workload = 0; workload < MOUNT_WORKLOADS; workload++)
-    if (rotation->runs[workload] > 0 && !(rotation->conclusive >> workload & 1))
-      return mount_workloads[workload].name;
+  FOR_EACH_WORKLOAD (at, rotation)
+    if (at->runs > 0 && !at->has_concluded)
+      return at->name;
   return NULL;
 }

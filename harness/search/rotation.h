@@ -1,23 +1,39 @@
-/* rotation.h: takes a search on mounts through their workloads. For another system, it does nothing. */
+/* rotation.h: takes a search through the models that a description lists, or the workloads of mounts. */
 #ifndef ASSAY_HARNESS_SEARCH_ROTATION_H
 #define ASSAY_HARNESS_SEARCH_ROTATION_H
 
+#include "base/operations/models.h"
 #include "harness/attach/mounts.h"
 
-#define STRATEGY_EPISODES 19
+#define STRATEGY_EPISODES 24
 
 struct rotation {
-  unsigned usable, conclusive; /* Bit sets of workloads */
-  int64_t runs[MOUNT_WORKLOADS], runs_in_episode[MOUNT_WORKLOADS][STRATEGY_EPISODES];
+  struct rotated {
+    const char *name;      /* A value of --workload */
+    struct words left_out; /* The names in --leave-out that it has */
+    int64_t runs, runs_in_episode[STRATEGY_EPISODES];
+    bool is_dropped, has_concluded;
+  } workloads[MODEL_COUNT];
+  size_t count;          /* 0 if there is no choice */
   bool has_broken_locks; /* Even without faults, so the other workloads must not rely on them */
 };
 
+/* Returns true for a search that chooses among the models of its description. */
+bool rotation_has_models(const struct settings *settings);
+
 struct rotation rotation_begin(const struct settings *settings);
+void rotation_free(struct rotation *rotation);
+
+/* Returns ERR_BAD_INPUT if the workload does not exist, or --leave-out does not suit it. With several models,
+ * a name needs to suit only one. */
+int rotation_check(const struct settings *settings, struct error *error);
 
 /* Returns true once each usable workload has had a run. */
 bool rotation_has_tried_all(const struct rotation *rotation);
 
-/* Sets the workload that this episode has had least often. */
+/* Gives the settings that workload, if there is a choice. They then point into the rotation. */
+void rotation_apply(const struct rotation *rotation, size_t index, struct settings *settings);
+/* Applies the workload that this episode has had least often. */
 void rotation_choose(const struct rotation *rotation, size_t episode, struct settings *settings);
 
 /* Returns true if the result says that the mount does not support the workload, which then gets no more runs.

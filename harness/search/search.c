@@ -11,12 +11,14 @@
 #include "harness/replay/shrink_schedule.h"
 #include "harness/run/summary.h"
 #include "harness/runner/runner.h"
+#include "harness/search/control.h"
 #include "harness/search/internal.h"
 #include "harness/stops.h"
 #include "harness/store/store.h"
 
 #define FAILURES_IN_ROW_MAX 5
 #define NEW_FINDINGS_MAX 100
+#define CONTROLS_MAX 2
 #define SHRINK_PART 3 /* Shrinking gets at most this part of the budget. */
 #define SHRINK_MAX_NS (600 * NS_PER_S)
 
@@ -86,7 +88,9 @@ static bool add_violations(struct search *search, const json_t *result, unsigned
     if (shrinking && (cover || strcmp(key.class.text, shrinking->key.class.text) == 0))
       continue;
     const struct finding *added = findings_add(
-        &search->findings, (struct finding){key, .document = json_incref(violation), .rank = rank});
+        &search->findings, (struct finding){key, .document = json_incref(violation), .rank = rank,
+                                            .episode = shrinking ? "shrinking" : search->title,
+                                            .found_ns = time_monotonic_ns() - search->began_ns});
     const struct finding *leader = added->leader;
     has_new |= leader == added;
     keeps |= leader == added || leader->runs <= RUNS_KEPT;
@@ -213,6 +217,7 @@ static void note_undecided_crash(struct search *search, const json_t *result) {
 static json_t *perform(struct search *search, struct settings settings, const char *title) {
   const int64_t elapsed_s = (time_monotonic_ns() - search->began_ns) / NS_PER_S;
   const int64_t budget_s = settings.search_ns / NS_PER_S;
+  search->title = text_begins(text_of(title), text_of("trial")) ? "trial" : title;
   settings.required = (struct flag_list){0}; /* The search as a whole must meet --require. */
   if (!settings.crashes_name && !settings.cluster.system->ours && !settings.cluster.system->external)
     settings.crashes_name = "panic";
@@ -356,6 +361,31 @@ static bool drop_placeless(struct search *search, const struct planned_run *run,
                         "the nodes changed no file in $DATA while a crash point waited");
 }
 
+static bool awaits_kills(const struct search *search, const char *run) {
+  for (const struct finding *at = search->findings.first; at; at = at->next)
+    if (finding_is_new(at) && document_is(at->document, "run", run) &&
+        findings_await_kills(&search->findings, &at->key))
+      return true;
+  return false;
+}
+
+/* If a known finding under kills may explain a violation under power losses, repeats the run with kills. */
+static void run_control(struct search *search, struct settings settings, const char *run) {
+  struct error error = {0};
+  char *schedule = awaits_kills(search, run) ? control_write_schedule(run, &error) : NULL;
+  if (error.code != 0)
+    fprintf(stderr, "assay run: warning: %s\n", error.message);
+  settings = settings_with_only(&settings, schedule);
+  for (int i = 0; schedule && i < CONTROLS_MAX && awaits_kills(search, run) && stops_count() == 0; i++) {
+    json_t *result = perform(search, settings, "control with kills");
+    series_print_run(&search->series, settings.seed, result);
+    if (!add_violations(search, result, 0))
+      discard(result);
+    json_decref(result);
+  }
+  free(schedule);
+}
+
 static void run_planned(struct search *search, struct planned_run *run) {
   const int64_t covered = document_integer(search->series.crash_points, "covered", 0);
   if (run->has_crash_points && search->series.crash_points)
@@ -381,9 +411,11 @@ static void run_planned(struct search *search, struct planned_run *run) {
     record(search, &run->settings, result, elapsed_ns);
     search->strategy.episodes[run->episode].has_advanced =
         document_integer(search->series.crash_points, "covered", 0) > covered;
+    run_control(search, run->settings, document_string(result, "run", ""));
   }
   if (overhead_ns > 0 && (search->overhead_ns == 0 || overhead_ns < search->overhead_ns))
     search->overhead_ns = overhead_ns;
+  strategy_note_overhead(&search->strategy, search->overhead_ns);
   json_decref(result);
 }
 

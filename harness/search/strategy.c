@@ -16,10 +16,16 @@
 
 #define STRETCH_STEP 3
 #define STRETCH_MAX 9
-#define RUNS_MIN 5         /* No load is stretched beyond this part of the budget. */
+#define RUNS_MIN 5 /* No load is stretched beyond this part of the budget. */
+#define RUNS_USUAL                                                                                           \
+  40 /* An ordinary load takes this part of a small budget, so that each episode gets a run. */
+#define FOLLOW_UP_CHANCE 0.4
+#define SLOW_RATE 100
 #define LONG_RUN_RATE 2000 /* Bounds the history of a stretched run. */
 
 #define POINTS(suffix) CRASH_POINT "-kill-" suffix "," CRASH_POINT "-power-" suffix
+
+#define RESTARTS "kill-one,disk-power-loss-one"
 
 /* The first round takes them in this order, so that a short search has the most productive ones. */
 static const struct episode {
@@ -32,35 +38,46 @@ static const struct episode {
   const char *partner; /* Faults that take turns with the others */
   const char *strikes; /* Faults that come at their own pace, and so during the others */
   int64_t strike_every_ms;
-  const char *premise; /* A fault that must be allowed, because strikes can overlap and hit all nodes */
-  bool needs_full_rate;
-  bool is_long; /* It needs many faults, and each takes seconds. */
+  const char *premise;    /* A fault that must be allowed, because strikes can overlap and hit all nodes */
+  const char *follow_ups; /* Other episodes have RESTARTS in some runs. */
+  enum { ANY_RATE, FULL_RATE, LOW_RATE } rate; /* At a low rate, no snapshot erases a wrong log. */
+  int64_t length;   /* Multiplies the load, if it needs many faults that each take seconds */
+  bool is_of_named; /* Its faults are those of pool_owed(). */
 } episodes[] = {
-    {"isolation", "partition-primary", "partition-one", 1500, 5000, VARIATION_SHORT_TIMEOUT,
-     "failover:partition"},
+    {"isolation", "partition-primary", "partition-one", 1000, 4000, VARIATION_SHORT_TIMEOUT,
+     "failover:partition", .length = 2},
+    {"io-error", "disk-error-sync", "disk-error-write,disk-error-once", 300, 300, .follow_ups = RESTARTS,
+     .rate = LOW_RATE, .length = 2},
+    {"named", "none", "none", 400, 1200, .follow_ups = RESTARTS, .is_of_named = true},
     {"outage", "kill-all", "kill-majority", 700, 300},
-    {"crash", "kill-primary", "kill-one", 1000, 3000, .goal = "failover:kill"},
-    {"catch-up", POINTS("lagging"), "none", 300, 1500, .needs_full_rate = true, .is_long = true},
-    {"recovery", POINTS("recovery") "," POINTS("recovery-all"), "none", 300, 1500, .needs_full_rate = true,
-     .is_long = true},
+    {"catch-up", POINTS("lagging"), "none", 300, 1500, .rate = FULL_RATE, .length = 3},
+    {"relapse", "disk-power-loss-one", "kill-one", 400, 200, .follow_ups = RESTARTS},
+    {"recovery", POINTS("recovery") "," POINTS("recovery-all"), "none", 300, 1500, .rate = FULL_RATE,
+     .length = 3},
+    {"rejoin", "partition-primary", "partition-one", 400, 300, VARIATION_NONE, "failover:partition",
+     .follow_ups = RESTARTS, .rate = LOW_RATE, .length = 2},
+    {"power-loss", "disk-power-loss-all", "disk-power-loss-majority", 1000, 200},
+    {"crash", "kill-primary", "kill-one", 700, 500, .goal = "failover:kill",
+     .follow_ups = RESTARTS ",partition-one,pause-one"},
     {"stall", "pause-primary,partition-stalled", "pause-one", 1000, 4000, VARIATION_LONG_TIMEOUT,
      "failover:pause"},
-    {"power-loss", "disk-power-loss-all", "disk-power-loss-majority", 1000, 200},
-    {"shutdown", "stop-primary,stop-one", "none", 1000, 500},
-    {SWARM},
-    {"journal", POINTS("one") "," POINTS("all"), "none", 200, 1500, VARIATION_ONE_NODE,
-     .needs_full_rate = true, .is_long = true},
-    {"backlog", "disk-power-loss-all", "none", 600, 600, VARIATION_ONE_NODE, .strikes = "disk-slow-all",
-     .strike_every_ms = 800, .needs_full_rate = true},
-    {"transfer", "link-delay", "none", 400, 1500, VARIATION_MANY_CLIENTS, .partner = "membership-transfer",
-     .is_long = true},
-    {SWARM},
     {"lag", "link-delay", "link", 300, 2000, .strikes = "kill-primary,kill-one", .strike_every_ms = 3000,
      .premise = "kill-all"},
+    {"shutdown", "stop-primary,stop-one", "none", 1000, 500},
+    {"detour", "link-delay", "link", 200, 2000, .strikes = "partition-primary,partition-one,pause-primary",
+     .strike_every_ms = 2500},
+    {SWARM},
+    {"journal", POINTS("one") "," POINTS("all"), "none", 200, 1500, VARIATION_ONE_NODE, .rate = FULL_RATE,
+     .length = 3},
+    {"backlog", "disk-power-loss-all", "none", 600, 600, VARIATION_ONE_NODE, .strikes = "disk-slow-all",
+     .strike_every_ms = 800, .rate = FULL_RATE},
+    {"transfer", "link-delay", "none", 400, 1500, VARIATION_MANY_CLIENTS, .partner = "membership-transfer",
+     .length = 3},
     {SWARM},
     {"split", "partition", "none", 500, 2500, VARIATION_OTHER_SIZE, .strikes = "kill-one",
      .strike_every_ms = 3000, .premise = "kill-all"},
-    {"return", POINTS("deposed"), "none", 500, 2500, .goal = "failover:" CRASH_POINT},
+    {SWARM},
+    {"return", POINTS("deposed"), "none", 500, 2500},
     {"skew", "clock", "none", 300, 4000, .strikes = "partition-primary,partition-one,pause-primary",
      .strike_every_ms = 5000},
     {SWARM},
@@ -81,26 +98,39 @@ static bool has_fixed_time(const struct settings *settings) {
   return settings->given.time || settings->schedule;
 }
 
+static int64_t usual_load_ns(const struct strategy *strategy, int64_t runs) {
+  return load_between(scaled_ns(strategy, LOAD_MIN_MS), scaled_ns(strategy, LOAD_MS),
+                      strategy->settings->search_ns / runs);
+}
+
+/* Episodes with the same goal share the state of the first. */
+static size_t goal_owner(size_t episode) {
+  size_t first = 0;
+  while (first < episode && !(episodes[first].goal && episodes[episode].goal &&
+                              strcmp(episodes[first].goal, episodes[episode].goal) == 0))
+    first++;
+  return first;
+}
+
 void strategy_init(struct strategy *strategy, const struct settings *settings) {
   *strategy = (struct strategy){
       .settings = settings, .rotation = rotation_begin(settings), .time_ns = settings->time_ns};
   fault_pool_init(&strategy->pool, settings);
   if (!has_fixed_time(settings))
-    strategy->time_ns = load_between(scaled_ns(strategy, LOAD_MIN_MS), scaled_ns(strategy, LOAD_MS),
-                                     settings->search_ns / 20);
-  for (size_t i = 0; i < STRATEGY_EPISODES; i++)
-    strategy->episodes[i].stretch = episodes[i].is_long ? STRETCH_STEP : 1;
+    strategy->time_ns = usual_load_ns(strategy, RUNS_USUAL);
   for (enum variation i = 0; i < VARIATIONS; i++)
     strategy->variations[i] = variation_needs_trial(i) ? VARIATION_UNTRIED : VARIATION_WORKS;
 }
 
 void strategy_free(struct strategy *strategy) {
   fault_pool_free(&strategy->pool);
+  rotation_free(&strategy->rotation);
 }
 
 void planned_run_free(struct planned_run *run) {
   bytes_free(&run->faults);
   bytes_free(&run->pace);
+  bytes_free(&run->follow_ups);
 }
 
 /* ---- Faults ---- */
@@ -113,6 +143,10 @@ struct episode_faults {
  * that are allowed to hit all nodes. */
 static bool suits_one_node(const struct pool_fault *entry) {
   return pool_is_usable(entry) && entry->fault->aim == aim_at_all;
+}
+
+static bool is_deposing(const struct pool_fault *entry) {
+  return strstr(entry->fault->description.name, "-deposed");
 }
 
 /* Returns false if the episode is impossible. */
@@ -131,6 +165,8 @@ static bool find_faults(const struct strategy *strategy, const struct episode *e
     return found->faults.count > 0 || pool_select(pool, NULL, pool_is_allowed).count == 0;
   if (found->faults.count == 0)
     found->faults = pool_select(pool, episode->substitutes, test);
+  if (episode->is_of_named && size != VARIATION_ONE_NODE && !strategy->owes_forever)
+    found->faults = pool_owed(pool);
   if (found->faults.count == 0 || (episode->partner && partner.count == 0) ||
       (episode->premise && pool_select(pool, episode->premise, test).count == 0) ||
       (episode->strikes && (found->strikes.count == 0 || strategy->settings->paces.count > 0)))
@@ -192,8 +228,27 @@ static void draw_swarm(const struct strategy *strategy, struct random *random, s
       pool_subset_remove(faults, i);
 }
 
+static void set_follow_ups(const struct strategy *strategy, struct random *random, struct planned_run *run) {
+  const struct episode *episode = &episodes[run->episode];
+  const struct fault_pool *pool = &strategy->pool;
+  const bool is_first = episode->faults && strategy->episodes[run->episode].spent_ns == 0;
+  if (run->settings.follow_ups || run->has_crash_points || episode->strikes ||
+      (!episode->follow_ups && (is_first || !random_chance(random, FOLLOW_UP_CHANCE))))
+    return;
+  struct pool_subset faults = pool_select(pool, episode->follow_ups ?: RESTARTS, pool_is_usable);
+  if (faults.count == 0 || run->size == VARIATION_ONE_NODE)
+    faults = pool_select(pool, "kill-all,disk-power-loss-all", pool_is_usable);
+  for (size_t i = 0; i < pool->count; i++)
+    if (repeats_finding(strategy, kinds_of_fault(pool->faults[i].fault->description.name)))
+      pool_subset_remove(&faults, i);
+  if (faults.count == 0)
+    return;
+  pool_append_list(pool, &faults, &run->follow_ups);
+  run->settings.follow_ups = (const char *)run->follow_ups.data;
+}
+
 static void set_faults(const struct strategy *strategy, struct random *random, int64_t stretch,
-                       struct planned_run *run) {
+                       int64_t left_ns, struct planned_run *run) {
   const struct episode *episode = &episodes[run->episode];
   struct settings *settings = &run->settings;
   struct episode_faults found;
@@ -207,10 +262,20 @@ static void set_faults(const struct strategy *strategy, struct random *random, i
   if (!episode->faults)
     draw_swarm(strategy, random, &found.faults, &tempo);
   /* A longer run has either longer faults or more of them. */
-  if (episode->goal || (!episode->is_long && !episode->strikes && random_chance(random, 0.5)))
+  if (run->has_crash_points) /* A follower may have to lag for long to need a snapshot. */
+    tempo.duration_ns *= stretch;
+  else if (episode->goal || (episode->length == 0 && !episode->strikes && random_chance(random, 0.5)))
     tempo = (struct tempo){tempo.interval_ns * stretch, tempo.duration_ns * stretch};
-  else if (run->has_crash_points) /* A follower may have to lag for long to need a snapshot. */
-    tempo.duration_ns *= stretch / STRETCH_STEP;
+  const unsigned kinds = pool_kinds(&strategy->pool, episode->strikes ? &found.strikes : &found.faults);
+  int64_t least_ns = 0;
+  if (episode->goal ||
+      (kinds & (kinds_named("partition") | kinds_named("pause")) && !run->has_crash_points) ||
+      pool_select(&strategy->pool, episode->faults ?: "none", is_deposing).count > 0)
+    least_ns = pacing_apply(&strategy->pacing,
+                            episode->goal ? &strategy->episodes[goal_owner(run->episode)].goal : NULL,
+                            tempo.duration_ns, left_ns, settings);
+  if (episode->strikes || run->has_crash_points) /* The nemesis holds neither. */
+    settings->until_failover_ns = strategy->settings->until_failover_ns;
   const double time_ms = (double)settings->time_ns / 1e6;
   if (!settings->given.fault_interval)
     settings->fault_interval_ns =
@@ -218,6 +283,9 @@ static void set_faults(const struct strategy *strategy, struct random *random, i
   if (!settings->fault_duration_given)
     settings->fault_duration_ns =
         (int64_t)fmax(fmin((double)tempo.duration_ns / 1e6, time_ms / 3), 10) * NS_PER_MS;
+  if (settings->until_failover_ns == 0 && least_ns > settings->fault_duration_ns)
+    settings->fault_duration_ns = least_ns / NS_PER_MS * NS_PER_MS;
+  set_follow_ups(strategy, random, run);
   pool_append_list(&strategy->pool, &found.faults, &run->faults);
   settings->nemesis = (const char *)run->faults.data;
   settings->nemesis_given = settings->fault_duration_given = true;
@@ -242,12 +310,14 @@ static size_t choose_episode(const struct strategy *strategy) {
     int64_t spent_ns = state->spent_ns;
     if (!find_faults(strategy, &episodes[i], VARIATION_NONE, &found))
       continue;
-    if (state->has_advanced || (state->has_missed && !state->has_reached && !state->is_abandoned))
+    if (state->has_advanced || goal_needs_probe(&state->goal))
       spent_ns /= 4;
+    if (episodes[i].is_of_named)
+      spent_ns = 0;
     if (episodes[i].faults && repeats_finding(strategy, pool_kinds(&strategy->pool, &found.faults) |
                                                             pool_kinds(&strategy->pool, &found.strikes)))
       spent_ns *= 3;
-    if (state->needs_replacement)
+    if (state->needs_replacement || state->goal.state == GOAL_URGENT)
       return i;
     if (spent_ns < least_ns) {
       least_ns = spent_ns;
@@ -257,12 +327,27 @@ static size_t choose_episode(const struct strategy *strategy) {
   return best;
 }
 
-bool strategy_has_tried_all(const struct strategy *strategy) {
+static bool is_untried(const struct strategy *strategy, size_t episode) {
   struct episode_faults found;
+  return strategy->episodes[episode].spent_ns == 0 &&
+         find_faults(strategy, &episodes[episode], VARIATION_NONE, &found);
+}
+
+bool strategy_has_tried_all(const struct strategy *strategy) {
   for (size_t i = 0; i < STRATEGY_EPISODES; i++)
-    if (strategy->episodes[i].spent_ns == 0 && find_faults(strategy, &episodes[i], VARIATION_NONE, &found))
+    if (is_untried(strategy, i))
       return false;
   return true;
+}
+
+void strategy_append_untried(const struct strategy *strategy, struct bytes *text) {
+  const size_t start = text->size;
+  for (size_t i = 0; i < STRATEGY_EPISODES; i++)
+    if (episodes[i].faults && !episodes[i].is_of_named && is_untried(strategy, i))
+      bytes_append_format(text, "%s %s", text->size == start ? " Episodes without a run:" : ",",
+                          episodes[i].name);
+  if (text->size > start)
+    bytes_append_format(text, ".");
 }
 
 bool strategy_needs_replacement(const struct strategy *strategy) {
@@ -299,9 +384,8 @@ static void vary(const struct strategy *strategy, struct random *random, struct 
 
 /* The default rate of a target such as --s3 limits the cost, so it stays. */
 static void set_rate(struct settings *settings, double rate) {
-  if (!settings->given.rate && settings->rate == 0 &&
-      rate * (double)settings->time_ns / 1e9 >= 10 * (double)settings->floor)
-    settings->rate = rate;
+  if (!settings->given.rate && settings->rate == 0 && rate > 0)
+    settings->rate = fmax(rate, ceil(10 * (double)settings->floor / ((double)settings->time_ns / 1e9)));
 }
 
 bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_ns, struct planned_run *run) {
@@ -324,42 +408,43 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
   rotation_choose(&strategy->rotation, run->episode, settings);
   const bool is_new_workload = !rotation_has_tried_all(&strategy->rotation);
   /* The first run of a workload and a replacement show whether the system works as it is described. */
-  if (strategy->runs > 0 && !is_new_workload && !state->needs_replacement)
+  if (strategy->runs > 0 && !is_new_workload && !state->needs_replacement &&
+      !goal_needs_probe(&state->goal) && !episodes[run->episode].is_of_named)
     vary(strategy, &random, run);
 
   /* Some bugs need a long fault or much data, whatever the situations say. */
-  int64_t stretch = state->stretch;
-  while (state->spent_ns >= strategy->time_ns * stretch && stretch < STRETCH_MAX &&
-         random_chance(&random, 0.25))
+  const int64_t length = episodes[run->episode].length ?: 1;
+  int64_t stretch = state->is_blind ? STRETCH_STEP : 1;
+  while (state->spent_ns >= strategy->time_ns * length * stretch &&
+         length * stretch * STRETCH_STEP <= STRETCH_MAX && random_chance(&random, 0.25))
     stretch *= STRETCH_STEP;
   const int64_t share_ns = settings->search_ns / RUNS_MIN;
   if (!has_fixed_time(settings))
-    settings->time_ns =
-        load_between(strategy->time_ns, strategy->time_ns * stretch, share_ns < left_ns ? share_ns : left_ns);
+    settings->time_ns = load_between(strategy->time_ns, strategy->time_ns * length * stretch,
+                                     share_ns < left_ns ? share_ns : left_ns);
 
-  double rate = episodes[run->episode].needs_full_rate || is_new_workload
+  set_faults(strategy, &random, stretch, left_ns, run);
+  double rate = episodes[run->episode].rate == FULL_RATE || is_new_workload
                     ? 0
                     : rates[random_below(&random, ARRAY_SIZE(rates))];
+  if (episodes[run->episode].rate == LOW_RATE)
+    rate = SLOW_RATE * (double)(state->spent_ns == 0 ? 1 : 1 + random_below(&random, 3));
   if (run->load == VARIATION_MANY_CLIENTS) /* Idle clients keep asking while others wait for a response. */
     rate = 1000;
   else if (rate == 0 && settings->time_ns > strategy->time_ns)
     rate = LONG_RUN_RATE;
   set_rate(settings, rate);
-  set_faults(strategy, &random, stretch, run);
   return true;
 }
 
 struct settings strategy_trial(const struct strategy *strategy, enum variation variation, int64_t seed) {
-  struct settings settings = *strategy->settings;
+  struct settings settings = settings_with_only(strategy->settings, NULL);
   const bool applies = variation_apply(variation, &settings);
   assert(applies);
+  rotation_choose(&strategy->rotation, 0, &settings);
   settings.seed = seed;
   settings.time_ns = load_between(0, scaled_ns(strategy, TRIAL_MS), strategy->time_ns);
   settings.floor /= 10;
-  settings.nemesis = "none";
-  settings.nemesis_given = true;
-  settings.schedule = NULL;
-  settings.paces = (struct flag_list){0};
   return settings;
 }
 
@@ -389,16 +474,18 @@ void strategy_record(struct strategy *strategy, const struct planned_run *run, c
       (has_missed(result, "operations") || has_missed(result, "writes")))
     strategy->time_ns =
         load_between(strategy->time_ns, 2 * strategy->time_ns, settings->search_ns / RUNS_MIN);
-  if (!goal || state->is_abandoned || run->settings.cluster.nodes == 1)
-    return;
-  if (!situations_find(json_object_get(result, "situations"), goal)) { /* The leader is unknown. */
-    state->stretch = state->stretch == 1 ? STRETCH_STEP : 1;
-    return;
+  if (episodes[run->episode].is_of_named) {
+    strategy->owes_forever = pool_owed(&strategy->pool).count == strategy->owed;
+    strategy->owed = pool_owed(&strategy->pool).count;
   }
-  state->has_missed = has_missed(result, goal);
-  state->has_reached |= !state->has_missed;
-  if (!state->has_missed || exit_code == EXIT_INVALID || (state->has_reached && state->stretch > 1))
+  if (!goal || run->settings.cluster.nodes == 1)
     return;
-  state->is_abandoned = state->stretch == STRETCH_MAX;
-  state->stretch = state->is_abandoned ? 1 : state->stretch * STRETCH_STEP;
+  state->is_blind = !state->is_blind && !situations_find(json_object_get(result, "situations"), goal);
+  pacing_record(&strategy->pacing, &strategy->episodes[goal_owner(run->episode)].goal, settings, result,
+                goal);
+}
+
+void strategy_note_overhead(struct strategy *strategy, int64_t overhead_ns) {
+  if (!has_fixed_time(strategy->settings))
+    strategy->time_ns = load_between(strategy->time_ns, overhead_ns, usual_load_ns(strategy, RUNS_USUAL / 2));
 }

@@ -7,6 +7,7 @@
 #ifndef ASSAY_HARNESS_SEARCH_STRATEGY_H
 #define ASSAY_HARNESS_SEARCH_STRATEGY_H
 
+#include "harness/search/pacing.h"
 #include "harness/search/pool.h"
 #include "harness/search/rotation.h"
 #include "harness/search/variations.h"
@@ -17,32 +18,35 @@ struct strategy {
   const struct settings *settings;
   struct fault_pool pool;
   struct rotation rotation;
+  struct pacing pacing;
   struct episode_state {
     int64_t spent_ns; /* The sum of its loads; inconclusive ones count twice */
     int64_t doubts;   /* Its runs that were inconclusive although their faults had an effect */
     int64_t conclusive;
     bool needs_replacement;
     bool has_advanced; /* Its last run covered new places. */
-    int64_t stretch;   /* Multiplies the run and its faults, so that they exceed the system's timeouts */
-    bool has_missed, has_reached, is_abandoned; /* These refer to the episode's goal. */
+    bool is_blind;     /* Its last run could not tell whether there was a failover. */
+    struct failover_goal goal;
   } episodes[STRATEGY_EPISODES];
   enum variation_state { VARIATION_UNTRIED, VARIATION_WORKS, VARIATION_FAILS } variations[VARIATIONS];
   int64_t runs;
-  int64_t time_ns; /* The duration of a load that is not stretched */
+  size_t owed;       /* The size of pool_owed() before the last run of those faults */
+  bool owes_forever; /* Such a run has not made it smaller. */
+  int64_t time_ns;   /* The duration of a load that is not stretched */
   /* The kinds (kinds.h) of each finding that can hide others. Most runs avoid them. */
   unsigned hiding[STRATEGY_HIDING_MAX];
   size_t hiding_count;
   bool has_power_finding; /* A power loss has caused a violation. */
 };
 
-/* One run. Its settings point into `faults` and `pace`. */
+/* One run. Its settings point into `faults`, `pace` and `follow_ups`. */
 struct planned_run {
   struct settings settings;
   size_t episode;
   const char *name;
   bool has_crash_points;
   enum variation size, load;
-  struct bytes faults, pace;
+  struct bytes faults, pace, follow_ups;
 };
 
 void strategy_init(struct strategy *strategy, const struct settings *settings);
@@ -58,8 +62,14 @@ struct settings strategy_trial(const struct strategy *strategy, enum variation v
 void strategy_record(struct strategy *strategy, const struct planned_run *run, const json_t *result,
                      bool is_conclusive);
 
+/* Lengthens the loads if a run takes long to start and end. */
+void strategy_note_overhead(struct strategy *strategy, int64_t overhead_ns);
+
 /* Returns true once each possible episode has had a run. */
 bool strategy_has_tried_all(const struct strategy *strategy);
+
+/* Appends " Episodes without a run: lag, …." if there are any. */
+void strategy_append_untried(const struct strategy *strategy, struct bytes *text);
 
 /* Returns true if the next run repeats the episode of an inconclusive one. */
 bool strategy_needs_replacement(const struct strategy *strategy);

@@ -81,6 +81,9 @@ static json_t *finding_json(const struct search *search, const struct finding *f
                                    shell_word(run), schedule ? " --schedule " : "",
                                    schedule ? shell_word(schedule) : "", is_further ? " --class " : "",
                                    is_further ? shell_word(finding->key.class.text) : ""));
+  json_object_set_new(object, "episode", json_string(finding->episode));
+  json_object_set_new(object, "found_after_seconds",
+                      json_real((double)(finding->found_ns / NS_PER_MS) / 1000));
   json_object_set(object, "shrunk", finding->shrunk ?: json_null());
   free(file);
   return object;
@@ -153,7 +156,8 @@ static bool is_reached(const struct fault_pool *pool, const json_t *situations, 
   if (strcmp(name, "all") != 0)
     return document_boolean(situations_find(situations, name), "reached", false);
   for (size_t i = 0; i < json_array_size(situations); i++)
-    if (!document_boolean(json_array_get(situations, i), "reached", false))
+    if (!document_boolean(json_array_get(situations, i), "reached", false) &&
+        !document_boolean(json_array_get(situations, i), "outside_all", false))
       return false;
   return pool_select(pool, NULL, is_missed).count == 0;
 }
@@ -252,6 +256,14 @@ static void append_gaps(const struct search *search, const json_t *situations, s
     bytes_append_format(text, " No run was valid, so the known findings may hide others.");
   else
     append_kinds("Known findings may hide others under", injected & ~kinds_of(pool, NULL, has_passed), text);
+  for (const struct finding *at = search->findings.first; at; at = at->next)
+    if (!at->known && at->leader->known && finding_lacks_power_loss(at->leader, &at->key)) {
+      bytes_append_format(
+          text,
+          " A known finding under kills also covered %s under a power loss, which may have another cause.",
+          at->key.class.text);
+      break;
+    }
   if (series->crash_points)
     bytes_append_format(text, " Crashed at %" PRId64 " of %" PRId64 " places.",
                         document_integer(series->crash_points, "covered", 0),
@@ -272,6 +284,7 @@ static void append_gaps(const struct search *search, const json_t *situations, s
     bytes_append_format(text, " The search had no faults.");
   else if (!search->settings->cluster.system->external)
     append_kinds("Not selected", kinds_of(pool, "survivable", NULL) & ~allowed & ~injected, text);
+  strategy_append_untried(&search->strategy, text);
   for (size_t i = 0; i < json_array_size(search->failed_variations); i++)
     bytes_append_format(text, " Not tested with %s, which failed its trial.",
                         document_string(json_array_get(search->failed_variations, i), "name", ""));
@@ -308,6 +321,8 @@ static json_t *search_summary(const struct search *search) {
                 situations, "faults", faults_json(pool), "faults_excluded", take_text(&list), "settings",
                 search->tried_settings, "failed_variations", search->failed_variations));
   json_object_set(summary, "faults_unavailable", search->unavailable);
+  if (search->strategy.pacing.failover_ns > 0)
+    document_set(summary, "failover_ms", search->strategy.pacing.failover_ns / NS_PER_MS);
   json_object_set_new(summary, "file", document_text(search->summary_path));
   return summary;
 }

@@ -100,7 +100,9 @@ static void add_failovers(struct census *census, const struct failovers *failove
                      settings->paces.count == 0;
   const bool was_cut_short = grows ? failovers->longest_ns < FAILOVER_WAIT_MAX_NS
                                    : 2 * failovers->longest_ns < settings->fault_duration_ns;
-  if (!settings->schedule && was_cut_short)
+  if (!settings->schedule && settings->until_failover_ns > 0)
+    snprintf(advice, sizeof advice, "try a longer --until-failover and --time");
+  else if (!settings->schedule && was_cut_short)
     snprintf(advice, sizeof advice, "try a longer --time");
   else if (!settings->schedule)
     snprintf(advice, sizeof advice, "try --fault-duration %" PRId64 "s%s", suggested_s,
@@ -145,6 +147,17 @@ void count_restart_reads(struct census *census) {
   if (reads.chances > 0)
     census_add(census, (struct situation_row){reads.count, 1},
                "no restarted node returned data from before its restart; try --nemesis kill-all");
+}
+
+void count_follow_ups(struct census *census) {
+  const struct timeline *timeline = census->evidence->timeline;
+  int64_t count = 0;
+  for (size_t i = 0; i < timeline->fault_count; i++)
+    count += timeline_fault_counts(&timeline->faults[i]) &&
+             json_object_get(timeline->faults[i].event, "follow_up");
+  if (census->settings->follow_ups)
+    census_add(census, (struct situation_row){count, 1},
+               "no fault of --follow-up took effect; it needs random faults, and may need a longer --time");
 }
 
 /* A system that survives a power loss of all nodes has synced its state. If it synced nothing in $DATA, what
@@ -195,7 +208,7 @@ void count_failed_sync_losses(struct census *census) {
   }
   census_add(
       census, (struct situation_row){count, 1},
-      "no node lost power after a failed sync, so an ignored error stays hidden; try --nemesis disk-error-sync,disk-power-loss-all");
+      "no node lost power after a failed sync, so an ignored error stays hidden; try --follow-up disk-power-loss-one");
 }
 
 static void count_places(struct census *census, const json_t *points) {

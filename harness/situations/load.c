@@ -133,6 +133,36 @@ void count_shapes(struct census *census) {
   }
 }
 
+static int64_t count_successes(const struct traffic *traffic, const char *shapes) {
+  int64_t count = 0;
+  for (size_t i = 0; i < traffic->shapes.count; i++)
+    if (has_word(shapes, text_of(traffic->shapes.all[i].name)))
+      count += traffic->of_shape[i].ok;
+  return count;
+}
+
+void count_removals(struct census *census) {
+  const int64_t count = count_successes(census->evidence->traffic, " delete dequeue pop ");
+  census_add(
+      census, (struct situation_row){count, 1, .is_optional = true},
+      "the load had no deletes, so data that returns after a restore stays hidden; list a model such as key-value");
+}
+
+/* A log of overwrites or conditional writes ends in the same state if a part of it is applied again. */
+void count_non_idempotent(struct census *census) {
+  static const char *const shapes[MODEL_COUNT + 1] = {[MODEL_QUEUE] = " enqueue ",
+                                                      [MODEL_UNORDERED_QUEUE] = " enqueue ",
+                                                      [MODEL_STACK] = " push ",
+                                                      [MODEL_COUNTER] = " add ",
+                                                      [MODEL_VERSIONED_KEY_VALUE] = " put ",
+                                                      [MODEL_LIST_APPEND] = " txn:append-only txn:mixed "};
+  const char *own = shapes[model_named(text_of(census->settings->cluster.system->model))];
+  census_add(
+      census,
+      (struct situation_row){count_successes(census->evidence->traffic, own ?: ""), 1, .is_optional = true},
+      "no write would show if it were applied twice; list a model such as counter");
+}
+
 /* ---- Contention ---- */
 
 void count_shared_keys(struct census *census) {

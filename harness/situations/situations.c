@@ -5,6 +5,7 @@
 
 #include "harness/attach/mounts.h"
 #include "harness/places/places.h"
+#include "harness/search/rotation.h"
 #include "harness/situations/internal.h"
 #include "harness/verdict/crashes.h"
 #include "harness/verdict/requested.h"
@@ -19,7 +20,8 @@ enum {
   FILE_DATA = 32,
   LISTINGS = 64,
   LARGE = 128,
-  POINTS = 256
+  POINTS = 256,
+  CALLS = 512
 };
 
 /* What may follow the name and a colon. */
@@ -48,6 +50,9 @@ static const struct situation {
     {"final-read", "items that the final read covered", count_final_read},
     {"file-data", "files that were read back", count_file_data, FILE_DATA},
     {"second-write", "writes to a key that held data", count_second_writes, DATA | OBJECTS},
+    {"removal", "successful operations that remove data", count_removals, FAULTS | DATA | CALLS},
+    {"non-idempotent", "successful writes that would show if they were applied twice", count_non_idempotent,
+     FAULTS | DATA | CALLS},
     {"shared-write", "writes to a key that another client wrote last", count_shared_writes, CLIENTS},
     {"shared-read", "reads of another client's write", count_shared_reads, CLIENTS | DATA},
     {"replicated-read", "reads of a write at another node", count_replicated_reads, NODES | DATA, NODE_PART},
@@ -55,6 +60,7 @@ static const struct situation {
     {"fault-read", "successful reads from the first fault to the last heal", count_fault_reads,
      FAULTS | DATA},
     {"restart-read", "reads of data from before the node's restart", count_restart_reads, FAULTS | DATA},
+    {"follow-up", "faults that hit a node soon after another fault or an election", count_follow_ups, FAULTS},
     {"disk-data", "most targets of one disk fault that used $DATA under load", count_disk_data, FAULTS},
     {"places", "places at which a node crashed, out of those seen", count_crash_places, FAULTS | POINTS},
     {"compaction", "renames and removals of data files at which a serving node crashed", count_compactions,
@@ -100,6 +106,7 @@ static const char *obstacle_to(const struct situation *situation, const struct s
       {CLIENTS, settings->clients <= settings->client_processes, "each key has only one client"},
       {DATA, model_traits(text_of(system->model))->kind == OBJECT_LOCK, "locks store no data"},
       {OBJECTS, system->file_system, "it is not counted for the model fs"},
+      {CALLS, system->file_system || system->has_mounts, "it is not counted for file systems"},
       {FILE_DATA, !settings_writes_data(settings), "only the workload data writes file data"},
       {LISTINGS, (situation->needs & LISTINGS) && !lists_pages(settings),
        "only the function list of the built-in S3 client has pages"},
@@ -135,14 +142,16 @@ void census_add(struct census *census, struct situation_row row, const char *for
     return;
   bool is_required = false;
   for (size_t i = 0; i < census->required.count; i++)
-    is_required |=
-        strcmp(census->required.items[i], "all") == 0 || strcmp(census->required.items[i], name) == 0;
+    is_required |= (strcmp(census->required.items[i], "all") == 0 && !row.is_optional) ||
+                   strcmp(census->required.items[i], name) == 0;
   if (is_required && row.minimum == 0)
     row.minimum = 1;
   json_t *added = json_pack("{s:s, s:s, s:I, s:I, s:b, s:b, s:b}", "name", name, "description",
                             census->description, "count", (json_int_t)row.count, "minimum",
                             (json_int_t)row.minimum, "reached", row.count >= row.minimum, "essential",
                             row.is_essential || is_required, "required", is_required);
+  if (row.is_optional)
+    json_object_set_new(added, "outside_all", json_true());
   va_list arguments;
   va_start(arguments, format);
   vsnprintf(reason, sizeof reason, format, arguments);
@@ -230,13 +239,13 @@ static int check_name(const struct settings *settings, const char *name, struct 
   }
   struct words known = {0};
   situations_add_names(settings, &known);
-  add_shape_names(settings, &known);
-  for (enum mount_workload other = MOUNT_POSIX + 1; other < MOUNT_WORKLOADS; other++) {
-    struct settings of_other = *settings;
-    of_other.workload = mount_workloads[other].name;
-    if (mounts_searched_workloads(settings) >> other & 1)
-      add_shape_names(&of_other, &known);
+  struct rotation rotation = rotation_begin(settings);
+  for (size_t i = 0; i == 0 || i < rotation.count; i++) {
+    struct settings own = *settings;
+    rotation_apply(&rotation, i, &own);
+    add_shape_names(&own, &known);
   }
+  rotation_free(&rotation);
   struct bytes list = {0};
   bool is_known = false;
   for (size_t i = 0; i < known.count; i++) {

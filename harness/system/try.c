@@ -510,9 +510,31 @@ static int run_trial(void *context) {
   return trial->wrong > 0 ? EXIT_INVALID : 0;
 }
 
+/* Tries the model in use, on a new cluster. Returns an exit code or an error. */
+static int try_model(struct trial *trial, struct error *error) {
+  const char *parent = getenv("TMPDIR");
+  trial->directory = path_join(parent && parent[0] ? parent : "/tmp", "assay-try-XXXXXX");
+  if (!mkdtemp(trial->directory)) {
+    error_set_errno(error, ERR_IO, "cannot create %s (set TMPDIR to a writable directory)", trial->directory);
+    free(trial->directory);
+    return ERR_IO;
+  }
+  int exit_code = EXIT_HARNESS;
+  const int status = trial->settings.provider == PROVIDER_NETNS
+                         ? sandbox_run(run_trial, trial, NULL, &exit_code, error)
+                         : sandbox_run_unisolated(run_trial, trial, &exit_code, error);
+  if (status == ERR_TIMEOUT || (status == 0 && (exit_code == EXIT_INVALID || exit_code == EXIT_HARNESS)))
+    fprintf(stderr, "assay system try: the logs and the data of the nodes are kept in %s\n",
+            shown(trial->directory));
+  else
+    directory_remove(trial->directory, NULL);
+  free(trial->directory);
+  return status != 0 ? status : exit_code;
+}
+
 static int try_system(void *context, struct error *error) {
   struct trial *trial = context;
-  int exit_code = EXIT_HARNESS, status = cluster_settings_check(&trial->settings, error);
+  int status = cluster_settings_check(&trial->settings, error);
   if (status == 0)
     status = cluster_settings_check_faults(trial->settings.system, error);
   if (status != 0)
@@ -531,23 +553,15 @@ static int try_system(void *context, struct error *error) {
   free(version);
   trial->start_ns = system_scale_ns(system, START_WITHIN_NS) + (system->setup ? 0 : system->setup_ns);
   trial->lag_ns = system_scale_ns(system, LAG_WITHIN_NS);
-  const char *parent = getenv("TMPDIR");
-  trial->directory = path_join(parent && parent[0] ? parent : "/tmp", "assay-try-XXXXXX");
-  if (!mkdtemp(trial->directory)) {
-    error_set_errno(error, ERR_IO, "cannot create %s (set TMPDIR to a writable directory)", trial->directory);
-    free(trial->directory);
-    return ERR_IO;
+  for (size_t i = 0; i < system->models.count && status == 0; i++) {
+    if (system->models.count > 1) {
+      system_use_workload(system, system->models.items[i]);
+      printf("model %s\n", system->model);
+      fflush(stdout);
+    }
+    status = try_model(trial, error);
   }
-  status = trial->settings.provider == PROVIDER_NETNS
-               ? sandbox_run(run_trial, trial, NULL, &exit_code, error)
-               : sandbox_run_unisolated(run_trial, trial, &exit_code, error);
-  if (status == ERR_TIMEOUT || (status == 0 && (exit_code == EXIT_INVALID || exit_code == EXIT_HARNESS)))
-    fprintf(stderr, "assay system try: the logs and the data of the nodes are kept in %s\n",
-            shown(trial->directory));
-  else
-    directory_remove(trial->directory, NULL);
-  free(trial->directory);
-  return status != 0 ? status : exit_code;
+  return status;
 }
 
 int try_system_command(int argc, char **argv) {

@@ -101,6 +101,34 @@ static struct failovers *failovers_of(struct strength *strength, const char *fam
   return failovers;
 }
 
+static void note_failover_time(struct strength *strength, const struct timeline_fault *fault,
+                               int64_t changed_ns) {
+  if (changed_ns - fault->installed_ns > strength->longest_failover_ns)
+    strength->longest_failover_ns = changed_ns - fault->installed_ns;
+}
+
+/* A client that fails over silently has the writes of the new leader recorded at the old one, so the count
+ * ends before `changed_ns`, if that is not 0. */
+static void count_isolated_writes(const struct history *history, const struct timeline *timeline,
+                                  const struct timeline_fault *fault, int32_t leader, int64_t changed_ns,
+                                  struct isolated_writes *writes) {
+  if (!timeline_fault_counts(fault) || !timeline_fault_isolates(timeline, fault, leader) ||
+      fault_is_crash_point(catalogue_find(fault->name)))
+    return;
+  const int64_t end_ns = changed_ns != 0 && changed_ns - DETECTION_NS < fault->heal_began_ns
+                             ? changed_ns - DETECTION_NS
+                             : fault->heal_began_ns;
+  size_t i = COUNT_WHILE(k, history->count, history->operations[k].invoke_time_ns <= fault->installed_ns);
+  for (; i < history->count && history->operations[i].invoke_time_ns < end_ns; i++) {
+    const struct operation *write = &history->operations[i];
+    if (write->node != leader || write->complete_time_ns >= end_ns || !is_successful_write(write))
+      continue;
+    writes->count++;
+    writes->unopposed += changed_ns == 0;
+    writes->node = leader;
+  }
+}
+
 static void measure_failover(const struct history *history, const struct timeline *timeline,
                              const struct timeline_fault *fault, int32_t leader, struct strength *strength) {
   const size_t removed = count_removed(timeline, fault);
@@ -112,6 +140,9 @@ static void measure_failover(const struct history *history, const struct timelin
       removes(timeline, fault, leader) && (2 * removed <= timeline->node_count || timeline->node_count == 2);
   const int64_t changed_ns = replacement_ns(history, timeline, fault, leader);
   add_fault(&strength->failovers, fault, is_removed, changed_ns);
+  if (is_removed && changed_ns != 0)
+    note_failover_time(strength, fault, changed_ns);
+  count_isolated_writes(history, timeline, fault, leader, changed_ns, &strength->isolated_writes);
   /* A fault on other nodes may merely overlap the one that caused the failover. */
   if (is_removed || (changed_ns != 0 && hits(timeline, fault, leader)))
     add_fault(failovers_of(strength, fault->family), fault, is_removed, changed_ns);
@@ -147,7 +178,20 @@ static const struct timeline_fault *cause_of_takeover(const struct timeline *tim
   return on_links;
 }
 
-static void measure_groups(const struct timeline *timeline, struct strength *strength) {
+/* Returns when the fault made another node take a group from this one, or 0. */
+static int64_t takeover_ns(const struct timeline *timeline, const struct timeline_fault *fault,
+                           int32_t leader) {
+  for (size_t i = 0; i < timeline->primary_count; i++) {
+    const struct timeline_primary *next = &timeline->primaries[i];
+    if (next->previous && node_number_of(next->previous->node) == leader &&
+        cause_of_takeover(timeline, next) == fault)
+      return next->time_ns;
+  }
+  return 0;
+}
+
+static void measure_groups(const struct history *history, const struct timeline *timeline,
+                           struct strength *strength) {
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
     const unsigned leaders =
@@ -155,7 +199,14 @@ static void measure_groups(const struct timeline *timeline, struct strength *str
     bool is_hit = false, is_removed = false;
     for (int32_t node = 1; leaders >> node != 0; node++) {
       is_hit |= (leaders >> node & 1) && hits(timeline, fault, node);
-      is_removed |= (leaders >> node & 1) && removes(timeline, fault, node);
+      if (!(leaders >> node & 1) || !removes(timeline, fault, node))
+        continue;
+      const int64_t changed_ns = takeover_ns(timeline, fault, node);
+      is_removed = true;
+      if (changed_ns != 0)
+        note_failover_time(strength, fault, changed_ns);
+      if (timeline->named_oks > 0) /* Otherwise another shard may have answered. */
+        count_isolated_writes(history, timeline, fault, node, changed_ns, &strength->isolated_writes);
     }
     strength->faults_on_leader += is_hit;
     if (is_removed && 2 * count_removed(timeline, fault) <= timeline->node_count) {
@@ -193,7 +244,7 @@ static void measure_faults(const struct history *history, const struct timeline 
   const bool has_one_leader = !timeline->groups && (leader_known || !has_several_writers(history, timeline));
   strength->has_unnamed_groups = timeline->has_unnamed_groups;
   if (timeline->groups)
-    measure_groups(timeline, strength);
+    measure_groups(history, timeline, strength);
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
     if (!timeline_fault_counts(fault))
@@ -290,9 +341,13 @@ json_t *strength_json(const struct strength *strength) {
   for (int node = 1; node < 64; node++)
     if ((strength->contacted_nodes & ~strength->serving_nodes) >> node & 1)
       json_array_append_new(silent, json_sprintf("n%d", node));
-  return json_pack("{s:o, s:I, s:I, s:I, s:I, s:I, s:o*, s:o}", "nodes_not_serving", silent, "checked",
-                   (json_int_t)strength->checked_total, "writes_ok", (json_int_t)strength->writes_ok,
-                   "writes_ok_during_faults", (json_int_t)strength->writes_ok_during_faults, "client_exits",
+  return json_pack("{s:o, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o*, s:o}", "nodes_not_serving", silent,
+                   "longest_failover_ms", (json_int_t)(strength->longest_failover_ns / NS_PER_MS),
+                   "isolated_writes", (json_int_t)strength->isolated_writes.count,
+                   "isolated_writes_without_failover", (json_int_t)strength->isolated_writes.unopposed,
+                   "checked", (json_int_t)strength->checked_total, "writes_ok",
+                   (json_int_t)strength->writes_ok, "writes_ok_during_faults",
+                   (json_int_t)strength->writes_ok_during_faults, "client_exits",
                    (json_int_t)strength->client_exits, "faults", (json_int_t)strength->faults,
                    "several_primaries", strength->has_unnamed_groups ? json_true() : NULL, "faults_on_leader",
                    strength->faults_on_leader < 0 ? json_null() : json_integer(strength->faults_on_leader));

@@ -33,7 +33,15 @@ struct strength {
   int64_t faults;
   /* Number of faults that hit the leader; -1 if no leader could be identified at any time. */
   int64_t faults_on_leader;
-  bool has_unnamed_groups; /* as in the timeline */
+  bool has_unnamed_groups;     /* as in the timeline */
+  int64_t longest_failover_ns; /* from a fault that removed the leader until its replacement; 0 if none */
+  /* The writes that began and succeeded at a leader that was cut off from all nodes, before any replacement
+   */
+  struct isolated_writes {
+    int64_t count;
+    int64_t unopposed; /* those during a fault that ended without a failover */
+    int32_t node;      /* the last such leader */
+  } isolated_writes;
   struct failovers failovers;
   struct failovers of_families[FAMILIES_MAX + 1]; /* those with a failover or removal, and then zeros */
 };

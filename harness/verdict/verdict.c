@@ -1,9 +1,12 @@
 /* verdict.c: the table of checks, and the checks of the run as a whole. */
+#include <inttypes.h>
+
 #include "harness/logs/message.h"
 #include "harness/places/places.h"
 #include "harness/verdict/effects.h"
 #include "harness/verdict/internal.h"
 #include "harness/verdict/requested.h"
+#include "nemesis/schedule/schedule.h"
 
 bool was_interrupted(const struct run_evidence *evidence) {
   return evidence->outcome->interrupted || evidence->timeline->interrupted_ns != 0;
@@ -76,6 +79,25 @@ static void add_refusal(const struct run_evidence *evidence, struct judgement *j
     entry_append(entry, "\nThe provider is host because namespaces are unavailable: %s", fallback);
 }
 
+/* A correct primary can do this if it keeps its state elsewhere, as the reference master's shared journal
+ * does. */
+static void add_isolated_writes(const struct run_evidence *evidence, struct judgement *judgement) {
+  const struct system_description *system = evidence->settings->cluster.system;
+  const struct isolated_writes *writes = evidence->strength ? &evidence->strength->isolated_writes : NULL;
+  if (!writes || writes->count == 0 || system->ours)
+    return;
+  struct entry *entry =
+      add_caveat(judgement, "isolated writes",
+                 "A leader (n%d) acknowledged %s while it was cut off from all other nodes.",
+                 (int)writes->node, quantity_of(writes->count, "write").text);
+  const int64_t wait_s = system_scale_ns(system, FAILOVER_WAIT_MAX_NS) / NS_PER_S;
+  if (writes->unopposed > 0)
+    entry_say(entry,
+              "A failover may lose such writes, but the partition ended first; try --%s %" PRId64
+              "s --time %" PRId64 "s.",
+              system->reports_primary ? "until-failover" : "fault-duration", wait_s, wait_s * 3 / 2);
+}
+
 static bool judge_coverage(const struct run_evidence *evidence, struct judgement *judgement) {
   const struct flag_list *left_out = &evidence->settings->leave_out;
   int64_t scattered = 0;
@@ -88,6 +110,8 @@ static bool judge_coverage(const struct run_evidence *evidence, struct judgement
       0) /* Otherwise the situation "fault" has the cause. */
     effects_add_caveats(evidence->timeline, judgement);
   const bool has_violation = judgement_lead(judgement) && judgement_lead(judgement)->status == IS_VIOLATED;
+  if (!has_violation)
+    add_isolated_writes(evidence, judgement);
   const uint64_t space = evidence->outcome->least_free_bytes;
   char size[COUNT_TEXT_SIZE];
   if (has_violation && space > 0 && space < SPACE_LOW_BYTES && !evidence->outcome->out_of_space)

@@ -11,7 +11,7 @@ struct bug {
   bool needs[FAULTS];
   uint64_t percent;
   bool needs_recorded_timing;
-  size_t likeliest;
+  size_t likeliest, earliest;
   int runs, runs_max, runs_without_faults;
 };
 
@@ -39,6 +39,7 @@ static struct fault_search search_for(struct bug *bug) {
                                 .suspects = FAULTS - 1,
                                 .names = names,
                                 .likeliest = bug->likeliest,
+                                .earliest = bug->earliest,
                                 .tries = 3,
                                 .run = run,
                                 .is_over = is_over,
@@ -69,6 +70,17 @@ Test(fault_search, a_right_guess_needs_two_tries_and_a_wrong_one_does_no_harm) {
     random_seed(&bug.random, 1);
     struct fault_search search = search_for(&bug);
     cr_assert(search.best && search.best->size == 1 && search.best->set[2] && bug.runs_without_faults == 1);
+    fault_search_free(&search);
+  }
+}
+
+Test(fault_search, the_first_try_with_faults_drops_those_after_the_first_violation) {
+  for (size_t guess = 0; guess < 2; guess++) {
+    struct bug bug = {
+        .percent = 100, .needs = {true, true}, .earliest = 2, .likeliest = guess * FAULTS, .runs_max = 3};
+    random_seed(&bug.random, 1);
+    struct fault_search search = search_for(&bug);
+    cr_assert(search.best && search.best->size == 2);
     fault_search_free(&search);
   }
 }

@@ -36,7 +36,7 @@ Test(findings, groups_follow_their_definition) {
   for (int round = 0; round < 300; round++) {
     struct findings findings = {0};
     for (int i = 0; i < 10; i++) {
-      struct finding entry = {.key.kinds = (unsigned)random_below(&random, 16),
+      struct finding entry = {.key.kinds = (unsigned)random_below(&random, 16) << 3,
                               .known = i < round % 3 ? xstrdup("file") : NULL};
       snprintf(entry.key.class.text, sizeof entry.key.class.text, "%s",
                random_chance(&random, 0.5) ? "lost data" : "crash");
@@ -63,6 +63,24 @@ Test(findings, kinds_survive_their_file) {
   cr_expect(kinds_include(kinds_of_fault("disk-power-loss-one"), kinds_of_fault("kill-all")));
   cr_expect_not(kinds_include(kinds_of_fault("disk-power-loss-one"), kinds_of_fault("stop-one")));
   cr_expect_not(kinds_include(kinds_of_fault("kill-all"), kinds_of_fault("disk-power-loss-one")));
+}
+
+static struct finding *add_loss(struct findings *findings, const char *kind, bool is_known) {
+  return findings_add(findings, (struct finding){{{CLASS_LOST}, kinds_named(kind)},
+                                                 .known = is_known ? xstrdup("file") : NULL});
+}
+
+Test(findings, a_loss_under_kills_covers_one_under_a_power_loss_only_if_it_is_known_and_recurs) {
+  for (int is_known = 0; is_known < 2; is_known++) {
+    struct findings findings = {0};
+    const struct finding *under_kills = add_loss(&findings, "kill", is_known),
+                         *loss = add_loss(&findings, "power-loss", false);
+    cr_expect(finding_is_new(loss));
+    cr_expect_eq(findings_await_kills(&findings, &loss->key), is_known ? under_kills : NULL);
+    cr_expect_eq(add_loss(&findings, "kill", false)->leader, under_kills);
+    cr_expect_eq(loss->leader, is_known ? under_kills : loss);
+    findings_free(&findings);
+  }
 }
 
 static struct finding *add_at(struct findings *findings, const char *call, const char *preceding,

@@ -38,7 +38,8 @@ static void finish(struct planned_run *run, bool has_failover) {
 static struct pool_subset faults_of(const struct planned_run *run) {
   const char *pace = run->settings.paces.count > 0 ? run->settings.paces.items[0] : "none";
   struct bytes list = {0};
-  bytes_append_format(&list, "%s,%.*s", run->settings.nemesis, (int)strcspn(pace, "="), pace);
+  bytes_append_format(&list, "%s,%s,%.*s", run->settings.nemesis, run->settings.follow_ups ?: "none",
+                      (int)strcspn(pace, "="), pace);
   const struct pool_subset faults = pool_select(&strategy.pool, (const char *)list.data, NULL);
   bytes_free(&list);
   return faults;
@@ -107,18 +108,110 @@ Test(strategy, keeps_given_settings) {
   }
 }
 
-Test(strategy, faults_exceed_an_election_timeout_of_30_s_within_ten_minutes) {
+/* Returns the time for which the run's faults on the leader last at least, unless it is replaced. */
+static int64_t least_hold_ns(const struct settings *drawn) {
+  const int64_t planned_ns = drawn->fault_duration_ns / 2;
+  return drawn->until_failover_ns > planned_ns ? drawn->until_failover_ns : planned_ns;
+}
+
+/* Ends a run on a system with this election timeout, and returns true if it had a failover. */
+static bool finish_with_timeout(struct planned_run *run, int64_t timeout_ns, int isolated_writes) {
+  const bool has_failover = least_hold_ns(&run->settings) >= timeout_ns && run->settings.time_ns > timeout_ns;
+  json_t *result = json_pack("{s:s, s:[], s:{s:I, s:i}}", "verdict", "valid", "situations", "evidence",
+                             "longest_failover_ms", (json_int_t)(has_failover ? timeout_ns / NS_PER_MS : 0),
+                             "isolated_writes_without_failover", has_failover ? 0 : isolated_writes);
+  for (const char *const *name =
+           (const char *const[]){"failover:partition", "failover:kill", "failover:pause", NULL};
+       *name; name++)
+    json_array_append_new(json_object_get(result, "situations"),
+                          json_pack("{s:s, s:b}", "name", *name, "reached", has_failover));
+  strategy_record(&strategy, run, result, true);
+  json_decref(result);
+  planned_run_free(run);
+  return has_failover;
+}
+
+Test(strategy, the_second_run_learns_a_long_timeout_and_later_ones_outlast_it) {
+  settings.search_ns = 600 * NS_PER_S;
+  for (int variant = 0; variant < 8; variant++) {
+    const int64_t timeout_ns = (variant % 4 * (variant < 4 ? 14 : 5) + 1) * NS_PER_S;
+    description.reports_primary = variant < 4;
+    strategy_free(&strategy);
+    strategy_init(&strategy, &settings);
+    for (int64_t seed = 0; seed < 60; seed++) {
+      struct planned_run run;
+      cr_assert(strategy_draw(&strategy, seed, settings.search_ns, &run));
+      const bool needs_failover = seed > 0 && run.settings.cluster.nodes > 1 &&
+                                  has_word(" isolation rejoin crash stall ", text_of(run.name));
+      cr_assert(finish_with_timeout(&run, timeout_ns, 0) || !needs_failover, "variant %d, %s", variant,
+                run.name);
+      cr_assert(seed == 0 || strategy.pacing.failover_ns == timeout_ns, "variant %d", variant);
+    }
+  }
+}
+
+Test(strategy, a_system_without_failover_gets_one_early_probe) {
   settings.search_ns = 600 * NS_PER_S;
   strategy_init(&strategy, &settings);
-  bool has_failover = false;
-  for (int64_t seed = 0, left_ns = settings.search_ns; left_ns > 0 && !has_failover; seed++) {
+  for (int64_t seed = 0; seed < 15; seed++) {
     struct planned_run run;
-    cr_assert(strategy_draw(&strategy, seed, left_ns, &run));
-    has_failover = strcmp(run.name, "isolation") == 0 && run.settings.fault_duration_ns > 30 * NS_PER_S;
-    left_ns -= run.settings.time_ns;
-    finish(&run, has_failover);
+    cr_assert(strategy_draw(&strategy, seed, settings.search_ns, &run));
+    cr_assert_eq(run.settings.time_ns > 60 * NS_PER_S, seed == 1, "run %d, %s", (int)seed, run.name);
+    finish_with_timeout(&run, HOUR_NS, strstr(run.settings.nemesis, "partition-primary") != NULL);
   }
-  cr_expect(has_failover);
+}
+
+Test(strategy, writes_at_an_isolated_leader_get_a_long_partition_next) {
+  strategy_init(&strategy, &settings);
+  struct planned_run run = {0};
+  for (int64_t seed = 0; seed == 0 || strcmp(run.name, "rejoin") != 0; seed++) {
+    cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
+    finish_with_timeout(&run, seed == 0 ? NS_PER_S : 40 * NS_PER_S, strcmp(run.name, "rejoin") == 0);
+  }
+  cr_assert(strategy_draw(&strategy, 99, HOUR_NS, &run));
+  cr_expect_str_eq(run.settings.nemesis, "partition-primary");
+  cr_expect(finish_with_timeout(&run, 40 * NS_PER_S, 0));
+}
+
+Test(strategy, a_named_fault_comes_second_and_does_not_take_over) {
+  static const char *const names[] = {"disk-error-sync", "clock-strobe", "link-loss", "disk-full-one"};
+  for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+    char list[60];
+    snprintf(list, sizeof list, "survivable,%s", names[i]);
+    settings.nemesis = list;
+    settings.nemesis_given = true;
+    strategy_free(&strategy);
+    strategy_init(&strategy, &settings);
+    for (int64_t seed = 0; seed < 8; seed++) {
+      struct planned_run run;
+      cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
+      const bool is_named = strcmp(run.settings.nemesis, names[i]) == 0;
+      cr_expect(seed == 1 ? is_named && strstr(run.settings.follow_ups, "power-loss") : seed < 4 || !is_named,
+                "%s, run %d", list, (int)seed);
+      finish(&run, true);
+    }
+  }
+}
+
+Test(strategy, each_episode_takes_each_model_in_turn) {
+  words_add_all(&description.models, (const char *const[]){"key-value", "counter", NULL});
+  description.model = description.models.items[0];
+  settings.leave_out = (struct flag_list){{"exists"}, 1};
+  cr_assert_eq(rotation_check(&settings, NULL), 0);
+  strategy_init(&strategy, &settings);
+  int lead[STRATEGY_EPISODES] = {0};
+  for (int64_t seed = 0; seed < 200; seed++) {
+    struct planned_run run;
+    cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
+    const bool is_counter = strcmp(run.settings.workload, "counter") == 0;
+    cr_assert_eq(run.settings.leave_out.count, !is_counter);
+    lead[run.episode] += is_counter ? 1 : -1;
+    cr_assert(lead[run.episode] >= -1 && lead[run.episode] <= 1);
+    finish(&run, true);
+  }
+  settings.leave_out.items[0] = "enqueue";
+  cr_expect_eq(rotation_check(&settings, NULL), ERR_BAD_INPUT);
+  words_free(&description.models);
 }
 
 Test(strategy, most_runs_avoid_a_known_finding) {

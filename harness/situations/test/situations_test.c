@@ -18,7 +18,7 @@ struct scenario {
   bool refuses_second_writes, has_one_writer;
   bool is_serial, has_idle_node;
   int64_t lag_ns; /* Of n2, which serves the clients that only read */
-  bool lacks_long_lived_keys;
+  bool lacks_long_lived_keys, has_faults;
   const char *faulty[2]; /* Some requests with these shapes succeed without any effect or result. */
   uint64_t seed;
 };
@@ -46,7 +46,7 @@ static void configure(struct bench *bench, struct scenario scenario) {
       (struct settings){.cluster = {.system = &bench->system, .nodes = 2 + scenario.has_idle_node},
                         .workload = scenario.workload,
                         .leave_out = {{scenario.leave_out}, scenario.leave_out != NULL},
-                        .nemesis = "none",
+                        .nemesis = scenario.has_faults ? "kill" : "none",
                         .floor = 100,
                         .clients = CLIENTS,
                         .client_processes = 1};
@@ -238,6 +238,33 @@ Test(situations, a_lack_of_contention_is_reported) {
   expect((struct scenario){"rw-register", .has_one_writer = true}, "vacuous", "shared-write");
   expect((struct scenario){"list-append", .is_serial = true}, "valid", "overlap");
   expect((struct scenario){"cas-register", .is_serial = true}, "valid", "cas:refused");
+}
+
+Test(situations, a_load_without_deletes_or_visible_repeats_is_reported) {
+  static const struct {
+    struct scenario scenario;
+    bool removes, shows_repeats;
+  } cases[] = {{{"register"}},
+               {{"cas-register"}},
+               {{"set"}},
+               {{"key-value"}, true},
+               {{"key-value", .leave_out = "delete"}},
+               {{"counter"}, false, true},
+               {{"versioned-key-value"}, false, true},
+               {{"list-append"}, false, true},
+               {{"queue"}, true, true},
+               {{"at-least-once-queue"}, true}};
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    struct scenario scenario = cases[i].scenario;
+    scenario.has_faults = true;
+    json_t *result = run(scenario), *rows = json_object_get(result, "situations");
+    cr_expect_eq(document_boolean(situations_find(rows, "removal"), "reached", !cases[i].removes),
+                 cases[i].removes, "case %zu", i);
+    cr_expect_eq(
+        document_boolean(situations_find(rows, "non-idempotent"), "reached", !cases[i].shows_repeats),
+        cases[i].shows_repeats, "case %zu", i);
+    json_decref(result);
+  }
 }
 
 Test(situations, a_node_that_serves_nothing_beside_others_is_reported) {
