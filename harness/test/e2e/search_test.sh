@@ -13,7 +13,7 @@ cat >bin/assay <<'END'
 import json, os, re, sys
 words = [part for word in sys.argv[2:] for part in (word.split("=", 1) if word.startswith("--") else [word])]
 flags = dict(zip(words, words[1:]))
-faults = re.findall(r"[a-z]+-[a-z]+", flags.get("--nemesis", "") + " " + flags.get("--fault-every", ""))
+faults = re.findall(r"[a-z]+(?:-[a-z]+)+", flags.get("--nemesis", "") + " " + flags.get("--fault-every", ""))
 if "--schedule" in flags:
     faults = [entry["fault"] for entry in json.load(open(flags["--schedule"]))["faults"]]
 run = os.path.abspath(f"store/my-db/{os.getpid()}")
@@ -43,7 +43,7 @@ results = {
 for pattern, name in (bug.split(":") for bug in os.environ["BUGS"].split()):
     if re.search(pattern, "_".join(words + faults)):
         result |= results[name] if name in results else os.kill(os.getppid(), int(name)) or {}
-if "crash-point" in faults:
+if any(name.startswith("crash-point") for name in faults):
     result = {"verdict": "vacuous", "ok": 0, "run": run, "faults_unavailable": {"crash-point": "no FUSE"}}
 os.makedirs(run)
 schedule = {"schedule": 1, "faults": [{"fault": name, "at_ms": 1000, "for_ms": 9} for name in faults]}
@@ -104,6 +104,18 @@ for mistake in 'del(.faults)' '.faults = ["kil"]' '.faults = "kill"' '.class = "
 done
 rm -r 'my db/known'
 given '' 64 'nowhere' --known nowhere
+
+# A known loss under kills covers one under a power loss only if kills alone lose data too.
+echo '{"finding": 1, "class": "lost data", "faults": ["kill"]}' >mine/mine.json
+power=(--known mine --nemesis disk-power-loss-all --seeds 1..2)
+given 'power-loss:lost' 1 '^New finding.*lost data .power-loss' "${power[@]}"
+given 'power-loss:lost kill-all:lost' 0 'known finding under kills also covered lost data under a power loss' "${power[@]}"
+
+given '' 0 'Episodes without a run: outage' --seeds 1
+given 'clock-strobe:lost' 1 '^New finding.*lost data' --nemesis survivable,clock-strobe --seeds 1..2
+cp -r 'my db' two
+sed -i 's/register/key-value counter/' two/system
+given 'workload_counter:lost' 1 'again .*--workload counter' --system ./two --seeds 1..2
 
 given '.:lost' 1 '1 new finding in 3 runs' --seeds 1..3
 findings 'new lost data '

@@ -1,0 +1,67 @@
+"""standby.py serve | client. Only the primary serves, and it never waits for its standby."""
+
+import contextlib
+import json
+import os
+import socket
+import sys
+import threading
+import time
+
+PORT = int(os.environ["PORT"])
+state = {"term": 0, "data": {}}
+
+
+def call(host, request):
+    with socket.create_connection((host, PORT), 0.3) as peer:
+        peer.sendall(json.dumps(request).encode())
+        return json.loads(peer.makefile().read())
+
+
+def is_primary():
+    return state["term"] % 2 == int(os.environ["ID"]) - 1
+
+
+def follow():
+    heard = time.monotonic()
+    while not time.sleep(0.05):
+        with contextlib.suppress(OSError, ValueError):
+            other = call(os.environ["OTHERS"].split(":")[0], {"f": "state"})
+            heard = time.monotonic()
+            if other["term"] > state["term"] or not is_primary():
+                state.update(other)
+        if not is_primary() and time.monotonic() - heard > float(os.environ.get("TAKEOVER", "inf")):
+            state["term"] += 1
+
+
+def answer(request):
+    function, key, data = request["f"], request.get("key"), state["data"]
+    if function == "state":
+        return state
+    if function == "primary":
+        return {"type": "ok", "value": is_primary()}
+    if not is_primary():
+        return {"type": "fail", "error": "not the primary"}
+    if function == "read":
+        return {"type": "ok", "value": data.get(key)}
+    data[key] = request["value"] + (data.get(key, 0) if request["model"] == "counter" else 0)
+    return {"type": "ok"}
+
+
+def serve():
+    threading.Thread(target=follow, daemon=True).start()
+    with socket.create_server((os.environ["HOST"], PORT)) as server:
+        while True:
+            with server.accept()[0] as peer, contextlib.suppress(OSError, ValueError):
+                peer.settimeout(0.1)
+                peer.sendall(json.dumps(answer(json.loads(peer.recv(4096)))).encode())
+
+
+if sys.argv[1] == "serve":
+    serve()
+for line in sys.stdin:
+    try:
+        response = call(os.environ["HOST"], {**json.loads(line), "model": os.environ["ASSAY_WORKLOAD"]})
+    except (OSError, ValueError):
+        response = {"type": "info"}
+    print(json.dumps(response), flush=True)
