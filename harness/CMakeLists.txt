@@ -43,7 +43,7 @@ add_library(assay-harness STATIC
   check/export.c check/follow.c check/model_process.c check/recheck.c
   replay/recorded_schedule.c replay/rerun.c replay/replay.c replay/shrink.c replay/class.c replay/command.c
   replay/confirm.c replay/fault_search.c replay/recurrence.c replay/shrink_schedule.c replay/tries.c
-  replay/violation_time.c search/control.c search/pacing.c
+  replay/violation_time.c search/control.c search/episodes.c search/pacing.c
   compare/compare.c compare/gaps.c system/copy.c system/version.c system/system.c system/new.c system/try.c system/try_files.c
   cluster/claims.c cluster/cluster.c cluster/owner.c cluster/settings.c cluster/state.c cluster/status.c cluster/supervisor.c cluster/workers.c cluster/zookeeper.c
   fs/fs.c fs/batch.c fs/data.c fs/explain.c fs/ls.c fs/put.c fs/get.c fs/persist.c

@@ -24,7 +24,8 @@ static int64_t first_wrong_result_ns(const struct replayed *replayed, int64_t sh
   struct longest_order order = {0};
   int64_t first_ns = shown_ns;
   for (size_t i = 0; history && i < history->count && !order.stuck; i++)
-    if (history->operations[i].complete_time_ns == shown_ns && history->operations[i].complete_event != NO_EVENT)
+    if (history->operations[i].complete_time_ns == shown_ns &&
+        history->operations[i].complete_event != NO_EVENT)
       longest_order_find(&order, history, history->operations[i].complete_event + 1, NULL);
   for (size_t i = 0; order.stuck && i < history->count; i++)
     if (history->operations[i].complete_event == order.events)
@@ -35,9 +36,11 @@ static int64_t first_wrong_result_ns(const struct replayed *replayed, int64_t sh
 }
 
 struct violation_time violation_time_of(const struct replayed *replayed) {
-  const int64_t began_ns = document_integer(json_object_get(replayed->schedule, "_recorded"), "load_began_ns", 0);
+  const int64_t began_ns =
+      document_integer(json_object_get(replayed->schedule, "_recorded"), "load_began_ns", 0);
   const json_t *crashes = json_object_get(json_object_get(replayed->violation, "crashes"), "nodes");
-  struct history *example = began_ns != 0 ? read_history(path_join(replayed->run, "counterexample.jsonl")) : NULL;
+  struct history *example =
+      began_ns != 0 ? read_history(path_join(replayed->run, "counterexample.jsonl")) : NULL;
   struct violation_time time = {0};
   int64_t shown_ns = began_ns;
   for (size_t i = 0; example && i < example->count; i++)

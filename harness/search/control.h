@@ -4,8 +4,8 @@
 
 #include "base/base.h"
 
-/* Writes the recorded schedule of a run with a kill in place of each power loss. Returns the path of that file
- * in the run, which the caller frees, or NULL. */
+/* Writes the recorded schedule of a run with a kill in place of each power loss. Returns the path of that
+ * file in the run, which the caller frees, or NULL. */
 char *control_write_schedule(const char *run, struct error *error);
 
 #endif

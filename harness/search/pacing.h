@@ -1,7 +1,7 @@
 /* pacing.h: learns how long a system takes to fail over, and makes the faults of later runs that long.
  *
- * Stock timeouts range from a fraction of a second to a minute. The first run measures short ones. If it has no
- * failover, one long run, the probe, follows at once. */
+ * Stock timeouts range from a fraction of a second to a minute. The first run measures short ones. If it has
+ * no failover, one long run, the probe, follows at once. */
 #ifndef ASSAY_HARNESS_SEARCH_PACING_H
 #define ASSAY_HARNESS_SEARCH_PACING_H
 
@@ -12,7 +12,8 @@ struct pacing {
   bool has_probed;
 };
 
-/* The state of an episode that should cause a failover. A system may notice a kill at once, and a pause never. */
+/* The state of an episode that should cause a failover. A system may notice a kill at once, and a pause
+ * never. */
 struct failover_goal {
   enum goal_state { GOAL_OPEN, GOAL_MISSED, GOAL_URGENT, GOAL_REACHED, GOAL_ABANDONED } state;
   bool has_followed_lead;
@@ -22,11 +23,17 @@ static inline bool goal_needs_probe(const struct failover_goal *goal) {
   return goal->state == GOAL_MISSED || goal->state == GOAL_URGENT;
 }
 
-/* Lets the faults on the leader last until a failover, and lengthens the load for that, unless the user has set
- * those times. `goal` is NULL if the run has none. Returns the least duration for faults that the nemesis cannot
- * hold, or 0. */
-int64_t pacing_apply(const struct pacing *pacing, const struct failover_goal *goal, int64_t duration_ns,
-                     int64_t left_ns, struct settings *settings);
+struct pacing_request {
+  const struct failover_goal *goal; /* NULL if the run has none */
+  bool can_hold;                    /* The nemesis can hold the run's faults until a failover. */
+  int64_t duration_ns;              /* Their planned mean */
+  int64_t left_ns;                  /* Of the budget */
+};
+
+/* Lets the faults on the leader last until a failover, and lengthens the load for that, unless the user has
+ * set those times. Returns the least duration of faults that cannot be held, or 0. */
+int64_t pacing_apply(const struct pacing *pacing, const struct pacing_request *request,
+                     struct settings *settings);
 
 /* `situation` is the failover that the run should have had. */
 void pacing_record(struct pacing *pacing, struct failover_goal *goal, const struct settings *settings,

@@ -4,8 +4,7 @@
 
 #include "base/operations/models.h"
 #include "harness/attach/mounts.h"
-
-#define STRATEGY_EPISODES 24
+#include "harness/search/episodes.h"
 
 struct rotation {
   struct rotated {

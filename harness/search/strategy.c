@@ -13,76 +13,16 @@
 #define LOAD_MS 15000
 #define LOAD_MIN_MS 5000
 #define TRIAL_MS 2000
+#define UNHELD_MS                                                                                            \
+  3000 /* The least duration of a fault that should cause a failover, without the query `primary` */
 
 #define STRETCH_STEP 3
 #define STRETCH_MAX 9
-#define RUNS_MIN 5 /* No load is stretched beyond this part of the budget. */
-#define RUNS_USUAL                                                                                           \
-  40 /* An ordinary load takes this part of a small budget, so that each episode gets a run. */
+#define RUNS_MIN 5    /* No load is stretched beyond this part of the budget. */
+#define RUNS_USUAL 40 /* With loads of this part of the budget, each episode gets a run. */
 #define FOLLOW_UP_CHANCE 0.4
 #define SLOW_RATE 100
 #define LONG_RUN_RATE 2000 /* Bounds the history of a stretched run. */
-
-#define POINTS(suffix) CRASH_POINT "-kill-" suffix "," CRASH_POINT "-power-" suffix
-
-#define RESTARTS "kill-one,disk-power-loss-one"
-
-/* The first round takes them in this order, so that a short search has the most productive ones. */
-static const struct episode {
-  const char *name;
-  const char *faults,
-      *substitutes; /* The substitutes apply if none of the faults is usable. NULL for a swarm. */
-  int64_t interval_ms, duration_ms;
-  enum variation suits;
-  const char *goal;    /* The situation for which its faults may be too short */
-  const char *partner; /* Faults that take turns with the others */
-  const char *strikes; /* Faults that come at their own pace, and so during the others */
-  int64_t strike_every_ms;
-  const char *premise;    /* A fault that must be allowed, because strikes can overlap and hit all nodes */
-  const char *follow_ups; /* Other episodes have RESTARTS in some runs. */
-  enum { ANY_RATE, FULL_RATE, LOW_RATE } rate; /* At a low rate, no snapshot erases a wrong log. */
-  int64_t length;   /* Multiplies the load, if it needs many faults that each take seconds */
-  bool is_of_named; /* Its faults are those of pool_owed(). */
-} episodes[] = {
-    {"isolation", "partition-primary", "partition-one", 1000, 4000, VARIATION_SHORT_TIMEOUT,
-     "failover:partition", .length = 2},
-    {"io-error", "disk-error-sync", "disk-error-write,disk-error-once", 300, 300, .follow_ups = RESTARTS,
-     .rate = LOW_RATE, .length = 2},
-    {"named", "none", "none", 400, 1200, .follow_ups = RESTARTS, .is_of_named = true},
-    {"outage", "kill-all", "kill-majority", 700, 300},
-    {"catch-up", POINTS("lagging"), "none", 300, 1500, .rate = FULL_RATE, .length = 3},
-    {"relapse", "disk-power-loss-one", "kill-one", 400, 200, .follow_ups = RESTARTS},
-    {"recovery", POINTS("recovery") "," POINTS("recovery-all"), "none", 300, 1500, .rate = FULL_RATE,
-     .length = 3},
-    {"rejoin", "partition-primary", "partition-one", 400, 300, VARIATION_NONE, "failover:partition",
-     .follow_ups = RESTARTS, .rate = LOW_RATE, .length = 2},
-    {"power-loss", "disk-power-loss-all", "disk-power-loss-majority", 1000, 200},
-    {"crash", "kill-primary", "kill-one", 700, 500, .goal = "failover:kill",
-     .follow_ups = RESTARTS ",partition-one,pause-one"},
-    {"stall", "pause-primary,partition-stalled", "pause-one", 1000, 4000, VARIATION_LONG_TIMEOUT,
-     "failover:pause"},
-    {"lag", "link-delay", "link", 300, 2000, .strikes = "kill-primary,kill-one", .strike_every_ms = 3000,
-     .premise = "kill-all"},
-    {"shutdown", "stop-primary,stop-one", "none", 1000, 500},
-    {"detour", "link-delay", "link", 200, 2000, .strikes = "partition-primary,partition-one,pause-primary",
-     .strike_every_ms = 2500},
-    {SWARM},
-    {"journal", POINTS("one") "," POINTS("all"), "none", 200, 1500, VARIATION_ONE_NODE, .rate = FULL_RATE,
-     .length = 3},
-    {"backlog", "disk-power-loss-all", "none", 600, 600, VARIATION_ONE_NODE, .strikes = "disk-slow-all",
-     .strike_every_ms = 800, .rate = FULL_RATE},
-    {"transfer", "link-delay", "none", 400, 1500, VARIATION_MANY_CLIENTS, .partner = "membership-transfer",
-     .length = 3},
-    {SWARM},
-    {"split", "partition", "none", 500, 2500, VARIATION_OTHER_SIZE, .strikes = "kill-one",
-     .strike_every_ms = 3000, .premise = "kill-all"},
-    {SWARM},
-    {"return", POINTS("deposed"), "none", 500, 2500},
-    {"skew", "clock", "none", 300, 4000, .strikes = "partition-primary,partition-one,pause-primary",
-     .strike_every_ms = 5000},
-    {SWARM},
-};
-static_assert(ARRAY_SIZE(episodes) == STRATEGY_EPISODES, "STRATEGY_EPISODES must match the table");
 
 static int64_t scaled_ns(const struct strategy *strategy, int64_t time_ms) {
   return (int64_t)ceil((double)time_ms * strategy->settings->cluster.system->time_scale) * NS_PER_MS;
@@ -101,15 +41,6 @@ static bool has_fixed_time(const struct settings *settings) {
 static int64_t usual_load_ns(const struct strategy *strategy, int64_t runs) {
   return load_between(scaled_ns(strategy, LOAD_MIN_MS), scaled_ns(strategy, LOAD_MS),
                       strategy->settings->search_ns / runs);
-}
-
-/* Episodes with the same goal share the state of the first. */
-static size_t goal_owner(size_t episode) {
-  size_t first = 0;
-  while (first < episode && !(episodes[first].goal && episodes[episode].goal &&
-                              strcmp(episodes[first].goal, episodes[episode].goal) == 0))
-    first++;
-  return first;
 }
 
 void strategy_init(struct strategy *strategy, const struct settings *settings) {
@@ -143,10 +74,6 @@ struct episode_faults {
  * that are allowed to hit all nodes. */
 static bool suits_one_node(const struct pool_fault *entry) {
   return pool_is_usable(entry) && entry->fault->aim == aim_at_all;
-}
-
-static bool is_deposing(const struct pool_fault *entry) {
-  return strstr(entry->fault->description.name, "-deposed");
 }
 
 /* Returns false if the episode is impossible. */
@@ -235,7 +162,7 @@ static void set_follow_ups(const struct strategy *strategy, struct random *rando
   if (run->settings.follow_ups || run->has_crash_points || episode->strikes ||
       (!episode->follow_ups && (is_first || !random_chance(random, FOLLOW_UP_CHANCE))))
     return;
-  struct pool_subset faults = pool_select(pool, episode->follow_ups ?: RESTARTS, pool_is_usable);
+  struct pool_subset faults = pool_select(pool, episode->follow_ups ?: FOLLOW_UPS_USUAL, pool_is_usable);
   if (faults.count == 0 || run->size == VARIATION_ONE_NODE)
     faults = pool_select(pool, "kill-all,disk-power-loss-all", pool_is_usable);
   for (size_t i = 0; i < pool->count; i++)
@@ -245,6 +172,27 @@ static void set_follow_ups(const struct strategy *strategy, struct random *rando
     return;
   pool_append_list(pool, &faults, &run->follow_ups);
   run->settings.follow_ups = (const char *)run->follow_ups.data;
+}
+
+static bool needs_failovers(const struct strategy *strategy, struct random *random,
+                            const struct episode *episode, const struct episode_faults *found) {
+  const unsigned removing = kinds_named("partition") | kinds_named("pause");
+  if (!episode->faults)
+    return (pool_kinds(&strategy->pool, &found->faults) & removing) && random_chance(random, 0.5);
+  return episode->goal || episode->deposes || (pool_kinds(&strategy->pool, &found->strikes) & removing);
+}
+
+/* Returns the least duration of the run's faults, or 0. */
+static int64_t await_failovers(const struct strategy *strategy, int64_t duration_ns, int64_t left_ns,
+                               struct planned_run *run) {
+  const struct episode *episode = &episodes[run->episode];
+  const struct pacing_request request = {
+      .goal = episode->goal ? &strategy->episodes[episode_first_of_goal(run->episode)].goal : NULL,
+      .can_hold =
+          run->settings.cluster.system->reports_primary && !episode->strikes && !run->has_crash_points,
+      .duration_ns = duration_ns,
+      .left_ns = left_ns};
+  return pacing_apply(&strategy->pacing, &request, &run->settings);
 }
 
 static void set_faults(const struct strategy *strategy, struct random *random, int64_t stretch,
@@ -261,21 +209,16 @@ static void set_faults(const struct strategy *strategy, struct random *random, i
   struct tempo tempo = {scaled_ns(strategy, episode->interval_ms), scaled_ns(strategy, episode->duration_ms)};
   if (!episode->faults)
     draw_swarm(strategy, random, &found.faults, &tempo);
+  if (episode->goal && !settings->cluster.system->reports_primary && episode->duration_ms < UNHELD_MS)
+    tempo.duration_ns = scaled_ns(strategy, UNHELD_MS);
   /* A longer run has either longer faults or more of them. */
   if (run->has_crash_points) /* A follower may have to lag for long to need a snapshot. */
     tempo.duration_ns *= stretch;
   else if (episode->goal || (episode->length == 0 && !episode->strikes && random_chance(random, 0.5)))
     tempo = (struct tempo){tempo.interval_ns * stretch, tempo.duration_ns * stretch};
-  const unsigned kinds = pool_kinds(&strategy->pool, episode->strikes ? &found.strikes : &found.faults);
-  int64_t least_ns = 0;
-  if (episode->goal ||
-      (kinds & (kinds_named("partition") | kinds_named("pause")) && !run->has_crash_points) ||
-      pool_select(&strategy->pool, episode->faults ?: "none", is_deposing).count > 0)
-    least_ns = pacing_apply(&strategy->pacing,
-                            episode->goal ? &strategy->episodes[goal_owner(run->episode)].goal : NULL,
-                            tempo.duration_ns, left_ns, settings);
-  if (episode->strikes || run->has_crash_points) /* The nemesis holds neither. */
-    settings->until_failover_ns = strategy->settings->until_failover_ns;
+  const int64_t least_ns = needs_failovers(strategy, random, episode, &found)
+                               ? await_failovers(strategy, tempo.duration_ns, left_ns, run)
+                               : 0;
   const double time_ms = (double)settings->time_ns / 1e6;
   if (!settings->given.fault_interval)
     settings->fault_interval_ns =
@@ -283,7 +226,7 @@ static void set_faults(const struct strategy *strategy, struct random *random, i
   if (!settings->fault_duration_given)
     settings->fault_duration_ns =
         (int64_t)fmax(fmin((double)tempo.duration_ns / 1e6, time_ms / 3), 10) * NS_PER_MS;
-  if (settings->until_failover_ns == 0 && least_ns > settings->fault_duration_ns)
+  if (least_ns > settings->fault_duration_ns)
     settings->fault_duration_ns = least_ns / NS_PER_MS * NS_PER_MS;
   set_follow_ups(strategy, random, run);
   pool_append_list(&strategy->pool, &found.faults, &run->faults);
@@ -299,7 +242,7 @@ static void set_faults(const struct strategy *strategy, struct random *random, i
 
 /* ---- The choice of a run ---- */
 
-/* The episodes share the time equally. One whose goal is still at zero, or that still covers new places, gets
+/* The episodes share the time equally. One that awaits a probe, or that still covers new places, gets
  * more, and one that would repeat a finding gets less. Returns STRATEGY_EPISODES if none is possible. */
 static size_t choose_episode(const struct strategy *strategy) {
   size_t best = STRATEGY_EPISODES;
@@ -481,8 +424,8 @@ void strategy_record(struct strategy *strategy, const struct planned_run *run, c
   if (!goal || run->settings.cluster.nodes == 1)
     return;
   state->is_blind = !state->is_blind && !situations_find(json_object_get(result, "situations"), goal);
-  pacing_record(&strategy->pacing, &strategy->episodes[goal_owner(run->episode)].goal, settings, result,
-                goal);
+  pacing_record(&strategy->pacing, &strategy->episodes[episode_first_of_goal(run->episode)].goal, settings,
+                result, goal);
 }
 
 void strategy_note_overhead(struct strategy *strategy, int64_t overhead_ns) {

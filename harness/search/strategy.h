@@ -1,7 +1,7 @@
 /* strategy.h: chooses the settings of each run of a search, from its seed and the earlier results. Does no
  * I/O.
  *
- * A run repeats one episode, which is a few faults at a suitable tempo, or has a swarm of faults. Unlike the
+ * A run repeats one episode, or has a swarm of faults. Unlike the
  * simulator's episodes, these are flags of `assay run`: the election timeout of a real system is unknown, and
  * random faults wait until it serves again. */
 #ifndef ASSAY_HARNESS_SEARCH_STRATEGY_H

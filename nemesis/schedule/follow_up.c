@@ -31,10 +31,11 @@ int fault_follow_ups_check(const char *list, struct error *error) {
   const int status = fault_list_check(list, error);
   if (status != 0 || select_faults(list, NULL, faults) > 0)
     return status;
-  return error_set(error, ERR_BAD_INPUT,
-                   "--follow-up %.60s has no fault that can follow another: use partition-one, or a kill, stop, "
-                   "pause or power loss with -one or -all",
-                   list);
+  return error_set(
+      error, ERR_BAD_INPUT,
+      "--follow-up %.60s has no fault that can follow another: use partition-one, or a kill, stop, "
+      "pause or power loss with -one or -all",
+      list);
 }
 
 void follow_ups_init(struct follow_ups *follow_ups, const char *list, uint64_t seed, int64_t scale_ns,
@@ -59,7 +60,8 @@ static bool draw_plan(struct follow_ups *follow_ups, const struct fault *const *
   plan->fault = faults[random_below(&follow_ups->random, count)];
   plan->wait_ns = draw_ns(follow_ups, 0.005, 0.25);
   /* A restart erases the memory at once, while a pause or partition must outlast some timeout. */
-  plan->duration_ns = restarts(plan->fault) ? draw_ns(follow_ups, 0.025, 0.25) : draw_ns(follow_ups, 0.25, 1.5);
+  plan->duration_ns =
+      restarts(plan->fault) ? draw_ns(follow_ups, 0.025, 0.25) : draw_ns(follow_ups, 0.25, 1.5);
   plan->aim = random_split(&follow_ups->random);
   return true;
 }
@@ -71,8 +73,8 @@ static unsigned targets_of(const struct aim *aim) {
   return nodes;
 }
 
-bool follow_up_of_heal(struct follow_ups *follow_ups, const struct nemesis_plan *healed, const struct aim *aim,
-                       struct nemesis_plan *plan) {
+bool follow_up_of_heal(struct follow_ups *follow_ups, const struct nemesis_plan *healed,
+                       const struct aim *aim, struct nemesis_plan *plan) {
   if (healed->followed && !random_chance(&follow_ups->random, REPEAT_CHANCE))
     return false;
   /* The cache hides what a failed sync has lost from anything but a power loss. */
@@ -88,14 +90,16 @@ bool follow_up_of_heal(struct follow_ups *follow_ups, const struct nemesis_plan 
   return true;
 }
 
-bool follow_up_of_election(struct follow_ups *follow_ups, const struct aim *active, struct nemesis_plan *plan) {
+bool follow_up_of_election(struct follow_ups *follow_ups, const struct aim *active,
+                           struct nemesis_plan *plan) {
   const struct fault *faults[FAULTS_MAX];
   size_t count = 0;
   for (size_t i = 0; i < follow_ups->count; i++)
     if (!active || faults_may_overlap(active->fault, follow_ups->faults[i]))
       faults[count++] = follow_ups->faults[i];
   const unsigned voters = ((1u << follow_ups->nodes) - 1) & ~(active ? targets_of(active) : 0);
-  return random_chance(&follow_ups->random, ELECTION_CHANCE) && draw_plan(follow_ups, faults, count, voters, plan);
+  return random_chance(&follow_ups->random, ELECTION_CHANCE) &&
+         draw_plan(follow_ups, faults, count, voters, plan);
 }
 
 void follow_up_restrict(const struct nemesis_plan *plan, struct facts *facts) {

@@ -22,10 +22,11 @@ void follow_ups_init(struct follow_ups *follow_ups, const char *list, uint64_t s
                      const struct facts *facts);
 
 /* Each of these returns false if nothing follows, and otherwise fills in `plan` except for its number. */
-bool follow_up_of_heal(struct follow_ups *follow_ups, const struct nemesis_plan *healed, const struct aim *aim,
-                       struct nemesis_plan *plan);
+bool follow_up_of_heal(struct follow_ups *follow_ups, const struct nemesis_plan *healed,
+                       const struct aim *aim, struct nemesis_plan *plan);
 /* `active` is the fault that goes on during the election, or NULL. */
-bool follow_up_of_election(struct follow_ups *follow_ups, const struct aim *active, struct nemesis_plan *plan);
+bool follow_up_of_election(struct follow_ups *follow_ups, const struct aim *active,
+                           struct nemesis_plan *plan);
 
 /* Leaves only the nodes free that the plan may hit. */
 void follow_up_restrict(const struct nemesis_plan *plan, struct facts *facts);

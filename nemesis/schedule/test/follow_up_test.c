@@ -68,7 +68,8 @@ static struct tally run(struct scenario scenario, uint64_t seed) {
         now_ns - schedule.present->installed_ns >= ELECTION_NS)
       schedule_note_primary(&schedule, facts.primary = (facts.primary + 1) % 3, now_ns);
     for (size_t i = 0; scenario.followers_write && i < 3; i++)
-      schedule_note_write(&schedule, i, healed.targets[i] && now_ns - healed_ns < RETURN_NS ? 0 : now_ns, now_ns);
+      schedule_note_write(&schedule, i, healed.targets[i] && now_ns - healed_ns < RETURN_NS ? 0 : now_ns,
+                          now_ns);
   }
   return tally;
 }
@@ -85,7 +86,8 @@ Test(follow_up, hits_the_same_node_soon_after_it_is_back) {
 
 Test(follow_up, a_failed_sync_gets_a_power_loss_at_once) {
   for (uint64_t seed = 0; seed < SEEDS; seed++) {
-    const struct tally tally = run((struct scenario){"disk-error-sync", "kill-one,disk-power-loss-one"}, seed);
+    const struct tally tally =
+        run((struct scenario){"disk-error-sync", "kill-one,disk-power-loss-one"}, seed);
     cr_assert_geq(tally.power_losses + 1, (int)tally.count);
     cr_assert_lt(tally.soonest_ns, FOLLOW_UP_SCALE_NS / 10);
   }
