@@ -10,8 +10,8 @@
 const struct episode episodes[] = {
     {"isolation", "partition-primary", "partition-one", 1000, 4000, VARIATION_SHORT_TIMEOUT,
      "failover:partition", .length = 2},
-    {"io-error", "disk-error-sync", "disk-error-write,disk-error-once", 300, 300, .follow_ups = FOLLOW_UPS_USUAL,
-     .rate = LOW_RATE, .length = 2},
+    {"io-error", "disk-error-sync", "disk-error-write,disk-error-once", 300, 300,
+     .follow_ups = FOLLOW_UPS_USUAL, .rate = LOW_RATE, .length = 2},
     {"named", "none", "none", 400, 1200, .follow_ups = FOLLOW_UPS_USUAL, .is_of_named = true},
     {"outage", "kill-all", "kill-majority", 700, 300},
     {"catch-up", POINTS("lagging"), "none", 300, 1500, .rate = FULL_RATE, .length = 3},

@@ -70,7 +70,8 @@ static bool matches(const struct finding *finding, const struct finding_key *key
 bool finding_lacks_power_loss(const struct finding *finding, const struct finding_key *key) {
   const unsigned power_loss = kinds_named("power-loss");
   return (finding->key.kinds & power_loss) == kinds_named("kill") && kinds_include(key->kinds, power_loss) &&
-         finding_depends_on_faults(key) && !finding->key.crash && !*finding->key.failure.text &&
+         finding_depends_on_faults(key) && !(finding->key.crash && key->crash) &&
+         !(*finding->key.failure.text && *key->failure.text) &&
          !text_begins(text_of(key->class.text), text_of(CLASS_PANIC));
 }
 

@@ -34,8 +34,11 @@ int64_t pacing_apply(const struct pacing *pacing, const struct pacing_request *r
   if (!has_fixed_load(settings) && load_s * NS_PER_S > settings->time_ns)
     settings->time_ns = load_s * NS_PER_S;
   wait_ns = least(wait_ns, settings->time_ns * 4 / 5);
-  if (!request->can_hold) /* A fault may last half as long again as its mean. */
-    return is_probe ? wait_ns * 2 / 3 : wait_ns;
+  if (!request->can_hold &&
+      is_probe) /* A fault on a random node may miss the leader, so the first has several. */
+    return pacing->has_probed ? wait_ns * 2 / 3 : wait_ns / 4;
+  if (!request->can_hold)
+    return wait_ns;
   /* A fault that is held ends with its failover, so a generous limit costs nothing. */
   const int64_t generous_ns = settings->time_ns * 2 / 3;
   settings->until_failover_ns = (wait_ns > generous_ns ? wait_ns : generous_ns) / NS_PER_MS * NS_PER_MS;
@@ -47,7 +50,10 @@ void pacing_record(struct pacing *pacing, struct failover_goal *goal, const stru
   const json_t *row = situations_find(json_object_get(result, "situations"), situation),
                *evidence = json_object_get(result, "evidence");
   const int64_t failover_ns = document_integer(evidence, "longest_failover_ms", 0) * NS_PER_MS;
-  const bool was_probe = goal_needs_probe(goal);
+  const bool knows_leader = row || (json_is_integer(json_object_get(evidence, "faults_on_leader")) &&
+                                    situations_find(json_object_get(result, "situations"), "failover"));
+  const bool was_probe = goal_needs_probe(goal),
+             was_long = pacing->has_probed || settings->cluster.system->reports_primary;
   const bool may_probe =
       !has_fixed_times(settings) && !has_fixed_load(settings) && !result_is_invalid(result);
   pacing->has_probed |= was_probe;
@@ -56,12 +62,12 @@ void pacing_record(struct pacing *pacing, struct failover_goal *goal, const stru
       pacing->failover_ns = failover_ns;
     goal->state = GOAL_REACHED;
   } else if (was_probe) { /* Without the row, no fault has hit a known leader. */
-    goal->state = row ? GOAL_ABANDONED : GOAL_OPEN;
+    goal->state = row && was_long ? GOAL_ABANDONED : GOAL_OPEN;
   } else if (may_probe && !goal->has_followed_lead && goal->state != GOAL_ABANDONED &&
              document_integer(evidence, "isolated_writes_without_failover", 0) > 0) {
     goal->state = GOAL_URGENT;
     goal->has_followed_lead = true;
-  } else if (may_probe && row && goal->state == GOAL_OPEN) {
+  } else if (may_probe && knows_leader && goal->state == GOAL_OPEN) {
     goal->state = pacing->has_probed || pacing->failover_ns > 0 ? GOAL_MISSED : GOAL_URGENT;
   }
 }

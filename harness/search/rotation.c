@@ -8,8 +8,8 @@
 static_assert((int)MOUNT_WORKLOADS <= (int)MODEL_COUNT, "struct rotation must hold the workloads of mounts");
 
 #define FOR_EACH_WORKLOAD(at, rotation)                                                                      \
-  for (__typeof__(&(rotation)->workloads[0]) at = (rotation)->workloads;                                     \
-       at < (rotation)->workloads + (rotation)->count; at++)
+  for (__typeof__ (&(rotation)->workloads[0])(at) = (rotation)->workloads;                                   \
+       (at) < (rotation)->workloads + (rotation)->count; (at)++)
 
 bool rotation_has_models(const struct settings *settings) {
   return settings->cluster.system->models.count > 1 && settings->search_ns > 0 && !settings->given.workload;
@@ -27,6 +27,16 @@ static int check_name(const struct settings *settings, const char *model, const 
   return settings_check_workload(settings->cluster.system, model, (const char *const[]){name, NULL}, error);
 }
 
+/* A function that the model cannot do without counts too, so that leaving it out is refused. */
+static bool has_name(const struct settings *settings, const char *model, const char *name) {
+  struct settings whole = *settings;
+  struct shapes shapes;
+  whole.workload = model;
+  whole.leave_out = (struct flag_list){0};
+  settings_shapes(&whole, &shapes);
+  return shape_named(&shapes, name) != 0 || check_name(settings, model, name, NULL) == 0;
+}
+
 struct rotation rotation_begin(const struct settings *settings) {
   const struct words *models = &settings->cluster.system->models;
   struct words names = left_out_names(settings);
@@ -39,7 +49,7 @@ struct rotation rotation_begin(const struct settings *settings) {
     struct rotated *workload = &rotation.workloads[rotation.count++];
     workload->name = models->items[i];
     for (size_t k = 0; k < names.count; k++)
-      if (check_name(settings, workload->name, names.items[k], NULL) == 0)
+      if (has_name(settings, workload->name, names.items[k]))
         words_add(&workload->left_out, "%s", names.items[k]);
   }
   words_free(&names);
@@ -64,7 +74,7 @@ int rotation_check(const struct settings *settings, struct error *error) {
   for (size_t k = 0; k < names.count && status == 0; k++) {
     bool suits = false;
     FOR_EACH_WORKLOAD (at, &rotation)
-      suits |= check_name(settings, at->name, names.items[k], NULL) == 0;
+      suits |= has_name(settings, at->name, names.items[k]);
     status = suits ? 0 : check_name(settings, system->model, names.items[k], error);
   }
   FOR_EACH_WORKLOAD (at, &rotation)

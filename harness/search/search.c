@@ -377,10 +377,10 @@ static void run_control(struct search *search, struct settings settings, const c
     fprintf(stderr, "assay run: warning: %s\n", error.message);
   settings = settings_with_only(&settings, schedule);
   for (int i = 0; schedule && i < CONTROLS_MAX && awaits_kills(search, run) && stops_count() == 0; i++) {
+    const int64_t began_ns = time_monotonic_ns();
+    settings.seed++;
     json_t *result = perform(search, settings, "control with kills");
-    series_print_run(&search->series, settings.seed, result);
-    if (!add_violations(search, result, 0))
-      discard(result);
+    record(search, &settings, result, time_monotonic_ns() - began_ns);
     json_decref(result);
   }
   free(schedule);

@@ -12,6 +12,7 @@
 /* These times are multiplied by the system's `time-scale`. */
 #define LOAD_MS 15000
 #define LOAD_MIN_MS 5000
+#define POINTS_MS 25000 /* A shorter run of crash points seldom gets past the commonest places. */
 #define TRIAL_MS 2000
 #define UNHELD_MS                                                                                            \
   3000 /* The least duration of a fault that should cause a failover, without the query `primary` */
@@ -362,9 +363,11 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
          length * stretch * STRETCH_STEP <= STRETCH_MAX && random_chance(&random, 0.25))
     stretch *= STRETCH_STEP;
   const int64_t share_ns = settings->search_ns / RUNS_MIN;
+  int64_t wanted_ns = strategy->time_ns * length * stretch;
+  if (run->has_crash_points && length > 1 && wanted_ns < scaled_ns(strategy, POINTS_MS))
+    wanted_ns = scaled_ns(strategy, POINTS_MS);
   if (!has_fixed_time(settings))
-    settings->time_ns = load_between(strategy->time_ns, strategy->time_ns * length * stretch,
-                                     share_ns < left_ns ? share_ns : left_ns);
+    settings->time_ns = load_between(strategy->time_ns, wanted_ns, share_ns < left_ns ? share_ns : left_ns);
 
   set_faults(strategy, &random, stretch, left_ns, run);
   double rate = episodes[run->episode].rate == FULL_RATE || is_new_workload

@@ -82,8 +82,7 @@ static json_t *finding_json(const struct search *search, const struct finding *f
                                    schedule ? shell_word(schedule) : "", is_further ? " --class " : "",
                                    is_further ? shell_word(finding->key.class.text) : ""));
   json_object_set_new(object, "episode", json_string(finding->episode));
-  json_object_set_new(object, "found_after_seconds",
-                      json_real((double)(finding->found_ns / NS_PER_MS) / 1000));
+  json_object_set_new(object, "found_after_seconds", json_real((double)finding->found_ns / 1e9));
   json_object_set(object, "shrunk", finding->shrunk ?: json_null());
   free(file);
   return object;
@@ -284,6 +283,10 @@ static void append_gaps(const struct search *search, const json_t *situations, s
     bytes_append_format(text, " The search had no faults.");
   else if (!search->settings->cluster.system->external)
     append_kinds("Not selected", kinds_of(pool, "survivable", NULL) & ~allowed & ~injected, text);
+  const struct cluster_settings *cluster = &search->settings->cluster;
+  if (!cluster->system->reports_primary && !cluster->system->external && cluster->nodes > 1 &&
+      injected != 0 && !document_boolean(situations_find(situations, "failover"), "reached", false))
+    bytes_append_format(text, " No failover was seen; if the system has a leader, add `questions primary`.");
   strategy_append_untried(&search->strategy, text);
   for (size_t i = 0; i < json_array_size(search->failed_variations); i++)
     bytes_append_format(text, " Not tested with %s, which failed its trial.",

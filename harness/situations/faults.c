@@ -115,7 +115,7 @@ static void add_failovers(struct census *census, const struct failovers *failove
 
 void count_failovers(struct census *census) {
   const struct strength *strength = census->evidence->strength;
-  if (strength->faults_on_leader < 0) {
+  if (strength->faults_on_leader < 0 || strength->has_doubtful_leader) {
     census_add_required(census, "failover",
                         strength->has_unnamed_groups
                             ? "several nodes are primaries; " HOW_TO_NAME_GROUPS

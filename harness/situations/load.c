@@ -143,9 +143,11 @@ static int64_t count_successes(const struct traffic *traffic, const char *shapes
 
 void count_removals(struct census *census) {
   const int64_t count = count_successes(census->evidence->traffic, " delete dequeue pop ");
-  census_add(
-      census, (struct situation_row){count, 1, .is_optional = true},
-      "the load had no deletes, so data that returns after a restore stays hidden; list a model such as key-value");
+  census_add(census, (struct situation_row){count, 1, .is_optional = true},
+             "no delete succeeded, so data that returns after a restore stays hidden%s",
+             strcmp(census->settings->cluster.system->model, "key-value") == 0
+                 ? ""
+                 : "; also test the model key-value");
 }
 
 /* A log of overwrites or conditional writes ends in the same state if a part of it is applied again. */
@@ -160,7 +162,7 @@ void count_non_idempotent(struct census *census) {
   census_add(
       census,
       (struct situation_row){count_successes(census->evidence->traffic, own ?: ""), 1, .is_optional = true},
-      "no write would show if it were applied twice; list a model such as counter");
+      "no write would show if it were applied twice; also test the model counter");
 }
 
 /* ---- Contention ---- */

@@ -140,7 +140,7 @@ static void measure_failover(const struct history *history, const struct timelin
       removes(timeline, fault, leader) && (2 * removed <= timeline->node_count || timeline->node_count == 2);
   const int64_t changed_ns = replacement_ns(history, timeline, fault, leader);
   add_fault(&strength->failovers, fault, is_removed, changed_ns);
-  if (is_removed && changed_ns != 0)
+  if (is_removed && changed_ns != 0 && !strength->has_doubtful_leader)
     note_failover_time(strength, fault, changed_ns);
   count_isolated_writes(history, timeline, fault, leader, changed_ns, &strength->isolated_writes);
   /* A fault on other nodes may merely overlap the one that caused the failover. */
@@ -238,11 +238,29 @@ static bool has_several_writers(const struct history *history, const struct time
   return changes > 2;
 }
 
+/* Returns true if a node failed a write after another had acknowledged one, before any fault. */
+static bool has_refusing_node(const struct history *history, const struct timeline *timeline) {
+  const struct timeline_fault *first = timeline_next_fault(timeline, INT64_MIN);
+  int32_t writer = 0;
+  for (size_t i = 0;
+       first && i < history->count && history->operations[i].invoke_time_ns < first->installed_ns; i++) {
+    const struct operation *at = &history->operations[i];
+    if (is_successful_write(at))
+      writer = at->node;
+    else if (writer > 0 && at->node != writer && at->process >= 0 && at->outcome != OUTCOME_OK &&
+             at->complete_time_ns < first->installed_ns && workload_is_recorded_write(at))
+      return true;
+  }
+  return false;
+}
+
 static void measure_faults(const struct history *history, const struct timeline *timeline,
                            struct strength *strength) {
   bool leader_known = timeline->primary_count > 0 && !timeline->has_unnamed_groups;
   const bool has_one_leader = !timeline->groups && (leader_known || !has_several_writers(history, timeline));
   strength->has_unnamed_groups = timeline->has_unnamed_groups;
+  strength->has_doubtful_leader =
+      timeline->primary_count == 0 && timeline->named_oks > 0 && !has_refusing_node(history, timeline);
   if (timeline->groups)
     measure_groups(history, timeline, strength);
   for (size_t i = 0; i < timeline->fault_count; i++) {

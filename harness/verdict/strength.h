@@ -42,6 +42,9 @@ struct strength {
     int64_t unopposed; /* those during a fault that ended without a failover */
     int32_t node;      /* the last such leader */
   } isolated_writes;
+  /* The leader was inferred from the writes of a client that chooses its node, so a failover may be just the
+   * client's. Its time is then not measured. */
+  bool has_doubtful_leader;
   struct failovers failovers;
   struct failovers of_families[FAMILIES_MAX + 1]; /* those with a failover or removal, and then zeros */
 };

@@ -112,6 +112,11 @@ static bool judge_coverage(const struct run_evidence *evidence, struct judgement
   const bool has_violation = judgement_lead(judgement) && judgement_lead(judgement)->status == IS_VIOLATED;
   if (!has_violation)
     add_isolated_writes(evidence, judgement);
+  if (!has_violation && evidence->strength && evidence->strength->has_doubtful_leader &&
+      evidence->strength->failovers.count > 0)
+    add_caveat(
+        judgement, "unconfirmed failovers",
+        "Writes moved to another node, but the client chooses its node, so the leader may not have changed; add `questions primary` to decide that.");
   const uint64_t space = evidence->outcome->least_free_bytes;
   char size[COUNT_TEXT_SIZE];
   if (has_violation && space > 0 && space < SPACE_LOW_BYTES && !evidence->outcome->out_of_space)

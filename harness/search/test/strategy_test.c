@@ -134,7 +134,7 @@ static bool finish_with_timeout(struct planned_run *run, int64_t timeout_ns, int
 Test(strategy, the_second_run_learns_a_long_timeout_and_later_ones_outlast_it) {
   settings.search_ns = 600 * NS_PER_S;
   for (int variant = 0; variant < 8; variant++) {
-    const int64_t timeout_ns = (variant % 4 * (variant < 4 ? 14 : 5) + 1) * NS_PER_S;
+    const int64_t timeout_ns = (variant % 4 * (variant < 4 ? 14 : 2) + 1) * NS_PER_S;
     description.reports_primary = variant < 4;
     strategy_free(&strategy);
     strategy_init(&strategy, &settings);
@@ -209,6 +209,9 @@ Test(strategy, each_episode_takes_each_model_in_turn) {
     cr_assert(lead[run.episode] >= -1 && lead[run.episode] <= 1);
     finish(&run, true);
   }
+  struct error error = {0};
+  settings.leave_out.items[0] = "add";
+  cr_expect(rotation_check(&settings, &error) == ERR_BAD_INPUT && strstr(error.message, "counter"));
   settings.leave_out.items[0] = "enqueue";
   cr_expect_eq(rotation_check(&settings, NULL), ERR_BAD_INPUT);
   words_free(&description.models);

@@ -111,7 +111,7 @@ power=(--known mine --nemesis disk-power-loss-all --seeds 1..2)
 given 'power-loss:lost' 1 '^New finding.*lost data .power-loss' "${power[@]}"
 given 'power-loss:lost kill-all:lost' 0 'known finding under kills also covered lost data under a power loss' "${power[@]}"
 
-given '' 0 'Episodes without a run: outage' --seeds 1
+given '' 0 'No failover was seen.*Episodes without a run: outage' --seeds 1
 given 'clock-strobe:lost' 1 '^New finding.*lost data' --nemesis survivable,clock-strobe --seeds 1..2
 cp -r 'my db' two
 sed -i 's/register/key-value counter/' two/system

@@ -379,3 +379,18 @@ Test(evidence, wrong_data_points_to_a_crash_during_its_counterexample) {
   cr_expect_eq(blamed_ms(1500, 3500), 3000);
   cr_expect_eq(blamed_ms(1500, 9000), 4000);
 }
+
+Test(evidence, a_client_that_chooses_its_node_shows_a_leader_only_if_another_node_refuses) {
+  struct timeline timeline = one_kill();
+  timeline.named_oks = 1;
+  for (int refusals = 0; refusals < 2; refusals++) {
+    struct history *history = history_new();
+    add(history, 30, 2000, 2, "write", OUTCOME_OK, NULL);
+    add(history, refusals, 4000, 3, "write", OUTCOME_FAIL, "\"not the leader\"");
+    add(history, 30, 6000, 1, "write", OUTCOME_OK, NULL);
+    const struct strength strength = strength_measure(history, &timeline);
+    cr_expect_eq(strength.has_doubtful_leader, refusals == 0);
+    cr_expect_eq(strength.longest_failover_ns, refusals * MS(1000));
+    history_free(history);
+  }
+}
