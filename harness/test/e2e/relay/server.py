@@ -9,6 +9,7 @@ import os
 import socket
 import socketserver
 import threading
+import time
 
 PEERS = os.environ["PEERS"].split()
 is_leader = os.environ["NAME"] == "n1"
@@ -32,9 +33,6 @@ def put(key: str, value: str) -> str:
             if "STREAMS" not in os.environ:
                 call_peer(peer, f"keep {key} {value}")
                 continue
-            if peer not in streams:
-                host, port = peer.split(":")
-                streams[peer] = socket.create_connection((host, int(port)))
             streams[peer].sendall(f"keep {key} {value}\n".encode())
     return "ok"
 
@@ -69,4 +67,16 @@ class Server(socketserver.ThreadingTCPServer):
     daemon_threads = True
 
 
+def open_stream(peer: str) -> socket.socket:
+    """Waits until the peer listens. A stream that the first write opened could meet a partition and block all writes."""
+    host, port = peer.split(":")
+    while True:
+        try:
+            return socket.create_connection((host, int(port)))
+        except OSError:
+            time.sleep(0.05)
+
+
+if is_leader and "STREAMS" in os.environ:
+    streams.update((peer, open_stream(peer)) for peer in PEERS[1:])
 Server((os.environ["HOST"], int(os.environ["PORT"])), Handler).serve_forever()
