@@ -23,7 +23,7 @@ struct episode {
   enum { ANY_RATE, FULL_RATE, LOW_RATE } rate; /* At a low rate, no snapshot erases a wrong log. */
   int64_t length;   /* Multiplies the load, if it needs many faults that each take seconds */
   bool deposes;     /* Its crash points isolate the primary. */
-  bool is_of_named; /* Its faults are those of pool_owed(). */
+  bool is_of_named; /* Its faults are those of pool_pending_named(). */
 };
 
 /* Has STRATEGY_EPISODES entries. */

@@ -11,11 +11,11 @@ static int64_t least(int64_t a, int64_t b) {
   return a < b ? a : b;
 }
 
-static bool has_fixed_times(const struct settings *settings) {
+static bool has_fixed_durations(const struct settings *settings) {
   return settings->fault_duration_given || settings->until_failover_ns > 0;
 }
 
-static bool has_fixed_load(const struct settings *settings) {
+bool pacing_has_fixed_load(const struct settings *settings) {
   return settings->given.time || settings->schedule;
 }
 
@@ -23,7 +23,8 @@ int64_t pacing_apply(const struct pacing *pacing, const struct pacing_request *r
                      struct settings *settings) {
   const struct failover_goal *goal = request->goal;
   const bool is_probe = goal && goal_needs_probe(goal), is_first = goal && goal->state == GOAL_OPEN;
-  if (has_fixed_times(settings) || settings->cluster.nodes == 1 || (goal && goal->state == GOAL_ABANDONED))
+  if (has_fixed_durations(settings) || settings->cluster.nodes == 1 ||
+      (goal && goal->state == GOAL_ABANDONED))
     return 0;
   const int64_t most_ns = least(system_scale_ns(settings->cluster.system, FAILOVER_WAIT_MAX_NS),
                                 settings->search_ns / PROBE_PART);
@@ -31,11 +32,11 @@ int64_t pacing_apply(const struct pacing *pacing, const struct pacing_request *r
   if (!is_first && wait_ns <= request->duration_ns / 2) /* Even the shortest fault is long enough. */
     return 0;
   const int64_t load_s = least(wait_ns * 5 / 4, request->left_ns) / NS_PER_S + 1;
-  if (!has_fixed_load(settings) && load_s * NS_PER_S > settings->time_ns)
+  if (!pacing_has_fixed_load(settings) && load_s * NS_PER_S > settings->time_ns)
     settings->time_ns = load_s * NS_PER_S;
   wait_ns = least(wait_ns, settings->time_ns * 4 / 5);
-  if (!request->can_hold &&
-      is_probe) /* A fault on a random node may miss the leader, so the first has several. */
+  /* A fault on a random node may miss the leader, so the first probe has several. */
+  if (!request->can_hold && is_probe)
     return pacing->has_probed ? wait_ns * 2 / 3 : wait_ns / 4;
   if (!request->can_hold)
     return wait_ns;
@@ -55,7 +56,7 @@ void pacing_record(struct pacing *pacing, struct failover_goal *goal, const stru
   const bool was_probe = goal_needs_probe(goal),
              was_long = pacing->has_probed || settings->cluster.system->reports_primary;
   const bool may_probe =
-      !has_fixed_times(settings) && !has_fixed_load(settings) && !result_is_invalid(result);
+      !has_fixed_durations(settings) && !pacing_has_fixed_load(settings) && !result_is_invalid(result);
   pacing->has_probed |= was_probe;
   if (document_boolean(row, "reached", false)) {
     if (goal->state != GOAL_REACHED && failover_ns > pacing->failover_ns)

@@ -23,6 +23,9 @@ static inline bool goal_needs_probe(const struct failover_goal *goal) {
   return goal->state == GOAL_MISSED || goal->state == GOAL_URGENT;
 }
 
+/* Returns true if the user has decided how long each load lasts. */
+bool pacing_has_fixed_load(const struct settings *settings);
+
 struct pacing_request {
   const struct failover_goal *goal; /* NULL if the run has none */
   bool can_hold;                    /* The nemesis can hold the run's faults until a failover. */

@@ -74,15 +74,15 @@ static void note_named(struct fault_pool *pool, const struct settings *settings,
   }
 }
 
-struct pool_subset pool_owed(const struct fault_pool *pool) {
-  struct pool_subset owed = pool_select(pool, NULL, pool_is_usable);
+struct pool_subset pool_pending_named(const struct fault_pool *pool) {
+  struct pool_subset pending = pool_select(pool, NULL, pool_is_usable);
   uint64_t served = 0;
   for (size_t i = 0; i < pool->count; i++)
     served |= pool_was_injected(&pool->faults[i]) ? pool->faults[i].named_by : 0;
   for (size_t i = 0; i < pool->count; i++)
     if (!(pool->faults[i].named_by & ~served))
-      pool_subset_remove(&owed, i);
-  return owed;
+      pool_subset_remove(&pending, i);
+  return pending;
 }
 
 static bool allows_role(const struct pool_fault *entry, const char *role) {

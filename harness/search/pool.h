@@ -41,7 +41,7 @@ bool pool_is_usable(const struct pool_fault *entry);
 bool pool_was_injected(const struct pool_fault *entry);
 
 /* Returns the usable faults of each name that the user gave, and that has not taken effect yet. */
-struct pool_subset pool_owed(const struct fault_pool *pool);
+struct pool_subset pool_pending_named(const struct fault_pool *pool);
 
 /* Appends the subset as a value of --nemesis, with the name of a family in place of all its faults. */
 void pool_append_list(const struct fault_pool *pool, const struct pool_subset *subset, struct bytes *text);

@@ -35,10 +35,6 @@ static int64_t load_between(int64_t low_ns, int64_t wanted_ns, int64_t high_ns) 
   return (int64_t)fmax(load_ns / 1e9, 1) * NS_PER_S;
 }
 
-static bool has_fixed_time(const struct settings *settings) {
-  return settings->given.time || settings->schedule;
-}
-
 static int64_t usual_load_ns(const struct strategy *strategy, int64_t runs) {
   return load_between(scaled_ns(strategy, LOAD_MIN_MS), scaled_ns(strategy, LOAD_MS),
                       strategy->settings->search_ns / runs);
@@ -48,7 +44,7 @@ void strategy_init(struct strategy *strategy, const struct settings *settings) {
   *strategy = (struct strategy){
       .settings = settings, .rotation = rotation_begin(settings), .time_ns = settings->time_ns};
   fault_pool_init(&strategy->pool, settings);
-  if (!has_fixed_time(settings))
+  if (!pacing_has_fixed_load(settings))
     strategy->time_ns = usual_load_ns(strategy, RUNS_USUAL);
   for (enum variation i = 0; i < VARIATIONS; i++)
     strategy->variations[i] = variation_needs_trial(i) ? VARIATION_UNTRIED : VARIATION_WORKS;
@@ -93,8 +89,8 @@ static bool find_faults(const struct strategy *strategy, const struct episode *e
     return found->faults.count > 0 || pool_select(pool, NULL, pool_is_allowed).count == 0;
   if (found->faults.count == 0)
     found->faults = pool_select(pool, episode->substitutes, test);
-  if (episode->is_of_named && size != VARIATION_ONE_NODE && !strategy->owes_forever)
-    found->faults = pool_owed(pool);
+  if (episode->is_of_named && size != VARIATION_ONE_NODE && !strategy->has_given_up_named)
+    found->faults = pool_pending_named(pool);
   if (found->faults.count == 0 || (episode->partner && partner.count == 0) ||
       (episode->premise && pool_select(pool, episode->premise, test).count == 0) ||
       (episode->strikes && (found->strikes.count == 0 || strategy->settings->paces.count > 0)))
@@ -366,7 +362,7 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
   int64_t wanted_ns = strategy->time_ns * length * stretch;
   if (run->has_crash_points && length > 1 && wanted_ns < scaled_ns(strategy, POINTS_MS))
     wanted_ns = scaled_ns(strategy, POINTS_MS);
-  if (!has_fixed_time(settings))
+  if (!pacing_has_fixed_load(settings))
     settings->time_ns = load_between(strategy->time_ns, wanted_ns, share_ns < left_ns ? share_ns : left_ns);
 
   set_faults(strategy, &random, stretch, left_ns, run);
@@ -415,14 +411,15 @@ void strategy_record(struct strategy *strategy, const struct planned_run *run, c
   state->conclusive += is_conclusive;
   state->doubts += is_doubt;
   state->needs_replacement = is_doubt && !state->needs_replacement;
-  if (exit_code == EXIT_UNKNOWN && !has_fixed_time(settings) &&
+  if (exit_code == EXIT_UNKNOWN && !pacing_has_fixed_load(settings) &&
       strategy->time_ns < 4 * scaled_ns(strategy, LOAD_MS) &&
       (has_missed(result, "operations") || has_missed(result, "writes")))
     strategy->time_ns =
         load_between(strategy->time_ns, 2 * strategy->time_ns, settings->search_ns / RUNS_MIN);
   if (episodes[run->episode].is_of_named) {
-    strategy->owes_forever = pool_owed(&strategy->pool).count == strategy->owed;
-    strategy->owed = pool_owed(&strategy->pool).count;
+    const size_t pending = pool_pending_named(&strategy->pool).count;
+    strategy->has_given_up_named = pending == strategy->pending_named;
+    strategy->pending_named = pending;
   }
   if (!goal || run->settings.cluster.nodes == 1)
     return;
@@ -432,6 +429,6 @@ void strategy_record(struct strategy *strategy, const struct planned_run *run, c
 }
 
 void strategy_note_overhead(struct strategy *strategy, int64_t overhead_ns) {
-  if (!has_fixed_time(strategy->settings))
+  if (!pacing_has_fixed_load(strategy->settings))
     strategy->time_ns = load_between(strategy->time_ns, overhead_ns, usual_load_ns(strategy, RUNS_USUAL / 2));
 }

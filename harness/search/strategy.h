@@ -30,9 +30,9 @@ struct strategy {
   } episodes[STRATEGY_EPISODES];
   enum variation_state { VARIATION_UNTRIED, VARIATION_WORKS, VARIATION_FAILS } variations[VARIATIONS];
   int64_t runs;
-  size_t owed;       /* The size of pool_owed() before the last run of those faults */
-  bool owes_forever; /* Such a run has not made it smaller. */
-  int64_t time_ns;   /* The duration of a load that is not stretched */
+  size_t pending_named;    /* The size of pool_pending_named() before the last run of those faults */
+  bool has_given_up_named; /* Such a run has not made it smaller. */
+  int64_t time_ns;         /* The duration of a load that is not stretched */
   /* The kinds (kinds.h) of each finding that can hide others. Most runs avoid them. */
   unsigned hiding[STRATEGY_HIDING_MAX];
   size_t hiding_count;

@@ -59,7 +59,7 @@ static bool draw_plan(struct follow_ups *follow_ups, const struct fault *const *
   *plan = (struct nemesis_plan){.drawn = true, .followed = nodes};
   plan->fault = faults[random_below(&follow_ups->random, count)];
   plan->wait_ns = draw_ns(follow_ups, 0.005, 0.25);
-  /* A restart erases the memory at once, while a pause or partition must outlast some timeout. */
+  /* A restart erases the memory at once, while a pause or partition must exceed some timeout. */
   plan->duration_ns =
       restarts(plan->fault) ? draw_ns(follow_ups, 0.025, 0.25) : draw_ns(follow_ups, 0.25, 1.5);
   plan->aim = random_split(&follow_ups->random);

@@ -131,7 +131,7 @@ static bool finish_with_timeout(struct planned_run *run, int64_t timeout_ns, int
   return has_failover;
 }
 
-Test(strategy, the_second_run_learns_a_long_timeout_and_later_ones_outlast_it) {
+Test(strategy, the_second_run_learns_a_long_timeout_and_later_ones_exceed_it) {
   settings.search_ns = 600 * NS_PER_S;
   for (int variant = 0; variant < 8; variant++) {
     const int64_t timeout_ns = (variant % 4 * (variant < 4 ? 14 : 2) + 1) * NS_PER_S;
