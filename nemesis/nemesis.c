@@ -43,13 +43,13 @@ static bool ended_by_itself(int wait_status) {
 }
 
 /* Returns true if an active fault allows this exit; the node then stays down until the heal. The exit status
- * must be EXIT_HARNESS. The exception is a corruption fault on a system other than the reference master,
+ * must be EXIT_HARNESS. The exception is a corruption fault on a system that does not exit cleanly,
  * where any exit or signal counts as a refusal to start. */
 static bool is_expected_exit(const struct nemesis *nemesis, size_t node, int wait_status) {
   for (size_t i = 0; i < nemesis->schedule.present_count; i++) {
     const struct present *present = &nemesis->schedule.present[i];
     const struct fault *fault = present->plan.fault;
-    const bool any_exit = fault->kind == FAULT_DISK_ROT && !nemesis->cluster->system->ours;
+    const bool any_exit = fault->kind == FAULT_DISK_ROT && !nemesis->cluster->system->traits.exits_cleanly;
     if (fault->may_exit && present->aim.targets[node] && (any_exit || ended_by_itself(wait_status)))
       return true;
   }
@@ -245,9 +245,10 @@ int nemesis_heal_present(struct nemesis *nemesis, size_t which, struct error *er
     const struct present healed = *present;
     schedule_healed(schedule, which, now_ns);
     nemesis->healed_at = nemesis->seen.counts[COUNTER_OPERATION];
-    /* Make the next random fault wait for a successful operation (see is_served()), except for the reference
-     * master or if no operation has succeeded so far. */
-    nemesis->healed_ns = !nemesis->cluster->system->ours && nemesis->healed_at > 0 ? now_ns : 0;
+    /* Make the next random fault wait for a successful operation (see is_served()), unless the system
+     * recovers promptly or no operation has succeeded so far. */
+    nemesis->healed_ns =
+        !nemesis->cluster->system->traits.recovers_promptly && nemesis->healed_at > 0 ? now_ns : 0;
     start_exit_grace(nemesis, &healed, now_ns);
     report_healed(nemesis, &healed, value, now_ns);
     nemesis_restart_dead(nemesis, NULL);
@@ -449,10 +450,10 @@ static void update_primary(struct nemesis *nemesis) {
       primary = (int)i;
       term = nemesis->nodes[i].term;
     }
-  /* In other systems, an older claim that is left when the newest one ends belongs to another shard, or is
+  /* Without real terms, an older claim that is left when the newest one ends belongs to another shard, or is
    * stale. */
   const bool is_elected =
-      nemesis->cluster->system->ours
+      nemesis->cluster->system->traits.reports_status
           ? primary != nemesis->primary || term != nemesis->primary_term
           : term > nemesis->primary_term || (nemesis->primary < 0 && !nemesis->has_shards);
   if (primary >= 0 && is_elected) {

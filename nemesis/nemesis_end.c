@@ -94,9 +94,8 @@ static int restore_members(struct nemesis *nemesis, struct error *error) {
               nemesis->schedule.present[0].plan.fault->description.name);
     return GOES_ON;
   }
-  /* Only the reference master's membership is ever changed. Faults on other systems only transfer
-   * leadership. */
-  if (!membership || !membership_was_used(membership) || !nemesis->cluster->system->ours)
+  /* A transfer of leadership also uses the membership, but leaves nothing to restore. */
+  if (!membership || !membership_was_used(membership) || !nemesis->cluster->system->traits.changes_members)
     return 0;
   membership_restore_initial(membership);
   return membership_await(membership, error);

@@ -89,9 +89,10 @@ json_t *nemesis_read_places(const char *path, struct error *error) {
 unsigned nemesis_unobservable_counters(const struct cluster *cluster) {
   const struct system_description *system = cluster->system;
   const unsigned logs = cluster->local && !system->external ? 0 : BLIND_TO_LOGS;
-  if (system->ours)
-    return logs;
-  return logs | 1u << COUNTER_LOG_INDEX | 1u << COUNTER_SNAPSHOT |
+  const unsigned snapshots = system->traits.reports_snapshots ? 0 : 1u << COUNTER_SNAPSHOT;
+  if (system->traits.reports_status)
+    return logs | snapshots;
+  return logs | snapshots | 1u << COUNTER_LOG_INDEX |
          (system->reports_primary ? 0 : 1u << COUNTER_ELECTION | 1u << COUNTER_TERM);
 }
 

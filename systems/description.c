@@ -345,6 +345,18 @@ static int check_models(const struct reading *reading, struct system_description
   return 0;
 }
 
+static const struct system_traits reference_traits = {.has_linked_client = true,
+                                                      .clients_follow_primary = true,
+                                                      .reports_status = true,
+                                                      .reports_snapshots = true,
+                                                      .changes_members = true,
+                                                      .exits_cleanly = true,
+                                                      .recovers_promptly = true,
+                                                      .is_self_contained = true,
+                                                      .has_known_reach = true,
+                                                      .can_share_journal = true,
+                                                      .has_workers = true};
+
 /* Turns a client such as "builtin etcd" into an ordinary command. */
 static int find_builtin(const struct reading *reading, struct system_description *system) {
   static const char *const clients[] = {"etcd", "zookeeper", "s3", "posix", "assay"};
@@ -365,8 +377,10 @@ static int find_builtin(const struct reading *reading, struct system_description
   const int status = check_word(reading, "client", name, clients, ARRAY_SIZE(clients));
   /* The reference master needs no client command: Assay's client processes use its protocol directly. */
   system->ours = strcmp(name, "assay") == 0;
-  if (system->ours)
+  if (system->ours) {
+    system->traits = reference_traits;
     return status;
+  }
   const char *versions = "";
   for (size_t i = 0; i < system->models.count && status == 0; i++) {
     const enum model_id model = model_named(text_of(system->models.items[i]));

@@ -25,6 +25,25 @@ struct system_role {
 
 enum system_tmp { SYSTEM_TMP_DEFAULT, SYSTEM_TMP_PRIVATE, SYSTEM_TMP_SHARED };
 
+/* What Assay may rely on in a system. Shared code asks for a trait, and not which system it has. A trait that
+ * is false assumes nothing. `client builtin assay` sets them all. */
+struct system_traits {
+  bool has_linked_client;      /* `assay client` speaks the protocol itself, and starts no client program. */
+  bool clients_follow_primary; /* A client is not bound to one node. */
+  bool reports_status;    /* Each node reports its role, its term, its log index and a hash of its state. */
+  bool reports_snapshots; /* Each node reports when it takes, sends or installs a snapshot. */
+  bool changes_members;   /* Members can be added, promoted, demoted and removed. */
+  /* A node exits only with 0 soon after SIGTERM, or with EXIT_HARNESS if its disk fails. */
+  bool exits_cleanly;
+  bool recovers_promptly; /* It keeps the availability bounds, and does not wait for TCP's backoff. */
+  /* The node's process is the server, and needs no host names, private /tmp or password. */
+  bool is_self_contained;
+  /* Assay's tests show that the load returns data and reaches the disks, so a run need not. */
+  bool has_known_reach;
+  bool can_share_journal; /* With --journal shared, a primary commits without the other nodes. */
+  bool has_workers;       /* assay-worker can store its file data. */
+};
+
 struct system_description {
   char *name;      /* the folder's name, e.g. "etcd" */
   char *directory; /* absolute path of the folder; NULL for the built-in description */
@@ -72,7 +91,8 @@ struct system_description {
   bool can_transfer;    /* the client can request a leadership transfer; requires reports_primary */
   /* The client can report a digest of its node's data, which is equal on all up-to-date nodes. */
   bool reports_digest;
-  bool ours;        /* the nodes have the protocol and flags of the reference master */
+  struct system_traits traits;
+  bool ours;        /* the reference master; only for its protocol, flags, files and name */
   bool file_system; /* the model is fs: clients run file-system workloads, not generic calls */
   bool has_mounts;  /* described with the model posix: there are no followers, so every node must serve writes
                      */

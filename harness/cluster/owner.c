@@ -1,18 +1,15 @@
 #include "harness/cluster/owner.h"
 
-#include "harness/cluster/supervisor.h"
-#include "harness/cluster/zookeeper.h"
-
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "harness/cluster/node_operations.h"
+#include "harness/cluster/supervisor.h"
+#include "harness/cluster/zookeeper.h"
 #include "harness/document.h"
 #include "harness/nemesis/availability.h"
 #include "harness/nemesis/control.h"
-#include "harness/nemesis/members.h"
-#include "harness/nemesis/observer.h"
 #include "harness/run/stacks.h"
 #include "harness/secure.h"
 #include "harness/store/store.h"
@@ -25,22 +22,20 @@ struct owner {
   struct owner_options options;
   uv_loop_t *loop;
   struct cluster *cluster;
-  struct observer *observer;     /* monitors the reference master; else NULL */
-  struct supervisor *supervisor; /* monitors any other system; else NULL */
-  struct members_client *members;
-  struct tls_context *tls; /* TLS credentials of `observer` and `members`; NULL without TLS */
+  const struct node_operations *operations;
+  void *nodes; /* the state of `operations` */
   struct nemesis *nemesis;
   struct control *control; /* NULL if manual faults are not allowed */
   struct workers *workers; /* NULL if there are no workers */
   bool ready, settled, injecting, healing, healed, ending, stopped, failed, refused;
-  struct reported_role {
-    enum node_role role;
-    uint64_t term;
-    int64_t seen_ns; /* time when the node's last status arrived */
-  } roles[CLUSTER_NODES_MAX];
 };
 
-static void emit(struct owner *owner, json_t *event) {
+static void emit(void *context, json_t *event) {
+  struct owner *owner = context;
+  if (strcmp(document_string(event, "event", ""), "error") == 0) {
+    owner->failed = true;
+    log_error("%s", document_string(event, "message", ""));
+  }
   document_set(event, "time_ns", time_monotonic_ns());
   char *text = json_dumps(event, JSON_COMPACT | JSON_PRESERVE_ORDER);
   owner->options.event(owner->options.context, text);
@@ -49,12 +44,10 @@ static void emit(struct owner *owner, json_t *event) {
 }
 
 static void emit_error(struct owner *owner, const char *message) {
-  owner->failed = true;
   emit(owner, json_pack("{s:s, s:o}", "event", "error", "message", document_text(message)));
-  log_error("%s", message);
 }
 
-/* -- Observer events ------------------------------------------------------------------------------------- */
+/* -- The nodes ------------------------------------------------------------------------------------------- */
 
 static void set_settled(struct owner *owner, bool settled) {
   if (settled == owner->settled)
@@ -69,16 +62,12 @@ static void set_settled(struct owner *owner, bool settled) {
     owner_start_faults(owner);
 }
 
-static void check_settled(struct owner *owner) {
-  set_settled(owner, observer_settled(owner->observer));
-}
-
-/* Called when the system's setup has finished. A failure includes the nodes' logs, because a daemon that died
- * while its `start` command kept running leaves the cause only there. */
-static void on_prepared(void *context, const char *failure) {
+/* A failure includes the nodes' logs, because a daemon that died while its `start` command kept running
+ * leaves the cause only there. */
+static void on_settled(void *context, bool settled, const char *failure) {
   struct owner *owner = context;
   if (!failure) {
-    set_settled(owner, true);
+    set_settled(owner, settled);
     return;
   }
   const size_t nodes = cluster_initial_size(owner->cluster), share = LOGS_SHOWN_BYTES / (nodes + 1);
@@ -95,107 +84,15 @@ static void on_prepared(void *context, const char *failure) {
   bytes_free(&text);
 }
 
-/* Emits a "role" event when the role that a node reports changes. During a change of leader, two nodes may
- * both report being the primary. */
-static void emit_role(struct owner *owner, size_t node, const struct node_status *status) {
-  struct reported_role *last = &owner->roles[node];
-  const bool same_term = last->term == status->term || status->role != NODE_PRIMARY;
-  if (last->role != status->role || !same_term)
-    emit(owner, json_pack("{s:s, s:s, s:s, s:I, s:I}", "event", "role", "node",
-                          cluster_node_name(owner->cluster, node), "role", node_role_name(status->role),
-                          "term", (json_int_t)status->term, "before_ns", (json_int_t)last->seen_ns));
-  *last = (struct reported_role){status->role, status->term, time_monotonic_ns()};
-}
-
-static void on_warning(void *context, const char *message) {
-  emit(context, json_pack("{s:s, s:o, s:b}", "event", "notice", "message", document_text(message),
-                          "bad_answer", true));
-}
-
-static void on_role(void *context, size_t node, const char *role, json_t *groups, int64_t before_ns) {
+static void ask_members(void *context, size_t node, const struct members_request *request,
+                        members_callback *callback, void *callback_context) {
   struct owner *owner = context;
-  emit(owner, json_pack("{s:s, s:s, s:s, s:O*, s:I}", "event", "role", "node",
-                        cluster_node_name(owner->cluster, node), "role", role, "groups", groups, "before_ns",
-                        (json_int_t)before_ns));
-}
-
-static void on_status(void *context, size_t node, const struct node_status *status) {
-  struct owner *owner = context;
-  emit_role(owner, node, status);
-  const struct node_facts facts = observer_facts(status);
-  nemesis_note_node(owner->nemesis, node, &facts);
-  observer_hurry(owner->observer, nemesis_is_watching(owner->nemesis));
-}
-
-static void on_primary(void *context, int node, uint64_t term) {
-  struct owner *owner = context;
-  emit(owner, json_pack("{s:s, s:s?, s:I}", "event", "primary", "node",
-                        node < 0 ? NULL : cluster_node_name(owner->cluster, (size_t)node), "term",
-                        (json_int_t)term));
-  if (owner->observer)
-    check_settled(owner);
-}
-
-static void on_changed(void *context) {
-  check_settled(context);
-}
-
-static void on_disagree(void *context, const char *message) {
-  log_warn("%s", message);
-  emit(context, json_pack("{s:s, s:b, s:s}", "event", "members", "agree", false, "message", message));
-}
-
-static bool expects(void *context, size_t node) {
-  const struct owner *owner = context;
-  return cluster_node_serves(owner->cluster, node);
-}
-
-static void on_compared(void *context, const struct replica_report *report) {
-  struct owner *owner = context;
-  json_t *nodes = json_array();
-  for (size_t i = 0; i < cluster_size(owner->cluster); i++) {
-    if (!report->compared[i])
-      continue;
-    const struct node_status *status = &report->nodes[i];
-    char hash[20];
-    snprintf(hash, sizeof hash, "%016" PRIx64, status->state_hash);
-    json_array_append_new(
-        nodes, json_pack("{s:s, s:s, s:I, s:s, s:I}", "node", cluster_node_name(owner->cluster, i), "role",
-                         node_role_name(status->role), "applied", (json_int_t)status->applied_index, "hash",
-                         hash, "inodes", (json_int_t)status->inodes));
-  }
-  emit(owner, json_pack("{s:s, s:b, s:b, s:o}", "event", "replicas", "comparable", report->comparable,
-                        "equal", report->equal, "nodes", nodes));
-}
-
-/* Reports the comparison of replicas for a system other than the reference master. */
-static void on_digests(void *context, const struct digests_report *report) {
-  struct owner *owner = context;
-  json_t *nodes = json_array();
-  for (size_t i = 0; i < cluster_serving_nodes(owner->cluster); i++) {
-    json_t *parsed = report->digests[i] ? json_loads(report->digests[i], JSON_DECODE_ANY, NULL) : NULL;
-    json_array_append_new(nodes,
-                          json_pack("{s:s, s:s*, s:o*}", "node", cluster_node_name(owner->cluster, i), "hash",
-                                    json_is_string(parsed) ? json_string_value(parsed) : report->digests[i],
-                                    "stuck", report->stuck[i] ? json_true() : NULL));
-    json_decref(parsed);
-  }
-  if (report->failure)
-    emit_error(owner, report->failure);
-  emit(owner, json_pack("{s:s, s:b, s:b, s:o}", "event", "replicas", "comparable", report->comparable,
-                        "equal", report->equal, "nodes", nodes));
+  assert(owner->nodes && !owner->stopped);
+  owner->operations->ask_members(owner->nodes, node, request, callback, callback_context);
 }
 
 void owner_compare(struct owner *owner) {
-  if (owner->supervisor) {
-    if (owner->options.cluster->system->reports_digest)
-      supervisor_compare(owner->supervisor, system_scale_ns(owner->options.cluster->system, OWNER_COMPARE_NS),
-                         on_digests);
-    else
-      log_warn("cannot compare the replicas of this system: its client does not report digests");
-    return;
-  }
-  observer_compare(owner->observer, OWNER_COMPARE_NS, on_compared, owner);
+  owner->operations->compare(owner->nodes, system_scale_ns(owner->options.cluster->system, OWNER_COMPARE_NS));
 }
 
 /* ---- The nemesis ---- */
@@ -239,25 +136,16 @@ void owner_heal(struct owner *owner) {
 
 /* -- Shutdown: heal, stop the masters, stop the workers, close everything -------------------------------- */
 
-static void on_members_closed(void *context) {
+static void on_workers_stopped(void *context) {
   struct owner *owner = context;
   nemesis_free(owner->nemesis);
   cluster_free(owner->cluster);
-  tls_context_free(owner->tls);
   emit(owner, json_pack("{s:s}", "event", "ended"));
   owner->options.ended(owner->options.context, owner->failed);
   free(owner);
 }
 
-static void on_workers_stopped(void *context) {
-  struct owner *owner = context;
-  if (owner->members)
-    members_close(owner->members, on_members_closed, owner);
-  else
-    on_members_closed(owner);
-}
-
-static void on_observer_closed(void *context) {
+static void on_nodes_closed(void *context) {
   struct owner *owner = context;
   if (owner->workers)
     workers_stop(owner->workers, on_workers_stopped, owner);
@@ -279,15 +167,13 @@ void owner_end(struct owner *owner) {
   bool all[CLUSTER_NODES_MAX];
   memset(all, true, sizeof all);
   if (cluster_stop_many(owner->cluster, all, &error) != 0) {
-    if (owner->supervisor)
-      log_warn("%s", error.message);
-    else
+    if (owner->options.cluster->system->traits.exits_cleanly)
       emit_error(owner, error.message);
+    else
+      log_warn("%s", error.message);
   }
-  if (owner->supervisor)
-    supervisor_close(owner->supervisor, on_observer_closed, owner);
-  else
-    observer_close(owner->observer, on_observer_closed, owner);
+  cluster_set_members_interface(owner->cluster, NULL);
+  owner->operations->close(owner->nodes, on_nodes_closed, owner);
 }
 
 /* -- Startup --------------------------------------------------------------------------------------------- */
@@ -351,8 +237,7 @@ int owner_prepare(uv_loop_t *loop, const struct owner_options *options, struct c
 static int check_faults(struct owner *owner, struct error *error) {
   const struct owner_options *options = &owner->options;
   struct availability found;
-  int status = availability_check(owner->cluster, options->cluster->system, &options->nemesis,
-                                  options->required, &found, error);
+  int status = availability_check(owner->cluster, &options->nemesis, options->required, &found, error);
   if (status == 0 && json_array_size(found.refusals) > 0) {
     status = availability_record(&found, options->cluster->system, options->nemesis.history, error);
     owner->refused = status == 0;
@@ -398,10 +283,11 @@ static int start_nodes(struct owner *owner, struct error *error) {
   if (status != 0)
     return status;
   /* Other systems need not handle SIGTERM, and collecting stacks takes seconds for each process. */
-  if (owner->options.cluster->system->ours)
+  if (owner->options.cluster->system->traits.exits_cleanly)
     cluster_watch_hung(owner->cluster, on_hung, owner);
   const struct cluster_settings *settings = owner->options.cluster;
-  if (settings->provider != PROVIDER_NETNS && !settings->system->ours && !settings->system->external)
+  if (settings->provider != PROVIDER_NETNS && !settings->system->traits.is_self_contained &&
+      !settings->system->external)
     log_info("provider %s: nodes use the host name and /tmp of their machine, and n1, n2 … are not added to "
              "/etc/hosts",
              provider_name(settings->provider));
@@ -420,23 +306,7 @@ static int start_nemesis(struct owner *owner, struct error *error) {
              : status;
 }
 
-static int start_supervisor(struct owner *owner, struct error *error) {
-  availability_expect_members(owner->cluster, owner->options.cluster->system);
-  const int status = start_nemesis(owner, error);
-  const struct supervisor_options options = {.system = owner->options.cluster->system,
-                                             .cluster = owner->cluster,
-                                             .nemesis = owner->nemesis,
-                                             .prepared = on_prepared,
-                                             .role = on_role,
-                                             .warn = on_warning,
-                                             .primary = on_primary,
-                                             .context = owner};
-  if (status == 0)
-    owner->supervisor = supervisor_open(owner->loop, &options);
-  return status;
-}
-
-static int start_others(struct owner *owner, struct error *error) {
+static int open_nodes(struct owner *owner, struct error *error) {
   const struct owner_options *options = &owner->options;
   const char *addresses[CLUSTER_NODES_MAX];
   const size_t count = cluster_size(owner->cluster);
@@ -451,22 +321,21 @@ static int start_others(struct owner *owner, struct error *error) {
                                           .mount_roots = options->mount_roots,
                                           .died = on_worker_died,
                                           .context = owner};
-  const struct observer_events events = {.context = owner,
-                                         .primary = on_primary,
-                                         .status = on_status,
-                                         .changed = on_changed,
-                                         .expects = expects};
-  int status = options->certificates ? secure_open(NULL, options->certificates, &owner->tls, error) : 0;
-  if (status == 0)
-    status =
-        members_open(owner->loop, owner->cluster, owner->tls, on_disagree, owner, &owner->members, error);
-  if (status == 0)
-    status = start_nemesis(owner, error);
+  const struct system_description *system = options->cluster->system;
+  if (system->can_transfer || system->traits.changes_members)
+    cluster_set_members_interface(owner->cluster, &(struct members_interface){owner, ask_members});
+  int status = start_nemesis(owner, error);
   if (status == 0 && workers.count > 0)
     status = workers_start(&workers, &owner->workers, error);
-  if (status == 0)
-    status = observer_new(owner->loop, addresses, count, owner->tls, &events, &owner->observer, error);
-  return status;
+  const struct node_options nodes = {.loop = owner->loop,
+                                     .system = system,
+                                     .cluster = owner->cluster,
+                                     .nemesis = owner->nemesis,
+                                     .certificates = options->certificates,
+                                     .settled = on_settled,
+                                     .emit = emit,
+                                     .context = owner};
+  return status ?: owner->operations->open(&nodes, &owner->nodes, error);
 }
 
 static void emit_disk_warning(struct owner *owner) {
@@ -495,9 +364,10 @@ int owner_start(uv_loop_t *loop, const struct owner_options *options, struct own
   struct owner *owner = xcalloc(1, sizeof *owner);
   owner->options = *options;
   owner->loop = loop;
+  owner->operations = options->cluster->system->ours ? &reference_operations : &described_operations;
   int status = start_nodes(owner, error);
   if (status == 0)
-    status = options->cluster->system->ours ? start_others(owner, error) : start_supervisor(owner, error);
+    status = open_nodes(owner, error);
   if (status == 0) {
     emit_disk_warning(owner);
     emit_cluster(owner);
@@ -508,7 +378,6 @@ int owner_start(uv_loop_t *loop, const struct owner_options *options, struct own
     status = OWNER_REFUSED;
   else
     emit_error(owner, error->message);
-  members_close(owner->members, NULL, NULL);
   nemesis_free(owner->nemesis);
   if (owner->cluster)
     cluster_free(owner->cluster);
@@ -518,7 +387,7 @@ int owner_start(uv_loop_t *loop, const struct owner_options *options, struct own
 
 /* -- Human-readable messages ----------------------------------------------------------------------------- */
 
-char *owner_loss(const char *directory, const json_t *event, bool ours) {
+char *owner_loss(const char *directory, const json_t *event, const struct system_description *system) {
   const bool worker = strcmp(document_string(event, "event", ""), "worker") == 0;
   const char *name = document_string(event, worker ? "worker" : "node", "?"),
              *state = document_string(event, "state", ""),
@@ -535,9 +404,9 @@ char *owner_loss(const char *directory, const json_t *event, bool ours) {
     bytes_append_format(&text,
                         "%s%s exited unexpectedly (%s); last lines of %s:\n"
                         "%s",
-                        worker || !ours ? "" : "master ", name, reason, path,
+                        !worker && system->traits.has_workers ? "master " : "", name, reason, path,
                         tail[0] ? tail : "  (nothing)\n");
-    if (!ours && strcmp(reason, "exit status 0") == 0)
+    if (!system->traits.is_self_contained && strcmp(reason, "exit status 0") == 0)
       bytes_append_format(&text, "  (the 'start' command must stay in the foreground)\n");
     free(tail);
   } else {

@@ -20,7 +20,7 @@
  *   {"event": "error", "message"}               the harness has failed
  *   {"event": "ended"}                          everything has stopped
  *
- * For systems other than the reference master, "role" has no "term" but may have "groups" (claims.h), and the
+ * Without the trait `reports_status`, "role" has no "term" but may have "groups" (claims.h), and the
  * term of "primary" counts the elections. A "notice" with "bad_answer" reports a malformed answer to that
  * query. */
 #ifndef ASSAY_HARNESS_CLUSTER_OWNER_H
@@ -73,9 +73,7 @@ void owner_start_faults(struct owner *owner);
 /* Heals all faults and restarts stopped nodes. Later calls do nothing. */
 void owner_heal(struct owner *owner);
 void owner_compare(struct owner *owner);
-#define OWNER_COMPARE_NS                                                                                     \
-  (30 * NS_PER_S) /* how long replicas may take to agree, before `time-scale` */ /* compares the state of    \
-                                                                                    all replicas */
+#define OWNER_COMPARE_NS (30 * NS_PER_S) /* how long replicas may take to agree, before `time-scale` */
 void owner_note_operations(struct owner *owner, uint64_t operations);
 /* Ignores a number that no node has. The first node is 1. */
 void owner_note_write(struct owner *owner, uint64_t number, int64_t invoked_ns);
@@ -84,7 +82,7 @@ void owner_note_write(struct owner *owner, uint64_t number, int64_t invoked_ns);
 void owner_end(struct owner *owner);
 
 /* If `event` reports a lost node or worker, returns a message with the last lines of its log, which the
- * caller frees. Otherwise returns NULL. `ours` is true if the nodes are reference masters. */
-char *owner_loss(const char *directory, const json_t *event, bool ours);
+ * caller frees. Otherwise returns NULL. */
+char *owner_loss(const char *directory, const json_t *event, const struct system_description *system);
 
 #endif

@@ -7,7 +7,9 @@
 #include <string.h>
 
 #include "harness/cluster/claims.h"
+#include "harness/cluster/node_operations.h"
 #include "harness/document.h"
+#include "harness/nemesis/digests.h"
 #include "harness/nemesis/transfer.h"
 #include "harness/store/store.h"
 #include "workloads/adapter.h"
@@ -32,8 +34,7 @@ struct polled_node {
 };
 
 struct supervisor {
-  struct supervisor_options options;
-  uv_loop_t *loop;
+  struct node_options options;
   uv_timer_t timer;
   const char *addresses[CLUSTER_NODES_MAX];
   struct child setup;
@@ -53,6 +54,10 @@ struct supervisor {
   void (*closed)(void *context);
   void *closed_context;
 };
+
+static void emit(const struct supervisor *supervisor, json_t *event) {
+  supervisor->options.emit(supervisor->options.context, event);
+}
 
 static void on_timer_closed(uv_handle_t *handle) {
   struct supervisor *supervisor = handle->data;
@@ -79,7 +84,7 @@ static void finish(struct supervisor *supervisor, const char *failure) {
   supervisor->prepared = true;
   if (supervisor->options.system->reports_primary)
     begin_polling(supervisor);
-  supervisor->options.prepared(supervisor->options.context, failure);
+  supervisor->options.settled(supervisor->options.context, !failure, failure);
 }
 
 static void fail_setup(struct supervisor *supervisor) {
@@ -117,7 +122,7 @@ static void limit_attempt(struct supervisor *supervisor, int64_t now_ns) {
 }
 
 static void run_setup(struct supervisor *supervisor) {
-  const struct supervisor_options *options = &supervisor->options;
+  const struct node_options *options = &supervisor->options;
   struct words command = system_client_command(options->system, options->system->setup, supervisor->addresses,
                                                cluster_serving_nodes(options->cluster), 0);
   struct error error = {0};
@@ -125,7 +130,7 @@ static void run_setup(struct supervisor *supervisor) {
   supervisor->attempt_killed = false;
   supervisor->setup =
       (struct child){.name = "setup", .context = supervisor, .line = on_setup_line, .ended = on_setup_ended};
-  if (child_start(supervisor->loop, &supervisor->setup, command.items, NULL, &error) != 0)
+  if (child_start(supervisor->options.loop, &supervisor->setup, command.items, NULL, &error) != 0)
     log_warn("%s", error.message);
   words_free(&command);
 }
@@ -147,7 +152,9 @@ static void elect(struct supervisor *supervisor) {
   if (primary == supervisor->primary)
     return;
   supervisor->primary = primary;
-  supervisor->options.primary(supervisor->options.context, primary, supervisor->term);
+  const char *name = primary < 0 ? NULL : cluster_node_name(supervisor->options.cluster, (size_t)primary);
+  emit(supervisor,
+       json_pack("{s:s, s:s?, s:I}", "event", "primary", "node", name, "term", (json_int_t)supervisor->term));
 }
 
 /* An answer of another form counts as `false`, as it does for clients that predate groups. */
@@ -160,7 +167,8 @@ static json_t *claims_of(struct polled_node *node, struct text value) {
              "n%zu answered `primary` with %.*s, which counts as false; use " CLAIMS_FORMS, node->index + 1,
              value.size < 80 ? (int)value.size : 80, value.data);
     supervisor->has_reported_answer = true;
-    supervisor->options.warn(supervisor->options.context, message);
+    emit(supervisor, json_pack("{s:s, s:o, s:b}", "event", "notice", "message", document_text(message),
+                               "bad_answer", true));
   }
   return claims ?: json_object();
 }
@@ -196,9 +204,11 @@ static void on_primary_reply(void *context, const struct reply *reply) {
   const char *role = primary ? "primary" : "standby";
   node->polling = false;
   if (known != node->facts.known || (known && !json_equal(claims, node->claims)))
-    supervisor->options.role(supervisor->options.context, node->index, known ? role : "unknown",
-                             primary && !json_object_get(claims, "") ? claims : NULL,
-                             node->previous_query_ns);
+    emit(supervisor, json_pack("{s:s, s:s, s:s, s:O*, s:I}", "event", "role", "node",
+                               cluster_node_name(supervisor->options.cluster, node->index), "role",
+                               known ? role : "unknown", "groups",
+                               primary && !json_object_get(claims, "") ? claims : NULL, "before_ns",
+                               (json_int_t)node->previous_query_ns));
   node->facts.known = known;
   if (known)
     take_claims(node, claims);
@@ -222,12 +232,13 @@ static void poll_nodes(struct supervisor *supervisor) {
 }
 
 static void begin_polling(struct supervisor *supervisor) {
-  const struct supervisor_options *options = &supervisor->options;
+  const struct node_options *options = &supervisor->options;
   const size_t count = cluster_serving_nodes(options->cluster);
   for (size_t i = 0; i < count; i++)
     supervisor->nodes[i] = (struct polled_node){.supervisor = supervisor, .index = i};
-  supervisor->adapter = adapter_open_questions(supervisor->loop, options->system, supervisor->addresses,
-                                               count, system_scale_ns(options->system, ANSWER_WITHIN_NS));
+  supervisor->adapter =
+      adapter_open_questions(supervisor->options.loop, options->system, supervisor->addresses, count,
+                             system_scale_ns(options->system, ANSWER_WITHIN_NS));
 }
 
 /* -- The periodic timer ---------------------------------------------------------------------------------- */
@@ -278,10 +289,11 @@ int64_t supervisor_setup_limit_ns(const struct system_description *system) {
                                                 : system->setup_ns;
 }
 
-struct supervisor *supervisor_open(uv_loop_t *loop, const struct supervisor_options *options) {
+static int supervisor_open(const struct node_options *options, void **state, struct error *error) {
+  (void)error;
   struct supervisor *supervisor = xcalloc(1, sizeof *supervisor);
   *supervisor = (struct supervisor){.options = *options,
-                                    .loop = loop,
+
                                     .began_ns = time_monotonic_ns(),
                                     .primary = -1,
                                     .leaders = json_object()};
@@ -292,23 +304,54 @@ struct supervisor *supervisor_open(uv_loop_t *loop, const struct supervisor_opti
   for (size_t i = 0; i < cluster_serving_nodes(options->cluster); i++)
     supervisor->addresses[i] = cluster_client_address(options->cluster, i);
   if (options->system->can_transfer && options->nemesis)
-    supervisor->transfer = transfer_open(loop, options->system, options->cluster, supervisor->addresses);
-  uv_timer_init(loop, &supervisor->timer);
+    supervisor->transfer =
+        transfer_open(options->loop, options->system, options->cluster, supervisor->addresses);
+  uv_timer_init(options->loop, &supervisor->timer);
   supervisor->timer.data = supervisor;
   uv_timer_start(&supervisor->timer, on_tick, 0, TICK_MS);
-  return supervisor;
+  *state = supervisor;
+  return 0;
 }
 
-void supervisor_compare(struct supervisor *supervisor, int64_t timeout_ns,
-                        void (*done)(void *context, const struct digests_report *report)) {
-  const struct supervisor_options *options = &supervisor->options;
-  assert(options->system->reports_digest && !supervisor->digests);
-  supervisor->digests =
-      digests_compare(supervisor->loop, options->system, supervisor->addresses,
-                      cluster_serving_nodes(options->cluster), timeout_ns, done, options->context);
+static void supervisor_ask_members(void *state, size_t node, const struct members_request *request,
+                                   members_callback *callback, void *context) {
+  const struct supervisor *supervisor = state;
+  assert(supervisor->transfer);
+  transfer_ask(supervisor->transfer, node, request, callback, context);
 }
 
-void supervisor_close(struct supervisor *supervisor, void (*closed)(void *context), void *context) {
+static void on_digests(void *context, const struct digests_report *report) {
+  const struct supervisor *supervisor = context;
+  const struct cluster *cluster = supervisor->options.cluster;
+  json_t *nodes = json_array();
+  for (size_t i = 0; i < cluster_serving_nodes(cluster); i++) {
+    json_t *parsed = report->digests[i] ? json_loads(report->digests[i], JSON_DECODE_ANY, NULL) : NULL;
+    json_array_append_new(nodes,
+                          json_pack("{s:s, s:s*, s:o*}", "node", cluster_node_name(cluster, i), "hash",
+                                    json_is_string(parsed) ? json_string_value(parsed) : report->digests[i],
+                                    "stuck", report->stuck[i] ? json_true() : NULL));
+    json_decref(parsed);
+  }
+  if (report->failure)
+    emit(supervisor, json_pack("{s:s, s:o}", "event", "error", "message", document_text(report->failure)));
+  emit(supervisor, json_pack("{s:s, s:b, s:b, s:o}", "event", "replicas", "comparable", report->comparable,
+                             "equal", report->equal, "nodes", nodes));
+}
+
+static void supervisor_compare(void *state, int64_t timeout_ns) {
+  struct supervisor *supervisor = state;
+  const struct node_options *options = &supervisor->options;
+  assert(!supervisor->digests);
+  if (options->system->reports_digest)
+    supervisor->digests =
+        digests_compare(options->loop, options->system, supervisor->addresses,
+                        cluster_serving_nodes(options->cluster), timeout_ns, on_digests, supervisor);
+  else
+    log_warn("cannot compare the replicas of this system: its client does not report digests");
+}
+
+static void supervisor_close(void *state, void (*closed)(void *context), void *context) {
+  struct supervisor *supervisor = state;
   supervisor->closing = true;
   supervisor->closed = closed;
   supervisor->closed_context = context;
@@ -319,3 +362,6 @@ void supervisor_close(struct supervisor *supervisor, void (*closed)(void *contex
   child_kill(&supervisor->setup);
   close_when_idle(supervisor);
 }
+
+const struct node_operations described_operations = {supervisor_open, supervisor_ask_members,
+                                                     supervisor_compare, supervisor_close};

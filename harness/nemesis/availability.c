@@ -7,14 +7,10 @@
 #include "harness/document.h"
 #include "histories/histories.h"
 
-void availability_expect_members(struct cluster *cluster, const struct system_description *system) {
-  if (system->ours || system->can_transfer)
-    cluster_set_members_interface(cluster, &(struct members_interface){0});
-}
-
-json_t *availability_survey(struct cluster *cluster, const struct system_description *system) {
+json_t *availability_survey(struct cluster *cluster) {
   json_t *unavailable = json_object();
-  availability_expect_members(cluster, system);
+  /* The owner sets the real interface once the nodes run. */
+  cluster_set_members_interface(cluster, &(struct members_interface){0});
   for (const struct fault_description *fault = fault_list(); fault->name; fault++) {
     struct error why = {0};
     if (nemesis_cannot_inject(cluster, fault->name, &why))
@@ -210,10 +206,9 @@ static char *make_notice(const struct check *check) {
 
 /* ---- The interface ---- */
 
-int availability_check(struct cluster *cluster, const struct system_description *system,
-                       const struct nemesis_options *options, const char *required,
+int availability_check(struct cluster *cluster, const struct nemesis_options *options, const char *required,
                        struct availability *found, struct error *error) {
-  struct check check = {.unavailable = availability_survey(cluster, system), .refusals = json_array()};
+  struct check check = {.unavailable = availability_survey(cluster), .refusals = json_array()};
   int status = 0;
   if (options->schedule)
     status = nemesis_schedule_visit(options->schedule, cluster, check_entry, &check, error);

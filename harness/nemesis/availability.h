@@ -8,14 +8,9 @@
 #include "nemesis/nemesis.h"
 #include "systems/description.h"
 
-/* The reference master and systems with leadership transfer install a members interface only when their nodes
- * run. This installs an empty one, so that faults that need it count as available. No fault may be injected
- * until it is replaced. */
-void availability_expect_members(struct cluster *cluster, const struct system_description *system);
-
 /* Returns {"FAULT": "cause and fix"} for every fault of the catalogue that cannot be injected. No node may be
  * running. The caller json_decref()s the object. */
-json_t *availability_survey(struct cluster *cluster, const struct system_description *system);
+json_t *availability_survey(struct cluster *cluster);
 
 /* Appends the words of a comma-separated list of faults to `words`, without "none". */
 void availability_split(const char *list, struct words *words);
@@ -35,8 +30,7 @@ struct availability {
  * the schedule entries that are not optional, the names in --fault-every, and the names in the
  * comma-separated list `required`. A name may stand for a family or a mix, and is refused only if none of its
  * faults can be injected. Call availability_free(), also after an error. */
-int availability_check(struct cluster *cluster, const struct system_description *system,
-                       const struct nemesis_options *options, const char *required,
+int availability_check(struct cluster *cluster, const struct nemesis_options *options, const char *required,
                        struct availability *found, struct error *error);
 void availability_free(struct availability *found);
 

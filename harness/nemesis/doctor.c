@@ -77,7 +77,7 @@ static int probe_main(void *context) {
         json_object_set_new(machine, machine_capabilities[i].name, document_text(reason));
     }
     json_object_set_new(result, "machine", machine);
-    json_object_set_new(result, "faults", availability_survey(cluster, &system));
+    json_object_set_new(result, "faults", availability_survey(cluster));
     json_object_set_new(result, "link", json_pack("s?", cluster_link_kind(cluster)));
   } else {
     json_object_set_new(result, "error", document_text(error.message));

@@ -65,13 +65,12 @@ static void on_answer(void *context, const struct admin_answer *answer) {
   free(pending);
 }
 
-static void ask(void *context, size_t asked, const struct members_request *request,
-                members_callback *callback, void *callback_context) {
+void members_ask(struct members_client *asker, size_t asked, const struct members_request *request,
+                 members_callback *callback, void *callback_context) {
   static const enum admin_kind kinds[] = {
       [MEMBERS_LOOK] = ADMIN_QUORUM_INFO,       [MEMBERS_ADD] = ADMIN_QUORUM_ADD,
       [MEMBERS_PROMOTE] = ADMIN_QUORUM_PROMOTE, [MEMBERS_DEMOTE] = ADMIN_QUORUM_DEMOTE,
       [MEMBERS_REMOVE] = ADMIN_QUORUM_REMOVE,   [MEMBERS_ELECT] = ADMIN_QUORUM_ELECT};
-  struct members_client *asker = context;
   struct pending_request *pending = xcalloc(1, sizeof *pending);
   *pending = (struct pending_request){asker, callback, callback_context};
   const bool look = request->verb == MEMBERS_LOOK;
@@ -134,7 +133,6 @@ int members_open(uv_loop_t *loop, struct cluster *cluster, struct tls_context *t
     made->watched[i] = (struct watched){.asker = made, .node = i};
   uv_timer_init(loop, &made->timer);
   made->timer.data = made;
-  cluster_set_members_interface(cluster, &(struct members_interface){.context = made, .ask = ask});
   if (!cluster_lacks(cluster, CAN_MEMBERS))
     uv_timer_start(&made->timer, on_watch, WATCH_INTERVAL_MS, WATCH_INTERVAL_MS);
   *client = made;
@@ -162,7 +160,6 @@ void members_close(struct members_client *client, void (*closed)(void *context),
   client->closed = closed;
   client->closed_context = context;
   client->disagree = NULL;
-  cluster_set_members_interface(client->cluster, NULL);
   master_client_close(client->client, part_closed, client);
   uv_close((uv_handle_t *)&client->timer, timer_closed);
 }

@@ -11,12 +11,13 @@
 
 struct members_client;
 
-/* Installs the cluster's members interface, until members_close(). If the cluster supports membership
- * changes, it also polls all running nodes for their member lists and calls `disagree` (may be NULL) once if
- * two lists for the same committed entry differ. `tls` is as in master_client_options. */
+/* If the cluster supports membership changes, polls all running nodes for their member lists, and calls
+ * `disagree` once if two lists for the same committed entry differ. `tls` is as in master_client_options. */
 int members_open(uv_loop_t *loop, struct cluster *cluster, struct tls_context *tls,
                  void (*disagree)(void *context, const char *message), void *context,
                  struct members_client **client, struct error *error);
+void members_ask(struct members_client *asker, size_t asked, const struct members_request *request,
+                 members_callback *callback, void *callback_context);
 
 /* Completes outstanding requests as unreachable, and calls `closed` when everything is released. `client` may
  * be NULL. */

@@ -86,9 +86,8 @@ static const char *refusal_of(const struct leader_transfer *transfer, size_t nod
   return transfer->clients[node].busy ? "the node has not responded to the previous request yet" : NULL;
 }
 
-static void on_request(void *context, size_t node, const struct members_request *request,
-                       members_callback *callback, void *callback_context) {
-  struct leader_transfer *transfer = context;
+void transfer_ask(struct leader_transfer *transfer, size_t node, const struct members_request *request,
+                  members_callback *callback, void *callback_context) {
   const char *refused = refusal_of(transfer, node, request);
   if (refused || request->verb == MEMBERS_LOOK) {
     answer(transfer, callback, callback_context, !refused, refused);
@@ -120,14 +119,12 @@ struct leader_transfer *transfer_open(uv_loop_t *loop, const struct system_descr
   struct leader_transfer *transfer = xcalloc(1, sizeof *transfer);
   *transfer = (struct leader_transfer){
       .loop = loop, .system = system, .cluster = cluster, .addresses = addresses, .primary = -1};
-  cluster_set_members_interface(cluster, &(struct members_interface){.context = transfer, .ask = on_request});
   return transfer;
 }
 
 void transfer_close(struct leader_transfer *transfer) {
   if (!transfer)
     return;
-  cluster_set_members_interface(transfer->cluster, NULL);
   end(transfer, false, "no response");
   adapter_close(transfer->adapter);
   free(transfer);

@@ -13,10 +13,11 @@
 
 struct leader_transfer;
 
-/* Installs the transfer as the cluster's members interface. `addresses` are those of the initial members. All
- * arguments must outlive the returned object. */
+/* `addresses` are those of the initial members. All arguments must outlive the returned object. */
 struct leader_transfer *transfer_open(uv_loop_t *loop, const struct system_description *system,
                                       struct cluster *cluster, const char *const *addresses);
+void transfer_ask(struct leader_transfer *transfer, size_t node, const struct members_request *request,
+                  members_callback *callback, void *callback_context);
 
 /* Reports the current primary, or -1 if there is none. Call it periodically even if nothing changed, because
  * it also checks the timeout. */

@@ -31,7 +31,7 @@ static int check(struct client_settings *settings, struct error *error) {
       options->workload = mount_workloads[MOUNT_POSIX].name;
     if (status == 0)
       system_use_workload(system, options->workload);
-    options->system = system && system->ours ? NULL : system;
+    options->system = system && system->traits.has_linked_client ? NULL : system;
   }
   if (status == 0)
     status = settings_check_workload(options->system, options->workload, options->leave_out, error);

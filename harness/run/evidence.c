@@ -127,6 +127,8 @@ static void take_document(struct stored_run *stored) {
   stored->settings.cluster.system = &stored->system;
   for (size_t i = 0; i < ARRAY_SIZE(truths); i++)
     *((bool *)stored + truths[i].offset) = document_boolean(document, truths[i].name, false);
+  if (stored->system.ours) /* No key of a description sets a trait, so none is stored. */
+    stored->system.traits = system_own()->traits;
   outcome->least_free_bytes = (uint64_t)document_integer(document, "least_free_bytes", -1);
   outcome->out_of_space = document_boolean(document, "out_of_space", false);
   outcome->ending = document_boolean(document, "finished", false) ? RUNNER_FINISHED : RUNNER_RUNNING;

@@ -194,12 +194,13 @@ static void begin(const struct settings *settings, const char *run) {
   const struct system_description *system = settings->cluster.system;
   /* With --schedule and no --nemesis there are no random faults to mention. */
   const bool random_faults = !settings->schedule || settings->nemesis_given;
-  const bool names_workload = !system->file_system && settings->given.workload;
-  fprintf(out, "%s (%s), %s in %s, %s %s%s%s%s%s%s%s%s, seed %lld\n",
+  const bool names_system = !system->ours;
+  const bool names_workload = !names_system || (!system->file_system && settings->given.workload);
+  fprintf(out, "%s (%s), %s in %s%s%s%s%s%s%s%s%s%s, seed %lld\n",
           quantity_of(settings->cluster.nodes, "node").text, provider_name(settings->cluster.provider),
           quantity_of(settings->clients, "client").text,
-          quantity_of(settings->client_processes, "process").text, system->ours ? "workload" : "system",
-          system->ours ? settings->workload : shown(system->name), names_workload ? ", workload " : "",
+          quantity_of(settings->client_processes, "process").text, names_system ? ", system " : "",
+          names_system ? shown(system->name) : "", names_workload ? ", workload " : "",
           names_workload ? settings->workload : "", settings->reads_any ? ", reads at any node" : "",
           random_faults ? ", nemesis " : "", random_faults ? settings->nemesis : "",
           settings->schedule ? ", schedule " : "", settings->schedule ? shown(settings->schedule) : "",
@@ -248,7 +249,7 @@ static int run(const struct settings *settings, const struct guard *guard, json_
   copy_system(settings, *directory, false);
   if (!settings->tls)
     cluster_settings_warn_of_access(&settings->cluster, "assay run");
-  if (!settings->cluster.system->ours) {
+  if (!settings->cluster.system->traits.is_self_contained) {
     system_export_secret();
     secrets_add_variable(secrets_of_process(), text_of(SYSTEM_SECRET), text_of(getenv(SYSTEM_SECRET)));
   }

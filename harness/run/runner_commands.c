@@ -65,7 +65,7 @@ void command_of_client(struct words *words, const struct runner_plan *plan, cons
   assert(nodes <= CLUSTER_NODES_MAX);
   for (size_t i = 0; i < nodes; i++)
     all[i] = document_string(json_array_get(addresses, i), "address", "");
-  if (!system->ours) {
+  if (!system->traits.has_linked_client) {
     char run[24];
     snprintf(run, sizeof run, "%" PRId64, settings->cluster_id);
     words_add(words, "/usr/bin/env");
@@ -82,7 +82,7 @@ void command_of_client(struct words *words, const struct runner_plan *plan, cons
   if (settings->tls)
     words_add(words, "--tls=%s/tls", plan->run);
   words_add(words, "--workload=%s", settings_recorded_workload(settings));
-  if (!settings->cluster.system->ours)
+  if (!settings->cluster.system->traits.has_linked_client)
     words_add(words, "--system=%s", settings->cluster.system->directory);
   for (size_t i = 0; i < settings->leave_out.count; i++)
     words_add(words, "--leave-out=%s", settings->leave_out.items[i]);

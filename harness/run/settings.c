@@ -53,13 +53,12 @@ int64_t settings_usual_clients(const struct settings *settings) {
   const struct system_description *system = settings->cluster.system;
   if (target_of(settings))
     return TARGET_CLIENTS;
-  return system->ours || system->clients > 1 ? CLIENTS : SYSTEM_CLIENTS;
+  return system->traits.has_linked_client || system->clients > 1 ? CLIENTS : SYSTEM_CLIENTS;
 }
 
-/* Returns the number of nodes that clients are bound to. Clients of the reference master follow the primary,
- * so its cluster counts as one node. */
+/* Returns the number of nodes that clients are bound to. If they follow the primary, that is 1. */
 static int64_t client_nodes(const struct settings *s) {
-  return s->cluster.system->ours || s->cluster.nodes < 1
+  return s->cluster.system->traits.clients_follow_primary || s->cluster.nodes < 1
              ? 1
              : (int64_t)system_serving_nodes(s->cluster.system, (size_t)s->cluster.nodes);
 }
@@ -336,7 +335,7 @@ bool settings_is_on_this_machine(const struct settings *s) {
 }
 
 static int check_data_workload(const struct settings *s, struct error *error) {
-  if (!s->cluster.system->ours || !settings_is_on_this_machine(s))
+  if (!s->cluster.system->traits.has_workers || !settings_is_on_this_machine(s))
     return error_set(error, ERR_BAD_INPUT, "--workload data needs the reference master on this machine");
   if (s->cluster.system->corrupt)
     return error_set(
@@ -411,8 +410,8 @@ const char *availability_mode_name(enum availability_mode mode) {
  * clients and at least the default timeout. TLS is excluded, because the handshakes of all clients with a new
  * primary take seconds on a busy machine. */
 static enum availability_mode default_availability(const struct settings *s) {
-  return s->cluster.system->ours && settings_is_on_this_machine(s) && !s->tls && s->clients <= CLIENTS &&
-                 s->request_timeout_ns >= defaults.request_timeout_ns
+  return s->cluster.system->traits.recovers_promptly && settings_is_on_this_machine(s) && !s->tls &&
+                 s->clients <= CLIENTS && s->request_timeout_ns >= defaults.request_timeout_ns
              ? AVAILABILITY_REQUIRE
              : AVAILABILITY_REPORT;
 }
@@ -431,7 +430,7 @@ static int choose_crash_policy(struct settings *s, struct error *error) {
                                       [CRASHES_PANIC] = "panic",
                                       [CRASHES_FAIL] = "fail",
                                       [CRASHES_IGNORE] = "ignore"};
-  s->crashes = s->cluster.system->ours ? CRASHES_FAIL : CRASHES_WITHOUT_FAULT;
+  s->crashes = s->cluster.system->traits.exits_cleanly ? CRASHES_FAIL : CRASHES_WITHOUT_FAULT;
   if (!s->crashes_name)
     return 0;
   for (s->crashes = CRASHES_WITHOUT_FAULT; s->crashes <= CRASHES_IGNORE; s->crashes++)

@@ -68,17 +68,16 @@ static void handle_fault(struct runner *runner, const json_t *event) {
     }
 }
 
-/* Handles the crash of a node. The reference master is not restarted, so its crash ends the load unless
- * --crashes is ignore. Nodes of other systems are restarted. During startup, one crash of the reference
- * master, or START_CRASHES_MAX of another system, fail the run. */
+/* Handles the crash of a node. In a system that exits cleanly, one crash fails the start, or ends the load
+ * unless --crashes is ignore. Other nodes are restarted, up to START_CRASHES_MAX times during the start. */
 static void handle_crash(struct runner *runner, const json_t *event, char *description) {
   const struct settings *settings = runner->plan->settings;
-  const bool ours = settings->cluster.system->ours;
+  const bool is_fatal = settings->cluster.system->traits.exits_cleanly;
   const char *node = document_string(event, "node", document_string(event, "worker", "?"));
   const int64_t time_ns = document_integer(event, "time_ns", 0);
   runner->crashes++;
   runner->plan->outcome->had_outage = true;
-  if (runner->phase == STARTING && (ours || runner->crashes >= START_CRASHES_MAX)) {
+  if (runner->phase == STARTING && (is_fatal || runner->crashes >= START_CRASHES_MAX)) {
     runner_fail(runner, "%s", description);
     return;
   }
@@ -104,16 +103,17 @@ static void handle_crash(struct runner *runner, const json_t *event, char *descr
   json_object_set_new(notice, "panic", json_boolean(ending.is_panic));
   runner_note(runner, notice);
   recovery_note_crash(&runner->recovery, node, time_ns);
-  if (ours && settings->crashes != CRASHES_IGNORE && runner->phase < DRAINING)
+  if (is_fatal && settings->crashes != CRASHES_IGNORE && runner->phase < DRAINING)
     runner_enter(runner, DRAINING);
 }
 
 static void handle_node(struct runner *runner, const json_t *event) {
-  char *description = owner_loss(runner->plan->run, event, runner->plan->settings->cluster.system->ours);
+  const struct system_description *system = runner->plan->settings->cluster.system;
+  char *description = owner_loss(runner->plan->run, event, system);
   listening_forget(&runner->listening);
   if (description && strcmp(document_string(event, "state", ""), "lost") == 0)
     runner_fail(runner, "%s", description);
-  else if (description && (runner->phase < ENDING || runner->plan->settings->cluster.system->ours))
+  else if (description && (runner->phase < ENDING || system->traits.exits_cleanly))
     handle_crash(runner, event, description);
   runner_check_space(runner);
   free(description);
@@ -135,7 +135,7 @@ static void handle_healed(struct runner *runner, const json_t *event) {
 
 static void handle_primary(struct runner *runner, const json_t *event) {
   snprintf(runner->primary, sizeof runner->primary, "%s", document_string(event, "node", ""));
-  if (runner->plan->settings->cluster.system->ours)
+  if (runner->plan->settings->cluster.system->traits.reports_status)
     runner->term = (uint64_t)document_integer(event, "term", 0);
 }
 
@@ -170,7 +170,7 @@ static void on_nemesis_line(struct child *child, const char *text) {
     handle_fault(runner, event);
   else if (strcmp(kind, "node") == 0 || strcmp(kind, "worker") == 0)
     handle_node(runner, event);
-  else if (strcmp(kind, "role") == 0 && runner->plan->settings->cluster.system->ours)
+  else if (strcmp(kind, "role") == 0 && runner->plan->settings->cluster.system->traits.reports_status)
     recovery_note_reachable(&runner->recovery, document_string(event, "node", ""),
                             strcmp(document_string(event, "role", ""), "unreachable") != 0);
   else if (strcmp(kind, "healed") == 0)

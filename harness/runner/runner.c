@@ -109,7 +109,7 @@ static int64_t scaled_ns(const struct runner *runner, int64_t timeout_ns) {
 
 static int64_t ready_timeout_ns(const struct runner *runner) {
   const struct settings *settings = runner->plan->settings;
-  if (!settings->cluster.system->ours)
+  if (!settings->cluster.system->traits.reports_status)
     return supervisor_setup_limit_ns(settings->cluster.system) + 2 * settings->live_within_ns;
   return settings->cluster.provider == PROVIDER_SSH ? HOSTS_READY_TIMEOUT_NS : READY_TIMEOUT_NS;
 }
@@ -195,7 +195,8 @@ static int64_t recovery_time_ns(const struct runner *runner) {
   const int64_t client_start_ns = runner->load_began_ns - runner->clients_began_ns;
   const int64_t backoff_ns =
       settings->fault_duration_given || settings->schedule ? 0 : backoff_left_ns(runner);
-  return settings->live_within_ns + backoff_ns + (settings->cluster.system->ours ? 0 : client_start_ns);
+  return settings->live_within_ns + backoff_ns +
+         (settings->cluster.system->traits.has_linked_client ? 0 : client_start_ns);
 }
 
 static void give_up_recovery(struct runner *runner) {
@@ -250,11 +251,11 @@ static bool has_written(const struct runner *runner) {
 }
 
 /* Some systems serve reads long before they accept writes, and a fault in that time can keep them from ever
- * starting. A schedule alone keeps its times. The reference master is ready only once it has a primary. */
+ * starting. A schedule alone keeps its times. A system with a status is ready only with a primary. */
 static void start_faults(struct runner *runner) {
   const struct settings *settings = runner->plan->settings;
-  runner->awaits_write =
-      !has_written(runner) && !settings->cluster.system->ours && requested_any_fault(settings);
+  runner->awaits_write = !has_written(runner) && !settings->cluster.system->traits.reports_status &&
+                         requested_any_fault(settings);
   if (!runner->awaits_write || !requested_random_faults(settings))
     child_write(&runner->nemesis, "start\n"); /* The nemesis ignores a second one. */
   set_deadline(runner, settings->time_ns);
@@ -335,7 +336,7 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
     set_deadline(runner, scaled_ns(runner, HEAL_TIMEOUT_NS));
     break;
   case RECOVERING:
-    if (runner->had_network_fault && !runner->plan->settings->cluster.system->ours)
+    if (runner->had_network_fault && !runner->plan->settings->cluster.system->traits.recovers_promptly)
       runner->retransmit_ns = listening_last_retransmission_ns(&runner->listening);
     runner->recover_by_ns = now_ns + recovery_time_ns(runner);
     set_deadline(runner, recovery_time_ns(runner));
@@ -397,7 +398,7 @@ void runner_await_clocks(struct runner *runner) {
 
 static struct stacks begin_stacks(const struct runner *runner, const char *why) {
   struct stacks stacks = stacks_begin(runner->plan->run, why);
-  if (!runner->plan->settings->cluster.system->ours) /* Its nodes may have any number of processes. */
+  if (!runner->plan->settings->cluster.system->traits.is_self_contained) /* It may have many processes. */
     stacks.deadline_ns = time_monotonic_ns() + STACKS_TIMEOUT_NS;
   return stacks;
 }
@@ -430,7 +431,7 @@ static void fail_to_start(struct runner *runner) {
                 run);
     return;
   }
-  if (runner->plan->settings->cluster.system->ours) {
+  if (runner->plan->settings->cluster.system->traits.reports_status) {
     runner_fail(runner, "the cluster was not ready within %d s: %s; the masters' logs are in %s/nodes",
                 timeout_s,
                 runner->cluster_ready ? "a client had no successful operation"

@@ -113,7 +113,7 @@ static void note_system_lacks(struct fault_pool *pool, const struct settings *se
                         .leaderless = !system->reports_primary,
                         .external = system->external,
                         .has_commands = settings->inject != NULL};
-  if (!system->ours && !system->can_transfer)
+  if (!system->can_transfer)
     facts.lacks[CAN_TRANSFER] = "the description lacks `questions transfer`";
   for (struct pool_fault *entry = pool->faults; entry < pool->faults + pool->count; entry++) {
     struct error why = {0};
@@ -134,8 +134,12 @@ void fault_pool_init(struct fault_pool *pool, const struct settings *settings) {
       note_named(pool, settings, words.items[i], i);
   } else {
     words_add(&words, "survivable");
-    if (cluster->system->ours)
-      availability_split(cluster->journal.is_shared ? "zookeeper" : "snapshot,membership", &words);
+    if (cluster->journal.is_shared)
+      words_add(&words, "zookeeper");
+    if (!cluster->journal.is_shared && cluster->system->traits.reports_snapshots)
+      words_add(&words, "snapshot");
+    if (!cluster->journal.is_shared && cluster->system->traits.changes_members)
+      words_add(&words, "membership");
     if (cluster->old_master || cluster->old.count > 0)
       words_add(&words, "old-build");
   }

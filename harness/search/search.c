@@ -219,7 +219,8 @@ static json_t *perform(struct search *search, struct settings settings, const ch
   const int64_t budget_s = settings.search_ns / NS_PER_S;
   search->title = text_begins(text_of(title), text_of("trial")) ? "trial" : title;
   settings.required = (struct flag_list){0}; /* The search as a whole must meet --require. */
-  if (!settings.crashes_name && !settings.cluster.system->ours && !settings.cluster.system->external)
+  if (!settings.crashes_name && !settings.cluster.system->traits.exits_cleanly &&
+      !settings.cluster.system->external)
     settings.crashes_name = "panic";
   char *command = settings_command(&settings);
   fprintf(search->series.out, "[%" PRId64 ":%02d of %" PRId64 ":%02d] %s: %s\n", elapsed_s / 60,

@@ -56,7 +56,8 @@ bool variation_apply(enum variation variation, struct settings *settings) {
   const int64_t covering = (int64_t)workload_clients_to_cover((size_t)settings->cluster.nodes);
   const int64_t few =
       (covering < 4 ? 4 : covering) * (settings->given.client_processes ? settings->client_processes : 1);
-  const bool clients_are_cheap = !system->external && (system->ours || system->clients > 1);
+  const bool clients_are_cheap =
+      !system->external && (system->traits.has_linked_client || system->clients > 1);
   switch (variation) {
   case VARIATION_ONE_NODE:
     return set_nodes(settings, 1);

@@ -168,7 +168,9 @@ void count_disk_data(struct census *census) {
       requested_count_installed(
           timeline, "disk-power-loss-all,crash-point-power-all,crash-point-power-recovery-all") > 0;
   const size_t faults = requested_count_installed(timeline, "disk," CRASH_POINT);
-  int64_t most = census->settings->cluster.system->ours && faults > 0 ? census->settings->cluster.nodes : -1;
+  int64_t most = census->settings->cluster.system->traits.has_known_reach && faults > 0
+                     ? census->settings->cluster.nodes
+                     : -1;
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const double count =
         document_number(timeline->faults[i].evidence, has_lost_all ? "disks_synced" : "disks_written", -1);

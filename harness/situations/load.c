@@ -12,7 +12,7 @@
 #define MORE_RACES "try a higher --rate or more --clients"
 
 static bool is_expected(const struct census *census, int64_t chances) {
-  return !census->settings->cluster.system->ours && chances >= CHANCES_MIN &&
+  return !census->settings->cluster.system->traits.has_known_reach && chances >= CHANCES_MIN &&
          census->evidence->strength->writes_ok >= WRITES_MIN;
 }
 
@@ -55,7 +55,7 @@ void count_checked(struct census *census) {
 /* `function` has the counts of the shape's function. */
 static bool is_shape_essential(const struct census *census, const struct shape *shape,
                                const struct shape_counts *counts, const struct shape_counts *function) {
-  if (census->settings->cluster.system->ours || counts->sent == 0 ||
+  if (census->settings->cluster.system->traits.has_known_reach || counts->sent == 0 ||
       (function->ok == 0 && function->unsupported > 0))
     return false;
   switch (shape->need) {
@@ -170,7 +170,7 @@ void count_non_idempotent(struct census *census) {
 void count_shared_keys(struct census *census) {
   const struct settings *settings = census->settings;
   char fix[100];
-  if (settings->cluster.system->ours) /* Its clients follow the primary. */
+  if (settings->cluster.system->traits.clients_follow_primary)
     return;
   settings_coverage_fix(settings, fix, sizeof fix);
   const int64_t clients = (settings->clients + settings->client_processes - 1) / settings->client_processes;
@@ -224,8 +224,10 @@ void count_data_reads(struct census *census) {
   const struct occurrences *reads = traffic->data_reads;
   const bool are_checked = census->settings->consistency.level != CONSISTENCY_WRITES;
   if (traffic->final_data_reads == 0)
-    census_add(census, (struct situation_row){reads->count, 1, !census->settings->cluster.system->ours},
-               "no read ever returned a written value");
+    census_add(
+        census,
+        (struct situation_row){reads->count, 1, !census->settings->cluster.system->traits.has_known_reach},
+        "no read ever returned a written value");
   else
     census_add(census,
                (struct situation_row){reads->count, 1, are_checked && is_expected(census, reads->chances)},
@@ -233,7 +235,8 @@ void count_data_reads(struct census *census) {
   count_nodes(census, reads, are_checked, "data");
   /* Where nodes serve side by side, one without reads is not just a follower. */
   const struct cluster_settings *cluster = &census->settings->cluster;
-  if (cluster->system->ours || traffic->node_changes < CHANCES_MIN + reads->count / 20)
+  if (cluster->system->traits.clients_follow_primary ||
+      traffic->node_changes < CHANCES_MIN + reads->count / 20)
     return;
   for (size_t node = 1; node <= system_serving_nodes(cluster->system, (size_t)cluster->nodes); node++) {
     char name[24];

@@ -5,7 +5,6 @@
 #include <uv.h>
 
 #include "harness/cluster/settings.h"
-#include "harness/cluster/supervisor.h"
 #include "histories/histories.h"
 #include "workloads/adapter.h"
 
@@ -22,7 +21,7 @@ struct trial {
   uv_loop_t loop;
   uv_timer_t pulse; /* wakes the loop so that waiting code can check its deadline */
   struct cluster *cluster;
-  struct supervisor *supervisor;
+  void *supervisor; /* the state of described_operations */
   struct adapter *adapter;
   const char *addresses[CLUSTER_NODES_MAX];
   bool prepared, killed, closed;

@@ -9,6 +9,8 @@
 #include <unistd.h>
 
 #include "harness/check/groups.h"
+#include "harness/cluster/node_operations.h"
+#include "harness/cluster/supervisor.h"
 #include "harness/commands.h"
 #include "harness/document.h"
 #include "harness/help/texts.h"
@@ -324,25 +326,15 @@ static void try_without_nodes(struct trial *trial) {
   (trial->settings.system->file_system ? try_files_without_nodes : try_functions_without_nodes)(trial);
 }
 
-static void on_prepared(void *context, const char *failure) {
+static void on_settled(void *context, bool settled, const char *failure) {
+  assert(settled || failure);
   struct trial *trial = context;
   trial->prepared = true;
   if (failure)
     snprintf(trial->failure, sizeof trial->failure, "%s", failure);
 }
 
-static void on_primary(void *context, int node, uint64_t term) {
-  (void)term;
-  if (node < 0)
-    return;
-  struct trial *trial = context;
-  trial->led = true;
-  trial->primary = (size_t)node;
-}
-
-static void on_role(void *context, size_t node, const char *role, json_t *groups, int64_t before_ns) {
-  struct trial *trial = context;
-  (void)before_ns;
+static void note_role(struct trial *trial, size_t node, const char *role, const json_t *groups) {
   trial->plain_primaries &= ~(1u << node);
   if (strcmp(role, "primary") != 0)
     return;
@@ -355,9 +347,19 @@ static void on_role(void *context, size_t node, const char *role, json_t *groups
     printf("       --  several nodes do so; if they lead shards, " HOW_TO_NAME_GROUPS "\n");
 }
 
-static void on_warning(void *context, const char *message) {
-  (void)context;
-  printf("       --  %s\n", shown(message));
+static void on_event(void *context, json_t *event) {
+  struct trial *trial = context;
+  const char *kind = document_string(event, "event", ""), *name = document_string(event, "node", NULL);
+  const size_t node = name ? strtoul(name + 1, NULL, 10) - 1 : 0; /* The first name is "n1". */
+  if (strcmp(kind, "role") == 0) {
+    note_role(trial, node, document_string(event, "role", ""), json_object_get(event, "groups"));
+  } else if (strcmp(kind, "notice") == 0) {
+    printf("       --  %s\n", shown(document_string(event, "message", "")));
+  } else if (strcmp(kind, "primary") == 0 && name) {
+    trial->led = true;
+    trial->primary = node;
+  }
+  json_decref(event);
 }
 
 /* Checks that some node reports being the primary. The cluster has served requests, so it must have one. */
@@ -406,15 +408,14 @@ static int start(struct trial *trial, struct error *error) {
     trial->addresses[i] = cluster_client_address(trial->cluster, i);
     status = cluster_start(trial->cluster, i, error);
   }
-  const struct supervisor_options supervisor = {.system = settings->system,
-                                                .cluster = trial->cluster,
-                                                .prepared = on_prepared,
-                                                .primary = on_primary,
-                                                .role = on_role,
-                                                .warn = on_warning,
-                                                .context = trial};
+  const struct node_options nodes = {.loop = &trial->loop,
+                                     .system = settings->system,
+                                     .cluster = trial->cluster,
+                                     .settled = on_settled,
+                                     .emit = on_event,
+                                     .context = trial};
   if (status == 0)
-    trial->supervisor = supervisor_open(&trial->loop, &supervisor);
+    status = described_operations.open(&nodes, &trial->supervisor, error);
   while (status == 0 && !trial->prepared && !trial->failure[0])
     uv_run(&trial->loop, UV_RUN_ONCE);
   trial->serve_by_ns = time_monotonic_ns() + trial->start_ns;
@@ -437,7 +438,7 @@ static void on_closed(void *context) {
 static void end(struct trial *trial) {
   adapter_close(trial->adapter);
   if (trial->supervisor)
-    supervisor_close(trial->supervisor, on_closed, trial);
+    described_operations.close(trial->supervisor, on_closed, trial);
   while (trial->supervisor && !trial->closed)
     uv_run(&trial->loop, UV_RUN_ONCE);
   cluster_free(trial->cluster);
@@ -539,7 +540,7 @@ static int try_system(void *context, struct error *error) {
     status = cluster_settings_check_faults(trial->settings.system, error);
   if (status != 0)
     return status == ERR_NOT_FOUND ? ERR_BAD_INPUT : status;
-  if (trial->settings.system->ours)
+  if (trial->settings.system->traits.has_linked_client)
     return error_set(error, ERR_BAD_INPUT,
                      "the reference master has no client program to try: test it with assay run");
   const struct system_description *system = trial->settings.system;

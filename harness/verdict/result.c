@@ -112,8 +112,8 @@ static const char *replicas_name(enum replicas_verdict replicas) {
  * recovered after all faults were healed. */
 static const char *liveness_name(const struct run_evidence *evidence) {
   const struct timeline *timeline = evidence->timeline;
-  const bool compared =
-      timeline->replicas != REPLICAS_NOT_COMPARED || !evidence->settings->cluster.system->ours;
+  const bool compared = timeline->replicas != REPLICAS_NOT_COMPARED ||
+                        !evidence->settings->cluster.system->traits.reports_status;
   if ((timeline->liveness_known && !timeline->live) || timeline->replicas == REPLICAS_NOT_COMPARABLE)
     return "not live";
   return timeline->liveness_known && compared ? "live" : "unknown";

@@ -84,7 +84,7 @@ static void add_refusal(const struct run_evidence *evidence, struct judgement *j
 static void add_isolated_writes(const struct run_evidence *evidence, struct judgement *judgement) {
   const struct system_description *system = evidence->settings->cluster.system;
   const struct isolated_writes *writes = evidence->strength ? &evidence->strength->isolated_writes : NULL;
-  if (!writes || writes->count == 0 || system->ours)
+  if (!writes || writes->count == 0 || system->traits.can_share_journal)
     return;
   struct entry *entry =
       add_caveat(judgement, "isolated writes",

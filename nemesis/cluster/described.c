@@ -56,7 +56,7 @@ struct words described_command(const struct cluster *cluster, size_t index) {
 }
 
 void described_share_secret(struct cluster *cluster, enum provider provider) {
-  if (cluster->system->ours)
+  if (cluster->system->traits.is_self_contained)
     return;
   if (!getenv(SYSTEM_SECRET))
     system_export_secret();

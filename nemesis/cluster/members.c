@@ -5,7 +5,7 @@
 
 size_t cluster_count_spares(const struct cluster_options *options) {
   if (!(options->needs & CAPABILITY_BIT(CAN_SPARE)) || options->nodes == CLUSTER_NODES_MAX ||
-      (options->system && !options->system->ours))
+      (options->system && !options->system->traits.changes_members))
     return 0;
   return options->provider != PROVIDER_SSH || cluster_has_host(&options->hosts, options->nodes) ? 1 : 0;
 }

@@ -9,7 +9,7 @@
 /* Returns the name of the mount point in a node's working directory. Another system may have a "journal" of
  * its own there. */
 static const char *mount_name(const struct cluster *cluster) {
-  return cluster->system->ours ? "journal" : "shared-directory";
+  return cluster->system->traits.can_share_journal ? "journal" : "shared-directory";
 }
 
 static int mount_for_all(struct cluster *cluster, const char *directory, struct error *error) {
@@ -64,8 +64,9 @@ const char *cluster_lacks_store(const struct cluster *cluster) {
     return NULL;
   if (cluster->no_store.code)
     return cluster->no_store.message;
-  return cluster->system->ours ? "there is no shared store: use --journal shared"
-                               : "there is no shared store: the description lacks 'shared-directory yes'";
+  return cluster->system->traits.can_share_journal
+             ? "there is no shared store: use --journal shared"
+             : "there is no shared store: the description lacks 'shared-directory yes'";
 }
 
 int cluster_set_store(struct cluster *cluster, size_t node, const struct disk_fault *fault,

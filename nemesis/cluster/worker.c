@@ -23,7 +23,7 @@ int cluster_add_worker(struct cluster *cluster, size_t index, char *const *argv,
   assert(index < cluster->size);
   struct cluster_node *node = &cluster->nodes[index];
   assert(!node->worker && node->pid < 0);
-  if (!cluster->local || !cluster->system->ours)
+  if (!cluster->local || !cluster->system->traits.has_workers)
     return error_set(error, ERR_UNSUPPORTED, "only local nodes of the reference master can have a worker");
   struct node_worker *worker = xcalloc(1, sizeof *worker);
   node->worker = worker;

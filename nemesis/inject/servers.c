@@ -11,9 +11,9 @@
 #include "nemesis/provider/local.h"
 #include "nemesis/provider/local_disks.h"
 
-/* The reference master is its own server, and other hosts cannot be inspected. */
+/* A self-contained node is its own server, and other hosts cannot be inspected. */
 static bool is_inspected(const struct cluster *cluster) {
-  return cluster->local && !cluster->system->ours && !cluster->system->external;
+  return cluster->local && !cluster->system->traits.is_self_contained && !cluster->system->external;
 }
 
 static ino_t find_listener(struct server *server, const struct cluster_node *node) {

@@ -102,7 +102,7 @@ static int netns_open(struct cluster *cluster, const struct cluster_options *opt
     status = open_links(cluster, options, error);
   if (status == 0)
     status = probe_filter(cluster, error);
-  if (status == 0 && !cluster->system->ours)
+  if (status == 0 && !cluster->system->traits.is_self_contained)
     local_isolate(cluster);
   if (status != 0)
     netns_close(cluster);

@@ -39,6 +39,7 @@ struct bench {
 static void configure(struct bench *bench, struct scenario scenario) {
   *bench = (struct bench){scenario, *system_own()};
   bench->system.ours = false;
+  bench->system.traits = (struct system_traits){0};
   bench->system.has_uploads = true;
   bench->system.model = (char *)(scenario.model ?: "fs");
   bench->system.file_system = !scenario.model;

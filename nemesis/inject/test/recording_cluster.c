@@ -14,7 +14,11 @@ static enum node_state states[NODES];
 static int64_t now_ms;
 
 struct cluster *recording_reset(void) {
-  static const struct system_description system = {.ours = true};
+  static const struct system_description system = {.traits = {.reports_status = true,
+                                                              .reports_snapshots = true,
+                                                              .changes_members = true,
+                                                              .is_self_contained = true},
+                                                   .ours = true};
   static struct cluster cluster = {.system = &system};
   for (size_t i = 0; i < NODES; i++)
     states[i] = i < RECORDING_MEMBERS ? NODE_RUNNING : NODE_STOPPED;
