@@ -33,7 +33,7 @@ target_link_libraries(assay-harness-common PUBLIC assay-version assay-histories 
   PkgConfig::jansson m)
 
 add_library(assay-harness STATIC
-  dispatch.c words.c masters.c secure.c program.c help/values.c
+  cli/run.c cli/run_flags.c store/result.c dispatch.c words.c masters.c secure.c program.c help/values.c
   availability/bounds.c availability/watch.c
   store/store.c store/find.c store/recover.c store/parts.c store/list.c store/prune.c store/compress.c store/excerpt.c store/pack.c store/pack_readme.c
   store/whole.c store/pack_report.c

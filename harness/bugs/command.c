@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/bugs/bugs.h"
+#include "harness/bugs/detection.h"
 #include "harness/commands.h"
 #include "harness/document.h"
 

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/bugs/bugs.h"
+#include "harness/bugs/detection.h"
 
 size_t finding_found(const struct finding *finding) {
   size_t found = 0;

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/containers/words.h"
-#include "harness/bugs/bugs.h"
+#include "harness/bugs/detection.h"
 #include "harness/document.h"
 #include "harness/replay/rerun.h"
 #include "harness/stops.h"

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "checker/checker.h"
-#include "harness/bugs/bugs.h"
+#include "harness/bugs/detection.h"
 
 bool bugs_reason_holds(const char *directory, const char *reason) {
   const struct check_options options = {.minimise = true};

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "harness/bugs/bugs.h"
+#include "harness/bugs/detection.h"
 #include "harness/sim/sim.h"
 #include "harness/stops.h"
 

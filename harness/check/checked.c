@@ -10,9 +10,9 @@
 #include "harness/check/model_process.h"
 #include "harness/document.h"
 #include "harness/run/losses/losses.h"
+#include "harness/store/result.h"
 #include "harness/store/store.h"
 #include "harness/store/whole.h"
-#include "harness/verdict/reader.h"
 
 /* Changes a valid verdict to VERDICT_VACUOUS, with an explanation, if no operation succeeded and none failed
  * with an error that shows the state, such as "not-found" or "mismatch". Such a history has next to nothing

@@ -6,6 +6,7 @@
 
 #include "harness/cluster/node_operations.h"
 #include "harness/cluster/supervisor.h"
+#include "harness/cluster/workers.h"
 #include "harness/cluster/zookeeper.h"
 #include "harness/document.h"
 #include "harness/nemesis/availability.h"

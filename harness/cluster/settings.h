@@ -4,11 +4,12 @@
 #define ASSAY_HARNESS_CLUSTER_SETTINGS_H
 
 #include "base/base.h"
-#include "harness/cluster/workers.h"
 #include "harness/commands.h"
 #include "harness/journal_flags.h"
 #include "nemesis/nemesis.h"
 #include "systems/description.h"
+
+#define WORKERS_AT_ONCE 16
 
 /* The remote hosts of a cluster, for the ssh provider. */
 struct host_flags {

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "harness/cluster/settings.h"
+#include "harness/cluster/workers.h"
 #include "harness/document.h"
 
 /* How long the other processes of a cluster may outlive its supervisor. After that they count as running. */

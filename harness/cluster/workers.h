@@ -8,10 +8,8 @@
 
 #include <uv.h>
 
-#include "base/base.h"
+#include "harness/cluster/settings.h"
 #include "nemesis/nemesis.h"
-
-#define WORKERS_AT_ONCE 16
 
 /* worker_name() writes the name of a worker to `out` and returns it. Worker 0 is "worker-1". */
 #define WORKER_NAME_SIZE 32

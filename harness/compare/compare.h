@@ -7,10 +7,6 @@
 
 #include "base/base.h"
 
-/* Name of the file in STORE/compare/TIME/ that holds the result of a comparison
- * (docs/how-to/inspect-and-reproduce.md). */
-#define COMPARISON_FILE "comparison.json"
-
 /* Leadership statistics for the main load phase of a run. */
 struct primary_gaps {
   int64_t without_ns;        /* total time in which no node was seen to be the primary */

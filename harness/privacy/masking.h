@@ -7,9 +7,6 @@
 
 #include "base/secrets/secrets.h"
 
-/* The member of test.json that names the variables whose values are masked. An older run lacks it. */
-#define MASKED_VARIABLES "masked_variables"
-
 /* Adds the secrets that a small text file of the user labels, or that it consists of. */
 void masking_learn_file(struct secrets *secrets, const char *path);
 

@@ -2,13 +2,13 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "harness/cli/run.h"
 #include "harness/commands.h"
 #include "harness/document.h"
 #include "harness/help/texts.h"
 #include "harness/replay/class.h"
 #include "harness/replay/confirm.h"
 #include "harness/replay/tries.h"
-#include "harness/run/run.h"
 #include "harness/stops.h"
 
 #define CONFIRM_TRIES 100

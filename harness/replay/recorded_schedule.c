@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "harness/document.h"
-#include "harness/places/places.h"
+#include "nemesis/schedule/crash/place.h"
 
 #define SLACK_MS 2000 /* A place or a line of a log does not come at the same time in a replay. */
 

@@ -26,9 +26,7 @@
 #include "harness/run/run.h"
 #include "harness/run/summary.h"
 #include "harness/runner/runner.h"
-#include "harness/search/search.h"
 #include "harness/secure.h"
-#include "harness/seeds/series.h"
 #include "harness/stops.h"
 #include "harness/store/origin.h"
 #include "harness/store/store.h"
@@ -277,8 +275,8 @@ static int run(const struct settings *settings, const struct guard *guard, json_
   return exit_code;
 }
 
-/* Performs one run in this process. Returns its exit code. */
-static int run_here(const struct settings *settings, json_t *line) {
+int run_here(const struct settings *settings, int argc, char **argv) {
+  json_t *line = command_line_json(argc, argv);
   struct error error = {0};
   char *directory = NULL, *command = settings_command(settings);
   struct guard guard;
@@ -296,47 +294,8 @@ static int run_here(const struct settings *settings, json_t *line) {
     exit_code = access == ERR_BAD_INPUT ? EXIT_USAGE : EXIT_HARNESS;
   }
   guard_finish(&guard);
+  json_decref(line);
   free(directory);
   free(command);
   return exit_code;
-}
-
-/* Starts a search, a series, a delegated run or a local run, and returns the exit code. `argv` is the command
- * line in its original order. */
-static int dispatch(const struct settings *settings, int argc, char **argv) {
-  if (settings->search_ns > 0)
-    return search_for_findings(settings);
-  if (settings->seeds)
-    return series_run(settings);
-  if (settings->delegated && settings->junit)
-    return series_run_single(settings);
-  if (settings->delegated) {
-    struct error error = {0};
-    vagrant_delegate(settings, argc, argv, &error);
-    fprintf(stderr, "assay run: %s\n", error.message);
-    return EXIT_HARNESS;
-  }
-  json_t *line = command_line_json(argc, argv);
-  const int exit_code = run_here(settings, line);
-  json_decref(line);
-  return exit_code;
-}
-
-int run_command(int argc, char **argv) {
-  return run_observed(argc, argv, NULL);
-}
-
-int run_observed(int argc, char **argv, const struct run_observer *observer) {
-  struct settings settings;
-  stops_ignore_sigpipe();
-  char **given = xcalloc((size_t)argc, sizeof *given); /* a copy, because parsing reorders argv */
-  memcpy((void *)given, (void *)argv, (size_t)argc * sizeof *given);
-  int exit_code = settings_parse(&settings, argc, argv);
-  settings.observer = observer;
-  if (exit_code < 0)
-    exit_code = dispatch(&settings, argc, given);
-  free((void *)given);
-  if (settings.cluster.system != system_own())
-    system_free((struct system_description *)settings.cluster.system);
-  return junit_finish(settings.junit, exit_code);
 }

@@ -1,9 +1,10 @@
-/* run.h: `assay run` as a part of another command. */
+/* run.h: one run, from its settings to its stored result. */
 #ifndef ASSAY_HARNESS_RUN_RUN_H
 #define ASSAY_HARNESS_RUN_RUN_H
 
-#include <jansson.h>
 #include <stdio.h>
+
+#include "harness/run/settings.h"
 
 struct run_observer {
   /* Called after the summary of a local run was printed to `out`. It may add members for --json. */
@@ -11,7 +12,7 @@ struct run_observer {
   const void *context;
 };
 
-/* Works like run_command(). `observer` may be NULL. */
-int run_observed(int argc, char **argv, const struct run_observer *observer);
+/* Performs one run in this process, and returns its exit code. `argv` is the command line to record. */
+int run_here(const struct settings *settings, int argc, char **argv);
 
 #endif

@@ -13,6 +13,8 @@
 #include "workloads/shapes.h"
 
 #define CLIENT_PROCESSES_MAX 16
+/* Seeds are printed, copied and typed in again. Up to 2^53, every JSON reader represents them exactly. */
+#define SEED_LIMIT (INT64_C(1) << 53)
 
 /* How the availability bounds are enforced (docs/reference/verdicts-and-results.md). */
 enum availability_mode { AVAILABILITY_OFF, AVAILABILITY_REPORT, AVAILABILITY_REQUIRE };
@@ -90,9 +92,12 @@ struct settings {
   } given;
 };
 
-/* Parses and validates the command line of `assay run`. Returns -1 to continue, or an exit code after
- * printing a message. In both cases the caller passes settings->junit to junit_finish(). */
-int settings_parse(struct settings *settings, int argc, char **argv);
+/* The defaults of the flags, whatever the system. */
+extern const struct settings settings_initial;
+/* Multiplies a default duration by the system's `time-scale`. */
+int64_t settings_scaled_ns(int64_t duration_ns, const struct system_description *system);
+/* Returns the number of nodes that clients are bound to. If they follow the primary, that is 1. */
+int64_t settings_client_nodes(const struct settings *s);
 
 /* Returns the default settings for a system. `clients` and `client_processes` are 0, because they depend on
  * other settings. */
@@ -132,6 +137,9 @@ size_t settings_flags(struct settings *settings, struct flag out[SETTINGS_FLAGS_
 
 /* Returns how long the clients are idle before the final read. */
 int64_t settings_settle_ns(const struct settings *settings);
+
+/* The member of test.json that names the variables whose values are masked. An older run lacks it. */
+#define MASKED_VARIABLES "masked_variables"
 
 /* Returns all settings as JSON, for test.json. */
 json_t *settings_to_json(const struct settings *settings);

@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/secrets/secrets.h"
 #include "harness/attach/mounts.h"
 #include "harness/attach/target.h"
 #include "harness/document.h"
-#include "harness/privacy/masking.h"
 #include "harness/run/settings.h"
 #include "harness/words.h"
 

@@ -107,6 +107,20 @@ void rotation_apply(const struct rotation *rotation, size_t index, struct settin
     left_out->items[left_out->count++] = "fcntl";
 }
 
+struct words rotation_shape_names(const struct settings *settings) {
+  struct words names = {0};
+  struct rotation rotation = rotation_begin(settings);
+  for (size_t i = 0; i == 0 || i < rotation.count; i++) {
+    struct settings own = *settings;
+    struct shapes shapes;
+    rotation_apply(&rotation, i, &own);
+    settings_shapes(&own, &shapes);
+    situations_add_shape_names(&shapes, &names);
+  }
+  rotation_free(&rotation);
+  return names;
+}
+
 void rotation_choose(const struct rotation *rotation, size_t episode, struct settings *settings) {
   assert(episode < STRATEGY_EPISODES);
   const struct rotated *best = NULL;

@@ -27,6 +27,9 @@ void rotation_free(struct rotation *rotation);
  * a name needs to suit only one. */
 int rotation_check(const struct settings *settings, struct error *error);
 
+/* Returns the situations of all workloads, as --require names them. The caller frees them. */
+struct words rotation_shape_names(const struct settings *settings);
+
 /* Returns true once each usable workload has had a run. */
 bool rotation_has_tried_all(const struct rotation *rotation);
 

@@ -7,6 +7,7 @@
 #include "harness/document.h"
 #include "harness/privacy/masking.h"
 #include "harness/privacy/private.h"
+#include "harness/run/settings.h"
 #include "harness/store/store.h"
 
 /* Returns the directory of the enclosing run, or NULL. The caller frees it. */

@@ -2,8 +2,8 @@
  * directory. */
 #include <stdlib.h>
 
-#include "harness/compare/compare.h"
 #include "harness/serve/pages.h"
+#include "harness/store/store.h"
 #include "harness/verdict/reader.h"
 
 static void files_and_end(struct bytes *page, const struct place *place) {

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "harness/compare/compare.h"
 #include "harness/document.h"
 #include "harness/live.h"
 #include "harness/serve/layout.h"

@@ -5,7 +5,6 @@
 
 #include "harness/attach/mounts.h"
 #include "harness/places/places.h"
-#include "harness/search/rotation.h"
 #include "harness/situations/internal.h"
 #include "harness/verdict/crashes.h"
 #include "harness/verdict/requested.h"
@@ -221,13 +220,8 @@ void situations_add_shape_names(const struct shapes *shapes, struct words *names
   }
 }
 
-static void add_shape_names(const struct settings *settings, struct words *names) {
-  struct shapes shapes;
-  settings_shapes(settings, &shapes);
-  situations_add_shape_names(&shapes, names);
-}
-
-static int check_name(const struct settings *settings, const char *name, struct error *error) {
+static int check_name(const struct settings *settings, const struct words *shapes, const char *name,
+                      struct error *error) {
   for (const struct situation *at = situations; at < situations + ARRAY_SIZE(situations); at++) {
     if (!is_row_of(at, name, settings))
       continue;
@@ -239,13 +233,7 @@ static int check_name(const struct settings *settings, const char *name, struct 
   }
   struct words known = {0};
   situations_add_names(settings, &known);
-  struct rotation rotation = rotation_begin(settings);
-  for (size_t i = 0; i == 0 || i < rotation.count; i++) {
-    struct settings own = *settings;
-    rotation_apply(&rotation, i, &own);
-    add_shape_names(&own, &known);
-  }
-  rotation_free(&rotation);
+  words_add_all(&known, (const char *const *)shapes->items);
   struct bytes list = {0};
   bool is_known = false;
   for (size_t i = 0; i < known.count; i++) {
@@ -261,11 +249,12 @@ static int check_name(const struct settings *settings, const char *name, struct 
   return is_known ? 0 : ERR_BAD_INPUT;
 }
 
-int situations_check_required(const struct settings *settings, struct error *error) {
+int situations_check_required(const struct settings *settings, const struct words *shapes,
+                              struct error *error) {
   struct words names = required_names(settings);
   int status = 0;
   for (size_t i = 0; i < names.count && status == 0; i++)
-    status = check_name(settings, names.items[i], error);
+    status = check_name(settings, shapes, names.items[i], error);
   words_free(&names);
   return status;
 }

@@ -12,8 +12,10 @@
 /* Returns the member "situations" of result.json: a new array of the rows that apply to the run. */
 json_t *situations_count(const struct run_evidence *evidence);
 
-/* Returns ERR_BAD_INPUT if --require names a situation that is unknown, or that the settings rule out. */
-int situations_check_required(const struct settings *settings, struct error *error);
+/* Returns ERR_BAD_INPUT if --require names a situation that is unknown, or that the settings rule out.
+ * `shapes` has the names that the workloads add. */
+int situations_check_required(const struct settings *settings, const struct words *shapes,
+                              struct error *error);
 
 /* These add names that --require accepts: those of the table that apply to `settings` (all if NULL), and
  * those of a workload. */

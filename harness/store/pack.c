@@ -18,6 +18,7 @@
 #include "harness/help/texts.h"
 #include "harness/privacy/masking.h"
 #include "harness/program.h"
+#include "harness/run/settings.h"
 #include "harness/stops.h"
 #include "harness/store/pack_list.h"
 #include "harness/store/pack_readme.h"

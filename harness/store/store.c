@@ -15,7 +15,7 @@
 #include "base/secrets/secrets.h"
 #include "harness/document.h"
 #include "harness/store/excerpt.h"
-#include "harness/verdict/reader.h"
+#include "harness/store/result.h"
 
 #define TIME_FORMAT "%Y%m%dT%H%M%SZ"
 

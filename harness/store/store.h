@@ -35,6 +35,8 @@
 #define STORE_SYSTEM "system"
 /* The sizes of the nodes' logs over time. */
 #define STORE_LOG_SIZES "logs/sizes.jsonl"
+/* The result of `assay compare`, in STORE/compare/TIME/. */
+#define COMPARISON_FILE "comparison.json"
 
 /* Returns true if a test's name is usable as a directory name: it has 1 to 100 letters, digits, '.', '_' and
  * '-', does not start with a dot, and is not "latest" or "cluster". */

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/run/settings.h"
+#include "harness/cli/run.h"
 #include "harness/test/scratch.h"
 
 #define WORDS_MAX 64

@@ -5,7 +5,6 @@
 
 #include "harness/document.h"
 
-const char *const run_class_names[] = {"invalid", "failed", "unknown", "vacuous", "valid"};
 const char *const status_names[] = {"violated", "undecided", "not exercised", "caveat", "held"};
 const char *const check_names[] = {"harness", "completion", "history", "data",      "final-read", "replicas",
                                    "ids",     "members",    "leaders", "liveness",  "crash",      "log",

@@ -3,15 +3,12 @@
 #ifndef ASSAY_HARNESS_VERDICT_JUDGEMENT_H
 #define ASSAY_HARNESS_VERDICT_JUDGEMENT_H
 
-#include <jansson.h>
-
-#include "base/base.h"
+#include "harness/store/result.h"
 
 #define SENTENCE_MAX 200 /* In bytes */
 #define VACUOUS_PREFIX "Vacuous: "
 
-/* Verdicts and statuses are ordered from the most severe to the least. RUN_FAILED stands for no verdict. */
-enum run_class { RUN_INVALID, RUN_FAILED, RUN_UNKNOWN, RUN_VACUOUS, RUN_VALID, RUN_CLASSES };
+/* Statuses are ordered from the most severe to the least. */
 enum entry_status { IS_VIOLATED, IS_UNDECIDED, IS_UNEXERCISED, IS_CAVEAT, IS_HELD, STATUSES };
 
 enum check {
@@ -34,8 +31,7 @@ enum check {
   CHECKS
 };
 
-extern const char *const run_class_names[RUN_CLASSES], *const status_names[STATUSES],
-                                                           *const check_names[CHECKS];
+extern const char *const status_names[STATUSES], *const check_names[CHECKS];
 /* The class of a check's violations, unless the check names a more exact one. */
 extern const char *const usual_classes[CHECKS];
 #define CLASS_LOST "lost data"

@@ -1,19 +1,8 @@
-/* reader.h: the only reader of verdicts and findings in JSON. It accepts NULL and the results of every
- * release. */
+/* reader.h: the only reader of findings in JSON. It accepts NULL and the results of every release. */
 #ifndef ASSAY_HARNESS_VERDICT_READER_H
 #define ASSAY_HARNESS_VERDICT_READER_H
 
 #include "harness/verdict/judgement.h"
-
-/* These also read other objects with a verdict, such as the summary of a series. */
-bool result_has_verdict(const json_t *result); /* A null verdict counts: it means that the harness failed. */
-const char *result_verdict_name(const json_t *result, const char *otherwise);
-enum run_class result_verdict(const json_t *result);
-bool result_is_invalid(const json_t *result);
-int verdict_result_exit_code(const json_t *result);
-
-/* Returns the verdict of the history alone, or RUN_FAILED if it was not checked. */
-enum run_class result_history_verdict(const json_t *result);
 
 /* Returns the findings, whose lead always has the result's verdict. The caller frees them. */
 struct judgement result_judgement(const json_t *result);

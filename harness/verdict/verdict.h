@@ -7,9 +7,10 @@
 
 #include "checker/checker.h"
 #include "harness/check/timeline.h"
+#include "harness/run/settings.h"
 #include "harness/run/statistics.h"
-#include "harness/runner/runner.h"
 #include "harness/situations/traffic.h"
+#include "harness/store/outcome.h"
 #include "harness/verdict/reader.h"
 #include "harness/verdict/strength.h"
 

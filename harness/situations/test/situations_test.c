@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "harness/features/features.h"
+#include "harness/search/rotation.h"
 #include "harness/situations/situations.h"
 #include "harness/situations/test/objects.h"
 #include "harness/verdict/test/printed.h"
@@ -329,8 +330,10 @@ Test(situations, require_refuses_names_that_the_run_cannot_reach) {
   for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
     struct error error = {0};
     bench.settings.required = (struct flag_list){{cases[i][0]}, 1};
-    cr_expect_eq(situations_check_required(&bench.settings, &error), cases[i][1] ? ERR_BAD_INPUT : 0, "%s",
-                 cases[i][0]);
+    struct words shapes = rotation_shape_names(&bench.settings);
+    cr_expect_eq(situations_check_required(&bench.settings, &shapes, &error), cases[i][1] ? ERR_BAD_INPUT : 0,
+                 "%s", cases[i][0]);
+    words_free(&shapes);
     cr_expect(strstr(error.message, cases[i][1] ?: ""), "%s", error.message);
   }
 }
