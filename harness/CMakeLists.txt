@@ -24,46 +24,65 @@ set(scripts words operations lanes view paint gestures details overview scene pr
 list(TRANSFORM scripts REPLACE ".+" "report/script/\\0.js")
 assay_embed_scripts(report_library_js ${DYGRAPHS_SCRIPT})
 assay_embed_scripts(report_script_js ${scripts})
-assay_embed(serve/serve.css serve_serve_css assets)
-assay_embed(serve/serve.js serve_serve_js assets)
+assay_embed(report/serve/serve.css serve_serve_css assets)
+assay_embed(report/serve/serve.js serve_serve_js assets)
 
 # The code that `assay sim` shares with the other commands.
-add_library(assay-harness-common STATIC document.c table.c terminal.c live.c journal_flags.c stops.c bugs/bugs.c help/texts.c)
+add_library(assay-harness-common STATIC common/document.c common/help_texts.c common/junit/destination.c common/junit/junit.c
+  common/live.c common/seed_range.c common/stops.c common/table.c common/terminal.c settings/bugs.c settings/journal_flags.c)
 target_link_libraries(assay-harness-common PUBLIC assay-version assay-histories assay-master-bugs assay-master-fence-names assay-base
   PkgConfig::jansson m)
 
-add_library(assay-harness STATIC
-  cli/run.c cli/run_flags.c store/result.c dispatch.c words.c masters.c secure.c program.c help/values.c
-  availability/bounds.c availability/watch.c
-  store/store.c store/find.c store/recover.c store/parts.c store/list.c store/prune.c store/compress.c store/excerpt.c store/pack.c store/pack_readme.c
-  store/whole.c store/pack_report.c
-  store/origin.c store/pack_list.c privacy/private.c privacy/masking.c privacy/command.c replay/recipe.c
-  check/explanation.c check/explanation_events.c check/explanation_text.c check/split_brain.c
-  check/groups.c check/leaderships.c check/timeline.c check/anomalies.c check/check.c check/checked.c check/check_flags.c check/explain.c
-  check/export.c check/follow.c check/model_process.c check/recheck.c
-  replay/recorded_schedule.c replay/rerun.c replay/replay.c replay/shrink.c replay/class.c replay/command.c
-  replay/confirm.c replay/fault_search.c replay/recurrence.c replay/shrink_schedule.c replay/tries.c
-  replay/violation_time.c search/control.c search/episodes.c search/pacing.c
-  compare/compare.c compare/gaps.c system/copy.c system/version.c system/system.c system/new.c system/try.c system/try_files.c
-  cluster/claims.c cluster/cluster.c cluster/owner.c cluster/settings.c cluster/state.c cluster/status.c cluster/supervisor.c cluster/workers.c cluster/zookeeper.c
-  fs/fs.c fs/batch.c fs/data.c fs/explain.c fs/ls.c fs/put.c fs/get.c fs/persist.c
-  data/client.c data/files.c
-  admin/admin.c admin/journal.c admin/report.c admin/backup.c admin/mount.c
-  serve/serve.c serve/http_library.c serve/site.c serve/place.c serve/download.c serve/catalogue.c serve/rows.c serve/query.c serve/layout.c
-  serve/list_page.c serve/run_page.c serve/progress.c serve/other_pages.c serve/lines_page.c serve/masked.c
-  bugs/master.c bugs/command.c
-  bench/bench.c bench/master.c bench/scale.c bench/checker.c bench/report.c bench/cases.c bench/load.c bench/schedule.c
-  bench/histogram.c bench/machine.c bench/work.c bench/peers/assay.c bench/peers/etcd.c bench/peers/peer.c bench/peers/wire.c
-  bench/peers/zookeeper.c
-  report/command.c report/report.c report/page.c report/counterexample.c report/lifelines.c report/html.c report/history_page.c
-  report/aliases.c report/cycle.c report/logs/excerpts.c report/logs/section.c report/tables/errors.c report/tables/findings.c
-  report/explorer.c report/blocks.c report/order.c report/circumstances.c ${assets})
-add_subdirectory(attach)
-add_subdirectory(run)
-add_subdirectory(search)
-add_subdirectory(nemesis)
+add_library(assay-harness STATIC ${assets})
+function(harness_sources folder)
+  list(TRANSFORM ARGN PREPEND ${folder}/)
+  target_sources(assay-harness PRIVATE ${ARGN})
+endfunction()
+# The folders are in the order of their layers (docs/internals/architecture.md).
+harness_sources(common dispatch.c html.c program.c secure.c words.c)
+harness_sources(settings bugs_master.c cluster.c mounts.c probe.c settings.c settings_command.c target.c vagrant.c)
+harness_sources(store excerpt.c find.c origin.c parts.c recorded_schedule.c recover.c result.c store.c system_copy.c whole.c)
+harness_sources(store/logs ending.c errors.c excerpts.c message.c)
+harness_sources(store/privacy masking.c place.c private.c)
+harness_sources(store/timeline groups.c leaderships.c timeline.c)
+harness_sources(check check_flags.c checked.c explanation.c explanation_events.c explanation_text.c focus.c follow.c
+  model_process.c recheck.c split_brain.c)
+harness_sources(check/losses extent.c ledger.c lists.c losses.c paths.c)
+harness_sources(judge bounds.c class.c errors.c evidence.c recurrence.c statistics.c)
+harness_sources(judge/features features.c mounts.c violations.c)
+harness_sources(judge/places coverage.c suspects.c)
+harness_sources(judge/situations faults.c load.c rows.c situations.c traffic.c)
+harness_sources(judge/verdict crashes.c credentials.c effects.c files.c findings.c history.c judgement.c members.c mounts.c
+  reader.c remarks.c requested.c result.c strength.c verdict.c)
+harness_sources(report findings.c history_page.c log_section.c page.c report.c summary.c)
+harness_sources(report/history aliases.c blocks.c circumstances.c counterexample.c cycle.c explorer.c lifelines.c order.c)
+harness_sources(report/pack pack.c pack_list.c pack_readme.c pack_report.c)
+harness_sources(report/serve catalogue.c download.c http_library.c layout.c lines_page.c list_page.c masked.c other_pages.c
+  progress.c query.c rows.c run_page.c serve.c site.c)
+harness_sources(cluster owner.c stacks.c state.c version.c)
+harness_sources(cluster/described claims.c digests.c supervisor.c transfer.c)
+harness_sources(cluster/nemesis agent.c availability.c by_hand.c control.c nemesis.c)
+harness_sources(cluster/reference members.c members_record.c observer.c workers.c zookeeper.c)
+harness_sources(run analysis.c client.c collect.c diagnose.c fault_commands.c guard.c run.c)
+harness_sources(run/runner children.c commands.c listening.c marks.c probing.c recovery.c runner.c space.c watch.c)
+harness_sources(campaign rerun.c series.c)
+harness_sources(campaign/replay confirm.c fault_search.c recipe.c replay.c shrink_schedule.c tries.c violation_time.c)
+harness_sources(campaign/search control.c episodes.c findings.c kinds.c known.c pacing.c pool.c report.c rotation.c search.c
+  strategy.c summary.c variations.c)
+harness_sources(master masters.c)
+harness_sources(master/admin admin.c backup.c journal.c mount.c report.c)
+harness_sources(master/bench bench.c cases.c checker.c histogram.c load.c machine.c master.c report.c scale.c schedule.c work.c)
+harness_sources(master/bench/peers assay.c etcd.c peer.c wire.c zookeeper.c)
+harness_sources(master/bugs command.c)
+harness_sources(master/cluster cluster.c status.c)
+harness_sources(master/compare compare.c gaps.c)
+harness_sources(master/data client.c files.c)
+harness_sources(master/fs batch.c data.c explain.c fs.c get.c ls.c persist.c put.c)
+harness_sources(cli anomalies.c check.c compress.c doctor.c explain.c export.c judge.c list.c mask.c prune.c replay.c report.c
+  run.c run_flags.c shrink.c values.c)
+harness_sources(cli/system new.c system.c try.c try_files.c)
 if(ASSAY_BUGS)
-  target_sources(assay-harness PRIVATE bugs/findings.c bugs/reason.c bugs/simulator.c bugs/processes.c)
+  harness_sources(master/bugs findings.c processes.c reason.c simulator.c)
 endif()
 target_link_libraries(assay-harness PUBLIC
   assay-version
@@ -71,19 +90,19 @@ target_link_libraries(assay-harness PUBLIC
   assay-base
   PkgConfig::libuv PkgConfig::jansson PkgConfig::openssl PkgConfig::zlib m)
 
-target_include_directories(assay-harness PRIVATE ${libmicrohttpd_INCLUDE_DIRS}) # serve/http_library.c loads it.
+target_include_directories(assay-harness PRIVATE ${libmicrohttpd_INCLUDE_DIRS}) # report/serve/http_library.c loads it.
 target_link_libraries(assay-harness PRIVATE Threads::Threads ${CMAKE_DL_LIBS})
 if(ASSAY_HAS_MASTER)
-  add_subdirectory(sim)
-  target_sources(assay-harness PRIVATE sim/raft.c)
+  add_subdirectory(master/sim)
+  harness_sources(master/sim raft.c)
   target_link_libraries(assay-harness PUBLIC assay-harness-sim assay-master-raft)
   target_compile_definitions(assay-harness PRIVATE ASSAY_LIBRAFT_VERSION="${raft_VERSION}")
 else()
-  target_sources(assay-harness PRIVATE sim/absent.c)
+  harness_sources(master/sim absent.c)
   target_compile_definitions(assay-harness PRIVATE ASSAY_LIBRAFT_VERSION="none")
 endif()
 
-add_executable(assay main.c)
+add_executable(assay cli/main.c)
 target_link_libraries(assay PRIVATE assay-harness)
 add_dependencies(assay assay-s3 assay-posix)
 

@@ -46,7 +46,7 @@ const struct workload_description *workload_list(void);
 /* Returns "mixed, register, …", for error messages. */
 const char *workload_list_names(void);
 
-/* The workload of `assay run` that writes file data (harness/data/). It needs real workers and has no
+/* The workload of `assay run` that writes file data (harness/master/data/). It needs real workers and has no
  * generator, so workload_list() omits it. */
 #define WORKLOAD_DATA "data"
 

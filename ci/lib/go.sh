@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Runs Go for ci/search-benchmark and ci/tidy. The caller sets $go_config to a directory that with_go_settings may create.
-raftkv=harness/search/test/raftkv
+raftkv=harness/campaign/search/test/raftkv
 
 # Runs `go` or `gofmt` without cgo, telemetry or downloads of other toolchains. Only a file in the configuration directory turns
 # telemetry off, so a private directory replaces the user's. GOENV keeps the user's settings, such as the module proxy.

@@ -1,6 +1,6 @@
 """Parses the programs' --help output into a tree of commands, the only source of the manual pages and the completion.
 
-base/manual/help.c and harness/dispatch.c define the format. A line in any other format fails the build.
+base/manual/help.c and harness/common/dispatch.c define the format. A line in any other format fails the build.
 """
 
 import re

@@ -7,9 +7,9 @@
 #include <strings.h>
 
 #include "harness/check/explanation.h"
+#include "harness/check/losses/losses.h"
 #include "harness/check/model_process.h"
-#include "harness/document.h"
-#include "harness/run/losses/losses.h"
+#include "harness/common/document.h"
 #include "harness/store/result.h"
 #include "harness/store/store.h"
 #include "harness/store/whole.h"

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "harness/check/explanation_context.h"
-#include "harness/document.h"
+#include "harness/common/document.h"
 
 #define OPERATIONS_MAX 30 /* Maximum number of a counterexample's operations that are shown */
 #define OPERATION_TEXT_SIZE 100

@@ -7,7 +7,7 @@
 #include <stdio.h>
 
 #include "checker/checker.h"
-#include "harness/check/timeline.h"
+#include "harness/store/timeline/timeline.h"
 #include "histories/histories.h"
 
 struct explanation_source {

@@ -4,8 +4,8 @@
 #define ASSAY_HARNESS_CHECK_EXPLANATION_CONTEXT_H
 
 #include "harness/check/explanation.h"
-#include "harness/check/leaderships.h"
 #include "harness/check/split_brain.h"
+#include "harness/store/timeline/leaderships.h"
 
 struct explanation_context {
   const struct explanation_source *source;

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "harness/check/explanation_context.h"
-#include "harness/document.h"
+#include "harness/common/document.h"
 
 #define AROUND_MAX 40 /* Maximum number of faults and elections shown */
 

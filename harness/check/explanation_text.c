@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "harness/check/explanation.h"
-#include "harness/document.h"
+#include "harness/common/document.h"
 
 #define BEFORE_LOAD " before the load"
 

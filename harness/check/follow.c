@@ -18,8 +18,8 @@
 #include "base/base.h"
 #include "checker/stream.h"
 #include "harness/check/recheck.h"
-#include "harness/commands.h"
-#include "harness/document.h"
+#include "harness/common/commands.h"
+#include "harness/common/document.h"
 
 #define READ_SIZE ((size_t)256 << 10)
 

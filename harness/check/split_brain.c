@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/check/groups.h"
-#include "harness/check/leaderships.h"
+#include "harness/store/timeline/groups.h"
+#include "harness/store/timeline/leaderships.h"
 #include "nemesis/nemesis.h"
 #include "workloads/workloads.h"
 

@@ -8,7 +8,7 @@
 #ifndef ASSAY_HARNESS_CHECK_SPLIT_BRAIN_H
 #define ASSAY_HARNESS_CHECK_SPLIT_BRAIN_H
 
-#include "harness/check/timeline.h"
+#include "harness/store/timeline/timeline.h"
 #include "histories/histories.h"
 
 struct split_brain {

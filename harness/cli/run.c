@@ -2,10 +2,10 @@
 
 #include <stdlib.h>
 
-#include "harness/nemesis/vagrant.h"
-#include "harness/search/search.h"
-#include "harness/seeds/series.h"
-#include "harness/stops.h"
+#include "harness/campaign/search/search.h"
+#include "harness/campaign/series.h"
+#include "harness/common/stops.h"
+#include "harness/settings/vagrant.h"
 
 /* Starts a search, a series, a delegated run or a local run, and returns the exit code. `argv` is the command
  * line in its original order. */

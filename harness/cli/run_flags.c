@@ -4,17 +4,17 @@
 #include <stdio.h>
 
 #include "base/manual/manual.h"
-#include "harness/attach/mounts.h"
-#include "harness/attach/target.h"
-#include "harness/bugs/bugs.h"
+#include "harness/campaign/search/rotation.h"
 #include "harness/cli/run.h"
-#include "harness/help/texts.h"
-#include "harness/nemesis/vagrant.h"
-#include "harness/search/rotation.h"
-#include "harness/seeds/range.h"
-#include "harness/situations/situations.h"
+#include "harness/common/help_texts.h"
+#include "harness/common/seed_range.h"
+#include "harness/common/words.h"
+#include "harness/judge/situations/situations.h"
+#include "harness/settings/bugs.h"
+#include "harness/settings/mounts.h"
+#include "harness/settings/target.h"
+#include "harness/settings/vagrant.h"
 #include "harness/store/store.h"
-#include "harness/words.h"
 #include "nemesis/schedule/schedule.h"
 
 #define MACHINES_REQUEST_TIMEOUT_NS (10 * NS_PER_S)

@@ -4,15 +4,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "harness/cluster/described/supervisor.h"
+#include "harness/cluster/nemesis/availability.h"
+#include "harness/cluster/nemesis/control.h"
 #include "harness/cluster/node_operations.h"
-#include "harness/cluster/supervisor.h"
-#include "harness/cluster/workers.h"
-#include "harness/cluster/zookeeper.h"
-#include "harness/document.h"
-#include "harness/nemesis/availability.h"
-#include "harness/nemesis/control.h"
-#include "harness/run/stacks.h"
-#include "harness/secure.h"
+#include "harness/cluster/reference/workers.h"
+#include "harness/cluster/reference/zookeeper.h"
+#include "harness/cluster/stacks.h"
+#include "harness/common/document.h"
+#include "harness/common/secure.h"
 #include "harness/store/store.h"
 
 #define LOG_LINES_SHOWN 10

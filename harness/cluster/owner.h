@@ -29,7 +29,7 @@
 #include <jansson.h>
 #include <uv.h>
 
-#include "harness/cluster/settings.h"
+#include "harness/settings/cluster.h"
 
 /* Options of an owner. Everything that they point to must outlive the owner. */
 struct owner_options {

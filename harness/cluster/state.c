@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "harness/cluster/workers.h"
-#include "harness/document.h"
+#include "harness/cluster/reference/workers.h"
+#include "harness/common/document.h"
 
 /* How long the other processes of a cluster may outlive its supervisor. After that they count as running. */
 #define ORPHANS_TIMEOUT_NS (10 * NS_PER_S)

@@ -5,11 +5,11 @@
 #include <stdlib.h>
 
 #include "harness/check/explanation.h"
-#include "harness/document.h"
-#include "harness/report/explorer.h"
-#include "harness/report/html.h"
+#include "harness/common/document.h"
+#include "harness/common/html.h"
+#include "harness/judge/errors.h"
+#include "harness/report/history/explorer.h"
 #include "harness/report/page.h"
-#include "harness/report/tables/errors.h"
 #include "histories/recorded.h"
 
 /* Maximum number of distinct functions in the table of operations. */

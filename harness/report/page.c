@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "base/secrets/secrets.h"
-#include "harness/report/html.h"
+#include "harness/common/html.h"
 
 /* Embedded by CMakeLists.txt. Each array is NUL-terminated. */
 extern const unsigned char report_page_css[], report_explorer_css[], report_credit_html[];

@@ -8,20 +8,20 @@
 #include <unistd.h>
 
 #include "base/process/spawn.h"
-#include "harness/availability/bounds.h"
 #include "harness/check/checked.h"
-#include "harness/document.h"
-#include "harness/logs/errors.h"
-#include "harness/replay/recorded_schedule.h"
+#include "harness/check/focus.h"
+#include "harness/check/losses/losses.h"
+#include "harness/common/document.h"
+#include "harness/common/stops.h"
+#include "harness/judge/bounds.h"
+#include "harness/judge/evidence.h"
+#include "harness/judge/verdict/crashes.h"
+#include "harness/judge/verdict/effects.h"
 #include "harness/report/report.h"
-#include "harness/run/evidence.h"
-#include "harness/run/losses/losses.h"
-#include "harness/stops.h"
+#include "harness/store/logs/errors.h"
 #include "harness/store/parts.h"
+#include "harness/store/recorded_schedule.h"
 #include "harness/store/store.h"
-#include "harness/verdict/crashes.h"
-#include "harness/verdict/effects.h"
-#include "harness/verdict/focus.h"
 
 /* Time allowed on top of the checker's budget for reading, merging, minimising and rendering. */
 #define ANALYSIS_GRACE_NS (300 * NS_PER_S)

@@ -3,7 +3,7 @@
 #ifndef ASSAY_HARNESS_RUN_ANALYSIS_H
 #define ASSAY_HARNESS_RUN_ANALYSIS_H
 
-#include "harness/verdict/verdict.h"
+#include "harness/judge/verdict/verdict.h"
 
 /* Merges parts/ into history.jsonl unless that exists, and applies all checks. `recorded` needs the settings,
  * run, command and outcome. If `stores` is set and the run is not damaged, writes schedule.json, the
@@ -13,7 +13,7 @@ json_t *analyse(const struct run_evidence *recorded, bool stores);
 
 /* Analyses and stores in a separate process, so no recorded data is lost if it runs out of memory or is
  * killed. It is killed if it far exceeds the checker's time budget or a stop signal arrives
- * (harness/stops.h). A failed analysis also yields a result, which describes the failure. */
+ * (harness/common/stops.h). A failed analysis also yields a result, which describes the failure. */
 json_t *analyse_run(const struct run_evidence *recorded);
 
 #endif

@@ -1,10 +1,10 @@
 /* client.c: `assay client`, one client process. The workloads themselves are in workloads/. */
 #include "base/base.h"
 #include "base/operations/mounts.h"
-#include "harness/bugs/bugs.h"
-#include "harness/commands.h"
-#include "harness/run/settings.h"
-#include "harness/secure.h"
+#include "harness/common/commands.h"
+#include "harness/common/secure.h"
+#include "harness/settings/bugs.h"
+#include "harness/settings/settings.h"
 #include "nemesis/nemesis.h"
 #include "workloads/workloads.h"
 

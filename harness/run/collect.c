@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "harness/program.h"
+#include "harness/common/program.h"
 #include "harness/store/store.h"
 
 #define PACK_TIMEOUT_NS (600 * NS_PER_S)

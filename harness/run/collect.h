@@ -2,7 +2,7 @@
 #ifndef ASSAY_HARNESS_RUN_COLLECT_H
 #define ASSAY_HARNESS_RUN_COLLECT_H
 
-#include "harness/run/settings.h"
+#include "harness/settings/settings.h"
 
 /* Removes the nodes' directories from their hosts. If `keep` is set, first copies them, including data and
  * core dumps, to RUN/nodes. A directory that cannot be copied is logged and left on its host. */

@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "harness/document.h"
-#include "harness/privacy/private.h"
-#include "harness/program.h"
+#include "harness/common/document.h"
+#include "harness/common/program.h"
+#include "harness/store/privacy/private.h"
 
 #define DMESG_TIMEOUT_NS (10 * NS_PER_S)
 

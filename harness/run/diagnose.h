@@ -1,7 +1,7 @@
 /* diagnose.h: the diagnostics that are kept for a failed run, in addition to its processes' logs.
  *
  *   nodes/<name>/core…   core dumps of masters, up to CORE_BYTES_MAX each (nemesis/cluster/node.h)
- *   logs/stacks-….txt    stack traces of processes that hung (harness/run/stacks.h)
+ *   logs/stacks-….txt    stack traces of processes that hung (harness/cluster/stacks.h)
  *   kernel.log           kernel messages from the time of the run
  *   diagnostics.txt      which of these exist, how to open them, and why the others are missing
  *

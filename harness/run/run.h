@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#include "harness/run/settings.h"
+#include "harness/settings/settings.h"
 
 struct run_observer {
   /* Called after the summary of a local run was printed to `out`. It may add members for --json. */

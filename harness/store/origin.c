@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/containers/words.h"
-#include "harness/document.h"
+#include "harness/common/document.h"
 
 #define MARK_FILE ".origin"
 #define KEY_FILE "run-key"

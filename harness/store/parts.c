@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "harness/document.h"
-#include "harness/run/settings.h"
+#include "harness/common/document.h"
+#include "harness/settings/settings.h"
 #include "harness/store/store.h"
 #include "histories/histories.h"
 

@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "harness/check/timeline.h"
-#include "harness/document.h"
-#include "harness/replay/recorded_schedule.h"
+#include "harness/common/document.h"
 #include "harness/store/parts.h"
+#include "harness/store/recorded_schedule.h"
 #include "harness/store/store.h"
+#include "harness/store/timeline/timeline.h"
 
 static int recover_schedule(const char *run, struct error *error) {
   char *path = path_join(run, "schedule.json"), *events = path_join(run, "events.jsonl");

@@ -2,7 +2,7 @@
 #ifndef ASSAY_HARNESS_STORE_RESULT_H
 #define ASSAY_HARNESS_STORE_RESULT_H
 
-#include "harness/document.h"
+#include "harness/common/document.h"
 
 /* Verdicts are ordered from the most severe to the least. RUN_FAILED stands for no verdict. */
 enum run_class { RUN_INVALID, RUN_FAILED, RUN_UNKNOWN, RUN_VACUOUS, RUN_VALID, RUN_CLASSES };

@@ -13,7 +13,7 @@
 
 #include "base/error.h"
 #include "base/secrets/secrets.h"
-#include "harness/document.h"
+#include "harness/common/document.h"
 #include "harness/store/excerpt.h"
 #include "harness/store/result.h"
 

@@ -2,13 +2,13 @@
  *
  *   test.json             parameters, seed, versions, kernel and command line; written before anything runs
  *   .origin               marks a run that this user made here (origin.h)
- *   .fingerprints         identifies the secrets that are not masked yet (harness/privacy/masking.h)
- *   system/               a copy of the system's description and client (harness/system/copy.h)
+ *   .fingerprints         identifies the secrets that are not masked yet (harness/store/privacy/masking.h)
+ *   system/               a copy of the system's description and client (harness/store/system_copy.h)
  *   parts/                the history of each process; removed once they are merged
  *   history.jsonl.zst     the merged history; history.jsonl until it is checked, with --no-compress,
  *                         and in old runs
  *   events.jsonl          the events that the runner, the nemesis and the clients logged
- *   evidence.json         what else the verdict needs (harness/run/evidence.h)
+ *   evidence.json         what else the verdict needs (harness/judge/evidence.h)
  *   schedule.json         the faults that were actually injected, with their times
  *   result.json           the verdict and all counters
  *   certificate           if valid: a linearization

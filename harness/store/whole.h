@@ -4,7 +4,7 @@
 #define ASSAY_HARNESS_STORE_WHOLE_H
 
 #include "checker/checker.h"
-#include "harness/document.h"
+#include "harness/common/document.h"
 
 /* If a run's history has fewer operations or completions than its result.json counts, adds that
  * to the explanation and changes a valid verdict to VERDICT_UNKNOWN. An invalid verdict stays. Has no effect

@@ -11,9 +11,9 @@
 #include <unistd.h>
 
 #include "base/test/scratch_directory.h"
-#include "harness/document.h"
-#include "harness/stops.h"
-#include "harness/verdict/verdict.h"
+#include "harness/common/document.h"
+#include "harness/common/stops.h"
+#include "harness/judge/verdict/verdict.h"
 
 /* Opens a FIFO for writing as soon as the process `reader` has opened it. */
 static int await_reader(const char *path, pid_t reader) {

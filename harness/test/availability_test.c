@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/availability/bounds.h"
-#include "harness/availability/watch.h"
-#include "harness/document.h"
+#include "harness/common/document.h"
+#include "harness/judge/bounds.h"
+#include "harness/run/runner/watch.h"
 #include "harness/test/scratch.h"
 
 TestSuite(availability, SCRATCH);

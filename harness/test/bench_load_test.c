@@ -1,7 +1,7 @@
 #include <criterion/criterion.h>
 #include <stdlib.h>
 
-#include "harness/bench/load.h"
+#include "harness/master/bench/load.h"
 
 /* A fake cluster for the load generator. It responds after a fixed delay, holds all responses until the end
  * of a stall, and counts the requests. */

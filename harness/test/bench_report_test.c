@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/test/scratch_directory.h"
-#include "harness/bench/report.h"
+#include "harness/master/bench/report.h"
 
 static struct bench_row rows[4];
 static struct noise noise = {

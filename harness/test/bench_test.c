@@ -9,11 +9,11 @@
 
 #include "base/base.h"
 #include "base/test/scratch_directory.h"
-#include "harness/bench/cases.h"
-#include "harness/bench/histogram.h"
-#include "harness/bench/machine.h"
-#include "harness/bench/schedule.h"
-#include "harness/bench/work.h"
+#include "harness/master/bench/cases.h"
+#include "harness/master/bench/histogram.h"
+#include "harness/master/bench/machine.h"
+#include "harness/master/bench/schedule.h"
+#include "harness/master/bench/work.h"
 
 /* ---- histogram ---- */
 

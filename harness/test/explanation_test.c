@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "harness/check/explanation.h"
-#include "harness/document.h"
+#include "harness/common/document.h"
 #include "histories/test/parsed.h"
 
 #define MS(ms) ((int64_t)(ms)*NS_PER_MS)

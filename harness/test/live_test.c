@@ -5,8 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "harness/live.h"
-#include "harness/terminal.h"
+#include "harness/common/live.h"
+#include "harness/common/terminal.h"
 
 static const struct live_status facts = {.elapsed_ns = 12300000000,
                                          .rate = 4500,

@@ -2,7 +2,7 @@
 #include <criterion/criterion.h>
 
 #include "checker/checker.h"
-#include "harness/report/order.h"
+#include "harness/report/history/order.h"
 
 enum { EVENTS = 40, CLIENTS = 4 };
 

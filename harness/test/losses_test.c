@@ -4,7 +4,7 @@
 
 #include "checker/checker.h"
 #include "checker/verify/specification.h"
-#include "harness/run/losses/losses.h"
+#include "harness/check/losses/losses.h"
 #include "workloads/workloads.h"
 
 static int64_t number_of(const json_t *counts, const char *name) {

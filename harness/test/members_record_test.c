@@ -1,7 +1,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "harness/nemesis/members_record.h"
+#include "harness/cluster/reference/members_record.h"
 
 static struct members members_at(uint64_t index, bool committed, enum member_role third) {
   return (struct members){

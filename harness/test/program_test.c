@@ -6,7 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "harness/program.h"
+#include "harness/common/program.h"
 
 /* Runs a shell script through program_run() and stores its output in `out`. */
 static int run(const char *script, int64_t timeout_ns, int *wait_status, char *out, size_t size) {

@@ -6,8 +6,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "harness/commands.h"
-#include "harness/document.h"
+#include "harness/common/commands.h"
+#include "harness/common/document.h"
 #include "harness/store/store.h"
 #include "harness/test/scratch.h"
 

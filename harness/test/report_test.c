@@ -3,8 +3,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "harness/document.h"
-#include "harness/report/html.h"
+#include "harness/common/document.h"
+#include "harness/common/html.h"
 #include "harness/report/report.h"
 #include "harness/test/scratch.h"
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/test/scratch_directory.h"
-#include "harness/document.h"
+#include "harness/common/document.h"
 
 char *scratch;
 

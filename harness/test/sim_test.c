@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#include "harness/sim/sim.h"
+#include "harness/master/sim/sim.h"
 
 struct seen_seeds {
   struct seed_record records[64];

@@ -5,7 +5,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "harness/run/stacks.h"
+#include "harness/cluster/stacks.h"
 #include "harness/test/scratch.h"
 
 static pid_t child = -1;

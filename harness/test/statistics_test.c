@@ -2,7 +2,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "harness/run/statistics.h"
+#include "harness/judge/statistics.h"
 
 static void add(struct history *history, enum operation_kind kind, enum outcome outcome, int64_t from_ns,
                 int64_t to_ns) {

@@ -5,8 +5,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "harness/document.h"
-#include "harness/store/pack_readme.h"
+#include "harness/common/document.h"
+#include "harness/report/pack/pack_readme.h"
 #include "harness/store/store.h"
 #include "harness/test/scratch.h"
 

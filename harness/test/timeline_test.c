@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "harness/check/timeline.h"
+#include "harness/store/timeline/timeline.h"
 #include "harness/test/scratch.h"
 
 TestSuite(timeline, SCRATCH);

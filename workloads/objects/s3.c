@@ -1,6 +1,7 @@
 /* s3.c: the workload of the model s3. A group of clients goes through a sequence of turns. In most it uses
- * one feature on new keys, so that a broken feature cannot hide the state of the others (harness/features/).
- * In the last it mixes all features on the keys of its set. Values form chains as in objects.c. */
+ * one feature on new keys, so that a broken feature cannot hide the state of the others
+ * (harness/judge/features/). In the last it mixes all features on the keys of its set. Values form chains as
+ * in objects.c. */
 #include <inttypes.h>
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tests searches with crash points on a small journal.
 source "$(dirname "$0")/lib.sh"
-source "$(dirname "$0")/../../places/test/journal.sh"
+source "$(dirname "$0")/../../judge/places/test/journal.sh"
 
 # A known finding at the first steps of the recovery hides neither the later steps nor their defect.
 mkdir toy/known

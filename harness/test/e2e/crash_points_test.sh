@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tests crash points and triggers in logs on a small journal with and without defects.
 source "$(dirname "$0")/lib.sh"
-source "$(dirname "$0")/../../places/test/journal.sh"
+source "$(dirname "$0")/../../judge/places/test/journal.sh"
 
 under() { # FAULT MEMBERS [FLAG…]
   echo "{\"schedule\": 1, \"faults\": [{\"fault\": \"$1\", \"at_ms\": 300, $2}]}" >faults.json

@@ -2,7 +2,7 @@
 # Tests that a fault counts exactly if it reaches the server, and the verdicts on shards, slow starts and panics.
 source "$(dirname "$0")/lib.sh"
 needs namespaces fuse
-cp -r "$(dirname "$0")/../../verdict/test/felt" "$scratch/toy"
+cp -r "$(dirname "$0")/../../judge/verdict/test/felt" "$scratch/toy"
 cd "$scratch" || exit 1
 toy='/usr/bin/python3 -S toy.py'
 serve="$toy serve \$DATA/db"

@@ -3,7 +3,7 @@
 source "$(dirname "$0")/lib.sh"
 needs python3
 needs namespaces
-standby=$(dirname "$0")/../../search/test/standby
+standby=$(dirname "$0")/../../campaign/search/test/standby
 run() { "$assay" run --system "$standby" --clients 4 --client-processes 1 --rate 200 --floor 10 --final 0s --store "$store" "$@"; }
 holds() { expect 0 true jq -e "$1" "$store/latest/result.json"; }
 

@@ -2,8 +2,8 @@
 #include <criterion/criterion.h>
 #include <stdlib.h>
 
-#include "harness/document.h"
-#include "harness/serve/query.h"
+#include "harness/common/document.h"
+#include "harness/report/serve/query.h"
 
 #define NOW_S 1798243200 /* 2026-12-26T00:00:00Z */
 

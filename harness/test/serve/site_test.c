@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "harness/serve/site.h"
+#include "harness/report/serve/site.h"
 #include "harness/test/scratch.h"
 #include "histories/packed/packed_file.h"
 

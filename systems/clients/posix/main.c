@@ -22,7 +22,7 @@ static int serve(const struct root *root, struct error *error) {
   return 0;
 }
 
-/* The other side is harness/attach/guard.c. */
+/* The other side is harness/run/guard.c. */
 static int guard(const struct root *root, struct error *error) {
   signal(SIGINT, SIG_IGN);
   signal(SIGTERM, SIG_IGN);

@@ -4,7 +4,7 @@
 
 #include "systems/clients/posix/root.h"
 
-/* Prints the event of harness/features/probe.h. A call that hangs or fails in another way is left to the
+/* Prints the event of harness/settings/probe.h. A call that hangs or fails in another way is left to the
  * load. */
 int probe_mount(const struct root *root, struct error *error);
 

@@ -46,7 +46,7 @@ static int remove_prefix(struct job *job, struct error *error) {
   return status;
 }
 
-/* The other side is harness/attach/guard.c. */
+/* The other side is harness/run/guard.c. */
 static int guard(struct job *job, struct error *error) {
   const struct s3_endpoint *endpoint = job->connection.endpoint;
   int status = s3_check_fresh(&job->connection, error) ?: s3_check_retention(&job->connection, error);

@@ -6,7 +6,7 @@
 #include "systems/clients/s3/endpoint.h"
 #include "systems/clients/s3/xml.h"
 
-/* Returns the event that harness/features/probe.h describes. `shapes` names what the load will send, with a
+/* Returns the event that harness/settings/probe.h describes. `shapes` names what the load will send, with a
  * space around each name. */
 json_t *s3_probe(const struct s3_endpoint *endpoint, bool has_mixed_bodies, const char *shapes);
 

@@ -1,0 +1,206 @@
+#include "harness/campaign/replay/fault_search.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define SUFFIX_MAX 3
+#define REPEATS 4
+#define REPEATED_FAULTS_MAX 32
+/* A measurement ends at this many recurrences, or at this multiple of the tries of one candidate. */
+#define MEASURED_RECURRENCES 5
+#define MEASURED_TRIES_FACTOR 10
+/* A violation counts as rare once its misses exceed its recurrences by this much. */
+#define RARE_LEAD 4
+
+/* ---- Candidates ---- */
+
+struct choices {
+  struct candidate **items;
+  size_t count, capacity;
+};
+
+/* Returns the one candidate with these faults, so that its earlier tries count. */
+static struct candidate *candidate_of(struct fault_search *search, const bool *set, int64_t repeats) {
+  const bool *first = memchr(set, true, search->count);
+  if (search->bursts && repeats > 0 && first && first == memrchr(set, true, search->count))
+    repeats = search->bursts[first - set] ?: repeats;
+  for (struct candidate *known = search->candidates; known; known = known->next)
+    if (known->repeats == repeats && memcmp(known->set, set, search->count) == 0)
+      return known;
+  struct candidate *candidate = xmalloc(sizeof *candidate);
+  *candidate =
+      (struct candidate){.set = xmalloc(search->count), .repeats = repeats, .next = search->candidates};
+  for (size_t i = 0; i < search->count; i++) {
+    candidate->set[i] = set[i];
+    candidate->size += set[i];
+  }
+  return search->candidates = candidate;
+}
+
+static struct candidate *range_of(struct fault_search *search, size_t from, size_t to, int64_t repeats) {
+  assert(from <= to && to <= search->count);
+  bool *set = xcalloc(search->count, sizeof *set);
+  memset(set + from, true, to - from);
+  struct candidate *candidate = candidate_of(search, set, repeats);
+  free(set);
+  return candidate;
+}
+
+static void add(struct choices *choices, struct candidate *candidate) {
+  ARRAY_MAKE_ROOM(choices->items, choices->count, choices->capacity);
+  choices->items[choices->count++] = candidate;
+}
+
+/* Adds a subset of the best candidate, unless it has none or all of its faults. */
+static void add_subset(struct fault_search *search, struct choices *choices, const bool *set) {
+  struct candidate *candidate = candidate_of(search, set, search->best->repeats ?: 1);
+  if (candidate->size > 0 && candidate->size < search->best->size)
+    add(choices, candidate);
+}
+
+/* Adds the best candidate's faults of each name, and those of all other names. */
+static void add_kinds(struct fault_search *search, struct choices *choices, bool *set) {
+  for (size_t keep = 2; keep-- > 0;)
+    for (size_t named = search->count; named-- > 0;) {
+      for (size_t i = 0; i < search->count; i++)
+        set[i] = search->best->set[i] && (strcmp(search->names[i], search->names[named]) == 0) == (keep == 1);
+      add_subset(search, choices, set);
+    }
+}
+
+/* Splits the best candidate into equal parts. Adds each part, the last one first, and then the
+ * complements. */
+static void add_parts(struct fault_search *search, struct choices *choices, size_t parts, bool *set) {
+  const struct candidate *best = search->best;
+  assert(parts >= 2 && parts <= best->size);
+  for (size_t keep = 2; keep-- > 0;)
+    for (size_t part = parts; part-- > 0;) {
+      const size_t from = part * best->size / parts, to = (part + 1) * best->size / parts;
+      for (size_t i = 0, at = 0; i < search->count; i++) {
+        set[i] = best->set[i] && (at >= from && at < to) == (keep == 1);
+        at += best->set[i];
+      }
+      add_subset(search, choices, set);
+    }
+}
+
+/* ---- The search ---- */
+
+static bool is_over(struct fault_search *search, bool wants_reserve) {
+  const bool over = search->is_over(search->context, wants_reserve);
+  search->is_cut_short |= over;
+  return over;
+}
+
+/* Gives a candidate up to `tries` tries in total, and makes it the best one if the violation recurs. */
+static bool reproduces(struct fault_search *search, struct candidate *candidate, int64_t tries) {
+  while (candidate->searched.recurred == 0 && candidate->searched.tries < tries &&
+         !is_over(search, search->best != NULL))
+    search->run(search->context, candidate, &candidate->searched);
+  if (candidate->searched.recurred == 0)
+    return false;
+  search->previous = search->best;
+  search->best = candidate;
+  return true;
+}
+
+/* Tries the choices in order until one reproduces the violation, and frees them. */
+static bool try_choices(struct fault_search *search, struct choices *choices, int64_t tries) {
+  bool found = false;
+  for (size_t i = 0; i < choices->count && !found; i++)
+    found = reproduces(search, choices->items[i], tries);
+  free((void *)choices->items);
+  *choices = (struct choices){0};
+  return found;
+}
+
+/* The faults until the first violation are known to cause one, and so precede the guesses about the last
+ * ones. Those are repeated too, because a race has fewer chances in a short schedule. */
+static bool find_first(struct fault_search *search, int64_t tries) {
+  const size_t end = search->suspects;
+  struct choices choices = {0};
+  const bool has_later = search->earliest > 0 && search->earliest < search->count;
+  if (has_later && search->likeliest > search->earliest)
+    add(&choices, range_of(search, 0, search->earliest, 1));
+  if (search->likeliest > 0)
+    add(&choices, range_of(search, search->likeliest - 1, search->likeliest, 1));
+  if (has_later)
+    add(&choices, range_of(search, 0, search->earliest, 1));
+  for (size_t size = 1; size <= SUFFIX_MAX && size <= end; size++)
+    add(&choices, range_of(search, end - size, end, 1));
+  add(&choices, range_of(search, 0, search->count, 0));
+  add(&choices, range_of(search, end - (end < 2 ? end : 2), end, REPEATS));
+  return try_choices(search, &choices, tries);
+}
+
+static bool find_smaller(struct fault_search *search, int64_t tries) {
+  const struct candidate *best = search->best;
+  struct choices choices = {0};
+  bool *set = xcalloc(search->count, sizeof *set);
+  if (best->repeats == 0)
+    add(&choices, range_of(search, 0, search->suspects, 1));
+  if (best->repeats > 1 && candidate_of(search, best->set, best->repeats / 2) != best)
+    add(&choices, candidate_of(search, best->set, best->repeats / 2));
+  add_kinds(search, &choices, set);
+  bool found = try_choices(search, &choices, tries);
+  for (size_t parts = 2; !found && parts < 2 * best->size; parts *= 2) {
+    add_parts(search, &choices, parts < best->size ? parts : best->size, set);
+    found = try_choices(search, &choices, tries);
+  }
+  free(set);
+  return found;
+}
+
+/* ---- The measurement ---- */
+
+static bool is_rare(const struct candidate *candidate) {
+  return candidate->measured.tries - 2 * candidate->measured.recurred >= RARE_LEAD;
+}
+
+static void measure(struct fault_search *search, struct candidate *candidate, bool stops_if_rare) {
+  while (candidate->measured.recurred < MEASURED_RECURRENCES &&
+         candidate->measured.tries < MEASURED_TRIES_FACTOR * search->tries &&
+         !(stops_if_rare && is_rare(candidate)) && !is_over(search, false))
+    search->run(search->context, candidate, &candidate->measured);
+}
+
+/* Replaces a best candidate whose violation is rare by a larger one, if that does better. */
+static void prefer_if_likelier(struct fault_search *search, struct candidate *larger) {
+  const struct recurrence own = search->best->measured;
+  if (!is_rare(search->best))
+    return;
+  measure(search, larger, true);
+  if (larger->measured.recurred * own.tries > own.recurred * larger->measured.tries)
+    search->best = larger;
+}
+
+void fault_search_run(struct fault_search *search) {
+  assert(search->suspects >= 1 && search->suspects <= search->count && search->earliest <= search->count &&
+         !search->best);
+  if (!search->knows_cause ||
+      !reproduces(search, range_of(search, search->likeliest - 1, search->likeliest, 1), 1))
+    reproduces(search, range_of(search, 0, 0, 1), 1); /* Only once, because most violations need a fault. */
+  for (int64_t tries = 1; tries <= search->tries && !search->best; tries++)
+    find_first(search, tries);
+  if (!search->best)
+    return;
+  for (int64_t tries = 1; tries <= search->tries && !search->is_cut_short;)
+    tries = find_smaller(search, tries) ? 1 : tries + 1;
+
+  struct candidate *smallest = search->best;
+  const int64_t repeats = REPEATS * smallest->repeats, injected = repeats * (int64_t)smallest->size;
+  measure(search, smallest, true);
+  if (injected > 0 && injected <= REPEATED_FAULTS_MAX)
+    prefer_if_likelier(search, candidate_of(search, smallest->set, repeats));
+  prefer_if_likelier(search, search->previous ?: range_of(search, 0, search->count, 0));
+  measure(search, search->best, false);
+}
+
+void fault_search_free(struct fault_search *search) {
+  while (search->candidates) {
+    struct candidate *candidate = search->candidates;
+    search->candidates = candidate->next;
+    free(candidate->set);
+    free(candidate);
+  }
+}

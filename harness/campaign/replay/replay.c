@@ -1,0 +1,231 @@
+#include "harness/campaign/replay/replay.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "harness/common/document.h"
+#include "harness/judge/class.h"
+#include "harness/judge/recurrence.h"
+#include "harness/store/recorded_schedule.h"
+#include "harness/store/recover.h"
+#include "harness/store/store.h"
+#include "harness/store/timeline/timeline.h"
+
+static int read_parts(const char *schedule, struct replayed *replayed, struct error *error) {
+  char *own = path_join(replayed->run, "schedule.json"), absolute[PATH_MAX];
+  struct error why = {0};
+  int status = 0;
+  /* Only a run that was killed or is still running lacks schedule.json. */
+  const bool lacks =
+      !schedule && !file_exists(own) && recover_run(replayed->run, &why) != 0 && !file_exists(own);
+  replayed->parameters = document_read_in(replayed->run, "test.json", error);
+  if (!replayed->parameters)
+    status = ERR_NOT_FOUND;
+  else if (lacks)
+    status = error_set(error, ERR_NOT_FOUND, "%s", why.message);
+  else if (!json_is_array(json_object_get(replayed->parameters, "arguments")))
+    status = error_set(error, ERR_BAD_INPUT, "%s was made by an older version and cannot be replayed",
+                       replayed->run);
+  else if (!realpath(schedule ? schedule : own, absolute))
+    status = error_set_errno(error, ERR_NOT_FOUND, "cannot open %s", schedule ? schedule : own);
+  if (status == 0) {
+    replayed->is_recorded_schedule = file_is_same(own, absolute);
+    replayed->schedule_path = xstrdup(absolute);
+    replayed->schedule = document_read(absolute, error);
+    status = replayed->schedule ? 0 : ERR_BAD_INPUT;
+  }
+  free(own);
+  return status;
+}
+
+static bool is_link(const char *path) {
+  struct stat info;
+  return lstat(path, &info) == 0 && S_ISLNK(info.st_mode);
+}
+
+/* Refuses a store inside the run that would redirect new runs through a symbolic link. If the run is the
+ * working directory, its sender controls what the default store name refers to. */
+static int check_store(const char *store, const char *run, struct error *error) {
+  char here[PATH_MAX];
+  const size_t size = strlen(run);
+  if (store[0] == '/' || strchr(store, '/') || !realpath(".", here) || strncmp(here, run, size) != 0 ||
+      (here[size] != '\0' && here[size] != '/'))
+    return 0;
+  struct words paths = {0};
+  directory_list(store, NULL, &paths);
+  bool has_link = is_link(store);
+  for (size_t i = 0; i < paths.count; i++)
+    has_link |= strcmp(basename(paths.items[i]), "latest") != 0 && is_link(paths.items[i]);
+  words_free(&paths);
+  if (!has_link)
+    return 0;
+  return error_set(error, ERR_BAD_INPUT,
+                   "the store %s is inside the run and is or contains a symbolic link: choose another with "
+                   "--store",
+                   store);
+}
+
+static void prefer_shrunk(struct replayed *replayed) {
+  json_t *stored = document_read_in(replayed->run, RECURRENCE_FILE, NULL),
+         *shrunk = document_read_in(replayed->run, SHRUNK_SCHEDULE_FILE, NULL);
+  if (recurrence_prefers_shrunk(stored, replayed->schedule, shrunk)) {
+    json_decref(replayed->schedule);
+    free(replayed->schedule_path);
+    replayed->schedule = json_incref(shrunk);
+    replayed->schedule_path = path_join(replayed->run, SHRUNK_SCHEDULE_FILE);
+    replayed->is_recorded_schedule = false;
+  }
+  json_decref(shrunk);
+  json_decref(stored);
+}
+
+static void note_latest(struct replayed *replayed) {
+  char *link = path_join(replayed->request->store, "latest");
+  const ssize_t size = readlink(link, replayed->latest, sizeof replayed->latest);
+  const bool names_run = size > 0 && size < (ssize_t)sizeof replayed->latest &&
+                         strstr(replayed->request->run, "latest") && file_is_same(link, replayed->run);
+  replayed->latest[names_run ? size : 0] = '\0';
+  free(link);
+}
+
+/* Returns true if the run requested no fault. Its empty schedule would make the replay vacuous. */
+static bool was_faultless(const struct replayed *replayed) {
+  return json_array_size(json_object_get(replayed->schedule, "faults")) == 0 &&
+         strcmp(document_string(replayed->parameters, "nemesis", ""), "none") == 0 &&
+         !json_object_get(replayed->parameters, "told_faults");
+}
+
+static int choose_class(struct replayed *replayed, struct error *error) {
+  json_t *all = class_split(replayed->violation, 0);
+  struct bytes names = {0};
+  json_decref(replayed->violation);
+  replayed->violation = NULL;
+  for (size_t i = 0; i < json_array_size(all); i++) {
+    const struct class_name name = class_name(json_array_get(all, i));
+    bytes_append_format(&names, " %s", shell_word(name.text));
+    if (strcmp(name.text, replayed->request->class) == 0)
+      replayed->violation = json_incref(json_array_get(all, i));
+  }
+  if (!replayed->violation)
+    error_set(error, ERR_BAD_INPUT, "--class: the run has no such violation; it has%s",
+              (const char *)names.data ?: " none");
+  bytes_free(&names);
+  json_decref(all);
+  return replayed->violation ? 0 : ERR_BAD_INPUT;
+}
+
+int replayed_open(const struct replay_request *request, struct replayed *replayed, struct error *error) {
+  *replayed = (struct replayed){.request = request};
+  int status = store_run_find(request->store, request->run, &replayed->run, error);
+  if (status == 0)
+    status = check_store(request->store, replayed->run, error);
+  if (status == 0)
+    status = read_parts(request->schedule, replayed, error);
+  if (status == 0) {
+    json_t *result = document_read_in(replayed->run, "result.json", NULL);
+    /* A run that was refused has recorded no fault, so its replay requests the same faults again. */
+    replayed->keeps_faults =
+        !request->schedule && (document_boolean(result, "refused", false) || was_faultless(replayed));
+    replayed->violation = result_is_invalid(result) ? json_incref(result) : NULL;
+    json_decref(result);
+    if (request->confirms && !request->schedule && !request->class)
+      prefer_shrunk(replayed);
+    note_latest(replayed);
+    status = recipe_prepare(&(struct recipe_request){.program = request->program,
+                                                     .run = replayed->run,
+                                                     .parameters = replayed->parameters,
+                                                     .keeps_faults = replayed->keeps_faults,
+                                                     .system = request->system,
+                                                     .trust = request->trust,
+                                                     .is_own = request->is_own},
+                            &replayed->flags, error);
+  }
+  if (status == 0 && request->class)
+    status = choose_class(replayed, error);
+  if (status != 0)
+    replayed_close(replayed);
+  return status;
+}
+
+void replayed_close(struct replayed *replayed) {
+  free(replayed->run);
+  free(replayed->schedule_path);
+  words_free(&replayed->flags);
+  json_decref(replayed->parameters);
+  json_decref(replayed->violation);
+  json_decref(replayed->schedule);
+  *replayed = (struct replayed){0};
+}
+
+/* ---- The arguments of `assay run` ---- */
+
+/* An empty schedule would make every clean try vacuous. A run records one if it stops at a violation before
+ * its first fault. */
+const char *replayed_schedule(const struct replayed *replayed) {
+  const bool needs_no_fault = json_array_size(json_object_get(replayed->schedule, "faults")) == 0 &&
+                              (schedule_load_ms(replayed->schedule) > 0 ||
+                               (replayed->request->confirms && replayed->is_recorded_schedule));
+  return replayed->keeps_faults || needs_no_fault ? NULL : replayed->schedule_path;
+}
+
+struct words replayed_words(const struct replayed *replayed, const char *schedule, int64_t time_ns,
+                            bool json) {
+  struct words words = {0};
+  words_add_all(&words, (const char *const[]){"assay", "run", NULL});
+  words_add_all(&words, (const char *const *)replayed->flags.items);
+  if (schedule)
+    words_add_flag(&words, "--schedule", "%s", schedule);
+  else if (!replayed->keeps_faults)
+    words_add(&words, "--nemesis=none");
+  if (time_ns != 0) /* The last value of a flag counts. */
+    words_add(&words, "--time=%" PRId64 "ns", time_ns);
+  words_add_all(&words,
+                (const char *const[]){"--store", replayed->request->store, json ? "--json" : NULL, NULL});
+  return words;
+}
+
+double replayed_time_scale(const struct replayed *replayed) {
+  return fmin(fmax(document_number(replayed->parameters, "time_scale", 1), 1), TIME_SCALE_MAX);
+}
+
+/* Returns how long the recorded load lasted, plus a margin if it ended before `planned_ns`. */
+#define EARLY_END_MARGIN_NS (2 * NS_PER_S)
+static int64_t recorded_time_ns(const struct replayed *replayed, int64_t planned_ns) {
+  struct timeline timeline = {0};
+  char *events = path_join(replayed->run, "events.jsonl");
+  if (store_run_check_files(replayed->run, NULL) == 0)
+    timeline_read(events, &timeline, NULL);
+  const int64_t began_ns = timeline.load_began_ns,
+                ended_ns = timeline.load_ended_ns != 0 ? timeline.load_ended_ns : timeline.drained_ns;
+  timeline_free(&timeline);
+  free(events);
+  const bool ended_early =
+      began_ns > 0 && ended_ns > began_ns && ended_ns - began_ns < planned_ns - EARLY_END_MARGIN_NS;
+  return ended_early ? (ended_ns - began_ns) / NS_PER_MS * NS_PER_MS + EARLY_END_MARGIN_NS : planned_ns;
+}
+
+/* If the triggering event of a fault does not occur, the fault still starts, a few seconds after its recorded
+ * time. The duration allows for this. A schedule of the user may need all of the recorded --time. */
+#define EVENT_GRACE_MS 4000
+int64_t replayed_time_ns(const struct replayed *replayed) {
+  if (schedule_load_ms(replayed->schedule) > 0)
+    return schedule_load_ms(replayed->schedule) * NS_PER_MS;
+  const int64_t planned_ns = document_integer(replayed->parameters, "time_ns", 0),
+                load_ns =
+                    replayed->is_recorded_schedule ? recorded_time_ns(replayed, planned_ns) : planned_ns;
+  const json_t *faults = json_object_get(replayed->schedule, "faults"), *fault;
+  int64_t last_ms = 0;
+  size_t i;
+  json_array_foreach(faults, i, fault) {
+    const int64_t at_ms = document_integer(fault, "at_ms", 0);
+    if (json_object_get(fault, "on") && at_ms + EVENT_GRACE_MS > last_ms)
+      last_ms = at_ms + EVENT_GRACE_MS;
+  }
+  return last_ms * NS_PER_MS > load_ns ? last_ms * NS_PER_MS : load_ns;
+}

@@ -1,0 +1,184 @@
+/* report.c: the summary of a search as text and as JUnit cases. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "harness/campaign/search/internal.h"
+#include "harness/judge/features/features.h"
+
+static void print_member(FILE *out, const char *label, const json_t *object, const char *member) {
+  const char *text = document_string(object, member, "");
+  if (text[0] != '\0')
+    fprintf(out, "  %-8s %s\n", label, shown(text));
+}
+
+static void print_shrunk(FILE *out, const json_t *finding) {
+  const json_t *shrunk = json_object_get(finding, "shrunk");
+  if (!document_boolean(shrunk, "found", false)) {
+    if (document_boolean(shrunk, "out_of_time", true) || document_boolean(shrunk, "interrupted", true))
+      fprintf(out, "  shrunk   not yet: assay shrink %s --schedule\n",
+              shell_word(document_string(finding, "run", "")));
+    else
+      fprintf(out, "  shrunk   no, it did not recur in %" PRId64 " tries\n",
+              document_integer(shrunk, "runs", 0));
+    return;
+  }
+  fprintf(out, "  shrunk   to %" PRId64 " of %" PRId64 " faults", document_integer(shrunk, "faults", 0),
+          document_integer(shrunk, "of", 0));
+  if (document_integer(shrunk, "repeats", 1) > 1)
+    fprintf(out, ", injected %" PRId64 " times", document_integer(shrunk, "repeats", 1));
+  if (document_integer(shrunk, "tries", 0) > 0)
+    fprintf(out, "; it then recurred in %" PRId64 " of %" PRId64 " tries",
+            document_integer(shrunk, "recurred", 0), document_integer(shrunk, "tries", 0));
+  fputc('\n', out);
+}
+
+static void print_finding(FILE *out, const json_t *finding) {
+  const bool is_known = document_boolean(finding, "known", false);
+  const int64_t count = document_integer(finding, "count", 0);
+  fprintf(out, "\n%s finding, in %" PRId64 " run%s: %s\n", is_known ? "Known" : "New", count,
+          count == 1 ? "" : "s", shown(document_string(finding, "title", "")));
+  if (is_known)
+    print_member(out, "file", finding, "file");
+  else
+    fprintf(out, "  %s\n", shown_lines(document_string(finding, "sentence", "")));
+  print_member(out, "note", finding, "note");
+  const char *message;
+  json_t *sentence;
+  json_object_foreach(json_object_get(finding, "messages"), message, sentence) {
+    fprintf(out, "  absorbed %s\n           %s\n", shown(message), shown(json_string_value(sentence) ?: ""));
+  }
+  print_member(out, "run", finding, "run");
+  print_member(out, "again", finding, "command");
+  if (!is_known && json_array_size(json_object_get(finding, "faults")) > 0)
+    print_shrunk(out, finding);
+  print_member(out, "replay", finding, "replay");
+  print_member(out, "mark", finding, "mark");
+}
+
+static void print_settings(FILE *out, const json_t *settings) {
+  static const struct table_column rows[] = {{"--nodes", "nodes"},
+                                             {"--clients", "clients"},
+                                             {"--rate", "rate"},
+                                             {"--request-timeout", "request_timeout_ns"},
+                                             {"--time", "time_ns"}};
+  for (size_t i = 0; i < ARRAY_SIZE(rows) && json_object_size(settings) > 0; i++) {
+    const json_t *values = json_object_get(settings, rows[i].member);
+    const bool is_time = strstr(rows[i].member, "_ns") != NULL;
+    fprintf(out, "%s%-18s", i == 0 ? "\nsetting            values tested\n" : "", rows[i].title);
+    for (size_t k = 0; k < json_array_size(values); k++)
+      fprintf(out, " %g%s", json_number_value(json_array_get(values, k)) / (is_time ? 1e9 : 1),
+              is_time ? "s" : "");
+    fputc('\n', out);
+  }
+}
+
+/* Faults that are unavailable for the same reason share a line. */
+static void print_faults(FILE *out, const json_t *summary) {
+  static const struct table_column columns[] = {
+      {"fault", "name"}, {"took effect", "count"}, {"in valid runs", "in_valid_runs"}};
+  json_t *rows = json_array(), *lacks = json_object(), *item;
+  const char *reason;
+  size_t i;
+  json_array_foreach(json_object_get(summary, "faults"), i, item) {
+    reason = document_string(item, "unavailable", NULL);
+    if (reason)
+      json_object_set_new(
+          lacks, reason,
+          json_sprintf("%s %s", document_string(lacks, reason, ""), document_string(item, "name", "")));
+    else
+      json_array_append(rows, item);
+  }
+  if (json_array_size(rows) > 0) {
+    fputc('\n', out);
+    table_print(out, columns, ARRAY_SIZE(columns), rows);
+    fprintf(out, "not selected: %s\n", document_string(summary, "faults_excluded", ""));
+  }
+  json_object_foreach(lacks, reason, item) {
+    fprintf(out, "cannot inject%s: %s\n", json_string_value(item), shown(reason));
+  }
+  json_decref(lacks);
+  json_decref(rows);
+}
+
+static void print_coverage(FILE *out, const json_t *summary) {
+  const json_t *item;
+  size_t i, listed[RUN_CLASSES] = {0};
+  series_print_situations(out, json_object_get(summary, "situations"));
+  print_faults(out, summary);
+  crash_points_print(out, json_object_get(summary, CRASH_POINTS));
+  print_settings(out, json_object_get(summary, "settings"));
+  if (json_object_get(summary, "failover_ms"))
+    fprintf(out, "%-18s %.1fs\n", "failover took", document_number(summary, "failover_ms", 0) / 1000);
+  features_print(out, json_object_get(summary, "features"));
+  json_array_foreach(json_object_get(summary, "failed_variations"), i, item) {
+    fprintf(out, "\ntrial of %s: %s\n", document_string(item, "name", ""),
+            shown_lines(document_string(item, "sentence", "")));
+    print_member(out, "run", item, "run");
+    print_member(out, "again", item, "command");
+  }
+  json_array_foreach(json_object_get(summary, "runs"), i, item) {
+    const enum run_class class = result_verdict(item);
+    if (class != RUN_VALID && class != RUN_INVALID && listed[class]++ < RUNS_KEPT)
+      series_print_details(out, item);
+  }
+  caveats_print(out, json_object_get(summary, "caveats"));
+}
+
+/* The caller frees the text, which is NULL without memory. */
+static char *text_of_part(void (*print)(FILE *, const json_t *), const json_t *part) {
+  char *text = NULL;
+  size_t size;
+  FILE *memory = open_memstream(&text, &size);
+  if (memory) {
+    print(memory, part);
+    fclose(memory);
+  }
+  return text;
+}
+
+static struct junit_case case_of_finding(const struct search *search, const json_t *finding) {
+  return (struct junit_case){search->settings->name, document_string(finding, "title", ""), "invalid",
+                             document_string(finding, "sentence", ""), text_of_part(print_finding, finding)};
+}
+
+void search_draft(const struct search *search, const json_t *summary) {
+  const size_t count = findings_count_new(&search->findings); /* They come first. */
+  struct junit_case *cases = xcalloc(count + 1, sizeof *cases);
+  for (size_t i = 0; i < count; i++)
+    cases[i] = case_of_finding(search, json_array_get(json_object_get(summary, "findings"), i));
+  junit_set_drafts(search->settings->junit, cases, count);
+  for (size_t i = 0; i < count; i++)
+    free((char *)cases[i].details);
+  free(cases);
+}
+
+/* Prints the details of a case, adds it to the report, and frees them. */
+static void report_part(const struct search *search, struct junit_case result) {
+  fputs(result.details ?: "", search->series.out);
+  junit_add(search->settings->junit, &result);
+  free((char *)result.details);
+}
+
+void search_report(const struct search *search, const json_t *summary) {
+  const char *sentence = document_string(summary, "sentence", "");
+  const json_t *finding;
+  size_t i;
+  /* The findings have failing cases of their own. */
+  const char *verdict = result_is_invalid(summary) ? "skipped" : result_verdict_name(summary, NULL);
+  report_part(search, (struct junit_case){search->settings->name, "search", verdict, sentence,
+                                          text_of_part(print_coverage, summary)});
+  json_array_foreach(json_object_get(summary, "findings"), i, finding) {
+    struct junit_case result = case_of_finding(search, finding);
+    char message[100];
+    if (document_boolean(finding, "known", false)) {
+      snprintf(message, sizeof message, "Known finding, in %" PRId64 " of %" PRIu64 " runs.",
+               document_integer(finding, "count", 0), search->series.done);
+      result.verdict = "skipped";
+      result.message = message;
+    }
+    report_part(search, result);
+  }
+  fprintf(search->series.out, "\nsummary  %s\n\n%s\n", shown(search->summary_path), shown(sentence));
+  fflush(search->series.out);
+}

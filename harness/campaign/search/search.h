@@ -1,0 +1,11 @@
+/* search.h: `assay run --for TIME`, a series that varies its settings and groups its violations
+ * (docs/reference/search.md). */
+#ifndef ASSAY_HARNESS_CAMPAIGN_SEARCH_SEARCH_H
+#define ASSAY_HARNESS_CAMPAIGN_SEARCH_SEARCH_H
+
+#include "harness/settings/settings.h"
+
+/* Returns the exit code, which is 1 only for a finding that is not marked as known. */
+int search_for_findings(const struct settings *settings);
+
+#endif

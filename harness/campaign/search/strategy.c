@@ -1,0 +1,434 @@
+#include "harness/campaign/search/strategy.h"
+
+#include <inttypes.h>
+#include <math.h>
+#include <string.h>
+
+#include "harness/campaign/search/kinds.h"
+#include "harness/common/document.h"
+#include "harness/judge/situations/situations.h"
+#include "nemesis/schedule/schedule.h"
+
+/* These times are multiplied by the system's `time-scale`. */
+#define LOAD_MS 15000
+#define LOAD_MIN_MS 5000
+#define POINTS_MS 25000 /* A shorter run of crash points seldom gets past the commonest places. */
+#define TRIAL_MS 2000
+#define UNHELD_MS                                                                                            \
+  3000 /* The least duration of a fault that should cause a failover, without the query `primary` */
+
+#define STRETCH_STEP 3
+#define STRETCH_MAX 9
+#define RUNS_MIN 5    /* No load is stretched beyond this part of the budget. */
+#define RUNS_USUAL 40 /* With loads of this part of the budget, each episode gets a run. */
+#define FOLLOW_UP_CHANCE 0.4
+#define SLOW_RATE 100
+#define LONG_RUN_RATE 2000 /* Bounds the history of a stretched run. */
+
+static int64_t scaled_ns(const struct strategy *strategy, int64_t time_ms) {
+  return (int64_t)ceil((double)time_ms * strategy->settings->cluster.system->time_scale) * NS_PER_MS;
+}
+
+/* Rounds down to a whole second. `low_ns` prevails over `high_ns`. */
+static int64_t load_between(int64_t low_ns, int64_t wanted_ns, int64_t high_ns) {
+  const double load_ns = fmax((double)low_ns, fmin((double)wanted_ns, (double)high_ns));
+  return (int64_t)fmax(load_ns / 1e9, 1) * NS_PER_S;
+}
+
+static int64_t usual_load_ns(const struct strategy *strategy, int64_t runs) {
+  return load_between(scaled_ns(strategy, LOAD_MIN_MS), scaled_ns(strategy, LOAD_MS),
+                      strategy->settings->search_ns / runs);
+}
+
+void strategy_init(struct strategy *strategy, const struct settings *settings) {
+  *strategy = (struct strategy){
+      .settings = settings, .rotation = rotation_begin(settings), .time_ns = settings->time_ns};
+  fault_pool_init(&strategy->pool, settings);
+  if (!pacing_has_fixed_load(settings))
+    strategy->time_ns = usual_load_ns(strategy, RUNS_USUAL);
+  for (enum variation i = 0; i < VARIATIONS; i++)
+    strategy->variations[i] = variation_needs_trial(i) ? VARIATION_UNTRIED : VARIATION_WORKS;
+}
+
+void strategy_free(struct strategy *strategy) {
+  fault_pool_free(&strategy->pool);
+  rotation_free(&strategy->rotation);
+}
+
+void planned_run_free(struct planned_run *run) {
+  bytes_free(&run->faults);
+  bytes_free(&run->pace);
+  bytes_free(&run->follow_ups);
+}
+
+/* ---- Faults ---- */
+
+struct episode_faults {
+  struct pool_subset faults, strikes;
+};
+
+/* A system may rely on a node that stays up. If it is reduced to one node, it therefore gets only the faults
+ * that are allowed to hit all nodes. */
+static bool suits_one_node(const struct pool_fault *entry) {
+  return pool_is_usable(entry) && entry->fault->aim == aim_at_all;
+}
+
+/* Returns false if the episode is impossible. */
+static bool find_faults(const struct strategy *strategy, const struct episode *episode, enum variation size,
+                        struct episode_faults *found) {
+  bool (*const test)(const struct pool_fault *) =
+      size == VARIATION_ONE_NODE ? suits_one_node : pool_is_usable;
+  const struct fault_pool *pool = &strategy->pool;
+  const struct pool_subset partner = pool_select(pool, episode->partner ?: "none", test);
+  found->faults = pool_select(pool, episode->faults, test);
+  found->strikes = pool_select(pool, episode->strikes ?: "none", test);
+  for (size_t i = 0; i < pool->count && !episode->faults; i++)
+    if (fault_is_crash_point(pool->faults[i].fault))
+      pool_subset_remove(&found->faults, i);
+  if (!episode->faults)
+    return found->faults.count > 0 || pool_select(pool, NULL, pool_is_allowed).count == 0;
+  if (found->faults.count == 0)
+    found->faults = pool_select(pool, episode->substitutes, test);
+  if (episode->is_of_named && size != VARIATION_ONE_NODE && !strategy->has_given_up_named)
+    found->faults = pool_pending_named(pool);
+  if (found->faults.count == 0 || (episode->partner && partner.count == 0) ||
+      (episode->premise && pool_select(pool, episode->premise, test).count == 0) ||
+      (episode->strikes && (found->strikes.count == 0 || strategy->settings->paces.count > 0)))
+    return false;
+  for (size_t i = 0; i < pool->count; i++)
+    found->faults.has[i] |= partner.has[i];
+  found->faults.count += partner.count;
+  return true;
+}
+
+static bool repeats_finding(const struct strategy *strategy, unsigned kinds) {
+  for (size_t i = 0; i < strategy->hiding_count; i++)
+    if (kinds_include(kinds, strategy->hiding[i]))
+      return true;
+  return false;
+}
+
+/* Removes faults until the rest cannot cause a finding again, unless none would remain. */
+static void avoid_findings(const struct strategy *strategy, struct random *random,
+                           struct pool_subset *faults) {
+  struct pool_subset rest = *faults;
+  const size_t first = (size_t)random_below(random, strategy->pool.count);
+  unsigned kept = 0;
+  for (size_t turn = 0; turn < strategy->pool.count; turn++) {
+    const size_t i = (first + turn) % strategy->pool.count;
+    const unsigned own = kinds_of_fault(strategy->pool.faults[i].fault->description.name);
+    if (rest.has[i] && !repeats_finding(strategy, kept | own))
+      kept |= own;
+    else
+      pool_subset_remove(&rest, i);
+  }
+  if (rest.count > 0)
+    *faults = rest;
+}
+
+static void draw_swarm(const struct strategy *strategy, struct random *random, struct pool_subset *faults,
+                       struct tempo *tempo) {
+  const struct fault_pool *pool = &strategy->pool;
+  if (random_chance(random, 0.8))
+    avoid_findings(strategy, random, faults);
+  struct pool_subset fresh = *faults;
+  for (size_t i = 0; i < pool->count; i++)
+    if (pool_was_injected(&pool->faults[i]))
+      pool_subset_remove(&fresh, i);
+  /* A few faults that never take effect must not fill a run. */
+  if (fresh.count > 3 && random_chance(random, 0.7))
+    *faults = fresh;
+  const struct fault *drawn[FAULTS_MAX];
+  size_t count = 0;
+  for (size_t i = 0; i < pool->count; i++)
+    if (faults->has[i])
+      drawn[count++] = pool->faults[i].fault;
+  *tempo = (struct tempo){scaled_ns(strategy, 800), scaled_ns(strategy, 1600)};
+  swarm_draw(random_next(random), drawn, &count, tempo);
+  for (size_t i = 0, next = 0; i < pool->count; i++)
+    if (next < count && drawn[next] == pool->faults[i].fault)
+      next++;
+    else
+      pool_subset_remove(faults, i);
+}
+
+static void set_follow_ups(const struct strategy *strategy, struct random *random, struct planned_run *run) {
+  const struct episode *episode = &episodes[run->episode];
+  const struct fault_pool *pool = &strategy->pool;
+  const bool is_first = episode->faults && strategy->episodes[run->episode].spent_ns == 0;
+  if (run->settings.follow_ups || run->has_crash_points || episode->strikes ||
+      (!episode->follow_ups && (is_first || !random_chance(random, FOLLOW_UP_CHANCE))))
+    return;
+  struct pool_subset faults = pool_select(pool, episode->follow_ups ?: FOLLOW_UPS_USUAL, pool_is_usable);
+  if (faults.count == 0 || run->size == VARIATION_ONE_NODE)
+    faults = pool_select(pool, "kill-all,disk-power-loss-all", pool_is_usable);
+  for (size_t i = 0; i < pool->count; i++)
+    if (repeats_finding(strategy, kinds_of_fault(pool->faults[i].fault->description.name)))
+      pool_subset_remove(&faults, i);
+  if (faults.count == 0)
+    return;
+  pool_append_list(pool, &faults, &run->follow_ups);
+  run->settings.follow_ups = (const char *)run->follow_ups.data;
+}
+
+static bool needs_failovers(const struct strategy *strategy, struct random *random,
+                            const struct episode *episode, const struct episode_faults *found) {
+  const unsigned removing = kinds_named("partition") | kinds_named("pause");
+  if (!episode->faults)
+    return (pool_kinds(&strategy->pool, &found->faults) & removing) && random_chance(random, 0.5);
+  return episode->goal || episode->deposes || (pool_kinds(&strategy->pool, &found->strikes) & removing);
+}
+
+/* Returns the least duration of the run's faults, or 0. */
+static int64_t await_failovers(const struct strategy *strategy, int64_t duration_ns, int64_t left_ns,
+                               struct planned_run *run) {
+  const struct episode *episode = &episodes[run->episode];
+  const struct pacing_request request = {
+      .goal = episode->goal ? &strategy->episodes[episode_first_of_goal(run->episode)].goal : NULL,
+      .can_hold =
+          run->settings.cluster.system->reports_primary && !episode->strikes && !run->has_crash_points,
+      .duration_ns = duration_ns,
+      .left_ns = left_ns};
+  return pacing_apply(&strategy->pacing, &request, &run->settings);
+}
+
+static void set_faults(const struct strategy *strategy, struct random *random, int64_t stretch,
+                       int64_t left_ns, struct planned_run *run) {
+  const struct episode *episode = &episodes[run->episode];
+  struct settings *settings = &run->settings;
+  struct episode_faults found;
+  const bool is_possible = find_faults(strategy, episode, run->size, &found);
+  assert(is_possible);
+  if (found.faults.count == 0) {
+    run->name = settings->schedule ? "schedule" : "load";
+    return;
+  }
+  struct tempo tempo = {scaled_ns(strategy, episode->interval_ms), scaled_ns(strategy, episode->duration_ms)};
+  if (!episode->faults)
+    draw_swarm(strategy, random, &found.faults, &tempo);
+  if (episode->goal && !settings->cluster.system->reports_primary && episode->duration_ms < UNHELD_MS)
+    tempo.duration_ns = scaled_ns(strategy, UNHELD_MS);
+  /* A longer run has either longer faults or more of them. */
+  if (run->has_crash_points) /* A follower may have to lag for long to need a snapshot. */
+    tempo.duration_ns *= stretch;
+  else if (episode->goal || (episode->length == 0 && !episode->strikes && random_chance(random, 0.5)))
+    tempo = (struct tempo){tempo.interval_ns * stretch, tempo.duration_ns * stretch};
+  const int64_t least_ns = needs_failovers(strategy, random, episode, &found)
+                               ? await_failovers(strategy, tempo.duration_ns, left_ns, run)
+                               : 0;
+  const double time_ms = (double)settings->time_ns / 1e6;
+  if (!settings->given.fault_interval)
+    settings->fault_interval_ns =
+        (int64_t)fmax(fmin((double)tempo.interval_ns / 1e6, time_ms / 5), 10) * NS_PER_MS;
+  if (!settings->fault_duration_given)
+    settings->fault_duration_ns =
+        (int64_t)fmax(fmin((double)tempo.duration_ns / 1e6, time_ms / 3), 10) * NS_PER_MS;
+  if (least_ns > settings->fault_duration_ns)
+    settings->fault_duration_ns = least_ns / NS_PER_MS * NS_PER_MS;
+  set_follow_ups(strategy, random, run);
+  pool_append_list(&strategy->pool, &found.faults, &run->faults);
+  settings->nemesis = (const char *)run->faults.data;
+  settings->nemesis_given = settings->fault_duration_given = true;
+  if (!episode->strikes)
+    return;
+  pool_append_list(&strategy->pool, &found.strikes, &run->pace);
+  bytes_append_format(&run->pace, "=%.0fms",
+                      fmin((double)scaled_ns(strategy, episode->strike_every_ms) / 1e6, time_ms / 2));
+  settings->paces = (struct flag_list){{(const char *)run->pace.data}, 1};
+}
+
+/* ---- The choice of a run ---- */
+
+/* The episodes share the time equally. One that awaits a probe, or that still covers new places, gets
+ * more, and one that would repeat a finding gets less. Returns STRATEGY_EPISODES if none is possible. */
+static size_t choose_episode(const struct strategy *strategy) {
+  size_t best = STRATEGY_EPISODES;
+  int64_t least_ns = INT64_MAX;
+  for (size_t i = 0; i < STRATEGY_EPISODES; i++) {
+    const struct episode_state *state = &strategy->episodes[i];
+    struct episode_faults found;
+    int64_t spent_ns = state->spent_ns;
+    if (!find_faults(strategy, &episodes[i], VARIATION_NONE, &found))
+      continue;
+    if (state->has_advanced || goal_needs_probe(&state->goal))
+      spent_ns /= 4;
+    if (episodes[i].is_of_named)
+      spent_ns = 0;
+    if (episodes[i].faults && repeats_finding(strategy, pool_kinds(&strategy->pool, &found.faults) |
+                                                            pool_kinds(&strategy->pool, &found.strikes)))
+      spent_ns *= 3;
+    if (state->needs_replacement || state->goal.state == GOAL_URGENT)
+      return i;
+    if (spent_ns < least_ns) {
+      least_ns = spent_ns;
+      best = i;
+    }
+  }
+  return best;
+}
+
+static bool is_untried(const struct strategy *strategy, size_t episode) {
+  struct episode_faults found;
+  return strategy->episodes[episode].spent_ns == 0 &&
+         find_faults(strategy, &episodes[episode], VARIATION_NONE, &found);
+}
+
+bool strategy_has_tried_all(const struct strategy *strategy) {
+  for (size_t i = 0; i < STRATEGY_EPISODES; i++)
+    if (is_untried(strategy, i))
+      return false;
+  return true;
+}
+
+void strategy_append_untried(const struct strategy *strategy, struct bytes *text) {
+  const size_t start = text->size;
+  for (size_t i = 0; i < STRATEGY_EPISODES; i++)
+    if (episodes[i].faults && !episodes[i].is_of_named && is_untried(strategy, i))
+      bytes_append_format(text, "%s %s", text->size == start ? " Episodes without a run:" : ",",
+                          episodes[i].name);
+  if (text->size > start)
+    bytes_append_format(text, ".");
+}
+
+bool strategy_needs_replacement(const struct strategy *strategy) {
+  const size_t next = choose_episode(strategy);
+  return next < STRATEGY_EPISODES && strategy->episodes[next].needs_replacement;
+}
+
+const char *strategy_doubtful_episode(const struct strategy *strategy) {
+  for (size_t i = 0; i < STRATEGY_EPISODES; i++)
+    if (strategy->episodes[i].doubts > 1 && strategy->episodes[i].doubts > strategy->episodes[i].conclusive)
+      return episodes[i].name;
+  return NULL;
+}
+
+static void vary(const struct strategy *strategy, struct random *random, struct planned_run *run) {
+  static const enum variation sizes[5] = {VARIATION_ONE_NODE, VARIATION_OTHER_SIZE};
+  static const enum variation loads[6] = {VARIATION_FEW_CLIENTS, VARIATION_MANY_CLIENTS,
+                                          VARIATION_SHORT_TIMEOUT, VARIATION_LONG_TIMEOUT};
+  const struct episode *episode = &episodes[run->episode];
+  const bool is_first = episode->faults && strategy->episodes[run->episode].spent_ns == 0;
+  enum variation size = is_first ? VARIATION_NONE : sizes[random_below(random, ARRAY_SIZE(sizes))];
+  enum variation load = is_first ? VARIATION_NONE : loads[random_below(random, ARRAY_SIZE(loads))];
+  if (episode->suits != VARIATION_NONE && (is_first || random_chance(random, 0.7)))
+    *(variation_is_of_size(episode->suits) ? &size : &load) = episode->suits;
+  struct episode_faults found;
+  if (strategy->variations[size] != VARIATION_FAILS && find_faults(strategy, episode, size, &found) &&
+      variation_apply(size, &run->settings))
+    run->size = size;
+  /* The trials were made one by one, so two variations that needed one are not combined. */
+  if (strategy->variations[load] != VARIATION_FAILS &&
+      !(run->size != VARIATION_NONE && variation_needs_trial(load)) && variation_apply(load, &run->settings))
+    run->load = load;
+}
+
+/* The default rate of a target such as --s3 limits the cost, so it stays. */
+static void set_rate(struct settings *settings, double rate) {
+  if (!settings->given.rate && settings->rate == 0 && rate > 0)
+    settings->rate = fmax(rate, ceil(10 * (double)settings->floor / ((double)settings->time_ns / 1e9)));
+}
+
+bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_ns, struct planned_run *run) {
+  static const double rates[] = {0, 0, 1000, 500, 200};
+  struct random random;
+  random_seed(&random, (uint64_t)seed ^ 0x736561726368);
+  *run = (struct planned_run){.settings = *strategy->settings, .episode = choose_episode(strategy)};
+  if (run->episode == STRATEGY_EPISODES)
+    return false;
+  const struct episode_state *state = &strategy->episodes[run->episode];
+  struct settings *settings = &run->settings;
+  run->name = episodes[run->episode].name;
+  settings->seed = seed;
+  run->has_crash_points = text_begins(text_of(episodes[run->episode].faults ?: ""), text_of(CRASH_POINT));
+  /* An unsynced file of the first start is one finding, at no place, and would hide all others. */
+  settings->synced_start |=
+      strategy->has_power_finding ||
+      (run->has_crash_points &&
+       pool_select(&strategy->pool, "disk-power-loss-one,disk-power-loss-all", pool_is_usable).count > 0);
+  rotation_choose(&strategy->rotation, run->episode, settings);
+  const bool is_new_workload = !rotation_has_tried_all(&strategy->rotation);
+  /* The first run of a workload and a replacement show whether the system works as it is described. */
+  if (strategy->runs > 0 && !is_new_workload && !state->needs_replacement &&
+      !goal_needs_probe(&state->goal) && !episodes[run->episode].is_of_named)
+    vary(strategy, &random, run);
+
+  /* Some bugs need a long fault or much data, whatever the situations say. */
+  const int64_t length = episodes[run->episode].length ?: 1;
+  int64_t stretch = state->is_blind ? STRETCH_STEP : 1;
+  while (state->spent_ns >= strategy->time_ns * length * stretch &&
+         length * stretch * STRETCH_STEP <= STRETCH_MAX && random_chance(&random, 0.25))
+    stretch *= STRETCH_STEP;
+  const int64_t share_ns = settings->search_ns / RUNS_MIN;
+  int64_t wanted_ns = strategy->time_ns * length * stretch;
+  if (run->has_crash_points && length > 1 && wanted_ns < scaled_ns(strategy, POINTS_MS))
+    wanted_ns = scaled_ns(strategy, POINTS_MS);
+  if (!pacing_has_fixed_load(settings))
+    settings->time_ns = load_between(strategy->time_ns, wanted_ns, share_ns < left_ns ? share_ns : left_ns);
+
+  set_faults(strategy, &random, stretch, left_ns, run);
+  double rate = episodes[run->episode].rate == FULL_RATE || is_new_workload
+                    ? 0
+                    : rates[random_below(&random, ARRAY_SIZE(rates))];
+  if (episodes[run->episode].rate == LOW_RATE)
+    rate = SLOW_RATE * (double)(state->spent_ns == 0 ? 1 : 1 + random_below(&random, 3));
+  if (run->load == VARIATION_MANY_CLIENTS) /* Idle clients keep asking while others wait for a response. */
+    rate = 1000;
+  else if (rate == 0 && settings->time_ns > strategy->time_ns)
+    rate = LONG_RUN_RATE;
+  set_rate(settings, rate);
+  return true;
+}
+
+struct settings strategy_trial(const struct strategy *strategy, enum variation variation, int64_t seed) {
+  struct settings settings = settings_with_only(strategy->settings, NULL);
+  const bool applies = variation_apply(variation, &settings);
+  assert(applies);
+  rotation_choose(&strategy->rotation, 0, &settings);
+  settings.seed = seed;
+  settings.time_ns = load_between(0, scaled_ns(strategy, TRIAL_MS), strategy->time_ns);
+  settings.floor /= 10;
+  return settings;
+}
+
+/* ---- Results ---- */
+
+static bool has_missed(const json_t *result, const char *situation) {
+  return !document_boolean(situations_find(json_object_get(result, "situations"), situation), "reached",
+                           true);
+}
+
+void strategy_record(struct strategy *strategy, const struct planned_run *run, const json_t *result,
+                     bool is_conclusive) {
+  const struct settings *settings = strategy->settings;
+  const char *goal = episodes[run->episode].goal;
+  struct episode_state *state = &strategy->episodes[run->episode];
+  const int exit_code = verdict_result_exit_code(result);
+  strategy->runs++;
+  rotation_record(&strategy->rotation, run->episode, &run->settings, result, is_conclusive);
+  state->spent_ns += (is_conclusive ? 1 : 2) * run->settings.time_ns;
+  const bool is_doubt = !is_conclusive && episodes[run->episode].faults && !has_missed(result, "fault") &&
+                        !has_missed(result, "disk-data");
+  state->conclusive += is_conclusive;
+  state->doubts += is_doubt;
+  state->needs_replacement = is_doubt && !state->needs_replacement;
+  if (exit_code == EXIT_UNKNOWN && !pacing_has_fixed_load(settings) &&
+      strategy->time_ns < 4 * scaled_ns(strategy, LOAD_MS) &&
+      (has_missed(result, "operations") || has_missed(result, "writes")))
+    strategy->time_ns =
+        load_between(strategy->time_ns, 2 * strategy->time_ns, settings->search_ns / RUNS_MIN);
+  if (episodes[run->episode].is_of_named) {
+    const size_t pending = pool_pending_named(&strategy->pool).count;
+    strategy->has_given_up_named = pending == strategy->pending_named;
+    strategy->pending_named = pending;
+  }
+  if (!goal || run->settings.cluster.nodes == 1)
+    return;
+  state->is_blind = !state->is_blind && !situations_find(json_object_get(result, "situations"), goal);
+  pacing_record(&strategy->pacing, &strategy->episodes[episode_first_of_goal(run->episode)].goal, settings,
+                result, goal);
+}
+
+void strategy_note_overhead(struct strategy *strategy, int64_t overhead_ns) {
+  if (!pacing_has_fixed_load(strategy->settings))
+    strategy->time_ns = load_between(strategy->time_ns, overhead_ns, usual_load_ns(strategy, RUNS_USUAL / 2));
+}

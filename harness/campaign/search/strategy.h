@@ -1,0 +1,82 @@
+/* strategy.h: chooses the settings of each run of a search, from its seed and the earlier results. Does no
+ * I/O.
+ *
+ * A run repeats one episode, or has a swarm of faults. Unlike the
+ * simulator's episodes, these are flags of `assay run`: the election timeout of a real system is unknown, and
+ * random faults wait until it serves again. */
+#ifndef ASSAY_HARNESS_CAMPAIGN_SEARCH_STRATEGY_H
+#define ASSAY_HARNESS_CAMPAIGN_SEARCH_STRATEGY_H
+
+#include "harness/campaign/search/pacing.h"
+#include "harness/campaign/search/pool.h"
+#include "harness/campaign/search/rotation.h"
+#include "harness/campaign/search/variations.h"
+
+#define STRATEGY_HIDING_MAX 64
+
+struct strategy {
+  const struct settings *settings;
+  struct fault_pool pool;
+  struct rotation rotation;
+  struct pacing pacing;
+  struct episode_state {
+    int64_t spent_ns; /* The sum of its loads; inconclusive ones count twice */
+    int64_t doubts;   /* Its runs that were inconclusive although their faults had an effect */
+    int64_t conclusive;
+    bool needs_replacement;
+    bool has_advanced; /* Its last run covered new places. */
+    bool is_blind;     /* Its last run could not tell whether there was a failover. */
+    struct failover_goal goal;
+  } episodes[STRATEGY_EPISODES];
+  enum variation_state { VARIATION_UNTRIED, VARIATION_WORKS, VARIATION_FAILS } variations[VARIATIONS];
+  int64_t runs;
+  size_t pending_named;    /* The size of pool_pending_named() before the last run of those faults */
+  bool has_given_up_named; /* Such a run has not made it smaller. */
+  int64_t time_ns;         /* The duration of a load that is not stretched */
+  /* The kinds (kinds.h) of each finding that can hide others. Most runs avoid them. */
+  unsigned hiding[STRATEGY_HIDING_MAX];
+  size_t hiding_count;
+  bool has_power_finding; /* A power loss has caused a violation. */
+};
+
+/* One run. Its settings point into `faults`, `pace` and `follow_ups`. */
+struct planned_run {
+  struct settings settings;
+  size_t episode;
+  const char *name;
+  bool has_crash_points;
+  enum variation size, load;
+  struct bytes faults, pace, follow_ups;
+};
+
+void strategy_init(struct strategy *strategy, const struct settings *settings);
+void strategy_free(struct strategy *strategy);
+
+/* Draws a run, which is stretched to at most `left_ns`. Returns false if no allowed fault can be injected. */
+bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_ns, struct planned_run *run);
+void planned_run_free(struct planned_run *run);
+
+/* Returns the settings for the trial of a variation. */
+struct settings strategy_trial(const struct strategy *strategy, enum variation variation, int64_t seed);
+
+void strategy_record(struct strategy *strategy, const struct planned_run *run, const json_t *result,
+                     bool is_conclusive);
+
+/* Lengthens the loads if a run takes long to start and end. */
+void strategy_note_overhead(struct strategy *strategy, int64_t overhead_ns);
+
+/* Returns true once each possible episode has had a run. */
+bool strategy_has_tried_all(const struct strategy *strategy);
+
+/* Appends " Episodes without a run: lag, …." if there are any. */
+void strategy_append_untried(const struct strategy *strategy, struct bytes *text);
+
+/* Returns true if the next run repeats the episode of an inconclusive one. */
+bool strategy_needs_replacement(const struct strategy *strategy);
+
+/* Returns the name of an episode whose runs were mostly inconclusive, or NULL. Its faults may break the
+ * system.
+ */
+const char *strategy_doubtful_episode(const struct strategy *strategy);
+
+#endif

@@ -1,0 +1,378 @@
+/* summary.c: the verdict of a search, and its summary as JSON. */
+#include <ctype.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "harness/campaign/search/internal.h"
+#include "harness/cluster/nemesis/availability.h"
+#include "harness/common/document.h"
+#include "harness/judge/features/features.h"
+#include "harness/judge/situations/situations.h"
+
+#define INCONCLUSIVE_PART 5 /* A search may have one inconclusive run in this many. */
+
+static json_t *take_text(struct bytes *text) {
+  json_t *string = document_text((const char *)text->data);
+  bytes_free(text);
+  return string;
+}
+
+/* ---- Findings ---- */
+
+struct file_name finding_file(const struct finding *finding, const char *stem) {
+  struct file_name name;
+  if (finding->rank == 0)
+    snprintf(name.text, sizeof name.text, "%s.json", stem);
+  else
+    snprintf(name.text, sizeof name.text, "%s-%zu.json", stem, finding->rank + 1);
+  return name;
+}
+
+/* The seed keeps the name from replacing another known finding. */
+static json_t *mark_command(const struct search *search, const struct finding *finding, const char *file) {
+  const char *directory = search->known_directory ?: "known";
+  struct bytes text = {0};
+  bytes_append_format(&text, "mkdir -p %s && cp %s %s/", shell_word(directory), shell_word(file),
+                      shell_word(directory));
+  const struct class_name title = class_title(finding->document);
+  for (const char *at = title.text; *at; at++)
+    bytes_append_format(&text, "%c", isalpha((unsigned char)*at) ? *at : '-');
+  bytes_append_format(&text, "-%" PRId64 "%s%s", document_integer(finding->document, "seed", 0),
+                      finding_file(finding, "").text,
+                      search->known_directory ? "" : "  # then pass --known known");
+  return take_text(&text);
+}
+
+static json_t *finding_json(const struct search *search, const struct finding *finding) {
+  json_t *place = json_object_get(finding->key.crash, "place");
+  json_t *object = json_pack("{s:o, s:o, s:o, s:b, s:I}", "class", document_text(finding->key.class.text),
+                             "faults", kinds_json(finding->key.kinds), "title",
+                             json_sprintf("%s (%s)%s%s", as_utf8(finding->key.class.text),
+                                          kinds_text(finding->key.kinds).text, place ? " at " : "",
+                                          place ? as_utf8(crash_place_text(place).text) : ""),
+                             "known", finding->known != NULL, "count", (json_int_t)finding->runs);
+  json_object_set(object, "place", place);
+  json_object_set(object, "preceding", json_object_get(finding->key.crash, "preceding"));
+  const struct finding *example = finding;
+  while (example && (example->known || example->leader != finding))
+    example = example->next;
+  static const char *const members[] = {"seed", "sentence", "run", "command"};
+  for (size_t i = 0; example && i < ARRAY_SIZE(members); i++)
+    json_object_set(object, members[i], json_object_get(example->document, members[i]));
+  if (finding->known) {
+    json_object_set_new(object, "file", document_text(finding->known));
+    json_object_set(object, "note", json_object_get(finding->document, "note"));
+    json_object_set(object, "messages", finding->messages);
+    return object;
+  }
+  const char *run = document_string(object, "run", ""),
+             *schedule = document_string(finding->shrunk, "schedule", NULL);
+  const bool is_further =
+      finding->rank > 0 || class_check(finding->document) != result_check(finding->document);
+  char *file = path_join(run, finding_file(finding, "finding").text);
+  json_object_set_new(object, "file", document_text(file));
+  json_object_set_new(object, "mark", mark_command(search, finding, file));
+  json_object_set_new(object, "replay",
+                      json_sprintf("%s replay %s%s%s%s%s", shell_word(program_invocation_name),
+                                   shell_word(run), schedule ? " --schedule " : "",
+                                   schedule ? shell_word(schedule) : "", is_further ? " --class " : "",
+                                   is_further ? shell_word(finding->key.class.text) : ""));
+  json_object_set_new(object, "episode", json_string(finding->episode));
+  json_object_set_new(object, "found_after_seconds", json_real((double)finding->found_ns / 1e9));
+  json_object_set(object, "shrunk", finding->shrunk ?: json_null());
+  free(file);
+  return object;
+}
+
+static json_t *findings_json(const struct search *search) {
+  json_t *findings = json_array();
+  size_t new_count = 0;
+  for (const struct finding *at = search->findings.first; at; at = at->next)
+    if (at->leader == at)
+      json_array_insert_new(findings, at->known ? json_array_size(findings) : new_count++,
+                            finding_json(search, at));
+  return findings;
+}
+
+/* ---- What was exercised ---- */
+
+static bool is_excluded(const struct pool_fault *entry) {
+  return !pool_is_allowed(entry) && !pool_was_injected(entry);
+}
+
+static bool is_missed(const struct pool_fault *entry) {
+  return pool_is_usable(entry) && !pool_was_injected(entry);
+}
+
+static bool has_passed(const struct pool_fault *entry) {
+  return entry->count_if_valid > 0;
+}
+
+static unsigned kinds_of(const struct fault_pool *pool, const char *list,
+                         bool (*test)(const struct pool_fault *)) {
+  const struct pool_subset subset = pool_select(pool, list, test);
+  return pool_kinds(pool, &subset);
+}
+
+static void append_kinds(const char *title, unsigned kinds, struct bytes *text) {
+  if (kinds != 0)
+    bytes_append_format(text, " %s: %s%s.", title,
+                        kinds_include(kinds, kinds_named("power-loss")) ? "kill, " : "",
+                        kinds_text(kinds).text);
+}
+
+static json_t *faults_json(const struct fault_pool *pool) {
+  json_t *rows = json_array();
+  for (const struct pool_fault *entry = pool->faults; entry < pool->faults + pool->count; entry++)
+    if (!is_excluded(entry))
+      json_array_append_new(rows, json_pack("{s:s, s:I, s:I, s:s*}", "name", entry->fault->description.name,
+                                            "count", (json_int_t)entry->count, "in_valid_runs",
+                                            (json_int_t)entry->count_if_valid, "unavailable",
+                                            as_utf8(entry->lack)));
+  return rows;
+}
+
+/* Each run names other faults, so the pool's counts replace the rows of single faults. */
+static json_t *situations_json(const struct search *search) {
+  json_t *rows = json_array(), *row;
+  size_t i;
+  json_array_foreach(search->series.situations, i, row) {
+    if (!text_begins(text_of(document_string(row, "name", "")), text_of("fault:")))
+      json_array_append(rows, row);
+  }
+  return rows;
+}
+
+/* ---- The verdict ---- */
+
+static bool is_reached(const struct fault_pool *pool, const json_t *situations, const char *name) {
+  if (text_begins(text_of(name), text_of("fault:")))
+    return pool_select(pool, name + strlen("fault:"), pool_was_injected).count > 0;
+  if (strcmp(name, "all") != 0)
+    return document_boolean(situations_find(situations, name), "reached", false);
+  for (size_t i = 0; i < json_array_size(situations); i++)
+    if (!document_boolean(json_array_get(situations, i), "reached", false) &&
+        !document_boolean(json_array_get(situations, i), "outside_all", false))
+      return false;
+  return pool_select(pool, NULL, is_missed).count == 0;
+}
+
+/* Appends each unmet name of --require and --nemesis. Returns true if there is one. */
+static bool append_unmet(const struct search *search, const json_t *situations, struct bytes *text) {
+  const struct settings *settings = search->settings;
+  const struct fault_pool *pool = &search->strategy.pool;
+  const size_t start = text->size;
+  struct words required = {0}, faults = {0};
+  for (size_t i = 0; i < settings->required.count; i++)
+    availability_split(settings->required.items[i], &required);
+  for (size_t i = 0; i < required.count; i++)
+    if (!is_reached(pool, situations, required.items[i]))
+      bytes_append_format(text, " Inconclusive: --require %s was not met.", required.items[i]);
+  if (settings->nemesis_given && !catalogue_is_swarm(settings->nemesis))
+    availability_split(settings->nemesis, &faults);
+  for (size_t i = 0; i < faults.count; i++)
+    if (pool_select(pool, faults.items[i], pool_was_injected).count == 0)
+      bytes_append_format(text, " Inconclusive: no fault of --nemesis %s took effect.", faults.items[i]);
+  words_free(&required);
+  words_free(&faults);
+  return text->size > start;
+}
+
+/* Returns the verdict, or NULL for a failure, and appends its cause. A new finding overrides it. */
+static const char *decide(const struct search *search, const json_t *situations, struct bytes *text) {
+  const struct series *series = &search->series;
+  const char *episode = strategy_doubtful_episode(&search->strategy),
+             *workload = rotation_doubtful_workload(&search->strategy.rotation);
+  if (!search->is_finished) {
+    bytes_append_format(text, " The search was interrupted.");
+    return "unknown";
+  }
+  if (search->failure)
+    bytes_append_format(text, " The search stopped, because %s.", search->failure);
+  else if (findings_count_new(&search->findings) > 0)
+    return "invalid";
+  else if (search->run_with_crash)
+    bytes_append_format(text, " Inconclusive: a node crashed in %s, where the test itself failed too.",
+                        search->run_with_crash);
+  else if (workload)
+    bytes_append_format(text, " Inconclusive: every run of the workload %s tested too little or failed.",
+                        workload);
+  else if (search->inconclusive * INCONCLUSIVE_PART > series->done)
+    bytes_append_format(text, " Inconclusive: more than a fifth of the runs tested too little or failed.");
+  else if (search->has_hung)
+    bytes_append_format(
+        text,
+        " Inconclusive: the system stopped serving under many clients; if that is expected, set --clients.");
+  else if (episode)
+    bytes_append_format(text, " Inconclusive: most runs of the episode %s tested too little or failed.",
+                        episode);
+  else
+    return append_unmet(search, situations, text) ? "vacuous" : "valid";
+  if (search->is_out_of_space ||
+      (series->counts[RUN_FAILED] > 0 && (search->failure || series->counts[RUN_FAILED] == series->done)))
+    return NULL;
+  return !search->run_with_crash && series->counts[RUN_VACUOUS] * 2 >= search->inconclusive ? "vacuous"
+                                                                                            : "unknown";
+}
+
+static void append_counts(const struct search *search, struct bytes *text) {
+  const size_t new_count = findings_count_new(&search->findings);
+  size_t known = 0, seen = 0, broad = 0;
+  for (const struct finding *at = search->findings.first; at && at->known; at = at->next) {
+    known++;
+    seen += at->runs > 0;
+    broad += json_object_size(at->messages) > 1;
+  }
+  if (new_count == 0)
+    bytes_append_format(text, "No new finding");
+  else
+    bytes_append_format(text, "%zu new finding%s", new_count, new_count == 1 ? "" : "s");
+  bytes_append_format(text, " in %" PRIu64 " run%s", search->series.done,
+                      search->series.done == 1 ? "" : "s");
+  series_append_counts(&search->series, text);
+  if (known > 0)
+    bytes_append_format(text, " Known findings that recurred: %zu of %zu.", seen, known);
+  if (broad > 0)
+    bytes_append_format(text, " Known log errors with several messages: %zu.", broad);
+}
+
+static void append_gaps(const struct search *search, const json_t *situations, struct bytes *text) {
+  const struct fault_pool *pool = &search->strategy.pool;
+  const struct series *series = &search->series;
+  const unsigned allowed = kinds_of(pool, NULL, pool_is_allowed),
+                 usable = kinds_of(pool, NULL, pool_is_usable);
+  const unsigned injected = kinds_of(pool, NULL, pool_was_injected);
+  const size_t used = pool_select(pool, NULL, pool_was_injected).count,
+               missed = pool_select(pool, NULL, is_missed).count;
+  if (search->runs_with_unread > 0)
+    bytes_append_format(text, " Some data could not be read at the end of %" PRIu64 " of the runs.",
+                        search->runs_with_unread);
+  if (series->counts[RUN_INVALID] > 0 && series->counts[RUN_VALID] == 0)
+    bytes_append_format(text, " No run was valid, so the known findings may hide others.");
+  else
+    append_kinds("Known findings may hide others under", injected & ~kinds_of(pool, NULL, has_passed), text);
+  for (const struct finding *at = search->findings.first; at; at = at->next)
+    if (!at->known && at->leader->known && finding_lacks_power_loss(at->leader, &at->key)) {
+      bytes_append_format(
+          text,
+          " A known finding under kills also covered %s under a power loss, which may have another cause.",
+          at->key.class.text);
+      break;
+    }
+  if (series->crash_points)
+    bytes_append_format(text, " Crashed at %" PRId64 " of %" PRId64 " places.",
+                        document_integer(series->crash_points, "covered", 0),
+                        document_integer(series->crash_points, "seen", 0));
+  else if (pool_select(pool, CRASH_POINT, pool_is_allowed).count > 0)
+    bytes_append_format(text, " No crash point was tested.");
+  json_t *others = json_array(); /* The sentence above says more than the name of that situation. */
+  for (size_t i = 0; i < json_array_size(situations); i++)
+    if (!document_is(json_array_get(situations, i), "name", "places"))
+      json_array_append(others, json_array_get(situations, i));
+  situations_append_missed(text, "Not exercised in any run", others);
+  json_decref(others);
+  if (missed > 0)
+    bytes_append_format(text, " %zu of %zu faults took effect.", used, used + missed);
+  append_kinds("Not tested", usable & ~injected, text);
+  append_kinds("Cannot be injected", allowed & ~usable & ~injected, text);
+  if ((allowed | injected) == 0)
+    bytes_append_format(text, " The search had no faults.");
+  else if (!search->settings->cluster.system->external)
+    append_kinds("Not selected", kinds_of(pool, "survivable", NULL) & ~allowed & ~injected, text);
+  const struct cluster_settings *cluster = &search->settings->cluster;
+  if (!cluster->system->reports_primary && !cluster->system->external && cluster->nodes > 1 &&
+      injected != 0 && !document_boolean(situations_find(situations, "failover"), "reached", false))
+    bytes_append_format(text, " No failover was seen; if the system has a leader, add `questions primary`.");
+  strategy_append_untried(&search->strategy, text);
+  for (size_t i = 0; i < json_array_size(search->failed_variations); i++)
+    bytes_append_format(text, " Not tested with %s, which failed its trial.",
+                        document_string(json_array_get(search->failed_variations, i), "name", ""));
+  for (size_t i = 0, count = json_array_size(series->caveats); i < count; i++)
+    bytes_append_format(text, "%s %s%s", i == 0 ? " Caveats:" : "",
+                        document_string(json_array_get(series->caveats, i), "name", ""),
+                        i + 1 == count ? "." : ",");
+}
+
+static json_t *search_summary(const struct search *search) {
+  const struct fault_pool *pool = &search->strategy.pool;
+  const struct pool_subset excluded = pool_select(pool, "all", is_excluded);
+  json_t *situations = situations_json(search);
+  struct bytes sentence = {0}, list = {0};
+  append_counts(search, &sentence);
+  const char *verdict = decide(search, situations, &sentence);
+  if (findings_count_new(&search->findings) > 0)
+    verdict = "invalid";
+  else if (search->series.done > search->inconclusive)
+    append_gaps(search, situations, &sentence);
+  pool_append_list(pool, &excluded, &list);
+  json_t *summary = series_json(&search->series, "");
+  if (mounts_have_workloads(search->settings)) {
+    json_object_set_new(summary, "features", features_complete_mounts(search->series.features));
+    if (findings_count_new(&search->findings) == 0)
+      features_append_gaps(json_object_get(summary, "features"), &sentence);
+  }
+  json_object_update_new(
+      summary,
+      json_pack("{s:s?, s:o, s:b, s:i, s:I, s:f, s:o, s:o, s:o, s:o, s:O, s:O}", "verdict", verdict,
+                "sentence", take_text(&sentence), "interrupted", !search->is_finished, "not_run", 0,
+                "inconclusive", (json_int_t)search->inconclusive, "seconds",
+                time_seconds_since(search->began_ns), "findings", findings_json(search), "situations",
+                situations, "faults", faults_json(pool), "faults_excluded", take_text(&list), "settings",
+                search->tried_settings, "failed_variations", search->failed_variations));
+  json_object_set(summary, "faults_unavailable", search->unavailable);
+  if (search->strategy.pacing.failover_ns > 0)
+    document_set(summary, "failover_ms", search->strategy.pacing.failover_ns / NS_PER_MS);
+  json_object_set_new(summary, "file", document_text(search->summary_path));
+  return summary;
+}
+
+/* ---- Files ---- */
+
+int search_claim_summary(struct search *search, struct error *error) {
+  char stamp[32], *directory = path_join(search->settings->store, "searches");
+  const time_t now = time(NULL);
+  struct tm utc;
+  strftime(stamp, sizeof stamp, "%Y%m%dT%H%M%SZ", gmtime_r(&now, &utc));
+  struct bytes path = {0};
+  int status = directory_make(directory, error);
+  for (int number = 1, fd = -1; status == 0 && fd < 0; number++) {
+    bytes_clear(&path);
+    bytes_append_format(&path, "%s/search-%s-%s", directory, search->settings->name, stamp);
+    bytes_append_format(&path, number > 1 ? "-%d.json" : ".json", number);
+    fd = open((const char *)path.data, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+    if (fd >= 0)
+      close(fd);
+    else if (errno != EEXIST)
+      status = error_set_errno(error, ERR_IO, "cannot create %s", (const char *)path.data);
+  }
+  search->summary_path = (char *)path.data;
+  free(directory);
+  return status;
+}
+
+json_t *search_store(const struct search *search) {
+  struct error error = {0};
+  json_t *summary = search_summary(search);
+  struct bytes latest = {0};
+  bytes_append_format(&latest, "%s/search-%s.json", search->settings->store, search->settings->name);
+  search_draft(search, summary);
+  document_write(search->summary_path, summary, &error);
+  if (document_write((const char *)latest.data, summary, &error) != 0)
+    unlink((const char *)latest.data); /* It may be the pass of an earlier search. */
+  bytes_free(&latest);
+  for (const struct finding *at = search->findings.first; at; at = at->next) {
+    if (!finding_is_new(at))
+      continue;
+    json_t *document = known_document(at);
+    document_write_in(document_string(at->document, "run", ""), finding_file(at, "finding").text, document,
+                      &error);
+    json_decref(document);
+  }
+  if (error.code != 0)
+    fprintf(stderr, "assay run: warning: %s\n", error.message);
+  return summary;
+}

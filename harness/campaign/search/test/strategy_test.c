@@ -1,0 +1,235 @@
+/* Draws many runs, and checks them against what the user allowed. */
+#include <criterion/criterion.h>
+#include <string.h>
+
+#include "harness/campaign/search/kinds.h"
+#include "harness/campaign/search/strategy.h"
+
+#define HOUR_NS (3600 * NS_PER_S)
+
+static struct system_description description;
+static struct settings settings;
+static struct strategy strategy;
+
+static void set_up(void) {
+  description = (struct system_description){
+      .time_scale = 1, .role_count = 1, .roles = {{.nodes = 3, .serves = true}}, .reports_primary = true};
+  settings = settings_defaults(&description);
+  settings.cluster.system = &description;
+  settings.cluster.nodes = 3;
+  settings.clients = 24;
+  settings.search_ns = HOUR_NS;
+}
+
+static void tear_down(void) {
+  strategy_free(&strategy);
+}
+
+TestSuite(strategy, .init = set_up, .fini = tear_down);
+
+static void finish(struct planned_run *run, bool has_failover) {
+  json_t *result = json_pack("{s:s, s:[{s:s, s:b}]}", "verdict", "valid", "situations", "name",
+                             "failover:partition", "reached", has_failover);
+  strategy_record(&strategy, run, result, true);
+  json_decref(result);
+  planned_run_free(run);
+}
+
+static struct pool_subset faults_of(const struct planned_run *run) {
+  const char *pace = run->settings.paces.count > 0 ? run->settings.paces.items[0] : "none";
+  struct bytes list = {0};
+  bytes_append_format(&list, "%s,%s,%.*s", run->settings.nemesis, run->settings.follow_ups ?: "none",
+                      (int)strcspn(pace, "="), pace);
+  const struct pool_subset faults = pool_select(&strategy.pool, (const char *)list.data, NULL);
+  bytes_free(&list);
+  return faults;
+}
+
+/* Returns a bit for each size of the cluster that was drawn. */
+static unsigned expect_all_and_only(const char *list) {
+  strategy_free(&strategy);
+  strategy_init(&strategy, &settings);
+  const struct pool_subset allowed = pool_select(&strategy.pool, list, NULL);
+  struct pool_subset used = {0};
+  unsigned sizes = 0;
+  for (int64_t seed = 0; seed < 400; seed++) {
+    struct planned_run run;
+    cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
+    const struct pool_subset faults = faults_of(&run);
+    cr_assert_gt(faults.count, 0);
+    for (size_t i = 0; i < FAULTS_MAX; i++)
+      used.has[i] |= faults.has[i];
+    sizes |= 1u << run.settings.cluster.nodes;
+    finish(&run, true);
+  }
+  for (size_t i = 0; i < strategy.pool.count; i++)
+    cr_expect_eq(used.has[i], allowed.has[i], "%s in %s", strategy.pool.faults[i].fault->description.name,
+                 list);
+  return sizes;
+}
+
+Test(strategy, uses_exactly_the_allowed_faults_and_sizes) {
+  description.can_transfer = true;
+  cr_expect_eq(expect_all_and_only("survivable,crash-point"), 1u << 1 | 1u << 3 | 1u << 5);
+  cr_expect_eq(pool_select(&strategy.pool, "clock,disk-full-one,disk-error-sync,disk-rot-one,link-corrupt",
+                           pool_is_allowed)
+                   .count,
+               0);
+  description.nodes_line = 1;
+  settings.nemesis_given = true;
+  settings.nemesis = "swarm,clock,pause";
+  cr_expect_eq(expect_all_and_only("clock,pause"), 1u << 1 | 1u << 3);
+  settings.nemesis = "kill-one,partition";
+  cr_expect_eq(expect_all_and_only(settings.nemesis), 1u << 3, "with one node, kill-one would kill all");
+}
+
+Test(strategy, crash_points_stay_within_the_faults_that_the_system_survives) {
+  description.faults = "kill-one,pause-one";
+  settings.nemesis = description.faults;
+  expect_all_and_only("kill-one,pause-one,crash-point-kill-one,crash-point-kill-recovery");
+  settings.nemesis = description.faults = "disk-power-loss-one,partition-one";
+  expect_all_and_only("disk-power-loss-one,partition-one,crash-point-power-one,crash-point-power-recovery,"
+                      "crash-point-power-lagging,crash-point-power-deposed");
+}
+
+Test(strategy, keeps_given_settings) {
+  settings.given = (struct given_flags){true, true, true, true, true, true, true};
+  settings.fault_duration_given = true;
+  strategy_init(&strategy, &settings);
+  for (int64_t seed = 0; seed < 100; seed++) {
+    struct planned_run run;
+    const struct settings *drawn = &run.settings;
+    cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
+    cr_assert(drawn->cluster.nodes == 3 && drawn->clients == 24 && drawn->rate == 0 &&
+              drawn->time_ns == settings.time_ns);
+    cr_assert(drawn->request_timeout_ns == settings.request_timeout_ns && drawn->fault_duration_ns == 0 &&
+              drawn->fault_interval_ns == 0);
+    finish(&run, false);
+  }
+}
+
+/* Returns the time for which the run's faults on the leader last at least, unless it is replaced. */
+static int64_t least_hold_ns(const struct settings *drawn) {
+  const int64_t planned_ns = drawn->fault_duration_ns / 2;
+  return drawn->until_failover_ns > planned_ns ? drawn->until_failover_ns : planned_ns;
+}
+
+/* Ends a run on a system with this election timeout, and returns true if it had a failover. */
+static bool finish_with_timeout(struct planned_run *run, int64_t timeout_ns, int isolated_writes) {
+  const bool has_failover = least_hold_ns(&run->settings) >= timeout_ns && run->settings.time_ns > timeout_ns;
+  json_t *result = json_pack("{s:s, s:[], s:{s:I, s:i}}", "verdict", "valid", "situations", "evidence",
+                             "longest_failover_ms", (json_int_t)(has_failover ? timeout_ns / NS_PER_MS : 0),
+                             "isolated_writes_without_failover", has_failover ? 0 : isolated_writes);
+  for (const char *const *name =
+           (const char *const[]){"failover:partition", "failover:kill", "failover:pause", NULL};
+       *name; name++)
+    json_array_append_new(json_object_get(result, "situations"),
+                          json_pack("{s:s, s:b}", "name", *name, "reached", has_failover));
+  strategy_record(&strategy, run, result, true);
+  json_decref(result);
+  planned_run_free(run);
+  return has_failover;
+}
+
+Test(strategy, the_second_run_learns_a_long_timeout_and_later_ones_exceed_it) {
+  settings.search_ns = 600 * NS_PER_S;
+  for (int variant = 0; variant < 8; variant++) {
+    const int64_t timeout_ns = (variant % 4 * (variant < 4 ? 14 : 2) + 1) * NS_PER_S;
+    description.reports_primary = variant < 4;
+    strategy_free(&strategy);
+    strategy_init(&strategy, &settings);
+    for (int64_t seed = 0; seed < 60; seed++) {
+      struct planned_run run;
+      cr_assert(strategy_draw(&strategy, seed, settings.search_ns, &run));
+      const bool needs_failover = seed > 0 && run.settings.cluster.nodes > 1 &&
+                                  has_word(" isolation rejoin crash stall ", text_of(run.name));
+      cr_assert(finish_with_timeout(&run, timeout_ns, 0) || !needs_failover, "variant %d, %s", variant,
+                run.name);
+      cr_assert(seed == 0 || strategy.pacing.failover_ns == timeout_ns, "variant %d", variant);
+    }
+  }
+}
+
+Test(strategy, a_system_without_failover_gets_one_early_probe) {
+  settings.search_ns = 600 * NS_PER_S;
+  strategy_init(&strategy, &settings);
+  for (int64_t seed = 0; seed < 15; seed++) {
+    struct planned_run run;
+    cr_assert(strategy_draw(&strategy, seed, settings.search_ns, &run));
+    cr_assert_eq(run.settings.time_ns > 60 * NS_PER_S, seed == 1, "run %d, %s", (int)seed, run.name);
+    finish_with_timeout(&run, HOUR_NS, strstr(run.settings.nemesis, "partition-primary") != NULL);
+  }
+}
+
+Test(strategy, writes_at_an_isolated_leader_get_a_long_partition_next) {
+  strategy_init(&strategy, &settings);
+  struct planned_run run = {0};
+  for (int64_t seed = 0; seed == 0 || strcmp(run.name, "rejoin") != 0; seed++) {
+    cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
+    finish_with_timeout(&run, seed == 0 ? NS_PER_S : 40 * NS_PER_S, strcmp(run.name, "rejoin") == 0);
+  }
+  cr_assert(strategy_draw(&strategy, 99, HOUR_NS, &run));
+  cr_expect_str_eq(run.settings.nemesis, "partition-primary");
+  cr_expect(finish_with_timeout(&run, 40 * NS_PER_S, 0));
+}
+
+Test(strategy, a_named_fault_comes_second_and_does_not_take_over) {
+  static const char *const names[] = {"disk-error-sync", "clock-strobe", "link-loss", "disk-full-one"};
+  for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+    char list[60];
+    snprintf(list, sizeof list, "survivable,%s", names[i]);
+    settings.nemesis = list;
+    settings.nemesis_given = true;
+    strategy_free(&strategy);
+    strategy_init(&strategy, &settings);
+    for (int64_t seed = 0; seed < 8; seed++) {
+      struct planned_run run;
+      cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
+      const bool is_named = strcmp(run.settings.nemesis, names[i]) == 0;
+      cr_expect(seed == 1 ? is_named && strstr(run.settings.follow_ups, "power-loss") : seed < 4 || !is_named,
+                "%s, run %d", list, (int)seed);
+      finish(&run, true);
+    }
+  }
+}
+
+Test(strategy, each_episode_takes_each_model_in_turn) {
+  words_add_all(&description.models, (const char *const[]){"key-value", "counter", NULL});
+  description.model = description.models.items[0];
+  settings.leave_out = (struct flag_list){{"exists"}, 1};
+  cr_assert_eq(rotation_check(&settings, NULL), 0);
+  strategy_init(&strategy, &settings);
+  int lead[STRATEGY_EPISODES] = {0};
+  for (int64_t seed = 0; seed < 200; seed++) {
+    struct planned_run run;
+    cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
+    const bool is_counter = strcmp(run.settings.workload, "counter") == 0;
+    cr_assert_eq(run.settings.leave_out.count, !is_counter);
+    lead[run.episode] += is_counter ? 1 : -1;
+    cr_assert(lead[run.episode] >= -1 && lead[run.episode] <= 1);
+    finish(&run, true);
+  }
+  struct error error = {0};
+  settings.leave_out.items[0] = "add";
+  cr_expect(rotation_check(&settings, &error) == ERR_BAD_INPUT && strstr(error.message, "counter"));
+  settings.leave_out.items[0] = "enqueue";
+  cr_expect_eq(rotation_check(&settings, NULL), ERR_BAD_INPUT);
+  words_free(&description.models);
+}
+
+Test(strategy, most_runs_avoid_a_known_finding) {
+  int kills[2] = {0};
+  for (size_t known = 0; known < 2; known++) {
+    strategy_free(&strategy);
+    strategy_init(&strategy, &settings);
+    strategy.hiding[0] = kinds_named("kill");
+    strategy.hiding_count = known;
+    for (int64_t seed = 0; seed < 300; seed++) {
+      struct planned_run run;
+      cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
+      kills[known] += strstr(run.settings.nemesis, "kill") || strstr(run.settings.nemesis, "power");
+      finish(&run, true);
+    }
+  }
+  cr_expect(kills[1] > 10 && kills[1] < kills[0] * 2 / 3, "%d and %d", kills[0], kills[1]);
+}

@@ -1,0 +1,331 @@
+#include "harness/campaign/series.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "harness/campaign/rerun.h"
+#include "harness/common/document.h"
+#include "harness/common/live.h"
+#include "harness/common/stops.h"
+#include "harness/judge/features/features.h"
+#include "harness/judge/places/places.h"
+#include "harness/judge/situations/situations.h"
+#include "harness/judge/verdict/verdict.h"
+#include "harness/report/summary.h"
+#include "harness/store/store.h"
+
+/* ---- One run ---- */
+
+/* Returns the directory of the run that a child started at `began_ns` has created, or NULL. */
+static char *find_directory(const struct settings *settings, int64_t began_ns) {
+  char *test = path_join(settings->store, settings->name), *newest = store_newest_run(test), *run = NULL;
+  json_t *parameters = newest ? document_read_in(newest, "test.json", NULL) : NULL;
+  const int64_t created_ns = document_integer(parameters, "began_monotonic_ns", 0);
+  if (document_integer(parameters, "seed", -1) == settings->seed && created_ns >= began_ns &&
+      created_ns <= time_monotonic_ns())
+    run = realpath(newest, NULL);
+  json_decref(parameters);
+  free(newest);
+  free(test);
+  return run;
+}
+
+/* Returns a result for a child that printed none. A signal can end the child after it has stored its verdict,
+ * so the store is consulted first. `error` explains why the result is missing. */
+static json_t *recover_result(const struct settings *settings, int64_t began_ns, const struct error *error) {
+  char *directory = find_directory(settings, began_ns);
+  json_t *result = directory ? document_read_in(directory, "result.json", NULL) : NULL;
+  if (!result) {
+    char *command = settings_command(settings);
+    result =
+        verdict_failure(directory ?: "", command, settings->seed, stops_count() > 0 ? NULL : error->message);
+    free(command);
+  }
+  free(directory);
+  return result;
+}
+
+json_t *series_perform(const struct settings *settings, int text) {
+  struct words arguments = settings_arguments(settings), words = {0};
+  words_add(&words, "%s", program_invocation_name); /* The child's reproduce command starts with this name. */
+  words_add_all(&words, (const char *const *)arguments.items + 1);
+  words_add(&words, "--json");
+  struct error error = {.message = "the run ended without a result"};
+  const int64_t began_ns = time_monotonic_ns();
+  json_t *result = text < 0 ? rerun(words.items, &error) : rerun_with_errors(words.items, text, NULL);
+  if (!result)
+    result = recover_result(settings, began_ns, &error);
+  words_free(&arguments);
+  words_free(&words);
+  return result;
+}
+
+static json_t *run_child(const struct settings *settings, int text) {
+  const int64_t began_ns = time_monotonic_ns();
+  json_t *result = series_perform(settings, text);
+  summary_add_to_junit(settings, result, time_monotonic_ns() - began_ns);
+  return result;
+}
+
+int series_run_single(const struct settings *settings) {
+  stops_catch();
+  json_t *result = run_child(settings, settings->json ? STDERR_FILENO : STDOUT_FILENO);
+  stops_release();
+  const int exit_code = verdict_result_exit_code(result);
+  if (settings->json)
+    document_print(json_incref(result));
+  json_decref(result);
+  return exit_code;
+}
+
+/* ---- The series ---- */
+
+/* Prints the notices that no earlier run of the series had, other than crashes. */
+static void print_new_notices(struct series *series, const json_t *notices) {
+  size_t i;
+  const json_t *notice;
+  json_array_foreach(notices, i, notice) {
+    const char *message = document_string(notice, "message", "");
+    if (document_boolean(notice, "crash", false) || json_object_get(series->printed_notices, message))
+      continue;
+    json_object_set_new(series->printed_notices, message, json_true());
+    fprintf(series->out, "%s\n", shown(message));
+  }
+}
+
+/* Prints the first crash of a run and the number of the others. */
+static void print_crashes(const struct series *series, const json_t *notices) {
+  size_t i, crashes = 0;
+  const json_t *notice;
+  json_array_foreach(notices, i, notice) {
+    if (document_boolean(notice, "crash", false) && crashes++ == 0)
+      fprintf(series->out, "  %s\n", shown_lines(document_string(notice, "message", "")));
+  }
+  if (crashes > 1)
+    fprintf(series->out, "  nodes exited unexpectedly %zu times in this run\n", crashes);
+}
+
+void series_print_run(struct series *series, int64_t seed, const json_t *result) {
+  const int width = snprintf(NULL, 0, "%" PRIu64, series->settings->last_seed);
+  /* Each run of a search is narrow on purpose, so only the summary says what was not exercised. */
+  const bool is_brief = series->settings->search_ns > 0 && result_verdict(result) == RUN_VALID;
+  json_t *notices = summary_notices(result);
+  print_new_notices(series, notices);
+  fprintf(series->out, "seed %*" PRId64 "  %-7s  %s\n", width, seed, run_class_names[result_verdict(result)],
+          shown(is_brief ? result_reason(result).text : document_string(result, "sentence", "")));
+  print_crashes(series, notices);
+  if (json_object_get(result, "teardown_error"))
+    fprintf(series->out, "  warning: %s\n", shown(document_string(result, "teardown_error", "")));
+  fflush(series->out);
+  json_decref(notices);
+}
+
+/* Runs share places, so the counts of that situation do not add up. */
+static void count_places(struct series *series) {
+  json_t *row = situations_find(series->situations, "places");
+  const int64_t covered = document_integer(series->crash_points, "covered", 0);
+  document_set(row, "count", covered);
+  json_object_set_new(row, "reached",
+                      json_boolean(covered > 0 &&
+                                   covered == document_integer(series->crash_points, "seen", 0) &&
+                                   !document_boolean(series->crash_points, "full", false)));
+}
+
+void series_add(struct series *series, int64_t seed, json_t *result, bool is_evidence) {
+  json_t *findings = result_verdict(result) == RUN_VALID ? NULL : json_object_get(result, "findings");
+  series->done++;
+  series->counts[result_verdict(result)]++;
+  if (is_evidence)
+    situations_add_up(series->situations, json_object_get(result, "situations"));
+  crash_points_add_up(&series->crash_points, json_object_get(result, CRASH_POINTS), is_evidence);
+  count_places(series);
+  features_add_up(series->features, json_object_get(result, "features"));
+  json_array_append_new(series->runs,
+                        json_pack("{s:I, s:s?, s:s, s:s, s:s, s:O*}", "seed", (json_int_t)seed, "verdict",
+                                  result_verdict_name(result, NULL), "sentence",
+                                  document_string(result, "sentence", ""), "run",
+                                  document_string(result, "run", ""), "command",
+                                  document_string(result, "command", ""), "findings", findings));
+  if (series->settings->json)
+    document_print(json_incref(result));
+}
+
+static void decide_whether_to_stop(struct series *series, const json_t *result) {
+  const bool invalid = result_verdict(result) == RUN_INVALID;
+  series->interrupted =
+      document_boolean(result, "interrupted", false) || (stops_count() > 0 && series->done < series->total);
+  if (series->interrupted)
+    series->stop_reason = "interrupted";
+  else if (invalid && series->settings->stop_at_first)
+    series->stop_reason = "stopped at the first violation";
+  else if (series->done == 1 && !invalid && document_integer(result, "ok", 0) == 0)
+    series->stop_reason = "the first run reported no successful operation";
+}
+
+static void run_next(struct series *series) {
+  struct settings one = *series->settings;
+  one.seed = (int64_t)(one.first_seed + series->done);
+  struct live live;
+  live_open(&live, series->out);
+  if (live.terminal) {
+    char line[100];
+    snprintf(line, sizeof line, "seed %" PRId64 ": run %" PRIu64 " of %" PRIu64, one.seed, series->done + 1,
+             series->total);
+    live_line(&live, line);
+  }
+  json_t *result = run_child(&one, -1);
+  live_close(&live);
+  series_print_run(series, one.seed, result);
+  caveats_add_up(series->caveats, result);
+  series_add(series, one.seed, result, true);
+  decide_whether_to_stop(series, result);
+  json_decref(result);
+}
+
+/* ---- The summary ---- */
+
+static enum run_class worst_class(const struct series *series) {
+  enum run_class worst = RUN_INVALID;
+  while (worst < RUN_VALID && series->counts[worst] == 0)
+    worst++;
+  return series->interrupted && worst > RUN_UNKNOWN ? RUN_UNKNOWN : worst;
+}
+
+void series_append_counts(const struct series *series, struct bytes *text) {
+  const char *separator = ": ";
+  for (enum run_class i = 0; i < RUN_CLASSES; i++) {
+    if (series->counts[i] == 0)
+      continue;
+    bytes_append_format(text, "%s%" PRIu64 " %s", separator, series->counts[i], run_class_names[i]);
+    separator = ", ";
+  }
+  if (consistency_is_weak(series->settings->consistency))
+    bytes_append_format(text, " at the level %s", consistency_name(series->settings->consistency).text);
+  bytes_append_format(text, ".");
+}
+
+/* Returns "3 of 20 seeds: 1 invalid, 2 valid. 17 not run: interrupted." The caller frees it. */
+static char *summary_sentence(const struct series *series) {
+  struct bytes text = {0};
+  bytes_append_format(&text, "%" PRIu64 " of %" PRIu64 " seed%s", series->done, series->total,
+                      series->total == 1 ? "" : "s");
+  series_append_counts(series, &text);
+  if (series->done < series->total)
+    bytes_append_format(&text, " %" PRIu64 " not run: %s.", series->total - series->done,
+                        series->stop_reason);
+  if (series->counts[RUN_VALID] > 0)
+    situations_append_missed(&text, "Not exercised in any run", series->situations);
+  return (char *)text.data;
+}
+
+void series_print_situations(FILE *out, const json_t *situations) {
+  static const struct table_column columns[] = {
+      {"situation", "name"}, {"count", "count"}, {"runs that reached it", "runs_reached"}};
+  if (json_array_size(situations) == 0)
+    return;
+  fputc('\n', out);
+  table_print(out, columns, ARRAY_SIZE(columns), situations);
+}
+
+void series_print_details(FILE *out, const json_t *run) {
+  const char *directory = document_string(run, "run", "");
+  fprintf(out, "\nseed %" PRId64 ": %s\n", document_integer(run, "seed", 0),
+          shown_lines(document_string(run, "sentence", "")));
+  result_print_remarks(out, run, IS_UNEXERCISED, "  ");
+  if (directory[0] != '\0')
+    fprintf(out, "  run      %s\n", shown(directory));
+  fprintf(out, "  again    %s\n", document_string(run, "command", ""));
+}
+
+static void print_summary(const struct series *series, const char *sentence) {
+  size_t i;
+  const json_t *run;
+  if (series->counts[RUN_VALID] > 0)
+    series_print_situations(series->out, series->situations);
+  json_array_foreach(series->runs, i, run) {
+    if (result_verdict(run) != RUN_VALID)
+      series_print_details(series->out, run);
+  }
+  crash_points_print(series->out, series->crash_points);
+  features_print(series->out, series->features);
+  caveats_print(series->out, series->caveats);
+  fprintf(series->out, "\n%s\n", sentence);
+  fflush(series->out);
+}
+
+json_t *series_json(const struct series *series, const char *sentence) {
+  const enum run_class worst = worst_class(series);
+  json_t *summary = json_pack("{s:s?, s:s}", "verdict", worst == RUN_FAILED ? NULL : run_class_names[worst],
+                              "sentence", sentence);
+  document_set(summary, "seeds", series->done);
+  for (enum run_class i = 0; i < RUN_CLASSES; i++)
+    document_set(summary, run_class_names[i], series->counts[i]);
+  document_set(summary, "not_run", series->total - series->done);
+  json_object_set_new(summary, "interrupted", json_boolean(series->interrupted));
+  json_object_set(summary, "situations", series->situations);
+  if (json_array_size(series->features) > 0)
+    json_object_set(summary, "features", series->features);
+  json_object_set(summary, CRASH_POINTS, series->crash_points);
+  json_object_set(summary, "caveats", series->caveats);
+  json_object_set(summary, "runs", series->runs);
+  return summary;
+}
+
+/* Adds one JUnit case for all seeds that were not run. After an interruption that case fails, because all
+ * earlier runs may be valid and the report must not pass. */
+static void report_remaining_seeds(const struct series *series, const char *sentence) {
+  const struct settings *settings = series->settings;
+  char name[80];
+  const uint64_t next = settings->first_seed + series->done;
+  if (next == settings->last_seed)
+    snprintf(name, sizeof name, "seed %" PRIu64, next);
+  else
+    snprintf(name, sizeof name, "seeds %" PRIu64 "..%" PRIu64, next, settings->last_seed);
+  junit_add(settings->junit, &(struct junit_case){.group = settings->name,
+                                                  .name = name,
+                                                  .verdict = series->interrupted ? "unknown" : "skipped",
+                                                  .message = sentence});
+}
+
+void series_begin(struct series *series, const struct settings *settings) {
+  *series = (struct series){.settings = settings,
+                            .out = settings->json ? stderr : stdout,
+                            .total = settings->last_seed - settings->first_seed + 1,
+                            .runs = json_array(),
+                            .situations = json_array(),
+                            .features = json_array(),
+                            .caveats = json_array(),
+                            .printed_notices = json_object()};
+  stops_catch();
+}
+
+void series_end(struct series *series) {
+  stops_release();
+  json_decref(series->runs);
+  json_decref(series->situations);
+  json_decref(series->crash_points);
+  json_decref(series->features);
+  json_decref(series->caveats);
+  json_decref(series->printed_notices);
+}
+
+int series_run(const struct settings *settings) {
+  struct series series;
+  series_begin(&series, settings);
+  while (series.done < series.total && !series.stop_reason)
+    run_next(&series);
+  char *sentence = summary_sentence(&series);
+  if (series.done < series.total)
+    report_remaining_seeds(&series, sentence);
+  print_summary(&series, sentence);
+  json_t *summary = series_json(&series, sentence);
+  const int exit_code = verdict_result_exit_code(summary);
+  if (settings->json)
+    document_print(json_incref(summary));
+  json_decref(summary);
+  free(sentence);
+  series_end(&series);
+  return exit_code;
+}

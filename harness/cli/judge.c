@@ -1,0 +1,80 @@
+/* judge.c: `assay judge` applies all checks to a stored run again. */
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "harness/common/help_texts.h"
+#include "harness/judge/evidence.h"
+#include "harness/report/summary.h"
+#include "harness/run/analysis.h"
+#include "harness/store/privacy/masking.h"
+#include "harness/store/store.h"
+
+struct judge_settings {
+  const char *store, *run;
+  int64_t time_budget_ns, memory_budget;
+  bool json, verbose;
+};
+
+/* A stored verdict is a record, so only a run without one gets the new result. */
+static int judge_loaded(const struct judge_settings *settings, struct stored_run *stored,
+                        struct error *error) {
+  const struct run_evidence *evidence = &stored->evidence;
+  const enum run_class before = result_verdict(evidence->recorded);
+  const bool is_open = before == RUN_FAILED || before == RUN_UNKNOWN;
+  if (is_open && store_run_lock(evidence->run) < 0 &&
+      errno == EWOULDBLOCK) /* The lock lasts until the exit. */
+    return error_set(error, ERR_IO, "%s is still running: wait until it ends", evidence->run);
+  stored->settings.time_budget_ns = settings->time_budget_ns ?: stored->settings.time_budget_ns;
+  stored->settings.memory_budget = settings->memory_budget ?: stored->settings.memory_budget;
+  const bool can_store = !evidence->lacking && access(evidence->run, W_OK) == 0;
+  if (is_open && !can_store)
+    fprintf(stderr, "assay judge: warning: the result is not stored, because the run is %s\n",
+            evidence->lacking ? "from an older version" : "read-only");
+  if (masking_adopt(evidence->run, error) != 0)
+    return ERR_IO;
+  json_t *result = analyse(evidence, is_open && can_store);
+  const int exit_code = verdict_result_exit_code(result);
+  if (!is_open && result_verdict(result) != before)
+    fprintf(stderr, "assay judge: warning: the stored verdict is %s, and stays so\n",
+            run_class_names[before]);
+  summary_print(settings->json ? stderr : stdout, result, settings->verbose);
+  if (settings->json)
+    document_print(json_incref(result));
+  json_decref(result);
+  return exit_code;
+}
+
+static int judge(void *context, struct error *error) {
+  const struct judge_settings *settings = context;
+  struct stored_run stored = {0};
+  char *run = NULL;
+  const int status = store_run_find(settings->store, settings->run, &run, error) ?: evidence_load(run, &stored, error) ?: judge_loaded(settings, &stored, error);
+  evidence_free(&stored);
+  free(run);
+  return status;
+}
+
+int judge_command(int argc, char **argv) {
+  struct judge_settings settings = {.store = "store"};
+  const struct flag flags[] = {
+      {"time-budget", FLAG_DURATION, &settings.time_budget_ns, "TIME",
+       "time limit for the checker (default: the run's)", 1e6, 86400e9},
+      {"memory-budget", FLAG_SIZE, &settings.memory_budget, "SIZE",
+       "memory limit for the checker (default: the run's)", 1 << 20, 1e15},
+      {"verbose", FLAG_BOOL, &settings.verbose, NULL, "print the tables even if the run passes", 0, 0},
+      RUNS_FLAG(&settings.store),
+      JSON_FLAG(&settings.json),
+  };
+  const struct command_frame command = {
+      .program = "assay judge",
+      .examples = judge_examples,
+      .summary =
+          "Applies all checks to a stored run again, without starting its system. Stores the result if the\n"
+          "run has no verdict or an unknown one. The exit codes are those of a run.",
+      .positional = "RUN",
+      .values = {&settings.run},
+      FLAGS(flags),
+      .run = judge,
+      .context = &settings};
+  return command_run(&command, argc, argv);
+}

@@ -1,0 +1,158 @@
+/* replay.c: `assay replay` repeats a stored run with the same workload, system and recorded faults. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "harness/campaign/replay/confirm.h"
+#include "harness/campaign/replay/tries.h"
+#include "harness/cli/run.h"
+#include "harness/common/commands.h"
+#include "harness/common/document.h"
+#include "harness/common/help_texts.h"
+#include "harness/common/stops.h"
+#include "harness/judge/class.h"
+
+#define CONFIRM_TRIES 100
+#define CONFIRM_RISK 0.01
+
+struct replay_settings {
+  struct replay_request request;
+  int64_t tries; /* 0 if not given */
+  double risk;   /* 0 if not given */
+  bool json;
+};
+
+static void compare_with_original(const void *context, json_t *result, FILE *out) {
+  const struct replayed *replayed = context;
+  if (!replayed->violation)
+    return;
+  const bool recurred = class_recurs(replayed->violation, result);
+  json_object_set_new(result, "recurred", json_integer(recurred));
+  tries_print_class(out, replayed, result, "\nThis is ", ".\n");
+  if (!recurred && (result_is_invalid(result) || result_verdict(result) == RUN_VALID))
+    fprintf(out,
+            "\nThe original violation (%s) did not recur. One try does not confirm a fix; use --confirm.\n",
+            shown(class_name(replayed->violation).text));
+}
+
+static int replay_once(const struct replayed *replayed, const struct replay_settings *settings) {
+  struct words words =
+      replayed_words(replayed, replayed_schedule(replayed), replayed_time_ns(replayed), settings->json);
+  const int exit_code = run_observed((int)words.count - 1, words.items + 1,
+                                     &(struct run_observer){compare_with_original, replayed});
+  words_free(&words);
+  return exit_code;
+}
+
+static void print_counts(const struct tries *tries) {
+  const int64_t *ended = tries->ended, useless = ended[TRY_INCONCLUSIVE] + ended[TRY_FAILED];
+  const json_t *violation = tries->replayed->violation;
+  tries_print_others(stdout, tries);
+  if (tries->version)
+    printf("tested: %s\n", shown(tries->version));
+  printf("invalid in %" PRId64 " of %" PRId64 " tries", ended[TRY_RECURRED] + ended[TRY_OTHER], tries->count);
+  if (useless > 0)
+    printf("; %" PRId64 " of them were inconclusive", useless);
+  printf("%s\n", stops_count() > 0 ? "; interrupted" : "");
+  if (violation)
+    printf("the original violation (%s) recurred in %" PRId64 " of %" PRId64 " tries\n",
+           shown(class_name(violation).text), ended[TRY_RECURRED], tries->count);
+}
+
+static int exit_code_of(const struct tries *tries) {
+  if (tries->error.code != 0)
+    return EXIT_HARNESS;
+  if (tries->ended[TRY_RECURRED] + tries->ended[TRY_OTHER] > 0)
+    return EXIT_INVALID;
+  if (stops_count() > 0)
+    return EXIT_UNKNOWN;
+  if (tries->ended[TRY_FAILED] > 0)
+    return EXIT_HARNESS;
+  return tries->ended[TRY_INCONCLUSIVE] > 0 ? EXIT_UNKNOWN : EXIT_VALID;
+}
+
+static int replay_often(const struct replayed *replayed, const struct replay_settings *settings) {
+  struct tries tries;
+  struct recurrence measured = {0};
+  enum try_outcome outcome;
+  tries_begin(&tries, replayed);
+  while (tries.count < settings->tries && tries_can_continue(&tries) &&
+         tries_run(&tries, replayed_schedule(replayed), replayed_time_ns(replayed), &outcome)) {
+    tries_measure(outcome, &measured);
+    if (!settings->json)
+      tries_print_last(stdout, &tries);
+    if (tries.refused || outcome == TRY_FAILED)
+      fprintf(stderr, "%s\n", shown_lines(result_reason(tries.last).text));
+  }
+  if (tries.error.code != 0)
+    fprintf(stderr, "assay replay: %s\n", tries.error.message);
+  tries_store(&tries, replayed->schedule, measured);
+  if (settings->json)
+    document_print(tries_counts_json(&tries));
+  else if (tries.count > 0 || stops_count() > 0)
+    print_counts(&tries);
+  const int exit_code = exit_code_of(&tries);
+  tries_end(&tries);
+  return exit_code;
+}
+
+static int replay(void *context, struct error *error) {
+  struct replay_settings *settings = context;
+  struct replayed replayed;
+  if (settings->risk > 0 && !settings->request.confirms)
+    return error_set(error, ERR_BAD_INPUT, "--risk needs --confirm");
+  int status = replayed_open(&settings->request, &replayed, error);
+  if (status != 0)
+    return status == ERR_NOT_FOUND ? ERR_BAD_INPUT : status;
+  if (settings->request.confirms)
+    status = confirm(&replayed,
+                     &(struct confirm_settings){.tries_max = settings->tries ?: CONFIRM_TRIES,
+                                                .risk = settings->risk > 0 ? settings->risk : CONFIRM_RISK,
+                                                .json = settings->json},
+                     error);
+  else
+    status = settings->tries > 1 ? replay_often(&replayed, settings) : replay_once(&replayed, settings);
+  replayed_close(&replayed);
+  return status;
+}
+
+int replay_command(int argc, char **argv) {
+  struct replay_settings settings = {.request = {.program = "assay replay", .store = "store"}};
+  const struct flag flags[] = {
+      {"tries", FLAG_INT, &settings.tries, "N",
+       "replay N times and store how often the violation recurred (default 1); with --confirm, at most N times (default 100)",
+       1, TRIES_MAX},
+      {"confirm", FLAG_BOOL, &settings.request.confirms, NULL,
+       "replay until the violation recurs or is unlikely to remain", 0, 0},
+      {"risk", FLAG_DOUBLE, &settings.risk, "P",
+       "the accepted probability that --confirm misses the bug (default 0.01)", 1e-9, 0.5},
+      {"schedule", FLAG_STRING, &settings.request.schedule, "FILE",
+       "use this schedule (default: the recorded one; --confirm prefers the shrunk one)", 0, 0},
+      {"class", FLAG_STRING, &settings.request.class, "NAME",
+       "look for this violation of the run (default: that of its headline)", 0, 0},
+      SYSTEM_FLAG(&settings.request.system),
+      TRUST_FLAG(&settings.request.trust),
+      RUNS_FLAG(&settings.request.store),
+      {"json", FLAG_BOOL, &settings.json, NULL, "print one JSON object as the last line", 0, 0},
+  };
+  bool names_confirm = false; /* Parsing may fail before it reaches the flag. */
+  for (int i = 1; i < argc; i++)
+    names_confirm |= strcmp(argv[i], "--confirm") == 0;
+  const int exit_code = command_run(
+      &(struct command_frame){
+          .program = "assay replay",
+          .examples = replay_examples,
+          .summary =
+              "Repeats a stored run with the same workload, system and recorded faults. Each fault starts\n"
+              "after the same election and hits the same nodes relative to the primary. The exit codes are\n"
+              "those of a run. With --confirm they suit git bisect run: 0 probably fixed, 1 the violation\n"
+              "recurred, 125 cannot tell, 128 wrong usage or interrupted.",
+          .positional = "RUN",
+          .values = {&settings.request.run},
+          .usage_error = "no run given: name its directory, TEST/TIME, or latest (assay list shows the runs)",
+          FLAGS(flags),
+          .run = replay,
+          .context = &settings},
+      argc, argv);
+  const bool is_error = exit_code == EXIT_USAGE || exit_code == EXIT_HARNESS;
+  return is_error && (names_confirm || settings.request.confirms) ? EXIT_BISECT_ABORT : exit_code;
+}

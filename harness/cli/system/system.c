@@ -1,0 +1,244 @@
+/* system.c: `assay system`, which lists the systems that can be tested and helps to describe a new one. */
+#include <dirent.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "harness/cli/system/new.h"
+#include "harness/cli/system/try.h"
+#include "harness/common/commands.h"
+#include "harness/common/document.h"
+#include "harness/common/program.h"
+#include "harness/common/table.h"
+#include "harness/store/store.h"
+#include "nemesis/nemesis.h"
+#include "systems/clients/builtin.h"
+#include "systems/description.h"
+
+/* ---- list ---- */
+
+/* Returns the first word of `start` after `exec` and variable assignments. Commands before "; exec" only
+ * prepare the start and are skipped. The caller frees the word. */
+static char *program_of_start(const char *start) {
+  const char *prepared = strstr(start, "; exec ");
+  if (prepared)
+    start = prepared + strlen("; ");
+  while (strncmp(start, "exec ", 5) == 0 || strcspn(start, "=") < strcspn(start, " $")) {
+    start += strcspn(start, " ");
+    start += strspn(start, " ");
+  }
+  return strndup(start, strcspn(start, " "));
+}
+
+/* Looks up the system's `needs` or, if there are none, the program that `start` runs. Sets "missing" to those
+ * that were not found. Sets "program" to "not installed" if any is missing, else to the path of the first, or
+ * to "unknown" if there was nothing to look up. */
+static void describe_needs(const struct system_description *system, json_t *row) {
+  struct words guessed = {0};
+  json_t *missing = json_array();
+  char *program = NULL, *first = system->roles[0].start ? program_of_start(system->roles[0].start) : NULL;
+  /* Guess the required program from `start`, unless it is a shell, whose script could run anything. */
+  if (first && strcmp(first, "sh") != 0 && strcmp(first, "bash") != 0)
+    words_add(&guessed, "%s", first);
+  const struct words *needs = system->needs.count > 0 ? &system->needs : &guessed;
+  for (size_t i = 0; i < needs->count; i++) {
+    struct error timeout = {0};
+    char *path = system_find_need(system, needs->items[i], &timeout);
+    if (timeout.code != 0)
+      fprintf(stderr, "assay system list: %s\n", timeout.message);
+    if (!path)
+      json_array_append_new(missing, document_text(needs->items[i]));
+    if (i == 0)
+      program = path;
+    else
+      free(path);
+  }
+  const char *found = program ? program : "unknown";
+  json_object_set_new(row, "program", document_text(json_array_size(missing) > 0 ? "not installed" : found));
+  json_object_set_new(row, "missing", missing);
+  words_free(&guessed);
+  free(program);
+  free(first);
+}
+
+/* Returns the table row for one system. Prints an error and returns NULL if its description cannot be
+ * read. */
+static json_t *describe(const char *directory) {
+  struct system_description *system;
+  struct error error = {0};
+  if (system_find(directory, &system, &error) != 0) {
+    fprintf(stderr, "assay system list: %s\n", error.message);
+    return NULL;
+  }
+  json_t *row = json_pack("{s:s, s:s, s:I}", "system", system->name, "model", system->model, "nodes",
+                          (json_int_t)system->nodes);
+  describe_needs(system, row);
+  system_free(system);
+  return row;
+}
+
+static json_t *shipped_systems(void) {
+  char *directory = system_shipped_directory();
+  struct words paths = {0};
+  json_t *rows = json_array();
+  directory_list(directory, alphasort, &paths);
+  for (size_t i = 0; i < paths.count; i++) {
+    const char *path = paths.items[i];
+    json_t *row = basename(path)[0] != '.' && directory_holds(path, "system") ? describe(path) : NULL;
+    if (row)
+      json_array_append_new(rows, row);
+  }
+  words_free(&paths);
+  free(directory);
+  return rows;
+}
+
+static int list_systems(void *context, struct error *error) {
+  static const struct table_column columns[] = {
+      {"system", "system"}, {"model", "model"}, {"nodes", "nodes"}, {"program", "program"}};
+  json_t *rows = shipped_systems();
+  (void)error;
+  if (*(const bool *)context)
+    document_print(rows);
+  else
+    table_print(stdout, columns, ARRAY_SIZE(columns), rows);
+  json_decref(rows);
+  return 0;
+}
+
+static int list_system_command(int argc, char **argv) {
+  bool json = false;
+  const struct flag flags[] = {JSON_FLAG(&json)};
+  return command_run(
+      &(struct command_frame){.program = "assay system list",
+                              .summary = "Lists the systems that come with Assay. To test another, "
+                                         "describe it in a folder (docs/reference/system-description.md).",
+                              FLAGS(flags),
+                              .run = list_systems,
+                              .context = &json},
+      argc, argv);
+}
+
+/* ---- fetch ---- */
+
+#define FETCH_TIMEOUT_S 3600
+
+static int run_fetch_script(const struct system_description *system, struct error *error) {
+  char *script = system_fetch_script(system), how[64];
+  if (!script)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "the system %s has no fetch.sh, so there is nothing to fetch; assay system list shows whether its packages are installed (docs/reference/system-description.md)",
+        system->name);
+  /* timeout(1) signals the script's whole process group, at its limit or when this process dies. */
+  struct words command = {0};
+  words_add_all(&command, (const char *const[]){"setpriv", "--pdeathsig=TERM", "timeout", "--verbose",
+                                                "--kill-after=5", NULL});
+  words_add(&command, "%d", FETCH_TIMEOUT_S);
+  words_add_all(&command, (const char *const[]){"/bin/sh", script, NULL});
+  int wait_status = 0;
+  const int status = program_run(command.items, system->directory, STDOUT_FILENO, STDERR_FILENO,
+                                 2 * NS_PER_S * FETCH_TIMEOUT_S, &wait_status, error);
+  words_free(&command);
+  free(script);
+  if (status != 0 || wait_status == 0)
+    return status;
+  process_describe_end(wait_status, how, sizeof how);
+  return error_set(error, ERR_IO, "%s/fetch.sh failed (%s)", system->directory, how);
+}
+
+struct fetch_settings {
+  const char *name;
+  bool if_needed;
+};
+
+static bool needs_fetching(const struct system_description *system) {
+  struct error missing = {0};
+  char *script = system_fetch_script(system);
+  const bool needs = script && (system->needs.count == 0 || system_check_needs(system, &missing) != 0);
+  free(script);
+  return needs;
+}
+
+static int fetch_system(void *context, struct error *error) {
+  const struct fetch_settings *settings = context;
+  struct system_description *system;
+  if (system_find(settings->name, &system, error) != 0)
+    return ERR_BAD_INPUT;
+  if (settings->if_needed && !needs_fetching(system)) {
+    system_free(system);
+    return 0;
+  }
+  int status = run_fetch_script(system, error);
+  if (status == 0 && system_check_needs(system, error) != 0)
+    status = ERR_UNAVAILABLE;
+  if (status == 0)
+    printf("%s is ready\n", shown(system->name));
+  system_free(system);
+  return status;
+}
+
+static int fetch_system_command(int argc, char **argv) {
+  struct fetch_settings settings = {0};
+  const struct flag flags[] = {
+      {"if-needed", FLAG_BOOL, &settings.if_needed, NULL,
+       "do nothing if there is no fetch.sh, or if everything in the key 'needs' is installed", 0, 0}};
+  return command_run(
+      &(struct command_frame){
+          .program = "assay system fetch",
+          .summary = "Downloads and builds a system that has no package, by running fetch.sh in its folder.\n"
+                     "Exit codes: 0 the system is ready, 3 it is not, 64 usage error.",
+          .positional = "SYSTEM",
+          .values = {&settings.name},
+          FLAGS(flags),
+          .run = fetch_system,
+          .context = &settings},
+      argc, argv);
+}
+
+/* ---- client ---- */
+
+struct client_settings {
+  const char *name;
+  bool has_versions;
+};
+
+static int run_client(void *context, struct error *error) {
+  const struct client_settings *settings = context;
+  return builtin_client_run(settings->name, settings->has_versions, error);
+}
+
+static int client_system_command(int argc, char **argv) {
+  struct client_settings settings = {0};
+  const struct flag flags[] = {{"versions", FLAG_BOOL, &settings.has_versions, NULL,
+                                "use get and cas as in the model versioned-key-value (etcd only)", 0, 0}};
+  return command_run(
+      &(struct command_frame){
+          .program = "assay system client",
+          .summary =
+              "Runs a built-in client. It reads requests as JSON lines from standard input, "
+              "sends them to the node at\n"
+              "$HOST:$PORT and prints the responses (docs/reference/system-description.md). 'client builtin NAME' "
+              "in a description starts it.",
+          .positional = "NAME",
+          .values = {&settings.name},
+          FLAGS(flags),
+          .run = run_client,
+          .context = &settings},
+      argc, argv);
+}
+
+int system_command(int argc, char **argv) {
+  static const struct command commands[] = {
+      {"list", "list the systems that come with Assay", list_system_command},
+      {"fetch", "download and build a system that has no package, such as alluxio", fetch_system_command},
+      {"new", "create a description for a system of your own", new_system_command},
+      {"try", "smoke-test a description: start its nodes and call each function once", try_system_command},
+      {"client", "run the built-in client for etcd or ZooKeeper", client_system_command},
+  };
+  return command_dispatch("assay system",
+                          "Manages descriptions of other systems, which assay run --system can "
+                          "test.",
+                          commands, ARRAY_SIZE(commands), argc, argv);
+}

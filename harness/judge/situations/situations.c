@@ -1,0 +1,260 @@
+/* situations.c: the table of situations, and --require. */
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "harness/judge/places/places.h"
+#include "harness/judge/situations/internal.h"
+#include "harness/judge/verdict/crashes.h"
+#include "harness/judge/verdict/requested.h"
+#include "harness/settings/mounts.h"
+
+/* What the settings must allow for a situation to apply. */
+enum {
+  FAULTS = 1,
+  NODES = 2,
+  CLIENTS = 4,
+  DATA = 8,
+  OBJECTS = 16,
+  FILE_DATA = 32,
+  LISTINGS = 64,
+  LARGE = 128,
+  POINTS = 256,
+  CALLS = 512
+};
+
+/* What may follow the name and a colon. */
+enum part { NO_PART, NODE_PART, FAULT_PART };
+
+/* The first essential row that is missed gives the headline of a vacuous run, so causes precede effects. */
+static const struct situation {
+  const char *name, *description;
+  situation_counter *count;
+  unsigned needs;
+  enum part part;
+} situations[] = {
+    {"operations", "successful operations", count_operations},
+    {"failover", "changes of the leader during a fault", count_failovers, FAULTS | NODES, FAULT_PART},
+    {NULL, NULL, count_shapes}, /* The workload names these. */
+    {"list:pages", "successful listings of several pages", count_paged_listings, LISTINGS},
+    {"readdir:pages", "successful listings of several pages", count_paged_listings, LARGE},
+    {"data-read", "reads that returned data during the load", count_data_reads, DATA, NODE_PART},
+    {"fault", "faults that took effect", count_faults, FAULTS, FAULT_PART},
+    {"required-faults", "faults that took effect, out of those and the required ones", count_required_faults,
+     FAULTS},
+    {"shared-keys", "clients that may share a key", count_shared_keys, NODES},
+    {"writes", "successful writes", count_writes},
+    {"exposed-writes", "successful writes before the last heal", count_exposed_writes, FAULTS},
+    {"checked", "operations with a result that can be checked", count_checked},
+    {"final-read", "items that the final read covered", count_final_read},
+    {"file-data", "files that were read back", count_file_data, FILE_DATA},
+    {"second-write", "writes to a key that held data", count_second_writes, DATA | OBJECTS},
+    {"removal", "successful operations that remove data", count_removals, FAULTS | DATA | CALLS},
+    {"non-idempotent", "successful writes that would show if they were applied twice", count_non_idempotent,
+     FAULTS | DATA | CALLS},
+    {"shared-write", "writes to a key that another client wrote last", count_shared_writes, CLIENTS},
+    {"shared-read", "reads of another client's write", count_shared_reads, CLIENTS | DATA},
+    {"replicated-read", "reads of a write at another node", count_replicated_reads, NODES | DATA, NODE_PART},
+    {"fault-write", "successful writes from the first fault to the last heal", count_fault_writes, FAULTS},
+    {"fault-read", "successful reads from the first fault to the last heal", count_fault_reads,
+     FAULTS | DATA},
+    {"restart-read", "reads of data from before the node's restart", count_restart_reads, FAULTS | DATA},
+    {"follow-up", "faults that hit a node soon after another fault or an election", count_follow_ups, FAULTS},
+    {"disk-data", "most targets of one disk fault that used $DATA under load", count_disk_data, FAULTS},
+    {"places", "places at which a node crashed, out of those seen", count_crash_places, FAULTS | POINTS},
+    {"compaction", "renames and removals of data files at which a serving node crashed", count_compactions,
+     FAULTS | POINTS},
+    {"torn-write", "writes of which a power loss kept only a part", count_torn_writes, FAULTS},
+    {"torn-sync", "files with a write that was torn during their sync", count_torn_syncs, FAULTS},
+    {"failed-sync-loss", "power losses of a node after a failed sync", count_failed_sync_losses, FAULTS},
+    {"overlap", "overlaps with a write on one key", count_overlaps, CLIENTS},
+};
+
+static int64_t serving_nodes(const struct settings *settings) {
+  return (int64_t)system_serving_nodes(settings->cluster.system, (size_t)settings->cluster.nodes);
+}
+
+static bool lists_pages(const struct settings *settings) {
+  struct shapes shapes = {0};
+  if (settings->cluster.system->probe)
+    settings_shapes(settings, &shapes);
+  return shape_named(&shapes, "list") != 0;
+}
+
+static void note_crash_point(void *context, const char *word) {
+  *(bool *)context |= text_begins(text_of(word), text_of(CRASH_POINT));
+}
+
+static bool may_have_crash_points(const struct settings *settings) {
+  bool is_named = false;
+  requested_visit(settings, note_crash_point, &is_named);
+  return is_named || settings->schedule || settings->search_ns > 0;
+}
+
+/* Returns why the settings rule the situation out, or NULL. */
+static const char *obstacle_to(const struct situation *situation, const struct settings *settings) {
+  const struct system_description *system = settings->cluster.system;
+  const struct {
+    unsigned need;
+    bool is_lacking;
+    const char *reason;
+  } obstacles[] = {
+      {FAULTS, !requested_any_fault(settings), "the run has no faults"},
+      {POINTS, !may_have_crash_points(settings), "--nemesis has no crash-point"},
+      {NODES, !settings->delegated && serving_nodes(settings) < 2, "only one node serves clients"},
+      {CLIENTS, settings->clients <= settings->client_processes, "each key has only one client"},
+      {DATA, model_traits(text_of(system->model))->kind == OBJECT_LOCK, "locks store no data"},
+      {OBJECTS, system->file_system, "it is not counted for the model fs"},
+      {CALLS, system->file_system || system->has_mounts, "it is not counted for file systems"},
+      {FILE_DATA, !settings_writes_data(settings), "only the workload data writes file data"},
+      {LISTINGS, (situation->needs & LISTINGS) && !lists_pages(settings),
+       "only the function list of the built-in S3 client has pages"},
+      {LARGE, !mounts_list_pages(settings),
+       "only the function readdir of the built-in client posix has pages"},
+  };
+  for (size_t i = 0; i < ARRAY_SIZE(obstacles); i++)
+    if ((situation->needs & obstacles[i].need) && obstacles[i].is_lacking)
+      return obstacles[i].reason;
+  return NULL;
+}
+
+static struct words required_names(const struct settings *settings) {
+  struct words names = {0};
+  for (size_t i = 0; i < settings->required.count; i++) {
+    char *list = xstrdup(settings->required.items[i]);
+    for (char *rest = list; rest;) {
+      const char *name = strsep(&rest, ",");
+      words_add(&names, "%s", name + strspn(name, " "));
+    }
+    free(list);
+  }
+  return names;
+}
+
+/* ---- Counting ---- */
+
+void census_add(struct census *census, struct situation_row row, const char *format, ...) {
+  assert(census->name && row.count >= 0);
+  char name[128], reason[3000];
+  snprintf(name, sizeof name, "%s%s%s", census->name, row.part ? ":" : "", row.part ?: "");
+  if (situations_find(census->rows, name))
+    return;
+  bool is_required = false;
+  for (size_t i = 0; i < census->required.count; i++)
+    is_required |= (strcmp(census->required.items[i], "all") == 0 && !row.is_optional) ||
+                   strcmp(census->required.items[i], name) == 0;
+  if (is_required && row.minimum == 0)
+    row.minimum = 1;
+  json_t *added = json_pack("{s:s, s:s, s:I, s:I, s:b, s:b, s:b}", "name", name, "description",
+                            census->description, "count", (json_int_t)row.count, "minimum",
+                            (json_int_t)row.minimum, "reached", row.count >= row.minimum, "essential",
+                            row.is_essential || is_required, "required", is_required);
+  if (row.is_optional)
+    json_object_set_new(added, "outside_all", json_true());
+  va_list arguments;
+  va_start(arguments, format);
+  vsnprintf(reason, sizeof reason, format, arguments);
+  va_end(arguments);
+  if (row.count < row.minimum)
+    json_object_set_new(added, "reason", document_text(reason));
+  json_array_append_new(census->rows, added);
+}
+
+void census_add_required(struct census *census, const char *situation, const char *reason) {
+  for (size_t i = 0; i < census->required.count; i++) {
+    census->name = census->required.items[i];
+    if (situation_is_within(census->name, situation))
+      census_add(census, (struct situation_row){0}, "%s", reason);
+  }
+}
+
+json_t *situations_count(const struct run_evidence *evidence) {
+  struct census census = {evidence, evidence->settings, .rows = json_array()};
+  if (!evidence->statistics)
+    return census.rows;
+  assert(evidence->history && evidence->strength && evidence->traffic);
+  census.required = required_names(evidence->settings);
+  for (const struct situation *at = situations; at < situations + ARRAY_SIZE(situations); at++) {
+    census.name = at->name;
+    census.description = at->description;
+    if (!obstacle_to(at, evidence->settings))
+      at->count(&census);
+    if (at->name)
+      census_add_required(&census, at->name, "the run's faults and nodes gave it no chance");
+  }
+  words_free(&census.required);
+  return census.rows;
+}
+
+/* ---- Checking --require ---- */
+
+static bool is_row_of(const struct situation *situation, const char *name, const struct settings *settings) {
+  if (!situation->name || !situation_is_within(name, situation->name))
+    return false;
+  const char *colon = strchr(name + strlen(situation->name), ':');
+  if (!colon)
+    return true;
+  if (situation->part == NODE_PART)
+    return node_number_of(colon + 1) > 0 &&
+           (settings->delegated || node_number_of(colon + 1) <= serving_nodes(settings));
+  for (const struct fault_description *fault = fault_list(); situation->part == FAULT_PART && fault->name;
+       fault++)
+    if (strcmp(colon + 1, fault->family) == 0 ||
+        (situation->count == count_faults && strcmp(colon + 1, fault->name) == 0))
+      return true;
+  return false;
+}
+
+void situations_add_names(const struct settings *settings, struct words *names) {
+  words_add(names, "all");
+  for (const struct situation *at = situations; at < situations + ARRAY_SIZE(situations); at++)
+    if (at->name && !(settings && obstacle_to(at, settings)))
+      words_add(names, "%s", at->name);
+}
+
+void situations_add_shape_names(const struct shapes *shapes, struct words *names) {
+  for (const struct shape *shape = shapes->all; shape < shapes->all + shapes->count; shape++) {
+    words_add(names, "%s", shape->name);
+    if (shape->is_conditional)
+      words_add(names, "%s:refused", shape->name);
+  }
+}
+
+static int check_name(const struct settings *settings, const struct words *shapes, const char *name,
+                      struct error *error) {
+  for (const struct situation *at = situations; at < situations + ARRAY_SIZE(situations); at++) {
+    if (!is_row_of(at, name, settings))
+      continue;
+    const char *obstacle = obstacle_to(at, settings);
+    return obstacle
+               ? error_set(error, ERR_BAD_INPUT,
+                           "--require %s cannot be met, because %s: change that, or omit it", name, obstacle)
+               : 0;
+  }
+  struct words known = {0};
+  situations_add_names(settings, &known);
+  words_add_all(&known, (const char *const *)shapes->items);
+  struct bytes list = {0};
+  bool is_known = false;
+  for (size_t i = 0; i < known.count; i++) {
+    is_known |= strcmp(known.items[i], name) == 0;
+    bytes_append_format(&list, "%s%s", i > 0 ? ", " : "", known.items[i]);
+  }
+  if (!is_known)
+    error_set(error, ERR_BAD_INPUT,
+              "--require: this run has no situation '%.60s' (docs/reference/situations.md); use %s",
+              shown(name), (const char *)list.data);
+  bytes_free(&list);
+  words_free(&known);
+  return is_known ? 0 : ERR_BAD_INPUT;
+}
+
+int situations_check_required(const struct settings *settings, const struct words *shapes,
+                              struct error *error) {
+  struct words names = required_names(settings);
+  int status = 0;
+  for (size_t i = 0; i < names.count && status == 0; i++)
+    status = check_name(settings, shapes, names.items[i], error);
+  words_free(&names);
+  return status;
+}

@@ -1,0 +1,23 @@
+/* crashes.h: finds node exits that Assay did not cause. */
+#ifndef ASSAY_HARNESS_JUDGE_VERDICT_CRASHES_H
+#define ASSAY_HARNESS_JUDGE_VERDICT_CRASHES_H
+
+#include <jansson.h>
+
+#include "harness/settings/settings.h"
+#include "harness/store/timeline/timeline.h"
+#include "histories/histories.h"
+
+/* A crash this soon after a heal is attributed to the fault, because a system call that failed just before
+ * the heal may take a moment to end the process. */
+#define CRASH_AFTER_HEAL_NS NS_PER_S
+
+/* Returns 2 for "n2", and 0 for a name that is not a node's. */
+int32_t node_number_of(const char *node);
+
+/* Returns the member "crashes" of result.json (docs/reference/verdicts-and-results.md). `history` may be
+ * NULL. */
+json_t *crashes_find(const struct settings *settings, const struct timeline *timeline,
+                     const struct history *history);
+
+#endif

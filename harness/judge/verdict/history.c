@@ -1,0 +1,164 @@
+/* history.c: the findings on what the clients saw, in the history and in the probe before it. */
+#include "base/operations/models.h"
+#include "harness/check/explanation.h"
+#include "harness/check/focus.h"
+#include "harness/check/losses/losses.h"
+#include "harness/judge/verdict/internal.h"
+#include "harness/judge/verdict/requested.h"
+#include "harness/settings/probe.h"
+#include "harness/store/logs/message.h"
+
+json_t *explain_violation(const struct run_evidence *evidence) {
+  const struct check_result *check = evidence->check;
+  struct check_result loss = {0};
+  if (check->verdict == VERDICT_VALID &&
+      losses_title(evidence->losses, false)) { /* A weaker level has no example of it. */
+    struct history strict = *evidence->history;
+    strict.conventions.consistency = (struct consistency){0};
+    check = focus_find_loss(&strict, evidence->timeline, &loss) ? &loss : check;
+    loss.weaker.has_loss = true;
+  }
+  json_t *explanation =
+      explanation_make(&(struct explanation_source){.history = evidence->history,
+                                                    .counterexample = check->counterexample,
+                                                    .roles = check->roles,
+                                                    .anomaly = losses_anomaly(check),
+                                                    .timeline = evidence->timeline,
+                                                    .primary_reads = !evidence->settings->reads_any});
+  check_result_free(&loss);
+  return explanation;
+}
+
+/* The worst fact comes first: a loss, then two primaries, then the anomaly. */
+static void describe_violation(const struct run_evidence *evidence, struct entry *entry) {
+  const struct check_result *check = evidence->check;
+  const json_t *story = json_object_get(evidence->result, "story"),
+               *both = json_object_get(story, "primaries");
+  const bool has_two_writers = explanation_has_two_writers(story);
+  const char *loss = losses_title(evidence->losses, has_two_writers), *anomaly = losses_anomaly(check);
+  const char *checked = COUNT_TEXT(evidence->strength->checked_total);
+  const bool has_final_read = evidence->timeline->final_read.began_ns != 0;
+  if (loss || check->weaker.has_loss || (anomaly_is_loss(anomaly) && !evidence->losses))
+    entry_append(entry, "%s · ",
+                 loss ?: (has_final_read || has_two_writers ? LOST_DATA : LOST_OR_DELAYED_DATA));
+  if (document_is(story, "kind", "split-brain"))
+    entry_append(
+        entry, "Split brain: n%d and n%d both served as primary · ",
+        (int)document_integer(json_array_get(both, 0) ?: json_object_get(story, "answer"), "node", 0),
+        (int)document_integer(json_array_get(both, 1) ?: json_object_get(story, "rival"), "node", 0));
+  entry_append(entry, "Not %s: ", consistency_phrase(evidence->settings->consistency).text);
+  if (consistency_is_invariant(check->consistency))
+    entry_append(entry, "%s among the %s checked operations", check->anomaly, checked);
+  else if (anomaly)
+    entry_append(entry, "%s among the %s checked operations", anomaly_title(anomaly, check->phenomenon).text,
+                 checked);
+  else
+    entry_append(entry, "no order of the %s checked operations explains every answer", checked);
+  entry_append(entry, " (%s).", requested_describe(evidence->timeline, true).text);
+  if (check->counterexample)
+    entry_say(entry, "%zu of the operations %s enough to show it.", check->counterexample->count,
+              check->counterexample->count == 1 ? "is" : "are");
+  if (loss && !has_two_writers && !losses_are_certain(evidence->losses))
+    entry_say(entry, "%s; raise --settle to tell a loss from a delay.",
+              json_object_get(evidence->losses, "reads_lagged")
+                  ? "Reads lagged during the load too"
+                  : "Another node still returned each lost item");
+  if (!loss && check->weaker.findings && (check->weaker.has_loss || !has_two_writers))
+    entry_say(entry, "%s", check->weaker.findings);
+}
+
+bool judge_history(const struct run_evidence *evidence, struct judgement *judgement) {
+  const struct check_result *check = evidence->check;
+  const struct consistency level = evidence->settings->consistency;
+  if (check && check->verdict == VERDICT_INVALID) {
+    const struct class_name class = class_of_history(evidence->result);
+    describe_violation(evidence, judgement_add(judgement, IS_VIOLATED, class.text));
+    if (anomaly_is_unwritten(check->anomaly) && strcmp(class.text, CLASS_LOST) == 0 &&
+        document_integer(evidence->losses, "unexpected", 0) == 0)
+      add_violation(judgement, CLASS_UNEXPECTED, "Unexpected data: %s.", check->anomaly);
+  } else if (check && check->verdict == VERDICT_UNKNOWN) {
+    struct entry *entry =
+        add_doubt(judgement, "exhausted budget", "Unknown: the checker ran out of time or memory");
+    if (consistency_is_weak(level))
+      entry_append(entry, " at the level %s.", consistency_name(level).text);
+    else
+      entry_append(entry, "; the first %s of %s events are linearizable.",
+                   COUNT_TEXT((int64_t)check->proved_events),
+                   COUNT_TEXT((int64_t)evidence->history->event_count));
+    entry_say(entry, "Retry with a larger budget: assay judge %s --time-budget 10m",
+              shell_word(evidence->run));
+  }
+  return false;
+}
+
+bool judge_settling(const struct run_evidence *evidence, struct judgement *judgement) {
+  const struct consistency level = evidence->settings->consistency;
+  struct entry *entry = judgement_find(judgement, CHECK_FINAL_READ, IS_VIOLATED);
+  if (entry && consistency_allows_stale_reads(level))
+    entry_say(
+        entry,
+        "For the level %s, it began at least %s after the load; raise --settle if reads may lag longer.",
+        consistency_name(level).text, consistency_bound(settings_settle_ns(evidence->settings)).text);
+  return false;
+}
+
+bool judge_probe(const struct run_evidence *evidence, struct judgement *judgement) {
+  struct bytes text = {0};
+  probe_append_findings(evidence->timeline->probe, &text);
+  if (probe_has_violation(evidence->timeline->probe))
+    entry_say(add_violation(judgement, NULL, "Not %s, even without concurrency.",
+                            consistency_phrase(evidence->settings->consistency).text),
+              "%s", text.data + 1);
+  else if (text.size > 0)
+    add_caveat(judgement, "incomplete probe", "%s", text.data + 1);
+  bytes_free(&text);
+  struct probe_finding finding;
+  for (size_t i = 0; probe_finding(evidence->timeline->probe, i, &finding); i++)
+    if (finding.result == PROBE_WORKS)
+      add_caveat(judgement, finding.shape, "The probe found that %s.", finding.message);
+  return evidence->timeline->probe != NULL;
+}
+
+/* Only a run that passes says so at the start of a line, where scripts may look. */
+static void describe_pass(const struct run_evidence *evidence, bool is_lead, struct entry *entry) {
+  const struct consistency level = evidence->settings->consistency;
+  const int64_t checked = evidence->strength->checked_total;
+  if (is_lead)
+    entry_append(entry, "%s: ", consistency_headline(level).text);
+  if (!is_lead)
+    entry_append(entry, "The %s checked %s %s", COUNT_TEXT(checked),
+                 checked == 1 ? "operation is" : "operations are", consistency_phrase(level).text);
+  else if (level.level == CONSISTENCY_WRITES)
+    entry_append(entry, "the final read found no loss, but other reads were not checked");
+  else if (consistency_is_invariant(level))
+    entry_append(entry, "no violation among %s operations, whose order was not checked", COUNT_TEXT(checked));
+  else
+    entry_append(entry, "one order%s of all %s checked operations explains every answer",
+                 consistency_has_sessions(level) ? " per key" : "", COUNT_TEXT(checked));
+  if (is_lead && level.level == CONSISTENCY_STALE)
+    entry_append(entry, " if reads may be %s stale", consistency_bound(level.bound_ns).text);
+  entry_append(entry, ", with %s.", requested_describe(evidence->timeline, false).text);
+}
+
+bool judge_pass(const struct run_evidence *evidence, struct judgement *judgement) {
+  const struct check_result *check = evidence->check;
+  const struct consistency level = evidence->settings->consistency;
+  const bool is_lead = judgement_lead(judgement) == NULL;
+  if (check && check->verdict == VERDICT_VACUOUS)
+    add_gap(judgement, NULL, "%s", check->explanation)->is_essential = true;
+  if (!check || check->verdict != VERDICT_VALID || (!is_lead && evidence->strength->checked_total == 0))
+    return false;
+  struct entry *entry = judgement_add(judgement, IS_HELD, NULL);
+  describe_pass(evidence, is_lead, entry);
+  entry_say(entry, "%s", check->weaker.findings ?: "");
+  /* After an unknown outcome, the history lets all locks of that client lapse (workloads/leases.h). */
+  if (model_traits(text_of(evidence->settings->cluster.system->model))->kind == OBJECT_LOCK &&
+      evidence->statistics->info > 0)
+    add_caveat(
+        judgement, "unchecked locks",
+        "Not checked: whether a client keeps its locks after an unknown outcome, so a server that forgets them in a crash can pass.");
+  for (size_t i = 0; i < check->warnings.count; i++)
+    if (consistency_is_invariant(level) || consistency_is_of_transactions(level))
+      add_caveat(judgement, log_words_of(check->warnings.all[i]).text, "%s.", check->warnings.all[i]);
+  return false;
+}

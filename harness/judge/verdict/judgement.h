@@ -1,0 +1,102 @@
+/* judgement.h: the findings of a run's checks, and the verdict and sentence that follow from them
+ * (docs/reference/verdicts-and-results.md). As with Jepsen's `compose`, every check keeps its result. */
+#ifndef ASSAY_HARNESS_JUDGE_VERDICT_JUDGEMENT_H
+#define ASSAY_HARNESS_JUDGE_VERDICT_JUDGEMENT_H
+
+#include "harness/store/result.h"
+
+#define SENTENCE_MAX 200 /* In bytes */
+#define VACUOUS_PREFIX "Vacuous: "
+
+/* Statuses are ordered from the most severe to the least. */
+enum entry_status { IS_VIOLATED, IS_UNDECIDED, IS_UNEXERCISED, IS_CAVEAT, IS_HELD, STATUSES };
+
+enum check {
+  CHECK_HARNESS,
+  CHECK_COMPLETION,
+  CHECK_HISTORY,
+  CHECK_DATA,
+  CHECK_FINAL_READ,
+  CHECK_REPLICAS,
+  CHECK_IDS,
+  CHECK_MEMBERS,
+  CHECK_LEADERS,
+  CHECK_LIVENESS,
+  CHECK_CRASH,
+  CHECK_LOG,
+  CHECK_CALM,
+  CHECK_PROBE,
+  CHECK_FEATURE,
+  CHECK_SITUATIONS,
+  CHECKS
+};
+
+extern const char *const status_names[STATUSES], *const check_names[CHECKS];
+/* The class of a check's violations, unless the check names a more exact one. */
+extern const char *const usual_classes[CHECKS];
+#define CLASS_LOST "lost data"
+#define CLASS_UNEXPECTED "unexpected data"
+#define CLASS_RESTART "failed restart"
+#define CLASS_PANIC "panic after restart"
+#define CLASS_LOG "log error: " /* The message follows. */
+
+struct class_name {
+  char text[300];
+};
+/* Returns the message of a log error, and NULL for another class. */
+const char *class_message(const char *class);
+
+struct entry {
+  enum check check;
+  enum entry_status status;
+  bool is_essential;       /* The run is vacuous, because this was not exercised. */
+  struct class_name class; /* The same in all runs with this finding */
+  char *text, *detail;     /* One sentence, and further ones or "" */
+};
+
+struct judgement {
+  struct entry *entries;
+  size_t count, capacity;
+  enum check check; /* That of the next entries */
+};
+
+#define FOR_EACH_ENTRY(name, judgement)                                                                      \
+  for (struct entry * (name) = (judgement)->entries;                                                         \
+       (name) && (name) < (judgement)->entries + (judgement)->count; (name)++)
+
+/* Adds an entry without text, and returns it until the next call. A NULL `class` is that of the check. */
+struct entry *judgement_add(struct judgement *judgement, enum entry_status status, const char *class);
+void judgement_copy(struct judgement *judgement, const struct entry *entry);
+void judgement_free(struct judgement *judgement);
+
+/* entry_say() begins a sentence, which goes into the detail if there is a text. entry_append() continues it.
+ * Both return the entry. */
+struct entry *entry_say(struct entry *entry, const char *format, ...) __attribute__((format(printf, 2, 3)));
+struct entry *entry_append(struct entry *entry, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+#define add_violation(judgement, class, ...)                                                                 \
+  entry_say(judgement_add(judgement, IS_VIOLATED, class), __VA_ARGS__)
+#define add_doubt(judgement, class, ...) entry_say(judgement_add(judgement, IS_UNDECIDED, class), __VA_ARGS__)
+#define add_gap(judgement, class, ...) entry_say(judgement_add(judgement, IS_UNEXERCISED, class), __VA_ARGS__)
+#define add_caveat(judgement, class, ...) entry_say(judgement_add(judgement, IS_CAVEAT, class), __VA_ARGS__)
+
+/* Returns the first such entry, or NULL. */
+struct entry *judgement_find(const struct judgement *judgement, enum check check, enum entry_status status);
+
+/* Returns the best verdict that a run with the entry can have. */
+enum run_class entry_verdict(const struct entry *entry);
+/* Returns the entry that decides the verdict: the first of the worst. A pass needs a history that held, so
+ * the result may be NULL. */
+struct entry *judgement_lead(const struct judgement *judgement);
+
+/* Returns the lead's text as one line, with a mention of the other findings. */
+struct sentence {
+  char text[SENTENCE_MAX + 1];
+  bool is_cut; /* It lacks the end of that text, or its line breaks. */
+};
+struct sentence judgement_sentence(const struct judgement *judgement);
+
+/* Sets the members "findings", "verdict", "violation" and "sentence" of a result, and frees the judgement. */
+void judgement_conclude(struct judgement *judgement, json_t *result);
+
+#endif

@@ -1,0 +1,31 @@
+/* reader.h: the only reader of findings in JSON. It accepts NULL and the results of every release. */
+#ifndef ASSAY_HARNESS_JUDGE_VERDICT_READER_H
+#define ASSAY_HARNESS_JUDGE_VERDICT_READER_H
+
+#include "harness/judge/verdict/judgement.h"
+
+/* Returns the findings, whose lead always has the result's verdict. The caller frees them. */
+struct judgement result_judgement(const json_t *result);
+enum check result_check(const json_t *result); /* Returns that of the lead. */
+bool result_violates(const json_t *result, enum check check);
+
+/* ---- Findings as text (remarks.c) ---- */
+
+/* These return the text and detail of a finding, and of the one that decides the verdict. */
+struct reason {
+  char text[4000];
+};
+struct reason entry_reason(const struct entry *entry);
+struct reason result_reason(const json_t *result);
+
+/* Returns a line for each finding down to the status `last` that the sentence does not state in full.
+ * IS_VIOLATED gives only the further violations. The lines are escaped for a terminal. The caller frees them.
+ */
+char *result_remarks(const json_t *result, enum entry_status last, const char *indent);
+void result_print_remarks(FILE *out, const json_t *result, enum entry_status last, const char *indent);
+
+/* Counts a run's caveats and undecided checks in the array `total`, by class. Returns true if one was new. */
+bool caveats_add_up(json_t *total, const json_t *result);
+void caveats_print(FILE *out, const json_t *total);
+
+#endif

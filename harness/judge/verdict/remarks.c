@@ -1,0 +1,88 @@
+/* remarks.c: the findings of a result as lines of text, and the caveats of several results. */
+#include <stdlib.h>
+
+#include "harness/judge/situations/situations.h"
+#include "harness/judge/verdict/reader.h"
+
+struct reason entry_reason(const struct entry *entry) {
+  struct reason reason;
+  snprintf(reason.text, sizeof reason.text, "%s%s%s", entry->text, *entry->detail ? " " : "", entry->detail);
+  return reason;
+}
+
+struct reason result_reason(const json_t *result) {
+  struct judgement judgement = result_judgement(result);
+  const struct reason reason = entry_reason(judgement_lead(&judgement));
+  judgement_free(&judgement);
+  return reason;
+}
+
+/* Of the checks that held, only those with counts are worth a line. Minor gaps matter only in a pass. */
+static bool is_worth_a_line(const struct entry *entry, const struct entry *lead) {
+  if (entry->status == IS_UNEXERCISED)
+    return entry_verdict(entry) == entry_verdict(lead);
+  return entry->status != IS_HELD || entry->check == CHECK_HISTORY || entry->check == CHECK_DATA;
+}
+
+/* The most severe findings come last, next to the sentence. */
+char *result_remarks(const json_t *result, enum entry_status last, const char *indent) {
+  static const char *const labels[STATUSES] = {"Also violated", "Undecided", "Not exercised", "Caveat",
+                                               "Held"};
+  struct judgement judgement = result_judgement(result);
+  const struct entry *lead = judgement_lead(&judgement);
+  struct bytes lines = {0};
+  for (unsigned status = last + 1; status-- > 0;)
+    FOR_EACH_ENTRY (entry, &judgement) {
+      if (entry == lead || entry->status != status || !is_worth_a_line(entry, lead))
+        continue;
+      const struct reason reason = entry_reason(entry);
+      const char *text = shown_lines(reason.text);
+      bytes_append_format(&lines, "%s%s: ", indent, labels[status]);
+      if (status == IS_UNEXERCISED) /* Its text is a clause with a full stop. */
+        bytes_append_format(&lines, "%s (%.*s).\n", shown(entry->class.text), (int)strlen(text) - 1, text);
+      else
+        bytes_append_format(&lines, "%s\n", text);
+    }
+  const bool is_cut = json_object_get(result, "findings") && judgement_sentence(&judgement).is_cut;
+  if (last > IS_VIOLATED && (is_cut || *lead->detail))
+    bytes_append_format(&lines, "%sDetail: %s\n", indent,
+                        shown_lines(is_cut ? entry_reason(lead).text : lead->detail));
+  bytes_append_u8(&lines, 0);
+  judgement_free(&judgement);
+  return (char *)lines.data;
+}
+
+void result_print_remarks(FILE *out, const json_t *result, enum entry_status last, const char *indent) {
+  char *lines = result_remarks(result, last, indent);
+  fputs(lines, out);
+  free(lines);
+}
+
+bool caveats_add_up(json_t *total, const json_t *result) {
+  const size_t before = json_array_size(total);
+  struct judgement judgement = result_judgement(result);
+  FOR_EACH_ENTRY (entry, &judgement) {
+    if (entry == judgement_lead(&judgement) || (entry->status != IS_CAVEAT && entry->status != IS_UNDECIDED))
+      continue;
+    const char *name = as_utf8(entry->class.text);
+    if (!situations_find(total, name))
+      json_array_append_new(total, json_pack("{s:s, s:s, s:o, s:I}", "name", name, "status",
+                                             status_names[entry->status], "text", document_text(entry->text),
+                                             "seed", (json_int_t)document_integer(result, "seed", 0)));
+    json_t *sum = situations_find(total, name);
+    document_set(sum, "runs", document_integer(sum, "runs", 0) + 1);
+  }
+  judgement_free(&judgement);
+  return json_array_size(total) > before;
+}
+
+void caveats_print(FILE *out, const json_t *total) {
+  const json_t *sum;
+  size_t i;
+  json_array_foreach(total, i, sum) {
+    fprintf(out, "%s%s in %s, such as seed %lld: %s\n", i == 0 ? "\n" : "",
+            document_is(sum, "status", status_names[IS_CAVEAT]) ? "Caveat" : "Undecided",
+            quantity_of(document_integer(sum, "runs", 0), "run").text,
+            (long long)document_integer(sum, "seed", 0), shown(document_string(sum, "text", "")));
+  }
+}

@@ -1,0 +1,266 @@
+/* verdict.c: the table of checks, and the checks of the run as a whole. */
+#include <inttypes.h>
+
+#include "harness/judge/places/places.h"
+#include "harness/judge/verdict/effects.h"
+#include "harness/judge/verdict/internal.h"
+#include "harness/judge/verdict/requested.h"
+#include "harness/store/logs/message.h"
+#include "nemesis/schedule/schedule.h"
+
+bool was_interrupted(const struct run_evidence *evidence) {
+  return evidence->outcome->interrupted || evidence->timeline->interrupted_ns != 0;
+}
+
+const char *harness_failure(const struct run_evidence *evidence) {
+  const enum runner_ending ending = evidence->outcome->ending;
+  if (ending == RUNNER_FAILED)
+    return evidence->outcome->message;
+  if (evidence->error || ending == RUNNER_FINISHED || was_interrupted(evidence))
+    return evidence->error;
+  return "the runner process was killed before it could report a reason";
+}
+
+static bool judge_harness(const struct run_evidence *evidence, struct judgement *judgement) {
+  if (harness_failure(evidence) || (!evidence->check && !was_interrupted(evidence) && !evidence->damage))
+    add_doubt(judgement, "failed harness", "No verdict, the test itself failed: %s",
+              harness_failure(evidence) ?: "the history was not checked");
+  return false;
+}
+
+static bool judge_completion(const struct run_evidence *evidence, struct judgement *judgement) {
+  const int64_t began_ns = evidence->timeline->load_began_ns,
+                after_ns = evidence->timeline->interrupted_ns - began_ns;
+  char after[COUNT_TEXT_SIZE], of[COUNT_TEXT_SIZE];
+  if (evidence->damage)
+    add_doubt(judgement, "damaged run",
+              "Unknown: %s is missing or truncated; get a complete copy of the run.", evidence->damage);
+  const struct timeline_fault *missed = effects_find_double_start(evidence->timeline);
+  if (missed)
+    add_doubt(judgement, "missed kill", "Unknown: after %s, a second server failed: %s.", missed->name,
+              missed->reason);
+  if (!was_interrupted(evidence))
+    return false;
+  struct entry *entry = add_doubt(judgement, "interruption", "Interrupted ");
+  duration_text(evidence->settings->time_ns, of);
+  if (began_ns == 0 || after_ns < 0)
+    entry_append(entry, "before the load began");
+  else if (after_ns < evidence->settings->time_ns)
+    entry_append(entry, "after %s of %s", duration_text(after_ns, after), of);
+  else
+    entry_append(entry, "after the %s load phase, before the checks finished", of);
+  entry_append(entry, evidence->check && evidence->statistics->operations > 0
+                          ? ": the test as a whole is inconclusive."
+                          : ": nothing was tested.");
+  return false;
+}
+
+#define FAULTS_LISTED_MAX 3
+
+/* Names the required faults that kept the cluster from starting, each with its cause and fix. */
+static void add_refusal(const struct run_evidence *evidence, struct judgement *judgement) {
+  const json_t *refused = json_object_get(evidence->result, "faults_owed");
+  const size_t count = json_array_size(refused);
+  const char *fallback = evidence->settings->cluster.provider_reason;
+  struct entry *entry =
+      add_gap(judgement, "required-faults", "the cluster was not started, because %s cannot be injected:",
+              count == 1 ? "a requested fault" : "requested faults");
+  entry->is_essential = true;
+  for (size_t i = 0; i < count && i < FAULTS_LISTED_MAX; i++) {
+    const json_t *one = json_array_get(refused, i);
+    entry_append(entry, "\n  %s", document_string(one, "fault", "?"));
+    if (json_object_get(one, "entry"))
+      entry_append(entry, " (entry %d of the schedule)", (int)document_integer(one, "entry", 0));
+    entry_append(entry, ": %s", document_string(one, "reason", "?"));
+  }
+  if (count > FAULTS_LISTED_MAX)
+    entry_append(entry, "\n  and %zu more", count - FAULTS_LISTED_MAX);
+  if (fallback[0] != '\0')
+    entry_append(entry, "\nThe provider is host because namespaces are unavailable: %s", fallback);
+}
+
+/* A correct primary can do this if it keeps its state elsewhere, as the reference master's shared journal
+ * does. */
+static void add_isolated_writes(const struct run_evidence *evidence, struct judgement *judgement) {
+  const struct system_description *system = evidence->settings->cluster.system;
+  const struct isolated_writes *writes = evidence->strength ? &evidence->strength->isolated_writes : NULL;
+  if (!writes || writes->count == 0 || system->traits.can_share_journal)
+    return;
+  struct entry *entry =
+      add_caveat(judgement, "isolated writes",
+                 "A leader (n%d) acknowledged %s while it was cut off from all other nodes.",
+                 (int)writes->node, quantity_of(writes->count, "write").text);
+  const int64_t wait_s = system_scale_ns(system, FAILOVER_WAIT_MAX_NS) / NS_PER_S;
+  if (writes->unopposed > 0)
+    entry_say(entry,
+              "A failover may lose such writes, but the partition ended first; try --%s %" PRId64
+              "s --time %" PRId64 "s.",
+              system->reports_primary ? "until-failover" : "fault-duration", wait_s, wait_s * 3 / 2);
+}
+
+static bool judge_coverage(const struct run_evidence *evidence, struct judgement *judgement) {
+  const struct flag_list *left_out = &evidence->settings->leave_out;
+  int64_t scattered = 0;
+  for (size_t i = 0; i < evidence->timeline->fault_count; i++) {
+    const struct timeline_fault *fault = &evidence->timeline->faults[i];
+    scattered +=
+        fault->writes_torn > 0 && document_number(json_object_get(fault->event, "numbers"), "keeps", 0) > 1;
+  }
+  if (requested_count_installed(evidence->timeline, "all") >
+      0) /* Otherwise the situation "fault" has the cause. */
+    effects_add_caveats(evidence->timeline, judgement);
+  const bool has_violation = judgement_lead(judgement) && judgement_lead(judgement)->status == IS_VIOLATED;
+  if (!has_violation)
+    add_isolated_writes(evidence, judgement);
+  if (!has_violation && evidence->strength && evidence->strength->has_doubtful_leader &&
+      evidence->strength->failovers.count > 0)
+    add_caveat(
+        judgement, "unconfirmed failovers",
+        "Writes moved to another node, but the client chooses its node, so the leader may not have changed; add `questions primary` to decide that.");
+  const uint64_t space = evidence->outcome->least_free_bytes;
+  char size[COUNT_TEXT_SIZE];
+  if (has_violation && space > 0 && space < SPACE_LOW_BYTES && !evidence->outcome->out_of_space)
+    add_caveat(judgement, "low disk space",
+               "The test machine had only %s free; to rule that out as the cause, use a larger --store.",
+               size_text(space, size));
+  if (has_violation && scattered > 0)
+    add_caveat(
+        judgement, "scattered sectors",
+        "A power loss kept random sectors of a write, which ext4 hardly does in an append; to rule that out, replay the schedule with `keeps` 1.");
+  struct entry *entry =
+      left_out->count > 0 ? add_caveat(judgement, "left out", "Left out of the load: ") : NULL;
+  for (size_t i = 0; entry && i < left_out->count; i++)
+    entry_append(entry, "%s%s", left_out->items[i], i + 1 == left_out->count ? "." : ",");
+  if (evidence->outcome->refused)
+    add_refusal(evidence, judgement);
+  return !evidence->outcome->refused && judge_situations(evidence, judgement);
+}
+
+/* The first violation in this order gives the headline. A row may read the entries of earlier rows. */
+static const struct row {
+  enum check check;
+  judge_function *judge;
+  const char *held;
+  judge_function *convert; /* Does the same with only the members of a released result */
+} rows[] = {
+    {CHECK_HARNESS, judge_harness},
+    {CHECK_COMPLETION, judge_completion},
+    {CHECK_HISTORY, judge_history},
+    {CHECK_DATA, judge_data},
+    {CHECK_FINAL_READ, judge_final_read, "The final read found no lost or unexpected item.",
+     judge_final_read},
+    {CHECK_FINAL_READ, judge_settling},
+    {CHECK_REPLICAS, judge_replicas, "The replicas are equal.", judge_replicas},
+    {CHECK_IDS, judge_ids},
+    {CHECK_MEMBERS, judge_membership},
+    {CHECK_LEADERS, judge_leaders, "No group had two leaders in one term."},
+    {CHECK_LIVENESS, judge_recovery},
+    {CHECK_CRASH, judge_crashes, "No node crashed.", judge_crashes},
+    {CHECK_LIVENESS, judge_lag, "The system served without faults at the end."},
+    {CHECK_LOG, judge_logs, "No log matches log-errors.", judge_logs},
+    {CHECK_CALM, judge_bounds, "The availability bounds were kept.", judge_bounds},
+    {CHECK_PROBE, judge_probe, "The probe found no violation."},
+    {CHECK_FEATURE, judge_features, NULL, judge_features},
+    {CHECK_FEATURE, judge_mounts},
+    {CHECK_FEATURE, judge_file_workload},
+    {CHECK_SITUATIONS, judge_coverage, "Every situation was exercised.", judge_situations},
+    {CHECK_SITUATIONS, judge_clients, NULL, judge_clients},
+    {CHECK_HISTORY, judge_pass},
+};
+
+/* Takes over what an older run has recorded for a check whose evidence it lacks. */
+static void add_recorded(const json_t *recorded, struct judgement *judgement) {
+  const char *name = check_names[judgement->check];
+  struct judgement old = result_judgement(recorded);
+  FOR_EACH_ENTRY (entry, &old)
+    if (recorded && entry->check == judgement->check)
+      judgement_copy(judgement, entry);
+  if (recorded)
+    add_caveat(
+        judgement, "not repeated",
+        "The check '%s' was not repeated, because this older run lacks its evidence; what it found then still counts.",
+        name);
+  else
+    add_doubt(judgement, "not repeated",
+              "Unknown: the check '%s' cannot be repeated, because this older run lacks its evidence.", name);
+  judgement_free(&old);
+}
+
+/* An older run has no record of its files' sizes, so a violation may have vanished with a part of them. */
+static void add_vanished(const json_t *recorded, struct judgement *judgement) {
+  judgement->check = CHECK_COMPLETION;
+  if (result_is_invalid(recorded) && !judgement_find(judgement, result_check(recorded), IS_VIOLATED))
+    add_doubt(
+        judgement, "damaged run",
+        "Unknown: this older run failed the check '%s', but its files do not show that; they may be incomplete.",
+        check_names[result_check(recorded)]);
+}
+
+/* A failure of the harness can itself crash a node or cut the final read short. So can missing evidence seem
+ * to. Only what the clients saw remains certain, unless the disk was full, which a correct system may rule
+ * out. */
+static void withdraw_doubtful(const struct run_evidence *evidence, struct judgement *judgement) {
+  const bool has_proof =
+      !evidence->outcome->out_of_space && (judgement_find(judgement, CHECK_HISTORY, IS_VIOLATED) ||
+                                           judgement_find(judgement, CHECK_PROBE, IS_VIOLATED));
+  FOR_EACH_ENTRY (entry, judgement)
+    if (entry->status == IS_VIOLATED &&
+        !(has_proof &&
+          (entry->check == CHECK_HISTORY || entry->check == CHECK_PROBE || entry->check == CHECK_FEATURE)))
+      entry->status = IS_UNDECIDED;
+}
+
+struct judgement judge_run(const struct run_evidence *evidence) {
+  const bool is_whole = evidence->check && !harness_failure(evidence) && !evidence->damage &&
+                        !effects_find_double_start(evidence->timeline);
+  struct judgement judgement = {0};
+  for (const struct row *row = rows; row < rows + ARRAY_SIZE(rows); row++) {
+    judgement.check = row->check;
+    if (evidence->lacking >> row->check & 1) {
+      if (row == rows || row[-1].check != row->check)
+        add_recorded(evidence->recorded, &judgement);
+    } else if (row->judge(evidence, &judgement) && is_whole &&
+               !judgement_find(&judgement, row->check, IS_VIOLATED)) {
+      assert(row->held);
+      entry_say(judgement_add(&judgement, IS_HELD, NULL), "%s", row->held);
+    }
+  }
+  crash_points_blame(evidence, &judgement);
+  if (evidence->lacking)
+    add_vanished(evidence->recorded, &judgement);
+  if (!is_whole)
+    withdraw_doubtful(evidence, &judgement);
+  return judgement;
+}
+
+/* The policy for crashes is not among the members, so it is the one that agrees with the verdict. */
+struct judgement judge_members(const json_t *result, enum check lead, bool is_invalid) {
+  const json_t *warnings = json_object_get(result, "mount_warnings");
+  struct settings settings = {.crashes = is_invalid ? CRASHES_WITHOUT_FAULT : CRASHES_IGNORE};
+  if (lead == CHECK_CRASH && document_integer(json_object_get(result, "crashes"), "without_fault", 0) == 0)
+    settings.crashes = CRASHES_FAIL;
+  struct judgement judgement = {.check = CHECK_HISTORY};
+  if (is_invalid && lead == CHECK_HISTORY)
+    judgement_add(&judgement, IS_VIOLATED, class_of_history(result).text);
+  else if (result_history_verdict(result) == RUN_UNKNOWN)
+    add_doubt(&judgement, "exhausted budget", "Unknown: the checker ran out of time or memory.");
+  else if (result_history_verdict(result) == RUN_VACUOUS)
+    add_gap(&judgement, NULL, "no response constrains the state.")->is_essential = true;
+  judgement.check = CHECK_DATA;
+  if (document_integer(json_object_get(result, "data_files"), "lost", 0) > 0)
+    add_violation(&judgement, NULL, "Lost file data.");
+  judgement.check = CHECK_LIVENESS;
+  if (document_is(result, "liveness", "not live"))
+    add_violation(&judgement, class_of_recovery(result), "Not live: the system did not recover.");
+  judgement.check = CHECK_FEATURE;
+  for (size_t i = 0; i < json_array_size(warnings); i++) {
+    const char *warning = json_string_value(json_array_get(warnings, i)) ?: "";
+    add_caveat(&judgement, log_words_of(warning).text, "%s.", warning);
+  }
+  for (const struct row *row = rows; row < rows + ARRAY_SIZE(rows); row++) {
+    judgement.check = row->check;
+    if (row->convert)
+      row->convert(&(struct run_evidence){.settings = &settings, .result = (json_t *)result}, &judgement);
+  }
+  return judgement;
+}

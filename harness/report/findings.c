@@ -1,0 +1,120 @@
+#include "harness/report/findings.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "harness/check/explanation.h"
+#include "harness/common/document.h"
+#include "harness/common/html.h"
+#include "harness/judge/features/features.h"
+#include "harness/judge/places/places.h"
+#include "harness/judge/situations/situations.h"
+
+#define CRASHES_SHOWN_MAX 50
+
+void findings_append_remarks(struct bytes *page, const json_t *result) {
+  char *lines = result_remarks(result, IS_HELD, "");
+  if (lines[0] != '\0')
+    html_element(page, "p", "id=\"findings\"", lines);
+  free(lines);
+}
+
+/* Only results of systems other than the reference master have the member "system". */
+bool findings_leader_is_known(const json_t *result) {
+  return document_integer(result, "elections", 0) > 0 ||
+         document_integer(json_object_get(result, "evidence"), "faults_on_leader", -1) >= 0 ||
+         (!json_is_string(json_object_get(result, "system")) &&
+          document_integer(result, "operations", 0) > 0);
+}
+
+const char *findings_availability(const json_t *result) {
+  const json_t *period = json_object_get(result, "calm");
+  const char *verdict = result_verdict_name(period, NULL);
+  if (verdict && strcmp(verdict, "kept") == 0)
+    return "within bounds";
+  if (!verdict || strcmp(verdict, "broken") != 0)
+    return verdict;
+  return document_boolean(period, "required", false) ? "bounds exceeded" : "bounds exceeded (reported only)";
+}
+
+static json_t *crash_row(const json_t *crash) {
+  char at[EXPLANATION_TIME_SIZE];
+  const int64_t at_ms = document_integer(crash, "at_ms", 0), limit_ms = INT64_MAX / NS_PER_MS;
+  const bool is_timed = at_ms > -limit_ms && at_ms < limit_ms;
+  const char *no_fault = document_boolean(crash, "at_start", false) ? "none (start-up)" : "none";
+  return json_pack("{s:s, s:s?, s:s, s:s}", "node", document_string(crash, "node", "?"), "at",
+                   is_timed ? explanation_time_cell(at_ms * NS_PER_MS, at) : NULL, "reason",
+                   document_string(crash, "reason", "?"), "fault", document_string(crash, "fault", no_fault));
+}
+
+static void append_crashes(struct bytes *page, const json_t *crashes) {
+  static const struct table_column columns[] = {
+      {"node", "node"}, {"at", "at"}, {"reason", "reason"}, {"during or after", "fault"}};
+  const int64_t count = document_integer(crashes, "count", 0);
+  const json_t *listed = json_object_get(crashes, "nodes");
+  if (count <= 0)
+    return;
+  json_t *rows = json_array();
+  for (size_t i = 0; i < json_array_size(listed) && i < CRASHES_SHOWN_MAX; i++)
+    json_array_append_new(rows, crash_row(json_array_get(listed, i)));
+  html_format(page,
+              "<h2 id=\"crashes\">Crashes</h2>\n<p>%" PRId64 " in all, %" PRId64 " that no fault explains.",
+              count, document_integer(crashes, "without_fault", 0));
+  if ((uint64_t)count > json_array_size(rows))
+    html_format(page, " The table has the first %zu.", json_array_size(rows));
+  html_raw(page, "</p>\n");
+  html_table(page, columns, ARRAY_SIZE(columns), rows);
+  json_decref(rows);
+}
+
+void findings_append_failures(struct bytes *page, const json_t *result) {
+  static const struct table_column columns[] = {{"node", "node"}, {"count", "count"}, {"first line", "line"}};
+  const json_t *log_errors = json_object_get(result, "log_errors");
+  append_crashes(page, json_object_get(result, "crashes"));
+  if (json_array_size(log_errors) == 0)
+    return;
+  html_raw(page, "<h2 id=\"log-errors\">Errors in logs</h2>\n");
+  html_table(page, columns, ARRAY_SIZE(columns), log_errors);
+}
+
+/* Appends one row for each of the members that `counts` has. A null member is unknown. */
+static void append_counts(struct bytes *page, const char *title, const struct table_column *members,
+                          size_t member_count, const json_t *counts) {
+  char text[COUNT_TEXT_SIZE];
+  if (json_object_size(counts) == 0)
+    return;
+  html_format(page, "<section><h2>%s</h2>\n<table>\n", title);
+  for (size_t i = 0; i < member_count; i++) {
+    const json_t *count = json_object_get(counts, members[i].member);
+    if (count)
+      html_format(page, "<tr><td>%s</td><td>%s</td></tr>\n", members[i].title,
+                  json_is_integer(count) ? count_text(json_integer_value(count), text) : "unknown");
+  }
+  html_raw(page, "</table></section>\n");
+}
+
+void findings_append_coverage(struct bytes *page, const json_t *result) {
+  static const struct table_column checked[] = {
+      {"operations checked", "checked"},
+      {"successful writes", "writes_ok"},
+      {"successful writes during faults", "writes_ok_during_faults"},
+      {"faults", "faults"},
+      {"faults that hit the leader", "faults_on_leader"}};
+  static const struct table_column final_read[] = {
+      {"items", "items"},         {"unread", "unread"},         {"acknowledged", "acknowledged"},
+      {"lost", "lost"},           {"duplicated", "duplicated"}, {"unexpected", "unexpected"},
+      {"recovered", "recovered"}, {"missing", "missing"}};
+  append_counts(page, "What was checked", checked, ARRAY_SIZE(checked), json_object_get(result, "evidence"));
+  append_counts(page, "Final read", final_read, ARRAY_SIZE(final_read),
+                json_object_get(result, "final_read"));
+  const json_t *situations = json_object_get(result, "situations");
+  if (json_array_size(situations) == 0)
+    return;
+  if (json_object_get(result, "features")) {
+    html_raw(page, "<h2 id=\"features\">Features</h2>\n");
+    html_table(page, feature_columns, ARRAY_SIZE(feature_columns), json_object_get(result, "features"));
+  }
+  crash_points_append_html(page, json_object_get(result, CRASH_POINTS));
+  html_raw(page, "<h2 id=\"situations\">Situations</h2>\n");
+  html_table(page, situation_columns, ARRAY_SIZE(situation_columns), situations);
+}

@@ -1,0 +1,119 @@
+/* internal.h: the state that runner.c (phases) and children.c (events) share. */
+#ifndef ASSAY_HARNESS_RUN_RUNNER_INTERNAL_H
+#define ASSAY_HARNESS_RUN_RUNNER_INTERNAL_H
+
+#include <uv.h>
+
+#include "harness/common/live.h"
+#include "harness/run/runner/listening.h"
+#include "harness/run/runner/recovery.h"
+#include "harness/run/runner/runner.h"
+#include "harness/run/runner/watch.h"
+#include "harness/store/logs/message.h"
+#include "workloads/child.h"
+
+#define RATE_WINDOW 4 /* number of ticks over which the operation rate is averaged */
+#define FAULTS_SHOWN_MAX 16
+
+enum run_phase {
+  STARTING,
+  RUNNING,
+  HEALING,
+  RECOVERING,
+  FINAL,
+  PAUSING,
+  SETTLING,
+  READING,
+  RECHECKING,
+  DRAINING,
+  COMPARING,
+  ENDING
+};
+
+struct runner_client {
+  struct child child;
+  struct runner *runner;
+  bool is_idle;         /* it has completed the last operation of the load */
+  bool ready, has_read; /* has_read: the client has completed its final read */
+  int64_t ok, fail, info, last_ok_ns, written_ns;
+  int64_t writes_ok, last_write_ns, last_refused_write_ns;
+};
+
+struct runner {
+  const struct runner_plan *plan;
+  uv_loop_t loop;
+  uv_timer_t tick, deadline;
+  uv_signal_t interrupt, terminate;
+  struct child nemesis;
+  struct child probe;
+  json_t *probed;        /* its event, or NULL */
+  struct child follower; /* the online checker, with --online */
+  struct runner_client clients[CLIENT_PROCESSES_MAX];
+  size_t client_count, clients_running;
+  struct child data_clients[CLIENT_PROCESSES_MAX]; /* only for the workload `data` */
+  size_t data_client_count, data_clients_ready, data_clients_running;
+  FILE *events, *progress;
+  struct live live;
+  struct watch watch; /* stall detector; active from the start of the load */
+  enum run_phase phase;
+  bool cluster_ready, settled, interrupted, failed, finished, violated, not_live;
+  int64_t began_ns, clients_began_ns, healed_ns, load_began_ns;
+  int64_t fault_healed_ns; /* the end of the last fault, which may be long before `healed_ns` */
+  int64_t recover_by_ns;   /* the deadline for the recovery after the last heal */
+  int64_t retransmit_ns;   /* the last TCP retransmission that was pending at `healed_ns` */
+  char primary[16];
+  uint64_t term;
+  char faults[FAULTS_SHOWN_MAX][96];
+  size_t fault_count;
+  bool had_fault, had_network_fault, awaited_clocks;
+  bool awaits_write; /* the load has begun, but its time counts only from the first successful write */
+  size_t crashes;
+  struct log_message last_crash;
+  struct recovery recovery;
+  struct listening listening;
+  int64_t totals[RATE_WINDOW];
+  size_t ticks;
+  int64_t log_bytes; /* the total size of the nodes' logs, as last recorded */
+  json_t *addresses;
+};
+
+/* Appends the event to events.jsonl, adding "time_ns" if it is missing. Takes ownership of `event`. */
+void runner_note(struct runner *runner, json_t *event);
+void runner_note_stall(void *context, const char *of, int64_t from_ns, int64_t to_ns);
+
+/* Ends the run as a failure of the harness. */
+void runner_fail(struct runner *runner, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+void runner_enter(struct runner *runner, enum run_phase phase);
+
+/* Enters the next phase if the current one is complete. */
+void runner_advance(struct runner *runner);
+
+/* Restarts the deadline of the healing phase, because a drifted clock is still returning to the true time. */
+void runner_await_clocks(struct runner *runner);
+
+/* Sends a line to every client process; see client_run(). */
+void runner_send_clients(struct runner *runner, const char *line);
+
+/* Restarts the deadline of the starting phase, with additional time. */
+void runner_extend_start(struct runner *runner, int64_t extra_ns);
+
+/* Starts a child, and frees `words`. Increments *running, unless it is NULL, if the child's `ended` callback
+ * will be called. */
+void runner_start_child(struct runner *runner, struct child *child, struct words *words, size_t *running);
+void runner_fail_on_exit(struct runner *runner, const struct child *child);
+
+void runner_start_nemesis(struct runner *runner);
+void runner_start_clients(struct runner *runner);
+
+/* marks.c: records what relates the run's clock to the nodes' logs. */
+void runner_note_wall_clock(struct runner *runner);
+void runner_note_log_sizes(struct runner *runner);
+
+/* probing.c: runs the system's probe, if it has one, and then starts the clients. */
+void runner_start_probe(struct runner *runner);
+
+/* Notes the free space, and ends the load if there is none (space.c). */
+void runner_check_space(struct runner *runner);
+
+#endif

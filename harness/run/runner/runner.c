@@ -1,0 +1,643 @@
+#include "harness/run/runner/runner.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include <uv.h>
+
+#include "harness/cluster/described/supervisor.h"
+#include "harness/cluster/owner.h"
+#include "harness/cluster/stacks.h"
+#include "harness/common/document.h"
+#include "harness/common/stops.h"
+#include "harness/judge/bounds.h"
+#include "harness/judge/verdict/crashes.h"
+#include "harness/judge/verdict/requested.h"
+#include "harness/run/runner/internal.h"
+#include "harness/settings/target.h"
+#include "harness/store/store.h"
+
+#define READY_TIMEOUT_NS (60 * NS_PER_S)
+#define HOSTS_READY_TIMEOUT_NS (180 * NS_PER_S) /* allows for an ssh login on each host */
+#define HEAL_TIMEOUT_NS (60 * NS_PER_S)
+#define DRAIN_TIMEOUT_NS (30 * NS_PER_S)
+#define COMPARE_TIMEOUT_NS (3 * OWNER_COMPARE_NS) /* allows for a last round of slow queries */
+#define END_TIMEOUT_NS (30 * NS_PER_S)
+#define READ_SILENCE_NS (60 * NS_PER_S) /* how long the final read may make no progress */
+/* After an interrupt, the clients and then the nemesis each get this long before they are killed. */
+#define INTERRUPTED_TIMEOUT_NS (1500 * NS_PER_MS)
+#define HOSTS_INTERRUPTED_TIMEOUT_NS (10 * NS_PER_S) /* allows for restoring each host */
+/* With a system other than the reference master: the time for the stacks of its nodes, and that for Assay's.
+ */
+#define STACKS_TIMEOUT_NS (1500 * NS_PER_MS)
+#define TICK_MS 250
+static const char *const phase_names[] = {"starting",
+                                          "running",
+                                          "healing",
+                                          "waiting for the cluster to recover",
+                                          "load without faults",
+                                          "ending the load",
+                                          "waiting for reads to catch up",
+                                          "final read",
+                                          "checking recovery again",
+                                          "clients finish",
+                                          "comparing replicas",
+                                          "stopping the nodes"};
+
+/* -- Recording events ------------------------------------------------------------------------------------ */
+
+void runner_note(struct runner *runner, json_t *event) {
+  if (!json_object_get(event, "time_ns"))
+    document_set(event, "time_ns", time_monotonic_ns());
+  char *text = json_dumps(event, JSON_COMPACT | JSON_PRESERVE_ORDER);
+  json_decref(event);
+  const bool written = !text || (fprintf(runner->events, "%s\n", text) >= 0 && fflush(runner->events) == 0);
+  free(text);
+  if (!written && !runner->failed)
+    runner_fail(runner, "cannot write %s/events.jsonl: %s; free some space on that disk", runner->plan->run,
+                strerror(errno));
+}
+
+void runner_fail(struct runner *runner, const char *format, ...) {
+  if (runner->failed)
+    return;
+  runner->failed = true;
+  struct runner_outcome *outcome = runner->plan->outcome;
+  va_list arguments;
+  va_start(arguments, format);
+  vsnprintf(outcome->message, sizeof outcome->message, format, arguments);
+  va_end(arguments);
+  outcome->ending = RUNNER_FAILED;
+  runner_note(runner, json_pack("{s:s, s:s}", "event", "failed", "message", outcome->message));
+  live_print(&runner->live, "the test failed: stopping it and keeping what was recorded");
+  /* If the clients are already draining, let them finish: their records are still useful. */
+  if (runner->phase < DRAINING)
+    runner_enter(runner, DRAINING);
+  else if (runner->phase == COMPARING)
+    runner_enter(runner, ENDING);
+}
+
+void runner_note_stall(void *context, const char *of, int64_t from_ns, int64_t to_ns) {
+  runner_note(context, json_pack("{s:s, s:s, s:I, s:I}", "event", "stall", "of", of, "began_ns",
+                                 (json_int_t)from_ns, "time_ns", (json_int_t)to_ns));
+}
+
+/* ---- Phases ---- */
+
+static void finish(struct runner *runner) {
+  if (runner->clients_running > 0 || runner->data_clients_running > 0 || runner->nemesis.running ||
+      runner->follower.running || runner->probe.running || runner->finished)
+    return;
+  runner->finished = true;
+  watch_stop(&runner->watch);
+  uv_close((uv_handle_t *)&runner->tick, NULL);
+  uv_close((uv_handle_t *)&runner->deadline, NULL);
+  uv_close((uv_handle_t *)&runner->interrupt, NULL);
+  uv_close((uv_handle_t *)&runner->terminate, NULL);
+}
+
+static void set_deadline(struct runner *runner, int64_t after_ns);
+
+static int64_t scaled_ns(const struct runner *runner, int64_t timeout_ns) {
+  return system_scale_ns(runner->plan->settings->cluster.system, timeout_ns);
+}
+
+static int64_t ready_timeout_ns(const struct runner *runner) {
+  const struct settings *settings = runner->plan->settings;
+  if (!settings->cluster.system->traits.reports_status)
+    return supervisor_setup_limit_ns(settings->cluster.system) + 2 * settings->live_within_ns;
+  return settings->cluster.provider == PROVIDER_SSH ? HOSTS_READY_TIMEOUT_NS : READY_TIMEOUT_NS;
+}
+
+void runner_extend_start(struct runner *runner, int64_t extra_ns) {
+  assert(runner->phase == STARTING);
+  set_deadline(runner, ready_timeout_ns(runner) + extra_ns);
+}
+
+static bool all_clients_ready(const struct runner *runner) {
+  for (size_t i = 0; i < runner->client_count; i++)
+    if (!runner->clients[i].ready)
+      return false;
+  return true;
+}
+
+static bool all_clients_ok_since(const struct runner *runner, int64_t since_ns) {
+  for (size_t i = 0; i < runner->client_count; i++)
+    if (runner->clients[i].last_ok_ns <= since_ns)
+      return false;
+  return true;
+}
+
+static bool all_clients_idle(const struct runner *runner) {
+  for (size_t i = 0; i < runner->client_count; i++)
+    if (!runner->clients[i].is_idle)
+      return false;
+  return true;
+}
+
+static bool all_clients_have_read(const struct runner *runner) {
+  for (size_t i = 0; i < runner->client_count; i++)
+    if (!runner->clients[i].has_read)
+      return false;
+  return true;
+}
+
+/* Returns true if a write has been refused since the last heal and none has succeeded. This counts only if a
+ * fault was injected, more than --floor / 2 writes succeeded earlier, and each node has a client, because it
+ * may be that only the leader accepts writes. */
+static bool refuses_writes(const struct runner *runner) {
+  const struct settings *settings = runner->plan->settings;
+  int64_t writes_ok = 0;
+  bool refused = false;
+  for (size_t i = 0; i < runner->client_count; i++) {
+    const struct runner_client *client = &runner->clients[i];
+    if (client->last_write_ns > runner->healed_ns)
+      return false;
+    writes_ok += client->writes_ok;
+    refused |= client->last_refused_write_ns > runner->healed_ns;
+  }
+  return refused && runner->had_fault && writes_ok > settings->floor / 2 &&
+         settings_covers_all_nodes(settings);
+}
+
+static bool has_recovered(const struct runner *runner) {
+  return runner->settled && all_clients_ok_since(runner, runner->healed_ns) &&
+         recovery_is_complete(&runner->recovery, time_monotonic_ns()) && !refuses_writes(runner);
+}
+
+/* TCP doubles its retransmission timeout, so a connection may stay silent long after a partition has healed.
+ */
+static int64_t backoff_left_ns(const struct runner *runner) {
+  const int64_t left_ns = runner->retransmit_ns - time_monotonic_ns();
+  return left_ns > 0 ? left_ns : 0;
+}
+
+/* Returns the idle time before the final read. A level without stale reads needs none, unless a backoff would
+ * take up much of the time in which replicas must become equal. */
+static int64_t settle_time_ns(const struct runner *runner) {
+  const struct settings *settings = runner->plan->settings;
+  const int64_t settle_ns = settings_settle_ns(settings), backoff_ns = backoff_left_ns(runner);
+  const bool delays_digests =
+      settings->cluster.system->reports_digest && backoff_ns > scaled_ns(runner, OWNER_COMPARE_NS) / 2;
+  return settle_ns > 0 || delays_digests ? backoff_ns + settle_ns : 0;
+}
+
+/* Returns the time allowed for recovery. For other systems it includes the clients' startup time, because a
+ * client that was replaced after a fault must start again, and that delay is not the system's. Neither is the
+ * backoff after a partition whose length Assay has chosen. */
+static int64_t recovery_time_ns(const struct runner *runner) {
+  const struct settings *settings = runner->plan->settings;
+  const int64_t client_start_ns = runner->load_began_ns - runner->clients_began_ns;
+  const int64_t backoff_ns =
+      settings->fault_duration_given || settings->schedule ? 0 : backoff_left_ns(runner);
+  return settings->live_within_ns + backoff_ns +
+         (settings->cluster.system->traits.has_linked_client ? 0 : client_start_ns);
+}
+
+static void give_up_recovery(struct runner *runner) {
+  runner->not_live = runner->plan->outcome->had_outage = true;
+  runner_note(runner, json_pack("{s:s, s:b, s:b, s:b, s:b, s:o}", "event", "live", "live", false, "writes",
+                                !refuses_writes(runner), "settled", runner->settled, "leader",
+                                runner->primary[0] != '\0', "nodes",
+                                recovery_missing(&runner->recovery, time_monotonic_ns())));
+  runner_enter(runner, DRAINING);
+}
+
+/* The final load outlasts the time in which the last fault excuses any crash. */
+static int64_t final_load_ns(const struct runner *runner, int64_t now_ns) {
+  const struct settings *settings = runner->plan->settings;
+  const int64_t excused_ns = runner->fault_healed_ns + scaled_ns(runner, CRASH_AFTER_HEAL_NS) - now_ns;
+  const bool depends_on_fault =
+      settings->crashes == CRASHES_WITHOUT_FAULT || settings->crashes == CRASHES_PANIC;
+  return depends_on_fault && excused_ns > settings->final_ns ? excused_ns : settings->final_ns;
+}
+
+static int64_t drain_time_ns(const struct runner *runner) {
+  if (runner->interrupted)
+    return INTERRUPTED_TIMEOUT_NS;
+  return scaled_ns(runner, DRAIN_TIMEOUT_NS) + runner->plan->settings->request_timeout_ns;
+}
+
+static int64_t end_time_ns(const struct runner *runner) {
+  const struct cluster_settings *cluster = &runner->plan->settings->cluster;
+  if (runner->interrupted)
+    return cluster->provider == PROVIDER_SSH ? HOSTS_INTERRUPTED_TIMEOUT_NS : INTERRUPTED_TIMEOUT_NS;
+  return scaled_ns(runner, END_TIMEOUT_NS) + 2 * cluster->system->stop_ns;
+}
+
+static int64_t read_silence_ns(const struct runner *runner) {
+  const struct settings *settings = runner->plan->settings;
+  return scaled_ns(runner, READ_SILENCE_NS) + settings->live_within_ns + 5 * settings->request_timeout_ns;
+}
+
+/* Returns true if the replicas can be compared: the run was not cut short, the cluster became ready, and the
+ * system reports digests. A replica that has not recovered lags, which digests cannot distinguish from
+ * divergence. */
+static bool can_compare(const struct runner *runner) {
+  return !runner->failed && !runner->interrupted && !runner->not_live && runner->cluster_ready &&
+         runner->plan->settings->cluster.system->reports_digest;
+}
+
+static bool has_written(const struct runner *runner) {
+  for (size_t i = 0; i < runner->client_count; i++)
+    if (runner->clients[i].writes_ok > 0)
+      return true;
+  return false;
+}
+
+/* Some systems serve reads long before they accept writes, and a fault in that time can keep them from ever
+ * starting. A schedule alone keeps its times. A system with a status is ready only with a primary. */
+static void start_faults(struct runner *runner) {
+  const struct settings *settings = runner->plan->settings;
+  runner->awaits_write = !has_written(runner) && !settings->cluster.system->traits.reports_status &&
+                         requested_any_fault(settings);
+  if (!runner->awaits_write || !requested_random_faults(settings))
+    child_write(&runner->nemesis, "start\n"); /* The nemesis ignores a second one. */
+  set_deadline(runner, settings->time_ns);
+}
+
+/* Called after every event from a child. */
+void runner_advance(struct runner *runner) {
+  switch (runner->phase) {
+  case STARTING:
+    if (runner->cluster_ready && runner->client_count > 0 && all_clients_ready(runner) &&
+        runner->data_clients_ready == runner->data_client_count)
+      runner_enter(runner, RUNNING);
+    break;
+  case HEALING:
+    if (runner->healed_ns != 0)
+      runner_enter(runner, RECOVERING);
+    break;
+  case RECOVERING:
+    if (has_recovered(runner))
+      runner_enter(runner, FINAL);
+    break;
+  case PAUSING:
+    if (all_clients_idle(runner))
+      runner_enter(runner, SETTLING);
+    break;
+  case READING:
+    if (all_clients_have_read(runner) && runner->data_clients_running == 0)
+      runner_enter(runner, RECHECKING);
+    break;
+  case RECHECKING:
+    if (runner->settled && recovery_is_complete(&runner->recovery, time_monotonic_ns()))
+      runner_enter(runner, DRAINING);
+    break;
+  case DRAINING:
+    if (runner->clients_running == 0)
+      runner_enter(runner, can_compare(runner) ? COMPARING : ENDING);
+    break;
+  case RUNNING:
+    if (runner->awaits_write && has_written(runner))
+      start_faults(runner);
+    break;
+  case FINAL:
+  case SETTLING:
+  case COMPARING:
+    break;
+  case ENDING:
+    finish(runner);
+    break;
+  }
+}
+
+void runner_enter(struct runner *runner, enum run_phase phase) {
+  assert(phase > runner->phase);
+  runner->phase = phase;
+  const int64_t now_ns = time_monotonic_ns();
+  runner_note(runner, json_pack("{s:s, s:s}", "event", "phase", "phase", phase_names[phase]));
+  if (phase == RUNNING)
+    runner_note_wall_clock(runner);
+  runner_note_log_sizes(runner);
+  if (runner->phase != phase)
+    return;
+  switch (phase) {
+  case STARTING:
+    break;
+  case RUNNING:
+    runner->load_began_ns = now_ns;
+    runner->plan->outcome->ending = RUNNER_RUNNING;
+    start_faults(runner);
+    if (runner->plan->settings->availability != AVAILABILITY_OFF)
+      watch_start(&runner->watch, &runner->loop, runner->plan->run,
+                  bounds_stall_ns(runner->plan->settings->availability_response_ns), runner_note_stall,
+                  runner);
+    break;
+  case HEALING:
+    if (runner->awaits_write && requested_random_faults(runner->plan->settings))
+      runner_note(runner, json_pack("{s:s, s:I}", "event", "awaited-write", "time_ns", (json_int_t)now_ns));
+    child_write(&runner->nemesis, "stop\n");
+    set_deadline(runner, scaled_ns(runner, HEAL_TIMEOUT_NS));
+    break;
+  case RECOVERING:
+    if (runner->had_network_fault && !runner->plan->settings->cluster.system->traits.recovers_promptly)
+      runner->retransmit_ns = listening_last_retransmission_ns(&runner->listening);
+    runner->recover_by_ns = now_ns + recovery_time_ns(runner);
+    set_deadline(runner, recovery_time_ns(runner));
+    break;
+  case FINAL:
+    runner_note(runner, json_pack("{s:s, s:b, s:b}", "event", "live", "live", true, "all_nodes_responded",
+                                  recovery_requires_responses(&runner->recovery)));
+    runner_send_clients(runner, "recovered\n");
+    set_deadline(runner, final_load_ns(runner, now_ns));
+    break;
+  case PAUSING:
+    runner_send_clients(runner, "pause\n");
+    set_deadline(runner, drain_time_ns(runner));
+    break;
+  case SETTLING: /* The loop's clock is coarser than that of the history. */
+    set_deadline(runner, settle_time_ns(runner) + 10 * NS_PER_MS);
+    break;
+  case READING:
+    runner_send_clients(runner, "read\n");
+    for (size_t i = 0; i < runner->data_client_count; i++)
+      child_write(&runner->data_clients[i], "read\n");
+    set_deadline(runner, read_silence_ns(runner));
+    break;
+  case RECHECKING:
+    listening_forget(&runner->listening);
+    recovery_note_final_read(&runner->recovery, now_ns);
+    if (!recovery_is_complete(&runner->recovery, now_ns))
+      runner_send_clients(runner, "probe\n");
+    set_deadline(runner, recovery_time_ns(runner));
+    break;
+  case DRAINING:
+    for (size_t i = 0; i < runner->client_count; i++)
+      child_close_input(&runner->clients[i].child);
+    for (size_t i = 0; i < runner->data_client_count; i++)
+      child_kill(&runner->data_clients[i]);
+    child_kill(&runner->probe);
+    set_deadline(runner, drain_time_ns(runner));
+    break;
+  case COMPARING:
+    child_write(&runner->nemesis, "compare\n");
+    set_deadline(runner, scaled_ns(runner, COMPARE_TIMEOUT_NS));
+    break;
+  case ENDING:
+    child_write(&runner->nemesis, "end\n");
+    set_deadline(runner, end_time_ns(runner));
+    break;
+  }
+  runner_advance(runner);
+}
+
+void runner_await_clocks(struct runner *runner) {
+  if (runner->phase != HEALING)
+    return;
+  if (!runner->awaited_clocks)
+    live_print(&runner->live, "waiting for drifted clocks to return to the true time");
+  runner->awaited_clocks = true;
+  set_deadline(runner, scaled_ns(runner, HEAL_TIMEOUT_NS));
+}
+
+static struct stacks begin_stacks(const struct runner *runner, const char *why) {
+  struct stacks stacks = stacks_begin(runner->plan->run, why);
+  if (!runner->plan->settings->cluster.system->traits.is_self_contained) /* It may have many processes. */
+    stacks.deadline_ns = time_monotonic_ns() + STACKS_TIMEOUT_NS;
+  return stacks;
+}
+
+/* Saves the stack traces of all processes when a phase times out, before any of them is killed. They may show
+ * the cause. */
+static void write_stacks(struct runner *runner) {
+  char why[100];
+  snprintf(why, sizeof why, "\"%s\" took too long", phase_names[runner->phase]);
+  stops_catch(); /* The loop does not run meanwhile, so it cannot handle a signal. */
+  struct stacks stacks = begin_stacks(runner, why);
+  stacks_write_masters(&stacks, NULL);
+  stacks = begin_stacks(runner, why);
+  if (runner->nemesis.running)
+    stacks_write(&stacks, runner->nemesis.name, runner->nemesis.process.pid);
+  for (size_t i = 0; i < runner->client_count; i++)
+    if (runner->clients[i].child.running)
+      stacks_write(&stacks, runner->clients[i].child.name, runner->clients[i].child.process.pid);
+  stops_release();
+  watch_note_delay(&runner->watch, "stack traces");
+  if (stops_count() > 0)
+    raise(SIGTERM);
+}
+
+static void fail_to_start(struct runner *runner) {
+  const char *run = runner->plan->run;
+  const int timeout_s = (int)(ready_timeout_ns(runner) / NS_PER_S);
+  if (runner->data_clients_ready < runner->data_client_count && all_clients_ready(runner)) {
+    runner_fail(runner, "a worker stored no block within %d s; the workers' logs are in %s/nodes", timeout_s,
+                run);
+    return;
+  }
+  if (runner->plan->settings->cluster.system->traits.reports_status) {
+    runner_fail(runner, "the cluster was not ready within %d s: %s; the masters' logs are in %s/nodes",
+                timeout_s,
+                runner->cluster_ready ? "a client had no successful operation"
+                                      : "a node did not respond, or no primary was elected",
+                run);
+    return;
+  }
+  char path[4096 + 64];
+  snprintf(path, sizeof path, "%s/logs/client-0.log", run);
+  char *tail = file_tail(path, 5, "  ");
+  runner_fail(runner,
+              "a client had no successful operation within %d s; the nodes' logs are in "
+              "%s/nodes; last lines of %s:\n"
+              "%s",
+              timeout_s, run, path, tail[0] ? tail : "  (nothing)\n");
+  free(tail);
+}
+
+/* Ends the final load phase. Checks recovery again first, because a node may crash some time after a restart
+ * that looked successful. */
+static void end_final_load(struct runner *runner) {
+  const int64_t now_ns = time_monotonic_ns();
+  if (recovery_is_complete(&runner->recovery, now_ns) && !refuses_writes(runner))
+    runner_enter(runner, settle_time_ns(runner) > 0 ? PAUSING : READING);
+  else if (now_ns < runner->recover_by_ns + runner->plan->settings->final_ns)
+    set_deadline(runner, TICK_MS * NS_PER_MS);
+  else
+    give_up_recovery(runner);
+}
+
+static void on_deadline(uv_timer_t *timer) {
+  struct runner *runner = timer->data;
+  if (runner->phase != RUNNING && runner->phase != FINAL && runner->phase != SETTLING && !runner->interrupted)
+    write_stacks(runner);
+  switch (runner->phase) {
+  case STARTING:
+    fail_to_start(runner);
+    break;
+  case RUNNING:
+    runner_enter(runner, HEALING);
+    break;
+  case HEALING:
+    runner_fail(runner, "the nemesis did not heal its faults within %d s: see %s/logs/nemesis.log",
+                (int)(scaled_ns(runner, HEAL_TIMEOUT_NS) / NS_PER_S), runner->plan->run);
+    break;
+  case RECOVERING:
+  case RECHECKING:
+    give_up_recovery(runner);
+    break;
+  case FINAL:
+    end_final_load(runner);
+    break;
+  case PAUSING:
+    runner_fail(runner, "a client did not end its load within %d s: see %s/logs",
+                (int)(drain_time_ns(runner) / NS_PER_S), runner->plan->run);
+    break;
+  case SETTLING:
+    runner_enter(runner, READING);
+    break;
+  case READING:
+    runner_enter(runner, DRAINING); /* The verdict reports the final read as incomplete. */
+    break;
+  case DRAINING:
+    for (size_t i = 0; i < runner->client_count; i++)
+      child_kill(&runner->clients[i].child);
+    if (!runner->interrupted)
+      runner_fail(runner, "a client did not exit within %d s of being asked to stop: see %s/logs",
+                  (int)(drain_time_ns(runner) / NS_PER_S), runner->plan->run);
+    break;
+  case COMPARING:
+    runner_fail(runner,
+                "the nemesis did not finish comparing the replicas in time: see "
+                "%s/logs/nemesis.log",
+                runner->plan->run);
+    break;
+  case ENDING:
+    child_kill(&runner->follower); /* not an error: the full history is checked later */
+    child_kill(&runner->nemesis);
+    if (runner->nemesis.running && !runner->interrupted)
+      runner_fail(runner, "the nemesis did not exit within %d s: see %s/logs/nemesis.log",
+                  (int)(end_time_ns(runner) / NS_PER_S), runner->plan->run);
+    break;
+  }
+}
+
+static void set_deadline(struct runner *runner, int64_t after_ns) {
+  const int64_t after_ms = (after_ns + NS_PER_MS - 1) / NS_PER_MS;
+  uv_update_time(&runner->loop);
+  uv_timer_start(&runner->deadline, on_deadline, (uint64_t)after_ms, 0);
+}
+
+/* ---- The loop ---- */
+
+static void on_tick(uv_timer_t *timer) {
+  struct runner *runner = timer->data;
+  struct live_status status = {
+      .elapsed_ns = time_monotonic_ns() - (runner->load_began_ns ? runner->load_began_ns : runner->began_ns),
+      .violation = runner->violated,
+      .is_weak = consistency_is_weak(runner->plan->settings->consistency),
+      .phase = runner->phase == RUNNING ? NULL : phase_names[runner->phase],
+      .primary = runner->primary[0] ? runner->primary : NULL,
+      .term = runner->term,
+      .leaderless = !runner->plan->settings->cluster.system->reports_primary,
+  };
+  for (size_t i = 0; i < runner->client_count; i++) {
+    status.ok += runner->clients[i].ok;
+    status.fail += runner->clients[i].fail;
+    status.info += runner->clients[i].info;
+  }
+  const int64_t total = status.ok + status.fail + status.info;
+  int64_t *oldest = &runner->totals[runner->ticks++ % RATE_WINDOW];
+  if (runner->ticks > RATE_WINDOW)
+    status.rate = (total - *oldest) * 1000 / (TICK_MS * RATE_WINDOW);
+  if (runner->phase == READING && total > *oldest)
+    set_deadline(runner, read_silence_ns(runner));
+  *oldest = total;
+  char faults[FAULTS_SHOWN_MAX * sizeof runner->faults[0]] = "";
+  size_t used = 0;
+  for (size_t i = 0; i < runner->fault_count; i++)
+    used +=
+        (size_t)snprintf(faults + used, sizeof faults - used, "%s%s", i > 0 ? ", " : "", runner->faults[i]);
+  status.faults = faults;
+  if (!runner->plan->outcome->refused)
+    live_show(&runner->live, &status);
+  if (runner->ticks % RATE_WINDOW == 1)
+    live_record(runner->progress, &status);
+  runner_note_log_sizes(runner);
+  runner_check_space(runner);
+}
+
+static void on_signal(uv_signal_t *handle, int number) {
+  struct runner *runner = handle->data;
+  (void)number;
+  if (runner->interrupted)
+    return;
+  runner->interrupted = runner->plan->outcome->interrupted = true;
+  live_print(&runner->live, "interrupted: stopping and checking the history so far (interrupt again to "
+                            "abort)");
+  runner_note(runner, json_pack("{s:s}", "event", "interrupted"));
+  if (runner->phase == RUNNING)
+    runner_enter(runner, HEALING); /* lets the pending operations complete */
+  if (runner->phase < DRAINING)
+    runner_enter(runner, DRAINING);
+  else if (runner->phase == COMPARING)
+    runner_enter(runner, ENDING);
+  else
+    set_deadline(runner, runner->phase == DRAINING ? drain_time_ns(runner) : end_time_ns(runner));
+}
+
+static int open_events(struct runner *runner) {
+  char *path = path_join(runner->plan->run, "events.jsonl");
+  runner->events = fopen(path, "we");
+  if (!runner->events) {
+    struct runner_outcome *outcome = runner->plan->outcome;
+    outcome->ending = RUNNER_FAILED;
+    snprintf(outcome->message, sizeof outcome->message, "cannot create %s: %s", path, strerror(errno));
+  }
+  free(path);
+  path = path_join(runner->plan->run, LIVE_RECORD_FILE);
+  runner->progress = runner->events ? fopen(path, "we") : NULL;
+  free(path);
+  return runner->events ? 0 : -1;
+}
+
+/* A child that was killed could not end the processes that it had started. */
+static bool was_a_child_killed(const struct runner *runner) {
+  for (size_t i = 0; i < runner->client_count; i++)
+    if (runner->clients[i].child.term_signal != 0)
+      return true;
+  return runner->nemesis.term_signal != 0;
+}
+
+int runner_main(void *context) {
+  struct runner runner = {.plan = context, .began_ns = time_monotonic_ns()};
+  struct runner_outcome *outcome = runner.plan->outcome;
+  signal(SIGPIPE, SIG_IGN);
+  stops_release(); /* Undoes the stops_catch() of the parent process. */
+  if (open_events(&runner) != 0)
+    return EXIT_HARNESS;
+  recovery_init(&runner.recovery, runner.plan->settings->cluster.system->time_scale);
+  if (runner.plan->settings->cluster.system->has_mounts)
+    recovery_require_all(&runner.recovery);
+  live_open(&runner.live, runner.plan->settings->json ? stderr : stdout);
+  uv_loop_init(&runner.loop);
+  runner.listening = (struct listening){.loop = &runner.loop, .run = runner.plan->run};
+  uv_timer_init(&runner.loop, &runner.tick);
+  uv_timer_init(&runner.loop, &runner.deadline);
+  uv_signal_init(&runner.loop, &runner.interrupt);
+  uv_signal_init(&runner.loop, &runner.terminate);
+  runner.tick.data = runner.deadline.data = &runner;
+  runner.interrupt.data = runner.terminate.data = &runner;
+  uv_signal_start(&runner.interrupt, on_signal, SIGINT);
+  uv_signal_start(&runner.terminate, on_signal, SIGTERM);
+  uv_timer_start(&runner.tick, on_tick, TICK_MS, TICK_MS);
+  set_deadline(&runner, ready_timeout_ns(&runner));
+  runner_start_nemesis(&runner);
+  uv_run(&runner.loop, UV_RUN_DEFAULT);
+  uv_loop_close(&runner.loop);
+  live_close(&runner.live);
+  if (!runner.failed)
+    outcome->ending = runner.interrupted ? RUNNER_INTERRUPTED : RUNNER_FINISHED;
+  fclose(runner.events);
+  live_record_end(runner.progress);
+  json_decref(runner.addresses);
+  json_decref(runner.probed);
+  if (was_a_child_killed(&runner))
+    return SANDBOX_KILLED;
+  return runner.failed ? EXIT_HARNESS : 0;
+}
