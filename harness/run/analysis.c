@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "base/process/spawn.h"
-#include "harness/check/checked.h"
 #include "harness/check/focus.h"
 #include "harness/check/losses/losses.h"
 #include "harness/common/document.h"

@@ -27,7 +27,6 @@
 #include "harness/run/guard.h"
 #include "harness/run/run.h"
 #include "harness/run/runner/runner.h"
-#include "harness/settings/vagrant.h"
 #include "harness/store/origin.h"
 #include "harness/store/privacy/masking.h"
 #include "harness/store/store.h"

@@ -10,7 +10,6 @@
 #include "harness/settings/settings.h"
 #include "harness/settings/target.h"
 #include "harness/store/origin.h"
-#include "harness/store/privacy/masking.h"
 #include "harness/store/store.h"
 
 #define MASTER_NAME "assay-master"

@@ -15,7 +15,6 @@
 #include "harness/common/document.h"
 #include "harness/common/help_texts.h"
 #include "harness/common/stops.h"
-#include "harness/store/store.h"
 #include "harness/store/timeline/groups.h"
 
 /* These three timeouts are multiplied by the time-scale of the description. */

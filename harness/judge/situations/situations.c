@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/judge/places/places.h"
 #include "harness/judge/situations/internal.h"
 #include "harness/judge/verdict/crashes.h"
 #include "harness/judge/verdict/requested.h"

@@ -10,7 +10,6 @@
 
 #ifdef ASSAY_BUGS
 
-#include "harness/common/live.h"
 #include "harness/common/stops.h"
 #include "harness/master/sim/pool.h"
 #include "master/bugs.h"

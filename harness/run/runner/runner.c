@@ -19,7 +19,6 @@
 #include "harness/judge/verdict/crashes.h"
 #include "harness/judge/verdict/requested.h"
 #include "harness/run/runner/internal.h"
-#include "harness/settings/target.h"
 #include "harness/store/store.h"
 
 #define READY_TIMEOUT_NS (60 * NS_PER_S)
