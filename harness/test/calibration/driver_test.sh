@@ -15,22 +15,35 @@ prints() { grep -qE -- "$1" "$scratch/output" || fail "the output does not match
 
 load='--nemesis none --time 1s --floor 10'
 cat >"$scratch/cases" <<TABLE
-alarm  | full | store | model=queue BUG=drop-items | $load | valid
-weak   | full | store | | $load --floor 100000 | valid
-missed | full | store | model=queue                | $load | invalid
-reason | full | store | model=queue BUG=drop-items | $load | invalid violation=crash
-found  | full | store | model=queue BUG=drop-items | $load | invalid violation=history ok>0 sentence~.
+alarm  | recorded | store | model=queue BUG=drop-items | $load | valid
+weak   | recorded | store | | $load --floor 100000 | valid
+missed | recorded | store | model=queue                | $load | invalid
+reason | recorded | store | model=queue BUG=drop-items | $load | invalid violation=crash
+found  | recorded | store | model=queue BUG=drop-items | $load | invalid violation=history ok>0 sentence~.
 TABLE
 
 calibrate 1 --correct
 prints '^correct systems: 1 false alarms in 2 runs; 1 other failures, 1 vacuous$'
-calibrate 1 --planted
+calibrate 1 --planted --record
 prints 'missed +found 0 of 1 \(1 valid, 0 with another result\): too few$'
 prints 'expected violation=crash, got "history"'
 prints 'reason +found 0 of 1 \(0 valid, 1 with another result\): too few$'
 prints 'found +found 1 of 1$'
 kept=$(find "$scratch/kept" -mindepth 2 -maxdepth 2 -printf '%f\n' | sort | paste -sd' ')
 [ "$kept" = 'alarm-1 missed-1 reason-2 weak-2' ] || fail "these runs were kept: $kept"
+
+# Only the run with the expected result was recorded. A recording is judged by today's expectations, and only for its own case.
+[ "$(ls "$scratch/recorded")" = found.tar.zst ] || fail "these runs were recorded: $(ls "$scratch/recorded")"
+! grep -qaF -e "$scratch" -e "$ASSAY_SOURCE" <(zstd -dc "$scratch/recorded/found.tar.zst") || fail "the recording has local paths"
+calibrate 0 --recorded --only found
+calibrate 1 --recorded --only alarm
+prints 'alarm.tar.zst is missing'
+sed -i 's/sentence~\./sentence~^Linearizable/' "$scratch/cases"
+calibrate 1 --recorded --only found
+prints 'expected sentence~\^Linearizable'
+sed -i 's/drop-items/crash/' "$scratch/cases"
+calibrate 1 --recorded --only found
+prints 'has changed since its recording'
 
 calibrate 64 --only nothing
 echo 'short | full | store' >>"$scratch/cases"
