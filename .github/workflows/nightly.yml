@@ -25,7 +25,7 @@ jobs:
           tasks=$(ci/nightly --plan --minutes 60 --seeds 1..100000 --parts 10 --output night)
           echo "tasks=$tasks" >>"$GITHUB_OUTPUT"
           # These jobs depend on Debian 12's versions of servers, linters and libraries.
-          bookworm=$(grep -nE '^(gallery/|tests/lint |tests/packages )' night/tasks.txt | cut -d: -f1 | paste -sd,)
+          bookworm=$(grep -nE '^(gallery|tests)/' night/tasks.txt | cut -d: -f1 | paste -sd,)
           echo "bookworm=[$bookworm]" >>"$GITHUB_OUTPUT"
       - uses: actions/upload-artifact@v6
         with:
@@ -39,7 +39,7 @@ jobs:
     container:
       image: ${{ contains(fromJSON(needs.plan.outputs.bookworm), matrix.task) && 'debian:12' || 'debian:13' }}
       options: --privileged --init
-    timeout-minutes: 180
+    timeout-minutes: 350
     strategy:
       fail-fast: false
       matrix:
@@ -63,18 +63,25 @@ jobs:
           path: night
       # Only guided search uses the corpus. Its task number can change between plans, so the number is not part of the key.
       - id: task
-        run: echo "kind=$(sed -n "${TASK}s|/.*||p" night/tasks.txt)" >>"$GITHUB_OUTPUT"
+        run: |
+          name=$(sed -n "${TASK}s| .*||p" night/tasks.txt)
+          printf '%s\n' "name=$name" "kind=${name%%/*}" >>"$GITHUB_OUTPUT"
       - if: steps.task.outputs.kind == 'guided'
         uses: actions/cache@v5
         with:
           path: build/corpus
           key: corpus-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: corpus-
-      - run: ci/setup test lint
-      - if: steps.task.outputs.kind == 'gallery'
-        run: ci/setup gallery java
-      - if: steps.task.outputs.kind == 'tests'
-        run: ci/setup java peers && { ci/setup raftkv || ci/setup go; }
+      - run: ci/setup master test lint zookeeper
+      - if: contains(fromJSON('["gallery", "tests"]'), steps.task.outputs.kind)
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+          generate-run-shell: false
+      - if: contains(fromJSON('["gallery", "tests"]'), steps.task.outputs.kind)
+        run: ci/install-nightly packages
+      - if: contains(fromJSON('["tests/all", "tests/asan"]'), steps.task.outputs.name)
+        run: ci/install-nightly histories image
       # With `exec`, the script gets the signal when the job is cancelled or times out.
       - run: exec ci/nightly --task "$TASK" --output night
       - if: always()
@@ -110,7 +117,7 @@ jobs:
           path: night
       - run: ci/setup master test
       - if: always()
-        run: exec ci/nightly --gather --output night
+        run: exec ci/nightly --gather --output night --allowed-skips ci/allowed-skips.txt
       - if: always()
         run: cat night/summary.md >>"$GITHUB_STEP_SUMMARY"
       - if: always()

@@ -7,7 +7,11 @@ errors=5 # enough time-outs for the system to notice a fault, and to respond wit
 
 needs_module() { /usr/bin/python3 -c "import $1" 2>/dev/null || skip "the Python module $1 is not installed" "ci/setup gallery"; }
 needs_conda() { # PROGRAM PACKAGE VARIABLE
-  command -v "${!3:-$1}" >/dev/null || skip "$1 is not installed" "micromamba install -c conda-forge $2, or set $3"
+  ! command -v "${!3:-$1}" >/dev/null || return 0
+  command -v micromamba >/dev/null || skip "$1 is not installed" "install micromamba, or set $3"
+  local prefix=$ASSAY_BIN/../conda/$1
+  [ -x "$prefix/bin/$1" ] || micromamba create -y -q -p "$prefix" --override-channels -c conda-forge "$2" || exit
+  export "$3=$prefix/bin/$1"
 }
 
 needs namespaces fuse
@@ -21,7 +25,7 @@ dqlite) needs dqlite-demo ;;
 galera) needs mariadbd; needs_module pymysql ;;
 rabbitmq) needs rabbitmq-server; needs_module pika ;;
 ratis) setup_list=java; needs javac mvn; "$ASSAY_BIN/assay" system fetch ratis || exit ;;
-consul) needs_conda consul consul CONSUL ;;
-mongodb) needs_conda mongod mongodb MONGOD ;;
+consul) needs_conda consul consul=1.7.3 CONSUL ;;
+mongodb) needs_conda mongod mongodb=8.3.7 MONGOD ;;
 esac
 exec /usr/bin/python3 -B "$(dirname "$0")/real_errors.py" "$1" $errors

@@ -62,10 +62,9 @@ Test(examples, have_their_verdicts) {
 Test(recorded, histories_have_their_verdicts) {
   static const char *const names[] = {"jepsen-etcd", "kv"};
   const char *given = getenv("ASSAY_RECORDED_HISTORIES");
-  char *data = given ? xstrdup(given) : source_folder("../shared/data");
+  char *data = given ? xstrdup(given) : source_folder("build/recorded-histories");
   if (!given && !file_exists(data))
-    SKIP_TEST("Porcupine's histories are missing",
-              "export ASSAY_RECORDED_HISTORIES=DIR, see docs/internals/testing.md");
+    SKIP_TEST("Porcupine's histories are missing", "ci/install-nightly histories");
   for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
     char *folder = join(data, names[i]);
     cr_expect_gt(check_folder(folder), 0, "%s lists no history", folder);

@@ -15,6 +15,7 @@ from .plan import selected_jobs
 from .report import Overview
 from .runner import Runner
 from .script import ROOT, Failure, UsageError, log, now, write_line
+from .skips import enforce
 from .slurm import Submitter
 from .slurm_cli import require_slurm
 from .tasks import Plan
@@ -42,14 +43,15 @@ def run_jobs(directory: Path, jobs: list[Job], seed: int, options: Options) -> i
     log(f"{len(jobs)} jobs, seed {seed}, {options.minutes} minutes, output in {directory}")
     unbudgeted_kinds = ("tests", "seeds", "mutants") if options.mutants else ("tests", "seeds")
     overview = Overview(title(seed), str(seed), now())
-    return run_here(Runner(directory, options.processors), overview, jobs, options.minutes * 60 + 60, unbudgeted_kinds)
+    runner = Runner(directory, options.processors, allowed_skips=options.allowed_skips)
+    return run_here(runner, overview, jobs, options.minutes * 60 + 60, unbudgeted_kinds)
 
 
-def report_tasks(plan: Plan, work: Callable[[Overview], None], must_have_result: Callable[[int], bool]) -> int:
+def report_tasks(plan: Plan, options: Options, work: Callable[[Overview], None], must_have_result: Callable[[int], bool]) -> int:
     overview = Overview(title(plan.seed), str(plan.seed), plan.began, commit=plan.commit)
 
     def collect() -> list[Record]:
-        records = tasks.gather(plan, must_have_result)
+        records = [enforce(record, options.allowed_skips) for record in tasks.gather(plan, must_have_result)]
         hosts = len({record["host"] for record in records if "host" in record})
         overview.machine = "1 machine" if hosts == 1 else f"{hosts} machines"
         overview.not_begun = len(plan.jobs) - len(records)
@@ -58,14 +60,14 @@ def report_tasks(plan: Plan, work: Callable[[Overview], None], must_have_result:
     return run_and_report(plan.directory, overview, lambda: work(overview), collect)
 
 
-def gather(plan: Plan) -> int:
+def gather(plan: Plan, options: Options) -> int:
     def prepare(_overview: Overview) -> None:
         if has_kind(plan.jobs, "seeds"):  # Merging their parts needs `assay`.
             tasks.require_planned_commit(plan)
             checkout.build_programs(with_bugs=False)
 
     lock_directory(plan.directory)
-    return report_tasks(plan, prepare, lambda task: True)
+    return report_tasks(plan, options, prepare, lambda task: True)
 
 
 def report_damaged_plan(directory: Path, error: Exception) -> int:
@@ -91,7 +93,7 @@ def run_on_slurm(directory: Path, jobs: list[Job], seed: int, options: Options) 
         if submitter.error:
             raise Failure(submitter.error)
 
-    return report_tasks(plan, submit, lambda task: task not in submitter.unfinished or submitter.out_of_tries(task))
+    return report_tasks(plan, options, submit, lambda task: task not in submitter.unfinished or submitter.out_of_tries(task))
 
 
 def check_resumable(plan: Plan, options: Options) -> None:
@@ -138,4 +140,4 @@ def main(arguments: list[str], caller: str) -> int:
         return 0
     if not plan:
         return run_jobs(directory, jobs, seed, options)
-    return tasks.run_task(plan, options.task, options.processors) if options.mode == "--task" else gather(plan)
+    return tasks.run_task(plan, options.task, options.processors) if options.mode == "--task" else gather(plan, options)

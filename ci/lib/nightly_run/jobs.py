@@ -32,7 +32,8 @@ SAFE_FENCES = {  # fence: further flags. `look` is safe only without the fault s
     "look": " --faults network,process,disk,clock,snapshot,zookeeper,store-slow,store-hang,store-error,store-full",
 }
 CANARIES = ("local-reads", "early-ack", "no-fsync")
-CHECK_SECONDS = {"lint": 1200, "docs": 400, "bugs": 600, "asan": 1500, "tsan": 600, "packages": 600}
+CHECK_SECONDS = {"lint": 1200, "docs": 400, "bugs": 600, "asan": 3000, "asan-search": 900, "tsan": 600, "fuzz": 1000,
+                 "packages": 600}
 
 RUN_OVERHEAD_SECONDS = 15  # for starting the cluster, the fault-free load, comparing the replicas and checking
 SEEDS_PER_PART = 2000
@@ -195,6 +196,6 @@ LONG = [Job("long/scale", 1500, f"{TOOLS}/scale 20000000 --fresh"), Job("long/so
 VIRTUAL_MACHINES = [Job("vm/faults", 900, f"{SCRIPTS}/faults-vm"), Job("vm/vagrant", 1200, f"{SCRIPTS}/vagrant")]
 # All tiers of tests, and the checks that need other builds. Each of these jobs builds what it needs.
 TESTS = [
-    Job("tests/all", 3300, f"{SCRIPTS}/test --all"),
+    Job("tests/all", 6000, f"{SCRIPTS}/test --all"),
     *(Job(f"tests/{check}", seconds, f"{SCRIPTS}/check {check}") for check, seconds in CHECK_SECONDS.items()),
 ]

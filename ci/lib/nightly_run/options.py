@@ -6,11 +6,12 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from .script import UsageError
+from .skips import Skip, read_allowed
 
 MODES = ("--list", "--slurm", "--plan", "--task", "--gather")
 SELECTION_FLAGS = ("--minutes", "--seed", "--seeds", "--mutants", "--parts", "--corpus", "--only")
 SLURM_FLAGS = ("--sbatch", "--tries", "--queue", "--latency-wait")
-FLAGS_WITH_VALUE = (*SELECTION_FLAGS, *SLURM_FLAGS, "--task", "--jobs", "--output")
+FLAGS_WITH_VALUE = (*SELECTION_FLAGS, *SLURM_FLAGS, "--task", "--jobs", "--output", "--allowed-skips")
 RESERVED_SBATCH_OPTIONS = "--array --job-name --nodes --ntasks --requeue --chdir --output --wrap --wait --test-only".split()
 
 
@@ -20,6 +21,7 @@ class Options:
     task: int = 0
     processors: int | None = None
     output: Path | None = None
+    allowed_skips: list[Skip] | None = None
 
     selection_flag: str = ""  # the last of SELECTION_FLAGS that was given
     minutes: int = 60
@@ -94,6 +96,8 @@ def set_option(options: Options, flag: str, value: str, caller: str) -> None:
             options.processors = parse_number(flag, value, 3)
         case "--output":
             options.output = Path(caller, value)
+        case "--allowed-skips":
+            options.allowed_skips = read_allowed(Path(caller, value))
 
 
 def check_combination(options: Options) -> None:
@@ -101,6 +105,8 @@ def check_combination(options: Options) -> None:
         raise UsageError(f"{options.slurm_flag} requires --slurm")
     if options.parts and not (options.seeds or options.mutants):
         raise UsageError("--parts requires --seeds or --mutants")
+    if options.allowed_skips is not None and options.mode in ("--plan", "--task"):
+        raise UsageError(f"{options.mode} decides no exit code for the jobs: pass --allowed-skips to --gather")
     if options.mode not in ("--plan", "--task", "--gather"):
         return
     if not options.output:

@@ -11,6 +11,7 @@ from typing import Any
 from .escape import as_text
 from .files import Record, last_line, last_record, read_records, read_text, scan_records
 from .jobs import CLUSTER_KINDS, SIMULATOR_KINDS
+from .skips import printed_skips
 
 PASSING_VERDICTS = ("valid", "found")
 EXPECTED_SURVIVAL_RATE = 0.05  # of mutants that are not equivalent
@@ -212,6 +213,7 @@ def read_tests(command: Finished) -> Record:
     paragraphs = re.findall(r"^Skipped; to enable: .*(?:\n.+)*|^docs: .* skipped .*", read_text(command.stdout), re.MULTILINE)
     if paragraphs:
         record["note"] = re.sub("[\n ]+", " ", " ".join(paragraphs))
+        record["skips"] = printed_skips(read_text(command.stdout))
     return record
 
 

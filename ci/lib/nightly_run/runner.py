@@ -20,6 +20,7 @@ from .files import Record, lock_until_exit, mark_running, read_text, replace_fil
 from .jobs import CLUSTER_KINDS, SIMULATOR_KINDS, Job
 from .records import PASSING_VERDICTS, Finished, find_violation, log_files, read_result, verdict
 from .script import STOP_SIGNALS, log, on_signals, shell_status, write_line
+from .skips import Skip, enforce
 from .stored import recover_result, stored_runs
 
 PACKS_MAX = 20
@@ -37,11 +38,13 @@ def reason_to_skip(job: Job, program: str) -> str | None:
 
 
 class Runner:
-    def __init__(self, directory: Path, processors: int | None = None, kept: Iterable[Record] = ()) -> None:
+    def __init__(self, directory: Path, processors: int | None = None, kept: Iterable[Record] = (),
+                 allowed_skips: list[Skip] | None = None) -> None:
         """Creates the output directory. `processors` limits the parallelism of a job. The jobs of `kept` are not run again."""
         self.directory = directory
         self.store = directory / "store"
         self.processors = processors
+        self.allowed_skips = allowed_skips
         self.records = list(kept)
         self.interrupted = False
         self.child: subprocess.Popen[bytes] | None = None
@@ -163,6 +166,7 @@ class Runner:
                     result["pack"] = pack
 
     def add(self, record: Record) -> None:
+        record = enforce(record, self.allowed_skips)
         self.records.append(record)
         write_lines(self.directory / "results.jsonl", [to_json(record)], "a")
         line = f"{record['cell']}  {record['verdict']}  {int(record['seconds'])} s"

@@ -91,7 +91,7 @@ expect_verdict tests/ skipped
 contains summary.md '| run/mixed/standard/42001 | valid | 1234 | 5 |'
 contains summary.md "$scratch/legs/faults is missing"
 contains summary.md 'Jobs not started: 2.'
-[ "$(tests failures)/$(tests errors)/$(tests skipped)" = 0/0/11 ] || fail "junit counts $(tests failures)/$(tests errors)/$(tests skipped)"
+[ "$(tests failures)/$(tests errors)/$(tests skipped)" = 0/0/13 ] || fail "junit counts $(tests failures)/$(tests errors)/$(tests skipped)"
 [ "$(tests tests)" = "$(wc -l <"$scratch/out/results.jsonl")" ] || fail "junit.xml reports $(tests tests) tests"
 
 # Each verdict has its exit code, and the worst verdict decides.
@@ -153,6 +153,27 @@ expect_verdict tests/all valid
 expect_verdict tests/asan valid
 expect_verdict tests/tsan failed
 contains summary.md 'to enable: get a disk no disk: a'
+
+# With a list, a skip passes only if both its name and its reason are listed.
+allowing() { # CODE JOB LINE…
+  printf '%s\n' '# a comment' '' "${@:3}" >"$scratch/allowed"
+  nightly "$1" '' --only "$2" --only tests/asan --allowed-skips "$scratch/allowed"
+}
+printf '#!/bin/sh\nprintf "Skipped; to enable: buy one\\n  no disk: sda: a, part of b\\n\\n2 passed\\n"\n' >"$scratch/legs/test"
+allowing 0 tests/all '[ab] no disk'
+allowing 3 tests/all 'a no disk' 'b no network'
+contains results.jsonl 'not in --allowed-skips: b (no disk: sda)"'
+printf '#!/bin/sh\necho "docs: 1 commands run, 0 failed, 3 skipped (needs etcd: 1; slow: 2)"\n' >"$scratch/legs/test"
+allowing 0 tests/all 'tests/all slow' 'tests/* needs etcd'
+allowing 3 tests/all 'tests/all slow'
+rm "$scratch/legs/test"
+allowing 0 tests/all 'tests/all is missing'
+allowing 3 tests/all
+expect_verdict tests/all failed
+planned() { ci/nightly --output "$scratch/planned" "$@" >"$scratch/planned.log" 2>&1; printf %s, $?; }
+codes=$(planned --plan --only tests/all --only tests/asan; planned --task 1; planned --task 2; planned --gather
+  planned --gather --allowed-skips ci/allowed-skips.txt; planned --gather --allowed-skips <(echo tests/all))
+[ "$codes" = 0,0,0,0,3,64, ] || fail "the steps of a plan with a skipped job exited with $codes"
 
 # The defect of every patch must be found. A few mutants of a sample may survive, and the summary lists them.
 mutate() { # EXIT-CODE OUTPUT

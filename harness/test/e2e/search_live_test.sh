@@ -3,7 +3,7 @@
 source "$(dirname "$0")/lib.sh"
 cp -r "$(dirname "$0")/../calibration/store" "$scratch/db"
 cd "$scratch" || exit 1
-"$assay" doctor disk >/dev/null || { echo "skipped: disk faults are unavailable (see assay doctor)"; rm -rf "$scratch"; exit 77; }
+needs namespaces fuse
 cp "$ASSAY_BIN/../test/assay-calibration" db/calibration
 echo 'variables BUG SYNC' >>db/system
 search=("$assay" run --system ./db --for 8m --seeds 1..4 --time 4s --final 0s --rate 500)
