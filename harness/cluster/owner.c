@@ -264,15 +264,11 @@ static void on_worker_died(void *context, const char *name, const char *reason) 
 }
 
 static int add_node_workers(struct owner *owner, struct error *error) {
-  const char *addresses[CLUSTER_NODES_MAX];
-  for (size_t i = 0; i < cluster_size(owner->cluster); i++)
-    addresses[i] = cluster_client_address(owner->cluster, i);
   const struct workers_options workers = {.certificates = owner->options.certificates,
-                                          .masters = addresses,
-                                          .master_count = cluster_size(owner->cluster),
+                                          .cluster = owner->cluster,
                                           .died = on_worker_died,
                                           .context = owner};
-  return workers_add_to_nodes(&workers, owner->cluster, error);
+  return workers_add_to_nodes(&workers, error);
 }
 
 static int start_nodes(struct owner *owner, struct error *error) {
@@ -309,16 +305,11 @@ static int start_nemesis(struct owner *owner, struct error *error) {
 
 static int open_nodes(struct owner *owner, struct error *error) {
   const struct owner_options *options = &owner->options;
-  const char *addresses[CLUSTER_NODES_MAX];
-  const size_t count = cluster_size(owner->cluster);
-  for (size_t i = 0; i < count; i++)
-    addresses[i] = cluster_client_address(owner->cluster, i);
   const struct workers_options workers = {.loop = owner->loop,
                                           .count = (size_t)options->cluster->workers,
                                           .certificates = options->certificates,
                                           .directory = options->directory,
-                                          .masters = addresses,
-                                          .master_count = count,
+                                          .cluster = owner->cluster,
                                           .mount_roots = options->mount_roots,
                                           .died = on_worker_died,
                                           .context = owner};

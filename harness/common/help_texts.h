@@ -1,5 +1,4 @@
-/* help_texts.h: the parts of the help that introduce the main commands: examples, main flags and groups of
- * flags.
+/* help_texts.h: the examples, main flags and groups of flags that introduce the main commands.
  */
 #ifndef ASSAY_HARNESS_COMMON_HELP_TEXTS_H
 #define ASSAY_HARNESS_COMMON_HELP_TEXTS_H

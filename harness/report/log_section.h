@@ -1,5 +1,4 @@
-/* log_section.h: the part of a report that shows what the nodes logged around a violation and its last fault.
- */
+/* log_section.h: shows in a report what the nodes logged around a violation and its last fault. */
 #ifndef ASSAY_HARNESS_REPORT_LOG_SECTION_H
 #define ASSAY_HARNESS_REPORT_LOG_SECTION_H
 

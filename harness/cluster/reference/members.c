@@ -146,8 +146,7 @@ static void part_closed(void *owner) {
   void (*closed)(void *) = asker->closed;
   void *closed_context = asker->closed_context;
   free(asker);
-  if (closed)
-    closed(closed_context);
+  closed(closed_context);
 }
 
 static void timer_closed(uv_handle_t *handle) {
@@ -155,8 +154,6 @@ static void timer_closed(uv_handle_t *handle) {
 }
 
 void members_close(struct members_client *client, void (*closed)(void *context), void *context) {
-  if (!client)
-    return;
   client->closed = closed;
   client->closed_context = context;
   client->disagree = NULL;

@@ -19,8 +19,7 @@ int members_open(uv_loop_t *loop, struct cluster *cluster, struct tls_context *t
 void members_ask(struct members_client *asker, size_t asked, const struct members_request *request,
                  members_callback *callback, void *callback_context);
 
-/* Completes outstanding requests as unreachable, and calls `closed` when everything is released. `client` may
- * be NULL. */
+/* Completes outstanding requests as unreachable, and calls `closed` when everything is released. */
 void members_close(struct members_client *client, void (*closed)(void *context), void *context);
 
 #endif

@@ -81,8 +81,8 @@ static struct words command_of(const struct workers_options *options) {
   struct words words = {0};
   struct secure_files files;
   program_add_own(&words, "assay-worker", NULL);
-  for (size_t i = 0; i < options->master_count; i++)
-    words_add(&words, "--master=%s", options->masters[i]);
+  for (size_t i = 0; i < cluster_size(options->cluster); i++)
+    words_add(&words, "--master=%s", cluster_client_address(options->cluster, i));
   for (size_t i = 0; options->mount_roots && i < options->mount_roots->count; i++)
     words_add(&words, "--mount-root=%s", options->mount_roots->items[i]);
   for (const struct cluster_file *file =
@@ -130,12 +130,11 @@ int workers_start(const struct workers_options *options, struct workers **result
   return status;
 }
 
-int workers_add_to_nodes(const struct workers_options *options, struct cluster *cluster,
-                         struct error *error) {
+int workers_add_to_nodes(const struct workers_options *options, struct error *error) {
   struct words words = command_of(options);
   int status = 0;
-  for (size_t i = 0; i < cluster_initial_size(cluster) && status == 0; i++)
-    status = cluster_add_worker(cluster, i, words.items, options->died, options->context, error);
+  for (size_t i = 0; i < cluster_initial_size(options->cluster) && status == 0; i++)
+    status = cluster_add_worker(options->cluster, i, words.items, options->died, options->context, error);
   words_free(&words);
   return status;
 }

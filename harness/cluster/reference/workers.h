@@ -21,9 +21,8 @@ struct workers_options {
   uv_loop_t *loop;
   const char *certificates; /* directory with the TLS certificates (secure.h); NULL without TLS */
   size_t count;
-  const char *directory;      /* receives nodes/worker-1/ and so on */
-  const char *const *masters; /* client addresses of the masters */
-  size_t master_count;
+  const char *directory;   /* receives nodes/worker-1/ and so on */
+  struct cluster *cluster; /* its nodes are the masters */
   const struct flag_list
       *mount_roots; /* absolute paths of the directory trees that workers may access; or NULL */
   /* Called when a worker exits unexpectedly. `reason` describes how it exited. */
@@ -36,7 +35,7 @@ int workers_start(const struct workers_options *options, struct workers **worker
 
 /* Adds a worker to each initial node of a cluster that has not started; see cluster_add_worker(). The cluster
  * owns these workers. Ignores the options `loop`, `count` and `directory`. */
-int workers_add_to_nodes(const struct workers_options *options, struct cluster *cluster, struct error *error);
+int workers_add_to_nodes(const struct workers_options *options, struct error *error);
 
 /* Stops the workers with SIGTERM, and with SIGKILL after 10 s. When all have exited, frees `workers` and
  * calls `stopped`. */
