@@ -4,6 +4,7 @@
 
 #include "checker/bench/confirmed.h"
 #include "checker/test/checked.h"
+#include "checker/test/seeds.h"
 #include "checker/verify/verify.h"
 #include "histories/test/parsed.h"
 
@@ -188,8 +189,7 @@ static void check_saved(const struct history *counterexample, const char *text) 
 }
 
 Test(results, agree_with_brute_force) {
-  const char *more = getenv("ASSAY_MODELS_SEEDS");
-  const uint64_t seeds = more ? strtoull(more, NULL, 10) : 12000;
+  const uint64_t seeds = seeds_to_try("ASSAY_MODELS_SEEDS", 12000);
   uint64_t invalid[3] = {0};
   for (uint64_t seed = 0; seed < seeds; seed++) {
     const struct trial trial = draw(seed);

@@ -5,6 +5,7 @@
 
 #include "checker/anomaly/test/defective.h"
 #include "checker/test/checked.h"
+#include "checker/test/seeds.h"
 
 /* What can really happen in a store with each flaw. */
 static const char *const true_names[FLAW_NONE + 1] = {
@@ -53,9 +54,8 @@ static void expect_truth(const struct defective_store *store, const struct check
 }
 
 Test(flaws, get_no_false_name) {
-  const char *seeds = getenv("ASSAY_FLAWS_SEEDS");
   struct share shares[2] = {0}; /* With unique and with repeated values */
-  for (uint64_t seed = 0; seed < (seeds ? strtoull(seeds, NULL, 10) : 10000); seed++) {
+  for (uint64_t seed = 0; seed < seeds_to_try("ASSAY_FLAWS_SEEDS", 10000); seed++) {
     const struct defective_store store = {.seed = seed,
                                           .model = seed % STORE_MODELS,
                                           .flaw = seed / STORE_MODELS % FLAW_NONE,
@@ -75,7 +75,7 @@ Test(flaws, get_no_false_name) {
     check_result_free(&result);
     history_free(history);
   }
-  if (seeds)
+  if (getenv("ASSAY_FLAWS_SEEDS"))
     printf("named: %zu of %zu with unique values, %zu of %zu with repeated values\n", shares[0].named,
            shares[0].invalid, shares[1].named, shares[1].invalid);
   cr_assert_gt(shares[0].invalid, 0);

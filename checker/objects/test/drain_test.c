@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "checker/test/checked.h"
+#include "checker/test/seeds.h"
 #include "histories/test/parsed.h"
 
 #define CLIENTS 3
@@ -191,8 +192,7 @@ static bool compare(const char *model, uint64_t seed) {
 }
 
 static void compare_many(const char *model) {
-  const char *more = getenv("ASSAY_MODELS_SEEDS");
-  const uint64_t seeds = more ? strtoull(more, NULL, 10) : 4000;
+  const uint64_t seeds = seeds_to_try("ASSAY_MODELS_SEEDS", 4000);
   uint64_t valid = 0;
   for (uint64_t seed = 0; seed < seeds; seed++)
     valid += compare(model, seed);

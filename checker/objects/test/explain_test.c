@@ -7,6 +7,7 @@
 #include "checker/objects/objects.h"
 #include "checker/objects/test/small_calls.h"
 #include "checker/test/checked.h"
+#include "checker/test/seeds.h"
 #include "histories/test/parsed.h"
 
 static void check(const struct history *history, const char *initial, struct check_result *result) {
@@ -114,8 +115,7 @@ static void examine(enum kind kind, uint64_t seed, size_t *invalid, size_t *foun
 }
 
 Test(explain, is_consistent_with_the_counterexample) {
-  const char *more = getenv("ASSAY_MODELS_SEEDS");
-  const uint64_t seeds = more ? strtoull(more, NULL, 10) : 3000;
+  const uint64_t seeds = seeds_to_try("ASSAY_MODELS_SEEDS", 3000);
   for (int kind = 0; kind < KINDS; kind++) {
     size_t invalid = 0, found = 0, shorter_alone = 0;
     for (uint64_t seed = 0; seed < seeds; seed++)
@@ -190,8 +190,7 @@ static void expect_nothing(enum kind kind, const struct history *history, const 
 }
 
 Test(explain, finds_no_reason_in_a_valid_history) {
-  const char *more = getenv("ASSAY_MODELS_SEEDS");
-  const uint64_t seeds = more ? strtoull(more, NULL, 10) : 10000;
+  const uint64_t seeds = seeds_to_try("ASSAY_MODELS_SEEDS", 10000);
   for (int kind = 0; kind < KINDS; kind++) {
     size_t valid = 0;
     for (uint64_t seed = 0; seed < seeds; seed++) {

@@ -4,6 +4,7 @@
 
 #include "checker/objects/test/small_calls.h"
 #include "checker/test/checked.h"
+#include "checker/test/seeds.h"
 
 enum member { PROCESS, TYPE, F, KEY, VALUE, ERROR, RESULT, CALL, RETURN, MEMBERS };
 enum syntax { JSON, EDN, CSV, SYNTAXES };
@@ -127,8 +128,7 @@ static void try_member(const struct history *history, enum verdict verdict, stru
 
 Test(members, a_renamed_or_removed_member_never_hides_a_violation_silently) {
   static const char *const other_names[] = {"k", "v", "id", "out", "name", "zq", "the_thing"};
-  const char *more = getenv("ASSAY_MODELS_SEEDS");
-  const uint64_t seeds = more ? strtoull(more, NULL, 10) : 1500;
+  const uint64_t seeds = seeds_to_try("ASSAY_MODELS_SEEDS", 1500);
   uint64_t invalid = 0;
   for (uint64_t seed = 0; seed < seeds; seed++) {
     struct random random;

@@ -5,6 +5,7 @@
 
 #include "checker/objects/test/small_calls.h"
 #include "checker/test/checked.h"
+#include "checker/test/seeds.h"
 
 /* Replays the linearization of a valid history on the oracle. */
 static void replay(enum kind kind, struct content initial, const struct small_call *steps, int count,
@@ -93,8 +94,7 @@ static void compare(enum kind kind, uint64_t seed, bool is_given, struct models_
 }
 
 Test(models, agree_with_brute_force) {
-  const char *more = getenv("ASSAY_MODELS_SEEDS");
-  const uint64_t seeds = more ? strtoull(more, NULL, 10) : 4000;
+  const uint64_t seeds = seeds_to_try("ASSAY_MODELS_SEEDS", 4000);
   for (int kind = 0; kind < KINDS; kind++) {
     struct models_tally tally = {0};
     for (uint64_t seed = 0; seed < seeds; seed++)
@@ -127,8 +127,7 @@ static struct small_shape draw_shape(struct random *random, enum kind kind) {
 }
 
 static void compare_shapes(enum kind kind) {
-  const char *more = getenv("ASSAY_MODELS_SEEDS");
-  const uint64_t seeds = more ? strtoull(more, NULL, 10) : 20000;
+  const uint64_t seeds = seeds_to_try("ASSAY_MODELS_SEEDS", 20000);
   uint64_t met[2][2] = {0}; /* Number of histories, indexed by [is valid][needed a search] */
   for (uint64_t seed = 0; seed < seeds; seed++) {
     struct random random;

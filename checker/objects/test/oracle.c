@@ -4,6 +4,7 @@
 
 #include "checker/bench/confirmed.h"
 #include "checker/test/checked.h"
+#include "checker/test/seeds.h"
 #include "histories/test/parsed.h"
 
 #define SMALL_MAX 9
@@ -183,8 +184,7 @@ static struct check_result expect(const struct simulated_run *run, bool is_valid
 }
 
 uint64_t oracle_history_count(uint64_t usual) {
-  const char *wanted = getenv("ASSAY_ORACLE_HISTORIES");
-  return wanted ? strtoull(wanted, NULL, 10) : usual;
+  return seeds_to_try("ASSAY_ORACLE_HISTORIES", usual);
 }
 
 static void compare_at_level(const struct simulation *simulation, enum consistency_level level,

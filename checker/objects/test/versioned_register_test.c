@@ -6,6 +6,7 @@
 #include "checker/objects/explain/explain.h"
 #include "checker/objects/objects.h"
 #include "checker/test/checked.h"
+#include "checker/test/seeds.h"
 
 #define CALLS_MAX 10
 #define VALUES 3
@@ -158,8 +159,7 @@ static void expect_same_reason(const struct check_result *result) {
 }
 
 Test(versioned_register, agrees_with_brute_force) {
-  const char *more = getenv("ASSAY_MODELS_SEEDS");
-  const uint64_t seeds = more ? strtoull(more, NULL, 10) : 4000;
+  const uint64_t seeds = seeds_to_try("ASSAY_MODELS_SEEDS", 4000);
   uint64_t valid = 0, direct = 0;
   for (uint64_t seed = 0; seed < seeds; seed++) {
     struct random random;

@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 
 #include "checker/checker.h"
+#include "checker/test/seeds.h"
 #include "checker/transactions/test/database.h"
 #include "checker/verify/verify.h"
 
@@ -67,11 +68,7 @@ static unsigned compare_with_all_orders(const struct database *database, uint64_
 }
 
 static uint64_t seed_count(uint64_t usual) {
-  const char *more = getenv("ASSAY_MODELS_SEEDS");
-#ifdef __SANITIZE_ADDRESS__
-  usual /= 4;
-#endif
-  return more ? strtoull(more, NULL, 10) : usual;
+  return seeds_to_try("ASSAY_MODELS_SEEDS", usual);
 }
 
 static void compare_small_histories(bool has_registers) {

@@ -9,6 +9,7 @@
 #include "checker/objects/explain/explain.h"
 #include "checker/objects/objects.h"
 #include "checker/test/checked.h"
+#include "checker/test/seeds.h"
 #include "histories/test/parsed.h"
 
 #define ONE_OF(random, ...)                                                                                  \
@@ -88,8 +89,7 @@ static void compare(const struct play *play, struct random *random, uint64_t see
 }
 
 static uint64_t count_seeds(void) {
-  const char *more = getenv("ASSAY_MODELS_SEEDS");
-  return more ? strtoull(more, NULL, 10) : 20000;
+  return seeds_to_try("ASSAY_MODELS_SEEDS", 20000);
 }
 
 static struct collections_tally compare_all(const struct object_model *model, uint64_t seeds,
