@@ -18,7 +18,7 @@ set(ASSAY_MASTER AUTO CACHE STRING "Build the reference master and the simulator
 set(ASSAY_SANITIZE "" CACHE STRING "Sanitizers for -fsanitize=, comma-separated")
 
 add_compile_options(-Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes
-                    -Werror -fno-strict-aliasing -fno-omit-frame-pointer
+                    -Werror -pipe -fno-strict-aliasing -fno-omit-frame-pointer
                     -Wno-missing-field-initializers) # tables rely on omitted fields being zero
 list(PREPEND CMAKE_C_COMPILER_LAUNCHER ${CMAKE_SOURCE_DIR}/ci/lib/compile)
 add_compile_definitions(_GNU_SOURCE ASSAY_VERSION="${PROJECT_VERSION}")
@@ -175,6 +175,8 @@ if(ASSAY_LTO AND ASSAY_HAS_MASTER)
     target_compile_options(assay-${library} PRIVATE -O3 -fomit-frame-pointer -flto -ffat-lto-objects -fno-plt
                            $<$<STREQUAL:${CMAKE_SYSTEM_PROCESSOR},x86_64>:-mstringop-strategy=libcall>)
   endforeach()
+endif()
+if(ASSAY_LTO AND ASSAY_HAS_MASTER AND NOT ASSAY_BUGS) # Linking would take longer than finding the planted bugs.
   get_target_property(options assay LINK_OPTIONS)
   list(TRANSFORM options REPLACE -fno-lto -flto=auto)
   set_target_properties(assay PROPERTIES LINK_OPTIONS "${options};-fno-plt")

@@ -1,17 +1,20 @@
 # The functions that declare tests. Every test goes through assay_script_test(), which gives it its tier from ci/tiers.txt.
 enable_testing()
 
-# Reads ci/tiers.txt into ASSAY_TIER_OF_<test>, ASSAY_ALONE_<test> and ASSAY_EARLY_<test>.
+# Reads ci/tiers.txt into ASSAY_TIER_OF_<test>, ASSAY_TENTHS_OF_<test>, ASSAY_ALONE_<test> and ASSAY_EARLY_<test>.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/tiers.txt)
 file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/tiers.txt rows REGEX "^[^#]")
 foreach(row ${rows})
-  if(NOT row MATCHES "^([^ ]+) +(quick|full|nightly)( +(alone|early))? *(#.*)?$")
-    message(FATAL_ERROR "ci/tiers.txt: '${row}' is not of the form 'TEST quick|full|nightly [alone|early]'")
+  if(NOT row MATCHES "^([^ ]+) +(quick|full|nightly) +(0\\.[1-9]|[1-9]\\.[0-9]|alone)( +early)? *(#.*)?$")
+    message(FATAL_ERROR "ci/tiers.txt: '${row}' is not of the form 'TEST quick|full|nightly 0.1..9.9|alone [early]'")
   endif()
   set(ASSAY_TIER_OF_${CMAKE_MATCH_1} ${CMAKE_MATCH_2})
-  if(CMAKE_MATCH_3)
-    string(TOUPPER ${CMAKE_MATCH_4} mark)
-    set(ASSAY_${mark}_${CMAKE_MATCH_1} TRUE)
+  set(ASSAY_EARLY_${CMAKE_MATCH_1} "${CMAKE_MATCH_4}")
+  if(CMAKE_MATCH_3 STREQUAL alone)
+    set(ASSAY_ALONE_${CMAKE_MATCH_1} TRUE)
+  else()
+    string(REPLACE . "*10+" tenths ${CMAKE_MATCH_3})
+    math(EXPR ASSAY_TENTHS_OF_${CMAKE_MATCH_1} ${tenths})
   endif()
 endforeach()
 
@@ -22,24 +25,36 @@ if(ASSAY_SANITIZE MATCHES thread)
 endif()
 
 # assay_script_test(NAME COMMAND word... [TIMEOUT seconds] [LABELS label...]) declares a test that runs any command. Exit code
-# 77 means that the test was skipped. The timeout only stops a test that hangs, so it allows for a heavily overloaded machine.
+# 77 means that the test was skipped. The timeout only stops a test that hangs, so it must be three times what the test takes
+# on a busy machine. Sanitizers triple it again.
 function(assay_script_test name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "TIMEOUT" "COMMAND;LABELS")
   set(tier quick)
   if(DEFINED ASSAY_TIER_OF_${name})
     set(tier ${ASSAY_TIER_OF_${name}})
   endif()
-  if(NOT arg_TIMEOUT)
+  if(NOT arg_TIMEOUT AND tier STREQUAL quick)
     set(arg_TIMEOUT 300)
+  elseif(NOT arg_TIMEOUT)
+    set(arg_TIMEOUT 900)
   endif()
-  if(ASSAY_TSAN)
-    math(EXPR arg_TIMEOUT "2 * ${arg_TIMEOUT}")
+  set(tenths 5) # CTest counts whole slots, so ci/test gives it ten for each processor.
+  if(DEFINED ASSAY_TENTHS_OF_${name})
+    set(tenths ${ASSAY_TENTHS_OF_${name}})
+  endif()
+  if(ASSAY_SANITIZE)
+    math(EXPR arg_TIMEOUT "3 * ${arg_TIMEOUT}")
+    if(tenths LESS 5)
+      math(EXPR tenths "2 * ${tenths}")
+    endif()
   endif()
   add_test(NAME ${name} COMMAND ${arg_COMMAND})
-  if(arg_LABELS OR ASSAY_EARLY_${name}) # These tests take longest, so they start first.
+  if(ASSAY_EARLY_${name}) # The tests that take longest start first.
+    set_tests_properties(${name} PROPERTIES COST 2)
+  elseif(arg_LABELS)
     set_tests_properties(${name} PROPERTIES COST 1)
   endif()
-  set_tests_properties(${name} PROPERTIES LABELS "${tier};${arg_LABELS}" TIMEOUT ${arg_TIMEOUT} SKIP_RETURN_CODE 77
+  set_tests_properties(${name} PROPERTIES LABELS "${tier};${arg_LABELS}" TIMEOUT ${arg_TIMEOUT} SKIP_RETURN_CODE 77 PROCESSORS ${tenths}
     RUN_SERIAL "${ASSAY_ALONE_${name}}" ENVIRONMENT "ASSAY_BIN=${CMAKE_BINARY_DIR}/bin;ASSAY_SOURCE=${CMAKE_SOURCE_DIR}")
 endfunction()
 
@@ -78,6 +93,10 @@ function(assay_test name)
   endif()
   target_link_libraries(test-${name} PRIVATE test-scratch-directory)
   set_target_properties(test-${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
+  # Only the oracles of these folders compute for longer than it takes to optimise them.
+  if(NOT name MATCHES "^(base|histories|checker|verify|simulator)" AND NOT ASSAY_PACKAGE)
+    target_compile_options(test-${name} PRIVATE -O0)
+  endif()
   if(arg_DEPENDS)
     add_dependencies(test-${name} ${arg_DEPENDS})
   endif()

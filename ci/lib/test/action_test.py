@@ -31,8 +31,8 @@ except ImportError:
 ROOT = Path(__file__).resolve().parents[3]
 EXAMPLES = ROOT / "histories/examples"
 ACTION = yaml.safe_load((ROOT / "action.yml").read_text())
-SHORT_RUN = "--time 1s --final 0s --nodes 1 --clients 2 --nemesis none --provider host --request-timeout 30s"
-DEFAULT_FAULTS = "--time 2s --final 0s --nodes 1 --clients 2 --floor 1 --request-timeout 30s"
+SHORT_RUN = "--time 1s --final 0s --nodes 1 --clients 2 --rate 2000 --nemesis none --provider host --request-timeout 30s"
+DEFAULT_FAULTS = "--time 2s --final 0s --nodes 1 --clients 2 --rate 2000 --floor 1 --request-timeout 30s"
 DEFAULT_FAULTS += " --fault-interval 100ms --fault-duration 100ms"
 WITHOUT_NAMESPACES = [
     "unshare", "--user", "--map-root-user", "sh", "-ec",

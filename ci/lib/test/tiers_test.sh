@@ -14,7 +14,7 @@ cp "$root"/ci/{test,build,testing.cmake} "$scratch/ci"
 cp "$root"/ci/lib/{script.sh,results.py} "$scratch/ci/lib"
 ln -s /bin/true "$scratch/ci/setup"
 ln -s /bin/true "$scratch/ci/fetch-canonical-raft"
-printf '%s\n' 'b full' 'c nightly alone # a comment' >"$scratch/ci/tiers.txt"
+printf '%s\n' 'b full 0.5' 'c nightly alone # a comment' >"$scratch/ci/tiers.txt"
 cat >"$scratch/CMakeLists.txt" <<'CMAKE'
 cmake_minimum_required(VERSION 3.25)
 project(tiers NONE)
@@ -74,6 +74,20 @@ check 0 a "$skip; exit 77" --full --except-passed "$results"
 check 0 ab true --full --except-passed "$results"
 check 0 c true --all --except-passed "$results"
 check 64 '' true --except-passed "$scratch/missing.xml"
+
+# Tests overlap only if their processors fit. Each of these two passes only if it is alone, or only if it meets the other.
+alone='mkdir busy && sleep 0.3 && rmdir busy'
+meet() { echo "touch $1; timeout 60 sh -c 'until [ -e $2 ]; do sleep 0.05; done'"; }
+meet b a >"$scratch/b.sh"
+CTEST_PARALLEL_LEVEL=2 check 0 ab "$(meet a b)" --full
+echo "$alone" >"$scratch/b.sh"
+for processors in 0.6 4.0; do
+  printf '%s\n' "b full $processors" 'c nightly alone' >"$scratch/ci/tiers.txt"
+  CTEST_PARALLEL_LEVEL=2 check 0 ab "$alone" --full
+done
+CTEST_PARALLEL_LEVEL=many check 64 '' true
+echo 'b full' >"$scratch/ci/tiers.txt"
+check 3 '' true
 
 tests=$(ctest --test-dir "${ASSAY_BIN:?}/.." --show-only=json-v1)
 wrong=$(jq -r '.tests[] | select([.properties[] | select(.name == "LABELS") | .value[] | select(IN("quick", "full", "nightly"))]

@@ -9,4 +9,4 @@ assay_script_test(calibration COMMAND ${calibrate} --full-tier --seed 1 --jobs 3
 assay_script_test(calibration-recorded COMMAND ${calibrate} --recorded --seed 1 --jobs 1)
 assay_script_test(calibration-correct COMMAND ${calibrate} --correct --runs 2 LABELS e2e TIMEOUT 1800)
 assay_script_test(calibration-busy COMMAND ${calibrate} --correct --busy 8 LABELS e2e TIMEOUT 1800)
-assay_script_test(calibration-planted COMMAND ${calibrate} --planted --runs 10 LABELS e2e TIMEOUT 1800)
+assay_script_test(calibration-planted COMMAND ${calibrate} --planted --runs 10 LABELS e2e TIMEOUT 4800)

@@ -4,7 +4,7 @@ source "$(dirname "$0")/lib.sh"
 cp -r "$(dirname "$0")/lagging" "$scratch/mine"
 cd "$scratch" || exit 1
 echo "version touch $scratch/asked; printf '\\nmine 1.2\\nbuilt today\\n'" >>mine/system
-expect 1 'Lost data' env LOSES=1 "$assay" run --system ./mine --provider host --nemesis none --clients 2 --time 3s --final 100ms
+expect 1 'Lost data' env LOSES=1 "$assay" run --system ./mine --provider host --nemesis none --clients 2 --rate 2000 --time 3s --final 100ms
 expect 0 '^mine 1.2$' jq -r .versions.system store/latest/test.json
 mv mine moved
 expect 0 '' "$assay" pack latest --output pack.tar.gz

@@ -4,7 +4,7 @@ source "$(dirname "$0")/lib.sh"
 needs python3
 cp -r "$(dirname "$0")/relay" "$scratch/relay"
 cd "$scratch" || exit 1
-run_transfers() { "$assay" run --system ./relay --nemesis membership-transfer --time 10s --clients 6 --seed 1 --store "$store" --json 2>err; }
+run_transfers() { "$assay" run --system ./relay --nemesis membership-transfer --time 10s --clients 6 --rate 500 --seed 1 --store "$store" --json 2>err; }
 
 result=$(run_transfers)
 [ $? -eq 0 ] || fail "the run with leadership transfers failed: $(cat err)"

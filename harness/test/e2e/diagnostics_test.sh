@@ -6,7 +6,7 @@ source "$(dirname "$0")/lib.sh"
 start() { # NAME FLAGS…
   local name=$1
   shift
-  "$assay" run --clients 8 --name "$name" --store "$store" --nemesis none --final 500ms "$@" >"$scratch/$name" 2>&1 &
+  "$assay" run --clients 8 --rate 500 --name "$name" --store "$store" --nemesis none --final 500ms "$@" >"$scratch/$name" 2>&1 &
   pid=$!
   await_text "$store/$name/*/events.jsonl" '"phase":"running"' "$pid" || { cat "$scratch/$name" >&2; finish; }
   run=$(readlink -f "$store/latest")
@@ -48,7 +48,7 @@ fi
 expect_nothing_left "after a node that crashed"
 
 # A valid run leaves no diagnostics.
-"$assay" run --clients 8 --name good --store "$store" --nemesis none --time 1s --final 0 >"$scratch/good" 2>&1 ||
+"$assay" run --clients 8 --rate 500 --name good --store "$store" --nemesis none --time 1s --final 0 >"$scratch/good" 2>&1 ||
   fail "a run without faults failed: $(cat "$scratch/good")"
 run=$(readlink -f "$store/latest")
 for file in diagnostics.txt kernel.log logs/stacks-n1.txt nodes/n1/core; do

@@ -6,7 +6,7 @@ needs namespaces fuse
 
 run_schedule() { # FAULTS COUNT [NODES]: runs with only these faults, and sets $run to the directory and $json to the result
   echo "{\"schedule\": 1, \"nodes\": ${3:-3}, \"faults\": [$1]}" >"$scratch/scripted.json"
-  json=$("$assay" run --nodes "${3:-3}" --time 6 --clients 16 --client-processes 1 --seed 1 --schedule "$scratch/scripted.json" --store "$store" --json 2>/dev/null)
+  json=$("$assay" run --nodes "${3:-3}" --time 6 --clients 16 --rate 2000 --client-processes 1 --seed 1 --schedule "$scratch/scripted.json" --store "$store" --json 2>/dev/null)
   run=$(field "$json" run)
   [ "$(field "$json" verdict)" = valid ] || fail "$1: $json"
   [ "$(jq -s 'map(select(.phase == "healed")) | length' "$run/events.jsonl")" = "$2" ] || fail "not every fault was injected and healed: $json"

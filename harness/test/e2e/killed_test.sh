@@ -14,7 +14,7 @@ outside() {
 before=$(outside)
 
 for moment in 0.05 0.7 2.5 4 5.5; do
-  "$assay" run --nodes 3 --time 20 --clients 8 --nemesis all --fault-interval 300ms --fault-duration 1s --seed 4 \
+  "$assay" run --nodes 3 --time 20 --clients 8 --rate 500 --nemesis all --fault-interval 300ms --fault-duration 1s --seed 4 \
     --store "$store" >"$scratch/output" 2>&1 &
   run=$!
   sleep "$moment"
@@ -27,7 +27,7 @@ done
 # Kill the nemesis or a client process. The run must exit with a harness failure and leave nothing behind.
 for victim in 'assay nemesis' 'assay client'; do
   rm -f "$scratch/output"
-  "$assay" run --nodes 3 --time 30 --clients 8 --nemesis all --fault-interval 300ms --fault-duration 1s --seed 4 \
+  "$assay" run --nodes 3 --time 30 --clients 8 --rate 500 --nemesis all --fault-interval 300ms --fault-duration 1s --seed 4 \
     --store "$store" >"$scratch/output" 2>&1 &
   run=$!
   await_text "$scratch/output" 'primary n[0-9]' "$run" && sleep 2
@@ -42,7 +42,7 @@ done
 
 pids=()
 for seed in 1 2; do
-  "$assay" run --nodes 3 --time 8 --clients 8 --client-processes 1 --nemesis all --fault-interval 300ms --fault-duration 700ms \
+  "$assay" run --nodes 3 --time 8 --clients 8 --rate 500 --client-processes 1 --nemesis all --fault-interval 300ms --fault-duration 700ms \
     --seed $seed --name "beside-$seed" --store "$store" --json >"$scratch/beside-$seed.json" 2>"$scratch/beside-$seed.log" &
   pids+=($!)
 done

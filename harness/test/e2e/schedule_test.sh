@@ -10,7 +10,7 @@ cat >"$scratch/scripted.json" <<'JSON'
   {"fault": "pause-one", "at_ms": 4500, "for_ms": 300, "targets": ["n3"], "_note": "a comment"}]}
 JSON
 faults='[.faults[].fault] | sort | join(" ")'
-json=$("$assay" run --time 6 --clients 8 --client-processes 1 --seed 1 --schedule "$scratch/scripted.json" --store "$store" --json 2>/dev/null)
+json=$("$assay" run --time 6 --clients 8 --rate 500 --client-processes 1 --seed 1 --schedule "$scratch/scripted.json" --store "$store" --json 2>/dev/null)
 [ "$(field "$json" verdict)" = valid ] || fail "the run: $json"
 run=$(field "$json" run)
 [ "$(jq -r "$faults" "$run/schedule.json")" = "kill-one partition-one pause-one" ] ||
@@ -36,7 +36,7 @@ cat >"$scratch/missed.json" <<'JSON'
   {"fault": "pause-one", "at_ms": 900, "for_ms": 300, "optional": true},
   {"fault": "kill-all", "on": {"election": 40}}]}
 JSON
-expect 2 'took effect: kill-all \(it was waiting for election 40' "$assay" run --time 3 --clients 8 --schedule "$scratch/missed.json" --store "$store"
+expect 2 'took effect: kill-all \(it was waiting for election 40' "$assay" run --time 3 --clients 8 --rate 500 --schedule "$scratch/missed.json" --store "$store"
 expect 0 "But the run itself is vacuous: .*kill-all" "$assay" check latest --store "$store"
 run=$(readlink -f "$store/latest")
 jq -e '.faults_owed[0] | .fault == "kill-all" and .entry == 3' "$run/result.json" >/dev/null || fail "result.json does not name the missed fault"
@@ -44,11 +44,11 @@ jq -e '._recorded.absent[0].fault == "kill-all"' "$run/schedule.json" >/dev/null
 jq -e '.told_faults | length == 3' "$run/test.json" >/dev/null || fail "test.json does not contain the scripted faults"
 expect 0 'Linearizable' "$assay" replay "$run" --store "$store"
 sed -i 's/"election": 40/"term": 1/; s/kill-all/partition-one/' "$scratch/missed.json"
-expect 2 'partition-one \(entry 3 of the schedule\): the host provider' "$assay" run --provider host --time 3 --clients 8 --schedule "$scratch/missed.json" --store "$store"
+expect 2 'partition-one \(entry 3 of the schedule\): the host provider' "$assay" run --provider host --time 3 --clients 8 --rate 500 --schedule "$scratch/missed.json" --store "$store"
 expect 2 'invalid in 0 of 1 tries; 1 of them were inconclusive' "$assay" replay latest --tries 2 --schedule "$scratch/missed.json" --store "$store"
 
 # A simulator plan can be used as a schedule.
-expect 0 'Linearizable' "$assay" run --time 6 --clients 8 --schedule "$(dirname "$0")/../../../simulator/corpus/local-reads.json" --store "$store"
+expect 0 'Linearizable' "$assay" run --time 6 --clients 8 --rate 500 --schedule "$(dirname "$0")/../../../simulator/corpus/local-reads.json" --store "$store"
 jq -e '[.faults[].fault] == ["partition-stalled", "partition-stalled"]' "$store/latest/schedule.json" >/dev/null ||
   fail "the plan's faults were not injected: $(jq -c .faults "$store/latest/schedule.json")"
 

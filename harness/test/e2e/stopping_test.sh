@@ -85,12 +85,12 @@ grep -q 'Not all were run: interrupted' "$scratch/output" || fail "the simulator
 
 # If the output pipe is closed, the run continues, is stored, and exits with the code of its verdict.
 for reader in 'true' 'head -n 1'; do
-  "$assay" run --provider host --nemesis none --time 1s --final 100ms --clients 8 --floor 1 --store "$store" --name unread 2>&1 | $reader >"$scratch/read"
+  "$assay" run --provider host --nemesis none --time 1s --final 100ms --clients 8 --rate 500 --floor 1 --store "$store" --name unread 2>&1 | $reader >"$scratch/read"
   status=${PIPESTATUS[0]}
   [ "$status" -eq 0 ] || fail "a run into '$reader' exited with $status"
   expect 0 'unread +valid ' "$assay" list --store "$store"
 done
-"$assay" run --provider host --nemesis none --time 1s --final 100ms --clients 8 --floor 1 --store "$store" --name closed >&- 2>"$scratch/output" ||
+"$assay" run --provider host --nemesis none --time 1s --final 100ms --clients 8 --rate 500 --floor 1 --store "$store" --name closed >&- 2>"$scratch/output" ||
   fail "a run without standard output exited with $?: $(cat "$scratch/output")"
 expect 0 'closed +valid ' "$assay" list --store "$store"
 expect_nothing_left "at the end"

@@ -11,13 +11,13 @@ expect 0 'right +n3 +read "k1" -> ok 1' "$assay" system try ./mine
 expect 0 'etcd +cas-register' "$assay" system list
 
 # The example is not linearizable, and a run detects that.
-result=$("$assay" run --system ./mine --time 8s --seed 1 --store "$store" --json 2>err)
+result=$("$assay" run --system ./mine --time 8s --rate 2000 --seed 1 --store "$store" --json 2>err)
 [ $? -eq 1 ] || fail "no violation was found in the example: $(cat err)"
 [ "$(field "$result" verdict)" = invalid ] || fail "the verdict is $(field "$result" verdict)"
 [ "$(jq '.counterexample | length' <<<"$result")" -le 6 ] || fail "the counterexample has more than 6 operations"
 [ "$(field "$result" per_operation.read.ok)" -gt 100 ] || fail "reads are not counted"
 expect 1 'invalid' "$assay" check "$(field "$result" run)/history.jsonl"
-expect 1 'online +found at' "$assay" run --system ./mine --time 20s --seed 1 --stop-at-first --store "$store"
+expect 1 'online +found at' "$assay" run --system ./mine --time 20s --rate 2000 --seed 1 --stop-at-first --store "$store"
 expect_nothing_left "after runs of the example"
 
 # Test a file system without options, creators or versions: first correct, then with a bug, then a replay of the failing run.
@@ -34,7 +34,7 @@ expect 1 'WRONG +n1 +create /a -> fail exists' "$assay" system try ./files
 broken() { # LINES CODE TEXT FLAG…
   mkdir -p broken
   printf '%s\n' "$1" >broken/system
-  expect "$2" "$3" timeout 60 "$assay" run --system ./broken --time 2s --rate 2000 --store "$store" "${@:4}"
+  expect "$2" "$3" timeout 60 "$assay" run --system ./broken --time 2s --clients 6 --rate 500 --store "$store" "${@:4}"
 }
 answers() { printf 'start sleep 100\nclient while read -r l; do echo '\''%s'\''; done' "$1"; }
 broken 'start sleep 100' 64 'client is missing'

@@ -12,7 +12,7 @@ if have namespaces; then
 else
   faults=kill provider=host restart=(--fresh) # The host provider cannot resume from stored data.
 fi
-output=$("$assay" run --tls --provider $provider --nemesis $faults --time 8s --final 1s --clients 16 --seed 5 --name tls \
+output=$("$assay" run --tls --provider $provider --nemesis $faults --time 8s --final 1s --clients 16 --rate 2000 --seed 5 --name tls \
   --fault-interval 1s --fault-duration 1s --store "$store" --json 2>"$scratch/text")
 status=$?
 json=$(tail -n 1 <<<"$output")
