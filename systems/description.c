@@ -619,7 +619,7 @@ static int read_file(const char *path, struct system_description *system, struct
 }
 
 void system_free(struct system_description *system) {
-  if (!system)
+  if (!system || system == system_own())
     return;
   char *const texts[] = {system->name,       system->directory, system->start,       system->join,
                          system->peer,       system->between,   system->setup,       system->client,

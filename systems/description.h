@@ -117,7 +117,7 @@ bool system_has_transactions(const struct system_description *system);
 bool system_lists_model(const struct system_description *system, const char *name);
 /* Selects a listed model, or for mounts and transactions that of a workload. Ignores any other name. */
 void system_use_workload(const struct system_description *system, const char *workload);
-void system_free(struct system_description *system); /* accepts NULL */
+void system_free(struct system_description *system); /* ignores NULL and system_own() */
 
 /* Returns the description of the reference master, the default system. It is never freed. */
 const struct system_description *system_own(void);

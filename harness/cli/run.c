@@ -39,7 +39,6 @@ int run_observed(int argc, char **argv, const struct run_observer *observer) {
   if (exit_code < 0)
     exit_code = dispatch(&settings, argc, given);
   free((void *)given);
-  if (settings.cluster.system != system_own())
-    system_free((struct system_description *)settings.cluster.system);
+  system_free((struct system_description *)settings.cluster.system);
   return junit_finish(settings.junit, exit_code);
 }

@@ -56,6 +56,7 @@ static int run(void *context, struct error *error) {
   options->seed = (uint64_t)settings->seed;
   const int exit_code = client_run(options);
   tls_context_free(options->tls);
+  system_free((struct system_description *)options->system);
   return exit_code;
 }
 

@@ -169,6 +169,7 @@ static int host_run(void *context) {
   uv_run(&host.loop, UV_RUN_DEFAULT);
   uv_loop_close(&host.loop);
   bytes_free(&host.words);
+  system_free((struct system_description *)settings->cluster.system);
   return host.exit_code;
 }
 
