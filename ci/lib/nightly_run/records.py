@@ -188,7 +188,8 @@ def read_script(command: Finished) -> Record:
     """A script exits with 0 if it passes and with 77 if it cannot run here. Its last line gives the reason."""
     reason = last_line(command.stdout)
     if command.status == 0:
-        return verdict("valid", reason)
+        skips = printed_skips(read_text(command.stdout))
+        return verdict("valid", reason) | ({"skips": skips} if skips else {})
     if command.status == 77:
         return verdict("skipped", reason or "it cannot run on this machine")
     return verdict("failed", f"exit code {command.status}: {reason or last_line(command.stderr)}")
@@ -213,7 +214,6 @@ def read_tests(command: Finished) -> Record:
     paragraphs = re.findall(r"^Skipped; to enable: .*(?:\n.+)*|^docs: .* skipped .*", read_text(command.stdout), re.MULTILINE)
     if paragraphs:
         record["note"] = re.sub("[\n ]+", " ", " ".join(paragraphs))
-        record["skips"] = printed_skips(read_text(command.stdout))
     return record
 
 

@@ -21,8 +21,8 @@ def read_allowed(path: Path) -> list[Skip]:
         raise UsageError(f"--allowed-skips needs a readable file of UTF-8 text, and {path} is not one: {error}") from error
     allowed = []
     for number, line in enumerate(lines, 1):
-        words = line.strip().split(maxsplit=1)
-        if not words or words[0].startswith("#"):
+        words = re.sub(r"(^|\s)#.*", "", line).strip().split(maxsplit=1)
+        if not words:
             continue
         if len(words) < 2:
             raise UsageError(f"{path}:{number}: the reason is missing: write 'NAME REASON'")
@@ -31,8 +31,8 @@ def read_allowed(path: Path) -> list[Skip]:
 
 
 def printed_skips(output: str) -> list[Skip]:
-    """Reads the summaries of ci/test and ci/docs. The latter names no test, so its skips have an empty name."""
-    skips = []
+    """Reads the summaries of ci/test and ci/docs, and a script's own skips. Only those of ci/test have a name."""
+    skips = [Skip("", reason) for reason in re.findall(r"^skipped: (.*)", output, re.MULTILINE)]
     for paragraph in re.findall(r"^Skipped; to enable: .*((?:\n.+)*)", output, re.MULTILINE):
         for line in paragraph.strip().splitlines():
             reason, _, names = line.strip().rpartition(": ")

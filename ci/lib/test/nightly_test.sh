@@ -160,13 +160,16 @@ allowing() { # CODE JOB LINE…
   nightly "$1" '' --only "$2" --only tests/asan --allowed-skips "$scratch/allowed"
 }
 printf '#!/bin/sh\nprintf "Skipped; to enable: buy one\\n  no disk: sda: a, part of b\\n\\n2 passed\\n"\n' >"$scratch/legs/test"
-allowing 0 tests/all '[ab] no disk'
+allowing 0 tests/all '[ab] no disk  # a comment'
 allowing 3 tests/all 'a no disk' 'b no network'
 contains results.jsonl 'not in --allowed-skips: b (no disk: sda)"'
 printf '#!/bin/sh\necho "docs: 1 commands run, 0 failed, 3 skipped (needs etcd: 1; slow: 2)"\n' >"$scratch/legs/test"
 allowing 0 tests/all 'tests/all slow' 'tests/* needs etcd'
 allowing 3 tests/all 'tests/all slow'
-rm "$scratch/legs/test"
+printf '#!/bin/sh\necho "skipped: no FUSE (to enable: get it)"\n' >"$scratch/legs/faults" && chmod +x "$scratch/legs/faults"
+allowing 3 table/faults
+allowing 0 table/faults 'table/faults no FUSE'
+rm "$scratch"/legs/{test,faults}
 allowing 0 tests/all 'tests/all is missing'
 allowing 3 tests/all
 expect_verdict tests/all failed

@@ -49,4 +49,8 @@ calibrate 64 --only nothing
 echo 'short | full | store' >>"$scratch/cases"
 calibrate 64
 prints 'cases:6: expected'
+for regex in '(' 'lost|'; do
+  echo "any | recorded | store | | $load | invalid anomaly~$regex" >"$scratch/cases"
+  calibrate 64
+done
 exit $failures
