@@ -292,11 +292,8 @@ int64_t supervisor_setup_limit_ns(const struct system_description *system) {
 static int supervisor_open(const struct node_options *options, void **state, struct error *error) {
   (void)error;
   struct supervisor *supervisor = xcalloc(1, sizeof *supervisor);
-  *supervisor = (struct supervisor){.options = *options,
-
-                                    .began_ns = time_monotonic_ns(),
-                                    .primary = -1,
-                                    .leaders = json_object()};
+  *supervisor = (struct supervisor){
+      .options = *options, .began_ns = time_monotonic_ns(), .primary = -1, .leaders = json_object()};
   const int64_t setup_ns = options->system->setup_ns;
   supervisor->setup_limit_ns = supervisor_setup_limit_ns(options->system);
   supervisor->attempt_limit_ns = setup_ns > 0 ? setup_ns : system_scale_ns(options->system, FIRST_ATTEMPT_NS);
